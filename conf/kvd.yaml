@@ -97,18 +97,29 @@ security: auto
   # A size; by default unlimited.
   # quota: 8GiB
 
+# Your own PEM files for TLS. Replaced files are loaded within 10 seconds. Without these settings the node uses tls.pem
+# in its data directory, which comes from its node file or from `kvadm cert renew`.
+# tls:
+  # A certificate chain and its private key; set both or neither.
+  # cert: /etc/kvd/node.crt
+  # key: /etc/kvd/node.key
+
+  # The authorities that may issue client certificates. Such a certificate has the rights of the principal in its common name.
+  # A file; by default those in tls.pem, or none if `cert` is set.
+  # ca: /etc/kvd/clients-ca.crt
+
 # The HTTP interface (`docs/HTTP.md`), which also serves the console and the metrics.
 # http:
   # Where it listens. With `auth: off` every caller has full access, so it has to be a loopback address.
   # IP:PORT, or off; by default 127.0.0.1:7480.
   # listen: 127.0.0.1:7480
 
-  # `token` requires `Authorization: Bearer ID.SECRET` (see `kvadm key create`). Other machines also need `tls`.
+  # `token` requires `Authorization: Bearer ID.SECRET` (see `kvadm key create`). A client certificate serves too.
   # off or token; by default token if the node is encrypted, otherwise off.
   # auth: token
 
-  # A PEM certificate chain and its private key; set both or neither. Replaced files are loaded
-  # within 30 seconds. Files; by default HTTP is not encrypted.
+  # A PEM certificate chain and its private key for HTTP alone; set both or neither.
+  # Files; by default HTTP is plain on loopback, and uses the node's certificate on any other address.
   # tls:
   #   cert: /etc/kvd/http.pem
   #   key: /etc/kvd/http.key

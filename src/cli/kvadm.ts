@@ -1,4 +1,5 @@
 import { bundleCommand } from "./kvadm/verbs/bundle.ts";
+import { certCommand } from "./kvadm/verbs/cert.ts";
 import { checkCommand } from "./kvadm/verbs/check.ts";
 import { clusterCommand } from "./kvadm/verbs/cluster.ts";
 import { compactCommand } from "./kvadm/verbs/compact.ts";
@@ -46,7 +47,7 @@ const TASKS = {
     shardCommand,
     groupCommand,
   ],
-  "Control access": [keyCommand, contextCommand],
+  "Control access": [keyCommand, certCommand, contextCommand],
   "Back it up and free space": [snapshotCommand, compactCommand],
   "Find the cause of a problem": [
     doctorCommand,

@@ -2,7 +2,7 @@ import type { Slot } from "../base/ids.ts";
 import type { Address, Timers } from "../base/seams.ts";
 import type { MemberStep, MembersView } from "../wire/member-messages.ts";
 import type { HashAnswer, LogPage } from "../wire/reply-messages.ts";
-import type { KeyChange, Request } from "../wire/request-messages.ts";
+import type { ChangeKeysRequest, KeyChange, Request } from "../wire/request-messages.ts";
 import type { NodeStatus } from "../wire/status-messages.ts";
 import { type Names, refuseUnfit } from "./arguments/misuse.ts";
 import { REQUEST_NAMES } from "./arguments/option-names.ts";
@@ -129,6 +129,20 @@ export class Operator {
 
   /** Changes the keys that a node authenticates with. Returns its newest public key. */
   async changeKeys(address: Address, change: KeyChange, options: RequestOptions = {}): Promise<Uint8Array> {
+    return (await this.#changeKeys(address, change, options)).publicKey;
+  }
+
+  /** A node's TLS certificate and its authority's, as PEM. Empty if the node has none. */
+  certificates(address: Address, options: RequestOptions = {}): Promise<string> {
+    return this.installCertificate(address, "", options);
+  }
+
+  /** Gives a node a TLS key, its certificate and the authorities to trust, as PEM. Returns what `certificates` does. */
+  async installCertificate(address: Address, text: string, options: RequestOptions = {}): Promise<string> {
+    return (await this.#changeKeys(address, { kind: "certificate", text }, options)).certificates ?? "";
+  }
+
+  async #changeKeys(address: Address, change: ChangeKeysRequest["change"], options: RequestOptions) {
     const target = nodeAt(address);
     refuseUnfit("option", options, REQUEST_NAMES);
     const request = (id: number, timeoutMs: number): Request => ({
@@ -137,8 +151,9 @@ export class Operator {
       timeoutMs,
       change,
     });
-    const reply = await this.#caller.ask(target, request, { ...options, changes: true });
-    return expectBody(reply, "keys-changed").publicKey;
+    const changes = change.kind !== "certificate" || change.text !== "";
+    const reply = await this.#caller.ask(target, request, { ...options, changes });
+    return expectBody(reply, "keys-changed");
   }
 
   /** The hash of a node's state at the watermark `at`, or at its current watermark if `at` is 0. */

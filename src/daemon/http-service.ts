@@ -4,6 +4,7 @@ import type { Address, Timer, Timers } from "../base/seams.ts";
 import { EXIT_CODES } from "../cli/shared/program/exit-codes.ts";
 import { ProgramError } from "../cli/shared/program/program-error.ts";
 import type { HttpConfig } from "../cli/shared/settings/http-config.ts";
+import type { TlsPaths } from "../cli/shared/settings/tls-config.ts";
 import { VERSION } from "../cli/version.ts";
 import { openClient } from "../client/open.ts";
 import { type Authenticate, admitAnonymous } from "../gateway/access/access.ts";
@@ -16,7 +17,7 @@ import type { PrincipalTable } from "../kv/access/principal.ts";
 import type { Log } from "../node/log.ts";
 import type { NodeStatus } from "../wire/status-messages.ts";
 import { ConsoleService } from "./console/console-service.ts";
-import { readTls, type TlsPaths, watchTls } from "./tls-files.ts";
+import { readTls, watchTls } from "./tls-files.ts";
 
 /** Applies however many descriptors are available: even an idle connection costs about 10 KB. */
 const CONNECTIONS_MAX = 16_384;

@@ -1,40 +1,73 @@
+import { createPrivateKey } from "node:crypto";
 import { readFileSync, type Stats, statSync } from "node:fs";
 import { createSecureContext } from "node:tls";
 import { TextError, Utf8Converter } from "../base/saved-text.ts";
 import type { Timer, Timers } from "../base/seams.ts";
 import { EXIT_CODES } from "../cli/shared/program/exit-codes.ts";
 import { ProgramError } from "../cli/shared/program/program-error.ts";
+import type { TlsPaths } from "../cli/shared/settings/tls-config.ts";
 import type { TlsPair } from "../gateway/server.ts";
+import { certificatesIn, expiryDayOf, isExpired } from "../io/certificates.ts";
 
 /** How often the files are checked for a new certificate. */
-const LOOK_MS = 10_000;
+const LOOK_MS = 2_000;
 /** Far more than any chain of certificates. */
 const FILE_BYTES_MAX = 1024 * 1024;
 const READ_BY_OTHERS = 0o007;
 
-/** The paths of a PEM certificate and its key. */
-export interface TlsPaths {
-  readonly cert: string;
-  readonly key: string;
-}
-
-/** Reads a certificate and its key, and checks that they match. Throws a ProgramError that names the file. */
+/** Reads a certificate, its key and any authorities, and checks that the first two match. Throws a ProgramError that names the file. */
 export function readTls(paths: TlsPaths): TlsPair {
   const cert = textOf(paths.cert);
   const key = textOf(paths.key);
   if ((statSync(paths.key).mode & READ_BY_OTHERS) !== 0)
     throw problem(`'${paths.key}' is world-readable; chmod o= it`);
+  const why = mismatchOf({ cert, key });
+  if (why !== undefined) {
+    const files = paths.cert === paths.key ? `'${paths.cert}' is` : `'${paths.cert}' and '${paths.key}' are`;
+    throw problem(`${files} not a certificate and its key: ${why}`);
+  }
+  return { cert, key, ...(paths.ca !== undefined && { ca: authoritiesIn(paths.ca) }) };
+}
+
+/** Why a pair must not replace the one in use. */
+export function flawOf(pair: TlsPair): string | undefined {
+  const why = mismatchOf(pair);
+  if (why !== undefined) return why;
+  const [own] = certificatesIn(pair.cert);
+  return own !== undefined && isExpired(own) ? `it expired on ${expiryDayOf(own)}` : undefined;
+}
+
+/** The text of a file of certificates, for a running node. Throws a ProgramError. */
+export function publicTextOf(path: string): string {
+  refuseSpecialFile(path);
+  return textOf(path);
+}
+
+function mismatchOf({ cert, key }: TlsPair): string | undefined {
   try {
     createSecureContext({ cert, key });
+    // TLS accepts an empty text, and a key of another type than the certificate's.
+    const isMatch = certificatesIn(cert)[0]?.checkPrivateKey(createPrivateKey(key));
+    return isMatch === true ? undefined : "the key does not belong to the first certificate";
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    throw problem(`'${paths.cert}' and '${paths.key}' are not a certificate and its key: ${why}`, error);
+    return error instanceof Error ? error.message : String(error);
   }
-  return { cert, key };
+}
+
+/** TLS silently ignores what it cannot read in this file, and would then refuse every client. */
+function authoritiesIn(path: string): string {
+  const text = textOf(path);
+  try {
+    const certificates = certificatesIn(text);
+    if (certificates.length > 0) return certificates.join("");
+  } catch (error) {
+    throw problem(`'${path}' has a damaged certificate; copy the file again`, error);
+  }
+  throw problem(`'${path}' has no certificate in PEM form; name the file of the clients' authority`);
 }
 
 /**
- * Polls the files. Once both have stopped changing, calls `onPair` with the new pair. While they are unusable it tries
+ * Polls the files. Once they have stopped changing, calls `onPair` with the new pair. While they are unusable it tries
  * again, because a change of their rights or of their directory may be all that they need, and calls `onProblem` once.
  */
 export function watchTls(
@@ -51,8 +84,11 @@ export function watchTls(
     seen = marks;
     if (marks === taken || !isAtRest) return;
     try {
-      for (const path of [paths.cert, paths.key]) refuseSpecialFile(path);
-      onPair(readTls(paths));
+      for (const path of filesOf(paths)) refuseSpecialFile(path);
+      const pair = readTls(paths);
+      const flaw = flawOf(pair);
+      if (flaw !== undefined) throw problem(`the certificate '${paths.cert}' is unusable: ${flaw}`);
+      onPair(pair);
       [taken, told] = [marks, undefined];
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
@@ -62,12 +98,16 @@ export function watchTls(
   });
 }
 
-/** A text that changes whenever either file does. */
-function marksOf({ cert, key }: TlsPaths): string {
-  return [cert, key]
+/** A text that changes whenever one of the files does. */
+export function marksOf(paths: TlsPaths): string {
+  return filesOf(paths)
     .map(statsOf)
     .map((stats) => (stats === undefined ? "-" : `${stats.ino} ${stats.size} ${stats.mtimeMs}`))
     .join(" ");
+}
+
+function filesOf({ cert, key, ca = cert }: TlsPaths): readonly string[] {
+  return [...new Set([cert, key, ca])];
 }
 
 /** Undefined if the file cannot be reached. Reading it then gives the reason. */

@@ -33,7 +33,7 @@ import type { HealthOptions } from "./monitoring/health-routes.ts";
 import { ProcessMetrics } from "./monitoring/process-metrics.ts";
 import { documentRoute, openApiDocument } from "./openapi.ts";
 import { allowedMethods, allRoutes, methodsOf } from "./routes.ts";
-import { boundedServer, type ServerOptions, type TlsPair } from "./server.ts";
+import { boundedServer, clientSubjectOf, type ServerOptions, type TlsPair } from "./server.ts";
 
 /**
  * The policy of `/docs`: the page loads nothing from other hosts, and does not insist on TLS, which may be off. Its
@@ -181,6 +181,7 @@ export class Gateway {
       headers: request.headers,
       encrypted: request.protocol === "https",
       remoteAddress: request.ip,
+      subject: request.headers.authorization === undefined ? clientSubjectOf(request.socket) : undefined,
       isForStatus: route.access === "status",
     });
     if (admission.kind === "refused") {

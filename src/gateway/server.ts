@@ -1,6 +1,9 @@
 import type { RequestListener, Server } from "node:http";
 import { createServer } from "node:http";
 import { createServer as createTlsServer } from "node:https";
+import type { Socket } from "node:net";
+import { TLSSocket } from "node:tls";
+import type { Subject } from "../kv/access/certified.ts";
 
 /**
  * A request's head must have arrived this long after the connection began, or after its last answer. It also
@@ -17,6 +20,8 @@ const CHECK_MS = 1_000;
 export interface TlsPair {
   readonly cert: string;
   readonly key: string;
+  /** The authorities of client certificates. */
+  readonly ca?: string;
 }
 
 export interface ServerOptions {
@@ -36,10 +41,20 @@ export function boundedServer(onRequest: RequestListener, { connectionsMax, tls 
     // `refuseHead` checks it, and can say what is wrong.
     requireHostHeader: false,
   };
+  // Without `ca`, Node would trust the public authorities. A client without a good certificate gets an answer that says so.
+  const clients = { requestCert: tls?.ca !== undefined, rejectUnauthorized: false };
   const server =
     tls === undefined
       ? createServer(limits, onRequest)
-      : createTlsServer({ ...limits, ...tls, handshakeTimeout: HEAD_MS }, onRequest);
+      : createTlsServer({ ...limits, ...tls, ...clients, handshakeTimeout: HEAD_MS }, onRequest);
   server.maxConnections = connectionsMax;
   return server;
+}
+
+/** The subject of a connection's client certificate, or why TLS refused it. Undefined if there is none. */
+export function clientSubjectOf(socket: Socket): Subject | string | undefined {
+  if (!(socket instanceof TLSSocket)) return undefined;
+  // Without a certificate the object is empty, and after the connection's end it is null.
+  const subject: Subject | undefined = socket.getPeerCertificate()?.subject;
+  return subject === undefined || socket.authorized ? subject : String(socket.authorizationError);
 }

@@ -15,6 +15,16 @@ import type { StepObserver } from "./step.ts";
 /** Ends the process permanently: the node has lost promises or was removed, and a restart repairs neither. */
 export type Retire = (why: "forgotten" | "removed", reason: string) => never;
 
+/** The node's certificate for TLS. Only the process's other ports use it. */
+export interface CertificateFile {
+  /** The certificate and its authority's, as PEM. Empty if the node has none. */
+  read(): string;
+  /** Replaces the key and the certificates on disk, or returns why it will not. */
+  install(text: string): string | undefined;
+  /** For status: when they expire. */
+  figures(): ReadonlyMap<string, number>;
+}
+
 /** The parts of the machine and the process that a node uses. */
 export interface NodeDeps {
   readonly storage: Storage;
@@ -44,6 +54,7 @@ export interface NodeDeps {
   readonly keys?: NodeKeys | undefined;
   /** Puts changed keys in the place of those on disk; they are there when it returns. */
   readonly saveKeys?: ((keys: NodeKeys) => void) | undefined;
+  readonly certificates?: CertificateFile | undefined;
   /** A copy of the principals, used while the node has no state; absent: none is kept. */
   readonly principalsFile?: PrincipalsFile | undefined;
   /** The principal by which other parts of this process use the node, when its links are encrypted. */

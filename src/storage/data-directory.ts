@@ -19,10 +19,11 @@ import {
 } from "./directory/directory-contents.ts";
 import { DirectoryLock } from "./directory/directory-lock.ts";
 import { isDiskFull, isRoomy, syncPath } from "./directory/files.ts";
-import { writeSecrets } from "./directory/text-files.ts";
+import { replaceFile, writeSecrets } from "./directory/text-files.ts";
 import { encodeIdentity, type FoundingIdentity } from "./format/identity-record.ts";
 import { RECORD_TYPE } from "./format/record.ts";
 import {
+  CERTIFICATE_FILE,
   DATA_FILE,
   FORMAT_KEY,
   IDENTITY_KEY,
@@ -64,6 +65,8 @@ export interface InitialContent {
   readonly founding?: FoundingState;
   /** The text for `writeSecrets`. By default there are no secrets. */
   readonly secrets?: string | undefined;
+  /** The text of CERTIFICATE_FILE. By default there is no such file. */
+  readonly tls?: string | undefined;
 }
 
 /**
@@ -75,7 +78,7 @@ export async function initDataDirectory(
   directory: string,
   identity: FoundingIdentity,
   crypto: Crypto,
-  { founding = emptyState(identity.genesis), secrets }: InitialContent = {},
+  { founding = emptyState(identity.genesis), secrets, tls }: InitialContent = {},
 ): Promise<void> {
   assert(identity.clusterId.length === CLUSTER_ID_BYTES, "a cluster id has 32 bytes");
   assert(identity.incarnation.length === INCARNATION_BYTES, "an incarnation has 16 bytes");
@@ -92,6 +95,7 @@ export async function initDataDirectory(
     await createStateDirectory(path, FIRST_STATE, deps, founding);
     await createLog(path, deps, founding.mark);
     if (secrets !== undefined) writeSecrets(path, secrets);
+    if (tls !== undefined) replaceFile(path, CERTIFICATE_FILE, tls);
     // This rename completes the directory. Until then `init` may simply be repeated.
     renameSync(join(path, LOG_DIRECTORY_UNFINISHED), join(path, LOG_DIRECTORY));
     syncPath(path);

@@ -172,8 +172,12 @@ export const REPLIES: { readonly [Kind in ReplyBody["kind"]]: Declaration<Answer
   "keys-changed": reply(
     TYPE.keysChangedReply,
     kvd.KeysChangedReply,
-    (head, { publicKey }) => ({ ...head, publicKey }),
-    ({ publicKey }) => ({ kind: "keys-changed", publicKey: sizedField(publicKey, KEY_BYTES, "public key") }),
+    (head, { publicKey, certificates = "" }) => ({ ...head, publicKey, certificates }),
+    ({ publicKey, certificates }) => ({
+      kind: "keys-changed",
+      publicKey: sizedField(publicKey, KEY_BYTES, "public key"),
+      ...(certificates !== "" && { certificates }),
+    }),
   ),
 };
 

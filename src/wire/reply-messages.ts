@@ -65,6 +65,8 @@ export interface PrincipalItem {
   readonly graceLeftMs: number | undefined;
   /** The format of its key. A node older than 0.3.0 always says 1. */
   readonly format: KeyFormat;
+  /** Client certificates name its key by this tag. A node older than 0.3.0 gives none. */
+  readonly keyTag?: string;
 }
 
 export type ReplyBody =
@@ -108,8 +110,8 @@ export type ReplyBody =
   /** `content` undefined: there is no such snapshot any more. */
   | { readonly kind: "chunk"; readonly content: Uint8Array | undefined }
   | { readonly kind: "members"; readonly view: MembersView }
-  /** The public half of the node's newest pair. */
-  | { readonly kind: "keys-changed"; readonly publicKey: Uint8Array }
+  /** The public half of the node's newest pair; or, for the change `certificate`, the node's and its authority's. */
+  | { readonly kind: "keys-changed"; readonly publicKey: Uint8Array; readonly certificates?: string }
   | { readonly kind: "failure"; readonly failure: Failure };
 
 /** The body of a reply of one kind. */

@@ -163,7 +163,8 @@ export interface ChangeKeysRequest {
   readonly kind: "change-keys";
   readonly id: number;
   readonly timeoutMs: number;
-  readonly change: KeyChange;
+  /** `certificate` installs a TLS key with its certificates, as PEM. An empty text only asks for the present ones. */
+  readonly change: KeyChange | { readonly kind: "certificate"; readonly text: string };
 }
 
 /** Asks for at most `limit` slots of the node's log. */

@@ -126,8 +126,10 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "prom-client",
       "node:http",
       "node:https",
+      "node:net",
       "node:perf_hooks",
       "node:stream",
+      "node:tls",
     ],
   },
   etcd: {
@@ -204,7 +206,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "etcd",
     ],
     files: ["src/console/reports.ts"],
-    outside: ["papaparse", "yargs", "yargs/*", "yaml", "zod", "node:*"],
+    outside: ["@peculiar/*", "papaparse", "yargs", "yargs/*", "yaml", "zod", "node:*"],
     // The daemon and its tools must work without the lab.
     exceptions: {
       "src/cli/kvlab/": { folders: ["lab", "view"] },

@@ -4,7 +4,8 @@ import { SystemCrypto } from "../../io/system-crypto.ts";
 import { initDataDirectory } from "../../storage/data-directory.ts";
 import { DataDirectoryError } from "../../storage/directory/data-directory-error.ts";
 import { checkDataDirectory } from "../../storage/directory/directory-contents.ts";
-import { secretsPath, writeSecretsOffline } from "../../storage/directory/text-files.ts";
+import { replaceFile, secretsPath, writeSecretsOffline } from "../../storage/directory/text-files.ts";
+import { CERTIFICATE_FILE } from "../../storage/format/schema.ts";
 import { readIdentity } from "../../storage/offline/offline-log.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import { dataDirectoryProblem } from "../shared/program/data-directory-problem.ts";
@@ -94,9 +95,9 @@ function isMissing(directory: string): boolean {
 }
 
 async function make(node: NewNode): Promise<Result> {
-  const { directory, identity, name, keys } = node;
+  const { directory, identity, name, keys, tls } = node;
   const secrets = keys && formatNodeKeys(keys);
-  await initDataDirectory(directory, identity, new SystemCrypto(), { secrets });
+  await initDataDirectory(directory, identity, new SystemCrypto(), { secrets, tls });
   return resultOf(node, "created", `node ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}`);
 }
 
@@ -119,7 +120,7 @@ async function addKeys(run: Run, file: string | undefined): Promise<Result> {
   if (file === undefined)
     throw usageError("--add-keys: name the file that kvadm cluster secure wrote for this node");
   const node = nodeOf(await plannedNodeOf(run, file), (await placeOf(run)).directory);
-  const { directory, name, keys } = node;
+  const { directory, name, keys, tls } = node;
   if (keys === undefined) throw usageError(`--add-keys: there are no keys in '${file}'`);
   await refuseOther(node);
   if (secretsPath(directory) !== undefined) {
@@ -128,6 +129,7 @@ async function addKeys(run: Run, file: string | undefined): Promise<Result> {
   }
   try {
     await writeSecretsOffline(resolve(directory), formatNodeKeys(keys));
+    if (tls !== undefined) replaceFile(directory, CERTIFICATE_FILE, tls);
   } catch (error) {
     throw dataDirectoryProblem(error);
   }

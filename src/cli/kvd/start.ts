@@ -10,6 +10,7 @@ import { keyLogger } from "../../daemon/key-log.ts";
 import { openLog } from "../../daemon/log-lines.ts";
 import { LogOutput } from "../../daemon/log-output.ts";
 import { machineFigures } from "../../daemon/machine-figures.ts";
+import { NodeCertificates } from "../../daemon/node-certificates.ts";
 import { NodeRecords } from "../../daemon/node-records.ts";
 import { principalsFile } from "../../daemon/principals-file.ts";
 import { ServiceReport } from "../../daemon/service-report.ts";
@@ -51,6 +52,7 @@ import { configOf, SETTING_OPTIONS } from "../shared/settings/config-options.ts"
 import { keysOf, refuseLostKeys } from "../shared/settings/directory-security.ts";
 import { type HttpConfig, httpOf } from "../shared/settings/http-config.ts";
 import { formatNodeKeys } from "../shared/settings/node-keys-text.ts";
+import { tlsOf } from "../shared/settings/tls-config.ts";
 import { withoutLocalhost } from "../shared/syntax/listen-address.ts";
 import { VERSION } from "../version.ts";
 import { initMissing } from "./init.ts";
@@ -117,7 +119,8 @@ async function start(run: Run): Promise<ExitCode> {
   const manager = openSdNotify(run.terminal.environment, process.pid);
   const report = manager === undefined ? undefined : new ServiceReport({ manager, clock, timers });
   const keys = keysOf(config);
-  const httpConfig = httpOf(config.http, keys !== undefined);
+  const httpConfig = httpOf(config.http, keys !== undefined, tlsOf(config));
+  const certificates = new NodeCertificates(config, log);
   const storage = await openDirectory(config.data_dir, { timers, crypto, fatal, onStateLost });
   warnOfDamage(log, storage);
   const moved = parseMoved(readMovedMembers(config.data_dir));
@@ -142,6 +145,7 @@ async function start(run: Run): Promise<ExitCode> {
       ...records.open(storage.identity, { clock, crypto, log }),
       ...PATHS,
       ...gauges(config.data_dir, machineFigures(network, loop), log),
+      certificates,
       keys,
       localPrincipal,
       saveKeys: (changed) => writeSecrets(config.data_dir, formatNodeKeys(changed)),

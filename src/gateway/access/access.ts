@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
+import type { Subject } from "../../kv/access/certified.ts";
 import type { Rights } from "../../kv/access/rights.ts";
 
 /** The sender of a request, once that is known. */
@@ -17,6 +18,8 @@ export interface Credentials {
   /** Whether the request came over TLS. Otherwise its token may have leaked. */
   readonly encrypted: boolean;
   readonly remoteAddress: string;
+  /** The subject of the connection's client certificate, or why TLS refused it. Undefined if there is none. */
+  readonly subject?: Subject | string | undefined;
   /** Whether the route has the access `status`. */
   readonly isForStatus?: boolean;
 }

@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { Timer, Timers } from "../../base/seams.ts";
 import { digestOf, equalVerifiers, parseToken, verifierOf } from "../../io/principal-token.ts";
+import { certifiedVerifier, type Subject } from "../../kv/access/certified.ts";
 import type { PrincipalTable, Principal as StoredPrincipal } from "../../kv/access/principal.ts";
 import { HttpError } from "../http/http-error.ts";
 import type { Admission, Authenticate, Credentials, Principal } from "./access.ts";
@@ -20,6 +21,8 @@ const PLAIN = "a token came over plain HTTP, where others can read it: use https
  * One message for every reason: a caller that does not know the secret must not learn whether the id exists.
  */
 const UNKNOWN = "the token is not valid: it is unknown, revoked, or was rotated";
+const UNKNOWN_CERTIFICATE =
+  "the client certificate is not valid: its principal is unknown or revoked, or its key was rotated; kvadm cert issue makes a new one";
 
 export interface PrincipalSource {
   /** The table of the node in this process. */
@@ -37,7 +40,7 @@ interface Admitted {
 }
 
 /**
- * Authenticates requests by token, against the local node's table of principals, which is at most a second
+ * Authenticates requests by token or client certificate, against the local node's table of principals, which is at most a second
  * old. If no leader confirms the table, every request for data is refused.
  */
 export class Authenticator {
@@ -55,8 +58,12 @@ export class Authenticator {
 
   /** Rejects with a 503 when this node cannot tell who may be admitted. */
   readonly authenticate: Authenticate = async (credentials) => {
-    const { authorization } = credentials.headers;
-    if (authorization === undefined) return refused(401, NEEDED);
+    const {
+      headers: { authorization },
+      subject,
+    } = credentials;
+    if (authorization === undefined)
+      return subject === undefined ? refused(401, NEEDED) : this.#admitCertified(subject, credentials);
     if (!credentials.encrypted && !isThisMachine(credentials.remoteAddress)) return refused(403, PLAIN);
     const token = parseToken(bearerOf(authorization) ?? "");
     if (token === undefined) return refused(401, NEEDED);
@@ -64,18 +71,36 @@ export class Authenticator {
     const { id } = token;
     const digest = digestOf(token);
     const verifier = this.#verifiers.get(digest) ?? verifierOf(token);
-    const table = this.#source.table();
-    const stored = table.get(id);
-    if (stored === undefined || !isGood(stored, verifier, table.timeMs)) return refused(401, UNKNOWN);
+    const admission = this.#admit(id, verifier);
+    if (admission === undefined) return refused(401, UNKNOWN);
     if (this.#verifiers.size >= VERIFIERS_MAX) this.#verifiers.clear();
     this.#verifiers.set(digest, verifier);
-    const { role, prefix, serial } = stored;
-    return { kind: "admitted", principal: this.#principal({ id, role, prefix, serial }, verifier) };
+    return admission;
   };
 
   close(): void {
     this.#sweeping?.cancel();
     this.#underWay.clear();
+  }
+
+  async #admitCertified(subject: Subject | string, { isForStatus }: Credentials): Promise<Admission> {
+    if (typeof subject === "string")
+      return refused(
+        401,
+        `the client certificate is not valid (${subject}); kvadm cert issue makes a new one`,
+      );
+    if (isForStatus !== true) await this.#becomeFresh();
+    const id = typeof subject.CN === "string" ? subject.CN : "";
+    const verifier = certifiedVerifier(subject, this.#source.table().get(id));
+    return (verifier && this.#admit(id, verifier)) ?? refused(401, UNKNOWN_CERTIFICATE);
+  }
+
+  #admit(id: string, verifier: Uint8Array): Admission | undefined {
+    const table = this.#source.table();
+    const stored = table.get(id);
+    if (stored === undefined || !isGood(stored, verifier, table.timeMs)) return undefined;
+    const { role, prefix, serial } = stored;
+    return { kind: "admitted", principal: this.#principal({ id, role, prefix, serial }, verifier) };
   }
 
   #principal(rights: NonNullable<Principal["rights"]>, verifier: Uint8Array): Principal {

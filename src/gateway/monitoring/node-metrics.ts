@@ -185,10 +185,28 @@ export function nodeMetrics(status: NodeStatus): Promise<string> {
     if (name.endsWith("_total")) new Counter({ name, help, registers }).inc(value(status));
     else new Gauge({ name, help, registers }).set(value(status));
   }
+  addExpiries(registry, status);
   addGroups(registry, status);
   addPeers(registry, status);
   addCounters(registry, status);
   return registry.metrics();
+}
+
+/** A node without a certificate has no such series. */
+function addExpiries(registry: Registry, { measures }: NodeStatus): void {
+  const gauge = new Gauge({
+    name: "kvd_certificate_expiry_seconds",
+    help: "when the certificate of the node or of its authority expires, seconds since 1970",
+    labelNames: ["of"],
+    registers: [registry],
+  });
+  for (const [of, figure] of [
+    ["node", "certificate_expiry_ms"],
+    ["authority", "authority_expiry_ms"],
+  ] as const) {
+    const ms = measures?.figures.get(figure);
+    if (ms !== undefined) gauge.set({ of }, ms / 1000);
+  }
 }
 
 function addGroups(registry: Registry, { name: node, groups = [] }: NodeStatus): void {

@@ -11,7 +11,7 @@ const LEADERS_MAX = 64;
 /** The status reports the free disk space as it was at these ages. */
 const SPACE_AGES_MS = { hour: 3_600_000, day: 24 * 3_600_000 } as const;
 
-type Host = Pick<NodeDeps, "clock" | "machine">;
+type Host = Pick<NodeDeps, "clock" | "machine" | "certificates">;
 
 type SpaceFigures = Pick<Space, "seen" | "freeBefore">;
 
@@ -75,7 +75,7 @@ export class Measures {
   }
 
   #figures({ isFounded, isSnapshotPaused }: Phase): ReadonlyMap<string, number> {
-    const { clock, machine } = this.#deps;
+    const { clock, machine, certificates } = this.#deps;
     const space = this.#space;
     const nowMs = clock.nowMs();
     const { watermark, bytes } = this.#snapshots.latest ?? { watermark: 0, bytes: 0 };
@@ -91,6 +91,7 @@ export class Measures {
       ...(isSnapshotPaused ? [["snapshot_paused", 1] as const] : []),
       ...diskFigures(space),
       ...(machine?.() ?? []),
+      ...(certificates?.figures() ?? []),
     ]);
   }
 

@@ -11,6 +11,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import {
+  CERTIFICATE_FILE,
   DATA_FILE,
   LOG_DIRECTORY,
   LOG_DIRECTORY_UNFINISHED,
@@ -83,6 +84,8 @@ const MADE_BY_INIT: readonly string[] = [
   stateDirectoryName(FIRST_STATE),
   SECRETS_FILE,
   unfinished(SECRETS_FILE),
+  CERTIFICATE_FILE,
+  unfinished(CERTIFICATE_FILE),
 ];
 
 /**

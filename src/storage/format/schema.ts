@@ -82,6 +82,8 @@ export const LOG_DIRECTORY = "log";
 export const LOG_DIRECTORY_UNFINISHED = "log.new";
 /** The secrets of an encrypted node. Storage does not interpret this text. */
 export const SECRETS_FILE = "keys";
+/** The node's TLS key, its certificate and the authorities that it trusts, as PEM. Storage does not interpret it. */
+export const CERTIFICATE_FILE = "tls.pem";
 
 export function peerKey(node: NodeId): Uint8Array {
   return textKey(`${PEER_PREFIX}${String(node).padStart(4, "0")}`);

@@ -12,7 +12,7 @@ import {
   wordNumber,
 } from "../fields.ts";
 import type { AnswerOf, PrincipalItem } from "../reply-messages.ts";
-import type { ChangeKeysRequest, KeyChange, Request, RequestOf } from "../request-messages.ts";
+import type { ChangeKeysRequest, Request, RequestOf } from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
 import type { ReplyHead } from "./common-fields.ts";
 import { consistencyBody, consistencyField, type FreshnessBody } from "./read-fields.ts";
@@ -22,11 +22,12 @@ import { consistencyBody, consistencyField, type FreshnessBody } from "./read-fi
 /** Longer than any valid id, so that validation can explain the real limit later. A binding stores the length in a byte. */
 const ID_CHARACTERS_MAX = 255;
 
-const KEY_CHANGES: readonly KeyChange["kind"][] = [
+const KEY_CHANGES: readonly ChangeKeysRequest["change"]["kind"][] = [
   "new-pair",
   "add-cluster-key",
   "use-cluster-key",
   "keep-cluster-key",
+  "certificate",
 ];
 
 export function principalsBody({
@@ -69,6 +70,7 @@ function principalBody(item: PrincipalItem): kvd.PrincipalItem.$Properties {
     rotated: graceLeftMs !== undefined,
     graceLeftMs: graceLeftMs ?? 0,
     hasKeyPair: item.format === 2,
+    keyTag: item.keyTag ?? "",
   };
 }
 
@@ -79,6 +81,7 @@ function principalField(body: kvd.PrincipalItem.$Properties): PrincipalItem {
     prefix: bytesField(body.prefix),
     graceLeftMs: body.rotated === true ? countField(body.graceLeftMs ?? 0, "grace") : undefined,
     format: body.hasKeyPair === true ? 2 : 1,
+    ...(body.keyTag ? { keyTag: textField(body.keyTag, ID_CHARACTERS_MAX, "key's tag") } : {}),
   };
 }
 
@@ -88,17 +91,23 @@ export function principalIdField(id: string): string {
 
 export function changeKeysBody(request: ChangeKeysRequest): kvd.ChangeKeysRequest.$Properties {
   const { id, timeoutMs, change } = request;
-  const key = change.kind === "new-pair" ? EMPTY_BYTES : change.key;
-  return { id, timeoutMs, change: wordNumber(KEY_CHANGES, change.kind), key };
+  const key = "key" in change ? change.key : EMPTY_BYTES;
+  const pem = change.kind === "certificate" ? change.text : "";
+  return { id, timeoutMs, change: wordNumber(KEY_CHANGES, change.kind), key, pem };
 }
 
 export function readChangeKeys(reader: protobuf.Reader): Request {
   const body = kvd.ChangeKeysRequest.decode(reader);
-  const kind = wordField(KEY_CHANGES, body.change, "change of keys");
   return {
     kind: "change-keys",
     id: countField(body.id, "id"),
     timeoutMs: amountField(body.timeoutMs, "time-out"),
-    change: kind === "new-pair" ? { kind } : { kind, key: sizedField(body.key, KEY_BYTES, "key") },
+    change: changeField(body),
   };
+}
+
+function changeField({ change, key, pem }: kvd.ChangeKeysRequest): ChangeKeysRequest["change"] {
+  const kind = wordField(KEY_CHANGES, change, "change of keys");
+  if (kind === "certificate") return { kind, text: pem };
+  return kind === "new-pair" ? { kind } : { kind, key: sizedField(key, KEY_BYTES, "key") };
 }

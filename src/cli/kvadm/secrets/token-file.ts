@@ -5,7 +5,7 @@ import { ProgramError } from "../../shared/program/program-error.ts";
 /** Only its owner may read it. */
 const MODE = 0o600;
 
-/** A file with one token, written before the cluster learns of the token. */
+/** A file with one token or client certificate, written before the cluster learns of the token. */
 export interface TokenFile {
   readonly path: string;
   /** Call when the cluster has accepted the token. Gives the file its final name. */

@@ -7,6 +7,7 @@ import { DEFAULT_PORT, formatEndpoint } from "../../../client/endpoint-text.ts";
 import { verifierOf } from "../../../io/principal-token.ts";
 import { SystemCrypto } from "../../../io/system-crypto.ts";
 import { SystemRandom } from "../../../io/system-random.ts";
+import { keyTagOf } from "../../../kv/access/certified.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { ProgramError, usageError } from "../../shared/program/program-error.ts";
@@ -16,13 +17,27 @@ import { formatClusterFile, type NamedEndpoint, planCluster } from "../../shared
 import {
   ADMIN_KEY_FILE,
   addedClusterSecrets,
+  type ClusterSecrets,
   newClusterSecrets,
   nodeFileName,
 } from "../../shared/settings/cluster-secrets.ts";
+import { formatNodeFile, plannedMember } from "../../shared/settings/node-file.ts";
 import { keyOf } from "../../shared/settings/node-keys-text.ts";
 import { withoutLocalhost } from "../../shared/syntax/listen-address.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../shared/syntax/member-address.ts";
+import { AUTHORITY_CERT_FILE, Authority } from "../secrets/authority.ts";
+import { certifiedHost, furtherHostsOf, HOST_OPTION } from "../secrets/certificate-options.ts";
 import { writeSecretDirectory } from "../secrets/secret-directory.ts";
+
+const ADMIN_CERTIFICATE_FILE = "admin.pem";
+
+const CERTIFICATE_OPTIONS = {
+  ...HOST_OPTION,
+  ca: {
+    type: "string",
+    describe: "copy the authority (ca.crt, ca.key) from this directory [make a new one]",
+  },
+} as const;
 
 const newCommand: Command = {
   usage: "new <members..>",
@@ -33,13 +48,14 @@ const newCommand: Command = {
     out: {
       type: "string",
       describe:
-        "encrypt the cluster, and write the node files and the first admin's key to this new directory",
+        "encrypt the cluster, and write the node files, the first admin's key and a certificate authority to this new directory",
     },
     file: {
       alias: "f",
       type: "string",
       describe: "where to write the file of a plain cluster [cluster.yaml]",
     },
+    ...CERTIFICATE_OPTIONS,
   },
   examples: [
     ["$0 cluster new n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3 --out prod", "three machines, encrypted"],
@@ -55,8 +71,9 @@ const secureCommand: Command = {
   options: {
     out: {
       type: "string",
-      describe: "a new directory for the node files and the first admin's key",
+      describe: "a new directory for the node files, the first admin's key and a certificate authority",
     },
+    ...CERTIFICATE_OPTIONS,
   },
   examples: [["$0 cluster secure --out prod", "and then on each machine: kvd init n1.node --add-keys"]],
   run: secure,
@@ -77,6 +94,8 @@ export const clusterCommand: Command = {
 };
 
 async function createPlain(run: Run): Promise<Result> {
+  if (run.args.has("host") || run.args.has("ca"))
+    throw usageError("only an encrypted cluster has certificates: add --out DIR");
   const path = run.args.optionalPath("file") ?? "cluster.yaml";
   const members = await Promise.all(
     run.args.texts("members").map(async (text) => {
@@ -114,8 +133,9 @@ async function createEncrypted(run: Run): Promise<Result> {
     return { ...member, ...withoutLocalhost(member) };
   });
   const deps = { crypto: new SystemCrypto(), random: new SystemRandom() };
-  const { clusterId, files } = orUsage(() => newClusterSecrets(members, deps));
-  await writeSecretDirectory(directory, files);
+  const secrets = orUsage(() => newClusterSecrets(members, deps));
+  const { clusterId } = secrets;
+  await writeSecretDirectory(directory, await withCertificates(run, secrets));
   warnOfUnreachable(
     run,
     members.map((member) => ({ name: member.name, address: member })),
@@ -132,7 +152,14 @@ async function createEncrypted(run: Run): Promise<Result> {
   const [first] = members;
   return {
     kind: "cluster",
-    json: { dir: directory, key_file: keyFile, cluster_id: toHex(clusterId), nodes, members: told },
+    json: {
+      dir: directory,
+      key_file: keyFile,
+      ca_file: join(directory, AUTHORITY_CERT_FILE),
+      cluster_id: toHex(clusterId),
+      nodes,
+      members: told,
+    },
     text: [
       `${directory}: encrypted cluster ${toHex(clusterId).slice(0, 16)} of ${names}\n`,
       "next, on each machine, with its own file:\n",
@@ -146,6 +173,24 @@ async function createEncrypted(run: Run): Promise<Result> {
         : `then, here: kvcli -E ${shortEndpoint(first)} --key-file ${keyFile} put a 1\n`,
     ],
   };
+}
+
+/** The same files with an authority, and with certificates for the first admin and the nodes. */
+async function withCertificates(run: Run, secrets: ClusterSecrets): Promise<ReadonlyMap<string, string>> {
+  const [source, further = []] = [run.args.optionalPath("ca"), furtherHostsOf(run)];
+  const authority = source === undefined ? await Authority.create() : Authority.read(source);
+  const files = new Map([...secrets.files, ...authority.files]);
+  // A member that made its own key pair wants no private key from another machine.
+  for (const plan of secrets.plans.filter(({ keys }) => keys?.pairs.length !== 0)) {
+    const member = plannedMember(plan);
+    const tls = await authority.forNode(member.name, [certifiedHost(member.address.host), ...further]);
+    files.set(nodeFileName(member), formatNodeFile({ ...plan, tls }, new SystemCrypto()));
+  }
+  const { founder } = secrets;
+  return files.set(
+    ADMIN_CERTIFICATE_FILE,
+    await authority.forClient(founder.id, keyTagOf(verifierOf(founder))),
+  );
 }
 
 function secure(run: Run): Promise<Result> {
@@ -162,15 +207,16 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
   }
   const deps = { crypto: new SystemCrypto(), random: new SystemRandom() };
   const taken = (await client.principals()).principals.map(({ id }) => id);
-  const { files, founder } = addedClusterSecrets({ clusterId, genesis, joined }, taken, deps);
-  await writeSecretDirectory(directory, files);
+  const secrets = addedClusterSecrets({ clusterId, genesis, joined }, taken, deps);
+  const { founder } = secrets;
+  await writeSecretDirectory(directory, await withCertificates(run, secrets));
   // The cluster already exists, so its first admin must be added through the log.
   await client.createPrincipal(founder.id, { role: "admin", verifier: verifierOf(founder) });
   const told = members.map((member) => ({ node: member.name, file: join(directory, nodeFileName(member)) }));
   const keyFile = join(directory, ADMIN_KEY_FILE);
   return {
     kind: "cluster_secured",
-    json: { dir: directory, key_file: keyFile, members: told },
+    json: { dir: directory, key_file: keyFile, ca_file: join(directory, AUTHORITY_CERT_FILE), members: told },
     text: [
       `${directory}: keys for ${members.map(({ name }) => name).join(", ")}\n`,
       "next: stop all of them, because encrypted and plain nodes cannot talk to each other; then, for each:\n",

@@ -6,6 +6,7 @@ import { Client } from "../../../client/client.ts";
 import { openSystem } from "../../../io/open-system.ts";
 import { formatToken, newToken, verifierOf } from "../../../io/principal-token.ts";
 import { SystemRandom } from "../../../io/system-random.ts";
+import { keyTagOf } from "../../../kv/access/certified.ts";
 import type { Role } from "../../../kv/access/principal.ts";
 import { ROLES } from "../../../kv/access/principal.ts";
 import { SECRETS_FILE } from "../../../storage/format/schema.ts";
@@ -22,6 +23,7 @@ import { readNodeKeys } from "../../shared/settings/directory-security.ts";
 import { parseDuration, showDuration } from "../../shared/syntax/duration.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import { authorityOf, CA_OPTION } from "../secrets/certificate-options.ts";
 import { createTokenFile, replaceTokenFile, type TokenFile } from "../secrets/token-file.ts";
 
 const ID = { id: { type: "string", describe: "the principal's id" } } as const;
@@ -58,10 +60,13 @@ export const keyCommand: Command = {
           type: "string",
           describe: "write the token to this new file of mode 0600, instead of printing it",
         },
+        cert: { type: "string", describe: "also write a client certificate with its key to this new file" },
+        ...CA_OPTION,
       },
       examples: [
         ["$0 key create --id web --role read-only --prefix app/", "allow reading the keys under app/"],
         ["$0 key create --id deploy --out deploy.key", "write the token to a file"],
+        ["$0 key create --id k8s --cert k8s.pem", "for a program that logs in with a certificate"],
         ["$0 key create --id legacy --format 1", "for a program that uses the client of 0.2.0"],
       ],
       run: create,
@@ -86,6 +91,11 @@ export const keyCommand: Command = {
           type: "string",
           describe: "write the token to this file of mode 0600, replacing the old one",
         },
+        cert: {
+          type: "string",
+          describe: "also write a client certificate to this file; older ones end with the old secret",
+        },
+        ...CA_OPTION,
       },
       examples: [
         ["$0 key rotate web --grace 1h", "allow an hour to distribute the new token"],
@@ -227,18 +237,25 @@ async function issue(
   const made = newToken(id, format);
   const token = formatToken(made);
   const out = run.args.optionalPath("out");
+  const cert = run.args.optionalPath("cert");
+  if (cert !== undefined && cert === out) throw usageError("--out and --cert need a file each");
+  const pem = cert && (await (await authorityOf(run)).forClient(id, keyTagOf(verifierOf(made))));
   const file = out === undefined ? undefined : await write(out, token);
+  let certFile: TokenFile | undefined;
   try {
+    if (cert && pem) certFile = await write(cert, pem.trimEnd());
     await withAdmin(run, (client) => tell(client, verifierOf(made)));
   } catch (error) {
     if (!(error instanceof KvdError && error.failure.outcome === "unknown")) {
       await file?.discard();
+      await certFile?.discard();
       throw error;
     }
     throw doubtful(error, { id, verb, file });
   }
   await file?.keep();
-  return tokenResult({ id, format, token, out, verb });
+  await certFile?.keep();
+  return tokenResult({ id, format, token, out, cert, verb });
 }
 
 interface Doubt {
@@ -267,18 +284,22 @@ interface Handed {
   readonly format: KeyFormat;
   readonly token: string;
   readonly out: string | undefined;
+  readonly cert: string | undefined;
   readonly verb: string;
 }
 
-function tokenResult({ id, format, token, out, verb }: Handed): Result {
+function tokenResult({ id, format, token, out, cert, verb }: Handed): Result {
   return {
     kind: "key",
-    json: { id, ...(out === undefined ? { token } : { file: out }) },
+    json: { id, ...(out === undefined ? { token } : { file: out }), ...(cert && { cert_file: cert }) },
     text: [
       out === undefined ? `${token}\n` : `${id}  ${verb}  token in ${out}\n`,
       out === undefined
         ? { note: `kvadm: ${id} ${verb}; this token is shown only once and is not stored\n` }
         : "",
+      cert === undefined
+        ? ""
+        : { note: `kvadm: its certificate and that certificate's key are in ${cert}\n` },
       format === 1
         ? {
             note: `kvadm: this key has format 1, so anyone with a backup can use it; once nodes and its clients run 0.3.0 or later: kvadm key rotate ${id} --format 2\n`,

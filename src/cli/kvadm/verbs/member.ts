@@ -25,6 +25,13 @@ import { changeMembers, type MemberResult, withGroupsOf } from "../members/membe
 import { knownMembers, memberLines, memberRows } from "../members/member-table.ts";
 import { awaitVote, memberOfView } from "../members/promotion-wait.ts";
 import { confirmHalfDone, type Replacement } from "../members/replacement.ts";
+import {
+  CA_OPTION,
+  certifiedHost,
+  furtherHostsOf,
+  HOST_OPTION,
+  optionalAuthorityOf,
+} from "../secrets/certificate-options.ts";
 
 const DRY_RUN = { type: "boolean", describe: "only show what would change" } as const;
 const WAIT = {
@@ -36,6 +43,9 @@ const FILE = {
   type: "string",
   describe: "where to write the file for kvd init, - for stdout [NAME.node, or NAME.join in a plain cluster]",
 } as const;
+
+const NO_CERTIFICATE =
+  "kvadm: the file has no certificate, because no ca.key lies beside your key file; for TLS, run kvadm cert renew --ca DIR once the node runs\n";
 
 const lsCommand: Command = {
   usage: "ls",
@@ -57,6 +67,8 @@ const addCommand: Command = {
   options: {
     learner: { type: "boolean", describe: "add it without a vote, until kvadm member promote" },
     file: FILE,
+    ...CA_OPTION,
+    ...HOST_OPTION,
     wait: WAIT,
     "dry-run": DRY_RUN,
   },
@@ -102,6 +114,8 @@ const replaceCommand: Command = {
   },
   options: {
     file: FILE,
+    ...CA_OPTION,
+    ...HOST_OPTION,
     wait: WAIT,
     yes: {
       type: "boolean",
@@ -238,6 +252,8 @@ async function addAndWriteFile(
   // A client with a token is talking to an encrypted cluster.
   const pair = (await tokenOf(run)) === undefined ? undefined : newKeyPair(new SystemRandom());
   const key = pair && { key: pair.publicKey };
+  // An unusable authority must stop the command before the membership changes.
+  const tls = pair && (await certificateFor(run, step));
   const view = await changeMembers(client.operator, { step: { ...step, ...key }, dryRun });
   warnOfUnreachable(run, view.membership.members);
   const member = memberOfView(view, step.name);
@@ -247,13 +263,21 @@ async function addAndWriteFile(
   }
   if (dryRun) return printResult(run, resultOf(view, { step, dryRun }));
   if (pair === undefined || equalBytes(member.key ?? EMPTY_BYTES, pair.publicKey))
-    return writeNodeFile(run, joinPlan(view, member, pair));
+    return writeNodeFile(run, { ...joinPlan(view, member, pair), ...tls });
   // The member was added earlier and only its first file has that private key, so register the new pair.
   const update = { kind: "update", name: step.name, key: pair.publicKey } as const;
-  await writeNodeFile(
-    run,
-    joinPlan(await changeMembers(client.operator, { step: update, dryRun }), member, pair),
-  );
+  const updated = await changeMembers(client.operator, { step: update, dryRun });
+  await writeNodeFile(run, { ...joinPlan(updated, member, pair), ...tls });
+}
+
+/** Empty if the operator has no authority. */
+async function certificateFor(
+  run: Run,
+  { name, address }: Pick<Member, "name" | "address">,
+): Promise<Pick<NodePlan, "tls">> {
+  const hosts = [certifiedHost(address.host), ...(furtherHostsOf(run) ?? [])];
+  const authority = await optionalAuthorityOf(run);
+  return authority === undefined ? {} : { tls: await authority.forNode(name, hosts) };
 }
 
 async function writeNodeFile(run: Run, plan: NodePlan): Promise<void> {
@@ -278,6 +302,7 @@ async function writeNodeFile(run: Run, plan: NodePlan): Promise<void> {
     text: [
       `${member.name} is a member without a vote, ${becomes(member)}\n`,
       `next, on its machine: ${init} --data-dir DIR, then kvd start\n`,
+      isSecret && plan.tls === undefined ? { note: NO_CERTIFICATE } : "",
     ],
   });
 }

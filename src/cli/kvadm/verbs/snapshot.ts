@@ -84,7 +84,7 @@ async function verify(run: Run): Promise<Result> {
 async function restore(run: Run): Promise<Result> {
   const file = run.args.text("file");
   const crypto = new SystemCrypto();
-  const { directory, name, identity, keys } = await newNodeOf(run);
+  const { directory, name, identity, keys, tls } = await newNodeOf(run);
   if (identity.joined !== undefined)
     throw usageError("--node-file: a node that joins a cluster gets its state from there");
   const restored = await reading(run, file, "restored", async (source) => {
@@ -92,7 +92,7 @@ async function restore(run: Run): Promise<Result> {
     const founding = restoredState(source, identity.genesis);
     try {
       const secrets = keys && formatNodeKeys(keys);
-      await initDataDirectory(directory, { ...identity, clusterId }, crypto, { founding, secrets });
+      await initDataDirectory(directory, { ...identity, clusterId }, crypto, { founding, secrets, tls });
     } catch (error) {
       throw dataDirectoryProblem(error);
     }

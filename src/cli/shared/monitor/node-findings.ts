@@ -22,6 +22,22 @@ const FULL_SOON_MS = 72 * 3_600_000;
 const SNAPSHOT_PERIODS_MAX = 20;
 /** A log longer than this many tails is being retained for a lagging member. */
 const LOG_TAILS_MAX = 3;
+const DAY_MS = 24 * 3_600_000;
+/** The warning about an authority comes earlier, because every client needs its new certificate. */
+const EXPIRIES = [
+  {
+    figure: "certificate_expiry_ms",
+    what: "its certificate",
+    soonMs: 30 * DAY_MS,
+    remedy: "kvadm cert renew; or replace the files that its settings name",
+  },
+  {
+    figure: "authority_expiry_ms",
+    what: "the certificate of its authority",
+    soonMs: 90 * DAY_MS,
+    remedy: "kvadm cert renew-authority, and the steps that it prints; or renew your own authority",
+  },
+];
 
 /** Finds the problems that a node's measurements show, if it reports any. */
 export function nodeFindings(member: Answered): readonly Finding[] {
@@ -35,6 +51,7 @@ export function nodeFindings(member: Answered): readonly Finding[] {
     ...filling(member, measures),
     ...oldSnapshot(member, measures),
     ...longLog(member, measures),
+    ...expiries(member, measures),
   ];
 }
 
@@ -166,6 +183,17 @@ function longLog({ name, status }: Answered, { settings }: NodeMeasures): readon
         "find the lagging member with kvadm status and start it; or run kvadm compact, and it will get a snapshot",
     },
   ];
+}
+
+function expiries({ name }: Answered, { figures, wallMs }: NodeMeasures): readonly Finding[] {
+  return EXPIRIES.flatMap(({ figure, what, soonMs, remedy }): readonly Finding[] => {
+    const leftMs = (figures.get(figure) ?? Number.POSITIVE_INFINITY) - wallMs;
+    if (leftMs > soonMs) return [];
+    const when = leftMs < 0 ? `expired ${roughly(-leftMs)} ago` : `expires in ${roughly(leftMs)}`;
+    const consequence =
+      "after that date, clients cannot connect over TLS; members, kvcli and the library are not affected";
+    return [{ severity: "warning", subject: name, evidence: `${what} ${when}`, consequence, remedy }];
+  });
 }
 
 const shown = (ms: number): string => (ms >= 10 ? ms.toFixed(0) : ms.toFixed(1));

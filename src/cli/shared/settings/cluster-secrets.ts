@@ -16,6 +16,7 @@ export const ADMIN_KEY_FILE = "admin.key";
 export interface ClusterSecrets {
   readonly clusterId: Uint8Array;
   readonly plans: readonly NodePlan[];
+  readonly founder: Token;
   /** The text of each file, by name. */
   readonly files: ReadonlyMap<string, string>;
 }
@@ -43,13 +44,13 @@ export function addedClusterSecrets(
   cluster: { readonly clusterId: Uint8Array; readonly genesis: Membership; readonly joined: Membership },
   taken: readonly string[],
   deps: { readonly crypto: Crypto; readonly random: Random },
-): ClusterSecrets & { readonly founder: Token } {
+): ClusterSecrets {
   const { members } = cluster.joined;
   const pairs = members.map(() => newKeyPair(deps.random));
   const memberKeys = new Map(members.map(({ id }, index) => [id, (pairs[index] as KeyPair).publicKey]));
   const founder = newToken(freeId(taken));
   const pairOf = (index: number): KeyPair | undefined => pairs[index];
-  return { ...secretsOf(cluster, members, { ...deps, founder, pairOf, memberKeys }), founder };
+  return secretsOf(cluster, members, { ...deps, founder, pairOf, memberKeys });
 }
 
 /** The plan for a node that joins a running cluster. `pair` is given if the cluster is encrypted. */
@@ -95,7 +96,7 @@ function secretsOf(
     plans.map((plan, index) => [nodeFileName(members[index] as Member), formatNodeFile(plan, crypto)]),
   );
   files.set(ADMIN_KEY_FILE, `${formatToken(token)}\n`);
-  return { clusterId: cluster.clusterId, plans, files };
+  return { clusterId: cluster.clusterId, plans, founder: token, files };
 }
 
 function freeId(taken: readonly string[]): string {

@@ -6,6 +6,7 @@ import { ProgramError } from "../program/program-error.ts";
 import { checkedPath } from "../syntax/path-text.ts";
 import type { LoadedConfig } from "./config.ts";
 import { flagOf, loadConfig, SETTING_KEYS, variableOf } from "./config.ts";
+import { mayHaveCertificate } from "./tls-config.ts";
 
 /** `--config` and a flag for every setting. */
 export const SETTING_OPTIONS: Readonly<Record<string, Options>> = {
@@ -30,7 +31,7 @@ export async function configOf(run: Run): Promise<LoadedConfig> {
       return value === undefined ? [] : [[key, value] as const];
     }),
   );
-  return loadConfig({ file, environment: terminal.environment, flags });
+  return loadConfig({ file, environment: terminal.environment, flags, mayHaveCertificate });
 }
 
 async function textOf(path: string): Promise<string> {

@@ -24,6 +24,7 @@ import { ProgramError } from "../program/program-error.ts";
 import { listenAddress } from "../syntax/listen-address.ts";
 import { pathFlaw } from "../syntax/path-text.ts";
 import { type HttpSetting, httpConfig, httpConflict } from "./http-config.ts";
+import type { TlsSetting } from "./tls-config.ts";
 
 /** The settings of one node. */
 export interface Config {
@@ -44,6 +45,7 @@ export interface Config {
   readonly tail: LogTailBounds;
   readonly snapshotPeriod: SnapshotPeriod;
   readonly space: SpaceLimits;
+  readonly tls: TlsSetting;
   /** Undefined when there is no HTTP interface. */
   readonly http: HttpSetting | undefined;
 }
@@ -131,6 +133,9 @@ const SETTINGS = {
   "snapshot.bytes": size().default("256MiB"),
   "disk.reserve": size().optional(),
   "disk.quota": size().optional(),
+  "tls.cert": pathOrOff("a file is needed"),
+  "tls.key": pathOrOff("a file is needed"),
+  "tls.ca": pathOrOff("a file is needed"),
   "http.listen": setting("IP:PORT or off is needed", (text) => {
     const address = listenAddress(text);
     return isOff(text) ? "off" : address && formatEndpoint(address);
@@ -163,6 +168,8 @@ export interface ConfigSources {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Values of flags by setting. */
   readonly flags: Readonly<Partial<Record<Key, string>>>;
+  /** Whether a data directory has a certificate from kvadm, or may get one. By default none has. */
+  readonly mayHaveCertificate?: (directory: string) => boolean;
 }
 
 interface Given {
@@ -204,7 +211,8 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
   problems.push(...unknownVariables(environment));
   if (problems.length > 0) throw configError(problems);
   const checked = z.object(SETTINGS).parse(values);
-  const conflict = listenConflict(checked) ?? httpConflict(checked);
+  const hasCertificate = checked["tls.cert"] !== undefined || sources.mayHaveCertificate?.(checked.data_dir);
+  const conflict = listenConflict(checked) ?? tlsConflict(checked) ?? httpConflict(checked, hasCertificate);
   if (conflict !== undefined) {
     const { key, rule } = conflict;
     const origin = settings.find((setting) => setting.key === key)?.origin ?? "default";
@@ -223,6 +231,15 @@ function listenConflict({
   const rule =
     "with security: plain kvd listens only on loopback (127.0.0.1 or ::1), because nothing is encrypted";
   return { key: "listen", rule };
+}
+
+function tlsConflict(checked: Checked): { readonly key: Key; readonly rule: string } | undefined {
+  const [cert, key] = [checked["tls.cert"], checked["tls.key"]];
+  if ((cert === undefined) === (key === undefined)) return undefined;
+  return {
+    key: cert === undefined ? "tls.cert" : "tls.key",
+    rule: "tls.cert and tls.key must be set together",
+  };
 }
 
 /** `KVD_SERVER_DATA_DIR` for `data_dir`. */
@@ -269,6 +286,7 @@ function toConfig(checked: Checked): Config {
       reserveBytes: sizeBytes(checked["disk.reserve"] ?? ""),
       quotaBytes: sizeBytes(checked["disk.quota"] ?? ""),
     },
+    tls: { cert: checked["tls.cert"], key: checked["tls.key"], ca: checked["tls.ca"] },
     http: httpConfig(checked),
   };
 }

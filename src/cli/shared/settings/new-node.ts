@@ -50,6 +50,8 @@ export interface NewNode {
   readonly identity: FoundingIdentity;
   /** Undefined for a plain node. */
   readonly keys: NodeKeys | undefined;
+  /** As in `NodePlan`. */
+  readonly tls?: string | undefined;
 }
 
 /** The node that NODE_OPTIONS describe, with a fresh incarnation. */
@@ -88,9 +90,9 @@ export async function newNodeOf(run: Run): Promise<NewNode> {
 
 /** The node that a plan describes, with a fresh incarnation. */
 export function nodeOf(plan: NodePlan, directory: string): NewNode {
-  const { keys, ...identity } = plan;
+  const { keys, tls, ...identity } = plan;
   const incarnation = new SystemRandom().bytes(INCARNATION_BYTES);
-  return { directory, name: plannedMember(plan).name, identity: { ...identity, incarnation }, keys };
+  return { directory, name: plannedMember(plan).name, identity: { ...identity, incarnation }, keys, tls };
 }
 
 const PLAN: InputKind = {

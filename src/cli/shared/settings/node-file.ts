@@ -13,7 +13,10 @@ import { KEYS_SCHEMA, keysBody, nodeKeysOf } from "./node-keys-text.ts";
 
 /** The format for joining a plain cluster, which earlier versions also read. */
 const FORMAT_PLAIN = 1;
-const FORMAT = 2;
+/** With keys. */
+const FORMAT_KEYS = 2;
+/** With a certificate too. Versions before 0.3.0 do not read it. */
+const FORMAT = 3;
 const CLUSTER_ID_BYTES = 32;
 const CHECK_BYTES = 8;
 
@@ -27,6 +30,8 @@ export interface NodePlan {
   readonly joined?: Membership;
   /** Undefined in a plain cluster. */
   readonly keys?: NodeKeys;
+  /** Its TLS key, certificate and authorities, as PEM. */
+  readonly tls?: string;
 }
 
 const fileSchema = z.strictObject({
@@ -36,22 +41,29 @@ const fileSchema = z.strictObject({
   genesis: z.string(),
   membership: z.string().optional(),
   keys: KEYS_SCHEMA.optional(),
+  tls: z.string().optional(),
   check: z.string(),
 });
 type Body = Omit<z.infer<typeof fileSchema>, "check">;
 
 /** The file's text. With keys in it, it is a secret. */
 export function formatNodeFile(plan: NodePlan, crypto: Crypto): string {
-  const { clusterId, genesis, joined, node, keys } = plan;
+  const { clusterId, genesis, joined, node, keys, tls } = plan;
   const body: Body = {
-    format: keys === undefined ? FORMAT_PLAIN : FORMAT,
+    format: formatOf(plan),
     cluster_id: toHex(clusterId),
     node: Number(node),
     genesis: toHex(encodeMembership(genesis)),
     ...(joined && { membership: toHex(encodeMembership(joined)) }),
     ...(keys && { keys: keysBody(keys) }),
+    ...(tls !== undefined && { tls }),
   };
   return headOf(plan) + stringify({ ...body, check: toHex(checkOf(body, crypto)) }, { lineWidth: 0 });
+}
+
+function formatOf({ keys, tls }: { readonly keys?: unknown; readonly tls?: unknown }): number {
+  if (tls !== undefined) return FORMAT;
+  return keys === undefined ? FORMAT_PLAIN : FORMAT_KEYS;
 }
 
 function headOf(plan: NodePlan): string {
@@ -74,10 +86,13 @@ function headOf(plan: NodePlan): string {
 
 /** The plan in a file's text. Throws an Error that says what is wrong with it. */
 export function parseNodeFile(text: string, crypto: Crypto): NodePlan {
-  const { check, ...body } = parseYaml(text, fileSchema, "the file of a node", [FORMAT_PLAIN, FORMAT]);
-  const { format, cluster_id, node, genesis, membership, keys } = body;
-  const isKnown = format === (keys === undefined ? FORMAT_PLAIN : FORMAT);
-  if (!isKnown) throw unknownFormat(format, FORMAT);
+  const { check, ...body } = parseYaml(text, fileSchema, "the file of a node", [
+    FORMAT_PLAIN,
+    FORMAT_KEYS,
+    FORMAT,
+  ]);
+  const { format, cluster_id, node, genesis, membership, keys, tls } = body;
+  if (format !== formatOf(body)) throw unknownFormat(format, FORMAT);
   const clusterId = bytesOf(cluster_id, "cluster_id");
   if (clusterId.length !== CLUSTER_ID_BYTES)
     throw new Error(`cluster_id: ${CLUSTER_ID_BYTES * 2} hexadecimal digits are needed`);
@@ -87,6 +102,7 @@ export function parseNodeFile(text: string, crypto: Crypto): NodePlan {
     node: nodeId(node),
     ...(membership !== undefined && { joined: membershipOf(membership, "membership") }),
     ...(keys && { keys: nodeKeysOf(keys) }),
+    ...(tls !== undefined && { tls }),
   };
   if (!equalBytes(checkOf(body, crypto), bytesOf(check, "check")))
     throw new Error("the checksum does not match: the file was changed; make it again");
@@ -108,9 +124,10 @@ export function isForExisting(plan: NodePlan): boolean {
 
 /** A checksum that detects manual edits and truncation. */
 function checkOf(body: Body, crypto: Crypto): Uint8Array {
-  const { node, cluster_id, genesis, membership, keys } = body;
+  const { node, cluster_id, genesis, membership, keys, tls } = body;
   const parts = [`${node}`, cluster_id, genesis, membership ?? "-"];
   if (keys !== undefined) parts.push(JSON.stringify(keys));
+  if (tls !== undefined) parts.push(tls);
   return crypto.sha256(new TextEncoder().encode(parts.join(" "))).subarray(0, CHECK_BYTES);
 }
 

@@ -1,6 +1,7 @@
 import { failure } from "../../../base/errors.ts";
 import { GROUP_ZERO, type Slot, slot } from "../../../base/ids.ts";
-import type { KeyChange, Request } from "../../../wire/request-messages.ts";
+import { KEY_BYTES } from "../../../base/seams.ts";
+import type { ChangeKeysRequest, Request } from "../../../wire/request-messages.ts";
 import type { Group } from "../../group.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { Groups } from "../../groups/groups.ts";
@@ -12,6 +13,7 @@ import { MemberChanges } from "./member-changes.ts";
 
 /** Packets that are sent to each member to measure the paths. */
 const MEASURING_PACKETS = 32;
+const NO_KEY = new Uint8Array(KEY_BYTES);
 
 type DataKind =
   | "mutate"
@@ -118,11 +120,12 @@ export class OperatorRequests {
     group.replies.answer(origin, { kind: "shortening", below: slot(Math.max(firstKept, chosen - keep)) });
   }
 
-  #changeKeys(origin: Origin, change: KeyChange): void {
+  #changeKeys(origin: Origin, change: ChangeKeysRequest["change"]): void {
     const { keyring } = this.#context;
     if (keyring === undefined)
       return this.#refuse(origin, "this node has no keys to rotate: its links are plain");
     try {
+      if (change.kind === "certificate") return this.#changeCertificate(origin, change.text);
       this.#context.replies.answer(origin, { kind: "keys-changed", publicKey: keyring.change(change) });
     } catch (error) {
       // Only the errors of system calls name one. All others are faults of kvd.
@@ -130,6 +133,14 @@ export class OperatorRequests {
       const message = `this node cannot save its keys, and keeps the old ones: ${error.message}`;
       this.#refuse(origin, `${message}; check its data directory, then run the command again`);
     }
+  }
+
+  #changeCertificate(origin: Origin, text: string): void {
+    const { certificates, replies } = this.#context;
+    if (certificates === undefined) return this.#refuse(origin, "this node keeps no certificate");
+    const refusal = text === "" ? undefined : certificates.install(text);
+    if (refusal !== undefined) return this.#refuse(origin, refusal);
+    replies.answer(origin, { kind: "keys-changed", publicKey: NO_KEY, certificates: certificates.read() });
   }
 
   #tellHash(origin: Origin, at: Slot): void {

@@ -3,6 +3,7 @@ import type { Failure } from "../../../base/errors.ts";
 import { LEASES_PAGE_MAX, RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../../base/limits.ts";
 import { encodeShape } from "../../../base/shape.ts";
 import { formatOfVerifier } from "../../../base/verifier.ts";
+import { keyTagOf } from "../../../kv/access/certified.ts";
 import { isWithin } from "../../../kv/access/key-access.ts";
 import { leaseOwner, mayRead, type Rights } from "../../../kv/access/rights.ts";
 import {
@@ -172,6 +173,7 @@ function principalsAnswer(source: ReadSource): ReplyBody {
         prefix,
         graceLeftMs: graceLeftMs === 0 ? undefined : graceLeftMs,
         format: formatOfVerifier(verifier),
+        keyTag: keyTagOf(verifier),
       };
     });
   return { kind: "principals", principals };

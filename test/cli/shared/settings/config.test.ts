@@ -57,6 +57,9 @@ t.test(
       "tail.bytes": "default",
       "snapshot.slots": "default",
       "snapshot.bytes": "default",
+      "tls.cert": "default",
+      "tls.key": "default",
+      "tls.ca": "default",
       "http.listen": "default",
       "http.auth": "default",
       "http.tls.cert": "default",
@@ -99,7 +102,7 @@ t.test("the settings of a section are found by flag, variable, section and whole
   t.match(errorOf(`${GOOD}http:\n  auth: none\n`), /one of off, token is needed/);
   t.match(
     errorOf(`${GOOD}http:\n  auth: token\n  listen: 0.0.0.0:7480\n`),
-    /kvd\.yaml:4: http\.auth: .*http\.tls\.cert/,
+    /kvd\.yaml:4: http\.auth: .*kvadm cert renew.*tls\.cert/,
   );
   t.match(errorOf(`${GOOD}http: off\n`), /'http' begins a section/);
 });
@@ -256,7 +259,10 @@ t.test("HTTP settings are checked with the default of http.auth", async (t) => {
   const everywhere = "data_dir: /d\nhttp.listen: 0.0.0.0:7480\n";
   const tls = "http.tls.cert: /c.pem\nhttp.tls.key: /k.pem\n";
   t.match(httpOf(load(everywhere + tls).config.http, true), { auth: "token" });
-  t.match(errorOf(everywhere), /^kvd\.yaml:2: http\.listen: http\.auth: token needs http\.tls\.cert/);
+  t.match(
+    errorOf(everywhere),
+    /^kvd\.yaml:2: http\.listen: a token must not go to another machine over plain HTTP/,
+  );
   t.match(errorOf(`${everywhere}${tls}security: plain\n`), /with http\.auth: off/);
   const { http } = load(`${everywhere}${tls}security: auto\n`).config;
   t.match(httpOf(http, true), { auth: "token" });

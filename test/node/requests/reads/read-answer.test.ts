@@ -1,4 +1,5 @@
 import t from "tap";
+import { keyTagOf } from "../../../../src/kv/access/certified.ts";
 import type { Operation } from "../../../../src/kv/command.ts";
 import { readAnswer } from "../../../../src/node/requests/reads/read-answer.ts";
 import { Bench } from "../../../kv/test-bench.ts";
@@ -46,6 +47,7 @@ t.test("reads return the remaining time of keys and leases", async (t) => {
 t.test("the list of principals has no verifiers", async (t) => {
   const bench = new Bench();
   const verifier = (seed: number) => new Uint8Array(32).fill(seed);
+  const keyOf = (seed: number) => ({ format: 1, keyTag: keyTagOf(verifier(seed)) });
   const operations: Operation[] = [
     { kind: "principal-create", id: "zoe", role: "admin", prefix: text(""), verifier: verifier(1) },
     { kind: "principal-create", id: "ada", role: "read-only", prefix: text("app/"), verifier: verifier(2) },
@@ -63,8 +65,8 @@ t.test("the list of principals has no verifiers", async (t) => {
   t.strictSame(readAnswer({ kind: "principals", ...READ }, source), {
     kind: "principals",
     principals: [
-      { id: "ada", role: "read-only", prefix: text("app/"), graceLeftMs: undefined, format: 1 },
-      { id: "zoe", role: "admin", prefix: text(""), graceLeftMs: 400, format: 1 },
+      { id: "ada", role: "read-only", prefix: text("app/"), graceLeftMs: undefined, ...keyOf(4) },
+      { id: "zoe", role: "admin", prefix: text(""), graceLeftMs: 400, ...keyOf(3) },
     ],
   });
 });

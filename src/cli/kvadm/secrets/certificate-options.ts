@@ -1,0 +1,73 @@
+import { existsSync } from "node:fs";
+import { isIP, isIPv6 } from "node:net";
+import { dirname, join } from "node:path";
+import { domainToASCII } from "node:url";
+import type { Run } from "../../shared/program/command.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { ProgramError, usageError } from "../../shared/program/program-error.ts";
+import { accessOf } from "../../shared/session/cluster-access.ts";
+import { parseDuration } from "../../shared/syntax/duration.ts";
+import { AUTHORITY_KEY_FILE, AUTHORITY_VALID_MS, Authority } from "./authority.ts";
+
+const HOST_NAME = /^(?:\*\.)?[\w-]{1,63}(?:\.[\w-]{1,63})*$/;
+
+export const CA_OPTION = {
+  ca: { type: "string", describe: "the directory of ca.crt and ca.key [that of your key file]" },
+} as const;
+
+export const HOST_OPTION = {
+  host: {
+    type: "string",
+    describe: "further names or IP addresses for the certificates, such as a load balancer's: HOST[,HOST...]",
+  },
+} as const;
+
+/** Where the authority's files are, or will be. */
+export async function authorityDirectoryOf(run: Run): Promise<string> {
+  const named = run.args.optionalPath("ca");
+  if (named !== undefined) return named;
+  const { keyFile } = await accessOf(run);
+  if (keyFile !== undefined) return dirname(keyFile[1]);
+  throw usageError("name the authority's directory with --ca, or the admin's key beside it with --key-file");
+}
+
+/** Undefined if `--ca` is absent and no authority lies beside the key file. */
+export async function optionalAuthorityOf(run: Run): Promise<Authority | undefined> {
+  const directory = await authorityDirectoryOf(run);
+  const isThere = run.args.has("ca") || existsSync(join(directory, AUTHORITY_KEY_FILE));
+  return isThere ? Authority.read(directory) : undefined;
+}
+
+export async function authorityOf(run: Run): Promise<Authority> {
+  const authority = await optionalAuthorityOf(run);
+  if (authority !== undefined) return authority;
+  const message =
+    `there is no ${AUTHORITY_KEY_FILE} in '${await authorityDirectoryOf(run)}': name the authority's directory ` +
+    "with --ca; if the cluster has none, run kvadm cert new-authority";
+  throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "no_authority" });
+}
+
+/** The value of `--valid`, if it is given. */
+export function validMsOf(run: Run): number | undefined {
+  const text = run.args.optionalText("valid");
+  if (text === undefined) return undefined;
+  return parseDuration(text, "--valid", { msMin: 1_000, msMax: 10 * AUTHORITY_VALID_MS });
+}
+
+/** The value of `--host`, if it is given. */
+export function furtherHostsOf(run: Run): readonly string[] | undefined {
+  const typed = run.args.optionalText("host")?.split(",");
+  return typed?.flatMap((part) => {
+    if (part.trim() === "") return [];
+    const host = certifiedHost(part.trim());
+    if (isIP(host) !== 0 || HOST_NAME.test(host)) return [host];
+    throw usageError(`--host: '${part}' is not a host name or an IP address; leave out any scheme and port`);
+  });
+}
+
+/** A host as clients compare it with a certificate: a name in ASCII and lower case, an address without its zone. */
+export function certifiedHost(host: string): string {
+  const bare = host.replace(/^\[(.*)\]$/, "$1");
+  if (isIPv6(bare)) return new URL(`http://[${bare.replace(/%.*/, "")}]`).hostname.slice(1, -1);
+  return (domainToASCII(bare) || bare).replace(/\.$/, "");
+}

@@ -1,0 +1,31 @@
+import { X509Certificate } from "node:crypto";
+
+const PEM_BLOCK = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
+
+/** The certificates of a PEM text, in their order. Throws if one is damaged. */
+export function certificatesIn(text: string): readonly X509Certificate[] {
+  return (text.match(PEM_BLOCK) ?? []).map((block) => new X509Certificate(block));
+}
+
+/** Milliseconds since 1970. */
+export function expiryMsOf(certificate: X509Certificate): number {
+  return Date.parse(certificate.validTo);
+}
+
+/** The day in UTC, such as `2031-05-17`. */
+export function expiryDayOf(certificate: X509Certificate): string {
+  return new Date(expiryMsOf(certificate)).toISOString().slice(0, 10);
+}
+
+export function isExpired(certificate: X509Certificate): boolean {
+  return expiryMsOf(certificate) < Date.now();
+}
+
+export function isSignedBy(certificate: X509Certificate, authority: X509Certificate): boolean {
+  return certificate.checkIssued(authority) && certificate.verify(authority.publicKey);
+}
+
+/** The host names and IP addresses that a certificate is valid for. */
+export function hostsOf({ subjectAltName = "" }: X509Certificate): readonly string[] {
+  return subjectAltName.split(", ").flatMap((entry) => /^(?:DNS|IP Address):(.+)$/.exec(entry)?.[1] ?? []);
+}
