@@ -142,7 +142,7 @@ export class Client {
     this.#system = system;
     this.#clock = system.clock;
     this.#rights = limits?.rights;
-    this.#dispatcher = limits?.dispatcher ?? new Dispatcher(options.endpoints, system, options.onlyEndpoints);
+    this.#dispatcher = limits?.dispatcher ?? new Dispatcher(options.endpoints, system, options);
     this.#writer = limits?.writer ?? new Writer(system.random.bytes(16), this.#dispatcher.time, system.clock);
     const { clock } = system;
     const [dispatcher, writer] = [this.#dispatcher, this.#writer];

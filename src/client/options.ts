@@ -19,6 +19,8 @@ export interface ClientOptions {
   readonly repeatableMs?: number;
   /** Contacts only these endpoints, which forward requests as needed. */
   readonly onlyEndpoints?: boolean;
+  /** Refuses keys of sharded prefixes with `bad_request`, so that all revisions that this client sees have one order. */
+  readonly onlyUnsharded?: boolean;
   /** For an encrypted cluster: a principal's token `ID.SECRET`, as `kvadm key create` prints it. */
   readonly key?: string;
   /** A file that contains only the token. It must not be world-readable. */

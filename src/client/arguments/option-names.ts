@@ -112,6 +112,7 @@ export const REQUEST_NAMES = REQUEST;
 export const CLIENT_NAMES: Names<ClientOptions> = {
   endpoints: true,
   onlyEndpoints: "flag",
+  onlyUnsharded: "flag",
   key: true,
   keyFile: true,
   timeoutMs: "timeout",

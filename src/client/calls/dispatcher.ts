@@ -11,6 +11,7 @@ import { encodeRequest } from "../../wire/client-codec.ts";
 import { routedPayload } from "../../wire/clients/shard-codec.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import { LINEARIZABLE } from "../../wire/request-messages.ts";
+import type { ClientOptions } from "../options.ts";
 import type { Call, CallOptions } from "./call.ts";
 import { backOffMs, newCall, PARKED, SETTLED, timeUp, verdict } from "./call.ts";
 import { ClusterTime } from "./cluster-time.ts";
@@ -40,6 +41,12 @@ const REDIRECTS_MAX = 2;
 /** With this many replica reads in one sweep, it is worth opening a link to every member. */
 const SPREAD_READS_MIN = 4;
 
+const SHARDED =
+  "this request touches a sharded prefix, and only unsharded keys are served here; " +
+  "narrow it, or use kvcli for those keys (kvadm shard ls lists the prefixes)";
+
+type Reach = Pick<ClientOptions, "onlyEndpoints" | "onlyUnsharded">;
+
 /** Sends each call to a node that can answer it, and retries until it is answered or times out. */
 export class Dispatcher implements LinksHandler {
   readonly directory: Directory;
@@ -49,6 +56,7 @@ export class Dispatcher implements LinksHandler {
   readonly #system: ClientSystem;
   readonly #random: Random;
   readonly #ticker: Ticker;
+  readonly #isOnlyUnsharded: boolean;
   /** By attempt id; an abandoned attempt stays until its call is settled. */
   readonly #attempts = new SerialMap<Call>();
   #parked: Call[] = [];
@@ -65,9 +73,9 @@ export class Dispatcher implements LinksHandler {
   /** The session's token: the highest applied slot in any answer. */
   token = 0 as Slot;
 
-  /** With `onlySeeds`, the client contacts only the seeds, and none of the nodes that they name. */
-  constructor(seeds: readonly Address[], system: ClientSystem, onlySeeds = false) {
-    this.directory = new Directory(seeds, onlySeeds);
+  constructor(seeds: readonly Address[], system: ClientSystem, reach: Reach = {}) {
+    this.directory = new Directory(seeds, reach.onlyEndpoints ?? false);
+    this.#isOnlyUnsharded = reach.onlyUnsharded ?? false;
     this.#system = system;
     this.#random = system.random;
     this.links = new Links({ directory: this.directory, time: this.time, handler: this }, system);
@@ -257,6 +265,9 @@ export class Dispatcher implements LinksHandler {
   #onFailure(call: Call, refusal: Failure, node: KnownNode): void {
     if (refusal.outcome === "unknown") call.isDoubtful = true;
     const isMoved = refusal.code === "moved";
+    // Such a client never fetches the map, so it sends everything to home, and home refuses what it does not have.
+    if (this.#isOnlyUnsharded && (isMoved || refusal.code === "cross_shard"))
+      return this.#fail(call, verdict(call, failure("bad_request", refusal.outcome, SHARDED)));
     const nowMs = this.#system.clock.nowMs();
     if (isMoved) this.#fetchMap(nowMs);
     if (

@@ -1,0 +1,26 @@
+import t from "tap";
+import { failure } from "../../../src/base/errors.ts";
+import { threeNodes } from "../world.ts";
+
+t.test("a client that is only for unsharded keys refuses the others, and does not follow them", async (t) => {
+  for (const code of ["moved", "cross_shard"] as const) {
+    const { world, nodes } = threeNodes();
+    const client = world.client({ onlyUnsharded: true });
+    await world.resolve(client.put("plain", "1"));
+    for (const node of nodes)
+      node.intercept = () => ({ kind: "failure", failure: failure(code, "not_applied", "elsewhere") });
+    const requests: (() => Promise<unknown>)[] = [
+      () => client.put("users/1", "1"),
+      () => client.get("users/1"),
+      () => client.range({ prefix: "users/" }),
+      () => client.deleteRange({ prefix: "users/" }),
+    ];
+    for (const request of requests) {
+      t.match(await world.resolve(request()).catch((error: unknown) => error), {
+        failure: { code: "bad_request", outcome: "not_applied", message: /touches a sharded prefix/ },
+      });
+    }
+    t.notOk(nodes.some(({ received }) => received.some(({ kind }) => kind === "map")));
+    client.close();
+  }
+});
