@@ -123,3 +123,13 @@ security: auto
   # tls:
   #   cert: /etc/kvd/http.pem
   #   key: /etc/kvd/http.key
+
+# The door for etcd's clients: gRPC and JSON on one port. It uses TLS if the node has a certificate.
+# etcd:
+  # Where it listens, such as 0.0.0.0:2379. Beyond loopback the node has to be encrypted and have a certificate.
+  # IP:PORT, or off; by default off.
+  # listen: off
+
+  # Where clients reach it, for those that ask for the members. Set it behind NAT.
+  # HOST:PORT; by default the address above, with this member's host in place of 0.0.0.0.
+  # advertise: n1.example.com:2379

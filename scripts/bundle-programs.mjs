@@ -9,7 +9,14 @@ import { rolldown } from "rolldown";
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const TARGET = join(ROOT, "build/programs/cli");
 const CACHE = join(ROOT, "build/code-cache");
-const ENTRIES = ["cli/kvd", "cli/kvcli", "cli/kvadm", "cli/kvcli/exec/held-guard", "daemon/state-worker"];
+const ENTRIES = [
+  "cli/kvd",
+  "cli/kvcli",
+  "cli/kvadm",
+  "cli/kvcli/exec/held-guard",
+  "daemon/state-worker",
+  "daemon/door-process",
+];
 /** A program started before this build may still load its old parts. `--package` keeps none of them. */
 const KEPT_MS = process.argv.includes("--package") ? 0 : 24 * 3600 * 1000;
 

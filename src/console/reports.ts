@@ -57,6 +57,8 @@ export interface MemberFigures {
   /** The size of log and state, such as `1.5M`. */
   readonly stored: string;
   readonly version: string;
+  /** The URL of its etcd door, or `down`. Absent if it has none. */
+  readonly door?: string | undefined;
 }
 
 export interface PathReport {

@@ -53,6 +53,8 @@ export interface DevOptions {
   readonly isEncrypted?: boolean;
   /** Whether to call `startTracing` before the nodes start. */
   readonly isTraced?: boolean;
+  /** Whether to call `openDoors`. A cluster that has doors keeps them. */
+  readonly hasDoors?: boolean;
   /** Further arguments of every `kvd start`. */
   readonly startArguments?: readonly string[];
 }
@@ -103,11 +105,13 @@ export class DevCluster {
     if (isEncrypted && cluster.keyFile === undefined)
       throw new MisuseError(`${dir} holds a plain cluster: use another directory, or remove it`);
     if (options.isTraced === true) cluster.startTracing();
+    if (options.hasDoors === true) await cluster.openDoors();
     const stopped = cluster.list().filter(({ state }) => state === "stopped");
     for (const { id } of stopped) cluster.start(id);
     await cluster.waitForLeader();
     // A majority can have a leader before the last node listens.
     await Promise.all(stopped.map(({ id }) => cluster.waitForAnswer(id)));
+    if (cluster.doorUrls().length > 0) await cluster.#waitForRevision();
     return cluster;
   }
 
@@ -137,7 +141,8 @@ export class DevCluster {
     const where = ["--endpoints", this.endpoints().join(","), "--timeout", `${READY_MS}ms`, ...key];
     await runToEnd("kvadm", ["member", "add", id, entry.endpoint, "--file", file, ...where]);
     await runToEnd("kvd", ["init", "--join", file, "--data-dir", entry.dir]);
-    this.#entries = [...this.#entries, entry];
+    const doors = this.doorUrls().length > 0 ? await freePorts(1, "tcp") : [];
+    this.#entries = [...this.#entries, { ...entry, ...(doors[0] && { etcd: `${HOST}:${doors[0]}` }) }];
     this.start(id);
   }
 
@@ -145,6 +150,29 @@ export class DevCluster {
   get keyFile(): string | undefined {
     const path = join(this.dir, SECRETS_DIRECTORY, "admin.key");
     return existsSync(path) ? path : undefined;
+  }
+
+  /** The paths of the authority's certificate, and of the admin's with its key. Undefined if the nodes have no TLS. */
+  get certificateFiles(): { readonly authority: string; readonly admin: string } | undefined {
+    const authority = join(this.dir, SECRETS_DIRECTORY, "ca.crt");
+    return existsSync(authority)
+      ? { authority, admin: join(this.dir, SECRETS_DIRECTORY, "admin.pem") }
+      : undefined;
+  }
+
+  /** Gives each node a port for its etcd door. Running nodes are stopped, because they open it only when they start. */
+  async openDoors(): Promise<void> {
+    if (this.doorUrls().length > 0) return;
+    await this.down();
+    const ports = await freePorts(this.#entries.length, "tcp");
+    this.#entries = this.#entries.map((entry, index) => ({ ...entry, etcd: `${HOST}:${ports[index]}` }));
+    writeState(this.dir, this.#entries);
+  }
+
+  /** The URL of every node's etcd door, such as `http://127.0.0.1:2379`. Empty if the cluster has no doors. */
+  doorUrls(): readonly string[] {
+    const scheme = this.certificateFiles === undefined ? "http" : "https";
+    return this.#entries.flatMap(({ etcd }) => (etcd === undefined ? [] : [`${scheme}://${etcd}`]));
   }
 
   /** While this directory exists, each node that starts appends its trace to `NAME.jsonl` in it. */
@@ -226,6 +254,7 @@ export class DevCluster {
     if (stateOf(entry.process) !== "stopped") throw new Error(`${id} is running already`);
     const own = ["--data-dir", entry.dir, "--listen", entry.endpoint, "--security", "auto"];
     if (existsSync(this.traceDir)) own.push("--trace", join(this.traceDir, `${id}.jsonl`));
+    if (entry.etcd !== undefined) own.push("--etcd-listen", entry.etcd);
     const args = ["start", ...own, "--http-listen", entry.http, ...this.#startArguments];
     const process = startDaemon(args, entry.log);
     this.#entries = this.#entries.map((other) => (other.id === id ? { ...entry, process } : other));
@@ -267,6 +296,11 @@ export class DevCluster {
         [id],
       ),
     );
+  }
+
+  /** The doors are about to spend the first revision. Doing it here means that the next write always gets the second. */
+  async #waitForRevision(): Promise<void> {
+    await this.#withClient((client) => client.ping(undefined, { timeoutMs: READY_MS }));
   }
 
   async #withClient<T>(use: (client: Client) => Promise<T>): Promise<T> {

@@ -11,6 +11,8 @@ export interface NodeEntry {
   readonly endpoint: string;
   /** `HOST:PORT` of its HTTP interface. */
   readonly http: string;
+  /** `HOST:PORT` of its etcd door, if it has one. */
+  readonly etcd?: string;
   readonly dir: string;
   readonly log: string;
   /** Undefined before the first start. */

@@ -80,6 +80,8 @@ export interface NodeOptions {
   readonly moved?: readonly MovedMember[];
   /** The settings that should be the same at all members, as `status` reports them. */
   readonly settings?: ReadonlyMap<string, string>;
+  /** Where etcd's clients reach this node, if it has a door. */
+  readonly doorUrl?: string | undefined;
 }
 
 /** How much is applied before a snapshot is replaced: until either is reached. */

@@ -2,8 +2,9 @@ import { GROUP_ZERO } from "../base/ids.ts";
 import { ELECTION_TIMEOUT_MS_MAX, MESSAGE_BYTES_MAX, TICK_MS } from "../base/limits.ts";
 import type { Address } from "../base/seams.ts";
 import type { PrincipalTable } from "../kv/access/principal.ts";
+import type { Principals } from "../kv/access/principals.ts";
 import type { ChangeRefusal } from "../paxos/membership/change-refusal.ts";
-import type { Membership } from "../paxos/membership/membership.ts";
+import type { Member, Membership } from "../paxos/membership/membership.ts";
 import type { Keyring } from "../transport/handshake/keyring.ts";
 import type { TransportService } from "../transport/service.ts";
 import type { NodeStatus } from "../wire/status-messages.ts";
@@ -152,6 +153,21 @@ export class KvdNode {
     const { state, time, queries } = this.#groups.home;
     const { principals } = state.machine;
     return { get: (id) => principals.get(id), timeMs: time.timeMs, ageMs: queries.ageMs };
+  }
+
+  /** What the etcd door needs besides the status. `isFull`: this node would refuse a write for lack of space. */
+  forDoor(): {
+    readonly members: readonly (Member & { readonly doorUrl: string | undefined })[];
+    readonly principals: Pick<Principals, "entries" | "changes">;
+    readonly isFull: boolean;
+  } {
+    const { roster, space } = this.#context;
+    const { disks } = this.#members;
+    return {
+      members: roster.members.map((member) => ({ ...member, doorUrl: disks.doorUrlOf(member.id) })),
+      principals: this.#groups.home.state.machine.principals,
+      isFull: space.refusal(GROUP_ZERO) !== undefined,
+    };
   }
 
   /** Where the other members reach this node; undefined while it is not a member. */

@@ -82,6 +82,8 @@ export interface NodeStatus {
   readonly peers: readonly PeerStatus[];
   /** Counters by name: datagrams dropped by reason and the like. */
   readonly counters: ReadonlyMap<string, number>;
+  /** Where etcd's clients reach the node, if it has a door. Only a status with measures has it. */
+  readonly doorUrl?: string;
   /** Absent from older nodes. */
   readonly measures?: NodeMeasures;
   /** The groups at this node, home first. Absent in a cluster that has only home. */

@@ -138,7 +138,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     // The types of the client's replies.
     files: ["src/wire/reply-messages.ts", "src/wire/status-messages.ts"],
     exceptions: {
-      "src/etcd/protocol/": { folders: [], outside: ["protobufjs/*", "node:*"] },
+      "src/etcd/protocol/": { folders: ["io"], outside: ["protobufjs/*", "node:*"] },
       // The door authenticates callers as the gateway does.
       "src/etcd/server/": { folders: ["io", "gateway"], outside: ["node:*"] },
     },

@@ -3,6 +3,7 @@ import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Address, Fatal, Random } from "../../base/seams.ts";
 import { isLoopback } from "../../client/calls/links.ts";
 import { formatEndpoint } from "../../client/endpoint-text.ts";
+import type { DoorSupervisor } from "../../daemon/door-supervisor.ts";
 import { allowHeapGrowth } from "../../daemon/engine-flags.ts";
 import type { HttpService, HttpServiceOptions } from "../../daemon/http-service.ts";
 import { isJournalStream } from "../../daemon/journal.ts";
@@ -50,6 +51,7 @@ import { ignoreRotation, stopSignal } from "../shared/program/signals.ts";
 import type { Config } from "../shared/settings/config.ts";
 import { configOf, SETTING_OPTIONS } from "../shared/settings/config-options.ts";
 import { keysOf, refuseLostKeys } from "../shared/settings/directory-security.ts";
+import { doorUrlOf, type EtcdConfig, etcdOf } from "../shared/settings/etcd-config.ts";
 import { type HttpConfig, httpOf } from "../shared/settings/http-config.ts";
 import { formatNodeKeys } from "../shared/settings/node-keys-text.ts";
 import { tlsOf } from "../shared/settings/tls-config.ts";
@@ -109,29 +111,29 @@ async function start(run: Run): Promise<ExitCode> {
   logWarnings(log);
   const random = new SystemRandom();
   const crypto = new SystemCrypto();
-  process.once("uncaughtException", (error) => {
-    records.flushTrace();
-    fatal("a broken invariant", error);
-  });
-  process.once("unhandledRejection", (error) => fatal("a broken invariant", error));
+  endOnBugs(records, fatal);
   const onStateLost: StorageDeps["onStateLost"] = (reason, remedy) =>
     log("warning", remedy === "rebuilt" ? "state_rebuilt" : "state_lost", { reason });
   const manager = openSdNotify(run.terminal.environment, process.pid);
   const report = manager === undefined ? undefined : new ServiceReport({ manager, clock, timers });
   const keys = keysOf(config);
   const httpConfig = httpOf(config.http, keys !== undefined, tlsOf(config));
+  const etcd = etcdOf(config.etcd, keys !== undefined, tlsOf(config));
   const certificates = new NodeCertificates(config, log);
   const storage = await openDirectory(config.data_dir, { timers, crypto, fatal, onStateLost });
   warnOfDamage(log, storage);
   const moved = parseMoved(readMovedMembers(config.data_dir));
-  const network = await bind(config, { storage, member: memberNow(storage, moved), keys, log });
+  const member = memberNow(storage, moved);
+  const network = await bind(config, { storage, member, keys, log });
   // Only requests and timers call these, and none comes before the node is created in this turn.
   const ofNode = askingLater(() => node);
   const localPrincipal = newLocalPrincipal(random);
   const key = keys && localPrincipal.key;
-  const http = await openHttp(httpConfig, { storage, network, log, ...ofNode, key, loop });
+  const { http, door } = await openPorts(httpConfig, etcd, { storage, network, log, ...ofNode, key, loop });
+  const settings = sharedSettings(config, { keys, http: httpConfig });
+  const machine = machineFigures(network, loop);
   const node = new KvdNode(
-    { ...config, version: VERSION, moved, settings: sharedSettings(config, { keys, http: httpConfig }) },
+    { ...config, version: VERSION, moved, settings, doorUrl: etcd && doorUrlOf(etcd, member.address) },
     {
       storage,
       marks: openMarks(config.data_dir),
@@ -144,7 +146,7 @@ async function start(run: Run): Promise<ExitCode> {
       crypto,
       ...records.open(storage.identity, { clock, crypto, log }),
       ...PATHS,
-      ...gauges(config.data_dir, machineFigures(network, loop), log),
+      ...gauges(config.data_dir, () => new Map([...machine(), ...(door?.figures ?? [])]), log),
       certificates,
       keys,
       localPrincipal,
@@ -158,16 +160,29 @@ async function start(run: Run): Promise<ExitCode> {
   const stop = Promise.race([stopSignal(), hangups]);
   allowHeapGrowth();
   node.start();
+  door?.attach(node);
   report?.listening(() => node.status());
   tellStart(log, ownMember(storage.identity), network.local);
   const signal = await stop;
   log("info", "stopping", { signal });
   report?.stopping();
-  await http?.close();
+  await Promise.all([http?.close(), door?.close()]);
   await node.stop();
+  return finish(lastWords);
+}
+
+function endOnBugs(records: NodeRecords, fatal: Fatal): void {
+  process.once("uncaughtException", (error) => {
+    records.flushTrace();
+    fatal("a broken invariant", error);
+  });
+  process.once("unhandledRejection", (error) => fatal("a broken invariant", error));
+}
+
+async function finish({ log, output, records }: LastWords): Promise<never> {
   await records.close();
   log("info", "stopped", {});
-  lastWords.output.handOver();
+  output.handOver();
   // All work is done, and a native storage thread must not delay the exit.
   process.exit(EXIT_CODES.done);
 }
@@ -308,19 +323,32 @@ function askingLater(node: () => KvdNode): Pick<HttpParts, "principals" | "statu
   };
 }
 
-/** Opens the HTTP port unless it is off. Any failure occurs before the node has sent a message. */
-async function openHttp(
-  config: HttpConfig | undefined,
+/**
+ * Opens the etcd door and the HTTP port, unless they are off. Any failure occurs before the node has sent a message.
+ * Their code is loaded late: HTTP is a third of kvd, and neither `init` nor a node without it needs it.
+ */
+async function openPorts(
+  http: HttpConfig | undefined,
+  etcd: EtcdConfig | undefined,
   { storage, network, loop, ...options }: HttpParts,
-): Promise<HttpService | undefined> {
-  if (config === undefined) return undefined;
+): Promise<{ readonly http: HttpService | undefined; readonly door: DoorSupervisor | undefined }> {
+  const address = reachable(network.local);
+  let door: DoorSupervisor | undefined;
   try {
+    if (etcd !== undefined) {
+      const { DoorSupervisor } = await import("../../daemon/door-supervisor.ts");
+      door = new DoorSupervisor({ config: etcd, address, key: options.key }, new SystemTimers(), options.log);
+      await door.open();
+    }
+    if (http === undefined) return { http, door };
     const node = ownMember(storage.identity).name;
-    // Loaded late: it is a third of kvd's code, and neither `init` nor a node without HTTP needs it.
     const { openHttpService } = await import("../../daemon/http-service.ts");
-    const address = reachable(network.local);
-    return await openHttpService(config, { ...options, node, address, loopDelays: loop.histogram });
+    return {
+      http: await openHttpService(http, { ...options, node, address, loopDelays: loop.histogram }),
+      door,
+    };
   } catch (error) {
+    await door?.close();
     network.close();
     await storage.close();
     throw error;

@@ -6,7 +6,7 @@ import { groupFindings } from "../../cli/shared/monitor/group-findings.ts";
 import type { GroupSurvey, SurveyedGroup } from "../../cli/shared/monitor/group-survey.ts";
 import { groupName, isSharded } from "../../cli/shared/monitor/group-survey.ts";
 import { groupState, shardCount } from "../../cli/shared/monitor/group-table.ts";
-import { formatBytes } from "../../cli/shared/monitor/status-table.ts";
+import { doorOf, formatBytes } from "../../cli/shared/monitor/status-table.ts";
 import { memberNamed, type Surveyed, votersOf } from "../../cli/shared/monitor/survey.ts";
 import { showDuration } from "../../cli/shared/syntax/duration.ts";
 import type { ClusterReport, GroupReport, MemberReport } from "../../console/reports.ts";
@@ -96,6 +96,7 @@ function memberReport(
       syncP99Ms: rates?.syncTimes.p99Ms,
       stored: formatBytes(status.logBytes + status.stateBytes),
       version: status.version,
+      ...(status.doorUrl !== undefined && { door: doorOf(status) }),
     },
     paths: (status?.peers ?? []).map(({ name: to, up, rttMs, loss }) => ({ to, up, rttMs, loss })),
   };

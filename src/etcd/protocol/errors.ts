@@ -69,7 +69,8 @@ export function etcdError(name: KnownError): EtcdError {
 }
 
 /** A bad request for which etcd has no text of its own. */
-export const invalid = (reason: string): EtcdError => new EtcdError("InvalidArgument", `kvd: ${reason}`);
+export const invalid = (reason: string, options?: ErrorOptions): EtcdError =>
+  new EtcdError("InvalidArgument", `kvd: ${reason}`, options);
 
 export const isEtcdError = (error: unknown, name: KnownError): boolean =>
   error instanceof EtcdError && error.message === KNOWN[name][1];

@@ -2,6 +2,7 @@ import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } f
 import { unescape as percentDecoded } from "node:querystring";
 import type { ConnectionOptions } from "node:tls";
 import { assert } from "../../base/assert.ts";
+import { SystemTimers } from "../../io/system-timers.ts";
 import { decode, encodeFrame, type MessageName } from "./codec.ts";
 import { EtcdError, GRPC_CODES } from "./errors.ts";
 import { FrameReader } from "./frames.ts";
@@ -96,7 +97,10 @@ export class GrpcClient {
     const cancel = (): void => responses.abandon(new EtcdError("Canceled", "the call was cancelled"));
     if (timeoutMs !== undefined) {
       const late = `${this.#url} did not answer within ${timeoutMs} ms`;
-      stream.setTimeout(timeoutMs, () => responses.abandon(new EtcdError("DeadlineExceeded", late)));
+      const timer = new SystemTimers().after(timeoutMs, () =>
+        responses.abandon(new EtcdError("DeadlineExceeded", late)),
+      );
+      stream.once("close", () => timer.cancel());
     }
     if (signal?.aborted) cancel();
     signal?.addEventListener("abort", cancel);

@@ -131,6 +131,27 @@ const GROUP_FIGURES: readonly Figure<GroupStatus & { readonly node: string }>[] 
 ];
 
 /**
+ * The figures of the etcd door; a node without one has none of these series. With a `label`, `figure` is the beginning of
+ * several names, and the rest becomes the label's value.
+ */
+const DOOR_FIGURES = [
+  { figure: "etcd_up", name: "up", help: "1 while the etcd door listens" },
+  { figure: "etcd_restarts", name: "restarts_total", help: "times that the door ended unexpectedly" },
+  { figure: "etcd_connections", name: "connections", help: "open connections" },
+  {
+    figure: "etcd_dropped_connections",
+    name: "dropped_connections_total",
+    help: "connections over the limit",
+  },
+  { figure: "etcd_open_calls", name: "open_calls", help: "calls and streams under way" },
+  { figure: "etcd_held_bytes", name: "held_bytes", help: "bytes of the requests and responses under way" },
+  { figure: "etcd_rss_bytes", name: "resident_memory_bytes", help: "memory of the door's process" },
+  { figure: "etcd_cpu_ms", name: "cpu_seconds_total", help: "processor time of the door's process" },
+  { figure: "etcd_calls_", name: "calls_total", help: "calls, by method", label: "method" },
+  { figure: "etcd_failures_", name: "failures_total", help: "failed calls, by gRPC's code", label: "code" },
+];
+
+/**
  * Families of counters: the beginning of a counter's name decides its family, and the rest becomes the
  * label's value. The counters of the log are in FIGURES.
  */
@@ -186,6 +207,7 @@ export function nodeMetrics(status: NodeStatus): Promise<string> {
     else new Gauge({ name, help, registers }).set(value(status));
   }
   addExpiries(registry, status);
+  addDoor(registry, status);
   addGroups(registry, status);
   addPeers(registry, status);
   addCounters(registry, status);
@@ -206,6 +228,27 @@ function addExpiries(registry: Registry, { measures }: NodeStatus): void {
   ] as const) {
     const ms = measures?.figures.get(figure);
     if (ms !== undefined) gauge.set({ of }, ms / 1000);
+  }
+}
+
+function addDoor(registry: Registry, { measures }: NodeStatus): void {
+  for (const { figure, name, help, label } of DOOR_FIGURES) {
+    // Without a label, prom-client would report 0 for a node that has no door.
+    if (label === undefined && measures?.figures.has(figure) !== true) continue;
+    const described = {
+      name: `kvd_etcd_${name}`,
+      help,
+      labelNames: label ? [label] : [],
+      registers: [registry],
+    };
+    const metric = name.endsWith("_total") ? new Counter(described) : new Gauge(described);
+    for (const [key, value] of measures?.figures ?? []) {
+      if (!key.startsWith(figure)) continue;
+      metric.inc(
+        label ? { [label]: key.slice(figure.length) } : {},
+        key.endsWith("_ms") ? value / 1000 : value,
+      );
+    }
   }
 }
 

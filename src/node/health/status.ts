@@ -56,13 +56,14 @@ export class Status {
 
   /** The same with all that is measured. */
   measured(group: Group): NodeStatus {
-    const { founding } = this.#context;
+    const { founding, options } = this.#context;
+    const { doorUrl } = options;
     const groups = this.#groups;
     const measures = this.#context.measures.report({
       isFounded: founding.reason === undefined,
       isSnapshotPaused: groups.home.snapshots.isPaused,
     });
-    const status = { ...this.of(group), measures };
+    const status = { ...this.of(group), measures, ...(doorUrl !== undefined && { doorUrl }) };
     return groups.map.groups.length === 0 ? status : { ...status, groups: groups.statuses };
   }
 

@@ -32,10 +32,14 @@ interface PeerDisk {
   readonly witnesses: Map<GroupId, Witness>;
   isUnsaved: boolean;
   /** Its hello on the last link that came up in this process; undefined before the first. */
-  met: { readonly isCopy: boolean; readonly knowsBindings: boolean } | undefined;
+  met:
+    | { readonly isCopy: boolean; readonly knowsBindings: boolean; readonly doorUrl: string | undefined }
+    | undefined;
 }
 
-type Context = Pick<NodeContext, "identity" | "roster" | "commits" | "storage" | "marks" | "random">;
+type Context = Pick<NodeContext, "identity" | "roster" | "commits" | "storage" | "marks" | "random"> & {
+  readonly options: Pick<NodeContext["options"], "doorUrl">;
+};
 
 /** Why a member is not let in. */
 export type PeerRefusal =
@@ -155,10 +159,16 @@ export class PeerDisks {
   }
 
   /** A link to the process that said this hello is up. */
-  onUp({ node, nonce, isCopy, knowsBindings }: PeerHello): void {
+  onUp({ node, nonce, isCopy, knowsBindings, doorUrl }: PeerHello): void {
     const disk = this.#diskOf(node);
     disk.startNonce ??= nonce.slice();
-    disk.met = { isCopy, knowsBindings: knowsBindings === true };
+    disk.met = { isCopy, knowsBindings: knowsBindings === true, doorUrl };
+  }
+
+  /** The URL of a member's etcd door, by its last hello. */
+  doorUrlOf(node: NodeId): string | undefined {
+    const { identity, options } = this.#context;
+    return node === identity.node ? options.doorUrl : this.#disks.get(node)?.met?.doorUrl;
   }
 
   /** The identity of a member is on disk: from now on its messages count. */
@@ -212,7 +222,7 @@ export class PeerDisks {
 
   /** The hello of this node to a member. It says what this node has seen of the member's disk. */
   helloTo(node: NodeId): PeerHello {
-    const { identity } = this.#context;
+    const { identity, options } = this.#context;
     const { witnesses } = this.#diskOf(node);
     const home = witnesses.get(GROUP_ZERO);
     return {
@@ -227,6 +237,7 @@ export class PeerDisks {
       witnessEnd: home?.end ?? 0,
       groupWitnesses: [...witnesses.values()].filter((witness) => witness !== home),
       knowsBindings: true,
+      ...(options.doorUrl !== undefined && { doorUrl: options.doorUrl }),
       isCopy: this.#isCopy && this.unmet.length > 0,
     };
   }

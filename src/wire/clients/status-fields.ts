@@ -81,6 +81,7 @@ export function statusField(body: kvd.StatusReply): NodeStatus {
     ...identityPart(body),
     ...logPart(body),
     ...healthPart(body),
+    ...(body.doorUrl !== "" && { doorUrl: textField(body.doorUrl, TEXT_CHARACTERS_MAX, "URL") }),
     ...(body.groups.length === 0 ? {} : { groups: body.groups.map(groupStatusField) }),
     ...(measures === null || measures === undefined ? {} : { measures: measuresField(measures) }),
   };

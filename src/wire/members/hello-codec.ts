@@ -122,6 +122,7 @@ function readPeerHello(reader: protobuf.Reader): PeerHello {
     })),
     isCopy: body.isCopy,
     ...(body.knowsBindings && { knowsBindings: true }),
+    ...(body.doorUrl !== "" && { doorUrl: textField(body.doorUrl, MESSAGE_CHARACTERS_MAX, "URL") }),
   };
 }
 

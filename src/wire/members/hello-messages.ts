@@ -31,6 +31,8 @@ export interface PeerHello {
   readonly isCopy: boolean;
   /** Absent for a node before 0.3.0, which ignores the bindings of a batch. */
   readonly knowsBindings?: true;
+  /** Where etcd's clients reach the sender, if it has a door. */
+  readonly doorUrl?: string;
 }
 
 /** A client's first message. An empty `clusterId` accepts any cluster. */

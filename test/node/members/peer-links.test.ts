@@ -78,6 +78,7 @@ function harness(records: readonly PeerRecord[] = []) {
     fakeContext({
       identity,
       roster,
+      options: {},
       commits: { addPeer: (record) => remembered.push(record) },
       random: { bytes: () => new Uint8Array(8).fill(9) },
       storage: { peers: records },

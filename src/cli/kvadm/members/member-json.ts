@@ -45,6 +45,7 @@ export function jsonMember({
     start_count: node.startCount,
     damaged: node.damaged,
     version: node.version,
+    ...(node.doorUrl !== undefined && { etcd_url: node.doorUrl }),
     alarms: node.alarms,
     voters: node.voters,
     peers: node.peers.map((peer) => ({

@@ -49,6 +49,7 @@ export const devCommand: Command = {
         ...DIR,
         ...NODES,
         ...ENCRYPTED,
+        etcd: { type: "boolean", describe: "also serve etcd's clients; restarts nodes that do not yet" },
         trace: {
           type: "boolean",
           describe: "record traces for kvlab view in DIR/traces, until that directory is removed",
@@ -56,6 +57,7 @@ export const devCommand: Command = {
       },
       examples: [
         ['eval "$($0 dev up)"', "start it and point kvcli at it"],
+        ['eval "$($0 dev up --etcd)"', "point etcdctl at it too"],
         ["$0 dev up --dir /tmp/five -n 5", "start a second cluster"],
       ],
       run: up,
@@ -151,18 +153,38 @@ function chaos(run: Run): Promise<Result> {
 }
 
 async function up(run: Run): Promise<Result> {
-  const cluster = await DevCluster.up(wantedOf(run)).catch(explainMisuse);
+  const cluster = await DevCluster.up({ ...wantedOf(run), hasDoors: run.args.flag("etcd") }).catch(
+    explainMisuse,
+  );
+  const doors = cluster.doorUrls();
   const key = cluster.keyFile === undefined ? {} : { key_file: cluster.keyFile };
   return {
     kind: "dev",
-    json: { dir: cluster.dir, endpoints: cluster.endpoints(), urls: cluster.urls(), ...key },
+    json: {
+      dir: cluster.dir,
+      endpoints: cluster.endpoints(),
+      urls: cluster.urls(),
+      ...key,
+      ...(doors.length > 0 && { etcd_urls: doors }),
+    },
     text: [
       `export KVD_ENDPOINTS=${cluster.endpoints().join(",")}\n`,
       `export KVD_URL=${cluster.urls()[0]}\n`,
       cluster.keyFile === undefined ? "" : `export KVD_KEY_FILE=${cluster.keyFile}\n`,
+      etcdctlExports(cluster),
       { note: `# the console: ${cluster.urls()[0]}/\n` },
     ],
   };
+}
+
+/** The endpoints have no scheme, because Node's HTTP/2 refuses the URL that etcdctl 3.4 would send as its authority. */
+function etcdctlExports(cluster: DevCluster): string {
+  const endpoints = cluster.doorUrls().map((url) => new URL(url).host);
+  if (endpoints.length === 0) return "";
+  const files = cluster.certificateFiles;
+  const tls =
+    files === undefined ? [] : [`CACERT=${files.authority}`, `CERT=${files.admin}`, `KEY=${files.admin}`];
+  return [`ENDPOINTS=${endpoints.join(",")}`, ...tls].map((line) => `export ETCDCTL_${line}\n`).join("");
 }
 
 async function list(run: Run): Promise<Result> {

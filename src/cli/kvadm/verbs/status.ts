@@ -5,7 +5,7 @@ import { pause } from "../../../io/system-timers.ts";
 import { disagreements } from "../../shared/monitor/findings.ts";
 import { type GroupSurvey, groupsInUse, surveyGroups } from "../../shared/monitor/group-survey.ts";
 import { groupTable, jsonGroups } from "../../shared/monitor/group-table.ts";
-import { statusTable } from "../../shared/monitor/status-table.ts";
+import { doorOf, statusTable } from "../../shared/monitor/status-table.ts";
 import {
   bestInformed,
   leaderNameOf,
@@ -108,6 +108,7 @@ function verdictOn({ members, groups }: Seen): {
   const troubles = members.flatMap(({ name, status, reachedBy }) => {
     if (reachedBy !== undefined) return [`this host cannot reach ${name}`];
     if (status === undefined) return [`${name} does not answer`];
+    if (doorOf(status) === "down") return [`the etcd door of ${name} is down`];
     return status.alarms.length === 0 ? [] : [`${name} has an alarm`];
   });
   if (troubles.length === 0) return { verdict: "healthy", reason: `${leading}, and every member answers` };

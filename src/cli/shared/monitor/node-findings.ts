@@ -51,6 +51,7 @@ export function nodeFindings(member: Answered): readonly Finding[] {
     ...filling(member, measures),
     ...oldSnapshot(member, measures),
     ...longLog(member, measures),
+    ...endedDoor(member, measures),
     ...expiries(member, measures),
   ];
 }
@@ -194,6 +195,23 @@ function expiries({ name }: Answered, { figures, wallMs }: NodeMeasures): readon
       "after that date, clients cannot connect over TLS; members, kvcli and the library are not affected";
     return [{ severity: "warning", subject: name, evidence: `${what} ${when}`, consequence, remedy }];
   });
+}
+
+function endedDoor({ name }: Answered, { figures }: NodeMeasures): readonly Finding[] {
+  const restarts = figures.get("etcd_restarts") ?? 0;
+  if (restarts === 0) return [];
+  const isUp = figures.get("etcd_up") === 1;
+  const times = restarts === 1 ? "once" : `${restarts} times`;
+  return [
+    {
+      severity: isUp ? "advice" : "warning",
+      subject: name,
+      evidence: `its etcd door has ended ${times} since the node started, and is ${isUp ? "up again" : "down"}`,
+      consequence:
+        "etcd's clients lose their connections, and have to use another member until the door is back",
+      remedy: "on its host: journalctl -u kvd | grep etcd_ended gives the reason",
+    },
+  ];
 }
 
 const shown = (ms: number): string => (ms >= 10 ? ms.toFixed(0) : ms.toFixed(1));

@@ -26,11 +26,16 @@ const HEADER = [
 export function statusTable(members: readonly Surveyed[], columns?: number): string {
   const leader = leaderOf(members)?.status;
   const newest = Math.max(0, ...members.map(({ status }) => status?.chosen ?? 0));
-  return formatTable(
-    HEADER,
-    members.map((member) => row(member, leader, newest)),
-    columns,
-  );
+  const rows = members.map((member) => row(member, leader, newest));
+  const doors = members.map(({ status }) => status && doorOf(status));
+  if (doors.every((door) => door === undefined)) return formatTable(HEADER, rows, columns);
+  const withDoors = rows.map((cells, index) => cells.toSpliced(-1, 0, doors[index] ?? "-"));
+  return formatTable(HEADER.toSpliced(-1, 0, "ETCD"), withDoors, columns);
+}
+
+/** The URL of a node's etcd door, or `down`. Undefined if it has none. */
+export function doorOf({ doorUrl, measures }: NodeStatus): string | undefined {
+  return measures?.figures.get("etcd_up") === 0 ? "down" : doorUrl;
 }
 
 function row(member: Surveyed, leader: NodeStatus | undefined, newest: number): readonly string[] {

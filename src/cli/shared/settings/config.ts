@@ -23,6 +23,7 @@ import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";
 import { listenAddress } from "../syntax/listen-address.ts";
 import { pathFlaw } from "../syntax/path-text.ts";
+import { type EtcdSetting, etcdConflict, etcdSetting } from "./etcd-config.ts";
 import { type HttpSetting, httpConfig, httpConflict } from "./http-config.ts";
 import type { TlsSetting } from "./tls-config.ts";
 
@@ -48,6 +49,8 @@ export interface Config {
   readonly tls: TlsSetting;
   /** Undefined when there is no HTTP interface. */
   readonly http: HttpSetting | undefined;
+  /** Undefined when there is no etcd door. */
+  readonly etcd: EtcdSetting | undefined;
 }
 
 /** Reads a scalar as text, whatever its YAML type. `read` returns undefined if the text breaks `rule`. */
@@ -102,6 +105,12 @@ const endpoint = (rule: string) =>
     return address && formatEndpoint(address);
   });
 
+const endpointOrOff = () =>
+  setting("IP:PORT or off is needed", (text) => {
+    const address = listenAddress(text);
+    return isOff(text) ? "off" : address && formatEndpoint(address);
+  });
+
 const LEVEL_NAMES = { warn: "warning", err: "error" } as const;
 
 const SECURITY = ["encrypted", "plain", "auto"] as const;
@@ -136,13 +145,16 @@ const SETTINGS = {
   "tls.cert": pathOrOff("a file is needed"),
   "tls.key": pathOrOff("a file is needed"),
   "tls.ca": pathOrOff("a file is needed"),
-  "http.listen": setting("IP:PORT or off is needed", (text) => {
-    const address = listenAddress(text);
-    return isOff(text) ? "off" : address && formatEndpoint(address);
-  }).default("127.0.0.1:7480"),
+  "http.listen": endpointOrOff().default("127.0.0.1:7480"),
   "http.auth": choice(["off", "token"], { no: "off", false: "off", "0": "off" }).optional(),
   "http.tls.cert": pathOrOff("a file is needed"),
   "http.tls.key": pathOrOff("a file is needed"),
+  "etcd.listen": endpointOrOff().default("off"),
+  // The members tell each other this address in a hello, which has to fit one datagram.
+  "etcd.advertise": setting("HOST:PORT is needed", (text) => {
+    const address = /^[^/]{1,255}:\d+$/.test(text) ? parseEndpoint(text) : undefined;
+    return address && formatEndpoint(address);
+  }).optional(),
 } as const;
 
 type Key = keyof typeof SETTINGS;
@@ -212,7 +224,11 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
   if (problems.length > 0) throw configError(problems);
   const checked = z.object(SETTINGS).parse(values);
   const hasCertificate = checked["tls.cert"] !== undefined || sources.mayHaveCertificate?.(checked.data_dir);
-  const conflict = listenConflict(checked) ?? tlsConflict(checked) ?? httpConflict(checked, hasCertificate);
+  const conflict =
+    listenConflict(checked) ??
+    tlsConflict(checked) ??
+    httpConflict(checked, hasCertificate) ??
+    etcdConflict(checked);
   if (conflict !== undefined) {
     const { key, rule } = conflict;
     const origin = settings.find((setting) => setting.key === key)?.origin ?? "default";
@@ -288,6 +304,7 @@ function toConfig(checked: Checked): Config {
     },
     tls: { cert: checked["tls.cert"], key: checked["tls.key"], ca: checked["tls.ca"] },
     http: httpConfig(checked),
+    etcd: etcdSetting(checked),
   };
 }
 

@@ -43,6 +43,9 @@ export function Members({ members }: { readonly members: readonly MemberReport[]
               <strong class={`swatch ${colourOf(name, members)}`}>{name}</strong>{" "}
               <small class="muted">{figures?.version}</small>
               <p class="muted">{endpoint}</p>
+              {figures?.door !== undefined && (
+                <p class={figures.door === "down" ? "title critical" : "muted"}>etcd: {figures.door}</p>
+              )}
             </th>
             <td class="role">
               <span class={`pill ${TONES[role] ?? "warning"}`}>{role}</span>

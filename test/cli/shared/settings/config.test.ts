@@ -64,6 +64,8 @@ t.test(
       "http.auth": "default",
       "http.tls.cert": "default",
       "http.tls.key": "default",
+      "etcd.listen": "default",
+      "etcd.advertise": "default",
     });
   },
 );

@@ -1,0 +1,25 @@
+import type { Address } from "../base/seams.ts";
+import type { EtcdConfig } from "../cli/shared/settings/etcd-config.ts";
+import type { NodeView } from "../etcd/server/local-node.ts";
+import type { Log } from "../node/log.ts";
+
+export interface DoorSetup {
+  readonly config: EtcdConfig;
+  /** The node's UDP address. */
+  readonly address: Address;
+  /** The token with which the door authenticates to its node. Undefined for a plain node. */
+  readonly key: string | undefined;
+}
+
+/** What a node sends to the process of its etcd door. */
+export type ToDoor =
+  | { readonly kind: "open"; readonly setup: DoorSetup }
+  /** Answers `look`. */
+  | { readonly kind: "view"; readonly view: NodeView }
+  | { readonly kind: "close" };
+
+export type FromDoor =
+  | { readonly kind: "listening" }
+  | { readonly kind: "failed"; readonly code: "bind" | "tls"; readonly reason: string }
+  | { readonly kind: "look"; readonly figures: ReadonlyMap<string, number> }
+  | { readonly kind: "log"; readonly line: Parameters<Log> };

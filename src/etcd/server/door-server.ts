@@ -1,0 +1,107 @@
+import type { Address, Timer } from "../../base/seams.ts";
+import type { TlsPair } from "../../gateway/server.ts";
+import { pause } from "../../io/system-timers.ts";
+import type { Door } from "../protocol/service.ts";
+import { Callers } from "./callers.ts";
+import { Calls } from "./calls.ts";
+import { FirstRevision } from "./first-revision.ts";
+import { Listener } from "./listener.ts";
+import { LocalNode, type NodeView } from "./local-node.ts";
+import { openServices } from "./services.ts";
+
+/** How often the door looks at its node, and at the deadlines of its calls. */
+const TICK_MS = 500;
+/** How long a check of health may take: most probes give up after about a second. */
+const PROBE_MS = 900;
+/** How long a door that stops waits for the calls that are under way. */
+const STOP_MS = 1_000;
+const STOP_POLL_MS = 10;
+
+export interface DoorOptions {
+  /** The node's UDP address. */
+  readonly address: Address;
+  /** Whether the cluster is encrypted. Then each caller needs a principal. */
+  readonly hasKeys: boolean;
+  readonly tls: TlsPair | undefined;
+  readonly askNode: () => Promise<NodeView>;
+  /** Gets each error that is a bug. */
+  readonly onFault: (error: unknown) => void;
+}
+
+/** The etcd door of one node. This class assembles the parts, and starts and stops them. */
+export class DoorServer {
+  readonly #door: Door;
+  readonly #address: Address;
+  readonly #node: LocalNode;
+  readonly #firstRevision: FirstRevision;
+  readonly #callers: Callers;
+  readonly #calls: Calls;
+  readonly #listener: Listener;
+  #ticking: Timer | undefined;
+
+  constructor(door: Door, options: DoorOptions) {
+    const { clock, timers, client } = door;
+    const node = new LocalNode(options.askNode, clock);
+    const firstRevision = new FirstRevision(client, node);
+    const callers = new Callers(door, node, options);
+    const services = openServices(door, node, callers);
+    const calls = new Calls({ services, callers, node, firstRevision, clock, onFault: options.onFault });
+    this.#listener = new Listener(options.tls, timers, {
+      calls,
+      illness: (isLocal) => this.#illness(isLocal),
+    });
+    this.#door = door;
+    this.#address = options.address;
+    this.#node = node;
+    this.#firstRevision = firstRevision;
+    this.#callers = callers;
+    this.#calls = calls;
+  }
+
+  /** Counts and sizes for the node's status. */
+  get figures(): ReadonlyMap<string, number> {
+    return new Map([...this.#listener.figures, ...this.#calls.figures]);
+  }
+
+  /** Rejects with the system's error. */
+  async listen(address: Address): Promise<void> {
+    await this.#listener.listen(address);
+    this.#ticking = this.#door.timers.every(TICK_MS, () => this.#tick());
+    this.#tick();
+  }
+
+  renewTls(pair: TlsPair): void {
+    this.#listener.renewTls(pair);
+  }
+
+  /** Ends the streams, and gives the other calls a moment to finish. */
+  async close(): Promise<void> {
+    this.#ticking?.cancel();
+    this.#calls.stop();
+    this.#listener.close();
+    for (let waitedMs = 0; this.#calls.count > 0 && waitedMs < STOP_MS; waitedMs += STOP_POLL_MS)
+      await pause(STOP_POLL_MS);
+    this.#callers.close();
+  }
+
+  #tick(): void {
+    void this.#node.look();
+    // If this fails, the next tick tries again, and each call reports the reason.
+    if (!this.#firstRevision.isSpent) this.#firstRevision.spend().catch(() => undefined);
+    this.#calls.sweep();
+  }
+
+  async #illness(isLocal: boolean): Promise<string | undefined> {
+    const { client } = this.#door;
+    try {
+      await client.ping(this.#address, { timeoutMs: PROBE_MS });
+      if (isLocal) return undefined;
+      if (this.#node.isLeaderless) return "RAFT NO LEADER";
+      await client.principals({ endpoint: this.#address, timeoutMs: PROBE_MS });
+      if (!this.#firstRevision.isSpent) await this.#firstRevision.spend();
+      return this.#node.view?.isFull ? "ALARM NOSPACE" : undefined;
+    } catch {
+      return "RANGE ERROR: the node cannot serve a read";
+    }
+  }
+}

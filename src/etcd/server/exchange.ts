@@ -1,0 +1,45 @@
+import type { Readable, Writable } from "node:stream";
+import type { Fields, MessageName } from "../protocol/codec.ts";
+import type { EtcdError } from "../protocol/errors.ts";
+import type { Method } from "../protocol/schema.ts";
+import type { Peer } from "./callers.ts";
+
+/** Turns the bytes of a call into requests. Its methods throw an `EtcdError`. */
+export interface RequestReader {
+  /** The bytes that were pushed and not yet taken as requests. */
+  readonly heldBytes: number;
+  push(chunk: Buffer): void;
+  /** The next request, if it is complete. */
+  next(): unknown;
+}
+
+/** One call as its transport sees it, which is gRPC or JSON over HTTP/1.1. */
+export interface Exchange {
+  readonly method: Method<MessageName>;
+  readonly peer: Peer;
+  readonly token: string | undefined;
+  /** Whether the caller would rather fail than wait for a leader. */
+  readonly needsLeader: boolean;
+  readonly timeoutMs: number | undefined;
+  readonly input: Readable;
+  /** Emits `close` when the exchange is over, for whichever reason. */
+  readonly output: Writable;
+  reader(messageBytesMax: number): RequestReader;
+  /** The request of a call that has sent no bytes; undefined if that is an error. */
+  readonly emptyRequest: unknown;
+  encode(response: Fields): Buffer;
+  /** Sends a response of a stream. False: wait until `output` emits `drain`. */
+  write(bytes: Buffer): boolean;
+  /** Ends the call with its only response, with an error, or as a stream that is complete. */
+  end(last: Buffer | EtcdError | undefined): void;
+  /** Ends the call at once, and drops what the caller has not read. */
+  destroy(): void;
+}
+
+const UNIT_MS = { H: 3_600_000, M: 60_000, S: 1_000, m: 1, u: 1e-3, n: 1e-6 };
+
+/** Reads the header `grpc-timeout`. A malformed one sets no deadline. */
+export function timeoutMsOf(header: string | string[] | undefined): number | undefined {
+  if (typeof header !== "string" || !/^\d{1,10}[HMSmun]$/.test(header)) return undefined;
+  return Number.parseInt(header, 10) * UNIT_MS[header.slice(-1) as keyof typeof UNIT_MS];
+}

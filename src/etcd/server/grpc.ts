@@ -1,0 +1,144 @@
+import {
+  constants,
+  type IncomingHttpHeaders,
+  type OutgoingHttpHeaders,
+  type ServerHttp2Stream,
+} from "node:http2";
+import { decode, encodeFrame, type Fields, type MessageName } from "../protocol/codec.ts";
+import { EtcdError, GRPC_CODES } from "../protocol/errors.ts";
+import { FrameReader } from "../protocol/frames.ts";
+import { METHODS } from "../protocol/messages.generated.ts";
+import type { Method } from "../protocol/schema.ts";
+import type { Peer } from "./callers.ts";
+import type { Calls } from "./calls.ts";
+import { type Exchange, type RequestReader, timeoutMsOf } from "./exchange.ts";
+import { PARTS_MAX } from "./limits.ts";
+import { unimplemented } from "./unimplemented.ts";
+
+const BY_PATH = new Map(METHODS.map((method) => [method.path, method]));
+const HEADERS = { ":status": 200, "content-type": "application/grpc" };
+const WITH_TRAILERS = { waitForTrailers: true, sendDate: false };
+const OK = { "grpc-status": "0" };
+const ignore = (): void => {};
+
+/** Serves one stream of HTTP/2 as a gRPC call. */
+export function serveGrpc(
+  stream: ServerHttp2Stream,
+  headers: IncomingHttpHeaders,
+  peer: Peer,
+  calls: Calls,
+): void {
+  // A reset by the caller also closes the stream, and that ends the call.
+  stream.on("error", ignore);
+  const path = headers[":path"] ?? "";
+  const method = BY_PATH.get(path);
+  if (headers["content-type"]?.startsWith("application/grpc") !== true)
+    refuse(stream, {
+      ":status": 415,
+      "grpc-message": "HTTP/2 carries only gRPC here; use HTTP/1.1 for JSON",
+    });
+  else if (method === undefined) refuse(stream, { ...HEADERS, ...statusOf(unimplemented(path)) });
+  else calls.serve(new GrpcExchange(stream, headers, peer, method));
+}
+
+/** Answers with headers alone. Node then resets the stream if the caller is still sending. */
+function refuse(stream: ServerHttp2Stream, headers: OutgoingHttpHeaders): void {
+  if (stream.closed || stream.destroyed) return;
+  stream.respond(headers, { endStream: true });
+  stream.close();
+  stream.resume();
+}
+
+function statusOf({ code, message }: EtcdError): OutgoingHttpHeaders {
+  // gRPC percent-encodes all but printable ASCII.
+  const text = message.replaceAll(/[^ -$&-~]+/g, (run) =>
+    Buffer.from(run).toString("hex").replaceAll(/../g, "%$&"),
+  );
+  return { "grpc-status": GRPC_CODES.indexOf(code), "grpc-message": text };
+}
+
+class GrpcExchange implements Exchange {
+  readonly method: Method<MessageName>;
+  readonly peer: Peer;
+  readonly token: string | undefined;
+  readonly needsLeader: boolean;
+  readonly timeoutMs: number | undefined;
+  readonly input: ServerHttp2Stream;
+  readonly output: ServerHttp2Stream;
+  readonly emptyRequest = undefined;
+  readonly #encoding: string | undefined;
+
+  constructor(
+    stream: ServerHttp2Stream,
+    headers: IncomingHttpHeaders,
+    peer: Peer,
+    method: Method<MessageName>,
+  ) {
+    this.method = method;
+    this.peer = peer;
+    this.token = headers["token"]?.toString() || headers.authorization || undefined;
+    this.needsLeader = headers["hasleader"] === "true";
+    this.timeoutMs = timeoutMsOf(headers["grpc-timeout"]);
+    this.input = stream;
+    this.output = stream;
+    this.#encoding = headers["grpc-encoding"]?.toString();
+  }
+
+  reader(messageBytesMax: number): RequestReader {
+    return new GrpcReader(new FrameReader(messageBytesMax, this.#encoding), this.method.request);
+  }
+
+  encode(response: Fields): Buffer {
+    return encodeFrame(this.method.response, response);
+  }
+
+  write(bytes: Buffer): boolean {
+    const stream = this.output;
+    if (stream.closed || stream.destroyed) return false;
+    if (!stream.headersSent) stream.respond(HEADERS, WITH_TRAILERS);
+    return stream.write(bytes);
+  }
+
+  end(last: Buffer | EtcdError | undefined): void {
+    const stream = this.output;
+    // Node keeps a stream open for as long as it has unread bytes.
+    if (stream.readableFlowing !== true) stream.removeAllListeners("readable").resume();
+    if (stream.closed || stream.destroyed) return;
+    const isError = last instanceof EtcdError;
+    const status = isError ? statusOf(last) : OK;
+    if (!stream.headersSent) {
+      if (isError) return refuse(stream, { ...HEADERS, ...status });
+      stream.respond(HEADERS, WITH_TRAILERS);
+    }
+    stream.on("wantTrailers", () => stream.sendTrailers(status));
+    stream.end(isError ? undefined : last);
+  }
+
+  destroy(): void {
+    this.output.close(constants.NGHTTP2_CANCEL);
+    this.output.destroy();
+  }
+}
+
+class GrpcReader implements RequestReader {
+  readonly #frames: FrameReader;
+  readonly #name: MessageName;
+
+  constructor(frames: FrameReader, name: MessageName) {
+    this.#frames = frames;
+    this.#name = name;
+  }
+
+  get heldBytes(): number {
+    return this.#frames.heldBytes;
+  }
+
+  push(chunk: Buffer): void {
+    this.#frames.push(chunk);
+  }
+
+  next(): unknown {
+    const bytes = this.#frames.next();
+    return bytes && decode(this.#name, bytes, PARTS_MAX);
+  }
+}

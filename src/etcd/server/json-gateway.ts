@@ -1,0 +1,209 @@
+import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
+import { emptyMessage, type Fields, type MessageName } from "../protocol/codec.ts";
+import { EtcdError, etcdError, GRPC_CODES, type GrpcCode, invalid } from "../protocol/errors.ts";
+import { fromJson, toJson } from "../protocol/json-codec.ts";
+import { METHODS } from "../protocol/messages.generated.ts";
+import type { Method } from "../protocol/schema.ts";
+import type { Peer } from "./callers.ts";
+import type { Calls } from "./calls.ts";
+import { type Exchange, type RequestReader, timeoutMsOf } from "./exchange.ts";
+import { PARTS_MAX } from "./limits.ts";
+import { ETCD_VERSION } from "./member-services.ts";
+import { unimplemented } from "./unimplemented.ts";
+
+const BY_PATH = new Map(METHODS.flatMap((method) => method.jsonPaths.map((path) => [path, method] as const)));
+const JSON_TYPE = { "Content-Type": "application/json" };
+
+const HTTP_STATUSES: Partial<Record<GrpcCode, number>> = {
+  InvalidArgument: 400,
+  OutOfRange: 400,
+  Unauthenticated: 401,
+  PermissionDenied: 403,
+  NotFound: 404,
+  Canceled: 408,
+  AlreadyExists: 409,
+  Aborted: 409,
+  FailedPrecondition: 412,
+  ResourceExhausted: 429,
+  Unimplemented: 501,
+  Unavailable: 503,
+  DeadlineExceeded: 504,
+};
+
+export interface JsonOptions {
+  readonly calls: Calls;
+  /** Resolves to what is wrong, or to undefined. `isLocal` asks only whether the node answers. */
+  readonly illness: (isLocal: boolean) => Promise<string | undefined>;
+}
+
+/** Serves one request of HTTP/1.1: a method below `/v3`, the version, or a check of health. */
+export function serveJson(
+  request: IncomingMessage,
+  response: ServerResponse,
+  peer: Peer,
+  options: JsonOptions,
+): void {
+  const [path = "", query = ""] = (request.url ?? "").split("?");
+  const below = /^\/v3(?:alpha|beta)?(\/.*)$/.exec(path)?.[1];
+  const method = BY_PATH.get(below ?? "");
+  // Any web page could otherwise write to a door on loopback.
+  if (request.headers.origin !== undefined)
+    refuse(response, new EtcdError("PermissionDenied", "kvd: the etcd door does not serve web pages"));
+  else if (path === "/version")
+    answer(response, 200, { etcdserver: ETCD_VERSION, etcdcluster: ETCD_VERSION.replace(/\d+$/, "0") });
+  else if (path === "/health" || path === "/readyz" || path === "/livez")
+    void options.illness(path === "/livez" || query.includes("serializable=true")).then((reason) => {
+      answer(response, reason === undefined ? 200 : 503, {
+        health: `${reason === undefined}`,
+        reason: reason ?? "",
+      });
+    });
+  else if (below === undefined)
+    refuse(response, new EtcdError("NotFound", "kvd: the etcd door has only /v3, /version and /health"));
+  else if (method === undefined) refuse(response, unimplemented(path));
+  else if (request.method !== "POST") refuse(response, new EtcdError("Unimplemented", "kvd: use POST"), 405);
+  else options.calls.serve(new JsonExchange(request, response, peer, method));
+}
+
+function answer(response: ServerResponse, status: number, json: unknown): void {
+  response.writeHead(status, JSON_TYPE).end(JSON.stringify(json));
+}
+
+function refuse(
+  response: ServerResponse,
+  { code, message }: EtcdError,
+  status = HTTP_STATUSES[code] ?? 500,
+): void {
+  answer(response, status, { error: message, code: GRPC_CODES.indexOf(code), message });
+}
+
+class JsonExchange implements Exchange {
+  readonly method: Method<MessageName>;
+  readonly peer: Peer;
+  readonly token: string | undefined;
+  readonly needsLeader: boolean;
+  readonly timeoutMs: number | undefined;
+  readonly input: IncomingMessage;
+  readonly output: ServerResponse;
+  readonly emptyRequest: Fields;
+
+  constructor(request: IncomingMessage, response: ServerResponse, peer: Peer, method: Method<MessageName>) {
+    const { headers } = request;
+    this.method = method;
+    this.peer = peer;
+    this.token = headers.authorization || undefined;
+    this.needsLeader = headers["grpc-metadata-hasleader"] === "true";
+    this.timeoutMs = timeoutMsOf(headers["grpc-timeout"]);
+    this.input = request;
+    this.output = response;
+    this.emptyRequest = emptyMessage(method.request);
+  }
+
+  reader(messageBytesMax: number): RequestReader {
+    // Base64 needs four bytes for three.
+    return new JsonReader(this.method.request, 1.5 * messageBytesMax);
+  }
+
+  encode(response: Fields): Buffer {
+    const json = JSON.stringify(toJson(this.method.response, response));
+    return Buffer.from(this.method.streams === "none" ? json : `{"result":${json}}\n`);
+  }
+
+  /** Some clients take each chunk for one response. */
+  write(bytes: Buffer): boolean {
+    if (!this.output.headersSent) this.output.writeHead(200, JSON_TYPE);
+    return this.output.write(bytes);
+  }
+
+  end(last: Buffer | EtcdError | undefined): void {
+    const response = this.output;
+    // The rest of the request is dropped, so that a caller which is still sending gets to read the answer.
+    this.input.removeAllListeners("readable").resume();
+    if (!(last instanceof EtcdError)) {
+      if (!response.headersSent) response.writeHead(200, JSON_TYPE);
+      response.end(last);
+    } else if (this.method.streams === "none") refuse(response, last);
+    else {
+      const status = HTTP_STATUSES[last.code] ?? 500;
+      const error = {
+        grpc_code: GRPC_CODES.indexOf(last.code),
+        http_code: status,
+        message: last.message,
+        http_status: STATUS_CODES[status],
+      };
+      if (!response.headersSent) response.writeHead(status, JSON_TYPE);
+      response.end(`${JSON.stringify({ error })}\n`);
+    }
+  }
+
+  destroy(): void {
+    this.output.destroy();
+  }
+}
+
+const [SPACE, QUOTE, BACKSLASH, OPEN, CLOSE] = [0x20, 0x22, 0x5c, 0x7b, 0x7d];
+
+/** Finds the ends of JSON objects that follow each other, which JSON.parse cannot do. */
+class JsonReader implements RequestReader {
+  heldBytes = 0;
+  readonly #name: MessageName;
+  readonly #bytesMax: number;
+  /** The beginning of the next object, which was scanned, and the bytes after that. */
+  #scanned: Buffer[] = [];
+  #rest: Buffer = Buffer.alloc(0);
+  #depth = 0;
+  #place: "outside" | "string" | "escape" = "outside";
+
+  constructor(name: MessageName, bytesMax: number) {
+    this.#name = name;
+    this.#bytesMax = bytesMax;
+  }
+
+  push(chunk: Buffer): void {
+    this.#rest = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
+    this.heldBytes += chunk.length;
+  }
+
+  next(): unknown {
+    if (this.#depth === 0 && !this.#findStart()) return undefined;
+    const end = this.#findEnd();
+    this.#scanned.push(this.#rest.subarray(0, end));
+    this.#rest = this.#rest.subarray(end);
+    if (this.heldBytes - this.#rest.length > this.#bytesMax) throw etcdError("requestTooLarge");
+    if (this.#depth > 0) return undefined;
+    const text = Buffer.concat(this.#scanned).toString();
+    [this.#scanned, this.heldBytes] = [[], this.#rest.length];
+    return fromJson(this.#name, parsed(text), PARTS_MAX);
+  }
+
+  /** Drops white space. True if an object begins. */
+  #findStart(): boolean {
+    const start = this.#rest.findIndex((byte) => byte > SPACE);
+    this.#rest = this.#rest.subarray(start === -1 ? this.#rest.length : start);
+    this.heldBytes = this.#rest.length;
+    if (start !== -1 && this.#rest[0] !== OPEN) throw invalid("the request must be a JSON object");
+    return start !== -1;
+  }
+
+  /** The position after the object, or the end of the bytes if it goes on. */
+  #findEnd(): number {
+    const bytes = this.#rest;
+    for (let at = 0; at < bytes.length; at++) {
+      const byte = bytes[at];
+      if (this.#place === "escape") this.#place = "string";
+      else if (byte === QUOTE) this.#place = this.#place === "string" ? "outside" : "string";
+      else if (this.#place === "string") this.#place = byte === BACKSLASH ? "escape" : "string";
+      else if (byte === OPEN) this.#depth++;
+      else if (byte === CLOSE && --this.#depth === 0) return at + 1;
+    }
+    return bytes.length;
+  }
+}
+
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw invalid("the request is not valid JSON", { cause: error });
+  }
+}

@@ -1,0 +1,21 @@
+/** etcd's own limit for a gRPC message: 1.5 MiB of data, and 512 KiB for what surrounds them. */
+export const MESSAGE_BYTES_MAX = 2 * 2 ** 20;
+/** A method that needs no principal has only small requests. */
+export const OPEN_MESSAGE_BYTES_MAX = 4096;
+/** The compares and operations of one request together. That is far more than a transaction may run. */
+export const PARTS_MAX = 20_000;
+/** A Kubernetes API server opens about 200. */
+export const CONNECTIONS_MAX = 8192;
+/** Open calls of all connections together. One stream can carry any number of watches. */
+export const CALLS_MAX = 16_384;
+/** The requests that are being received, and the responses that are being built or have not been read yet. */
+export const HELD_BYTES_MAX = 512 * 2 ** 20;
+
+/** How long a new connection may take for its handshake, and an HTTP request for its head. */
+export const OPENING_MS = 10_000;
+/** How long a caller may take to send a request that it has begun, or to read a response. */
+export const STALL_MS = 60_000;
+/** How long a request to the store may take. etcd gives up after the same time. */
+export const REQUEST_MS = 7_000;
+/** How long the node may lack a leader before calls that ask for one end. An election takes far less. */
+export const LEADERLESS_MS = 3_000;

@@ -1,0 +1,169 @@
+import { once } from "node:events";
+import { createServer as createHttpServer, type Server as HttpServer } from "node:http";
+import { createServer as createHttp2Server, type ServerHttp2Session, type ServerOptions } from "node:http2";
+import { createServer, type Socket } from "node:net";
+import { createServer as createTlsServer, TLSSocket, type Server as TlsServer } from "node:tls";
+import type { Address, Timers } from "../../base/seams.ts";
+import { refuseConnection } from "../../gateway/access/connection-refusal.ts";
+import { clientSubjectOf, type TlsPair } from "../../gateway/server.ts";
+import type { Peer } from "./callers.ts";
+import { serveGrpc } from "./grpc.ts";
+import { type JsonOptions, serveJson } from "./json-gateway.ts";
+import { CALLS_MAX, CONNECTIONS_MAX, HELD_BYTES_MAX, OPENING_MS } from "./limits.ts";
+
+const TLS_HANDSHAKE = 0x16;
+/** HTTP/2 begins with `PRI`, and no method of HTTP/1.1 that the door serves begins with these two bytes. */
+const HTTP2_START = "PR";
+/** The system probes a connection that was silent for this long, and so finds one whose other end is gone. */
+const KEEP_ALIVE_MS = 30_000;
+const IDLE_HTTP_MS = 300_000;
+const CONNECTION_WINDOW_BYTES = 2 ** 20;
+
+const HTTP2_OPTIONS: ServerOptions & { streamResetBurst: number; streamResetRate: number } = {
+  // The door's own limits come first, because they refuse with an error that etcd's clients know.
+  maxSessionMemory: (2 * HELD_BYTES_MAX) / 1e6,
+  settings: { maxConcurrentStreams: 2 * CALLS_MAX, maxHeaderListSize: 16 * 1024 },
+  // Go's clients reset each call that they give up. Node's default closes a connection at 33 resets a second.
+  streamResetBurst: 2 * CALLS_MAX,
+  streamResetRate: 1_000,
+};
+
+/** The door's port. It tells gRPC from JSON by ALPN under TLS, and otherwise by the first bytes. */
+export class Listener {
+  readonly #options: JsonOptions;
+  readonly #timers: Timers;
+  readonly #port = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS });
+  readonly #tls: TlsServer | undefined;
+  readonly #http: HttpServer;
+  readonly #sockets = new Set<Socket>();
+  readonly #sessions = new Set<ServerHttp2Session>();
+  #dropped = 0;
+
+  constructor(tls: TlsPair | undefined, timers: Timers, options: JsonOptions) {
+    this.#options = options;
+    this.#timers = timers;
+    this.#port.maxConnections = CONNECTIONS_MAX;
+    this.#port.on("connection", (socket) => this.#accept(socket)).on("drop", () => this.#dropped++);
+    this.#http = this.#openHttp();
+    this.#tls = tls && this.#openTls(tls);
+  }
+
+  get figures(): readonly (readonly [string, number])[] {
+    return [
+      ["etcd_connections", this.#sockets.size],
+      ["etcd_dropped_connections", this.#dropped],
+    ];
+  }
+
+  /** Rejects with the system's error. */
+  async listen({ host, port }: Address): Promise<void> {
+    await once(this.#port.listen({ host, port, backlog: 4096 }), "listening");
+    // Such as running out of file descriptors, which costs only the connection that was being accepted.
+    this.#port.on("error", () => this.#dropped++);
+    // Node begins to watch for slow heads at this event.
+    this.#http.emit("listening");
+  }
+
+  /** Later connections get this certificate. */
+  renewTls(pair: TlsPair): void {
+    this.#tls?.setSecureContext(pair);
+  }
+
+  /** Takes no more connections, and tells the callers to go elsewhere. Calls that are under way go on. */
+  close(): void {
+    this.#port.close();
+    this.#http.closeIdleConnections();
+    for (const session of this.#sessions) session.close();
+  }
+
+  #accept(socket: Socket): void {
+    this.#sockets.add(socket);
+    const opening = this.#timers.after(OPENING_MS, () => socket.destroy());
+    socket.on("error", () => socket.destroy());
+    socket.once("close", () => {
+      opening.cancel();
+      this.#sockets.delete(socket);
+    });
+    const onReadable = (): void => {
+      const start: Buffer | null = socket.read(HTTP2_START.length);
+      if (start === null) return;
+      socket.off("readable", onReadable);
+      if (start.length < HTTP2_START.length) return void socket.destroy();
+      socket.unshift(start);
+      opening.cancel();
+      this.#route(socket, start);
+    };
+    socket.on("readable", onReadable);
+  }
+
+  #route(socket: Socket, start: Buffer): void {
+    const isTls = start[0] === TLS_HANDSHAKE;
+    if (this.#tls === undefined) {
+      if (isTls) socket.destroy();
+      else if (start.toString("latin1") === HTTP2_START) this.#serveHttp2(socket);
+      else this.#http.emit("connection", socket);
+    } else if (isTls) this.#tls.emit("connection", socket);
+    else refuseConnection(Object.assign(new Error(), { code: "ERR_SSL_HTTP_REQUEST" }), socket, this.#timers);
+  }
+
+  #openTls(pair: TlsPair): TlsServer {
+    const server = createTlsServer({
+      ...pair,
+      // Without an authority of its own, Node would accept the certificates of public ones.
+      requestCert: pair.ca !== undefined,
+      // A caller without a certificate may still have a password.
+      rejectUnauthorized: false,
+      // gRPC offers only h2. A client that offers both, such as curl, wants JSON.
+      ALPNProtocols: ["http/1.1", "h2"],
+      handshakeTimeout: OPENING_MS,
+    });
+    server.on("tlsClientError", (_error, socket) => socket.destroy());
+    return server.on("secureConnection", (socket) => {
+      if (socket.alpnProtocol === "h2") this.#serveHttp2(socket);
+      else this.#http.emit("connection", socket);
+    });
+  }
+
+  /** Each connection gets a server of its own, because a session does not tell which socket it has. */
+  #serveHttp2(socket: Socket): void {
+    const peer = peerOf(socket);
+    const server = createHttp2Server(HTTP2_OPTIONS);
+    server.on("stream", (stream, headers) => serveGrpc(stream, headers, peer, this.#options.calls));
+    server.once("session", (session) => {
+      this.#sessions.add(session);
+      const opening = this.#timers.after(OPENING_MS, () => session.destroy());
+      session.once("remoteSettings", () => {
+        opening.cancel();
+        if (!session.destroyed) session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
+      });
+      session.once("close", () => {
+        opening.cancel();
+        this.#sessions.delete(session);
+        socket.destroy();
+      });
+    });
+    server.emit("connection", socket);
+  }
+
+  #openHttp(): HttpServer {
+    const peers = new WeakMap<Socket, Peer>();
+    const server = createHttpServer({
+      headersTimeout: OPENING_MS,
+      // The requests of a stream never end. A call limits the time for each one itself.
+      requestTimeout: 0,
+      keepAliveTimeout: IDLE_HTTP_MS,
+      connectionsCheckingInterval: OPENING_MS / 2,
+    });
+    server.on("clientError", (error, socket) => refuseConnection(error, socket, this.#timers));
+    return server.on("request", (request, response) => {
+      const peer = peers.get(request.socket) ?? peerOf(request.socket);
+      peers.set(request.socket, peer);
+      serveJson(request, response, peer, this.#options);
+    });
+  }
+}
+
+function peerOf(socket: Socket): Peer {
+  const { remoteAddress = "" } = socket;
+  return { encrypted: socket instanceof TLSSocket, remoteAddress, subject: clientSubjectOf(socket) };
+}

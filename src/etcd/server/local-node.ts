@@ -1,0 +1,104 @@
+import type { Clock } from "../../base/seams.ts";
+import type { Principal, PrincipalTable } from "../../kv/access/principal.ts";
+import type { NodeStatus } from "../../wire/status-messages.ts";
+import type { ResponseHeader } from "../protocol/messages.generated.ts";
+import { LEADERLESS_MS } from "./limits.ts";
+
+export interface DoorMember {
+  readonly id: number;
+  readonly name: string;
+  /** Its UDP address, `HOST:PORT`. */
+  readonly endpoint: string;
+  readonly isLearner: boolean;
+  /** The URL of its door. Undefined if it has none, or has been down ever since this node started. */
+  readonly url: string | undefined;
+}
+
+/** What a node tells its door. */
+export interface NodeView {
+  readonly status: NodeStatus;
+  readonly members: readonly DoorMember[];
+  /** Whether it would refuse a write for lack of space. */
+  readonly isFull: boolean;
+  /** Undefined if they are the same as in the previous view. */
+  readonly principals: ReadonlyMap<string, Principal> | undefined;
+  readonly principalsAgeMs: number | undefined;
+}
+
+/** The door's knowledge of the node that started it. */
+export class LocalNode {
+  readonly #ask: () => Promise<NodeView>;
+  readonly #clock: Clock;
+  #view: NodeView | undefined;
+  /** When the view was asked for, so it is never older than this says. */
+  #askedMs = 0;
+  #asking: Promise<NodeView> | undefined;
+  #principals: ReadonlyMap<string, Principal> = new Map();
+  #ledMs: number;
+  #identity = { clusterId: 0n, memberId: 0n, raftTerm: 0 };
+
+  constructor(ask: () => Promise<NodeView>, clock: Clock) {
+    this.#ask = ask;
+    this.#clock = clock;
+    this.#ledMs = clock.nowMs();
+  }
+
+  /** The latest view; undefined before the first. */
+  get view(): NodeView | undefined {
+    return this.#view;
+  }
+
+  /** Asks the node for a new view, or joins the question that is under way. Waits for as long as the node is silent. */
+  look(): Promise<NodeView> {
+    const askedMs = this.#clock.nowMs();
+    this.#asking ??= this.#ask().then((view) => {
+      this.#asking = undefined;
+      this.#take(view, askedMs);
+      return view;
+    });
+    return this.#asking;
+  }
+
+  /** A view that is newer than this call. */
+  async lookAgain(): Promise<NodeView> {
+    await this.#asking;
+    return this.look();
+  }
+
+  /** Whether the node has had no leader for a while. A node that does not answer has none. */
+  get isLeaderless(): boolean {
+    return this.#clock.nowMs() - this.#ledMs > LEADERLESS_MS;
+  }
+
+  principals(): PrincipalTable {
+    const sinceMs = this.#clock.nowMs() - this.#askedMs;
+    const ageMs = this.#view?.principalsAgeMs;
+    return {
+      get: (id) => this.#principals.get(id),
+      timeMs: (this.#view?.status.timeMs ?? 0) + sinceMs,
+      ageMs: ageMs === undefined ? undefined : ageMs + sinceMs,
+    };
+  }
+
+  header(revision: number): ResponseHeader {
+    const { clusterId, memberId, raftTerm } = this.#identity;
+    return { clusterId, memberId, revision, raftTerm };
+  }
+
+  #take(view: NodeView, askedMs: number): void {
+    const { status } = view;
+    this.#view = view;
+    this.#askedMs = askedMs;
+    this.#principals = view.principals ?? this.#principals;
+    if (hasLeader(status)) this.#ledMs = this.#clock.nowMs();
+    this.#identity = {
+      clusterId: Buffer.from(status.clusterId).readBigUInt64BE(),
+      memberId: BigInt(status.id),
+      raftTerm: Number.parseInt(status.ballot, 10),
+    };
+  }
+}
+
+export function hasLeader({ role, serving, leader }: NodeStatus): boolean {
+  return role === "leader" ? serving : leader !== undefined;
+}

@@ -1,0 +1,92 @@
+import { EtcdError, etcdError } from "../protocol/errors.ts";
+import type { Service } from "../protocol/service.ts";
+import type { Callers } from "./callers.ts";
+import { hasLeader, type LocalNode, type NodeView } from "./local-node.ts";
+
+/** Kubernetes asks for a watch's progress only from 3.5.13 on, and without that its lists bypass its cache. */
+export const ETCD_VERSION = "3.5.21";
+
+export function clusterService(node: LocalNode): Service<"Cluster"> {
+  return {
+    MemberList: async (_request, call) => {
+      const { status, members } = await node.look();
+      return {
+        header: call.header(status.revision),
+        members: members.map(({ id, name, endpoint, isLearner, url }) => ({
+          ID: BigInt(id),
+          name,
+          peerURLs: [`udp://${endpoint}`],
+          clientURLs: url === undefined ? [] : [url],
+          isLearner,
+        })),
+      };
+    },
+  };
+}
+
+/** Each answer describes the local node, and needs no leader. */
+export function maintenanceService(node: LocalNode): Service<"Maintenance"> {
+  return {
+    Status: async (_request, call) => {
+      const view = await node.look();
+      const { status, members } = view;
+      const leader = hasLeader(status) ? members.find(({ name }) => name === status.leader?.name) : undefined;
+      const header = call.header(status.revision);
+      return {
+        header,
+        version: ETCD_VERSION,
+        dbSize: status.stateBytes,
+        dbSizeInUse: status.stateBytes,
+        leader: BigInt(leader?.id ?? 0),
+        raftIndex: status.chosen,
+        raftAppliedIndex: status.applied,
+        raftTerm: header.raftTerm,
+        isLearner: members.find(({ id }) => id === status.id)?.isLearner,
+        errors: [
+          ...(leader === undefined ? [etcdError("noLeader").message] : []),
+          ...alarmsOf(view).map(({ memberID, alarm }) => `memberID:${memberID} alarm:${alarm} `),
+        ],
+      };
+    },
+    Alarm: async ({ action, alarm }, call) => {
+      if (action === "ACTIVATE")
+        throw new EtcdError(
+          "Unimplemented",
+          "kvd: a node raises and clears its alarms itself; see kvadm status",
+        );
+      const view = await node.look();
+      const isListed = action === "GET" && alarm !== "CORRUPT";
+      return { header: call.header(view.status.revision), alarms: isListed ? alarmsOf(view) : [] };
+    },
+    // kvd reuses its free pages, so there is nothing to do.
+    Defragment: async (_request, call) => ({ header: call.header((await node.look()).status.revision) }),
+  };
+}
+
+function alarmsOf({ isFull, status }: NodeView): readonly { memberID: bigint; alarm: "NOSPACE" }[] {
+  return isFull ? [{ memberID: BigInt(status.id), alarm: "NOSPACE" }] : [];
+}
+
+export function authService(node: LocalNode, callers: Callers): Service<"Auth"> {
+  const revision = (): number => node.view?.status.revision ?? 0;
+  return {
+    // The token is the principal's own, so it works at every door and ends with the principal's secret.
+    Authenticate: async ({ name, password }, call) => {
+      if (!callers.needsPrincipal) throw etcdError("authNotEnabled");
+      const token = password.startsWith(`${name}.`) ? password : `${name}.${password}`;
+      await callers.admit({ encrypted: true, remoteAddress: "" }, token).catch((error: EtcdError) => {
+        throw error.code === "Unauthenticated" ? etcdError("authFailed") : error;
+      });
+      return { header: call.header(revision()), token };
+    },
+    AuthStatus: async (_request, call) => ({
+      header: call.header(revision()),
+      enabled: callers.needsPrincipal,
+      authRevision: 1,
+    }),
+  };
+}
+
+export function healthService(node: LocalNode): Service<"Health"> {
+  return { Check: async () => ({ status: node.isLeaderless ? "NOT_SERVING" : "SERVING" }) };
+}

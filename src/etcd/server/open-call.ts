@@ -1,0 +1,192 @@
+import { once, setMaxListeners } from "node:events";
+import type { Clock } from "../../base/seams.ts";
+import type { Client } from "../../client/client.ts";
+import type { Fields } from "../protocol/codec.ts";
+import { EtcdError, etcdError, invalid } from "../protocol/errors.ts";
+import type { ResponseHeader } from "../protocol/messages.generated.ts";
+import type { Call } from "../protocol/service.ts";
+import type { Caller } from "./callers.ts";
+import type { Exchange, RequestReader } from "./exchange.ts";
+import { HELD_BYTES_MAX, REQUEST_MS, STALL_MS } from "./limits.ts";
+import type { LocalNode } from "./local-node.ts";
+
+/** What the calls of one door share. */
+export interface CallContext {
+  readonly clock: Clock;
+  readonly node: LocalNode;
+  /** The sum over all calls. */
+  heldBytes: number;
+}
+
+const incomplete = (): EtcdError => invalid("the request is incomplete");
+
+/** A call from its first header until its last byte was read: its requests, its responses and the memory of both. */
+export class OpenCall implements Call {
+  readonly exchange: Exchange;
+  readonly deadlineMs: number | undefined;
+  caller: Caller;
+  readonly #context: CallContext;
+  #controller: AbortController | undefined;
+  #isOver = false;
+  /** Parts of the context's `heldBytes`. */
+  #requestBytes = 0;
+  #responseBytes = 0;
+  /** Since when the call has waited for the rest of a request, and for the caller to read. */
+  #receivingMs: number | undefined;
+  #sendingMs: number | undefined;
+
+  constructor(exchange: Exchange, caller: Caller, context: CallContext) {
+    this.exchange = exchange;
+    this.caller = caller;
+    this.#context = context;
+    const { timeoutMs } = exchange;
+    this.deadlineMs = timeoutMs === undefined ? undefined : context.clock.nowMs() + timeoutMs;
+  }
+
+  get client(): Client {
+    return this.caller.client;
+  }
+
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  get signal(): AbortSignal {
+    if (this.#controller !== undefined) return this.#controller.signal;
+    this.#controller = new AbortController();
+    const { signal } = this.#controller;
+    // One stream may carry thousands of watches.
+    setMaxListeners(0, signal);
+    if (this.#isOver) this.#controller.abort();
+    const lost = this.exchange.token === undefined ? "permissionDenied" : "invalidAuthToken";
+    this.caller.principal.whenRevoked(() => this.end(etcdError(lost)), signal);
+    return signal;
+  }
+
+  get options(): { readonly timeoutMs: number } {
+    if (this.deadlineMs === undefined) return { timeoutMs: REQUEST_MS };
+    const leftMs = Math.ceil(this.deadlineMs - this.#context.clock.nowMs());
+    return { timeoutMs: Math.max(1, Math.min(REQUEST_MS, leftMs)) };
+  }
+
+  header(revision: number): ResponseHeader {
+    return this.#context.node.header(revision);
+  }
+
+  hold(bytes: number): void {
+    if (this.#isOver) throw new EtcdError("Canceled", "context canceled");
+    if (this.#context.heldBytes + bytes > HELD_BYTES_MAX) throw etcdError("tooManyRequests");
+    this.#holdResponse(this.#responseBytes + bytes);
+  }
+
+  /** The only request of the call. Never settles if the caller leaves first. */
+  request(reader: RequestReader): Promise<unknown> {
+    const { input } = this.exchange;
+    this.#receivingMs = this.#context.clock.nowMs();
+    return new Promise((resolve, reject) => {
+      const onData = (chunk: Buffer): void => {
+        if (this.#receivingMs === undefined || this.#isOver) return;
+        try {
+          this.#push(reader, chunk);
+          const request = reader.next();
+          if (request === undefined) return;
+          this.#receivingMs = undefined;
+          resolve(request);
+        } catch (error) {
+          reject(error);
+        }
+      };
+      const onEnd = (): void => {
+        if (this.#receivingMs === undefined) return;
+        this.#receivingMs = undefined;
+        const { emptyRequest } = this.exchange;
+        if (reader.heldBytes === 0 && emptyRequest !== undefined) resolve(emptyRequest);
+        else reject(incomplete());
+      };
+      input.on("data", onData).on("end", onEnd);
+    });
+  }
+
+  /** The requests of a stream. A malformed one ends the call, so a method sees only that they end. */
+  async *requests(reader: RequestReader): AsyncGenerator<unknown> {
+    try {
+      for await (const chunk of this.exchange.input.iterator({ destroyOnReturn: false })) {
+        if (this.#isOver) return;
+        this.#push(reader, chunk);
+        for (let request = reader.next(); request !== undefined; request = reader.next()) {
+          this.#receivingMs = undefined;
+          yield request;
+          if (this.#isOver) return;
+        }
+        this.#holdRequest(reader.heldBytes);
+        if (reader.heldBytes > 0) this.#receivingMs ??= this.#context.clock.nowMs();
+      }
+      if (reader.heldBytes > 0) throw incomplete();
+    } catch (error) {
+      this.end(error instanceof EtcdError ? error : new EtcdError("Canceled", "context canceled"));
+    }
+  }
+
+  /** Sends a response of a stream, and returns when the caller is ready for the next. */
+  async send(response: Fields): Promise<void> {
+    if (this.#isOver) return;
+    const bytes = this.exchange.encode(response);
+    if (!this.exchange.write(bytes)) {
+      this.#holdResponse(bytes.length);
+      this.#sendingMs = this.#context.clock.nowMs();
+      await once(this.exchange.output, "drain", { signal: this.signal }).catch(() => undefined);
+      if (this.#isOver) return;
+      this.#sendingMs = undefined;
+    }
+    this.#holdResponse(0);
+  }
+
+  /** Ends the call, unless it is over. The response is counted even beyond the limit, because its change was made. */
+  end(last: Fields | EtcdError | undefined): void {
+    if (this.#isOver) return;
+    const encoded = last === undefined || last instanceof EtcdError ? last : this.exchange.encode(last);
+    this.#stop();
+    if (encoded instanceof Uint8Array) this.#holdResponse(encoded.length);
+    this.#sendingMs ??= this.#context.clock.nowMs();
+    this.exchange.end(encoded);
+  }
+
+  /** Ends the call if it has waited too long for anything. */
+  expire(nowMs: number): void {
+    if (nowMs - (this.#sendingMs ?? nowMs) > STALL_MS) this.exchange.destroy();
+    else if (nowMs >= (this.deadlineMs ?? Number.POSITIVE_INFINITY)) this.end(deadlineExceeded());
+    else if (nowMs - (this.#receivingMs ?? nowMs) > STALL_MS) this.end(incomplete());
+  }
+
+  /** The exchange is over. */
+  onClose(): void {
+    if (!this.#isOver) this.#stop();
+    this.#holdResponse(0);
+  }
+
+  #stop(): void {
+    this.#holdRequest(0);
+    this.#isOver = true;
+    this.#controller?.abort();
+  }
+
+  #push(reader: RequestReader, chunk: Buffer): void {
+    if (this.#context.heldBytes + chunk.length > HELD_BYTES_MAX) throw etcdError("tooManyRequests");
+    reader.push(chunk);
+    this.#holdRequest(this.#requestBytes + chunk.length);
+  }
+
+  #holdRequest(bytes: number): void {
+    this.#context.heldBytes += bytes - this.#requestBytes;
+    this.#requestBytes = bytes;
+  }
+
+  #holdResponse(bytes: number): void {
+    this.#context.heldBytes += bytes - this.#responseBytes;
+    this.#responseBytes = bytes;
+  }
+}
+
+export function deadlineExceeded(): EtcdError {
+  return new EtcdError("DeadlineExceeded", "context deadline exceeded");
+}
