@@ -74,6 +74,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} was started {{ $value }} times in half an hour"
+      - alert: KvdCertificateExpires
+        expr: >-
+          kvd_certificate_expiry_seconds{job="kvd",of="node"} - time() < 30 * 86400
+          or kvd_certificate_expiry_seconds{job="kvd",of="authority"} - time() < 90 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}: the {{ $labels.of }}'s certificate expires soon, or has expired"
       - alert: KvdFewDescriptors
         expr: process_open_fds{job="kvd"} / process_max_fds{job="kvd"} > 0.8
         for: 5m

@@ -3,8 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
 import type { Timers } from "../../src/base/seams.ts";
+import { Authority } from "../../src/cli/kvadm/secrets/authority.ts";
 import { ProgramError } from "../../src/cli/shared/program/program-error.ts";
-import { readTls, watchTls } from "../../src/daemon/tls-files.ts";
+import { flawOf, readTls, watchTls } from "../../src/daemon/tls-files.ts";
 import { TEST_CERT, TEST_KEY } from "../gateway/certificate.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-tls-test-"));
@@ -106,4 +107,28 @@ t.test("files that cannot be read are reported, and loaded once they can", async
     after(() => truncateSync(paths.key, 2 ** 21)),
     /is larger than 1 MiB/,
   );
+});
+
+t.test(
+  "an empty certificate and a file without authorities are refused, though TLS would take them",
+  async (t) => {
+    write("", TEST_KEY);
+    t.throws(() => readTls(paths), { message: /not a certificate and its key/ });
+    write(TEST_CERT, TEST_KEY);
+    const ca = join(dir, "ca.pem");
+    writeFileSync(ca, "not PEM");
+    t.throws(() => readTls({ ...paths, ca }), { message: /ca\.pem' has no certificate in PEM form/ });
+    writeFileSync(ca, TEST_CERT.replace(/\n.*\n/, "\n"));
+    t.throws(() => readTls({ ...paths, ca }), { message: /ca\.pem' has a damaged certificate/ });
+    writeFileSync(ca, `\ufeff${TEST_CERT.replaceAll("\n", "\r\n")}`);
+    t.equal(readTls({ ...paths, ca }).ca, TEST_CERT, "BOM and CRLF");
+  },
+);
+
+t.test("an expired certificate does not replace the one in use", async (t) => {
+  const authority = await Authority.create();
+  const [good, expired] = [await authority.forNode("n1", []), await authority.forNode("n1", [], -60_000)];
+  t.equal(flawOf({ cert: good, key: good }), undefined);
+  t.match(flawOf({ cert: expired, key: expired }), /^it expired on \d{4}-/);
+  t.match(flawOf({ cert: good, key: expired }), /mismatch/);
 });

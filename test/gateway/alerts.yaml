@@ -100,3 +100,18 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: kvd, instance: n1, group: "2" }
             exp_annotations: { summary: n1 is 20000 slots behind in group 2 }
+
+  - name: sixty days are enough for a node's certificate, and too few for its authority's
+    interval: 1m
+    input_series:
+      - { series: 'kvd_certificate_expiry_seconds{job="kvd",instance="n1",of="node"}', values: 5184000x10 }
+      - { series: 'kvd_certificate_expiry_seconds{job="kvd",instance="n1",of="authority"}', values: 5184000x10 }
+      - { series: 'kvd_certificate_expiry_seconds{job="kvd",instance="n2",of="node"}', values: 86400x10 }
+    alert_rule_test:
+      - alertname: KvdCertificateExpires
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kvd, instance: n1, of: authority }
+            exp_annotations: { summary: "n1: the authority's certificate expires soon, or has expired" }
+          - exp_labels: { severity: warning, job: kvd, instance: n2, of: node }
+            exp_annotations: { summary: "n2: the node's certificate expires soon, or has expired" }

@@ -1,6 +1,5 @@
 import { strict as assert } from "node:assert";
 import { writeFileSync } from "node:fs";
-import { TEST_CERT, TEST_KEY } from "../gateway/certificate.ts";
 import { until } from "../until.ts";
 import type { Host } from "./host.ts";
 
@@ -111,12 +110,10 @@ async function stopAll(host: Host): Promise<void> {
   for (const name of FOUNDERS) await host.stop(name);
 }
 
-/** Gives n1 a certificate. */
+/** Makes n1 serve HTTPS with the certificate from its node file. On loopback it has to be told to. */
 async function secure(host: Host): Promise<void> {
-  writeFileSync(host.here("/etc/kvd/http.pem"), TEST_CERT);
-  writeFileSync(host.here("/etc/kvd/http.key"), TEST_KEY, { mode: 0o600 });
-  writeFileSync("ca.pem", TEST_CERT);
-  configure(host, "n1", "  auth: token\n  tls:\n    cert: /etc/kvd/http.pem\n    key: /etc/kvd/http.key\n");
+  const file = `${directoryOf("n1")}/tls.pem`;
+  configure(host, "n1", `  tls:\n    cert: ${file}\n    key: ${file}\n`);
   await host.stop("n1");
   start(host, "n1");
   await ready(host, "n1");
@@ -254,7 +251,10 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm member add n3 10.0.0.3": { kind: "runs", after: joins("n3") },
 
   // Users and keys.
-  "curl --cacert ...": { kind: "runs", before: secure, shows: /"hello"/ },
+  "curl --cacert prod/ca.crt -H ...": { kind: "runs", before: secure, shows: /"hello"/ },
+  "curl --cacert prod/ca.crt --cert ...": { kind: "runs", shows: /"hello"/ },
+  "kvadm cert ls": { kind: "runs", shows: /^n1 .*localhost.*^n2 .*localhost.*^n3 .*localhost/ms },
+  "kvadm cert new-authority": { kind: "seen", by: "test/e2e/certificates.test.ts", as: "cert new-authority" },
   "kvadm key rotate admin --data-dir ...": {
     kind: "runs",
     after: async (host) => {

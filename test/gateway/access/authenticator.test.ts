@@ -2,6 +2,7 @@ import t from "tap";
 import type { Credentials } from "../../../src/gateway/access/access.ts";
 import { Authenticator, tokenOverPlain } from "../../../src/gateway/access/authenticator.ts";
 import { formatToken, newToken, verifierOf } from "../../../src/io/principal-token.ts";
+import { keyTagOf, subjectOf } from "../../../src/kv/access/certified.ts";
 import type { Principal } from "../../../src/kv/access/principal.ts";
 
 const NO_PREFIX = new Uint8Array(0);
@@ -173,3 +174,27 @@ t.test("an open stream keeps the table that it is let in by from growing old", a
   sweep();
   t.equal(world.confirmed, 1);
 });
+
+t.test(
+  "a client certificate ends with the key that it names; a foreign one with its principal",
+  async (t) => {
+    const { enter, stored, world, authenticator } = bench();
+    const kindFor = async (subject: Credentials["subject"]) =>
+      (await authenticator.authenticate({ headers: {}, encrypted: true, remoteAddress: "10.0.0.1", subject }))
+        .kind;
+    enter("ada");
+    const issued = subjectOf("ada", keyTagOf(stored.get("ada")?.verifier ?? NO_PREFIX));
+    const kinds = () => Promise.all([issued, { CN: "ada", OU: "sales" }].map(kindFor));
+    t.same(await kinds(), ["admitted", "admitted"]);
+    for (const subject of ["CERT_HAS_EXPIRED", {}, { CN: "zoe" }, { CN: ["ada", "zoe"] }])
+      t.equal(await kindFor(subject), "refused");
+    enter("ada");
+    t.same(await kinds(), ["admitted", "admitted"], "during the grace of a rotation");
+    world.timeMs += 500;
+    t.same(await kinds(), ["refused", "admitted"], "after it");
+    stored.delete("ada");
+    t.same(await kinds(), ["refused", "refused"], "revoked");
+    enter("ada");
+    t.same(await kinds(), ["refused", "admitted"], "a new principal with the same id");
+  },
+);

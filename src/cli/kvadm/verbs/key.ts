@@ -74,7 +74,7 @@ export const keyCommand: Command = {
     { usage: "ls", describe: "list the principals, without their secrets", options: DATA_DIR, run: list },
     {
       usage: "rotate <id>",
-      describe: "replace a principal's secret and print the new token, which is shown only once",
+      describe: "replace a principal's secret, which ends its certificates too, and print the new token once",
       positionals: ID,
       options: {
         ...DATA_DIR,
@@ -93,7 +93,7 @@ export const keyCommand: Command = {
         },
         cert: {
           type: "string",
-          describe: "also write a client certificate to this file; older ones end with the old secret",
+          describe: "also write a client certificate to this file, replacing the old one",
         },
         ...CA_OPTION,
       },

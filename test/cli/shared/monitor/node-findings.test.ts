@@ -133,3 +133,21 @@ t.test("a disk that fills slowly or not at all is not reported", async (t) => {
   t.same(found(disk(10, [11, 0.1], [11, 0.1])), [], "six minutes tell nothing");
   t.same(found(disk(0.2, [1, 1], [1, 24])), [], "below its reserve the node says so by itself");
 });
+
+t.test("a node's certificate is reported 30 days before it expires, and its authority's 90", async (t) => {
+  const dayMs = 24 * 3_600_000;
+  const evidence = (nodeDays: number, authorityDays: number) =>
+    found({
+      wallMs: 100 * dayMs,
+      ...figures({
+        certificate_expiry_ms: (100 + nodeDays) * dayMs,
+        authority_expiry_ms: (100 + authorityDays) * dayMs,
+      }),
+    }).map((finding) => `${finding.severity}: ${finding.evidence}`);
+  t.same(evidence(31, 91), []);
+  t.same(evidence(29, 91), ["warning: its certificate expires in 29 days"]);
+  t.same(evidence(-3, 89), [
+    "warning: its certificate expired 3 days ago",
+    "warning: the certificate of its authority expires in 89 days",
+  ]);
+});

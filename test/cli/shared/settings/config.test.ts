@@ -4,6 +4,7 @@ import { ProgramError } from "../../../../src/cli/shared/program/program-error.t
 import type { ConfigSources } from "../../../../src/cli/shared/settings/config.ts";
 import { loadConfig } from "../../../../src/cli/shared/settings/config.ts";
 import { httpOf } from "../../../../src/cli/shared/settings/http-config.ts";
+import { tlsOf } from "../../../../src/cli/shared/settings/tls-config.ts";
 
 const GOOD = "data_dir: /d\nsecurity: plain\n";
 
@@ -286,4 +287,11 @@ t.test("the variables of a Kubernetes Service are no mistakes", async (t) => {
     t.same(load(GOOD, { environment }), load(GOOD), service);
   }
   t.match(errorOf(GOOD, { environment: { KVD_SERVER_PORT: "7400" } }), /KVD_SERVER_PORT is not a setting/);
+});
+
+t.test("one's own certificate needs its key, and opens HTTP to other machines", async (t) => {
+  const everywhere = "data_dir: /d\nhttp.listen: 0.0.0.0:7480\ntls.cert: /c.pem\n";
+  t.match(errorOf(everywhere), /tls\.cert and tls\.key must be set together/);
+  const { config } = load(`${everywhere}tls.key: /k.pem\ntls.ca: /ca.pem\n`);
+  t.same(httpOf(config.http, true, tlsOf(config))?.tls, { cert: "/c.pem", key: "/k.pem", ca: "/ca.pem" });
 });

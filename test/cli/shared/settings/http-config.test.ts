@@ -42,3 +42,13 @@ t.test("an encrypted node asks for a token unless the settings say otherwise", a
   t.match(httpOf(httpConfig(loopback), true), { auth: "off" });
   t.equal(httpOf(undefined, true), undefined);
 });
+
+t.test("the node's certificate serves beyond loopback only, and http.tls goes before it", async (t) => {
+  const shared = { cert: "tls.pem", key: "tls.pem", ca: "tls.pem" };
+  t.equal(httpConflict(everywhere, true), undefined);
+  t.same(httpOf(httpConfig(everywhere), true, shared)?.tls, shared);
+  t.equal(httpOf(httpConfig(loopback), true, shared)?.tls, undefined);
+  const own = httpOf(httpConfig({ ...everywhere, ...files }), true, shared);
+  t.same(own?.tls, { cert: "c.pem", key: "k.pem", ca: "tls.pem" });
+  t.throws(() => httpOf(httpConfig(everywhere), true), { exitCode: 2, message: /kvadm cert renew/ });
+});

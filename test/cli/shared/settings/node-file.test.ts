@@ -33,10 +33,10 @@ t.test("a file that was changed by hand, or cut short, is refused", async (t) =>
   t.throws(() => parseNodeFile(text.replace("genesis: ", "genesis: x"), crypto), /genesis: hexadecimal/);
   t.throws(() => parseNodeFile(text.replace(/membership: \w+/, "membership: '00'"), crypto), /membership/);
   t.throws(() => parseNodeFile(text.replace("format: 1", "format: 2"), crypto), /format 2 is not known/);
-  const future = text.replace("format: 1", "format: 3\nshards: 7");
+  const future = text.replace("format: 1", "format: 4\nshards: 7");
   t.throws(
     () => parseNodeFile(future, crypto),
-    /format 3 is not known.* a newer kvd wrote the file; install/,
+    /format 4 is not known.* a newer kvd wrote the file; install/,
   );
   t.throws(() => parseNodeFile(`${text}more: 1\n`, crypto), /more/);
   t.throws(() => parseNodeFile("", crypto));
@@ -68,3 +68,12 @@ t.test(
     t.same(plans[0]?.keys?.clusterKeys, plans[1]?.keys?.clusterKeys);
   },
 );
+
+t.test("a certificate survives CRLF, and the checksum covers it", async (t) => {
+  const deps = { crypto, random: new SystemRandom() };
+  const { plans } = newClusterSecrets([{ name: "n1", host: "10.0.0.1", port: 7400 }], deps);
+  const plan = { ...(plans[0] ?? PLAN), tls: "-----BEGIN X-----\nabc\n-----END X-----\n" };
+  const text = formatNodeFile(plan, crypto);
+  t.same(parseNodeFile(text.replaceAll("\n", "\r\n"), crypto), plan);
+  t.throws(() => parseNodeFile(text.replace("  abc\n", "  abd\n"), crypto), /file was changed/);
+});

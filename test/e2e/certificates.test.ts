@@ -1,0 +1,139 @@
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
+import { get } from "node:https";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { text as textOf } from "node:stream/consumers";
+import t from "tap";
+import { KVADM } from "../../src/cli/kvadm.ts";
+import { runProgram } from "../../src/cli/shared/program/program.ts";
+import { parseNodeFile } from "../../src/cli/shared/settings/node-file.ts";
+import { DevCluster } from "../../src/dev/cluster.ts";
+import { freePorts } from "../../src/dev/ports.ts";
+import { certificatesIn, expiryMsOf } from "../../src/io/certificates.ts";
+import { SystemCrypto } from "../../src/io/system-crypto.ts";
+import { FakeTerminal } from "../cli/fake-terminal.ts";
+import { until } from "../until.ts";
+
+const dir = mkdtempSync(join(tmpdir(), "kvd-certificates-"));
+const file = (name: string): string => readFileSync(join(dir, name), "utf8");
+const NODE_PEM = join(dir, "n1", "tls.pem");
+let cluster: DevCluster | undefined;
+
+t.before(async () => {
+  // On loopback, HTTP uses the node's certificate only if it is told to.
+  const startArguments = ["--http-tls-cert", NODE_PEM, "--http-tls-key", NODE_PEM];
+  cluster = await DevCluster.up({ dir, nodes: 1, isEncrypted: true, startArguments });
+});
+t.teardown(async () => {
+  await cluster?.down();
+  rmSync(dir, { recursive: true, force: true });
+});
+
+/** In `line`, `@/` stands for the test's directory. */
+async function kvadm(line: string) {
+  const terminal = new FakeTerminal({
+    KVD_ENDPOINTS: cluster?.endpoints().join(),
+    KVD_KEY_FILE: cluster?.keyFile,
+    KVD_TIMEOUT: "60s",
+  });
+  const words = line.split(" ").map((word) => word.replace("@", dir));
+  const status = await runProgram(KVADM, words, terminal);
+  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
+}
+
+/** The status and body of an answer, or the code of the connection's error. */
+function ask(path: string, pem?: string, ca = "secrets/ca.crt"): Promise<string> {
+  const url = `${cluster?.urls()[0]?.replace("http:", "https:")}${path}`;
+  const client = pem === undefined ? {} : { cert: file(pem), key: file(pem) };
+  return new Promise((resolve) => {
+    const fail = (error: NodeJS.ErrnoException): void => resolve(`${error.code}`);
+    get(url, { ca: file(ca), ...client, agent: false }, (response) => {
+      textOf(response).then((body) => resolve(`${response.statusCode} ${body}`), fail);
+    }).on("error", fail);
+  });
+}
+
+/** Waits until a read gets this status, because a node may need a moment to learn of a change. */
+function answer(status: number, pem?: string, ca?: string): Promise<string> {
+  return until(`${pem} gets ${status}`, async () => {
+    const told = await ask("/kv/get?key=app/absent", pem, ca);
+    return told.startsWith(`${status} `) && told;
+  });
+}
+
+t.setTimeout(600_000);
+
+t.test("a client certificate has its principal's rights until the key is rotated", async (t) => {
+  t.match(await answer(401), /a token is needed/);
+  t.match(await answer(404, "secrets/admin.pem"), /not_found/);
+  t.match(await kvadm("key create --id web --prefix app/ --cert @/web.pem"), { status: 0, stdout: /^web\./ });
+  t.match(await kvadm("cert issue web --out @/second.pem"), { status: 0, stdout: /valid until 2\d{3}-/ });
+  for (const pem of ["web.pem", "second.pem"]) {
+    t.equal(statSync(join(dir, pem)).mode & 0o777, 0o600);
+    await answer(404, pem);
+  }
+  t.match(await ask("/kv/get?key=other", "web.pem"), /^403 .*only keys that start with 'app\/'/);
+  t.match(await answer(401, "n1/tls.pem"), /INVALID_PURPOSE/, "a node's certificate is no client's");
+  t.match(await kvadm("key rotate web --cert @/web.pem"), { status: 0 });
+  t.match(await answer(401, "second.pem"), /its key was rotated/);
+  await answer(404, "web.pem");
+});
+
+t.test("a refused command leaves no principal and no file, and overwrites none", async (t) => {
+  const before = [file("secrets/admin.pem"), file("secrets/ca.key")];
+  const refusals = {
+    "key create --id late --out @/late.key --cert @/secrets/admin.pem": /exists already/,
+    "key create --id admin --cert @/late.key": /admin/,
+    "cert issue admin --out @/secrets/admin.pem": /already exists.*--force/,
+    "cert issue late --out @/late.key": /no principal is called 'late'/,
+    "cert new-authority": /never overwritten/,
+    "cert renew --ca @/absent": /cannot read .*ca\.crt/,
+    "cert renew --host https://a:1": /not a host name/,
+    "cert renew n9": /no member is called 'n9'/,
+  };
+  for (const [line, message] of Object.entries(refusals)) {
+    const { status, stderr } = await kvadm(line);
+    t.not(status, 0, line);
+    t.match(stderr, message);
+  }
+  t.notOk(existsSync(join(dir, "late.key")));
+  t.same([file("secrets/admin.pem"), file("secrets/ca.key")], before);
+});
+
+t.test("a renewal keeps the hosts, and the doctor and the metrics know its date", async (t) => {
+  t.match(await kvadm("cert renew --host kvd.example --valid 5d"), { status: 0, stdout: /kvd\.example/ });
+  const [own] = certificatesIn(file("n1/tls.pem"));
+  const metric = `kvd_certificate_expiry_seconds{of="node"} ${own && expiryMsOf(own) / 1000}\n`;
+  t.match(await ask("/metrics"), metric);
+  t.match((await kvadm("doctor")).stdout, /n1: its certificate expires in 5 days/);
+  t.match(await kvadm("cert renew-authority --valid 4000d"), { status: 0 });
+  t.match(await kvadm("cert renew"), { status: 0 });
+  t.notMatch((await kvadm("doctor")).stdout, /certificate/);
+  const { nodes } = JSON.parse((await kvadm("cert ls -o json")).stdout);
+  const [authority] = certificatesIn(file("secrets/ca.crt"));
+  t.same(nodes[0].hosts, ["127.0.0.1", "kvd.example", "localhost", "::1"]);
+  t.equal(Date.parse(nodes[0].authority_expires), authority && expiryMsOf(authority));
+  await answer(404, "secrets/admin.pem");
+});
+
+t.test("another authority takes over only by force, and without a restart", async (t) => {
+  t.match(await kvadm("cert new-authority --ca @/next"), { status: 0 });
+  t.match(await kvadm("cert renew --ca @/next"), { status: 1, stderr: /n1: .*another authority.*--force/ });
+  t.match(await kvadm("cert renew --ca @/next --force"), { status: 0 });
+  t.match(await kvadm("cert issue admin --ca @/next --out @/next.pem"), { status: 0 });
+  await answer(404, "next.pem", "next/ca.crt");
+  t.match(await answer(401, "secrets/admin.pem", "next/ca.crt"), /client certificate is not valid/);
+});
+
+t.test("a node without a certificate gets one, and so does a new member", async (t) => {
+  rmSync(NODE_PEM);
+  t.match(await kvadm("cert ls"), { status: 0, stdout: /^n1 +- +- +-$/m });
+  t.match(await kvadm("cert renew"), { status: 0, stdout: /^n1 +2\d{3}-/m });
+  t.equal(statSync(NODE_PEM).mode & 0o777, 0o600);
+  const [port] = await freePorts(1);
+  t.match(await kvadm(`member add n2 127.0.0.1:${port} --host n2.example -f @/n2.node`), { status: 0 });
+  const { tls = "" } = parseNodeFile(file("n2.node"), new SystemCrypto());
+  t.equal(certificatesIn(tls)[0]?.checkHost("n2.example"), "n2.example");
+  const authorityKey = file("secrets/ca.key").split("\n")[2] ?? "";
+  t.notOk([tls, file("n1/tls.pem")].some((text) => text.includes(authorityKey)));
+});
