@@ -5,13 +5,20 @@ const MIB = 1024 * KIB;
 
 /** Keys have 1..1,024 bytes. An LMDB key holds 1,978; the rest is room for kvd's own prefixes. */
 export const KEY_BYTES_MAX = 1024;
-export const VALUE_BYTES_MAX = MIB;
+/** As much as etcd takes in one request. */
+export const VALUE_BYTES_MAX = 1536 * KIB;
+/** The limit of 0.2.0, which holds until every member is upgraded. */
+export const VALUE_BYTES_MAX_BEFORE_UPGRADE = MIB;
 /** All keys and values of one request together. The same bound holds for its answer. */
 export const TXN_BYTES_MAX = 4 * MIB;
 /** Each key or value counts this much besides its own bytes: at least the size of its frame on the wire. */
 export const ITEM_BYTES = 16;
 /** Compares and operations of one transaction together. */
 export const TXN_OPERATIONS_MAX = 1000;
+/** Levels of transactions inside a transaction. */
+export const TXN_DEPTH_MAX = 16;
+/** The greatest revision that a request may jump to. A million writes a second stay safe integers for 270 years. */
+export const ADVANCED_REVISION_MAX = 2 ** 48;
 /**
  * Keys that one slot may change. Applying a slot blocks everything else, and its rows go to disk in one slice
  * of state.
@@ -182,7 +189,7 @@ export const RESULT_GRACE_MS = 30_000;
 export const RESULT_BYTES_MAX = 4 * KIB;
 
 assert(HEARTBEAT_MS * 3 <= ELECTION_TIMEOUT_MS_MIN, "two lost heartbeats must not start an election");
-assert(VALUE_BYTES_MAX + KEY_BYTES_MAX <= TXN_BYTES_MAX, "one put fits a txn");
+assert(2 * (VALUE_BYTES_MAX + KEY_BYTES_MAX) < TXN_BYTES_MAX, "a put and a compare of its value fit a txn");
 assert(TXN_OPERATIONS_MAX <= SLOT_KEYS_MAX, "a txn of single keys fits a slot");
 assert(
   BATCH_BYTES_MAX <= IN_FLIGHT_BYTES_MAX && TXN_BYTES_MAX <= IN_FLIGHT_BYTES_MAX,

@@ -77,6 +77,7 @@ import type {
   CompactReply,
   DeleteRangeReply,
   DeleteReply,
+  FloorReply,
   GetReply,
   GrantReply,
   Holder,
@@ -287,6 +288,33 @@ export class Client {
   /** Permanently discards the history up to and including `revision`. */
   async compact(revision: number, options: ChangeOptions = {}): Promise<CompactReply> {
     return this.#change(() => ({ kind: "compact", revision: wholeNumber(revision, "revision") }), options);
+  }
+
+  /** Raises the store's revision to `to`, if it is lower, and changes no key. Above 1 it needs an admin. */
+  async advanceRevision(to: number, options: ChangeOptions = {}): Promise<ReplyOf<"advance-revision">> {
+    return this.#change(() => ({ kind: "advance-revision", to: wholeNumber(to, "revision") }), options);
+  }
+
+  /**
+   * Raises the floor, below which clients of etcd's API may not read. Nothing is discarded. A revision above the
+   * store's changes nothing. Needs the right to write every key.
+   */
+  async raiseFloor(revision: number, options: ChangeOptions = {}): Promise<ReplyOf<"raise-floor">> {
+    return this.#change(
+      () => ({ kind: "raise-floor", revision: wholeNumber(revision, "revision") }),
+      options,
+    );
+  }
+
+  /** Reads the floor that `raiseFloor` sets. */
+  async floor(options: ReadOptions = {}): Promise<FloorReply> {
+    const consistency = consistencyOf(options, READ_NAMES.floor);
+    const request = (id: number, timeoutMs: number): Request => {
+      return { kind: "floor", id, timeoutMs, consistency: consistency(this.#dispatcher.token) };
+    };
+    const reply = await this.#ask(readTarget(options), request, options);
+    const { floor, compacted } = expectBody(reply, "floor");
+    return { floor, compacted, ...answeredAs(reply, options) };
   }
 
   /** One page of the leases. */

@@ -62,6 +62,13 @@ export interface PrincipalsReply extends Answered, FreshAnswer {
 /** `compacted` is the highest discarded revision, possibly from an earlier request. */
 export type CompactReply = ReplyOf<"compact">;
 
+export interface FloorReply extends Answered, FreshAnswer {
+  /** Clients of etcd's API may not read below this revision. */
+  readonly floor: number;
+  /** The highest revision whose changes the store itself has discarded. */
+  readonly compacted: number;
+}
+
 export interface GetReply extends Answered, FreshAnswer {
   readonly record: KeyRecord | undefined;
   /** The remaining TTL in ms of cluster time; undefined if the key does not expire. */

@@ -1,6 +1,7 @@
 import { assert } from "../base/assert.ts";
 import type { Failure } from "../base/errors.ts";
 import type { Ballot } from "../base/ids.ts";
+import { VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../base/limits.ts";
 import { keyAccess } from "./access/key-access.ts";
 import { badRequest, invalidKeyReason, invalidValueReason } from "./arguments/invalid-reasons.ts";
 import type { Fence } from "./arguments/operation-parts.ts";
@@ -126,6 +127,25 @@ export function keysOfOperation(operation: Operation): readonly KeyInterval[] {
 /** An upper bound of the keys that the operation changes. It keeps a batch within the limit of a slot. */
 export function changedKeysMax(operation: Operation): number {
   return declarationOf(operation).changedKeysMax(operation);
+}
+
+/** The share of a slot's work that the operation may take, in keys. */
+export function workInKeys(operation: Operation): number {
+  const declared = declarationOf(operation);
+  return Math.max(declared.changedKeysMax(operation), declared.readKeysMax(operation));
+}
+
+/** Whether a member before 0.3.0 would stop at the operation, or answer it differently. */
+export function needsUpgrade(operation: Operation): boolean {
+  const declared = declarationOf(operation);
+  if (declared.needsUpgrade(operation)) return true;
+  // Only operations on keys have values. The page of a move is no value, and may be longer than one.
+  return hasLargeBytes(operation) && typeof declared.access(operation) !== "string";
+}
+
+function hasLargeBytes(part: unknown): boolean {
+  if (part instanceof Uint8Array) return part.length > VALUE_BYTES_MAX_BEFORE_UPGRADE;
+  return typeof part === "object" && part !== null && Object.values(part).some(hasLargeBytes);
 }
 
 /** Whether there may be more leases, or more keys that expire, after it. */

@@ -1,5 +1,6 @@
 import { assert } from "../base/assert.ts";
 import { compareBytes, equalBytes } from "../base/bytes.ts";
+import { VALUE_BYTES_MAX, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../base/limits.ts";
 import type { Principals } from "./access/principals.ts";
 import type { Expiries } from "./expiries.ts";
 import { type ChangeRecord, touchNote } from "./history/change-record.ts";
@@ -42,6 +43,7 @@ export interface DraftStart {
   readonly keyCount: number;
   readonly lastLeaseId: number;
   readonly compacted: number;
+  readonly floor?: number;
   readonly leaderLeaseMs: number;
   /** Whether the log says that all members run 0.3.0 or later. */
   readonly isUpgraded?: boolean;
@@ -78,6 +80,7 @@ export class Draft {
   readonly timeMs: number;
   readonly isUpgraded: boolean;
   readonly serial: number | undefined;
+  floor: number;
   leaderLeaseMs: number;
   #revision: number;
   #keyCount: number;
@@ -90,6 +93,7 @@ export class Draft {
   constructor(reader: DraftReader, start: DraftStart, expectedKeys?: number) {
     this.#changed = new ChangedKeys(expectedKeys);
     this.#reader = reader;
+    this.floor = start.floor ?? 0;
     this.leaderLeaseMs = start.leaderLeaseMs;
     this.#revision = start.revision;
     this.#keyCount = start.keyCount;
@@ -112,6 +116,11 @@ export class Draft {
   /** The number of keys. */
   get keyCount(): number {
     return this.#keyCount;
+  }
+
+  /** The greatest length of a value that an operation may compute. */
+  get valueBytesMax(): number {
+    return this.isUpgraded ? VALUE_BYTES_MAX : VALUE_BYTES_MAX_BEFORE_UPGRADE;
   }
 
   get lastLeaseId(): number {
@@ -274,9 +283,9 @@ export class Draft {
     });
   }
 
-  /** Takes a revision for the request that is above `floor`, too. */
-  takeRevisionAbove(floor: number): number {
-    this.#revision = Math.max(this.#revision, floor);
+  /** Takes a revision for the request that is above `revision`, too. */
+  takeRevisionAbove(revision: number): number {
+    this.#revision = Math.max(this.#revision, revision);
     return this.#takeRevision();
   }
 

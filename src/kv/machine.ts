@@ -70,6 +70,7 @@ export class Machine {
   #keyCount: number;
   #lastLeaseId: number;
   #compacted: number;
+  #floor: number;
   #leaderLeaseMs: number;
   #binds: boolean;
 
@@ -91,6 +92,7 @@ export class Machine {
     this.#keyCount = recovered.meta.keyCount;
     this.#lastLeaseId = recovered.meta.lastLeaseId;
     this.#compacted = recovered.meta.compacted;
+    this.#floor = recovered.meta.floor ?? 0;
     this.#leaderLeaseMs = recovered.meta.leaderLeaseMs;
     this.#binds = recovered.meta.binds === true;
   }
@@ -100,7 +102,7 @@ export class Machine {
     return this.#timeMs;
   }
 
-  /** The store's revision: the number of changes so far. */
+  /** The store's revision: that of the last change, unless it was advanced since. */
   get revision(): number {
     return this.#revision;
   }
@@ -108,6 +110,11 @@ export class Machine {
   /** The greatest revision whose changes are compacted; 0 when none are. */
   get compacted(): number {
     return this.#compacted;
+  }
+
+  /** Clients of etcd's API may not read below this revision. */
+  get floor(): number {
+    return this.#floor;
   }
 
   /** The duration of the leader lease in ms; 0 when it is off. */
@@ -165,6 +172,7 @@ export class Machine {
       keyCount: this.#keyCount,
       lastLeaseId: this.#lastLeaseId,
       compacted: this.#compacted,
+      floor: this.#floor,
       leaderLeaseMs: this.#leaderLeaseMs,
       timeMs: this.#timeMs,
       expiries: this.#expiries,
@@ -188,6 +196,7 @@ export class Machine {
     this.#keyCount = draft.keyCount;
     this.#lastLeaseId = draft.lastLeaseId;
     this.#compacted = draft.compacted;
+    this.#floor = draft.floor;
     this.#leaderLeaseMs = draft.leaderLeaseMs;
     return { effects: this.#effects(slot, draft.rows()), outcomes };
   }
@@ -303,6 +312,7 @@ export class Machine {
       compacted: this.#compacted,
       leaderLeaseMs: this.#leaderLeaseMs,
       ...(this.#binds && { binds: true }),
+      ...(this.#floor > 0 && { floor: this.#floor }),
     };
     const sharding = this.ownedShards.encoded;
     return { slot, fast, rows, meta: sharding === undefined ? meta : { ...meta, sharding } };

@@ -3,7 +3,7 @@ import { failure } from "../base/errors.ts";
 import { RESULT_BYTES_MAX } from "../base/limits.ts";
 import type { Result } from "./command.ts";
 import type { OutcomeOf } from "./operations/operation.ts";
-import { ownedResult, resultBytes } from "./result-memory.ts";
+import { holdsRecords, ownedResult, resultBytes } from "./result-memory.ts";
 import type { StoredOutcome } from "./slot-effects.ts";
 
 /** The answer to a command. */
@@ -12,12 +12,15 @@ export type CommandOutcome = OutcomeOf<Result>;
 /** An upper estimate of a result's size without its values. */
 const RESULT_FIXED_BYTES = 64;
 
-/** The outcome as it is kept for a repeat. It owns its memory, and a large answer is left out. */
-export function storedOutcome(outcome: CommandOutcome): StoredOutcome {
+/**
+ * The outcome as it is kept for a repeat. It owns its memory, and a large answer is left out. Once all members run
+ * 0.3.0 or later (`isUpgraded`), the answer of a transaction that holds no record is kept at any length.
+ */
+export function storedOutcome(outcome: CommandOutcome, isUpgraded = true): StoredOutcome {
   if (outcome.kind === "failure") return outcome;
   const { result } = outcome;
   const bytes = resultBytes(result);
-  if (bytes === 0) return outcome;
+  if (bytes === 0 || (isUpgraded && result.kind === "txn" && !holdsRecords(result.answers))) return outcome;
   if (bytes + RESULT_FIXED_BYTES > RESULT_BYTES_MAX) return { kind: "too-large", revision: result.revision };
   return { kind: "result", result: ownedResult(result) };
 }

@@ -1,7 +1,7 @@
 import { assert, unreachable } from "../base/assert.ts";
 import { type FieldReader, type FieldWriter, LayoutError } from "../base/layout.ts";
 import type { Shape } from "../base/shape.ts";
-import { BOOLEAN, BYTES, listOf, optional, WHOLE } from "../base/shape.ts";
+import { BOOLEAN, BYTES, listOf, optional, struct, WHOLE } from "../base/shape.ts";
 import type { FieldTypes, StoredType } from "./arguments/fields.ts";
 import type { StepAnswer } from "./arguments/operation-parts.ts";
 import type { Result } from "./command.ts";
@@ -10,7 +10,14 @@ import { OPERATIONS } from "./operations/all.ts";
 
 /** Results of executed commands as they lie in the exactly-once rows. Readers throw LayoutError; arrays are views. */
 
-const RECORD = optional({ write: writeKeyRecord, read: readKeyRecord });
+const PRESENT_RECORD: Shape<KeyRecord> = { write: writeKeyRecord, read: readKeyRecord };
+const RECORD = optional(PRESENT_RECORD);
+
+const RANGE = struct<Omit<Extract<StepAnswer, { kind: "range" }>, "kind">>({
+  items: listOf(struct({ key: BYTES, record: PRESENT_RECORD })),
+  more: BOOLEAN,
+  count: optional(WHOLE),
+});
 
 const FIELDS: { readonly [Type in StoredType]: Shape<FieldTypes[Type]> } = {
   count: WHOLE,
@@ -64,7 +71,7 @@ function readKeyRecord(reader: FieldReader): KeyRecord {
 }
 
 /** Indexes are part of the data format: append only. */
-const ANSWER_KINDS: readonly StepAnswer["kind"][] = ["put", "delete", "delete-range", "get"];
+const ANSWER_KINDS: readonly StepAnswer["kind"][] = ["put", "delete", "delete-range", "get", "range", "txn"];
 
 function writeAnswer(writer: FieldWriter, answer: StepAnswer): void {
   writer.u8(ANSWER_KINDS.indexOf(answer.kind));
@@ -79,6 +86,11 @@ function writeAnswer(writer: FieldWriter, answer: StepAnswer): void {
       return WHOLE.write(writer, answer.count);
     case "get":
       return RECORD.write(writer, answer.record);
+    case "range":
+      return RANGE.write(writer, answer);
+    case "txn":
+      BOOLEAN.write(writer, answer.succeeded);
+      return FIELDS.answers.write(writer, answer.answers);
     default:
       return unreachable(answer);
   }
@@ -99,6 +111,10 @@ function readAnswer(reader: FieldReader): StepAnswer {
       return { kind, count: reader.safeInteger() };
     case "get":
       return { kind, record: RECORD.read(reader) };
+    case "range":
+      return { kind, ...RANGE.read(reader) };
+    case "txn":
+      return { kind, succeeded: BOOLEAN.read(reader), answers: FIELDS.answers.read(reader) };
     default:
       return unreachable(kind);
   }

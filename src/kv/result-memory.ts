@@ -1,3 +1,4 @@
+import { unreachable } from "../base/assert.ts";
 import { ownedBytes } from "../base/bytes.ts";
 import { ITEM_BYTES } from "../base/limits.ts";
 import type { FieldTypes, StoredType } from "./arguments/fields.ts";
@@ -26,8 +27,7 @@ const MEMORY: { readonly [Type in StoredType]?: Memory<FieldTypes[Type]> } = {
     owned: ownedRecord,
   },
   answers: {
-    bytes: (answers) =>
-      answers.reduce((bytes, answer) => bytes + RECORD_BYTES + (recordOf(answer)?.value.length ?? 0), 0),
+    bytes: answersBytes,
     owned: (answers) => answers.map(ownedAnswer),
   },
 };
@@ -59,16 +59,50 @@ export function ownedResult(result: Result): Result {
   return owned as Result;
 }
 
-function recordOf(answer: StepAnswer): KeyRecord | undefined {
+/** Whether any of the answers of a transaction holds a record. */
+export function holdsRecords(answers: readonly StepAnswer[]): boolean {
+  return answers.some((answer) => {
+    if (answer.kind === "txn") return holdsRecords(answer.answers);
+    return answer.kind === "range" ? answer.items.length > 0 : recordOf(answer) !== undefined;
+  });
+}
+
+function answersBytes(answers: readonly StepAnswer[]): number {
+  let bytes = RECORD_BYTES * answers.length;
+  for (const answer of answers) {
+    if (answer.kind === "txn") bytes += answersBytes(answer.answers);
+    else if (answer.kind === "range")
+      for (const { key, record } of answer.items) bytes += RECORD_BYTES + key.length + record.value.length;
+    else bytes += recordOf(answer)?.value.length ?? 0;
+  }
+  return bytes;
+}
+
+function recordOf(answer: Exclude<StepAnswer, { kind: "range" | "txn" }>): KeyRecord | undefined {
   if (answer.kind === "delete-range") return undefined;
   return answer.kind === "get" ? answer.record : answer.previous;
 }
 
 function ownedAnswer(answer: StepAnswer): StepAnswer {
-  if (answer.kind === "delete-range") return answer;
-  return answer.kind === "get"
-    ? { ...answer, record: ownedRecord(answer.record) }
-    : { ...answer, previous: ownedRecord(answer.previous) };
+  switch (answer.kind) {
+    case "put":
+    case "delete":
+      return { ...answer, previous: ownedRecord(answer.previous) };
+    case "delete-range":
+      return answer;
+    case "get":
+      return { ...answer, record: ownedRecord(answer.record) };
+    case "range": {
+      const items = answer.items.map(({ key, record }) => {
+        return { key: ownedBytes(key), record: { ...record, value: ownedBytes(record.value) } };
+      });
+      return { ...answer, items };
+    }
+    case "txn":
+      return { ...answer, answers: answer.answers.map(ownedAnswer) };
+    default:
+      return unreachable(answer);
+  }
 }
 
 function ownedRecord(record: KeyRecord | undefined): KeyRecord | undefined {

@@ -166,6 +166,7 @@ export class StateHash {
     this.#double(meta.compacted);
     this.#double(meta.leaderLeaseMs);
     if (meta.binds) this.#word(1);
+    if (meta.floor !== undefined) this.#double(meta.floor);
     const { sharding } = meta;
     if (sharding === undefined) return;
     if (this.#sharding?.bytes !== sharding)

@@ -92,6 +92,8 @@ export interface MachineMeta {
   readonly sharding?: Uint8Array;
   /** Requests belong to their principals. This begins when all members run 0.3.0 or later, and never ends. */
   readonly binds?: true;
+  /** Clients of etcd's API may not read below this revision; absent while it is 0. */
+  readonly floor?: number;
 }
 
 /** Before the first slot. */

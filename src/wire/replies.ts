@@ -8,6 +8,7 @@ import {
   type ReplyHead,
   withHead,
 } from "./clients/common-fields.ts";
+import { floorField, floorReplyBody } from "./clients/floor-fields.ts";
 import { eventsBody, eventsField, historyField, historyReplyBody } from "./clients/history-fields.ts";
 import { rangeField, rangeReplyBody, recordAnswerField, recordBody } from "./clients/key-fields.ts";
 import { leasesField, leasesReplyBody } from "./clients/lease-fields.ts";
@@ -114,6 +115,7 @@ export const REPLIES: { readonly [Kind in ReplyBody["kind"]]: Declaration<Answer
   ),
   record: freshReply(TYPE.recordReply, kvd.RecordReply, recordBody, recordAnswerField),
   range: freshReply(TYPE.rangeReply, kvd.RangeReply, rangeReplyBody, rangeField),
+  floor: freshReply(TYPE.floorReply, kvd.FloorReply, floorReplyBody, floorField),
   leases: bounded(
     LEASES_PAGE_MAX + OTHER_FIELDS_MAX.read,
     freshReply(TYPE.leasesReply, kvd.LeasesReply, leasesReplyBody, leasesField),

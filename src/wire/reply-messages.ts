@@ -74,6 +74,7 @@ export type ReplyBody =
   | { readonly kind: "result"; readonly result: Result; readonly repeated?: true }
   /** `timeLeftMs` is the remaining lifetime of an expiring key. */
   | { readonly kind: "record"; readonly record: KeyRecord | undefined; readonly timeLeftMs?: number }
+  | { readonly kind: "floor"; readonly floor: number; readonly compacted: number }
   | { readonly kind: "leases"; readonly leases: readonly LeaseItem[]; readonly more: boolean }
   /** Ascending by id. */
   | { readonly kind: "principals"; readonly principals: readonly PrincipalItem[] }

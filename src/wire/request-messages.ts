@@ -107,6 +107,12 @@ type Question =
       readonly timeoutMs: number;
       readonly consistency: Consistency;
     }
+  | {
+      readonly kind: "floor";
+      readonly id: number;
+      readonly timeoutMs: number;
+      readonly consistency: Consistency;
+    }
   | { readonly kind: "status"; readonly id: number }
   | { readonly kind: "ping"; readonly id: number; readonly wantsVote?: true }
   /** Asks the node to send some packets to each member, so that its figures of the paths are current. */

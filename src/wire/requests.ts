@@ -3,6 +3,7 @@ import { keyAccess } from "../kv/access/key-access.ts";
 import { adminRefusal, keyRefusal, type Rights, strangerRefusal } from "../kv/access/rights.ts";
 import type { KeyInterval } from "../kv/key-record.ts";
 import { readIdOnly, readTimed } from "./clients/common-fields.ts";
+import { floorBody, readFloor } from "./clients/floor-fields.ts";
 import { historyBody, readAge, readHistory, readWatch, watchBody } from "./clients/history-fields.ts";
 import { getBody, rangeBody, readGet, readMutate, readRangeRequest } from "./clients/key-fields.ts";
 import { leasesBody, readLeases } from "./clients/lease-fields.ts";
@@ -82,6 +83,7 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
   watch: converted(TYPE.watchRequest, [kvd.WatchRequest, watchBody], readWatch, readsInterval),
   // A principal with a prefix sees only its own leases: see `leaseOwner`.
   leases: converted(TYPE.leasesRequest, [kvd.LeasesRequest, leasesBody], readLeases, strangerRefusal),
+  floor: converted(TYPE.floorRequest, [kvd.FloorRequest, floorBody], readFloor, strangerRefusal),
   status: direct(TYPE.statusRequest, kvd.StatusRequest, readIdOnly("status"), strangerRefusal),
   map: direct(TYPE.mapRequest, kvd.MapRequest, readMapRequest, strangerRefusal),
   "copy-page": converted(

@@ -320,10 +320,10 @@ t.test("keys and values beyond the limits are refused with the limit's name, not
     (await failureOf(client.put("k".repeat(1_025), "1"))).failure.message,
     /1025 bytes.*1024.*key_bytes_max/,
   );
-  const large = new Uint8Array(1024 * 1024 + 1);
+  const large = new Uint8Array(1536 * 1024 + 1);
   t.match(
     (await failureOf(client.put("k", large))).failure.message,
-    /1048577 bytes.*1048576.*value_bytes_max/,
+    /1572865 bytes.*1572864.*value_bytes_max/,
   );
   client.close();
 });

@@ -376,6 +376,8 @@ export class FakeNode {
         return { kind: "handed-over", to: this.name };
       case "shorten-log":
         return { kind: "shortening", below: 1 as Slot };
+      case "floor":
+        return { kind: "floor", floor: 0, compacted: 0 };
       case "age":
         return { kind: "age", last: 0 };
       case "log": {

@@ -82,7 +82,7 @@ t.test(
       t.ok(value instanceof KvdError, "the value is refused");
       if (value instanceof KvdError) {
         t.match(value.failure, { code: "too_large", outcome: "not_applied" });
-        t.match(value.message, /1048577.*1048576.*value_bytes_max|1048576.*1048577/);
+        t.match(value.message, /1572865.*1572864.*value_bytes_max|1572864.*1572865/);
       }
       const key = await refusalOf({ kind: "delete", key: new Uint8Array(1_025), previous: false }, 2);
       t.ok(

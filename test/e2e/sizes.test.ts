@@ -69,7 +69,7 @@ t.test("one byte too much is refused with the limit and its setting", { timeout:
   await withCluster(async (_, client) => {
     const value = await refusal(client.put("k", new Uint8Array(VALUE_BYTES_MAX + 1)));
     t.match(value.failure, { code: "too_large", outcome: "not_applied", retryable: false });
-    t.match(value.message, /1048577.*1048576.*value_bytes_max/);
+    t.match(value.message, /1572865.*1572864.*value_bytes_max/);
     const key = await refusal(client.put(new Uint8Array(KEY_BYTES_MAX + 1), "v"));
     t.match(key.failure, { code: "too_large", outcome: "not_applied", retryable: false });
     t.match(key.message, /1025.*1024.*key_bytes_max/);

@@ -66,17 +66,17 @@ const MIB = 1_048_576;
 t.test("limits hold to the byte, and a refusal names limit, actual size and setting", async (t) => {
   for (const [length, isTooLarge] of [
     [0, false],
-    [MIB, false],
-    [MIB + 1, true],
+    [1.5 * MIB, false],
+    [1.5 * MIB + 1, true],
   ] as const) {
     const reason = invalidReason({ kind: "put", key: KEY, value: new Uint8Array(length), previous: false });
-    if (isTooLarge) t.match(reason, { code: "too_large", message: /1048577.*1048576.*value_bytes_max/ });
+    if (isTooLarge) t.match(reason, { code: "too_large", message: /1572865.*1572864.*value_bytes_max/ });
     else t.equal(reason, undefined);
   }
   t.match(invalidReason(del("")), { code: "bad_request" });
 });
 
-const LONG = new Uint8Array(MIB + 1);
+const LONG = new Uint8Array(1.5 * MIB + 1);
 const CASES: readonly (readonly [title: string, operation: Operation, reason: RegExp | undefined])[] = [
   [
     "a put under a long value",

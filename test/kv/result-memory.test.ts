@@ -1,6 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
+import type { StepAnswer } from "../../src/kv/arguments/operation-parts.ts";
 import type { Result } from "../../src/kv/command.ts";
 import { ownedResult, resultBytes } from "../../src/kv/result-memory.ts";
 import { result } from "../wire/arbitraries.ts";
@@ -34,11 +35,19 @@ t.test("a result that is kept pins no memory but its own, and says the same", as
   );
 });
 
+/** The answers at every depth, and the items of ranges. */
+function entriesOf(answers: readonly StepAnswer[]): number {
+  return answers.reduce((sum, answer) => {
+    if (answer.kind === "txn") return sum + entriesOf(answer.answers);
+    return answer.kind === "range" ? sum + answer.items.length : sum;
+  }, answers.length);
+}
+
 t.test("all values in a result count", async () => {
   fc.assert(
     fc.property(result, (made) => {
       const bytes = arraysOf(made).reduce((sum, part) => sum + part.length, 0);
-      const answers = made.kind === "txn" ? made.answers.length : 0;
+      const answers = made.kind === "txn" ? entriesOf(made.answers) : 0;
       deepStrictEqual(resultBytes(made), bytes + 48 * answers);
     }),
     { numRuns: 200 },

@@ -82,14 +82,18 @@ t.test("whatever a slot does to the state shows in the hash, to the bit", async 
   hashes.add(of(0, slotOf(...ROWS)));
   hashes.add(of(1, slotOf()));
   hashes.add(of(0, { ...slotOf(), slot: slot(4) }));
-  for (const name of Object.keys(FRESH_META) as Exclude<keyof MachineMeta, "sharding" | "binds">[]) {
+  for (const name of Object.keys(FRESH_META) as Exclude<
+    keyof MachineMeta,
+    "sharding" | "binds" | "floor"
+  >[]) {
     const changed = name === "stampBallot" ? ballot(1, nodeId(1)) : FRESH_META[name] + 1;
     hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, [name]: changed } }));
   }
   for (const byte of [1, 2])
     hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, sharding: Uint8Array.of(byte) } }));
   hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, binds: true } }));
-  t.equal(hashes.size, ROWS.length + 7 + Object.keys(FRESH_META).length);
+  for (const floor of [1, 2]) hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, floor } }));
+  t.equal(hashes.size, ROWS.length + 9 + Object.keys(FRESH_META).length);
   for (const hash of hashes) t.ok(Number.isSafeInteger(hash) && hash >= 0);
 });
 

@@ -1,5 +1,7 @@
+import { createHash } from "node:crypto";
 import type { Slot } from "../../src/base/ids.ts";
 import type { Command, Operation } from "../../src/kv/command.ts";
+import { encodeBindings } from "../../src/kv/exactly-once/bindings.ts";
 import { EventHistory } from "../../src/kv/history/event-history.ts";
 import { type AppliedSlot, Machine } from "../../src/kv/machine.ts";
 import type { CommandOutcome } from "../../src/kv/outcome.ts";
@@ -35,6 +37,18 @@ export class Asker {
   /** Sends an operation under the previous sequence number. */
   again(operation: Operation): CommandOutcome {
     return this.bench.one(0, command(operation, { sequence: this.sequence }));
+  }
+
+  /** Like `ask` and `again`, in a cluster whose members are all upgraded. Later requests must come this way too. */
+  askUpgraded(operation: Operation, sequence = ++this.sequence): CommandOutcome {
+    const { bench } = this;
+    const one = command(operation, { sequence });
+    const bindings = encodeBindings([
+      { principal: "", hash: createHash("sha256").update(one.payload).digest("binary") },
+    ]);
+    const applied = bench.machine.apply(bench.slot++ as Slot, { ...batch(0, one), bindings, binds: true });
+    bench.state.add(applied.effects);
+    return applied.outcomes[0] as CommandOutcome;
   }
 
   /** All keys and values as text, by key. */

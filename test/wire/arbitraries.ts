@@ -186,6 +186,7 @@ export const request: fc.Arbitrary<Request> = fc.oneof(
     keysMax: fc.nat(),
     consistency,
   }),
+  shape({ kind: fc.constant("floor" as const), id: count, timeoutMs: amount, consistency }),
   shape({ kind: fc.constant("principals" as const), id: count, timeoutMs: amount, consistency }),
   shape({
     kind: fc.constant("watch" as const),
@@ -329,7 +330,7 @@ const status = shape({
   }),
 });
 
-const answer: fc.Arbitrary<StepAnswer> = fc.oneof(
+const plainAnswer: fc.Arbitrary<StepAnswer> = fc.oneof(
   shape({
     kind: fc.constant("put" as const),
     createRevision: positive,
@@ -339,6 +340,21 @@ const answer: fc.Arbitrary<StepAnswer> = fc.oneof(
   shape({ kind: fc.constant("delete" as const), deleted: fc.boolean(), previous: optionalRecord }),
   shape({ kind: fc.constant("delete-range" as const), count }),
   shape({ kind: fc.constant("get" as const), record: optionalRecord }),
+  shape({
+    kind: fc.constant("range" as const),
+    items: fc.array(shape({ key: bytes({ minLength: 1, maxLength: 40 }), record }), { maxLength: 2 }),
+    more: fc.boolean(),
+    count: fc.option(count, { nil: undefined }),
+  }),
+);
+
+const answer: fc.Arbitrary<StepAnswer> = fc.oneof(
+  { weight: 5, arbitrary: plainAnswer },
+  shape({
+    kind: fc.constant("txn" as const),
+    succeeded: fc.boolean(),
+    answers: fc.array(plainAnswer, { maxLength: 2 }),
+  }),
 );
 
 /** An arbitrary for each type of result field. */
@@ -403,6 +419,7 @@ const rangeItem: fc.Arbitrary<RangeItem> = fc.oneof(
 
 const body: fc.Arbitrary<ReplyBody> = fc.oneof(
   shape({ kind: fc.constant("result" as const), result }),
+  shape({ kind: fc.constant("floor" as const), floor: count, compacted: count }),
   shape({ kind: fc.constant("record" as const), record: optionalRecord }),
   shape({ kind: fc.constant("record" as const), record, timeLeftMs: count }),
   shape({
@@ -515,7 +532,7 @@ const level = fc.constantFrom("linearizable" as const, "sequential" as const, "s
 const freshness: fc.Arbitrary<Freshness> = fc.oneof(shape({ level }), shape({ level, ageMs: amount }));
 
 /** The kinds of answers that say how fresh they are. */
-const FRESH: readonly ReplyBody["kind"][] = ["record", "range", "leases", "principals"];
+const FRESH: readonly ReplyBody["kind"][] = ["record", "range", "floor", "leases", "principals"];
 
 export const reply: fc.Arbitrary<Reply> = fc
   .tuple(

@@ -6,6 +6,7 @@ import type {
   Compare,
   Condition,
   Lifetime,
+  RecordTest,
   TxnStep,
 } from "../../src/kv/arguments/operation-parts.ts";
 import type { Operation } from "../../src/kv/command.ts";
@@ -18,16 +19,23 @@ const condition: fc.Arbitrary<Condition> = fc.oneof(
 );
 const relation = fc.constantFrom("=" as const, "!=" as const, "<" as const, ">" as const);
 
-const compare: fc.Arbitrary<Compare> = fc.oneof(
-  shape({ target: fc.constant("exists" as const), key: shortBytes, exists: fc.boolean() }),
-  shape({ target: fc.constant("value" as const), key: shortBytes, relation, value: shortBytes }),
+const test: fc.Arbitrary<RecordTest> = fc.oneof(
+  shape({ target: fc.constant("exists" as const), exists: fc.boolean() }),
+  shape({ target: fc.constant("value" as const), relation, value: shortBytes }),
   shape({
-    target: fc.constantFrom("version" as const, "create-revision" as const, "mod-revision" as const),
-    key: shortBytes,
+    target: fc.constantFrom(
+      "version" as const,
+      "create-revision" as const,
+      "mod-revision" as const,
+      "lease" as const,
+    ),
     relation,
     number: count,
   }),
 );
+const compare = fc
+  .tuple(fc.oneof(shape({ key: shortBytes }), shape({ range: interval })), test)
+  .map(([subject, made]): Compare => ({ ...subject, ...made }));
 const lifetime: fc.Arbitrary<Lifetime> = fc.oneof(
   positive.map((ttlMs) => ({ kind: "ttl" as const, ttlMs })),
   positive.map((leaseId) => ({ kind: "lease" as const, leaseId })),
@@ -49,7 +57,7 @@ const change: fc.Arbitrary<Change> = fc.oneof(
   }),
   shape({ kind: fc.constant("cas" as const), expected: shortBytes, argument: shortBytes }),
 );
-const step: fc.Arbitrary<TxnStep> = fc.oneof(
+const plainStep: fc.Arbitrary<TxnStep> = fc.oneof(
   fc
     .tuple(shortBytes, shortBytes, fc.boolean(), lived)
     .map(([key, value, previous, rest]): TxnStep => ({ kind: "put", key, value, previous, ...rest })),
@@ -63,7 +71,24 @@ const step: fc.Arbitrary<TxnStep> = fc.oneof(
   shape({ kind: fc.constant("delete" as const), key: shortBytes, previous: fc.boolean() }),
   shape({ kind: fc.constant("get" as const), key: shortBytes }),
   interval.map((within): TxnStep => ({ kind: "delete-range", ...within })),
+  fc
+    .tuple(shortBytes, fc.option(shortBytes, { nil: undefined }), fc.boolean(), lived)
+    .map(([key, value, previous, rest]): TxnStep => ({ kind: "update", key, value, previous, ...rest })),
+  fc
+    .tuple(interval, count, fc.boolean(), fc.boolean())
+    .map(
+      ([within, limit, keysOnly, counts]): TxnStep => ({ kind: "range", ...within, limit, keysOnly, counts }),
+    ),
 );
+
+function orNested(inner: fc.Arbitrary<TxnStep>): fc.Arbitrary<TxnStep> {
+  const steps = fc.array(inner, { maxLength: 2 });
+  const compares = fc.array(compare, { maxLength: 2 });
+  const nested = shape({ kind: fc.constant("txn" as const), compares, steps, otherwise: steps });
+  return fc.oneof({ weight: 5, arbitrary: plainStep }, nested);
+}
+
+const step = orNested(orNested(plainStep));
 
 /** An arbitrary for each type of operation field. */
 const FIELDS: { readonly [Type in keyof FieldTypes]: fc.Arbitrary<FieldTypes[Type]> } = {

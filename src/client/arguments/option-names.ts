@@ -121,6 +121,7 @@ export const CLIENT_NAMES: Names<ClientOptions> = {
 
 export const READ_NAMES = {
   get: GET,
+  floor: READ,
   range: RANGE,
   history: HISTORY,
   leases: LEASES,

@@ -1,32 +1,55 @@
 import { assert } from "../../base/assert.ts";
 import { prefixEnd } from "../../base/bytes.ts";
-import type { Compare, Relation, TxnStep } from "../../kv/arguments/operation-parts.ts";
+import { KvdError } from "../../base/errors.ts";
+import { TXN_DEPTH_MAX } from "../../base/limits.ts";
+import type { Choice, Compare, RecordTest, Relation, TxnStep } from "../../kv/arguments/operation-parts.ts";
 import type { OperationOf } from "../../kv/command.ts";
+import type { KeyInterval } from "../../kv/key-record.ts";
+import { NESTED_TOO_DEEPLY } from "../../kv/operations/invalid-txn-reason.ts";
 import type { Bytes, IntervalOptions, LifetimeOptions } from "../options.ts";
 import { bytesOf, intervalOf } from "./key-bytes.ts";
 import { listOf, misuse, type Names, objectOf, refuseUnfit, shown, wholeNumber } from "./misuse.ts";
 import { changeOf, lifetimeOf, type Modification, newTtlOf } from "./operations.ts";
 
 /**
- * A condition on one key. `is` defaults to `=`, and `revision` is that of the last change. For an absent key
- * all numbers are 0, and a value compare holds only with `!=`.
+ * A condition on one key, or on every key of a range. `is` defaults to `=`, and `revision` is that of the last change.
+ * For an absent key all numbers are 0, and a value compare holds only with `!=`. An empty range counts as one absent key.
  */
-export type TxnCompare =
-  | { readonly key: Bytes; readonly exists: boolean }
-  | { readonly key: Bytes; readonly value: Bytes; readonly is?: Relation }
-  | { readonly key: Bytes; readonly version: number; readonly is?: Relation }
-  | { readonly key: Bytes; readonly revision: number; readonly is?: Relation }
-  | { readonly key: Bytes; readonly createRevision: number; readonly is?: Relation };
+export type TxnCompare = ({ readonly key: Bytes } | { readonly range: IntervalOptions }) & TxnTest;
 
-/** One operation of a list. No list changes a key twice; a get sees what came before it in the list. */
+export type TxnTest =
+  | { readonly exists: boolean }
+  | { readonly value: Bytes; readonly is?: Relation }
+  | { readonly version: number; readonly is?: Relation }
+  | { readonly revision: number; readonly is?: Relation }
+  | { readonly createRevision: number; readonly is?: Relation }
+  | { readonly leaseId: number; readonly is?: Relation };
+
+/** One operation of a list. Those that run may not change a key twice; a read sees what came before it. */
 export type TxnDo =
-  | ({ readonly put: Bytes; readonly value: Bytes; readonly previous?: boolean } & LifetimeOptions)
+  | ({
+      readonly put: Bytes;
+      readonly previous?: boolean;
+      /** Like `keepTtl`, but the transaction fails with `condition_failed` if the key is absent. */
+      readonly keepLease?: boolean;
+    } & LifetimeOptions &
+      /** With `keepValue`, too, the transaction fails if the key is absent. */
+      ({ readonly value: Bytes } | { readonly keepValue: true }))
   /** Answered like a put; add a get to read the new value. `ttlMs` applies only if this creates the key. */
   | ({ readonly modify: Bytes; readonly previous?: boolean; readonly ttlMs?: number } & Modification)
   | { readonly delete: Bytes; readonly previous?: boolean }
   | { readonly deletePrefix: Bytes }
   | { readonly deleteRange: Pick<IntervalOptions, "start" | "end"> }
-  | { readonly get: Bytes };
+  | { readonly get: Bytes }
+  /** `limit` may be 0. `count` also counts the keys past the limit. */
+  | {
+      readonly range: IntervalOptions;
+      readonly limit?: number;
+      readonly keysOnly?: boolean;
+      readonly count?: boolean;
+    }
+  /** Its compares see the store as it was before the outermost transaction. */
+  | { readonly txn: TxnRequest };
 
 /** Runs `do` if all compares hold, otherwise `else`. At most 1,000 entries and 4 MiB of keys and values. */
 export interface TxnRequest {
@@ -43,10 +66,13 @@ const TARGETS = {
   version: true,
   revision: true,
   createRevision: true,
+  leaseId: true,
 } as const;
-const COMPARE = { key: true, is: true, ...TARGETS } as const;
+const SUBJECTS = { key: true, range: true } as const;
+const COMPARE = { ...SUBJECTS, is: true, ...TARGETS } as const;
 const RELATIONS: readonly Relation[] = ["=", "!=", "<", ">"];
 const INTERVAL: Names<Pick<IntervalOptions, "start" | "end">> = { start: true, end: true };
+const RANGE: Names<IntervalOptions> = { ...INTERVAL, prefix: true };
 /** The properties that select an operation. */
 const WORD = {
   put: true,
@@ -55,24 +81,41 @@ const WORD = {
   deleteRange: true,
   get: true,
   modify: true,
+  range: true,
+  txn: true,
 } as const;
 /** The allowed properties of each operation. Other selectors may be present if they are undefined. */
 const STEPS = {
-  put: { ...WORD, value: true, previous: "flag", ttlMs: true, leaseId: true, keepTtl: "flag" },
+  put: {
+    ...WORD,
+    value: true,
+    previous: "flag",
+    ttlMs: true,
+    leaseId: true,
+    keepTtl: "flag",
+    keepValue: "flag",
+    keepLease: "flag",
+  },
   modify: { ...WORD, op: true, argument: true, expected: true, previous: "flag", ttlMs: true },
   delete: { ...WORD, previous: "flag" },
   deletePrefix: WORD,
   deleteRange: WORD,
   get: WORD,
+  range: { ...WORD, limit: true, keysOnly: "flag", count: "flag" },
+  txn: WORD,
 } as const;
 
 export function txnOperation(request: TxnRequest): OperationOf<"txn"> {
+  return { kind: "txn", ...choiceOf(request, 0) };
+}
+
+function choiceOf(request: TxnRequest, depth: number): Choice {
+  if (depth > TXN_DEPTH_MAX) throw new KvdError(NESTED_TOO_DEEPLY);
   refuseUnfit("part of a transaction", request, REQUEST);
   return {
-    kind: "txn",
     compares: listOf(request.if ?? [], "if").map(compareOf),
-    steps: listOf(request.do ?? [], "do").map(stepOf),
-    otherwise: listOf(request.else ?? [], "else").map(stepOf),
+    steps: listOf(request.do ?? [], "do").map((step) => stepOf(step, depth)),
+    otherwise: listOf(request.else ?? [], "else").map((step) => stepOf(step, depth)),
   };
 }
 
@@ -92,7 +135,9 @@ function oneOf<Name extends string>(
 }
 
 interface CompareParts {
-  readonly key: Bytes;
+  readonly key?: Bytes;
+  readonly range?: IntervalOptions;
+  readonly leaseId?: number;
   readonly exists?: boolean;
   readonly value?: Bytes;
   readonly version?: number;
@@ -104,22 +149,27 @@ interface CompareParts {
 function compareOf(compare: CompareParts): Compare {
   refuseUnfit("part of a compare", compare, COMPARE);
   oneOf(compare, TARGETS, "a compare");
-  const key = bytesOf(compare.key);
-  const { exists, value, version, revision, createRevision, is: relation = "=" } = compare;
+  const { key, range } = compare;
+  if (range === undefined) return { key: bytesOf(key), ...testOf(compare) };
+  oneOf(compare, SUBJECTS, "a compare");
+  return { range: rangeOf(range), ...testOf(compare) };
+}
+
+function testOf(compare: CompareParts): RecordTest {
+  const { exists, value, version, revision, createRevision, leaseId, is: relation = "=" } = compare;
   if (!RELATIONS.includes(relation))
     throw misuse(`a compare's 'is' is ${shown(relation)}; expected one of ${RELATIONS.join(" ")}`);
   if (exists !== undefined) {
     if (compare.is !== undefined) throw misuse("a compare cannot have both 'exists' and 'is'");
-    return { target: "exists", key, exists };
+    return { target: "exists", exists };
   }
-  if (value !== undefined) return { target: "value", key, relation, value: bytesOf(value) };
-  if (version !== undefined)
-    return { target: "version", key, relation, number: wholeNumber(version, "version") };
+  if (value !== undefined) return { target: "value", relation, value: bytesOf(value) };
+  if (version !== undefined) return { target: "version", relation, number: wholeNumber(version, "version") };
   if (revision !== undefined)
-    return { target: "mod-revision", key, relation, number: wholeNumber(revision, "revision") };
+    return { target: "mod-revision", relation, number: wholeNumber(revision, "revision") };
+  if (leaseId !== undefined) return { target: "lease", relation, number: wholeNumber(leaseId, "leaseId") };
   assert(createRevision !== undefined, "one of a compare's targets is named");
-  const number = wholeNumber(createRevision, "createRevision");
-  return { target: "create-revision", key, relation, number };
+  return { target: "create-revision", relation, number: wholeNumber(createRevision, "createRevision") };
 }
 
 interface StepParts extends LifetimeOptions {
@@ -134,13 +184,22 @@ interface StepParts extends LifetimeOptions {
   readonly deletePrefix?: Bytes;
   readonly deleteRange?: Pick<IntervalOptions, "start" | "end">;
   readonly get?: Bytes;
+  readonly keepValue?: boolean;
+  readonly keepLease?: boolean;
+  readonly range?: IntervalOptions;
+  readonly limit?: number;
+  readonly keysOnly?: boolean;
+  readonly count?: boolean;
+  readonly txn?: TxnRequest;
 }
 
-function stepOf(step: StepParts): TxnStep {
+function stepOf(step: StepParts, depth: number): TxnStep {
   const word = oneOf(step, WORD, "an operation of a transaction");
   refuseUnfit(`part of a ${word}`, step, STEPS[word]);
   const { put, modify, get, deletePrefix, deleteRange, previous = false } = step;
   if (get !== undefined) return { kind: "get", key: bytesOf(get) };
+  if (step.txn !== undefined) return { kind: "txn", ...choiceOf(step.txn, depth + 1) };
+  if (step.range !== undefined) return rangeStep(step.range, step);
   if (deletePrefix !== undefined) {
     const start = bytesOf(deletePrefix);
     return { kind: "delete-range", start, end: prefixEnd(start) };
@@ -151,10 +210,7 @@ function stepOf(step: StepParts): TxnStep {
       throw misuse("no range is given; pass a start or an end (deletePrefix '' matches every key)");
     return { kind: "delete-range", ...intervalOf(deleteRange) };
   }
-  if (put !== undefined) {
-    const entry = { kind: "put", key: bytesOf(put), value: bytesOf(step.value), previous } as const;
-    return { ...entry, ...lifetimeOf(step) };
-  }
+  if (put !== undefined) return putStep(bytesOf(put), step);
   if (modify !== undefined) {
     const { op, argument, expected } = step;
     // `changeOf` validates these parts.
@@ -166,4 +222,25 @@ function stepOf(step: StepParts): TxnStep {
     return { kind: "modify", key: bytesOf(modify), change, previous, newTtlMs: newTtlOf(step.ttlMs) };
   }
   return { kind: "delete", key: bytesOf(step.delete), previous };
+}
+
+function putStep(key: Uint8Array, step: StepParts): TxnStep {
+  const { value, keepValue, keepLease, previous = false } = step;
+  if (!keepValue && !keepLease)
+    return { kind: "put", key, value: bytesOf(value), previous, ...lifetimeOf(step) };
+  if (keepValue && value !== undefined) throw misuse("a put cannot have both 'value' and 'keepValue'");
+  if (keepLease && (step.leaseId !== undefined || step.ttlMs !== undefined))
+    throw misuse("a put with 'keepLease' cannot have 'leaseId' or 'ttlMs'");
+  const lifetime = lifetimeOf(keepLease ? { keepTtl: true } : step);
+  return { kind: "update", key, value: keepValue ? undefined : bytesOf(value), previous, ...lifetime };
+}
+
+function rangeStep(range: IntervalOptions, step: StepParts): TxnStep {
+  const { limit = Number.MAX_SAFE_INTEGER, keysOnly = false, count: counts = false } = step;
+  return { kind: "range", ...rangeOf(range), limit: wholeNumber(limit, "limit"), keysOnly, counts };
+}
+
+function rangeOf(range: IntervalOptions): KeyInterval {
+  refuseUnfit("part of a range", range, RANGE);
+  return intervalOf(range);
 }

@@ -1,40 +1,45 @@
+import { present } from "../../base/assert.ts";
 import { choiceOf } from "../../base/choice.ts";
 import { TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../base/limits.ts";
-import type { TxnCompare, TxnDo, TxnRequest } from "../../client/arguments/txn.ts";
-import type { TxnAnswer } from "../../client/replies.ts";
-import type { KeyAccess } from "../../kv/access/key-access.ts";
+import { bytesOf } from "../../client/arguments/key-bytes.ts";
+import {
+  type TxnCompare,
+  type TxnDo,
+  type TxnRequest,
+  type TxnTest,
+  txnOperation,
+} from "../../client/arguments/txn.ts";
+import type { IntervalOptions, LifetimeOptions } from "../../client/options.ts";
+import type { TxnAnswer, TxnReply } from "../../client/replies.ts";
 import type { Json } from "../../kv/arguments/json-text.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
+import { choiceAccess } from "../../kv/operations/txn-steps.ts";
 import { json } from "../http/answer.ts";
 import { CHANGE_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
 import { isForm, JsonFields, listBody, mediaType } from "../http/json-fields.ts";
-import {
-  checkedKey,
-  checkedValue,
-  headOf,
-  intervalField,
-  lifetimeField,
-  newTtlField,
-  touchKey,
-} from "../http/keys.ts";
+import { checkedKey, checkedValue, headOf, intervalField, lifetimeField, newTtlField } from "../http/keys.ts";
 import { octetsField } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, LEASE_ENDED, list, object, octets, TEXT } from "../http/schemas.ts";
 import { askedInJson, modificationOf, OPS } from "../simple/simple-modify.ts";
 
 const RELATIONS = ["=", "!=", "<", ">"] as const;
-const STEPS = ["put", "delete", "delete-range", "get", ...OPS] as const;
+const STEPS = ["put", "delete", "delete-range", "get", "range", "txn", ...OPS] as const;
 
+const INTERVAL = { ...octets("prefix"), ...octets("start"), ...octets("end") };
 const COMPARE = object({
   ...octets("key"),
+  ...INTERVAL,
   "exists?": FLAG,
   ...octets("value"),
   "version?": COUNT,
   "revision?": COUNT,
   "create_revision?": COUNT,
+  "lease?": COUNT,
   "is?": { enum: RELATIONS },
 });
+const NESTED_STEPS = list(object({ op: { enum: STEPS } }));
 const STEP = object({
   op: { enum: STEPS },
   ...octets("key"),
@@ -45,10 +50,16 @@ const STEP = object({
   "ttl?": TEXT,
   "lease?": COUNT,
   "keep_ttl?": FLAG,
+  "keep_value?": FLAG,
+  "keep_lease?": FLAG,
   "prev?": FLAG,
-  ...octets("prefix"),
-  ...octets("start"),
-  ...octets("end"),
+  ...INTERVAL,
+  "limit?": COUNT,
+  "keys_only?": FLAG,
+  "count?": FLAG,
+  "compare?": list(COMPARE),
+  "then?": NESTED_STEPS,
+  "else?": NESTED_STEPS,
 });
 const ANSWERS = list(object({ op: { enum: STEPS } }));
 
@@ -101,27 +112,20 @@ export const TXN_ROUTES: readonly Route[] = [
   },
 ];
 
+const LISTS = ["compare", "then", "else"];
+
 function planTxn(input: Input): Plan {
-  const fields = bodyFields(input, ["compare", "then", "else"]);
-  const compares = (fields.items("compare") ?? []).map((item, index) => compareOf(item, `compare[${index}]`));
-  const steps = stepsOf(fields, "then");
-  const otherwise = stepsOf(fields, "else");
+  const fields = bodyFields(input, LISTS);
+  const request = requestOf(fields, "");
   const hasElse = fields.json("else") !== undefined;
-  const request: TxnRequest = {
-    if: compares.map(({ compare }) => compare),
-    do: steps.map(({ step }) => step),
-    else: otherwise.map(({ step }) => step),
-  };
   return {
-    touches: [...compares, ...steps, ...otherwise].map(({ touch }) => touch),
+    touches: choiceAccess(txnOperation(request)),
     act: async ({ client, change }) => {
       const reply = await client.txn(request, change);
       const { succeeded, revision } = reply;
       if (!succeeded && !hasElse)
         throw new HttpError(409, "condition_failed", "a compare does not hold; nothing was done");
-      const done = succeeded ? steps : otherwise;
-      const answers = reply.answers.map((answer, index) => answerOf(answer, done[index]?.key));
-      return json({ succeeded, revision, answers }, reply);
+      return json({ succeeded, revision, answers: answersOf(request, reply) }, reply);
     },
   };
 }
@@ -129,15 +133,13 @@ function planTxn(input: Input): Plan {
 function planBatch(input: Input): Plan {
   const fields = bodyFields(input, ["operations"]);
   fields.need(fields.json("operations"), "operations");
-  const steps = stepsOf(fields, "operations");
-  if (steps.length === 0) throw badRequest("there is nothing to do; name at least one operation");
-  const request: TxnRequest = { do: steps.map(({ step }) => step) };
+  const request = { do: stepsOf(fields, "operations", "") };
+  if (request.do.length === 0) throw badRequest("there is nothing to do; name at least one operation");
   return {
-    touches: steps.map(({ touch }) => touch),
+    touches: choiceAccess(txnOperation(request)),
     act: async ({ client, change }) => {
       const reply = await client.txn(request, change);
-      const answers = reply.answers.map((answer, index) => answerOf(answer, steps[index]?.key));
-      return json({ revision: reply.revision, answers }, reply);
+      return json({ revision: reply.revision, answers: answersOf(request, reply) }, reply);
     },
   };
 }
@@ -148,103 +150,146 @@ function bodyFields({ query, headers, body }: Input, names: readonly string[]): 
   return new JsonFields(listBody(body, TXN_OPERATIONS_MAX), names);
 }
 
-const COMPARED = ["exists", "value", "version", "revision", "create_revision"] as const;
+/** `within` stands before the names of the lists in messages. */
+function requestOf(fields: JsonFields, within: string): TxnRequest {
+  return {
+    if: (fields.items("compare") ?? []).map((item, index) => compareOf(item, `${within}compare[${index}]`)),
+    do: stepsOf(fields, "then", within),
+    else: stepsOf(fields, "else", within),
+  };
+}
 
-function compareOf(item: Json, where: string): { readonly compare: TxnCompare; readonly touch: KeyAccess } {
-  const fields = new JsonFields(item, ["key", "is", ...COMPARED], where);
-  const key = checkedKey(fields.need(fields.bytes("key"), "key"), "");
+const COMPARED = ["exists", "value", "version", "revision", "create_revision", "lease"] as const;
+const BOUNDS = ["prefix", "start", "end"];
+
+function compareOf(item: Json, where: string): TxnCompare {
+  const fields = new JsonFields(item, ["key", ...BOUNDS, "is", ...COMPARED], where);
+  const range = rangeOf(fields);
+  const key = fields.bytes("key");
+  if (key !== undefined && range !== undefined)
+    throw badRequest(`${where}: a key and a range exclude each other; name one`);
+  const subject = range === undefined ? { key: checkedKey(fields.need(key, "key"), "") } : { range };
+  return { ...subject, ...testOf(fields, where) };
+}
+
+function testOf(fields: JsonFields, where: string): TxnTest {
   const named = COMPARED.filter((name) => fields.has(name) || fields.has(`${name}_b64`));
   const [target] = named;
   if (target === undefined || named.length > 1)
     throw badRequest(`${where}: name one of ${COMPARED.join(", ")}, to be compared`);
-  const relation = RELATIONS.find((candidate) => candidate === (fields.text("is") ?? "="));
-  if (relation === undefined) throw badRequest(`${where}.is: one of ${RELATIONS.join(" ")} is needed`);
-  return { compare: comparison(fields, key, { target, relation, where }), touch: touchKey("read", key) };
-}
-
-function comparison(
-  fields: JsonFields,
-  key: Uint8Array,
-  how: {
-    readonly target: (typeof COMPARED)[number];
-    readonly relation: (typeof RELATIONS)[number];
-    readonly where: string;
-  },
-): TxnCompare {
-  const { target, relation, where } = how;
+  const is = RELATIONS.find((candidate) => candidate === (fields.text("is") ?? "="));
+  if (is === undefined) throw badRequest(`${where}.is: one of ${RELATIONS.join(" ")} is needed`);
   if (target === "exists") {
-    if (relation !== "=") throw badRequest(`${where}: a compare cannot have both 'exists' and 'is'`);
-    return { key, exists: fields.need(fields.flag("exists"), target) };
+    if (is !== "=") throw badRequest(`${where}: a compare cannot have both 'exists' and 'is'`);
+    return { exists: fields.need(fields.flag("exists"), target) };
   }
-  if (target === "value") return { key, value: fields.need(fields.bytes("value"), target), is: relation };
+  if (target === "value") return { value: fields.need(fields.bytes("value"), target), is };
   const number = fields.need(fields.integer(target, 0, Number.MAX_SAFE_INTEGER), target);
-  if (target === "version") return { key, version: number, is: relation };
-  if (target === "revision") return { key, revision: number, is: relation };
-  return { key, createRevision: number, is: relation };
+  if (target === "version") return { version: number, is };
+  if (target === "revision") return { revision: number, is };
+  return target === "lease" ? { leaseId: number, is } : { createRevision: number, is };
 }
 
-interface Step {
-  readonly step: TxnDo;
-  readonly touch: KeyAccess;
-  /** Undefined for a range. */
-  readonly key: Uint8Array | undefined;
+/** Undefined if the fields name no range. */
+function rangeOf(fields: JsonFields): IntervalOptions | undefined {
+  const { start, end, isNamed } = intervalField(fields);
+  return isNamed ? { start, ...(end && { end }) } : undefined;
 }
 
-function stepsOf(fields: JsonFields, name: string): readonly Step[] {
-  return (fields.items(name) ?? []).map((item, index) => stepOf(item, `${name}[${index}]`));
+function stepsOf(fields: JsonFields, name: string, within: string): readonly TxnDo[] {
+  return (fields.items(name) ?? []).map((item, index) => stepOf(item, `${within}${name}[${index}]`));
 }
 
-function stepOf(item: Json, where: string): Step {
+function stepOf(item: Json, where: string): TxnDo {
   const any = new JsonFields(item, ["op", ...Object.values(STEP_NAMES).flat()], where);
   const op = choiceOf(any.text("op") ?? "", STEPS);
   if (op === undefined) throw badRequest(`${where}.op: one of ${STEPS.join(", ")} is needed`);
   const fields = new JsonFields(item, ["op", ...STEP_NAMES[op]], where);
-  if (op === "delete-range") {
-    const { start, end, isNamed } = intervalField(fields);
-    if (!isNamed) throw badRequest(`${where}: no range is given; pass a prefix, or start and end`);
-    const touch: KeyAccess = { access: "write", start, end };
-    return { step: { deleteRange: { start, ...(end === undefined ? {} : { end }) } }, touch, key: undefined };
+  if (op === "txn") return { txn: requestOf(fields, `${where}.`) };
+  if (op === "delete-range" || op === "range") {
+    const range = rangeOf(fields);
+    if (range === undefined) throw badRequest(`${where}: no range is given; pass a prefix, or start and end`);
+    return op === "range" ? rangeStep(range, fields) : { deleteRange: range };
   }
   const key = checkedKey(fields.need(fields.bytes("key"), "key"), "");
-  if (op === "get") return { step: { get: key }, touch: touchKey("read", key), key };
+  if (op === "get") return { get: key };
   const previous = fields.flag("prev") ?? false;
-  const touch = touchKey("write", key);
-  if (op === "delete") return { step: { delete: key, previous }, touch, key };
-  if (op !== "put") {
-    const change = modificationOf(askedInJson(fields));
-    return { step: { ...change, modify: key, previous, ...newTtlField(fields) }, touch, key };
-  }
-  const value = checkedValue(fields.need(fields.bytes("value"), "value"));
-  return { step: { put: key, value, previous, ...lifetimeField(fields) }, touch, key };
+  if (op === "delete") return { delete: key, previous };
+  if (op === "put") return { put: key, previous, ...putParts(fields, where) };
+  return { ...modificationOf(askedInJson(fields)), modify: key, previous, ...newTtlField(fields) };
+}
+
+function rangeStep(range: IntervalOptions, fields: JsonFields): TxnDo {
+  const limit = fields.integer("limit", 0, Number.MAX_SAFE_INTEGER) ?? Number.MAX_SAFE_INTEGER;
+  return { range, limit, keysOnly: fields.flag("keys_only") ?? false, count: fields.flag("count") ?? false };
+}
+
+function putParts(
+  fields: JsonFields,
+  where: string,
+): LifetimeOptions & { keepLease: boolean } & ({ value: Uint8Array } | { keepValue: true }) {
+  const value = fields.bytes("value");
+  const lifetime = { ...lifetimeField(fields), keepLease: fields.flag("keep_lease") ?? false };
+  if (lifetime.keepLease && (lifetime.leaseId ?? lifetime.ttlMs) !== undefined)
+    throw badRequest(`${where}: keep_lease and lease or ttl exclude each other; name one`);
+  if (!fields.flag("keep_value")) return { value: checkedValue(fields.need(value, "value")), ...lifetime };
+  if (value !== undefined) throw badRequest(`${where}: value and keep_value exclude each other; name one`);
+  return { keepValue: true, ...lifetime };
 }
 
 const MODIFY_NAMES = ["key", "arg", "expected", "new", "ttl", "prev"];
 const STEP_NAMES: Readonly<Record<(typeof STEPS)[number], readonly string[]>> = {
   ...(Object.fromEntries(OPS.map((op) => [op, MODIFY_NAMES])) as Record<(typeof OPS)[number], string[]>),
-  put: ["key", "value", "ttl", "lease", "keep_ttl", "prev"],
+  put: ["key", "value", "ttl", "lease", "keep_ttl", "keep_value", "keep_lease", "prev"],
   delete: ["key", "prev"],
-  "delete-range": ["prefix", "start", "end"],
+  "delete-range": BOUNDS,
   get: ["key"],
+  range: [...BOUNDS, "limit", "keys_only", "count"],
+  txn: LISTS,
 };
 
-function answerOf(answer: TxnAnswer, key: Uint8Array | undefined): Readonly<Record<string, unknown>> {
-  const named = key === undefined ? {} : octetsField("key", key);
+function answersOf(request: TxnRequest, ran: Pick<TxnReply, "succeeded" | "answers">): readonly object[] {
+  const steps = (ran.succeeded ? request.do : request.else) ?? [];
+  return ran.answers.map((answer, at) =>
+    answerOf(answer, present(steps[at], "each operation has an answer")),
+  );
+}
+
+function answerOf(answer: TxnAnswer, step: TxnDo): object {
   switch (answer.kind) {
     case "put": {
       const { createRevision, version, previous } = answer;
-      return { op: "put", ...named, create_revision: createRevision, version, ...previousOf(previous) };
+      return { op: "put", ...keyOf(step), create_revision: createRevision, version, ...previousOf(previous) };
     }
     case "delete":
-      return { op: "delete", ...named, deleted: answer.deleted, ...previousOf(answer.previous) };
+      return { op: "delete", ...keyOf(step), deleted: answer.deleted, ...previousOf(answer.previous) };
     case "delete-range":
       return { op: "delete-range", deleted: answer.count };
     case "get":
       return {
         op: "get",
-        ...named,
+        ...keyOf(step),
         record: answer.record === undefined ? null : recordOf(answer.record),
       };
+    case "range": {
+      const shown = "range" in step && step.keysOnly ? headOf : recordOf;
+      const items = answer.items.map(({ key, record }) => ({ ...octetsField("key", key), ...shown(record) }));
+      return { op: "range", items, more: answer.more, count: answer.count ?? null };
+    }
+    case "txn":
+      return {
+        op: "txn",
+        succeeded: answer.succeeded,
+        answers: answersOf("txn" in step ? step.txn : {}, answer),
+      };
   }
+}
+
+function keyOf(step: TxnDo): object {
+  if ("put" in step) return octetsField("key", bytesOf(step.put));
+  if ("modify" in step) return octetsField("key", bytesOf(step.modify));
+  if ("delete" in step) return octetsField("key", bytesOf(step.delete));
+  return "get" in step ? octetsField("key", bytesOf(step.get)) : {};
 }
 
 function previousOf(record: KeyRecord | undefined): Readonly<Record<string, unknown>> {

@@ -1,6 +1,7 @@
-import { prefixEnd } from "../../base/bytes.ts";
+import { EMPTY_BYTES, prefixEnd } from "../../base/bytes.ts";
 import { declarationOf, fenceOf, type Operation } from "../command.ts";
 import { shownKey } from "../key-text.ts";
+import type { Access } from "../operations/operation.ts";
 import { isWithin, type KeyAccess, keyAccess } from "./key-access.ts";
 import type { Role } from "./principal.ts";
 
@@ -61,11 +62,10 @@ export function operationRefusal(rights: Rights, operation: Operation): string |
   return unread ?? accessRefusal(rights, declarationOf(operation).access(operation));
 }
 
-function accessRefusal(
-  rights: Rights,
-  access: readonly KeyAccess[] | "leases" | "admin",
-): string | undefined {
+function accessRefusal(rights: Rights, access: Access): string | undefined {
   if (access === "admin") return adminRefusal(rights);
+  if (access === "all-keys")
+    return keyRefusal(rights, { access: "write", start: EMPTY_BYTES, end: undefined });
   if (access !== "leases") return firstRefusal(rights, access);
   return keyRefusal(rights, { access: "write", start: rights.prefix, end: prefixEnd(rights.prefix) });
 }

@@ -54,21 +54,15 @@ export type Change =
 
 export type Relation = "=" | "!=" | "<" | ">";
 
-/**
- * A condition on a key. For an absent key all numbers are 0, and the value is neither equal to, above nor below any
- * other.
- */
-export type Compare =
-  | { readonly target: "exists"; readonly key: Uint8Array; readonly exists: boolean }
+/** A condition on a key, or on every key of a range. An empty range counts as one absent key. */
+export type Compare = ({ readonly key: Uint8Array } | { readonly range: KeyInterval }) & RecordTest;
+
+/** For an absent key all numbers are 0, and the value is neither equal to, above nor below any other. */
+export type RecordTest =
+  | { readonly target: "exists"; readonly exists: boolean }
+  | { readonly target: "value"; readonly relation: Relation; readonly value: Uint8Array }
   | {
-      readonly target: "value";
-      readonly key: Uint8Array;
-      readonly relation: Relation;
-      readonly value: Uint8Array;
-    }
-  | {
-      readonly target: "version" | "create-revision" | "mod-revision";
-      readonly key: Uint8Array;
+      readonly target: "version" | "create-revision" | "mod-revision" | "lease";
       readonly relation: Relation;
       readonly number: number;
     };
@@ -82,6 +76,14 @@ export type TxnStep =
       readonly previous: boolean;
       readonly lifetime?: Lifetime;
     }
+  /** A put of a key that must exist. Without a `value` the key keeps the one that it has. */
+  | {
+      readonly kind: "update";
+      readonly key: Uint8Array;
+      readonly value: Uint8Array | undefined;
+      readonly previous: boolean;
+      readonly lifetime?: Lifetime;
+    }
   /** Answered like a put. `newTtlMs` applies only if this step creates the key; 0 makes it permanent. */
   | {
       readonly kind: "modify";
@@ -92,13 +94,27 @@ export type TxnStep =
     }
   | { readonly kind: "delete"; readonly key: Uint8Array; readonly previous: boolean }
   | ({ readonly kind: "delete-range" } & KeyInterval)
-  | { readonly kind: "get"; readonly key: Uint8Array };
+  | { readonly kind: "get"; readonly key: Uint8Array }
+  | RangeStep
+  | ({ readonly kind: "txn" } & Choice);
 
-/** A transaction. Neither of its lists may change a key twice. */
-export interface Txn extends Fenced {
+/** Reads the first `limit` keys of an interval. With `counts` it also counts all of them. */
+export interface RangeStep extends KeyInterval {
+  readonly kind: "range";
+  readonly limit: number;
+  readonly keysOnly: boolean;
+  readonly counts: boolean;
+}
+
+/** Two lists of steps, and the compares that choose one of them. */
+export interface Choice {
   readonly compares: readonly Compare[];
   readonly steps: readonly TxnStep[];
   readonly otherwise: readonly TxnStep[];
+}
+
+/** A transaction. The steps that run may not change a key twice. */
+export interface Txn extends Choice, Fenced {
   readonly owner?: string;
 }
 
@@ -112,4 +128,14 @@ export type StepAnswer =
     }
   | { readonly kind: "delete"; readonly deleted: boolean; readonly previous: KeyRecord | undefined }
   | { readonly kind: "delete-range"; readonly count: number }
-  | { readonly kind: "get"; readonly record: KeyRecord | undefined };
+  | { readonly kind: "get"; readonly record: KeyRecord | undefined }
+  | {
+      readonly kind: "range";
+      /** Ascending by key. */
+      readonly items: readonly { readonly key: Uint8Array; readonly record: KeyRecord }[];
+      /** Whether the limit has left keys out. */
+      readonly more: boolean;
+      /** The number of keys in the whole range, if the step asked for it. */
+      readonly count: number | undefined;
+    }
+  | { readonly kind: "txn"; readonly succeeded: boolean; readonly answers: readonly StepAnswer[] };

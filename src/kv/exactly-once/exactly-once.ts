@@ -127,7 +127,8 @@ export class ExactlyOnce {
       payloadHash: executed.payloadHash,
       keepUntilMs,
       clientKeepUntilMs: Math.max(present?.clientKeepUntilMs ?? 0, keepUntilMs),
-      outcome: storedOutcome(executed.outcome),
+      // Only an upgraded cluster has fingerprints.
+      outcome: storedOutcome(executed.outcome, typeof executed.payloadHash === "string"),
     };
     this.#hold(history, record, this.#openRow(slot));
   }

@@ -1,3 +1,4 @@
+import { advanceRevision } from "./advance-revision.ts";
 import { compact } from "./compact.ts";
 import { configure } from "./configure.ts";
 import { deleteKey } from "./delete.ts";
@@ -7,6 +8,7 @@ import { modify } from "./modify.ts";
 import { principalCreate, principalRevoke, principalRotate } from "./principal.ts";
 import { put } from "./put.ts";
 import { putAll } from "./put-all.ts";
+import { raiseFloor } from "./raise-floor.ts";
 import { changeMap, deleteShards, moveStep, repairMap } from "./shards.ts";
 import { touch } from "./touch.ts";
 import { txn } from "./txn.ts";
@@ -32,4 +34,6 @@ export const OPERATIONS = [
   moveStep,
   deleteShards,
   repairMap,
+  advanceRevision,
+  raiseFloor,
 ] as const;

@@ -1,10 +1,10 @@
 import { unreachable } from "../../base/assert.ts";
 import { compareBytes } from "../../base/bytes.ts";
-import type { Compare, Relation } from "../arguments/operation-parts.ts";
+import type { RecordTest, Relation } from "../arguments/operation-parts.ts";
 import type { KeyRecord } from "../key-record.ts";
 
 /** Whether a transaction's comparison is true of a key. */
-export function holds(compare: Compare, present: KeyRecord | undefined): boolean {
+export function holds(compare: RecordTest, present: KeyRecord | undefined): boolean {
   switch (compare.target) {
     case "exists":
       return compare.exists === (present !== undefined);
@@ -18,6 +18,8 @@ export function holds(compare: Compare, present: KeyRecord | undefined): boolean
       return related((present?.createRevision ?? 0) - compare.number, compare.relation);
     case "mod-revision":
       return related((present?.modRevision ?? 0) - compare.number, compare.relation);
+    case "lease":
+      return related((present?.leaseId ?? 0) - compare.number, compare.relation);
     default:
       return unreachable(compare);
   }

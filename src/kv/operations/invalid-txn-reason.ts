@@ -1,6 +1,6 @@
 import { unreachable } from "../../base/assert.ts";
 import type { Failure } from "../../base/errors.ts";
-import { ITEM_BYTES, TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../base/limits.ts";
+import { ITEM_BYTES, TXN_BYTES_MAX, TXN_DEPTH_MAX, TXN_OPERATIONS_MAX } from "../../base/limits.ts";
 import {
   badRequest,
   invalidChangeReason,
@@ -11,43 +11,62 @@ import {
   invalidValueReason,
   tooLarge,
 } from "../arguments/invalid-reasons.ts";
-import type { Compare, Txn, TxnStep } from "../arguments/operation-parts.ts";
+import type { Choice, Compare, Txn, TxnStep } from "../arguments/operation-parts.ts";
 import type { KeyInterval } from "../key-record.ts";
 import { keyText } from "../key-text.ts";
-import { stepBytes } from "./txn-steps.ts";
+import { comparesOf, stepBytes, stepsOf } from "./txn-steps.ts";
+
+export const CHANGED_TWICE = badRequest(
+  "a key is changed twice in one list of operations; a revision can change a key only once",
+);
+
+export const NESTED_TOO_DEEPLY = badRequest(
+  `the transactions are nested too deeply; the limit is ${TXN_DEPTH_MAX} levels`,
+);
 
 /** Why a transaction is refused whatever the store holds. */
 export function invalidTxnReason(txn: Txn): Failure | undefined {
-  const { compares, steps, otherwise } = txn;
-  const count = compares.length + steps.length + otherwise.length;
-  if (count === 0) return badRequest("the transaction is empty");
+  if (depthOf(txn) > TXN_DEPTH_MAX) return NESTED_TOO_DEEPLY;
+  const [compares, steps] = [comparesOf(txn), stepsOf(txn)];
+  const nested = steps.filter((step) => step.kind === "txn");
+  const count = compares.length + steps.length;
+  if (count === nested.length) return badRequest("the transaction is empty");
   if (count > TXN_OPERATIONS_MAX) {
     return badRequest(
       `${count} compares and operations are too many for one transaction; the limit is ${TXN_OPERATIONS_MAX}`,
     );
   }
-  const invalid =
-    firstOf(compares, invalidCompareReason) ?? firstOf([...steps, ...otherwise], invalidStepReason);
+  const invalid = firstOf(compares, invalidCompareReason) ?? firstOf(steps, invalidStepReason);
   if (invalid !== undefined) return invalid;
-  if (changesTwice(steps) || changesTwice(otherwise))
-    return badRequest(
-      "a key is changed twice in one list of operations; a revision can change a key only once",
-    );
+  if ([txn, ...nested].some((one) => changesTwice(one.steps) || changesTwice(one.otherwise)))
+    return CHANGED_TWICE;
   const bytes = txnBytes(txn);
   return bytes <= TXN_BYTES_MAX ? undefined : tooLarge("transaction", bytes, TXN_BYTES_MAX, "txn_bytes_max");
 }
 
+/** The levels of transactions below this one. */
+function depthOf({ steps, otherwise }: Choice): number {
+  let depth = 0;
+  for (const list of [steps, otherwise])
+    for (const step of list) if (step.kind === "txn") depth = Math.max(depth, 1 + depthOf(step));
+  return depth;
+}
+
 /** The size of a transaction for its limit: all keys and values, plus a few bytes for each. */
-export function txnBytes({ compares, steps, otherwise, owner = "", fence }: Txn): number {
+export function txnBytes(txn: Txn): number {
+  const { owner = "", fence } = txn;
   // A UTF-16 unit takes three bytes of UTF-8 at most.
   let bytes = owner === "" ? 0 : ITEM_BYTES + 3 * owner.length;
   if (fence !== undefined) bytes += 2 * ITEM_BYTES + fence.key.length;
-  for (const compare of compares) {
-    const valueBytes = compare.target === "value" ? compare.value.length : 0;
-    bytes += 2 * ITEM_BYTES + compare.key.length + valueBytes;
-  }
-  for (const step of [...steps, ...otherwise]) bytes += 2 * ITEM_BYTES + stepBytes(step);
+  for (const compare of comparesOf(txn)) bytes += 2 * ITEM_BYTES + compareBytes(compare);
+  for (const step of stepsOf(txn)) bytes += 2 * ITEM_BYTES + stepBytes(step);
   return bytes;
+}
+
+function compareBytes(compare: Compare): number {
+  const valueBytes = compare.target === "value" ? compare.value.length : 0;
+  if ("key" in compare) return compare.key.length + valueBytes;
+  return compare.range.start.length + (compare.range.end?.length ?? 0) + valueBytes;
 }
 
 function firstOf<T>(items: readonly T[], reason: (item: T) => Failure | undefined): Failure | undefined {
@@ -59,15 +78,18 @@ function firstOf<T>(items: readonly T[], reason: (item: T) => Failure | undefine
 }
 
 function invalidCompareReason(compare: Compare): Failure | undefined {
-  const invalid = invalidKeyReason(compare.key);
+  const invalid = "key" in compare ? invalidKeyReason(compare.key) : invalidRangeReason(compare.range);
   return invalid ?? (compare.target === "value" ? invalidValueReason(compare.value) : undefined);
 }
 
 function invalidStepReason(step: TxnStep): Failure | undefined {
   switch (step.kind) {
     case "put":
+    case "update":
       return (
-        invalidKeyReason(step.key) ?? invalidValueReason(step.value) ?? invalidLifetimeReason(step.lifetime)
+        invalidKeyReason(step.key) ??
+        (step.value && invalidValueReason(step.value)) ??
+        invalidLifetimeReason(step.lifetime)
       );
     case "modify":
       return (
@@ -77,19 +99,22 @@ function invalidStepReason(step: TxnStep): Failure | undefined {
     case "get":
       return invalidKeyReason(step.key);
     case "delete-range":
+    case "range":
       return invalidRangeReason(step);
+    case "txn":
+      return undefined;
     default:
       return unreachable(step);
   }
 }
 
-/** Whether a key is named by two changes, or by one and by a range that is deleted. */
-function changesTwice(steps: readonly TxnStep[]): boolean {
+/** Whether a key is named by two changes, or by one and by a range that is deleted. Nested transactions are passed over. */
+export function changesTwice(steps: readonly TxnStep[]): boolean {
   const keys: string[] = [];
   const ranges: { readonly start: string; readonly end: string | undefined }[] = [];
   for (const step of steps) {
     if (step.kind === "delete-range") ranges.push(textsOf(step));
-    else if (step.kind !== "get") keys.push(keyText(step.key));
+    else if ("key" in step && step.kind !== "get") keys.push(keyText(step.key));
   }
   keys.sort(ascending);
   if (keys.some((key, index) => key === keys[index - 1])) return true;

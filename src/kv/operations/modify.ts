@@ -1,7 +1,6 @@
 import { unreachable } from "../../base/assert.ts";
 import { concatBytes, EMPTY_BYTES } from "../../base/bytes.ts";
 import { type Failure, failure } from "../../base/errors.ts";
-import { VALUE_BYTES_MAX } from "../../base/limits.ts";
 import { keyAccess } from "../access/key-access.ts";
 import { decimalText, parseDecimal, within64Bits } from "../arguments/decimal.ts";
 import { fence, field, flag, key, previous } from "../arguments/fields.ts";
@@ -49,7 +48,7 @@ export const modify = operation({
   apply(operation, draft) {
     const { key, returnsValue } = operation;
     const previous = draft.get(key);
-    const next = nextValue(operation.change, previous);
+    const next = nextValue(operation.change, previous, draft.valueBytesMax);
     if (next.kind === "refused") return { kind: "failure", failure: next.failure };
     const changed = next.kind === "value";
     const { value, createRevision, modRevision, version } = changed
@@ -72,7 +71,7 @@ export const modify = operation({
 });
 
 /** The value that a change makes of the present one. */
-export function nextValue(change: Change, present: KeyRecord | undefined): Next {
+export function nextValue(change: Change, present: KeyRecord | undefined, bytesMax: number): Next {
   const { argument } = change;
   switch (change.kind) {
     case "incr":
@@ -80,9 +79,9 @@ export function nextValue(change: Change, present: KeyRecord | undefined): Next 
     case "min":
       return nextNumber(change.kind, present, argument);
     case "append":
-      return joined([present?.value ?? EMPTY_BYTES, argument]);
+      return joined([present?.value ?? EMPTY_BYTES, argument], bytesMax);
     case "prepend":
-      return joined([argument, present?.value ?? EMPTY_BYTES]);
+      return joined([argument, present?.value ?? EMPTY_BYTES], bytesMax);
     case "set-if-absent":
       return present === undefined ? { kind: "value", value: argument } : { kind: "same", record: present };
     case "cas": {
@@ -90,7 +89,7 @@ export function nextValue(change: Change, present: KeyRecord | undefined): Next 
       return failed === undefined ? { kind: "value", value: argument } : { kind: "refused", failure: failed };
     }
     case "json-merge":
-      return merged(present, argument);
+      return merged(present, argument, bytesMax);
     default:
       return unreachable(change);
   }
@@ -117,24 +116,22 @@ function nextNumber(
   return stays ? { kind: "same", record: present } : { kind: "value", value: decimalText(given) };
 }
 
-function joined(parts: readonly [Uint8Array, Uint8Array]): Next {
+function joined(parts: readonly [Uint8Array, Uint8Array], bytesMax: number): Next {
   const bytes = parts[0].length + parts[1].length;
-  return bytes > VALUE_BYTES_MAX ? outgrown(bytes) : { kind: "value", value: concatBytes(parts) };
+  return bytes > bytesMax ? outgrown(bytes, bytesMax) : { kind: "value", value: concatBytes(parts) };
 }
 
-function merged(present: KeyRecord | undefined, argument: Uint8Array): Next {
+function merged(present: KeyRecord | undefined, argument: Uint8Array, bytesMax: number): Next {
   const patch = parseJson(argument);
   if (typeof patch === "string") return badValue(`the patch is not JSON: ${patch}`);
   const target = present === undefined ? undefined : parseJson(present.value);
   if (typeof target === "string") return badValue(`the stored value is not JSON: ${target}`);
   const value = printJson(mergeJson(target, patch));
-  return value.length > VALUE_BYTES_MAX ? outgrown(value.length) : { kind: "value", value };
+  return value.length > bytesMax ? outgrown(value.length, bytesMax) : { kind: "value", value };
 }
 
-function outgrown(bytes: number): Next {
-  return badValue(
-    `the value would have ${bytes} bytes; the limit is ${VALUE_BYTES_MAX} bytes (value_bytes_max)`,
-  );
+function outgrown(bytes: number, bytesMax: number): Next {
+  return badValue(`the value would have ${bytes} bytes; the limit is ${bytesMax} bytes (value_bytes_max)`);
 }
 
 function badValue(message: string): Next {

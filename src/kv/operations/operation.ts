@@ -13,6 +13,8 @@ export type OutcomeOf<Answer> =
     }
   | { readonly kind: "failure"; readonly failure: Failure };
 
+export type Access = readonly KeyAccess[] | "leases" | "all-keys" | "admin";
+
 /** Everything that kvd knows about an operation. Clients send `Asked` and get `Answer`. */
 export interface Declaration<Asked, Answer> extends Traits<Asked> {
   readonly kind: string;
@@ -25,8 +27,8 @@ export interface Declaration<Asked, Answer> extends Traits<Asked> {
   readonly options: Fields;
   /** The answer's fields besides the revision. They are numbered within ResultReply, and stored in this order. */
   readonly result: StoredFields;
-  /** The rights that it needs: access to these keys, to leases, or those of an admin. */
-  access(operation: Asked): readonly KeyAccess[] | "leases" | "admin";
+  /** The rights that it needs: access to these keys, to leases, to write every key, or those of an admin. */
+  access(operation: Asked): Access;
   /** Executes the operation on the draft. A failure has changed nothing. */
   apply(operation: Asked, draft: Draft): OutcomeOf<Answer>;
 }
@@ -37,20 +39,26 @@ interface Traits<Asked> {
   invalidReason(operation: Asked): Failure | undefined;
   /** Keys that it changes at most. */
   changedKeysMax(operation: Asked): number;
+  /** Keys that it reads at most in ranges, or the equal of that work. */
+  readKeysMax(operation: Asked): number;
   /** Whether it is about a lease. A principal that may access only some keys finds no leases but its own. */
   namesLease(operation: Asked): boolean;
   /** Whether there may be more leases, or more keys that expire, after it. */
   addsExpiries(operation: Asked): boolean;
   /** Whether it can make the store grow. Only other operations are accepted while the disk is nearly full. */
   needsSpace(operation: Asked): boolean;
+  /** Whether a member before 0.3.0 does not understand it. */
+  needsUpgrade(operation: Asked): boolean;
 }
 
 const DEFAULT_TRAITS: Traits<unknown> = {
   invalidReason: () => undefined,
   changedKeysMax: () => 0,
+  readKeysMax: () => 0,
   namesLease: () => false,
   addsExpiries: () => false,
   needsSpace: () => false,
+  needsUpgrade: () => false,
 };
 
 type Asked<Kind, Required extends Fields, Optional extends Fields> = {

@@ -1,35 +1,49 @@
 import { unreachable } from "../../base/assert.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
 import { type KeyAccess, keyAccess } from "../access/key-access.ts";
-import type { Change, Txn, TxnStep } from "../arguments/operation-parts.ts";
+import type { Change, Choice, Compare, TxnStep } from "../arguments/operation-parts.ts";
 
-/** The steps of both lists. */
-export function stepsOf({ steps, otherwise }: Pick<Txn, "steps" | "otherwise">): readonly TxnStep[] {
-  return [...steps, ...otherwise];
+/** The steps of both lists, and those of the transactions in them. */
+export function stepsOf({ steps, otherwise }: Pick<Choice, "steps" | "otherwise">): readonly TxnStep[] {
+  const own = [...steps, ...otherwise];
+  return own.concat(own.filter((step) => step.kind === "txn").flatMap(stepsOf));
 }
 
-/** Keys that a list of steps changes at most. */
-export function changedBySteps(steps: readonly TxnStep[]): number {
-  let keys = 0;
-  for (const step of steps) {
-    // How many keys a range holds is known only when it is done.
-    if (step.kind === "delete-range") return SLOT_KEYS_MAX;
-    if (step.kind !== "get") keys++;
-  }
-  return keys;
+/** The compares of a transaction, and those of the transactions in it. */
+export function comparesOf(txn: Choice): readonly Compare[] {
+  const nested = stepsOf(txn).filter((step) => step.kind === "txn");
+  return txn.compares.concat(nested.flatMap(({ compares }) => compares));
 }
 
+/** Keys that a transaction changes at most. */
+export function changedByChoice({ steps, otherwise }: Choice): number {
+  const sum = (list: readonly TxnStep[]): number => list.reduce((keys, step) => keys + changedBy(step), 0);
+  return Math.min(SLOT_KEYS_MAX, Math.max(sum(steps), sum(otherwise)));
+}
+
+function changedBy(step: TxnStep): number {
+  if (step.kind === "txn") return changedByChoice(step);
+  // How many keys a range holds is known only when it is done.
+  if (step.kind === "delete-range") return SLOT_KEYS_MAX;
+  return step.kind === "get" || step.kind === "range" ? 0 : 1;
+}
+
+/** The step's own keys and values, without those of a transaction in it. */
 export function stepBytes(step: TxnStep): number {
   switch (step.kind) {
     case "put":
-      return step.key.length + step.value.length;
+    case "update":
+      return step.key.length + (step.value?.length ?? 0);
     case "modify":
       return step.key.length + step.change.argument.length + expectedBytes(step.change);
     case "delete":
     case "get":
       return step.key.length;
     case "delete-range":
+    case "range":
       return step.start.length + (step.end?.length ?? 0);
+    case "txn":
+      return 0;
     default:
       return unreachable(step);
   }
@@ -39,9 +53,19 @@ function expectedBytes(change: Change): number {
   return change.kind === "cas" ? change.expected.length : 0;
 }
 
-export function stepAccess(step: TxnStep): KeyAccess {
+/** Every key that a transaction may read or write, whichever lists run. */
+export function choiceAccess({ compares, steps, otherwise }: Choice): readonly KeyAccess[] {
+  return [...compares.map(compareAccess), ...[...steps, ...otherwise].flatMap(stepAccess)];
+}
+
+function compareAccess(compare: Compare): KeyAccess {
+  return "key" in compare ? keyAccess("read", compare.key) : { access: "read", ...compare.range };
+}
+
+function stepAccess(step: TxnStep): KeyAccess | readonly KeyAccess[] {
   switch (step.kind) {
     case "put":
+    case "update":
     case "modify":
     case "delete":
       return keyAccess("write", step.key);
@@ -49,6 +73,10 @@ export function stepAccess(step: TxnStep): KeyAccess {
       return keyAccess("read", step.key);
     case "delete-range":
       return { access: "write", start: step.start, end: step.end };
+    case "range":
+      return { access: "read", start: step.start, end: step.end };
+    case "txn":
+      return choiceAccess(step);
     default:
       return unreachable(step);
   }

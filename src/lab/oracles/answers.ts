@@ -89,6 +89,10 @@ export class Answers implements ClientListener {
         if (request.kind !== "principals") return;
         this.#checkRead(asked, request.consistency, reply);
         return this.#checkPrincipals(reply, body.principals);
+      case "floor":
+        if (request.kind !== "floor") return;
+        this.#checkRead(asked, request.consistency, reply);
+        return this.#checkFloor(reply, body);
       case "failure":
         checkPastRefusal(this.#model, request, asked.watermark, body.failure);
         if (command !== undefined) this.#changes.onFailure(command, principal, body.failure);
@@ -219,6 +223,16 @@ export class Answers implements ClientListener {
       "I22 a list of leases shows its revision",
       () =>
         `${servedBy} at watermark ${applied} listed ${JSON.stringify(shown)}; expected ${JSON.stringify(right)} from id ${from}`,
+    );
+  }
+
+  #checkFloor({ applied, servedBy }: Reply, shown: Extract<ReplyBody, { kind: "floor" }>): void {
+    const { floor = 0, compacted } = this.#model.metaAt(applied);
+    demand(
+      shown.floor === floor && shown.compacted === compacted,
+      "I22 a read shows its revision",
+      () =>
+        `${servedBy} at watermark ${applied} showed ${JSON.stringify(shown)}; expected ${floor} and ${compacted}`,
     );
   }
 

@@ -14,15 +14,22 @@ export function valueBytesOf(result: Result): number {
     case "modify":
       return (result.value?.length ?? 0) + bytesOf(result.previous);
     case "txn":
-      return result.answers.reduce((sum, answer) => sum + RECORD_BYTES + bytesOf(recordIn(answer)), 0);
+      return bytesOfAnswer(result) - RECORD_BYTES;
     default:
       return 0;
   }
 }
 
-function recordIn(answer: StepAnswer): KeyRecord | undefined {
-  if (answer.kind === "get") return answer.record;
-  return answer.kind === "delete-range" ? undefined : answer.previous;
+function bytesOfAnswer(answer: StepAnswer): number {
+  if (answer.kind === "txn")
+    return answer.answers.reduce((sum, inner) => sum + bytesOfAnswer(inner), RECORD_BYTES);
+  if (answer.kind === "range")
+    return answer.items.reduce(
+      (sum, { key, record }) => sum + RECORD_BYTES + key.length + bytesOf(record),
+      RECORD_BYTES,
+    );
+  if (answer.kind === "delete-range") return RECORD_BYTES;
+  return RECORD_BYTES + bytesOf(answer.kind === "get" ? answer.record : answer.previous);
 }
 
 function bytesOf(record: KeyRecord | undefined): number {

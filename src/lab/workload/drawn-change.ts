@@ -7,7 +7,13 @@ import {
   putAllOperation,
   putOperation,
 } from "../../client/arguments/operations.ts";
-import { type TxnCompare, type TxnDo, type TxnRequest, txnOperation } from "../../client/arguments/txn.ts";
+import {
+  type TxnCompare,
+  type TxnDo,
+  type TxnRequest,
+  type TxnTest,
+  txnOperation,
+} from "../../client/arguments/txn.ts";
 import type { Client } from "../../client/client.ts";
 import type { ChangeOptions, LifetimeOptions, WriteOptions } from "../../client/options.ts";
 import { ROLES } from "../../kv/access/principal.ts";
@@ -35,6 +41,8 @@ export const COMMONNESS = {
   "lease-revoke": 0.5,
   principal: 0.5,
   compact: 0.2,
+  "advance-revision": 0.2,
+  "raise-floor": 0.2,
 };
 
 export type ChangeKind = keyof typeof COMMONNESS;
@@ -126,14 +134,29 @@ export class ChangeDraw {
         return this.#principal();
       case "compact": {
         // Mostly some of the last changes stay readable; now and then none does.
-        const told = this.#hot.told(this.key())?.modRevision ?? 0;
-        const revision = Math.max(0, told - this.#random.pick([0, 30, 300]));
+        const revision = Math.max(0, this.#revision() - this.#random.pick([0, 30, 300]));
         return {
           operation: { kind, revision },
           ask: (client, options) => client.compact(revision, options),
         };
       }
+      case "advance-revision": {
+        const to = this.#revision() + this.#random.pick([1, 30, 300]);
+        return { operation: { kind, to }, ask: (client, options) => client.advanceRevision(to, options) };
+      }
+      case "raise-floor": {
+        const revision = this.#revision() + this.#random.pick([0, 0, 300]);
+        return {
+          operation: { kind, revision },
+          ask: (client, options) => client.raiseFloor(revision, options),
+        };
+      }
     }
+  }
+
+  /** A recent revision. */
+  #revision(): number {
+    return this.#hot.told(this.key())?.modRevision ?? 0;
   }
 
   #principal(): DrawnChange {
@@ -206,13 +229,17 @@ export class ChangeDraw {
   }
 
   #txn(): DrawnChange {
-    const request: TxnRequest = {
-      if: Array.from({ length: this.#random.between(0, 2) }, () => this.#compare()),
-      do: this.#steps(),
-      else: this.#random.isLucky(0.5) ? this.#steps() : [],
-    };
+    const request = this.#choice(() => this.#steps());
     const operation = txnOperation(request);
     return { operation, ask: (client, options) => client.txn(request, options) };
+  }
+
+  #choice(steps: () => readonly TxnDo[]): TxnRequest {
+    return {
+      if: Array.from({ length: this.#random.between(0, 2) }, () => this.#compare()),
+      do: steps(),
+      else: this.#random.isLucky(0.5) ? steps() : [],
+    };
   }
 
   #grant(): DrawnChange {
@@ -290,41 +317,63 @@ export class ChangeDraw {
   }
 
   #compare(): TxnCompare {
-    const random = this.#random;
     const key = this.key();
+    return { ...(this.#random.isLucky(0.2) ? { range: this.#interval() } : { key }), ...this.#test(key) };
+  }
+
+  #test(key: string): TxnTest {
+    const random = this.#random;
     const told = this.#hot.told(key);
     const is = random.pick(RELATIONS);
-    if (told === undefined) return { key, exists: random.isLucky(0.5) };
-    switch (random.below(5)) {
+    if (told === undefined) return { exists: random.isLucky(0.5) };
+    switch (random.below(6)) {
       case 0:
-        return { key, exists: random.isLucky(0.5) };
+        return { exists: random.isLucky(0.5) };
       case 1:
-        return { key, value: told.value, is };
+        return { value: told.value, is };
       case 2:
-        return { key, version: told.version, is };
+        return { version: told.version, is };
       case 3:
-        return { key, revision: told.modRevision, is };
+        return { revision: told.modRevision, is };
+      case 4:
+        return { leaseId: this.#lease() ?? 0, is };
       default:
-        return { key, createRevision: told.createRevision, is };
+        return { createRevision: told.createRevision, is };
     }
   }
 
   /** Draws steps that change no key twice: changes of single keys, or of one range. */
   #steps(): readonly TxnDo[] {
     const random = this.#random;
-    const keys = this.#some(random.between(1, 3));
-    const steps = keys.map((key): TxnDo => {
-      switch (random.below(4)) {
-        case 0:
-          return { delete: key, previous: random.isLucky(0.5) };
-        case 1:
-          return { get: this.key() };
-        default:
-          return { put: key, value: this.#value(), previous: random.isLucky(0.5), ...this.#lifetime() };
-      }
-    });
-    if (!random.isLucky(0.15)) return steps;
-    return [{ deleteRange: this.#interval() }, { get: this.key() }];
+    if (random.isLucky(0.15)) return [this.#read(), { deleteRange: this.#interval() }, this.#read()];
+    return this.#some(random.between(1, 3)).map((key) => this.#step(key));
+  }
+
+  /** Draws a step that changes no key but this one. */
+  #step(key: string): TxnDo {
+    const random = this.#random;
+    const previous = random.isLucky(0.5);
+    switch (random.pick(["put", "put", "put", "delete", "delete", "read", "read", "keep", "txn"] as const)) {
+      case "put":
+        return { put: key, value: this.#value(), previous, ...this.#lifetime() };
+      case "delete":
+        return { delete: key, previous };
+      case "read":
+        return this.#read();
+      case "keep":
+        return random.isLucky(0.5)
+          ? { put: key, keepValue: true, previous, ...this.#lifetime() }
+          : { put: key, value: this.#value(), keepLease: true, previous };
+      case "txn":
+        return { txn: this.#choice(() => [this.#step(key)]) };
+    }
+  }
+
+  #read(): TxnDo {
+    const random = this.#random;
+    if (random.isLucky(0.5)) return { get: this.key() };
+    const [keysOnly, count] = [random.isLucky(0.3), random.isLucky(0.5)];
+    return { range: this.#interval(), limit: random.pick([0, 1, 100]), keysOnly, count };
   }
 
   #interval(): { readonly start: string; readonly end: string } {

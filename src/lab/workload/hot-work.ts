@@ -70,7 +70,7 @@ export class HotWork {
       case 2:
         return this.#leases();
       case 3:
-        return this.#principals();
+        return random.isLucky(0.5) ? this.#principals() : this.#floor();
       default:
         return this.#get(worker);
     }
@@ -112,6 +112,10 @@ export class HotWork {
 
   async #principals(): Promise<void> {
     await this.#program.call(this.#program.client.principals({ timeoutMs: TIMEOUT_MS }));
+  }
+
+  async #floor(): Promise<void> {
+    await this.#program.call(this.#program.client.floor({ timeoutMs: TIMEOUT_MS }));
   }
 
   async #told(

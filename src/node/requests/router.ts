@@ -123,6 +123,7 @@ export class Router {
       case "history":
         group.requests++;
         return group.queries.read(origin, request);
+      case "floor":
       case "principals":
       case "copy-page":
         return group.queries.read(origin, request);

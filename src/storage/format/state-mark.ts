@@ -45,9 +45,10 @@ export function writeStateMark(writer: FieldWriter, mark: StateMark): void {
     .safeInteger(mark.counts.eventRows)
     .safeInteger(mark.counts.tombstones);
   writeMembership(writer, mark.membership);
-  const { sharding, binds } = mark.machine;
-  if (sharding !== undefined || binds) writer.bytes(sharding ?? EMPTY_BYTES);
-  if (binds) writer.u8(1);
+  const { sharding, binds, floor } = mark.machine;
+  if (sharding !== undefined || binds || floor) writer.bytes(sharding ?? EMPTY_BYTES);
+  if (binds || floor) writer.u8(binds ? 1 : 0);
+  if (floor) writer.safeInteger(floor);
 }
 
 export function decodeStateMark(body: Uint8Array): StateMark {
@@ -79,7 +80,12 @@ export function readStateMark(reader: FieldReader): StateMark {
   const membership = readMembership(reader);
   const sharding = reader.isAtEnd ? EMPTY_BYTES : copyBytes(reader.bytes());
   const binds = !reader.isAtEnd && reader.u8() === 1;
-  const optional = { ...(binds && { binds }), ...(sharding.length > 0 && { sharding }) };
+  const floor = reader.isAtEnd ? 0 : reader.safeInteger();
+  const optional = {
+    ...(binds && { binds }),
+    ...(floor > 0 && { floor }),
+    ...(sharding.length > 0 && { sharding }),
+  };
   return { watermark, digest, stateHash, membership, machine: { ...machine, ...optional }, counts };
 }
 

@@ -21,7 +21,7 @@ import {
 } from "../scalars.ts";
 import { kvd } from "../schema.generated.js";
 import { changeBody, changeField } from "./change-fields.ts";
-import { answerBody, answerField, compareBody, compareField, stepBody, stepField } from "./txn-fields.ts";
+import { answerBody, answerField, compareBody, compareField, stepBodies, stepsField } from "./txn-fields.ts";
 
 /** Sends a field as one or more scalars with consecutive numbers. */
 export interface Codec<Value> {
@@ -173,8 +173,8 @@ export const CODECS: { readonly [Type in keyof FieldTypes]: Codec<FieldTypes[Typ
   },
   steps: codec(
     [messages(kvd.TxnStep)],
-    (steps) => [steps.map(stepBody)],
-    ([steps]) => steps.map(stepField),
+    (steps) => [stepBodies(steps)],
+    ([steps]) => stepsField(steps),
   ),
   record: codec(
     [message(kvd.Record)],

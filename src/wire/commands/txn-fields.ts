@@ -1,5 +1,12 @@
 import { unreachable } from "../../base/assert.ts";
-import type { Compare, Relation, StepAnswer, TxnStep } from "../../kv/arguments/operation-parts.ts";
+import type {
+  Compare,
+  RecordTest,
+  Relation,
+  StepAnswer,
+  TxnStep,
+} from "../../kv/arguments/operation-parts.ts";
+import type { KeyInterval } from "../../kv/key-record.ts";
 import { recordField } from "../clients/key-fields.ts";
 import { lifetimeBody, lifetimeField } from "../clients/lease-fields.ts";
 import { bytesField, countField, malformed, positiveField, wordField, wordNumber } from "../fields.ts";
@@ -12,53 +19,88 @@ const TARGETS: readonly Compare["target"][] = [
   "version",
   "create-revision",
   "mod-revision",
+  "lease",
 ];
+/** Is added to the target of a compare over a range. An older node then refuses it, and does not take it for one key. */
+const OVER_RANGE = 64;
 const RELATIONS: readonly Relation[] = ["=", "!=", "<", ">"];
-const ANSWERS: readonly StepAnswer["kind"][] = ["put", "delete", "delete-range", "get"];
-const STEPS: readonly TxnStep["kind"][] = ["put", "delete", "delete-range", "get", "modify"];
+const ANSWERS: readonly StepAnswer["kind"][] = ["put", "delete", "delete-range", "get", "range", "txn"];
+const STEPS = [
+  "put",
+  "delete",
+  "delete-range",
+  "get",
+  "modify",
+  "update",
+  "range",
+  "txn",
+  "compare",
+] as const;
+
+type StepBody = kvd.TxnStep.$Properties;
+type IntervalBody = Pick<StepBody, "key" | "bounded" | "end">;
+
+function intervalBody({ start: key, end }: KeyInterval): IntervalBody {
+  return end === undefined ? { key } : { key, bounded: true, end };
+}
+
+function intervalField({ key, bounded, end }: IntervalBody): KeyInterval {
+  return { start: bytesField(key), end: bounded === true ? bytesField(end) : undefined };
+}
 
 export function compareBody(compare: Compare): kvd.Compare.$Properties {
-  const { key } = compare;
   const target = wordNumber(TARGETS, compare.target);
-  switch (compare.target) {
-    case "exists":
-      return { key, target, number: compare.exists ? 1 : 0 };
-    case "value":
-      return { key, target, relation: wordNumber(RELATIONS, compare.relation), value: compare.value };
-    case "version":
-    case "create-revision":
-    case "mod-revision":
-      return { key, target, relation: wordNumber(RELATIONS, compare.relation), number: compare.number };
-    default:
-      return unreachable(compare);
-  }
+  if ("key" in compare) return { key: compare.key, target, ...testBody(compare) };
+  return { ...intervalBody(compare.range), target: target + OVER_RANGE, ...testBody(compare) };
+}
+
+function testBody(test: RecordTest): Pick<kvd.Compare.$Properties, "relation" | "value" | "number"> {
+  if (test.target === "exists") return { number: test.exists ? 1 : 0 };
+  const relation = wordNumber(RELATIONS, test.relation);
+  return test.target === "value" ? { relation, value: test.value } : { relation, number: test.number };
 }
 
 export function compareField(body: kvd.Compare.$Properties): Compare {
-  const key = bytesField(body.key);
-  const target = wordField(TARGETS, body.target ?? 0, "target");
+  const target = body.target ?? 0;
+  if (target < OVER_RANGE) return { key: bytesField(body.key), ...testField(body, target) };
+  return { range: intervalField(body), ...testField(body, target - OVER_RANGE) };
+}
+
+function testField(body: kvd.Compare.$Properties, targetNumber: number): RecordTest {
+  const target = wordField(TARGETS, targetNumber, "target");
   const number = countField(body.number ?? 0, "number");
   if (target === "exists") {
     if (number > 1) malformed(`exists is ${number}; expected 0 or 1`);
-    return { target, key, exists: number === 1 };
+    return { target, exists: number === 1 };
   }
   const relation = wordField(RELATIONS, body.relation ?? 0, "relation");
-  if (target === "value") return { target, key, relation, value: bytesField(body.value) };
-  return { target, key, relation, number };
+  if (target === "value") return { target, relation, value: bytesField(body.value) };
+  return { target, relation, number };
 }
 
-/** A step as it is sent. */
-export function stepBody(step: TxnStep): kvd.TxnStep.$Properties {
+/**
+ * Steps as they are sent. The compares and steps of a nested transaction follow it in the same list, so the limit on
+ * the fields of a message bounds them all before any is decoded.
+ */
+export function stepBodies(steps: readonly TxnStep[], bodies: StepBody[] = []): StepBody[] {
+  for (const step of steps) {
+    bodies.push(stepBody(step));
+    if (step.kind !== "txn") continue;
+    for (const compare of step.compares)
+      bodies.push({ kind: wordNumber(STEPS, "compare"), compare: compareBody(compare) });
+    stepBodies([...step.steps, ...step.otherwise], bodies);
+  }
+  return bodies;
+}
+
+function stepBody(step: TxnStep): StepBody {
   const kind = wordNumber(STEPS, step.kind);
   switch (step.kind) {
     case "put":
-      return {
-        kind,
-        key: step.key,
-        value: step.value,
-        previous: step.previous,
-        ...lifetimeBody(step.lifetime),
-      };
+    case "update": {
+      const { key, value = null, previous, lifetime } = step;
+      return { kind, key, value, keepsValue: value === null, previous, ...lifetimeBody(lifetime) };
+    }
     case "modify": {
       const { change, argument: value, expected } = changeBody(step.change);
       return { kind, key: step.key, value, previous: step.previous, ttlMs: step.newTtlMs, change, expected };
@@ -66,18 +108,34 @@ export function stepBody(step: TxnStep): kvd.TxnStep.$Properties {
     case "delete":
       return { kind, key: step.key, previous: step.previous };
     case "delete-range":
-      return step.end === undefined
-        ? { kind, key: step.start }
-        : { kind, key: step.start, bounded: true, end: step.end };
+      return { kind, ...intervalBody(step) };
     case "get":
       return { kind, key: step.key };
+    case "range":
+      return { kind, ...intervalBody(step), limit: step.limit, keysOnly: step.keysOnly, counts: step.counts };
+    case "txn":
+      return {
+        kind,
+        compares: step.compares.length,
+        steps: step.steps.length,
+        otherwise: step.otherwise.length,
+      };
     default:
       return unreachable(step);
   }
 }
 
-/** Reads what `stepBody` gave; throws MalformedError for anything else. */
-export function stepField(body: kvd.TxnStep.$Properties): TxnStep {
+/** Reads what `stepBodies` gave; throws MalformedError for anything else. */
+export function stepsField(bodies: readonly StepBody[]): readonly TxnStep[] {
+  let at = 0;
+  const next = (): StepBody => bodies[at++] ?? malformed("a nested transaction lacks some of its parts");
+  const steps: TxnStep[] = [];
+  while (at < bodies.length) steps.push(stepField(next));
+  return steps;
+}
+
+function stepField(next: () => StepBody): TxnStep {
+  const body = next();
   const kind = wordField(STEPS, body.kind ?? 0, "step");
   const key = bytesField(body.key);
   const previous = body.previous === true;
@@ -90,6 +148,10 @@ export function stepField(body: kvd.TxnStep.$Properties): TxnStep {
         previous,
         ...lifetimeField(body.ttlMs, body.leaseId),
       };
+    case "update": {
+      const value = body.keepsValue === true ? undefined : bytesField(body.value);
+      return { kind, key, value, previous, ...lifetimeField(body.ttlMs, body.leaseId) };
+    }
     case "modify": {
       const change = changeField({ ...body, argument: body.value });
       return { kind, key, change, previous, newTtlMs: countField(body.ttlMs ?? 0, "time to live") };
@@ -97,12 +159,40 @@ export function stepField(body: kvd.TxnStep.$Properties): TxnStep {
     case "delete":
       return { kind, key, previous };
     case "delete-range":
-      return { kind, start: key, end: body.bounded === true ? bytesField(body.end) : undefined };
+      return { kind, ...intervalField(body) };
     case "get":
       return { kind, key };
+    case "range": {
+      const limit = countField(body.limit ?? 0, "limit");
+      return {
+        kind,
+        ...intervalField(body),
+        limit,
+        keysOnly: body.keysOnly === true,
+        counts: body.counts === true,
+      };
+    }
+    case "txn":
+      return {
+        kind,
+        compares: times(body.compares, () =>
+          compareField(next().compare ?? malformed("a compare is missing")),
+        ),
+        steps: times(body.steps, () => stepField(next)),
+        otherwise: times(body.otherwise, () => stepField(next)),
+      };
+    case "compare":
+      return malformed("a compare stands in the place of a step");
     default:
       return unreachable(kind);
   }
+}
+
+/** Allocates nothing ahead, because the count is not trusted. */
+function times<Item>(count: number | null | undefined, read: () => Item): readonly Item[] {
+  const items: Item[] = [];
+  while (items.length < (count ?? 0)) items.push(read());
+  return items;
 }
 
 export function answerBody(answer: StepAnswer): kvd.StepAnswer.$Properties {
@@ -118,6 +208,12 @@ export function answerBody(answer: StepAnswer): kvd.StepAnswer.$Properties {
       return { kind, count: answer.count };
     case "get":
       return { kind, record: answer.record ?? null };
+    case "range": {
+      const { items, more, count } = answer;
+      return { kind, items: [...items], more, counted: count !== undefined, count: count ?? 0 };
+    }
+    case "txn":
+      return { kind, succeeded: answer.succeeded, answers: answer.answers.map(answerBody) };
     default:
       return unreachable(answer);
   }
@@ -134,6 +230,15 @@ export function answerField(body: kvd.StepAnswer.$Properties): StepAnswer {
       return { kind, count: countField(body.count ?? 0, "count") };
     case "get":
       return { kind, record: recordField(body.record) };
+    case "range": {
+      const items = (body.items ?? []).map(({ key, record }) => {
+        return { key: bytesField(key), record: recordField(record) ?? malformed("an item without a record") };
+      });
+      const count = body.counted === true ? countField(body.count ?? 0, "count") : undefined;
+      return { kind, items, more: body.more === true, count };
+    }
+    case "txn":
+      return { kind, succeeded: body.succeeded === true, answers: (body.answers ?? []).map(answerField) };
     default:
       return unreachable(kind);
   }

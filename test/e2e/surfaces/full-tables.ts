@@ -259,7 +259,7 @@ export const FULL: Table = [
   [{ kind: "delete", key: "lock" }, { deleted: true }],
   [{ kind: "delete", key: "s", fence: { key: "lock", made: 12 } }, refused("fenced")],
 
-  [{ kind: "put", key: "big", value: "v".repeat(1_048_577) }, refused("too_large")],
+  [{ kind: "put", key: "big", value: "v".repeat(1_572_865) }, refused("too_large")],
   [{ kind: "get", key: "k".repeat(1_024), level: "linearizable" }, refused("too_large")],
 ];
 

@@ -197,6 +197,8 @@ class Library {
         return { op: "delete-range", deleted: answer.count };
       case "get":
         return { op: "get", record: answer.record === undefined ? null : this.#record(answer.record) };
+      default:
+        throw new Error(`no table has a step of the kind ${answer.kind}`);
     }
   }
 

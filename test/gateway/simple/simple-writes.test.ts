@@ -41,12 +41,12 @@ t.test("a value that was forgotten empties nothing", async (t) => {
   t.match((await ask("GET /kv/get?key=a")).json, { value: "", version: 3 });
 });
 
-t.test("a value has at most 1 MiB, and the error names the actual size", async (t) => {
+t.test("a value has at most 1.5 MiB, and the error names the actual size", async (t) => {
   const { ask } = simulatedGateway(t);
-  t.match(await ask("POST /kv/set?key=a", { body: new Uint8Array(MIB) }), { status: 200 });
-  t.match(await ask("POST /kv/set?key=a", { body: new Uint8Array(MIB + 1) }), {
+  t.match(await ask("POST /kv/set?key=a", { body: new Uint8Array(1.5 * MIB) }), { status: 200 });
+  t.match(await ask("POST /kv/set?key=a", { body: new Uint8Array(1.5 * MIB + 1) }), {
     status: 413,
-    json: { code: "too_large", limit: MIB, actual: MIB + 1 },
+    json: { code: "too_large", limit: 1.5 * MIB, actual: 1.5 * MIB + 1 },
   });
   t.match(await ask("POST /kv/set?key=a", { body: new Uint8Array(2 * MIB) }), {
     status: 413,

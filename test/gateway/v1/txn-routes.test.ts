@@ -88,3 +88,35 @@ t.test("a batch needs operations", async (t) => {
     t.match(await ask("POST /v1/batch", { body, headers }), { status: 400 });
   }
 });
+
+t.test("a transaction compares and reads ranges, nests, and keeps a value", async (t) => {
+  const { ask } = simulatedGateway(t);
+  const txn = (body: string) => ask("POST /v1/txn", { body });
+  await ask("POST /kv/set-multi", { body: '{"x/1":"a","x/2":"b"}' });
+  const done = await txn(`{"compare": [{"prefix": "x/", "revision": 1}, {"key": "x/1", "lease": 0}], "then": [
+    {"op": "put", "key": "x/1", "keep_value": true},
+    {"op": "txn", "compare": [{"start": "x/", "value": "a"}],
+     "else": [{"op": "range", "prefix": "x/", "limit": 1, "count": true}]}]}`);
+  const range = { op: "range", items: [{ key: "x/1", value: "a", version: 2 }], more: true, count: 2 };
+  t.match(done, {
+    status: 200,
+    json: {
+      answers: [
+        { op: "put", key: "x/1" },
+        { op: "txn", succeeded: false, answers: [range] },
+      ],
+    },
+  });
+  for (const [body, status, detail] of [
+    ['{"then":[{"op":"put","key":"none","value":"","keep_lease":true}]}', 409, /does not exist/],
+    ['{"then":[{"op":"put","key":"a","value":"","keep_value":true}]}', 400, /exclude each other/],
+    ['{"compare":[{"key":"a","prefix":"a","version":1}]}', 400, /exclude each other/],
+    ['{"then":[{"op":"txn","else":[{"op":"range"}]}]}', 400, /then\[0\].else\[0\]: no range/],
+    [
+      `${'{"then":[{"op":"txn",'.concat('"then":[{"op":"txn",'.repeat(17))}"then":[]${"}]".repeat(18)}}`,
+      400,
+      /16 levels/,
+    ],
+  ] as const)
+    t.match(await txn(body), { status, json: { detail } }, body);
+});

@@ -10,6 +10,7 @@ import {
   type Rights,
 } from "../../../src/kv/access/rights.ts";
 import { declarationOf, type Operation } from "../../../src/kv/command.ts";
+import { stepsOf } from "../../../src/kv/operations/txn-steps.ts";
 import { CHANGE_KINDS, ChangeDraw } from "../../../src/lab/workload/drawn-change.ts";
 import { HotKeys } from "../../../src/lab/workload/hot-keys.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
@@ -109,7 +110,7 @@ t.test("role and prefix restrict every key of every operation", async (t) => {
     const expect = (holds: boolean, rule: string) => holds || wrong.add(`${made.kind}: ${rule}`);
     const fencedBy = (key: string) => ({ ...made, fence: { key: text(key), token: 1 } }) as Operation;
     const onlyReads =
-      made.kind === "txn" && [...made.steps, ...made.otherwise].every(({ kind }) => kind === "get");
+      made.kind === "txn" && stepsOf(made).every(({ kind }) => ["get", "range", "txn"].includes(kind));
     expect(operationRefusal(SCOPED, made) === undefined, "is allowed inside the prefix");
     expect(operationRefusal(SCOPED, fencedBy("app/lock")) === undefined, "is allowed under a fence");
     expect(

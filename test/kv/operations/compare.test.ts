@@ -43,7 +43,7 @@ t.test("values are compared as unsigned bytes; an absent key has none", async (t
 
 t.test("existence is asked either way", async (t) => {
   for (const exists of [true, false]) {
-    t.equal(holds({ target: "exists", key: KEY, exists }, RECORD), exists);
-    t.equal(holds({ target: "exists", key: KEY, exists }, undefined), !exists);
+    t.equal(holds({ target: "exists", exists }, RECORD), exists);
+    t.equal(holds({ target: "exists", exists }, undefined), !exists);
   }
 });

@@ -20,6 +20,7 @@ const rangeStep = (start: string, end: string): TxnStep => ({
 const gets = (count: number): TxnStep[] => Array.from({ length: count }, () => getStep("a"));
 const exists = (key: string) => ({ target: "exists", key: text(key), exists: true }) as const;
 const big = "x".repeat(1_048_576);
+const tooLong = "x".repeat(1_572_865);
 
 const CASES: readonly (readonly [title: string, txn: OperationOf<"txn">, reason: RegExp | undefined])[] = [
   ["an empty one", txn({}), /empty/],
@@ -34,10 +35,10 @@ const CASES: readonly (readonly [title: string, txn: OperationOf<"txn">, reason:
   ["an empty key in a step", txn({ otherwise: [getStep("")] }), /empty/],
   [
     "a long value to compare",
-    txn({ compares: [{ target: "value", key: text("a"), relation: "=", value: text(`${big}x`) }] }),
+    txn({ compares: [{ target: "value", key: text("a"), relation: "=", value: text(tooLong) }] }),
     /value_bytes_max/,
   ],
-  ["a long value to put", txn({ steps: [putStep("a", `${big}x`)] }), /value_bytes_max/],
+  ["a long value to put", txn({ steps: [putStep("a", tooLong)] }), /value_bytes_max/],
   ["a range turned round", txn({ steps: [rangeStep("b", "a")] }), /exclusive/],
   ["a key put and deleted", txn({ steps: [putStep("a"), delStep("a")] }), /twice/],
   ["a key put in a deleted range", txn({ otherwise: [rangeStep("a", "c"), putStep("b")] }), /twice/],

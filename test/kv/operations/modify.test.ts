@@ -95,6 +95,9 @@ t.test("a value does not outgrow its limit", async (t) => {
   const outgrown = asker.ask(modify("k", { kind: "prepend", argument: half }));
   t.match(outgrown, { failure: { code: "bad_value", message: /1200000 bytes.*1048576.*value_bytes_max/ } });
   t.equal(asker.bench.state.get(text("k"))?.version, 1);
+  const append = modify("k", { kind: "append", argument: half });
+  t.equal(asker.askUpgraded(append).kind, "result", "the limit rises once all members are upgraded");
+  t.match(asker.askUpgraded(append), { failure: { code: "bad_value", message: /1800000 bytes.*1572864/ } });
 });
 
 t.test("a large new value is not kept for a repeat, unless it was not asked for", async (t) => {

@@ -53,10 +53,10 @@ t.test("unknown parts from a newer client are refused with a reason", async (t) 
           .uint32(8 + 2)
           .fork()
           .uint32(16)
-          .uint32(6)
+          .uint32(7)
           .ldelim(),
       ),
-      /target 6 is not known/,
+      /target 7 is not known/,
     ],
     [
       written(6, (writer) =>
@@ -64,10 +64,10 @@ t.test("unknown parts from a newer client are refused with a reason", async (t) 
           .uint32(16 + 2)
           .fork()
           .uint32(8)
-          .uint32(6)
+          .uint32(10)
           .ldelim(),
       ),
-      /step 6 is not known/,
+      /step 10 is not known/,
     ],
     [written(4, (writer) => writer.uint32(8 + 2).bytes(KEY)), /1 keys with 0 values/],
     [

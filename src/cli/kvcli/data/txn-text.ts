@@ -1,7 +1,7 @@
 import { durationMs } from "../../../base/duration.ts";
-import { TTL_MS_MAX, TTL_MS_MIN } from "../../../base/limits.ts";
-import type { TxnCompare, TxnDo, TxnRequest } from "../../../client/arguments/txn.ts";
-import type { LifetimeOptions } from "../../../client/options.ts";
+import { TTL_MS_MAX, TTL_MS_MIN, TXN_DEPTH_MAX } from "../../../base/limits.ts";
+import type { TxnCompare, TxnDo, TxnRequest, TxnTest } from "../../../client/arguments/txn.ts";
+import type { IntervalOptions, LifetimeOptions } from "../../../client/options.ts";
 import { parseDecimal } from "../../../kv/arguments/decimal.ts";
 import type { Relation } from "../../../kv/arguments/operation-parts.ts";
 import { usageError } from "../../shared/program/program-error.ts";
@@ -24,19 +24,36 @@ export function parseTxn(text: string, contentOf: ContentOf = () => undefined): 
   const compares = reader.takeKeyword("if") ? comparesOf(reader, contentOf) : [];
   reader.skipBlanks();
   if (!reader.takeKeyword("then")) throw reader.error("expected 'if' or 'then'");
-  return { if: compares, ...branchesOf(reader, contentOf) };
+  return { if: compares, ...lastBranchesOf(reader, contentOf) };
 }
 
 /** Checks one line of the text after `then`. Throws like `parseTxn`. */
 export function checkTxnLine(line: string): void {
-  branchesOf(new ScriptReader(line, usageError), () => undefined);
+  lastBranchesOf(new ScriptReader(line, usageError), () => undefined);
 }
 
-function branchesOf(reader: ScriptReader, contentOf: ContentOf): Pick<TxnRequest, "do" | "else"> {
-  const steps = stepsOf(reader, contentOf);
-  const otherwise = reader.takeKeyword("else") ? stepsOf(reader, contentOf) : [];
+type Branches = Pick<TxnRequest, "do" | "else">;
+
+function lastBranchesOf(reader: ScriptReader, contentOf: ContentOf): Branches {
+  const branches = branchesOf(reader, contentOf, 0);
+  if (reader.isAtKeyword("end")) throw reader.error("only a nested 'if' is closed by 'end'");
   if (!reader.isAtEnd) throw reader.error("expected the end");
-  return { do: steps, else: otherwise };
+  return branches;
+}
+
+function branchesOf(reader: ScriptReader, contentOf: ContentOf, depth: number): Branches {
+  const steps = stepsOf(reader, contentOf, depth);
+  return { do: steps, else: reader.takeKeyword("else") ? stepsOf(reader, contentOf, depth) : [] };
+}
+
+/** What follows a nested `if`, through its `end`. */
+function nestedOf(reader: ScriptReader, contentOf: ContentOf, depth: number): TxnRequest {
+  if (depth > TXN_DEPTH_MAX) throw reader.error(`the limit is ${TXN_DEPTH_MAX} nested levels of 'if'`);
+  const compares = comparesOf(reader, contentOf);
+  if (!reader.takeKeyword("then")) throw reader.error("expected 'then'");
+  const branches = branchesOf(reader, contentOf, depth);
+  if (!reader.takeKeyword("end")) throw reader.error("expected 'end', which closes a nested 'if'");
+  return { if: compares, ...branches };
 }
 
 function comparesOf(reader: ScriptReader, contentOf: ContentOf): readonly TxnCompare[] {
@@ -53,9 +70,23 @@ function compareOf(reader: ScriptReader, contentOf: ContentOf): TxnCompare {
   const target = reader.takeName();
   if (!reader.takeMark("("))
     throw reader.error("expected a condition like rev(KEY)=5, absent(KEY) or value(KEY)=x");
-  const key = reader.takeWord(")");
+  const subject = subjectOf(reader);
   if (!reader.takeMark(")")) throw reader.error("expected ')'");
-  if (target === "exists" || target === "absent") return { key, exists: target === "exists" };
+  return { ...subject, ...testOf(reader, contentOf, target) };
+}
+
+function subjectOf(reader: ScriptReader): { readonly key: Uint8Array } | { readonly range: IntervalOptions } {
+  const word = (): Uint8Array => {
+    reader.skipSpaces();
+    return reader.takeWord(")");
+  };
+  if (reader.takeKeyword("--prefix")) return { range: { prefix: word() } };
+  if (reader.takeKeyword("--range")) return { range: { start: word(), end: word() } };
+  return { key: reader.takeWord(")") };
+}
+
+function testOf(reader: ScriptReader, contentOf: ContentOf, target: string): TxnTest {
+  if (target === "exists" || target === "absent") return { exists: target === "exists" };
   reader.skipBlanks();
   const is = RELATIONS.find((relation) => reader.takeMark(relation));
   if (is === undefined) throw reader.error(`expected one of ${RELATIONS.join(" ")}`);
@@ -65,31 +96,39 @@ function compareOf(reader: ScriptReader, contentOf: ContentOf): TxnCompare {
   switch (target) {
     case "value":
       if (reader.isAt(/^[^\s'"]+&&[a-z]+\(/i)) throw reader.error("put spaces around &&, or quote the value");
-      return { key, value: valueAt(reader, contentOf, () => reader.takeWord()), is };
+      return { value: valueAt(reader, contentOf, () => reader.takeWord()), is };
     case "version":
-      return { key, version: reader.takeNumber(), is };
+      return { version: reader.takeNumber(), is };
     case "rev":
-      return { key, revision: reader.takeNumber(), is };
+      return { revision: reader.takeNumber(), is };
     case "create":
-      return { key, createRevision: reader.takeNumber(), is };
+      return { createRevision: reader.takeNumber(), is };
+    case "lease":
+      return { leaseId: reader.takeNumber(), is };
     default:
-      throw reader.error(`'${target}' is not one of rev, create, version, value, exists, absent`);
+      throw reader.error(`'${target}' is not one of rev, create, version, value, lease, exists, absent`);
   }
 }
 
-function stepsOf(reader: ScriptReader, contentOf: ContentOf): readonly TxnDo[] {
+function stepsOf(reader: ScriptReader, contentOf: ContentOf, depth: number): readonly TxnDo[] {
   const steps: TxnDo[] = [];
   for (;;) {
     reader.skipBlanks(";");
-    if (reader.isAtEnd || reader.isAtKeyword("else")) return steps;
-    steps.push(stepOf(reader, contentOf));
+    if (reader.isAtEnd || isAtListEnd(reader)) return steps;
+    steps.push(
+      reader.takeKeyword("if") ? { txn: nestedOf(reader, contentOf, depth + 1) } : stepOf(reader, contentOf),
+    );
     if (!isAtStepEnd(reader))
       throw reader.error("expected ';' or the end of the line; quote a value that has spaces");
   }
 }
 
 function isAtStepEnd(reader: ScriptReader): boolean {
-  return reader.isAtBreak || reader.isAtKeyword("else") || reader.isAt(/^#/);
+  return reader.isAtBreak || isAtListEnd(reader) || reader.isAt(/^#/);
+}
+
+function isAtListEnd(reader: ScriptReader): boolean {
+  return reader.isAtKeyword("else") || reader.isAtKeyword("end");
 }
 
 function stepOf(reader: ScriptReader, contentOf: ContentOf): TxnDo {
@@ -97,11 +136,7 @@ function stepOf(reader: ScriptReader, contentOf: ContentOf): TxnDo {
   switch (verb) {
     case "put":
     case "set":
-      return {
-        put: argumentOf(reader, "a key"),
-        value: valueAt(reader, contentOf, () => argumentOf(reader, "a value")),
-        ...lifetimeOf(reader),
-      };
+      return putOf(reader, contentOf);
     case "incr":
       return {
         modify: argumentOf(reader, "a key"),
@@ -111,6 +146,8 @@ function stepOf(reader: ScriptReader, contentOf: ContentOf): TxnDo {
       };
     case "get":
       return { get: argumentOf(reader, "a key") };
+    case "range":
+      return rangeOf(reader);
     case "del":
     case "rm":
       if (reader.takeFlag("--prefix")) return { deletePrefix: argumentOf(reader, "a prefix") };
@@ -120,7 +157,30 @@ function stepOf(reader: ScriptReader, contentOf: ContentOf): TxnDo {
       }
       return { delete: argumentOf(reader, "a key") };
     default:
-      throw reader.error(`'${verb}' is not one of put, incr, del, get`);
+      throw reader.error(`'${verb}' is not one of put, incr, del, get, range, if`);
+  }
+}
+
+function putOf(reader: ScriptReader, contentOf: ContentOf): TxnDo {
+  const put = argumentOf(reader, "a key");
+  const content = reader.takeFlag("--keep-value")
+    ? ({ keepValue: true } as const)
+    : { value: valueAt(reader, contentOf, () => argumentOf(reader, "a value")) };
+  return { put, ...content, ...(reader.takeFlag("--keep-lease") ? { keepLease: true } : lifetimeOf(reader)) };
+}
+
+function rangeOf(reader: ScriptReader): TxnDo {
+  const range = reader.takeFlag("--prefix")
+    ? { prefix: argumentOf(reader, "a prefix") }
+    : { start: argumentOf(reader, "the first key"), end: argumentOf(reader, "the end key") };
+  const how: { limit?: number; keysOnly?: true; count?: true } = {};
+  for (;;) {
+    if (reader.takeFlag("--keys-only")) how.keysOnly = true;
+    else if (reader.takeFlag("--count")) how.count = true;
+    else if (reader.takeFlag("--limit")) {
+      reader.skipSpaces();
+      how.limit = reader.takeNumber();
+    } else return { range, ...how };
   }
 }
 

@@ -6,7 +6,7 @@ export const IMPORT_FORMATS = ["jsonl", "json", "consul", "etcd", "csv", "redis"
 export type ImportFormat = (typeof IMPORT_FORMATS)[number];
 
 /** The limit for a JSON line. It fits the longest key and value with every byte escaped. */
-export const LINE_BYTES_MAX = 8 * 1024 * 1024;
+export const LINE_BYTES_MAX = 10 * 1024 * 1024;
 
 /** Properties that hold a document's array of entries. */
 const LISTS = ["kvs", "items", "records"];

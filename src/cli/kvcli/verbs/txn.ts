@@ -1,5 +1,6 @@
 import { present, unreachable } from "../../../base/assert.ts";
 import { TXN_BYTES_MAX } from "../../../base/limits.ts";
+import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import type { TxnDo, TxnRequest } from "../../../client/arguments/txn.ts";
 import type { Bytes } from "../../../client/options.ts";
 import type { TxnAnswer, TxnReply } from "../../../client/replies.ts";
@@ -7,11 +8,11 @@ import { type InputKind, readTextOrInput } from "../../shared/files/text-file.ts
 import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { usageError } from "../../shared/program/program-error.ts";
-import type { Json, Result } from "../../shared/program/result.ts";
+import type { Json, Result, Text } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { jsonBytes, refuseReplaced, showKey } from "../../shared/syntax/key-text.ts";
 import { CHANGE_OPTIONS, fencedOptionsOf, readValue } from "../data/data-options.ts";
-import { jsonRecord } from "../data/record-text.ts";
+import { jsonMetadata, jsonRecord } from "../data/record-text.ts";
 import { parseTxn } from "../data/txn-text.ts";
 
 /** `kvcli txn 'if ... then ... else ...'` or `-f FILE`: status 1 when the condition did not hold. */
@@ -23,9 +24,12 @@ export const txnCommand: Command = {
       type: "string",
       describe:
         "if COMPARE && ... then OPERATION; ... else OPERATION; ...; compares are rev(K)=N, create(K), version(K), " +
-        "value(K) with = != < >, exists(K) and absent(K); operations are put K V, put K V --ttl 30s, " +
+        "lease(K), value(K) with = != < >, exists(K) and absent(K), where --prefix P or --range A B in place of K " +
+        "means every key in it; operations are put K V, put K V --ttl 30s, " +
         "put K V --lease N, put K V --keep-ttl (V: - reads stdin, @FILE a file, unless quoted), " +
-        "incr K N --ttl 1m, get K, del K, del --prefix P and del --range A B; quote words like \"a b\\x00\" or 'a;b'",
+        "incr K N --ttl 1m, get K, del K, del --prefix P, del --range A B, range A B or range --prefix P with " +
+        "--limit N, --keys-only or --count, and if ... then ... else ... end; put K --keep-value and " +
+        "put K V --keep-lease fail if K is absent; quote words like \"a b\\x00\" or 'a;b'",
     },
   },
   options: {
@@ -35,6 +39,7 @@ export const txnCommand: Command = {
   examples: [
     ["$0 txn 'if rev(a)=5 && absent(b) then put a 1; del c else get a'", "status 1 if the else branch ran"],
     ["$0 txn 'then put a 1; put b 2'", "without a condition"],
+    ["$0 txn 'if absent(--prefix jobs/) then put idle 1 else range --prefix jobs/ --limit 3'", "ranges"],
     ["$0 txn -f swap.txn", "a line for each operation; # begins a comment"],
   ],
   run: txn,
@@ -83,71 +88,116 @@ async function sourceOf(run: Run): Promise<string> {
   return readTextOrInput(run.terminal, path, TXN_TEXT);
 }
 
+/** An operation that ran, and its answer. */
+interface Done {
+  readonly step: TxnDo;
+  readonly answer: TxnAnswer;
+}
+
+type Ran = Pick<TxnReply, "succeeded" | "answers">;
+
 function resultOf(request: TxnRequest, reply: TxnReply): Result {
-  const steps = (reply.succeeded ? request.do : request.else) ?? [];
-  const done = reply.answers.map((answer, index) => ({
-    answer,
-    name: nameOf(present(steps[index], "one answer for each operation")),
-  }));
+  const done = doneOf(request, reply);
   return {
     kind: "txn",
     json: {
       succeeded: reply.succeeded,
       revision: reply.revision,
-      answers: done.map(({ answer, name }) => ({ ...jsonBytes("key", name), ...jsonAnswer(answer) })),
+      answers: done.map(jsonDone),
       served_by: reply.servedBy,
     },
-    text: [
-      `${reply.succeeded ? "then" : "else"}  rev=${reply.revision}\n`,
-      done.map(({ answer, name }) => `${showKey(name)}  ${lineOf(answer)}\n`),
-    ],
-    value: done.map(({ answer }) => (answer.kind === "get" ? [answer.record?.value ?? "", "\n"] : "")),
+    text: [`${branchOf(reply)}  rev=${reply.revision}\n`, done.flatMap(linesOf).map((line) => `${line}\n`)],
+    value: reply.answers.map(valuesOf),
   };
 }
 
+function doneOf(request: TxnRequest, { succeeded, answers }: Ran): readonly Done[] {
+  const steps = (succeeded ? request.do : request.else) ?? [];
+  return answers.map((answer, index) => ({
+    answer,
+    step: present(steps[index], "one answer for each operation"),
+  }));
+}
+
+function branchOf({ succeeded }: Ran): string {
+  return succeeded ? "then" : "else";
+}
+
+function nestedIn(step: TxnDo, answer: Ran): readonly Done[] {
+  return doneOf("txn" in step ? step.txn : {}, answer);
+}
+
 /** The key, or where the range begins. */
-function nameOf(step: TxnDo): Uint8Array {
-  const name: Bytes =
-    "put" in step
-      ? step.put
-      : "modify" in step
-        ? step.modify
-        : "get" in step
-          ? step.get
-          : "delete" in step
-            ? step.delete
-            : "deletePrefix" in step
-              ? step.deletePrefix
-              : (step.deleteRange.start ?? "");
-  return typeof name === "string" ? Buffer.from(name, "utf8") : name;
+function nameOf(step: TxnDo): Bytes {
+  if ("put" in step) return step.put;
+  if ("modify" in step) return step.modify;
+  if ("get" in step) return step.get;
+  if ("delete" in step) return step.delete;
+  if ("deletePrefix" in step) return step.deletePrefix;
+  if ("deleteRange" in step) return step.deleteRange.start ?? "";
+  return "range" in step ? (step.range.prefix ?? step.range.start ?? "") : "";
 }
 
-function jsonAnswer(answer: TxnAnswer): Json {
+function isKeysOnly(step: TxnDo): boolean {
+  return "range" in step && step.keysOnly === true;
+}
+
+function jsonDone({ step, answer }: Done): Json {
+  const key = jsonBytes("key", bytesOf(nameOf(step)));
   switch (answer.kind) {
     case "put":
-      return { op: "put", create_revision: answer.createRevision, version: answer.version };
+      return { ...key, op: "put", create_revision: answer.createRevision, version: answer.version };
     case "delete":
-      return { op: "delete", deleted: answer.deleted };
+      return { ...key, op: "delete", deleted: answer.deleted };
     case "delete-range":
-      return { op: "delete-range", deleted: answer.count };
+      return { ...key, op: "delete-range", deleted: answer.count };
     case "get":
-      return { op: "get", record: answer.record === undefined ? null : jsonRecord(answer.record) };
+      return { ...key, op: "get", record: answer.record === undefined ? null : jsonRecord(answer.record) };
+    case "range": {
+      const shown = isKeysOnly(step) ? jsonMetadata : jsonRecord;
+      const items = answer.items.map((item) => ({ ...jsonBytes("key", item.key), ...shown(item.record) }));
+      return { ...key, op: "range", items, more: answer.more, count: answer.count ?? null };
+    }
+    case "txn":
+      return { op: "txn", succeeded: answer.succeeded, answers: nestedIn(step, answer).map(jsonDone) };
     default:
       return unreachable(answer);
   }
 }
 
-function lineOf(answer: TxnAnswer): string {
+function linesOf({ step, answer }: Done): readonly string[] {
+  const name = showKey(bytesOf(nameOf(step)));
   switch (answer.kind) {
     case "put":
-      return `put  version=${answer.version}`;
+      return [`${name}  put  version=${answer.version}`];
     case "delete":
-      return answer.deleted ? "deleted" : "not found";
+      return [`${name}  ${answer.deleted ? "deleted" : "not found"}`];
     case "delete-range":
-      return `${answer.count} deleted`;
+      return [`${name}  ${answer.count} deleted`];
     case "get":
-      return answer.record === undefined ? "not found" : `= ${showKey(answer.record.value)}`;
+      return [`${name}  ${answer.record === undefined ? "not found" : `= ${showKey(answer.record.value)}`}`];
+    case "range": {
+      const { items, more, count } = answer;
+      const rest = count === undefined ? (more ? ", and there are more" : "") : ` of ${count}`;
+      const lines = items.map(({ key, record }) =>
+        isKeysOnly(step) ? showKey(key) : `${showKey(key)}  = ${showKey(record.value)}`,
+      );
+      return [`${name}  ${items.length} read${rest}`, ...lines.map(indented)];
+    }
+    case "txn":
+      return [branchOf(answer), ...nestedIn(step, answer).flatMap(linesOf).map(indented)];
     default:
       return unreachable(answer);
   }
+}
+
+function indented(line: string): string {
+  return `  ${line}`;
+}
+
+/** A line for each value that was read. */
+function valuesOf(answer: TxnAnswer): Text {
+  if (answer.kind === "txn") return answer.answers.map(valuesOf);
+  if (answer.kind === "range") return answer.items.map(({ record }) => [record.value, "\n"]);
+  return answer.kind === "get" ? [answer.record?.value ?? "", "\n"] : "";
 }

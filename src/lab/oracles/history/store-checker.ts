@@ -1,6 +1,7 @@
 import type { Lifetime } from "../../../kv/arguments/operation-parts.ts";
 import type { Operation } from "../../../kv/command.ts";
 import { keyText } from "../../../kv/key-text.ts";
+import { stepsOf } from "../../../kv/operations/txn-steps.ts";
 import { perform } from "../reference/reference-operations.ts";
 import { ReferenceStore } from "../reference/reference-store.ts";
 import type { StoreAnswer, StoreCall } from "./call-log.ts";
@@ -56,6 +57,8 @@ function concernsKeys({ operation, answer }: StoreCall): boolean {
     case "principal-rotate":
     case "principal-revoke":
     case "compact":
+    case "advance-revision":
+    case "raise-floor":
     case "configure":
       return false;
     default:
@@ -193,7 +196,7 @@ function leasesIn(operation: Operation): readonly number[] {
     case "put-all":
       return leasesOf(operation.entries);
     case "txn":
-      return leasesOf([...operation.steps, ...operation.otherwise].filter((one) => one.kind === "put"));
+      return leasesOf(stepsOf(operation).filter((one) => one.kind === "put" || one.kind === "update"));
     case "lease-revoke":
       return [operation.leaseId];
     default:

@@ -116,7 +116,7 @@ export class Model {
     );
     const ended = batch === undefined ? undefined : this.#applyBatch(slot, batch);
     const { revision, timeMs, stampBallot, records, ends, leases, principals } = this.#store;
-    const { lastLeaseId, compacted, leaderLeaseMs } = this.#store;
+    const { lastLeaseId, compacted, floor, leaderLeaseMs } = this.#store;
     this.#metas.push({
       revision,
       timeMs,
@@ -129,6 +129,7 @@ export class Model {
       compacted,
       leaderLeaseMs,
       ...(this.#binds && { binds: true }),
+      ...(floor > 0 && { floor }),
     });
     return ended;
   }
@@ -286,6 +287,8 @@ export class Model {
       }
       listOf(this.#ends, key).push({ slot, content: store.ends.get(key) });
     }
+    // Revisions that were only spent have no changes.
+    while (this.#changeCounts.length < store.revision) this.#changeCounts.push(changeCount);
     this.#changeCounts[store.revision] = changeCount;
     for (const id of store.touchedLeases)
       listOf(this.#leases, id).push({ slot, content: store.leases.get(id) });

@@ -1,6 +1,6 @@
 import { unreachable } from "../../../base/assert.ts";
 import { concatBytes, EMPTY_BYTES, equalBytes } from "../../../base/bytes.ts";
-import { VALUE_BYTES_MAX } from "../../../base/limits.ts";
+import { VALUE_BYTES_MAX, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../../../base/limits.ts";
 import { mergeJson } from "../../../kv/arguments/json-merge.ts";
 import { parseJson, printJson } from "../../../kv/arguments/json-text.ts";
 import type { Change } from "../../../kv/arguments/operation-parts.ts";
@@ -11,7 +11,18 @@ import { conflictWith, Refused } from "./reference-refusal.ts";
 const NUMBER = /^(?:0|-?[1-9][0-9]{0,18})$/;
 
 /** The value that a read-modify-write makes, or undefined when the record stays as it is. Throws Refused. */
-export function changedValue(change: Change, present: KeyRecord | undefined): Uint8Array | undefined {
+export function changedValue(
+  change: Change,
+  present: KeyRecord | undefined,
+  isUpgraded: boolean,
+): Uint8Array | undefined {
+  const value = unboundedValue(change, present);
+  const bytesMax = isUpgraded ? VALUE_BYTES_MAX : VALUE_BYTES_MAX_BEFORE_UPGRADE;
+  if (value !== undefined && value.length > bytesMax) throw new Refused("bad_value");
+  return value;
+}
+
+function unboundedValue(change: Change, present: KeyRecord | undefined): Uint8Array | undefined {
   const { argument } = change;
   const value = present?.value;
   switch (change.kind) {
@@ -25,9 +36,9 @@ export function changedValue(change: Change, present: KeyRecord | undefined): Ui
       return (change.kind === "max" ? given > stored : given < stored) ? argument : undefined;
     }
     case "append":
-      return bounded(concatBytes([value ?? EMPTY_BYTES, argument]));
+      return concatBytes([value ?? EMPTY_BYTES, argument]);
     case "prepend":
-      return bounded(concatBytes([argument, value ?? EMPTY_BYTES]));
+      return concatBytes([argument, value ?? EMPTY_BYTES]);
     case "set-if-absent":
       return value === undefined ? argument : undefined;
     case "cas":
@@ -37,7 +48,7 @@ export function changedValue(change: Change, present: KeyRecord | undefined): Ui
       const target = value === undefined ? undefined : parseJson(value);
       const patch = parseJson(argument);
       if (typeof target === "string" || typeof patch === "string") throw new Refused("bad_value");
-      return bounded(printJson(mergeJson(target, patch)));
+      return printJson(mergeJson(target, patch));
     }
     default:
       return unreachable(change);
@@ -57,9 +68,4 @@ function numberText(number: bigint): Uint8Array {
 function inBounds(number: bigint): bigint {
   if (BigInt.asIntN(64, number) !== number) throw new Refused("bad_value");
   return number;
-}
-
-function bounded(value: Uint8Array): Uint8Array {
-  if (value.length > VALUE_BYTES_MAX) throw new Refused("bad_value");
-  return value;
 }

@@ -1,17 +1,19 @@
 import { AssertionError, unreachable } from "../../../base/assert.ts";
-import { compareBytes, equalBytes } from "../../../base/bytes.ts";
+import { compareBytes, EMPTY_BYTES, equalBytes } from "../../../base/bytes.ts";
 import { SLOT_KEYS_MAX } from "../../../base/limits.ts";
 import type {
+  Choice,
   Compare,
   Condition,
   Lifetime,
+  RecordTest,
   Relation,
   StepAnswer,
   TxnStep,
 } from "../../../kv/arguments/operation-parts.ts";
 import type { Batch, Operation, OperationOf, Result } from "../../../kv/command.ts";
-import type { KeyRecord } from "../../../kv/key-record.ts";
-import { keyText } from "../../../kv/key-text.ts";
+import type { KeyInterval, KeyRecord } from "../../../kv/key-record.ts";
+import { keyText, textBytes } from "../../../kv/key-text.ts";
 import type { Expiry, Lease } from "../../../kv/state.ts";
 import { changedValue } from "./reference-change.ts";
 import { endLease } from "./reference-expiry.ts";
@@ -67,8 +69,19 @@ function resultOf(store: ReferenceStore, operation: Operation): Result {
       return { kind: "put-all", revision: store.revision, count: operation.entries.length };
     case "modify":
       return modify(store, operation);
-    case "txn":
-      return txn(store, operation);
+    case "txn": {
+      const answer = txn(store, new ReferenceStore(store), operation);
+      return { ...answer, revision: store.revision };
+    }
+    case "advance-revision":
+      store.advance(operation.to);
+      return { kind: operation.kind, revision: store.revision };
+    case "raise-floor": {
+      const { revision, floor: previousFloor } = store;
+      if (operation.revision > previousFloor && operation.revision <= revision)
+        store.floor = operation.revision;
+      return { kind: operation.kind, revision, floor: store.floor, previousFloor };
+    }
     case "touch":
       return touch(store, operation);
     case "lease-grant":
@@ -115,6 +128,8 @@ export function keysMaxOf(operation: Operation): number {
     case "lease-grant":
     case "lease-keep-alive":
     case "compact":
+    case "advance-revision":
+    case "raise-floor":
     case "configure":
     case "principal-create":
     case "principal-rotate":
@@ -140,8 +155,13 @@ export function keysMaxOf(operation: Operation): number {
 
 /** A range may hold as many keys as a slot may change. */
 function keysOfSteps(steps: readonly TxnStep[]): number {
-  if (steps.some(({ kind }) => kind === "delete-range")) return SLOT_KEYS_MAX;
-  return steps.filter(({ kind }) => kind !== "get").length;
+  let keys = 0;
+  for (const step of steps) {
+    if (step.kind === "delete-range") keys += SLOT_KEYS_MAX;
+    else if (step.kind === "txn") keys += keysMaxOf(step);
+    else if (step.kind !== "get" && step.kind !== "range") keys++;
+  }
+  return Math.min(keys, SLOT_KEYS_MAX);
 }
 
 function deleteRange(store: ReferenceStore, operation: OperationOf<"delete-range">): Result {
@@ -158,7 +178,7 @@ function deleteRange(store: ReferenceStore, operation: OperationOf<"delete-range
 function modify(store: ReferenceStore, operation: OperationOf<"modify">): Result {
   const { key, returnsValue } = operation;
   const previous = store.get(key);
-  const value = changedValue(operation.change, previous);
+  const value = changedValue(operation.change, previous, store.isUpgraded);
   const record = value === undefined ? previous : store.put(key, value, store.ends.get(keyText(key))).record;
   if (record === undefined) throw new Error("a change that keeps the value needs a record");
   return {
@@ -173,13 +193,32 @@ function modify(store: ReferenceStore, operation: OperationOf<"modify">): Result
   };
 }
 
-function txn(store: ReferenceStore, { compares, steps, otherwise }: OperationOf<"txn">): Result {
-  const succeeded = compares.every((compare) => isSo(compare, store.get(compare.key)));
-  const answers = (succeeded ? steps : otherwise).map((step) => stepAnswer(store, step));
-  return { kind: "txn", revision: store.revision, succeeded, answers };
+/** Compares see `before` at every depth. The lab draws no transaction that changes a key twice. */
+function txn(
+  store: ReferenceStore,
+  before: ReferenceStore,
+  choice: Choice,
+): Extract<StepAnswer, { kind: "txn" }> {
+  const succeeded = choice.compares.every((compare) =>
+    comparedBy(before, compare).every((record) => isSo(compare, record)),
+  );
+  const answers = (succeeded ? choice.steps : choice.otherwise).map((step) =>
+    stepAnswer(store, before, step),
+  );
+  return { kind: "txn", succeeded, answers };
 }
 
-function stepAnswer(store: ReferenceStore, step: TxnStep): StepAnswer {
+function comparedBy(store: ReferenceStore, compare: Compare): readonly (KeyRecord | undefined)[] {
+  if ("key" in compare) return [store.get(compare.key)];
+  const found = recordsIn(store, compare.range);
+  return found.length === 0 ? [undefined] : found.map(([, record]) => record);
+}
+
+function recordsIn(store: ReferenceStore, interval: KeyInterval): readonly (readonly [string, KeyRecord])[] {
+  return store.within(interval).map((key) => [key, store.records.get(key) as KeyRecord]);
+}
+
+function stepAnswer(store: ReferenceStore, before: ReferenceStore, step: TxnStep): StepAnswer {
   switch (step.kind) {
     case "put": {
       const { record, previous } = store.put(step.key, step.value, endOf(store, step.key, step.lifetime));
@@ -189,7 +228,7 @@ function stepAnswer(store: ReferenceStore, step: TxnStep): StepAnswer {
     case "modify": {
       const { key, newTtlMs } = step;
       const previous = store.get(key);
-      const value = changedValue(step.change, previous);
+      const value = changedValue(step.change, previous, store.isUpgraded);
       const end = endOf(store, key, { kind: "kept", newTtlMs });
       const record = value === undefined ? previous : store.put(key, value, end).record;
       if (record === undefined) throw new Error("a change that keeps the value needs a record");
@@ -208,6 +247,25 @@ function stepAnswer(store: ReferenceStore, step: TxnStep): StepAnswer {
     }
     case "get":
       return { kind: "get", record: store.get(step.key) };
+    case "update": {
+      const present = store.get(step.key);
+      if (present === undefined) throw conflictWith(present);
+      return stepAnswer(store, before, { ...step, kind: "put", value: step.value ?? present.value });
+    }
+    case "range": {
+      const all = recordsIn(store, step);
+      const items = all.slice(0, step.limit).map(([key, record]) => {
+        return { key: textBytes(key), record: step.keysOnly ? { ...record, value: EMPTY_BYTES } : record };
+      });
+      return {
+        kind: "range",
+        items,
+        more: all.length > step.limit,
+        count: step.counts ? all.length : undefined,
+      };
+    }
+    case "txn":
+      return txn(store, before, step);
     default:
       return unreachable(step);
   }
@@ -306,7 +364,7 @@ function demandCondition(store: ReferenceStore, key: Uint8Array, condition: Cond
   if (!holds) throw conflictWith(present);
 }
 
-function isSo(compare: Compare, present: KeyRecord | undefined): boolean {
+function isSo(compare: RecordTest, present: KeyRecord | undefined): boolean {
   switch (compare.target) {
     case "exists":
       return (present !== undefined) === compare.exists;
@@ -319,6 +377,8 @@ function isSo(compare: Compare, present: KeyRecord | undefined): boolean {
       return isRelated(present?.createRevision ?? 0, compare.relation, compare.number);
     case "mod-revision":
       return isRelated(present?.modRevision ?? 0, compare.relation, compare.number);
+    case "lease":
+      return isRelated(present?.leaseId ?? 0, compare.relation, compare.number);
     default:
       return unreachable(compare);
   }

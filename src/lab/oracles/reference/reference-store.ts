@@ -50,6 +50,7 @@ export class ReferenceStore {
   lastLeaseId: number;
   /** The greatest revision whose changes are compacted. */
   compacted: number;
+  floor: number;
   leaderLeaseMs: number;
   /** Whether a batch has said that all members run 0.3.0 or later. */
   isUpgraded: boolean;
@@ -70,6 +71,7 @@ export class ReferenceStore {
     this.isUpgraded = from?.isUpgraded ?? false;
     this.serial = from?.serial;
     this.compacted = from?.compacted ?? 0;
+    this.floor = from?.floor ?? 0;
     this.leaderLeaseMs = from?.leaderLeaseMs ?? 0;
   }
 
@@ -117,6 +119,11 @@ export class ReferenceStore {
     this.#records.own().set(text, record);
     this.setEnd(text, end);
     return { record, previous };
+  }
+
+  /** Spends the revisions up to `to`. */
+  advance(to: number): void {
+    if (to > this.#revision) this.#revision = to;
   }
 
   /** Replaces an existing record, without a new revision and without recording a change. */

@@ -22,6 +22,7 @@ type DataKind =
   | "principals"
   | "history"
   | "leases"
+  | "floor"
   | "watch"
   | "map"
   | "copy-page"

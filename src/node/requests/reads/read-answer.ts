@@ -29,7 +29,7 @@ export interface ReadSource {
   readonly state: AppliedState;
   /** The store's revision. */
   readonly revision: number;
-  readonly machine: SourceState["machine"] & Pick<Machine, "principals">;
+  readonly machine: SourceState["machine"] & Pick<Machine, "floor" | "compacted" | "principals">;
   /** Cluster time. It is read only for what expires. */
   readonly time: { readonly timeMs: number };
 }
@@ -48,6 +48,7 @@ export function invalidReadReason(request: ReadRequest): Failure | undefined {
       return invalidIntervalReason(request.start, request.end);
     case "watch":
       return invalidRangeReason(request);
+    case "floor":
     case "leases":
     case "principals":
     case "map":
@@ -63,6 +64,8 @@ export function readAnswer(request: PresentRequest, source: ReadSource): ReplyBo
       return recordAnswer(request.key, source);
     case "range":
       return rangeAnswer(request, source);
+    case "floor":
+      return { kind: "floor", floor: source.machine.floor, compacted: source.machine.compacted };
     case "leases":
       return leasesAnswer(request, source);
     case "principals":

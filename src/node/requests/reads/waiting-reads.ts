@@ -6,7 +6,7 @@ import type { Request } from "../../../wire/request-messages.ts";
 import type { Origin } from "../../replies.ts";
 
 export type ReadRequest =
-  | Extract<Request, { kind: "get" | "range" | "principals" | "watch" | "history" | "copy-page" }>
+  | Extract<Request, { kind: "get" | "range" | "floor" | "principals" | "watch" | "history" | "copy-page" }>
   | (Extract<Request, { kind: "map" }> & {
       readonly members: readonly Member[];
       readonly rights?: Rights | undefined;

@@ -3,7 +3,7 @@ import type { Slot } from "../../../base/ids.ts";
 import { BATCH_BYTES_MAX, BATCH_COMMANDS_MAX, SLOT_KEYS_MAX } from "../../../base/limits.ts";
 import { SerialMap } from "../../../base/serial-map.ts";
 import type { Batch } from "../../../kv/command.ts";
-import { changedKeysMax } from "../../../kv/command.ts";
+import { workInKeys } from "../../../kv/command.ts";
 import type { Value } from "../../../paxos/value.ts";
 import type { Origin } from "../../replies.ts";
 import type { EncodedCommand } from "./encoded-command.ts";
@@ -75,7 +75,7 @@ export class Proposals {
     while (end < this.#queue.length && end - this.#head < BATCH_COMMANDS_MAX) {
       const next = this.#queue[end] as Admitted;
       const nextBytes = next.bytes.length;
-      const nextKeys = changedKeysMax(next.command.operation);
+      const nextKeys = workInKeys(next.command.operation);
       const isFull = bytes + nextBytes > BATCH_BYTES_MAX || keys + nextKeys > SLOT_KEYS_MAX;
       if (end > this.#head && isFull) break;
       bytes += nextBytes;

@@ -7,11 +7,12 @@ import {
   EXPIRIES_MAX,
   HOME_STAMP_MS,
   PRINCIPALS_MAX,
+  VALUE_BYTES_MAX_BEFORE_UPGRADE,
 } from "../../../base/limits.ts";
 import type { Principal } from "../../../kv/access/principal.ts";
-import { tooLarge } from "../../../kv/arguments/invalid-reasons.ts";
+import { badRequest, tooLarge } from "../../../kv/arguments/invalid-reasons.ts";
 import type { Batch, Command, Operation } from "../../../kv/command.ts";
-import { addsExpiries, invalidReason, needsSpace } from "../../../kv/command.ts";
+import { addsExpiries, invalidReason, needsSpace, needsUpgrade } from "../../../kv/command.ts";
 import { encodeBindings } from "../../../kv/exactly-once/bindings.ts";
 import { encodeBatch } from "../../../wire/commands/command-codec.ts";
 import type { NodeKeys } from "../../access/node-keys.ts";
@@ -23,6 +24,11 @@ import type { Admitted, Proposals, ProposedBatch } from "./proposals.ts";
 
 /** Results kept for repeats, over all clients; beyond it new mutations are refused with `overloaded`. */
 const EXECUTED_RECORDS_MAX = 2_000_000;
+
+const NOT_UPGRADED = badRequest(
+  `this request has a value above ${VALUE_BYTES_MAX_BEFORE_UPGRADE} bytes or something else that is new in kvd 0.3.0, ` +
+    "and a member runs an earlier version or has not connected yet; finish the upgrade, which kvadm status shows",
+);
 
 /** The least time between two empty batches. */
 const EMPTY_BATCH_MS = 100;
@@ -68,7 +74,7 @@ export class Writes {
 
   /** Admits a command, or answers why not. */
   admit(origin: Origin, { bytes, command, principal }: EncodedCommand): void {
-    const { state, time, space, replies } = this.#context;
+    const { state, time, space, replies, disks } = this.#context;
     const { machine } = state;
     this.#turnTimeMs ??= time.timeMs;
     const refusal = admissionRefusal(command, {
@@ -78,6 +84,7 @@ export class Writes {
       results: machine.tableSize,
       expiries: machine.expiries.size,
       principals: machine.principals.size,
+      isUpgraded: disks.areAllUpgraded,
       noSpace: space.refusal(this.#context.group),
     });
     if (refusal !== undefined) return replies.refuse(origin, refusal);
@@ -199,14 +206,16 @@ export class Writes {
   /** Every batch has its bindings, because an earlier slot that is not applied yet may make them count. */
   #bindingsOf(admitted: readonly Admitted[]): Pick<Batch, "bindings" | "binds"> {
     if (admitted.length === 0) return this.#beginsToBind() ? { binds: true } : {};
-    const { crypto } = this.#context;
+    const { crypto, state } = this.#context;
     const bindings = encodeBindings(
       admitted.map(({ principal = "", command }) => ({
         principal,
         hash: crypto.sha256Text(command.payload),
       })),
     );
-    return this.#beginsToBind() ? { bindings, binds: true } : { bindings };
+    // A member may have been added since a command was admitted. It must not get in with an earlier version.
+    const isNeeded = !state.machine.binds && admitted.some(({ command }) => needsUpgrade(command.operation));
+    return isNeeded || this.#beginsToBind() ? { bindings, binds: true } : { bindings };
   }
 
   #beginsToBind(): boolean {
@@ -235,6 +244,8 @@ export interface Load {
   readonly results: number;
   readonly expiries: number;
   readonly principals: number;
+  /** Whether every member is known to run 0.3.0 or later. */
+  readonly isUpgraded: boolean;
   /** Why writes that need room on the disk are refused; undefined while there is room. */
   readonly noSpace: Failure | undefined;
 }
@@ -243,6 +254,7 @@ export interface Load {
 export function admissionRefusal({ identity, operation }: Command, load: Load): Failure | undefined {
   const invalid = invalidReason(operation);
   if (invalid !== undefined) return invalid;
+  if (!load.isUpgraded && needsUpgrade(operation)) return NOT_UPGRADED;
   // No message could carry its slot, and all later slots would wait for it.
   if (load.commandBytes > COMMAND_BYTES_MAX)
     return tooLarge("encoded request", load.commandBytes, COMMAND_BYTES_MAX, "txn_bytes_max");

@@ -144,3 +144,29 @@ t.test("an operator is never read as a part of the compared value", async (t) =>
   t.throws(() => parseTxn("if value(a)!=x&&absent(b) then del a"), /spaces around &&/);
   t.same(parseTxn("if value(a)='=on' then").if, [{ key: bytes("a"), value: bytes("=on"), is: "=" }]);
 });
+
+t.test("ranges, leases, kept parts and nested transactions have a form", async (t) => {
+  const [a, b, prefix] = [bytes("a"), bytes("b"), bytes("p/")];
+  t.same(parseTxn("if absent(--prefix p/) && rev(--range a b)<5 && lease(a)=7 && exists(--prefix) then").if, [
+    { range: { prefix }, exists: false },
+    { range: { start: a, end: b }, revision: 5, is: "<" },
+    { key: a, leaseId: 7, is: "=" },
+    { key: bytes("--prefix"), exists: true },
+  ]);
+  t.same(parseTxn("then range a b; range --prefix p/ --count --limit 0 --keys-only").do, [
+    { range: { start: a, end: b } },
+    { range: { prefix }, count: true, limit: 0, keysOnly: true },
+  ]);
+  t.same(parseTxn("then put a --keep-value --lease 7; put b end --keep-lease").do, [
+    { put: a, keepValue: true, leaseId: 7 },
+    { put: b, value: bytes("end"), keepLease: true },
+  ]);
+  t.same(parseTxn("then if exists(a) then get a else get b end else get end"), {
+    if: [],
+    do: [{ txn: { if: [{ key: a, exists: true }], do: [{ get: a }], else: [{ get: b }] } }],
+    else: [{ get: bytes("end") }],
+  });
+  t.throws(() => parseTxn("then if exists(a) then get a"), /expected 'end'/);
+  t.throws(() => parseTxn("if exists(a) then get a end"), /only a nested 'if'/);
+  t.throws(() => parseTxn(`then ${"if exists(a) then ".repeat(17)}`), /16 nested levels/);
+});

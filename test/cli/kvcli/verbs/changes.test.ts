@@ -214,3 +214,22 @@ t.test("each verb shows how it is used", async (t) => {
   for (const verb of ["incr", "append", "cas", "rmw", "put"])
     t.match((await kvcli(verb, "--help")).stdout, /Examples:\n +\S/, verb);
 });
+
+t.test("txn shows the keys of a range, and the branch of a nested transaction", async (t) => {
+  await kvcli("txn", "then put nest/a 1; put nest/b 2");
+  const text = "then if absent(--prefix nest/) then get x else range --prefix nest/ --limit 1 --count end";
+  t.match(await kvcli("txn", text), {
+    status: 0,
+    stdout: /^then {2}rev=\d+\nelse\n {2}nest\/ {2}1 read of 2\n {4}nest\/a {2}= 1\n$/,
+  });
+  t.match(await json("txn", text), {
+    answers: [
+      {
+        op: "txn",
+        succeeded: false,
+        answers: [{ op: "range", items: [{ key: "nest/a", value: "1" }], more: true, count: 2 }],
+      },
+    ],
+  });
+  t.equal((await kvcli("txn", "then range nest/ nest0", "-o", "value")).stdout, "1\n2\n");
+});

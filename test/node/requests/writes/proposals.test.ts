@@ -1,6 +1,7 @@
 import t from "tap";
 import { BALLOT_ZERO, slot } from "../../../../src/base/ids.ts";
 import { BATCH_BYTES_MAX, BATCH_COMMANDS_MAX, SLOT_KEYS_MAX } from "../../../../src/base/limits.ts";
+import { txnOperation } from "../../../../src/client/arguments/txn.ts";
 import type { Batch, Command } from "../../../../src/kv/command.ts";
 import { Proposals, QUEUED_COMMANDS_MAX } from "../../../../src/node/requests/writes/proposals.ts";
 import type { LinkId } from "../../../../src/transport/service.ts";
@@ -107,4 +108,11 @@ t.test("abandoning separates commands never proposed from those that may still b
   const { queued, proposed } = proposals.abandon();
   t.strictSame([queued.map((origin) => origin.id), proposed.map((origin) => origin.id)], [[7], [8]]);
   t.ok(proposals.isEmpty);
+});
+
+t.test("a transaction that reads a range has a slot to itself", async (t) => {
+  const proposals = new Proposals();
+  const operation = txnOperation({ if: [{ range: { prefix: "a" }, exists: true }] });
+  for (const id of [1, 2]) enqueue(proposals, id, 10, { ...COMMAND, operation });
+  t.equal(proposals.takeBatch().length, 1);
 });

@@ -10,6 +10,7 @@ import {
   SLOT_KEYS_MAX,
   TXN_BYTES_MAX,
 } from "../../../../src/base/limits.ts";
+import { txnOperation } from "../../../../src/client/arguments/txn.ts";
 import type { Command, Operation } from "../../../../src/kv/command.ts";
 import { admissionRefusal, EmptyBatchPacer, type Load } from "../../../../src/node/requests/writes/writes.ts";
 import { encodeCommand } from "../../../../src/wire/commands/command-codec.ts";
@@ -33,6 +34,7 @@ const IDLE: Load = {
   results: 0,
   expiries: 0,
   principals: 0,
+  isUpgraded: true,
   noSpace: undefined,
 };
 const PUT = {
@@ -83,4 +85,33 @@ t.test("a command that no Accept could carry is refused, and the largest valid o
     admissionRefusal(full, { ...IDLE, commandBytes: encodeCommand(full.identity, full.operation).length }),
     undefined,
   );
+});
+
+t.test("what a member of 0.2.0 does not understand is refused until all are upgraded", async (t) => {
+  const [old, large] = [new Uint8Array(2 ** 20), new Uint8Array(2 ** 20 + 1)];
+  const range = { prefix: "p" };
+  const fresh: readonly Operation[] = [
+    { kind: "advance-revision", to: 1 },
+    { kind: "raise-floor", revision: 1 },
+    { ...PUT, value: large },
+    { ...DELETE, condition: { kind: "value", value: large } },
+    { kind: "put-all", entries: [{ key: PUT.key, value: large }] },
+    txnOperation({ if: [{ key: "a", value: large }] }),
+    txnOperation({ if: [{ range, version: 0 }] }),
+    txnOperation({ if: [{ key: "a", leaseId: 0 }] }),
+    txnOperation({ do: [{ range }] }),
+    txnOperation({ else: [{ put: "a", keepValue: true }] }),
+    txnOperation({ do: [{ txn: { do: [{ get: "a" }] } }] }),
+  ];
+  const before = { ...IDLE, isUpgraded: false };
+  for (const operation of fresh) {
+    const refusal = admissionRefusal(command(operation), before);
+    t.match(refusal, { code: "bad_request", outcome: "not_applied", message: /finish the upgrade/ });
+    t.equal(admissionRefusal(command(operation), IDLE), undefined);
+  }
+  const known = txnOperation({
+    if: [{ key: "a", value: old }],
+    do: [{ put: "a", value: old, keepTtl: true }],
+  });
+  t.equal(admissionRefusal(command(known), before), undefined);
 });

@@ -1,0 +1,21 @@
+import { count } from "../arguments/fields.ts";
+import { operation } from "./operation.ts";
+
+/**
+ * Raises the floor: the revision below which clients of etcd's API may not read. The store only keeps the number, so
+ * this frees nothing and takes no revision.
+ */
+export const raiseFloor = operation({
+  kind: "raise-floor",
+  type: 20,
+  // A future revision changes nothing.
+  fields: { revision: count(1, "revision") },
+  result: { floor: count(26, "floor"), previousFloor: count(27, "floor") },
+  access: () => "all-keys",
+  needsUpgrade: () => true,
+  apply(operation, draft) {
+    const { revision, floor: previousFloor } = draft;
+    if (operation.revision <= revision) draft.floor = Math.max(previousFloor, operation.revision);
+    return { kind: "result", result: { kind: "raise-floor", revision, floor: draft.floor, previousFloor } };
+  },
+});

@@ -1,0 +1,225 @@
+import { unreachable } from "../../base/assert.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { conditionFailed, type Failure, failure } from "../../base/errors.ts";
+import { ITEM_BYTES, RANGE_READ_BYTES_MAX, SLOT_KEYS_MAX, TXN_BYTES_MAX } from "../../base/limits.ts";
+import type { Choice, Compare, RangeStep, StepAnswer, Txn, TxnStep } from "../arguments/operation-parts.ts";
+import type { Draft } from "../draft.ts";
+import type { KeyInterval, KeyRecord } from "../key-record.ts";
+import { shownKey } from "../key-text.ts";
+import { holds } from "./compare.ts";
+import { tooLargeRange } from "./delete-range.ts";
+import { CHANGED_TWICE, changesTwice } from "./invalid-txn-reason.ts";
+import { expiryOf, lifetimeFailure } from "./lifetime.ts";
+import { nextValue } from "./modify.ts";
+import { rangeKeys } from "./range-keys.ts";
+
+type StepOf<Kind> = Extract<TxnStep, { readonly kind: Kind }>;
+type AnswerOf<Kind> = Extract<StepAnswer, { readonly kind: Kind }>;
+type PlainStep = Exclude<TxnStep, { readonly kind: "txn" }>;
+
+/** The list that the compares have chosen. */
+interface Chosen {
+  readonly kind: "chosen";
+  readonly succeeded: boolean;
+  readonly steps: readonly (PlainStep | Chosen)[];
+}
+
+/** Runs a valid transaction. A failure has changed nothing. */
+export function runTxn(txn: Txn, draft: Draft): AnswerOf<"txn"> | Failure {
+  draft.remember();
+  try {
+    const run = new TxnRun(draft, txn.owner);
+    // As in etcd, the compares of nested transactions too see the store as it was before the first step.
+    const chosen = run.choose(txn);
+    // Each list was checked by itself. Which lists run together is known only now.
+    const isNested = chosen.steps.some(({ kind }) => kind === "chosen");
+    if (isNested && changesTwice(flattened(chosen))) return CHANGED_TWICE;
+    return run.perform(chosen);
+  } catch (thrown) {
+    if (!(thrown instanceof Refused)) throw thrown;
+    draft.undo();
+    return thrown.failure;
+  }
+}
+
+function flattened({ steps }: Chosen): readonly PlainStep[] {
+  return steps.flatMap((step) => (step.kind === "chosen" ? flattened(step) : step));
+}
+
+/** Ends a transaction from any depth. It never leaves this file. */
+class Refused extends Error {
+  readonly failure: Failure;
+
+  constructor(failure: Failure) {
+    super(failure.message);
+    this.failure = failure;
+  }
+}
+
+function pastLimit(reason: string): Refused {
+  return new Refused(failure("bad_value", "not_applied", `the transaction was not applied: ${reason}`));
+}
+
+/** One transaction while it runs, with the work that it may still do. Methods throw Refused. */
+class TxnRun {
+  readonly #draft: Draft;
+  /** Only this principal's leases may be named; undefined: any lease. */
+  readonly #owner: string | undefined;
+  #changesLeft = SLOT_KEYS_MAX;
+  #bytesLeft = TXN_BYTES_MAX;
+  #visitsLeft = SLOT_KEYS_MAX;
+  #visitedBytesLeft = RANGE_READ_BYTES_MAX;
+
+  constructor(draft: Draft, owner: string | undefined) {
+    this.#draft = draft;
+    this.#owner = owner;
+  }
+
+  choose({ compares, steps, otherwise }: Choice): Chosen {
+    const succeeded = compares.every((compare) => this.#holds(compare));
+    const list = succeeded ? steps : otherwise;
+    return {
+      kind: "chosen",
+      succeeded,
+      steps: list.map((step) => (step.kind === "txn" ? this.choose(step) : step)),
+    };
+  }
+
+  perform({ succeeded, steps }: Chosen): AnswerOf<"txn"> {
+    return { kind: "txn", succeeded, answers: steps.map((step) => this.#step(step)) };
+  }
+
+  #holds(compare: Compare): boolean {
+    if ("key" in compare) return holds(compare, this.#draft.get(compare.key));
+    let isEmpty = true;
+    for (const [, record] of this.#draft.range(compare.range)) {
+      this.#visit(record);
+      if (!holds(compare, record)) return false;
+      if (compare.target === "exists") return true;
+      isEmpty = false;
+    }
+    return !isEmpty || holds(compare, undefined);
+  }
+
+  #step(step: PlainStep | Chosen): StepAnswer {
+    this.#spend(ITEM_BYTES);
+    switch (step.kind) {
+      case "put":
+        return this.#put(step, step.value);
+      case "update":
+        return this.#update(step);
+      case "modify":
+        return this.#modify(step);
+      case "delete": {
+        const previous = this.#draft.delete(step.key);
+        const deleted = previous !== undefined;
+        if (deleted) this.#change(1);
+        return { kind: "delete", deleted, previous: step.previous ? this.#shown(previous) : undefined };
+      }
+      case "delete-range":
+        return this.#deleteAll(step);
+      case "get":
+        return { kind: "get", record: this.#shown(this.#draft.get(step.key)) };
+      case "range":
+        return this.#range(step);
+      case "chosen":
+        return this.perform(step);
+      default:
+        return unreachable(step);
+    }
+  }
+
+  #put(step: StepOf<"put" | "update">, value: Uint8Array): AnswerOf<"put"> {
+    const draft = this.#draft;
+    const { key, lifetime } = step;
+    const failed = lifetimeFailure(lifetime, this.#owner, draft);
+    if (failed !== undefined) throw new Refused(failed);
+    const previous = step.previous ? this.#shown(draft.get(key)) : undefined;
+    const { createRevision, version } = draft.put(key, value, expiryOf(lifetime, key, draft));
+    this.#change(1);
+    return { kind: "put", createRevision, version, previous };
+  }
+
+  #update(step: StepOf<"update">): AnswerOf<"put"> {
+    const present = this.#draft.get(step.key);
+    if (present === undefined) {
+      const message = `${shownKey(step.key)} does not exist, so it has no value or lease to keep`;
+      throw new Refused(conditionFailed({ kind: "revision", revision: 0 }, message));
+    }
+    // A kept value is written again, although the request does not hold it.
+    if (step.value === undefined) this.#spend(present.value.length);
+    return this.#put(step, step.value ?? present.value);
+  }
+
+  #modify(step: StepOf<"modify">): AnswerOf<"put"> {
+    const draft = this.#draft;
+    const { key, newTtlMs } = step;
+    const present = draft.get(key);
+    const next = nextValue(step.change, present, draft.valueBytesMax);
+    if (next.kind === "refused") throw new Refused(next.failure);
+    const { createRevision, version } =
+      next.kind === "same"
+        ? next.record
+        : draft.put(key, next.value, expiryOf({ kind: "kept", newTtlMs }, key, draft));
+    this.#change(1);
+    return {
+      kind: "put",
+      createRevision,
+      version,
+      previous: step.previous ? this.#shown(present) : undefined,
+    };
+  }
+
+  /** Counts one key more than fits, to detect a range that is too large. */
+  #deleteAll(interval: KeyInterval): AnswerOf<"delete-range"> {
+    const { keys, end } = rangeKeys(this.#draft, interval, this.#changesLeft + 1);
+    if (end === "bytes") throw new Refused(tooLargeRange());
+    this.#change(keys.length);
+    for (const { key, modRevision } of keys) this.#draft.deleteFound(key, modRevision);
+    return { kind: "delete-range", count: keys.length };
+  }
+
+  #range(step: RangeStep): AnswerOf<"range"> {
+    const items: { key: Uint8Array; record: KeyRecord }[] = [];
+    let count = 0;
+    for (const [key, whole] of this.#draft.range(step)) {
+      this.#visit(whole);
+      count++;
+      if (count <= step.limit) {
+        const record = step.keysOnly ? { ...whole, value: EMPTY_BYTES } : whole;
+        this.#spend(4 * ITEM_BYTES + key.length + record.value.length);
+        items.push({ key, record });
+      } else if (!step.counts) break;
+    }
+    return { kind: "range", items, more: count > items.length, count: step.counts ? count : undefined };
+  }
+
+  #shown(record: KeyRecord | undefined): KeyRecord | undefined {
+    if (record !== undefined) this.#spend(2 * ITEM_BYTES + record.value.length);
+    return record;
+  }
+
+  #spend(bytes: number): void {
+    this.#bytesLeft -= bytes;
+    if (this.#bytesLeft < 0)
+      throw pastLimit(
+        `its answer and the values that it keeps exceed ${TXN_BYTES_MAX} bytes; read less in it (txn_bytes_max)`,
+      );
+  }
+
+  #change(keys: number): void {
+    this.#changesLeft -= keys;
+    if (this.#changesLeft < 0)
+      throw pastLimit(`it would change more than ${SLOT_KEYS_MAX} keys; delete ranges in steps`);
+  }
+
+  #visit({ value }: KeyRecord): void {
+    this.#visitsLeft--;
+    this.#visitedBytesLeft -= value.length;
+    if (this.#visitsLeft < 0 || this.#visitedBytesLeft < 0)
+      throw pastLimit(
+        `the ranges that it compares or reads hold more than ${SLOT_KEYS_MAX} keys or ${RANGE_READ_BYTES_MAX} ` +
+          "bytes; name smaller ranges",
+      );
+  }
+}
