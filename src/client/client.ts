@@ -47,6 +47,7 @@ import type {
   ChangesOptions,
   ClaimOptions,
   ClientOptions,
+  CountOptions,
   CreatePrincipalOptions,
   DeleteRangeOptions,
   FencedOptions,
@@ -67,6 +68,7 @@ import type {
   WatchOptions,
   WriteOptions,
 } from "./options.ts";
+import { countKeys } from "./ranges/count.ts";
 import { deleteInSteps } from "./ranges/delete-in-steps.ts";
 import { Ranges } from "./ranges/ranges.ts";
 import { SpreadDelete } from "./ranges/spread-delete.ts";
@@ -75,6 +77,7 @@ import type {
   ChangesPage,
   Claim,
   CompactReply,
+  CountReply,
   DeleteRangeReply,
   DeleteReply,
   FloorReply,
@@ -389,6 +392,11 @@ export class Client {
   /** Reads one page of a range. Pages are consistent with each other only if `revision` is given. */
   range(options: RangeOptions = {}): Promise<RangePage> {
     return this.#ranges.page(options);
+  }
+
+  /** Counts the keys of a range at one revision, without fetching them. */
+  count(options: CountOptions = {}): Promise<CountReply> {
+    return countKeys({ ...this.#system, caller: this.#caller, dispatcher: this.#dispatcher }, options);
   }
 
   /** Iterates over all keys of a range. `limit` and `bytesMax` apply to each page. */

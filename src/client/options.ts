@@ -244,6 +244,11 @@ export interface LeasesOptions extends ReadOptions {
   readonly limit?: number;
 }
 
+export interface CountOptions extends ReadOptions, IntervalOptions {
+  /** The number of keys after this revision; by default the current one. */
+  readonly revision?: number;
+}
+
 export interface RangeOptions extends ReadOptions, IntervalOptions {
   /** Keys per page, at most 10,000; 1,000 by default. */
   readonly limit?: number;

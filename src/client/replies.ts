@@ -100,7 +100,7 @@ export interface DeleteChange extends ChangeAt {
 /** An event of a watch. `kind` is put, delete or progress. */
 export type WatchEvent =
   | (KeyChange & {
-      /** The previous record, if it was requested, existed, and is still retained. */
+      /** The record that the change replaced or deleted, however old, if it was requested and the key existed. */
       readonly previous: KeyRecord | undefined;
       /** Marks the last event of a revision. A watch that resumes at the next revision misses nothing. */
       readonly endsRevision: boolean;
@@ -122,6 +122,11 @@ export interface RangePage extends Answered, FreshAnswer {
   readonly items: readonly RangeItem[];
   /** Whether there are more: the next page starts right after the last key. */
   readonly more: boolean;
+}
+
+/** Unless the request named a revision, the keys were counted at `revision`. A range over several shards reports one part's. */
+export interface CountReply extends Answered, FreshAnswer {
+  readonly count: number;
 }
 
 export interface LeasesPage extends Answered, FreshAnswer {

@@ -275,12 +275,8 @@ export class Draft {
       text,
       moved === undefined || expiresMs === undefined ? undefined : { kind: "ttl", expiresMs },
     );
-    this.#changed.set(keyHash(key), {
-      table: "keys",
-      key,
-      record: moved && { ...moved, leaseId: 0 },
-      isMoved: true,
-    });
+    const record = moved && { ...moved, leaseId: 0 };
+    this.#changed.set(keyHash(key), { table: "keys", key, record, isMoved: true, arrived: record });
   }
 
   /** Takes a revision for the request that is above `revision`, too. */

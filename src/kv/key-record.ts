@@ -11,6 +11,9 @@ export interface KeyRecord {
 /** The part of a record that the next put of its key depends on. */
 export type KeyHead = Pick<KeyRecord, "createRevision" | "modRevision" | "version">;
 
+/** A head from a listing. It has the value if that lay in the same row. */
+export type ListedHead = KeyHead & Partial<Pick<KeyRecord, "value">>;
+
 /** Keys in [start, end), `end` undefined: to the last one. */
 export interface KeyInterval {
   readonly start: Uint8Array;

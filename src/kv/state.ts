@@ -1,7 +1,7 @@
 import { BALLOT_ZERO, type Ballot } from "../base/ids.ts";
 import type { Principal } from "./access/principal.ts";
 import type { ChangeRecord } from "./history/change-record.ts";
-import type { KeyHead, KeyRecord } from "./key-record.ts";
+import type { KeyHead, KeyRecord, ListedHead } from "./key-record.ts";
 
 /** A lease: it ends at `expiresMs` of cluster time, and lasts `ttlMs` from each keep-alive. */
 export interface Lease {
@@ -28,6 +28,15 @@ export interface KeyRow {
   readonly record: KeyRecord | undefined;
   /** Set when the key came or left with its shard, so the history has no change for it. */
   readonly isMoved?: true;
+  /** The record with which it came, even if a later request of the slot has changed it. */
+  readonly arrived?: KeyRecord | undefined;
+}
+
+/** The record that a key's oldest retained change replaced. Each node keeps these rows by itself, as it trims its history. */
+export interface ReplacedRow {
+  readonly table: "replaced";
+  readonly key: Uint8Array;
+  readonly record: KeyRecord | undefined;
 }
 
 export interface LeaseRow {
@@ -131,6 +140,10 @@ export interface StateReader {
 export interface ChangeReader {
   /** Like `get`, but does not read a large value. */
   head(key: Uint8Array, hash?: number): KeyHead | undefined;
+  /** Like `range`, but does not look for values that lie elsewhere. */
+  heads(start: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, ListedHead]>;
+  /** Earlier records of a key that are kept outside of the rows of changes. Their `modRevision` tells them apart. */
+  replaced(key: Uint8Array): Iterable<KeyRecord>;
   /** The revision at which an absent key was deleted; undefined when that is not known any more. */
   tombstone(key: Uint8Array): number | undefined;
   /** The tombstones in [start, end), ascending. Consume them within the turn. */

@@ -84,6 +84,8 @@ export type ReplyBody =
       readonly items: readonly RangeItem[];
       readonly more: boolean;
       readonly nextKey?: Uint8Array;
+      /** Stands for the items of a request that counts: how many keys there were at this revision. */
+      readonly counted?: { readonly keys: number; readonly revision: number };
     }
   /** An encoded `ShardView` or `CopyPage`; empty if the client's map is current, or there is no page. */
   | { readonly kind: "shards"; readonly content: Uint8Array }

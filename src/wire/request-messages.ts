@@ -73,6 +73,8 @@ type Question =
       readonly limit: number;
       readonly bytesMax: number;
       readonly keysOnly: boolean;
+      /** Asks only for the number of keys. A node before 0.3.0 ignores this, and sends the page. */
+      readonly counts?: true;
       /** The interval as it was after this revision; by default as it is now. */
       readonly revision?: number;
       readonly consistency: Consistency;

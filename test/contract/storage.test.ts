@@ -15,6 +15,7 @@ import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
 import { MemoryDisk } from "../../src/storage/memory/memory-disk.ts";
 import { MemoryStorage } from "../../src/storage/memory/memory-storage.ts";
 import type { Storage } from "../../src/storage/storage.ts";
+import { pastContract } from "./past-contract.ts";
 import { snapshotContract } from "./snapshot-contract.ts";
 import { storageContract } from "./storage-contract.ts";
 import { crypto, deps, IDENTITY } from "./storage-fixture.ts";
@@ -69,6 +70,7 @@ t.test("lmdb", async (t) => {
   };
   storageContract(t, make);
   snapshotContract(t, make);
+  pastContract(t, make);
 });
 
 t.test("memory", async (t) => {
@@ -87,6 +89,7 @@ t.test("memory", async (t) => {
       dispose: async () => undefined,
     };
   };
+  pastContract(t, make);
   storageContract(t, make);
   snapshotContract(t, make);
 });

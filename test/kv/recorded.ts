@@ -35,7 +35,8 @@ export class Recorded {
   flush(): void {
     const slice = this.state.nextSlice(this.#slot as Slot);
     if (slice === undefined) return;
-    this.#disk.write(sliceRows(slice), slice.meta);
+    // This disk keeps no replaced records, so it keeps every change.
+    this.#disk.write(sliceRows({ ...slice, meta: { ...slice.meta, compacted: 0 } }), slice.meta);
     this.state.flushed(slice.watermark);
   }
 

@@ -15,6 +15,7 @@ import {
   FRESH_META,
   type Lease,
   type MachineMeta,
+  type ReplacedRow,
 } from "../../src/kv/state.ts";
 
 /** The state of a disk as tables in memory: rows replace rows. */
@@ -28,7 +29,7 @@ export class TestState implements AppliedState {
   readonly events: EventRow[] = [];
   meta: MachineMeta = FRESH_META;
 
-  write(rows: readonly Row[], meta: MachineMeta): void {
+  write(rows: readonly (Row | ReplacedRow)[], meta: MachineMeta): void {
     for (const row of rows) {
       if (row.table === "executed") setRow(this.executed, row.slot, row.records);
       else if (row.table === "leases") setRow(this.leases, row.id, row.lease);
@@ -36,7 +37,8 @@ export class TestState implements AppliedState {
       else if (row.table === "principals") setRow(this.principals, row.id, row.principal);
       else if (row.table === "tombstones") setRow(this.deleted, keyText(row.key), row.revision);
       else if (row.table === "events") this.events.push(row);
-      else setRow(this.keys, keyText(row.key), row.record && ([row.key, row.record] as const));
+      else if (row.table === "keys")
+        setRow(this.keys, keyText(row.key), row.record && ([row.key, row.record] as const));
     }
     this.meta = meta;
   }
@@ -58,6 +60,15 @@ export class TestState implements AppliedState {
       ([key]) => compareBytes(key, start) >= 0 && (end === undefined || compareBytes(key, end) < 0),
     );
     yield* inside.sort(([left], [right]) => compareBytes(left, right));
+  }
+
+  heads(start: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, KeyRecord]> {
+    return this.range(start, end);
+  }
+
+  /** This state trims no change, so it has to keep no record. */
+  replaced(): readonly KeyRecord[] {
+    return [];
   }
 
   tombstone(key: Uint8Array): number | undefined {

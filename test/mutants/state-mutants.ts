@@ -9,6 +9,7 @@ import { Generation } from "../../src/kv/memtable/generation.ts";
 import * as condition from "../../src/kv/operations/condition.ts";
 import { Compaction } from "../../src/node/requests/writes/compaction.ts";
 import * as memoryRows from "../../src/storage/memory/memory-rows.ts";
+import { ReplacedRecords } from "../../src/storage/state/replaced-records.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 
@@ -24,6 +25,16 @@ export const STATE_MUTANTS: readonly Mutant[] = [
         const whole = slice();
         return { ...whole, rows: whole.rows.filter(({ table }) => table !== "expiries") };
       });
+    },
+  },
+  {
+    name: "replaced-records-dropped",
+    breaks:
+      "a key's last record from before the history is dropped while the change that replaced it is retained",
+    invariants: [22],
+    detectors: [SWARM],
+    apply() {
+      override(ReplacedRecords.prototype, "writes", () => () => []);
     },
   },
   {

@@ -6,6 +6,7 @@ import type {
   ChosenIdentity,
   ClaimOptions,
   ClientOptions,
+  CountOptions,
   CreatePrincipalOptions,
   DeleteRangeOptions,
   FencedOptions,
@@ -64,6 +65,7 @@ const RANGE: Names<RangeOptions> = {
   keysOnly: "flag",
   revision: true,
 };
+const COUNT: Names<CountOptions> = { ...READ, ...INTERVAL, revision: true };
 const HISTORY: Names<HistoryOptions> = { ...READ, limit: true, before: true };
 const LEASES: Names<LeasesOptions> = { ...READ, from: true, limit: "count" };
 const PRINCIPALS: Names<PrincipalsOptions> = { ...READ, endpoint: true };
@@ -123,6 +125,7 @@ export const READ_NAMES = {
   get: GET,
   floor: READ,
   range: RANGE,
+  count: COUNT,
   history: HISTORY,
   leases: LEASES,
   principals: PRINCIPALS,

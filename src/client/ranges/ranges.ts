@@ -163,7 +163,7 @@ export class Ranges {
 }
 
 /** A merged page is as fresh as its oldest part. It reports the revision of its first part. */
-function together(first: Answered & FreshAnswer, other: FreshAnswer): Answered & FreshAnswer {
+export function together(first: Answered & FreshAnswer, other: FreshAnswer): Answered & FreshAnswer {
   if (other.level === "linearizable") return first;
   if (first.level === "linearizable") return { ...first, level: other.level, stalenessMs: other.stalenessMs };
   const [left, right] = [first.stalenessMs, other.stalenessMs];

@@ -1,6 +1,6 @@
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
 import { keyAfter } from "../../client/arguments/key-bytes.ts";
-import type { RangeOptions } from "../../client/options.ts";
+import type { CountOptions, RangeOptions } from "../../client/options.ts";
 import type { RangePage } from "../../client/replies.ts";
 import { headersOf, json } from "../http/answer.ts";
 import {
@@ -142,18 +142,13 @@ function planRange(input: Input): Plan {
   const bytesMax = query.integer("max_bytes", 1, PAGE_BYTES_MAX);
   const isCount = query.flag("count_only");
   const isLines = preferredType(headers.accept, JSON_MEDIA_TYPE, LINES_TYPE) === LINES_TYPE;
-  const wanted: RangeOptions = {
-    start,
-    ...(end === undefined ? {} : { end }),
-    ...(bytesMax === undefined ? {} : { bytesMax }),
-    keysOnly: keysOnly || isCount,
-    ...revisionOf(query),
-  };
+  const wanted = { start, ...(end === undefined ? {} : { end }), ...revisionOf(query) };
   return {
     touches: [{ access: "read", start, end }],
     act: async (context) => {
-      const options = { ...context.read("linearizable"), ...wanted };
-      if (isCount) return counted(context, options);
+      const keys = { ...context.read("linearizable"), ...wanted };
+      if (isCount) return counted(context, keys);
+      const options = { ...keys, ...(bytesMax === undefined ? {} : { bytesMax }), keysOnly };
       if (isLines) return streamed(context, options, limit ?? Number.POSITIVE_INFINITY);
       const page = await context.client.range({
         ...options,
@@ -178,14 +173,9 @@ function nextLink({ query }: Input, { items, more }: RangePage): string | null {
   return `/v1/kv?${parameters}`;
 }
 
-async function counted(context: Context, options: RangeOptions): Promise<Answer> {
-  let count = 0;
-  let last: RangePage | undefined;
-  for await (const page of pagesOf(context, options, Number.POSITIVE_INFINITY)) {
-    count += page.items.length;
-    last = page;
-  }
-  return json({ count, revision: last?.revision ?? 0 }, last ?? { revision: 0, servedBy: "" });
+async function counted({ client }: Context, options: CountOptions): Promise<Answer> {
+  const reply = await client.count(options);
+  return json({ count: reply.count, revision: reply.revision }, reply);
 }
 
 /** Yields one page after another. Each is asked for when the one before has been taken. */
@@ -255,7 +245,7 @@ function planDeleteRange({ query }: Input): Plan {
     touches: [{ access: isDry ? "read" : "write", start, end }],
     act: async (context) => {
       if (expectedCount === undefined)
-        return counted(context, { ...context.read("linearizable"), ...interval, keysOnly: true });
+        return counted(context, { ...context.read("linearizable"), ...interval });
       const reply = await context.client.deleteRange({ ...context.change, ...interval, expectedCount });
       return json({ deleted: reply.count, revision: reply.revision }, reply);
     },

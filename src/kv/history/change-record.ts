@@ -26,8 +26,18 @@ export interface EventReader {
   events(from: number): Iterable<ChangeRecord>;
   /** A key's change at exactly `revision`, which is one of its own and above `compacted`. */
   at(key: Uint8Array, revision: number, budget?: WorkBudget): ChangeRecord;
+  /**
+   * The record that a retained change replaced or deleted; undefined when the key was absent. It is "forgotten" only if
+   * this node never had it, or had no room for it.
+   */
+  replacedBy(change: ChangeRecord, budget?: WorkBudget): KeyRecord | undefined | "forgotten";
   /** The revision of a key's last change; 0 when none is known. */
   newest(key: Uint8Array): number;
+}
+
+/** Whether the key existed before the change. */
+export function replacesRecord({ previousRevision, record, revision }: ChangeRecord): boolean {
+  return previousRevision > 0 && record?.createRevision !== revision;
 }
 
 /**

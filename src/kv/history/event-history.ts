@@ -1,9 +1,10 @@
 import { assert, present } from "../../base/assert.ts";
 import { equalBytes } from "../../base/bytes.ts";
+import type { KeyRecord } from "../key-record.ts";
 import { keyText } from "../key-text.ts";
 import type { AppliedState } from "../state.ts";
 import type { ChangeRecord, EventReader } from "./change-record.ts";
-import { touchedKey } from "./change-record.ts";
+import { replacesRecord, touchedKey } from "./change-record.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
 /** How far the changes reach, as of the last applied slot. */
@@ -54,32 +55,54 @@ export class EventHistory implements EventReader {
 
   at(key: Uint8Array, revision: number, budget?: WorkBudget): ChangeRecord {
     assert(revision > this.compacted, "compacted revisions are never read");
-    const wide = this.#recall(revision);
-    if (wide !== undefined) {
-      budget?.spend(1);
-      return present(
-        wide.changes.get(keyText(key)),
-        "I18: a revision in a key's history holds a change of that key",
-      );
-    }
-    let looked = SEEK_COST;
-    for (const row of this.#state.eventRows(revision)) {
-      const { events } = row;
-      looked += events.length;
-      const found = events.find((event) => event.revision === revision && equalBytes(event.key, key));
-      if (found !== undefined) {
-        budget?.spend(looked);
-        if (looked > NARROW_CHANGES) this.#remember(revision, budget);
-        return found;
-      }
-      // The changes of one revision may go over several rows.
-      if (row.revision > revision) break;
-    }
-    assert(false, "I18: a key's history reaches back to the compacted revision");
+    return present(
+      this.#find(key, revision, budget),
+      "I18: a key's history reaches back to the compacted revision",
+    );
+  }
+
+  replacedBy(change: ChangeRecord, budget?: WorkBudget): KeyRecord | undefined | "forgotten" {
+    if (!replacesRecord(change)) return undefined;
+    const { key, previousRevision } = change;
+    // A compacted change may not be trimmed yet, and a record that came with its shard has no change here.
+    const record =
+      previousRevision > this.compacted
+        ? (this.#find(key, previousRevision, budget)?.record ?? this.#kept(change, budget))
+        : (this.#kept(change, budget) ?? this.#find(key, previousRevision, budget)?.record);
+    return record ?? "forgotten";
   }
 
   newest(key: Uint8Array): number {
     return this.#state.head(key)?.modRevision ?? this.#state.tombstone(key) ?? 0;
+  }
+
+  #kept({ key, previousRevision }: ChangeRecord, budget: WorkBudget | undefined): KeyRecord | undefined {
+    budget?.spend(SEEK_COST);
+    for (const record of this.#state.replaced(key))
+      if (record.modRevision === previousRevision) return record;
+    return undefined;
+  }
+
+  #find(key: Uint8Array, revision: number, budget: WorkBudget | undefined): ChangeRecord | undefined {
+    const wide = this.#recall(revision);
+    if (wide !== undefined) {
+      budget?.spend(1);
+      return wide.changes.get(keyText(key));
+    }
+    let looked = SEEK_COST;
+    let ofRevision = 0;
+    let found: ChangeRecord | undefined;
+    for (const row of this.#state.eventRows(revision)) {
+      const { events } = row;
+      looked += events.length;
+      found = events.find((event) => event.revision === revision && equalBytes(event.key, key));
+      // The changes of one revision may go over several rows.
+      if (found !== undefined || row.revision > revision) break;
+      ofRevision += events.length;
+    }
+    budget?.spend(looked);
+    if ((found === undefined ? ofRevision : looked) > NARROW_CHANGES) this.#remember(revision, budget);
+    return found;
   }
 
   #recall(revision: number): WideRevision | undefined {
@@ -92,9 +115,9 @@ export class EventHistory implements EventReader {
   /** Caches a revision. Past changes are immutable, so the cache never goes stale. */
   #remember(revision: number, budget: WorkBudget | undefined): void {
     const changes = new Map<string, ChangeRecord>();
-    for (const event of this.events(revision)) {
-      if (event.revision > revision) break;
-      changes.set(keyText(event.key), event);
+    for (const row of this.#state.eventRows(revision)) {
+      for (const event of row.events) if (event.revision === revision) changes.set(keyText(event.key), event);
+      if (row.revision > revision) break;
     }
     budget?.spend(changes.size);
     this.#wide = [{ revision, changes }, ...this.#wide].slice(0, WIDE_REVISIONS_MAX);

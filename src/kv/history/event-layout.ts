@@ -8,9 +8,19 @@ import type { FastChange, FastPut } from "./fast-puts.ts";
  * arrays that they return are views.
  *
  *   row     header of the storage, number of changes, number of deletes among them, changes
- *   change  1 for a put or 0 for a delete, key, revision, previous revision
- *           and for a put: create revision, version, lease id, value
+ *   change  flags, key, revision, previous revision
+ *           for the flag TIMED: the wall-clock time in ms since 1970, 6 bytes
+ *           for the flag AUTHORED: the number of its author, 6 bytes
+ *           for the flag PUT: create revision, version, lease id, value
+ *
+ * Nothing writes a time or an author yet, and readers skip them. Version 0.2.0 knows only the flag PUT, so a change may
+ * have the others only once all members are upgraded.
  */
+
+const PUT = 1;
+const TIMED = 2;
+const AUTHORED = 4;
+const OPTIONAL_FIELD_BYTES = 6;
 
 /** Each row begins with this many zeros, so that the storage can add its checksum without a copy. */
 export const ROW_HEADER_BYTES = 9;
@@ -49,7 +59,7 @@ export function writeEvent(
   writer: FieldWriter,
   { key, revision, previousRevision, record }: ChangeRecord,
 ): void {
-  writer.u8(record === undefined ? 0 : 1).bytes(key);
+  writer.u8(record === undefined ? 0 : PUT).bytes(key);
   writer.safeInteger(revision).safeInteger(previousRevision);
   if (record === undefined) return;
   writer.safeInteger(record.createRevision).safeInteger(record.version);
@@ -64,7 +74,7 @@ export function writeFastChange(
   change: FastChange,
 ): void {
   const { keyStart, keyEnd, valueStart, end } = change.put;
-  target.setUint8(offset, 1);
+  target.setUint8(offset, PUT);
   target.setUint32(offset + 1, keyEnd - keyStart);
   let to = offset + 5;
   let at = keyStart;
@@ -113,7 +123,7 @@ export function placedEvents(body: Uint8Array): (readonly [number, ChangeRecord]
   let end = EMPTY_ROW_BYTES;
   return decodeEvents(body).map((event) => {
     const offset = end;
-    end += changeBytes(event);
+    end += changeBytes(event) + optionalBytes(body[offset - ROW_HEADER_BYTES] as number);
     return [offset, event];
   });
 }
@@ -129,17 +139,23 @@ export function hasEventKey(reader: FieldReader, key: Uint8Array): boolean {
 
 /** Reads only the record of a change; undefined for a delete. */
 export function readEventRecord(reader: FieldReader): KeyRecord | undefined {
-  if (reader.u8() !== 1) return undefined;
+  const flags = reader.u8();
+  if ((flags & PUT) === 0) return undefined;
   const revision = reader.skip(reader.u32()).safeInteger();
-  return readRecord(reader.skip(REVISION_BYTES), revision);
+  return readRecord(reader.skip(REVISION_BYTES + optionalBytes(flags)), revision);
 }
 
 export function readEvent(reader: FieldReader): ChangeRecord {
-  const isPresent = reader.u8() === 1;
+  const flags = reader.u8();
   const key = reader.bytes();
   const revision = reader.safeInteger();
   const previousRevision = reader.safeInteger();
-  return { key, revision, record: isPresent ? readRecord(reader, revision) : undefined, previousRevision };
+  reader.skip(optionalBytes(flags));
+  return { key, revision, record: flags & PUT ? readRecord(reader, revision) : undefined, previousRevision };
+}
+
+function optionalBytes(flags: number): number {
+  return (flags & TIMED ? OPTIONAL_FIELD_BYTES : 0) + (flags & AUTHORED ? OPTIONAL_FIELD_BYTES : 0);
 }
 
 function readRecord(reader: FieldReader, modRevision: number): KeyRecord {

@@ -1,8 +1,9 @@
 import { assert } from "../../base/assert.ts";
-import { compareBytes, concatBytes, equalBytes } from "../../base/bytes.ts";
+import { concatBytes, equalBytes } from "../../base/bytes.ts";
 import type { KeyRecord } from "../key-record.ts";
 import { type RangeAnswer, RangePage, type RangeQuery } from "../read-range.ts";
 import type { ChangeReader, StateReader } from "../state.ts";
+import { knownKeys } from "./known-keys.ts";
 import { type FoundRecord, PastRecord, type PastSource } from "./past-record.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
@@ -11,7 +12,7 @@ const KEY_COST = 4;
 const ZERO_BYTE = new Uint8Array(1);
 
 export interface PastRangeQuery extends RangeQuery {
-  /** Above `compacted`, at each run. */
+  /** At least `compacted`, at each run. */
   readonly revision: number;
 }
 
@@ -39,9 +40,11 @@ export class PastRange {
     this.#start = query.start;
   }
 
-  /** Returns the page, or `forgotten` if one of its records is compacted. Undefined when the budget ran out first. */
+  /** Returns the page, or `forgotten` if one of its records is missing. Undefined when the budget ran out first. */
   run(budget: WorkBudget): RangeAnswer | Extract<FoundRecord, { kind: "forgotten" }> | undefined {
-    for (const [key, known] of this.#knownKeys()) {
+    const { state } = this.#source;
+    const { end } = this.#query;
+    for (const [key, known] of knownKeys(state.range(this.#start, end), state.tombstones(this.#start, end))) {
       const found = this.#find(key, known, budget);
       if (found === undefined) {
         this.#start = key;
@@ -68,23 +71,5 @@ export class PastRange {
     const found = search.run(budget);
     this.#search = found === undefined ? search : undefined;
     return found;
-  }
-
-  /** Keys from `#start` on, ascending, each with its record or the revision of its delete. */
-  *#knownKeys(): Iterable<readonly [Uint8Array, KeyRecord | number]> {
-    const { state } = this.#source;
-    const { end } = this.#query;
-    const deleted = state.tombstones(this.#start, end)[Symbol.iterator]();
-    try {
-      let next = deleted.next();
-      for (const item of state.range(this.#start, end)) {
-        for (; next.done !== true && compareBytes(next.value[0], item[0]) < 0; next = deleted.next())
-          yield next.value;
-        yield item;
-      }
-      for (; next.done !== true; next = deleted.next()) yield next.value;
-    } finally {
-      deleted.return?.();
-    }
   }
 }

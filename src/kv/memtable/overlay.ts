@@ -1,7 +1,7 @@
 import { assert } from "../../base/assert.ts";
 import { compareBytes } from "../../base/bytes.ts";
 import type { Slot } from "../../base/ids.ts";
-import type { KeyHead, KeyInterval, KeyRecord } from "../key-record.ts";
+import type { KeyHead, KeyInterval, KeyRecord, ListedHead } from "../key-record.ts";
 import type { SlotEffects } from "../slot-effects.ts";
 import type { AppliedState, EventRow } from "../state.ts";
 import { Generation } from "./generation.ts";
@@ -103,6 +103,21 @@ export class Overlay implements AppliedState {
 
   range(start: Uint8Array, end: Uint8Array | undefined): Items<KeyRecord> {
     return this.#merged(this.#base.range(start, end), { start, end }, ({ record }) => record);
+  }
+
+  heads(start: Uint8Array, end: Uint8Array | undefined): Items<ListedHead> {
+    return this.#merged(this.#base.heads(start, end), { start, end }, (row) => row.inPlace().record);
+  }
+
+  *replaced(key: Uint8Array): Iterable<KeyRecord> {
+    yield* this.#base.replaced(key);
+    // A change that is not flushed yet has left the record that it replaced where it was.
+    const stored = this.#base.get(key);
+    if (stored !== undefined) yield stored;
+    for (const { changes } of this.#generations) {
+      const arrived = changes.arrivedRecord(key);
+      if (arrived !== undefined) yield arrived;
+    }
   }
 
   tombstone(key: Uint8Array): number | undefined {

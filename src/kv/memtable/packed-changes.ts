@@ -12,7 +12,7 @@ import {
   writeRowHead,
 } from "../history/event-layout.ts";
 import type { FastChange, FastPut } from "../history/fast-puts.ts";
-import type { KeyHead, KeyInterval } from "../key-record.ts";
+import type { KeyHead, KeyInterval, KeyRecord } from "../key-record.ts";
 import { keyText, textBytes } from "../key-text.ts";
 import { SortedKeys } from "../sorted-keys.ts";
 import type { EventRow, KeyRow } from "../state.ts";
@@ -50,6 +50,9 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
   readonly blocks: Uint8Array[] = [];
   readonly rows: RowPlaces = { revisions: [], parts: [], positions: [], lengths: [] };
   readonly keys: Position[] = [];
+  readonly arrived: Position[] = [];
+  /** The last of those positions for each key. */
+  readonly #arrivals = new Map<string, Position>();
   readonly #readers: FieldReader[] = [];
   readonly #index: KeyIndex = new KeyIndex(this);
   readonly #heads = new KeyHeads();
@@ -114,12 +117,22 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
   }
 
   /** Copies a key that comes or leaves with its shard. It is in the index, but in no row of changes. */
-  addMoved({ key, record }: KeyRow): void {
+  addMoved({ key, record: last, arrived: record = last }: KeyRow): void {
     const event = { key, revision: record?.modRevision ?? 0, record, previousRevision: 0 };
     const writer = this.#writerFor(eventRowBytes([event]));
     const position = this.#position(writer);
     writeEvent(writer, event);
     this.#note(event, position);
+    if (record === undefined) return;
+    this.arrived.push(position);
+    this.#arrivals.set(keyText(key), position);
+    this.#bytes += ENTRY_BYTES + key.length;
+  }
+
+  /** The record with which a key came here with its shard, if it did. */
+  arrivedRecord(key: Uint8Array): KeyRecord | undefined {
+    const position = this.#arrivals.size === 0 ? undefined : this.#arrivals.get(keyText(key));
+    return position === undefined ? undefined : new PackedKeyRow(this.#readers, position).record;
   }
 
   /** The row of a key; undefined when none of the changes is of this key. */

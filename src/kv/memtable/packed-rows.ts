@@ -32,6 +32,8 @@ export interface ChangeBlocks {
   readonly rows: RowPlaces;
   /** The last change of each key. */
   readonly keys: readonly Position[];
+  /** The keys that came with their shard, as they came. */
+  readonly arrived: readonly Position[];
 }
 
 /** For a slice that has all of its rows as objects. */
@@ -39,11 +41,12 @@ export const NO_CHANGES: ChangeBlocks = {
   blocks: [],
   rows: { revisions: [], parts: [], positions: [], lengths: [] },
   keys: [],
+  arrived: [],
 };
 
 /** The rows of revision `from` and later, ascending, in new memory. */
 export function* packedEventRows(
-  changes: Omit<ChangeBlocks, "keys">,
+  changes: Pick<ChangeBlocks, "blocks" | "rows">,
   from: number,
 ): Generator<PackedEventRow> {
   for (const { revision, part, encoded } of eventRowsInPlace(changes, from))
@@ -52,7 +55,7 @@ export function* packedEventRows(
 
 /** The same rows as views of the blocks. */
 export function* eventRowsInPlace(
-  { blocks, rows }: Omit<ChangeBlocks, "keys">,
+  { blocks, rows }: Pick<ChangeBlocks, "blocks" | "rows">,
   from: number,
 ): Generator<PackedEventRow> {
   const { revisions, parts, positions, lengths } = rows;

@@ -80,7 +80,9 @@ export class Answers implements ClientListener {
       case "range":
         if (request.kind !== "range") return;
         this.#checkRead(asked, request.consistency, reply);
-        return this.#checkRange(request, reply, body);
+        return request.counts
+          ? this.#checkCount(asked, request, reply, body)
+          : this.#checkRange(request, reply, body);
       case "leases":
         if (request.kind !== "leases") return;
         this.#checkRead(asked, request.consistency, reply);
@@ -273,6 +275,25 @@ export class Answers implements ClientListener {
         () => describeRead(reply, keyText(key), record, wanted?.record),
       );
     }
+  }
+
+  /** A count names its own revision, because the store may go on while it runs. */
+  #checkCount(
+    asked: Asked,
+    request: RangeRequest,
+    reply: Reply,
+    { counted, more }: Extract<ReplyBody, { kind: "range" }>,
+  ): void {
+    const { keys, revision = 0 } = counted ?? {};
+    const floor = this.#model.metaAt(this.#floorOf(asked, request.consistency, reply)).revision;
+    const isAsked = request.revision === undefined ? revision >= floor : revision === request.revision;
+    const right = this.#keysBetween(keyText(request.start), request.end && keyText(request.end), revision);
+    demand(
+      isAsked && revision <= reply.revision && keys === right.length && !more,
+      "I22 a count shows its revision",
+      () =>
+        `${reply.servedBy} counted ${keys} of ${right.length} keys at revision ${revision}; the floor is ${floor}`,
+    );
   }
 
   /** The keys in [start, end) with their records at `revision`, ascending. */

@@ -58,7 +58,7 @@ export function checkHistory(
   );
 }
 
-/** Checks that a read at a revision is refused only if that revision is compacted, or does not exist yet. */
+/** Checks that a read at a revision is refused only if that revision is below the compacted one, or does not exist yet. */
 export function checkPastRefusal(model: Model, request: Request, watermark: number, failure: Failure): void {
   if (failure.code === "compacted") return checkForgotten(model, request, failure);
   if (failure.code !== "bad_request" || !("revision" in request)) return;
@@ -74,36 +74,15 @@ function checkForgotten(model: Model, request: Request, { oldest = 0 }: Failure)
   const revision = pastOf(request);
   if (revision === undefined) return;
   const { compacted } = model.metaAt(model.watermark);
-  const isOutside = revision <= compacted && oldest > revision;
   demand(
-    isOutside || keysOf(model, request).some((key) => isUnknown(model, key, { revision, compacted, oldest })),
+    revision < compacted && oldest > revision,
     FORGOTTEN_RULE,
     () =>
       `revision ${revision} was refused with ${oldest} as the oldest, but the history is compacted up to ${compacted}`,
   );
 }
 
-interface Refused {
-  readonly revision: number;
-  readonly compacted: number;
-  readonly oldest: number;
-}
-
-/** Whether the key's record at that revision is compacted, so that its next change is the oldest one left. */
-function isUnknown(model: Model, key: string, { revision, compacted, oldest }: Refused): boolean {
-  const then = model.lastChangeOf(key, revision);
-  const isForgotten = then?.record !== undefined && then.revision <= compacted;
-  return isForgotten && model.nextChangeOf(key, revision)?.revision === oldest;
-}
-
 function pastOf(request: Request): number | undefined {
   if (request.kind === "history") return request.before === 0 ? undefined : request.before - 1;
   return request.kind === "get" || request.kind === "range" ? request.revision : undefined;
-}
-
-function keysOf(model: Model, request: Request): readonly string[] {
-  if (request.kind === "get") return [keyText(request.key)];
-  if (request.kind !== "range") return [];
-  const [start, end] = [keyText(request.start), request.end && keyText(request.end)];
-  return [...model.keys()].filter((key) => key >= start && (end === undefined || key < end));
 }

@@ -114,10 +114,8 @@ export class WatchTrack {
 
   #checkPrevious({ key, change }: LoggedChange, previous: Parameters<typeof equalRecords>[0]): void {
     const before = this.#model.recordAtRevision(key, change.revision - 1);
-    const { compacted } = this.#model.metaAt(this.#model.watermark);
-    const mayBeForgotten = before !== undefined && before.modRevision <= compacted;
     demand(
-      equalRecords(previous, before) || (previous === undefined && mayBeForgotten),
+      equalRecords(previous, before),
       "I22 a watch delivers the right previous record",
       () =>
         `${this.#watched.name}: ${key}@${change.revision} came with a previous record of revision ${previous?.modRevision}`,

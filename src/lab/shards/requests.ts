@@ -20,6 +20,7 @@ export const REQUESTS = [
   "past",
   "history",
   "range",
+  "count",
   "delete-range",
 ] as const;
 export type RequestKind = (typeof REQUESTS)[number];
@@ -86,6 +87,8 @@ export class Requests {
         return this.#readHistory(client, key);
       case "range":
         return this.scan(client, random.pick(["", family, ...PREFIXES]));
+      case "count":
+        return this.#count(client, family);
       case "delete-range":
         return this.#deleteRange(client, family.startsWith(DELETED_PREFIX) ? DELETED_PREFIX : timed);
     }
@@ -138,6 +141,22 @@ export class Requests {
       equalData(record, version.record),
       "a read at a past revision is exact, or refused as compacted",
       () => `${key} at revision ${version.revision}`,
+    );
+  }
+
+  /** The keys of a family share their revisions, in whichever group they are. */
+  async #count(client: Client, family: string): Promise<void> {
+    const { reference } = this.#options;
+    const { count, revision } = await client.count({ prefix: family });
+    const right = reference
+      .keys(family)
+      .filter(
+        (key) => reference.versionsOf(key).findLast((one) => one.revision <= revision)?.record !== undefined,
+      );
+    demand(
+      count === right.length,
+      "a count shows its revision",
+      () => `${count} of ${right.length} keys under '${family}' at revision ${revision}`,
     );
   }
 

@@ -38,7 +38,7 @@ export class WatchCheck {
     demand(version !== undefined && isReal, "a watch delivers only real changes", about);
     demand(version.moment > (this.#told.get(key) ?? this.#called), "a watch delivers nothing twice", about);
     const before = this.#reference.versionsOf(key).findLast(({ moment }) => moment < version.moment)?.record;
-    demand(equalData(event.previous ?? before, before), "a watch delivers the right previous record", about);
+    demand(equalData(event.previous, before), "a watch delivers the right previous record", about);
     const owed = this.#owed(key) ?? version;
     demand(
       owed.moment >= version.moment,

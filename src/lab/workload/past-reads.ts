@@ -25,7 +25,7 @@ export class PastReads {
   async read(key: string): Promise<void> {
     const { random, keys } = this.#program.context;
     const { client } = this.#program;
-    switch (random.below(6)) {
+    switch (random.below(7)) {
       case 0:
       case 1:
         return this.#told("stale", client.get(key, { ...this.#stale(), timeoutMs: TIMEOUT_MS }));
@@ -36,6 +36,10 @@ export class PastReads {
         const page = { limit: random.between(1, PAGE_KEYS_MAX), keysOnly: random.isLucky(0.3) };
         const options = { prefix: keys.prefixOf(key), ...page, revision: this.#revision() };
         return this.#told("past-range", client.range({ ...this.#level(), ...options }));
+      }
+      case 5: {
+        const past = random.isLucky(0.5) ? {} : { revision: this.#revision() };
+        return this.#told("count", client.count({ ...this.#level(), prefix: keys.prefixOf(key), ...past }));
       }
       default: {
         const before = random.isLucky(0.5) ? {} : { before: this.#revision() };

@@ -161,6 +161,14 @@ class ObservedState implements StateStorage {
     return this.#state.range(start, end);
   }
 
+  heads(start: Uint8Array, end: Uint8Array | undefined): ReturnType<StateStorage["heads"]> {
+    return this.#state.heads(start, end);
+  }
+
+  replaced(key: Uint8Array): ReturnType<StateStorage["replaced"]> {
+    return this.#state.replaced(key);
+  }
+
   tombstone(key: Uint8Array): number | undefined {
     return this.#state.tombstone(key);
   }

@@ -6,7 +6,7 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../base/layout.ts";
  * Raise this with any change of tables, keys or record bodies. A directory with a higher version is refused.
  * Version 13 added public keys of members, 14 groups and shards, 15 references to large values, 16 the journal,
  * 17 undo rows, 18 references to small values, and 19 request ids that belong to a principal, serials of
- * principals, and witnesses in the records of peers. Older records are read as they are.
+ * principals, witnesses in the records of peers, optional fields of a change, and the table `replaced`. Older records are read as they are.
  */
 export const FORMAT_VERSION = 19;
 /** From this version on the log has a row for its journal. */
@@ -32,9 +32,15 @@ export const ROW_TABLES = [
   "principals",
   "events",
   "tombstones",
+  "replaced",
 ] as const;
 export type RowTable = (typeof ROW_TABLES)[number];
 export const STATE_TABLES = ["meta", ...ROW_TABLES] as const;
+/**
+ * The table that format 19 added. It has the same rows as `keys`, without references, and no mark counts them. An older
+ * state gets it when it is opened for writing. Version 0.2.0 refuses a snapshot with such rows.
+ */
+export const ADDED_TABLE = "replaced" satisfies RowTable;
 export const SNAPSHOT_TABLES = ["meta", "chunks"] as const;
 
 /** Keys of the log's `meta` table. */

@@ -4,6 +4,7 @@ import type { Crypto } from "../../base/seams.ts";
 import { encodeExecuted } from "../../kv/exactly-once/executed-layout.ts";
 import { encodeEvents } from "../../kv/history/event-layout.ts";
 import type { Row } from "../../kv/slot-effects.ts";
+import type { ReplacedRow } from "../../kv/state.ts";
 import type { RowOperation } from "./record.ts";
 import {
   addChecksum,
@@ -23,7 +24,7 @@ import {
 import { eventKey, leaseKey, principalKey, slotKey, userKey } from "./schema.ts";
 
 /** The operation that writes or removes a row of the state. Nothing changes its value afterwards. */
-export function stateOperation(crypto: Crypto, group: GroupId, row: Row): RowOperation {
+export function stateOperation(crypto: Crypto, group: GroupId, row: Row | ReplacedRow): RowOperation {
   return withChecksum(crypto, unsealedOperation(group, row));
 }
 
@@ -34,14 +35,15 @@ export function withChecksum(crypto: Pick<Crypto, "crc32">, operation: RowOperat
 }
 
 /** Like `stateOperation`, for a commit that adds the checksums. */
-export function unsealedOperation(group: GroupId, row: Row): RowOperation {
+export function unsealedOperation(group: GroupId, row: Row | ReplacedRow): RowOperation {
   switch (row.table) {
-    case "keys": {
+    case "keys":
+    case "replaced": {
       const key = userKey(group, row.key);
       const { record } = row;
       const value = record && encodeKeyRecord(record, RECORD_HEADER_BYTES);
       if (value !== undefined) labelRecord(RECORD_TYPE.key, value);
-      return { table: "keys", key, value };
+      return { table: row.table, key, value };
     }
     case "events": {
       const key = eventKey(group, row.revision, row.part);

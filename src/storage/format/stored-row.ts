@@ -4,6 +4,7 @@ import type { Crypto } from "../../base/seams.ts";
 import { decodeExecuted } from "../../kv/exactly-once/executed-layout.ts";
 import { decodeEvents } from "../../kv/history/event-layout.ts";
 import type { Row } from "../../kv/slot-effects.ts";
+import type { ReplacedRow } from "../../kv/state.ts";
 import { isSoundRecord, openRecord, RECORD_TYPE, type RecordType } from "./record.ts";
 import {
   decodeExpiry,
@@ -31,6 +32,7 @@ const RECORD_TYPES: Readonly<Record<RowTable, RecordType>> = {
   principals: RECORD_TYPE.principal,
   events: RECORD_TYPE.events,
   tombstones: RECORD_TYPE.tombstone,
+  replaced: RECORD_TYPE.key,
 };
 
 /** Whether the row is a removal, or is what was written under its key. */
@@ -42,12 +44,13 @@ export function isSoundRow(crypto: Crypto, { table, key, value }: StoredRow): bo
  * Decodes a row. Throws LayoutError when it is not what was written, and when it removes changes, because a
  * Row cannot express that.
  */
-export function decodeStoredRow(crypto: Crypto, stored: StoredRow): Row {
+export function decodeStoredRow(crypto: Crypto, stored: StoredRow): Row | ReplacedRow {
   const { table, key } = stored;
   const body = stored.value && openRecord(crypto, RECORD_TYPES[table], key, stored.value);
   if (body === undefined && stored.value !== undefined) throw new LayoutError("a row fails its checks");
   switch (table) {
     case "keys":
+    case "replaced":
       return { table, key: readUserKey(key), record: body && decodeKeyRecord(body) };
     case "executed":
       return { table, slot: readSlot(key), records: body && decodeExecuted(body) };

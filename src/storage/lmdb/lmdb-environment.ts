@@ -6,7 +6,7 @@ import type { Fatal } from "../../base/seams.ts";
 import { isOutOfRoom, unwritable } from "../directory/data-directory-error.ts";
 import { isDiskFull } from "../directory/files.ts";
 import type { RowOperation } from "../format/record.ts";
-import { GROUPS_DIRECTORY } from "../format/schema.ts";
+import { ADDED_TABLE, GROUPS_DIRECTORY } from "../format/schema.ts";
 import { groupMapBytes, mapBytes } from "./map-bytes.ts";
 
 /**
@@ -147,7 +147,9 @@ export class LmdbEnvironment {
       ...noSync,
     });
     for (const name of options.tables) {
-      const create = { create: options.mode === "create" };
+      // No offline reader needs the added table, and an older state lacks it.
+      if (name === ADDED_TABLE && options.mode === "read") continue;
+      const create = { create: options.mode === "create" || name === ADDED_TABLE };
       const table: Table | undefined = this.#root.openDB<Uint8Array, Uint8Array>({
         name,
         encoding: "binary",

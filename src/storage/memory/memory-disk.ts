@@ -1,5 +1,5 @@
 import { unreachable } from "../../base/assert.ts";
-import { compareBytes } from "../../base/bytes.ts";
+import { compareBytes, copyBytes } from "../../base/bytes.ts";
 import { type GroupId, type NodeId, type Slot, slot } from "../../base/ids.ts";
 import type { Principal } from "../../kv/access/principal.ts";
 import { eventRowBytes } from "../../kv/history/event-layout.ts";
@@ -7,13 +7,21 @@ import type { KeyRecord } from "../../kv/key-record.ts";
 import { keyText } from "../../kv/key-text.ts";
 import { sliceRows } from "../../kv/memtable/slice.ts";
 import type { ExecutedRecord, Row } from "../../kv/slot-effects.ts";
-import { type EventRow, type Expiry, FRESH_META, type Lease, type MachineMeta } from "../../kv/state.ts";
+import {
+  type EventRow,
+  type Expiry,
+  FRESH_META,
+  type Lease,
+  type MachineMeta,
+  type ReplacedRow,
+} from "../../kv/state.ts";
 import type { Write } from "../../paxos/effects.ts";
 import type { LogEntry } from "../../paxos/log/log-reader.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
 import type { FoundingIdentity } from "../format/identity-record.ts";
 import { LogSummary } from "../log/log-summary.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
+import { ReplacedRecords } from "../state/replaced-records.ts";
 import { TrimAllowance } from "../state/trim-allowance.ts";
 import type { PeerRecord, Slice } from "../storage.ts";
 
@@ -113,10 +121,11 @@ export class MemoryLog {
 /** The content of a row. Each row has an object of its own, so the object identifies the row. */
 export type StateRecord = KeyRecord | readonly ExecutedRecord[] | Lease | Expiry | Principal | EventRow;
 
-/** Rows that a slice removes besides the ones it names: compacted changes, and the keys of tombstones. */
+/** What a slice does besides writing its rows. It removes compacted changes and tombstones, and keeps replaced records. */
 export interface Trimmed {
   readonly events: readonly EventRow[];
   readonly tombstones: readonly string[];
+  readonly replaced: readonly ReplacedRow[];
 }
 
 /** One group's state on a disk in memory. */
@@ -136,6 +145,8 @@ export class MemoryState {
   readonly principals: Map<string, Principal>;
   /** Revisions by key. */
   readonly tombstones: Map<string, number>;
+  /** By key. */
+  readonly replaced: Map<string, KeyRecord>;
   /** Ascending. */
   readonly events: EventRow[];
   /** Rows that fail their checks, until they are written again. */
@@ -157,6 +168,7 @@ export class MemoryState {
     this.expiries = new Map(from?.expiries);
     this.principals = new Map(from?.principals);
     this.tombstones = new Map(from?.tombstones);
+    this.replaced = new Map(from?.replaced);
     this.events = from === undefined ? [] : [...from.events];
     this.damaged = new Set(from?.damaged);
     this.isCondemned = from?.isCondemned ?? false;
@@ -167,11 +179,12 @@ export class MemoryState {
     return this.#bytes;
   }
 
-  /** Applies a slice. Returns the rows that it removed besides the ones the slice names. */
+  /** Applies a slice. Returns what it did besides writing the rows that the slice names. */
   apply(slice: Slice): Trimmed {
     const rows = sliceRows(slice);
-    const trimmed = this.#trim(rows, slice.meta.compacted);
-    for (const row of rows) this.write(row);
+    const removed = this.#trim(rows, slice.meta.compacted);
+    const trimmed = { ...removed, replaced: this.#replacedRows(slice, removed.events) };
+    for (const row of [...trimmed.replaced, ...rows]) this.write(row);
     this.setMark({ ...slice, machine: slice.meta });
     return trimmed;
   }
@@ -185,7 +198,7 @@ export class MemoryState {
   }
 
   /** Removes some of the compacted changes, and the tombstones that belong to them. */
-  #trim(added: readonly Row[], compacted: number): Trimmed {
+  #trim(added: readonly Row[], compacted: number): Omit<Trimmed, "replaced"> {
     const allowance = new TrimAllowance();
     for (const row of added)
       if (row.table === "events") allowance.add(row.encoded?.length ?? eventRowBytes(row.events));
@@ -205,8 +218,34 @@ export class MemoryState {
     return { events: this.events.splice(0, count), tombstones };
   }
 
-  write(row: Row): void {
+  #replacedRows({ changes, meta }: Slice, trimmed: readonly EventRow[]): ReplacedRow[] {
+    const stored = {
+      head: (key: Uint8Array) => this.get(key),
+      tombstone: (key: Uint8Array) => this.tombstones.get(keyText(key)),
+      replaced: (key: Uint8Array) => this.replacedRecords(key),
+    };
+    const records = new ReplacedRecords(stored, changes, meta);
+    for (const { events } of trimmed) for (const change of events) records.onTrimmed(change);
+    return records.writes().map(({ key, record }) => {
+      const kept = record === "stored" ? this.get(key) : record;
+      // The blocks of a slice are used again.
+      return {
+        table: "replaced",
+        key: copyBytes(key),
+        record: kept && { ...kept, value: copyBytes(kept.value) },
+      };
+    });
+  }
+
+  replacedRecords(key: Uint8Array): readonly KeyRecord[] {
+    const record = this.replaced.get(keyText(key));
+    return record === undefined ? [] : [record];
+  }
+
+  write(row: Row | ReplacedRow): void {
     switch (row.table) {
+      case "replaced":
+        return setRow(this.replaced, keyText(row.key), row.record);
       case "keys":
         return this.#setKey(row.key, row.record);
       case "executed":

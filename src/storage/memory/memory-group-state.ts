@@ -84,6 +84,14 @@ export class MemoryGroupState implements StateStorage, WalkedState {
     }
   }
 
+  heads(start: Uint8Array, end: Uint8Array | undefined): Generator<readonly [Uint8Array, KeyRecord]> {
+    return this.range(start, end);
+  }
+
+  replaced(key: Uint8Array): readonly KeyRecord[] {
+    return this.#state.replacedRecords(key);
+  }
+
   tombstone(key: Uint8Array): number | undefined {
     return this.#state.tombstones.get(keyText(key));
   }
@@ -156,7 +164,7 @@ export class MemoryGroupState implements StateStorage, WalkedState {
     return [
       ...trimmed.events.map(({ revision, part }) => removed("events", eventKey(group, revision, part))),
       ...trimmed.tombstones.map((text) => removed("tombstones", userKey(group, textBytes(text)))),
-      ...sliceRows(slice).map((row) => stateOperation(crypto, group, row)),
+      ...[...trimmed.replaced, ...sliceRows(slice)].map((row) => stateOperation(crypto, group, row)),
     ];
   }
 

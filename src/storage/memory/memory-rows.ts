@@ -1,12 +1,13 @@
 import { unreachable } from "../../base/assert.ts";
 import { textBytes } from "../../kv/key-text.ts";
 import type { Row } from "../../kv/slot-effects.ts";
+import type { ReplacedRow } from "../../kv/state.ts";
 import type { RowTable } from "../format/schema.ts";
 import type { MemoryState, StateRecord } from "./memory-disk.ts";
 
 /** A row, and the object by which the state marks it as damaged. */
 export interface MemoryRow {
-  readonly row: Row;
+  readonly row: Row | ReplacedRow;
   readonly record: StateRecord | undefined;
 }
 
@@ -36,6 +37,10 @@ export function* memoryRows(state: MemoryState, table: RowTable): Generator<Memo
     case "tombstones":
       for (const [text, revision] of state.tombstones)
         yield { row: { table, key: textBytes(text), revision }, record: undefined };
+      return;
+    case "replaced":
+      for (const [text, record] of state.replaced)
+        yield { row: { table, key: textBytes(text), record }, record: undefined };
       return;
     default:
       unreachable(table);

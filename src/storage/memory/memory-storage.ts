@@ -191,7 +191,7 @@ export class MemoryStorage implements Storage {
     assert(!this.#lost.has(group), "I18: a lost state is never used");
     const known = this.#states.get(group);
     if (known !== undefined) return known;
-    let trimmed: Trimmed = { events: [], tombstones: [] };
+    let trimmed: Trimmed = { events: [], tombstones: [], replaced: [] };
     const state = new MemoryGroupState({
       group,
       state: this.#disk.state(group),

@@ -2,7 +2,14 @@ import { join, resolve } from "node:path";
 import { concatBytes, equalBytes } from "../../base/bytes.ts";
 import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
-import { groupKey, ROW_TABLES, type RowTable, SNAPSHOT_TABLES, STATE_TABLES } from "../format/schema.ts";
+import {
+  ADDED_TABLE,
+  groupKey,
+  ROW_TABLES,
+  type RowTable,
+  SNAPSHOT_TABLES,
+  STATE_TABLES,
+} from "../format/schema.ts";
 import { ChunkChain, chunkKey, openChunk, RowJoiner, type StoredRow } from "../format/snapshot-chunks.ts";
 import { rowCounts } from "../format/state-mark.ts";
 import { isSoundRow } from "../format/stored-row.ts";
@@ -92,7 +99,7 @@ function* snapshotRows(
   if (!equalBytes(chain.hash, manifest.chain)) throw new UnsoundBaseError("its hash is wrong");
 }
 
-/** All rows of a state, verified, in pages. */
+/** All rows of a state but the replaced records, which a new cluster does not need. They come verified, in pages. */
 export function* stateRows(
   environment: RowReader,
   mark: StateMark,
@@ -107,6 +114,7 @@ export function* stateRows(
     },
   );
   for (const table of ROW_TABLES) {
+    if (table === ADDED_TABLE) continue;
     let count = 0;
     for (let after: Uint8Array | undefined; ; ) {
       const page = pageOf(environment, references, table, after);

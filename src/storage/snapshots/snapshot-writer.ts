@@ -2,7 +2,7 @@ import { assert } from "../../base/assert.ts";
 import { compareBytes, copyBytes } from "../../base/bytes.ts";
 import type { Crypto, Timers } from "../../base/seams.ts";
 import type { RowOperation } from "../format/record.ts";
-import { ROW_TABLES, type RowTable } from "../format/schema.ts";
+import { ADDED_TABLE, ROW_TABLES, type RowTable } from "../format/schema.ts";
 import {
   CHUNK_BYTES,
   type CutChunks,
@@ -203,8 +203,10 @@ export class SnapshotWriter {
     const position = this.#position;
     if (position.kind === "ended") return this.#endTurn();
     const table = ROW_TABLES[position.table];
-    if (table === undefined) {
-      this.#position = { kind: "ended", mark: this.#parts.state.mark };
+    const { mark } = this.#parts.state;
+    // Until all members are upgraded, one that does not know the last table may have to install this snapshot.
+    if (table === undefined || (table === ADDED_TABLE && !mark.machine.binds)) {
+      this.#position = { kind: "ended", mark };
       return this.#endTurn();
     }
     this.#isStepping = true;

@@ -37,6 +37,14 @@ export class AbsentState implements StateStorage {
     return [];
   }
 
+  heads(): [] {
+    return [];
+  }
+
+  replaced(): [] {
+    return [];
+  }
+
   tombstone(): undefined {}
 
   tombstones(): [] {

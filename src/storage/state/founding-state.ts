@@ -18,7 +18,7 @@ import type { SnapshotSource } from "../snapshots/snapshot-source.ts";
 export const RESTORED_REVISION_GAP = 1_000_000;
 
 /** A new cluster does not take over the old one's requests, nor its history of changes and deleted keys. */
-const LEFT_OUT: ReadonlySet<RowTable> = new Set(["executed", "events", "tombstones"]);
+const LEFT_OUT: ReadonlySet<RowTable> = new Set(["executed", "events", "tombstones", "replaced"]);
 
 /** The state with which a new cluster begins. Its log begins at the state's watermark. */
 export interface FoundingState {

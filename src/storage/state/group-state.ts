@@ -1,3 +1,4 @@
+import { statfsSync } from "node:fs";
 import { assert } from "../../base/assert.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import { KEY_BYTES_MAX, SLICE_ROWS_MAX } from "../../base/limits.ts";
@@ -43,6 +44,9 @@ export interface GroupStateParts {
 
 /** lmdb takes this many rows in about two milliseconds. More are work for the state's thread. */
 export const SMALL_ROWS_MAX = 2048;
+
+/** The part of the free space that the replaced records of one slice may take. */
+const COPIED_PART_MAX = 1 / 4;
 
 /** The applied state of one group in LMDB. Readers see a slice from the turn in which its flush is done. */
 export class GroupState extends PinnedState implements StateStorage, WalkedState {
@@ -173,10 +177,11 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     const { environment, crypto } = this.#parts;
     const commit = new SliceCommit(this, yield* packSlice(slice), crypto);
     while (commit.trim()) yield;
-    const operations = (yield* mapInTurns(commit.operations(), (taken) => taken)).flat();
+    const operations = (yield* mapInTurns(commit.operations(this.#roomForCopies()), (taken) => taken)).flat();
     this.#whenRedone(() =>
       this.#guarded(environment.commit(operations)).then(() => {
-        this.writer?.onFlushed(commit.wholeOperations());
+        // Some operations read their value from the state before the commit, which is about to go.
+        this.writer?.onFlushed(Array.from(commit.wholeOperations(), (operation) => ({ ...operation })));
         this.#onCommitted(commit.mark, done);
       }),
     );
@@ -188,7 +193,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
       // Only the present snapshot writer needs the slice's rows. One that begins during the flush has not read any row
       // yet.
       const { writer, mark: before } = this;
-      const job = { before, slice: packed, passed: writer?.passed };
+      const job = { before, slice: packed, passed: writer?.passed, roomBytes: this.#roomForCopies() };
       const parts = [...packed.rows, ...packed.changes.blocks];
       const flushedBytes = bytesOf(parts);
       await this.#guarded(thread.run("flush", job, parts));
@@ -222,6 +227,12 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     this.#isTrimmed = false;
     this.#isFlushing = false;
     done();
+  }
+
+  /** A replaced record is on the disk twice until its slice ends. The slice's own rows and the log need room too. */
+  #roomForCopies(): number {
+    const { bavail, bsize } = statfsSync(this.#parts.environment.options.path);
+    return (bavail * bsize + this.room.spareBytes) * COPIED_PART_MAX;
   }
 
   #measure() {

@@ -28,6 +28,8 @@ export interface TrimmingSlice {
   readonly changeBytes: readonly number[];
   /** Whether the slice writes or removes this key. */
   writes(key: Uint8Array): boolean;
+  /** Gets each change that is removed, oldest first. */
+  onTrimmed(change: ChangeRecord): void;
 }
 
 /**
@@ -114,6 +116,7 @@ export class HistoryTrim {
     this.#eventRows--;
     const [revision, part] = [readRevision(key), readChunk(key)];
     for (const [offset, event] of placedEvents(body)) {
+      this.#slice.onTrimmed(event);
       if (event.record === undefined) this.#removeTombstone(event);
       else if (isReferred(event.record)) this.#rescue(event, { revision, part, offset });
     }

@@ -32,7 +32,7 @@ export function* packSlice(slice: Slice): Turns<PackedSlice> {
  * not count it when it decides to collect garbage.
  */
 export function* withOwnBlocks(slice: PackedSlice): Turns<PackedSlice> {
-  const { rows, keys } = slice.changes;
+  const { rows, keys, arrived } = slice.changes;
   const blocks: Uint8Array[] = [];
   let bytes = 0;
   for (const block of slice.changes.blocks) {
@@ -42,7 +42,7 @@ export function* withOwnBlocks(slice: PackedSlice): Turns<PackedSlice> {
     bytes = 0;
     yield;
   }
-  return { ...slice, changes: { blocks, rows, keys } };
+  return { ...slice, changes: { blocks, rows, keys, arrived } };
 }
 
 function copyBlock(block: Uint8Array): Uint8Array {

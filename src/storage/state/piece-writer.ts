@@ -39,7 +39,11 @@ export class PieceWriter {
     const commit = piece.isLast
       ? [...this.#deferred.values(), ...operations, ...undoRemovals(this.#undoRows)]
       : this.#withUndo(operations, piece.pages);
-    return { ...piece, tookMs: this.#timedCommit(commit) };
+    // An operation may fetch its value from a pinned state, which lmdb ignores within a commit.
+    const fetched = commit.map((operation) =>
+      operation.table === "replaced" ? { ...operation } : operation,
+    );
+    return { ...piece, tookMs: this.#timedCommit(fetched) };
   }
 
   /**

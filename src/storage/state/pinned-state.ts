@@ -1,13 +1,15 @@
 import { compareBytes, concatBytes } from "../../base/bytes.ts";
 import { GROUP_ZERO, type GroupId, type Slot } from "../../base/ids.ts";
+import { newCopy } from "../../base/new-bytes.ts";
 import type { Crypto } from "../../base/seams.ts";
 import type { Principal } from "../../kv/access/principal.ts";
 import { decodeExecuted } from "../../kv/exactly-once/executed-layout.ts";
 import { decodeEvents } from "../../kv/history/event-layout.ts";
-import type { KeyHead, KeyRecord } from "../../kv/key-record.ts";
+import type { KeyHead, KeyRecord, ListedHead } from "../../kv/key-record.ts";
 import type { ExecutedRecord } from "../../kv/slot-effects.ts";
 import type { AppliedState, EventRow, Expiry, Lease } from "../../kv/state.ts";
 import { isIntact, openRecord, RECORD_TYPE, type RecordType } from "../format/record.ts";
+import { isReference } from "../format/reference-rows.ts";
 import { decodeExpiry, decodeLease, decodePrincipal, decodeTombstone } from "../format/row-bodies.ts";
 import {
   eventKey,
@@ -144,6 +146,23 @@ export class PinnedState implements AppliedState {
     for (const row of this.#rows("keys", this.#within(start, end))) {
       yield [readUserKey(row.key), this.references.resolve(row.key, row.value)];
     }
+  }
+
+  *heads(start: Uint8Array, end: Uint8Array | undefined): Generator<readonly [Uint8Array, ListedHead]> {
+    for (const row of this.#rows("keys", this.#within(start, end)))
+      yield [readUserKey(row.key), this.references.head(row.key, row.value)];
+  }
+
+  replaced(key: Uint8Array): readonly KeyRecord[] {
+    const rowKey = userKey(GROUP_ZERO, key);
+    const record = this.#read("replaced", rowKey);
+    return record === undefined ? [] : [this.references.resolve(rowKey, record)];
+  }
+
+  /** A key's sealed row in new memory, not verified. Undefined unless the row holds the value itself. */
+  wholeKeyRow(rowKey: Uint8Array): Uint8Array | undefined {
+    const record = this.#read("keys", rowKey);
+    return record === undefined || isReference(record) ? undefined : newCopy(record);
   }
 
   tombstone(key: Uint8Array): number | undefined {

@@ -5,34 +5,49 @@ import { keyText } from "../../kv/key-text.ts";
 import { eventRowsInPlace, packedKeyRows } from "../../kv/memtable/packed-rows.ts";
 import type { RowOperation } from "../format/record.ts";
 import { makeRecord, RECORD_TYPE } from "../format/record.ts";
+import { userKey } from "../format/schema.ts";
 import { splitRows } from "../format/snapshot-chunks.ts";
 import { encodeStateMark } from "../format/state-mark.ts";
 import { stateOperation, unsealedOperation, withChecksum } from "../format/state-operation.ts";
+import { PAGE_BYTES } from "../lmdb/lmdb-environment.ts";
 import type { FirstRows } from "../lmdb/lmdb-trees.ts";
 import type { StateMark } from "../snapshot.ts";
 import { HistoryTrim } from "./history-trim.ts";
 import type { PackedSlice } from "./packed-slice.ts";
 import { MARK_KEY, type PinnedState } from "./pinned-state.ts";
+import { ReplacedRecords } from "./replaced-records.ts";
 import { keyOperation } from "./value-references.ts";
 
 /** The operations that write a slice into a state, in whichever thread: the trim, the slice's rows, and the new mark. */
 export class SliceCommit {
+  readonly #before: PinnedState;
   readonly #slice: PackedSlice;
   readonly #crypto: Crypto;
   readonly #trim: HistoryTrim;
   /** All rows of the slice but those in its blocks. `operations` adds their checksums in place. */
   readonly #rows: RowOperation[];
+  readonly #replaced: ReplacedRecords;
+  /** The operations on the table `replaced`, once `operations` has made them. */
+  readonly #replacedRows: RowOperation[] = [];
   #writtenKeys: ReadonlySet<string> | undefined;
 
+  /** `before` must stay as it is for as long as the operations are used, because they read large records from it. */
   constructor(before: PinnedState, slice: PackedSlice, crypto: Crypto) {
     const { compacted } = slice.mark.machine;
+    this.#before = before;
     this.#slice = slice;
     this.#crypto = crypto;
     this.#rows = slice.rows.flatMap((stream) => splitRows(stream).rows);
     const { revisions, lengths } = slice.changes.rows;
     const changeBytes = lengths.slice(firstAtLeast(revisions, compacted + 1, Number));
     for (const { table, value } of this.#rows) if (table === "events") changeBytes.push(value?.length ?? 0);
-    this.#trim = new HistoryTrim(before, { compacted, changeBytes, writes: (key) => this.#writes(key) });
+    this.#replaced = new ReplacedRecords(before, slice.changes, slice.mark.machine);
+    this.#trim = new HistoryTrim(before, {
+      compacted,
+      changeBytes,
+      writes: (key) => this.#writes(key),
+      onTrimmed: (change) => this.#replaced.onTrimmed(change),
+    });
   }
 
   /** The state's mark after the commit. It is known once `operations` has ended. */
@@ -50,11 +65,19 @@ export class SliceCommit {
     return this.#trim.step();
   }
 
-  /** Encodes lazily, so that the main thread can spread the work over turns. Consume it once, before any is written. */
-  *operations(): Generator<RowOperation> {
+  /**
+   * Encodes lazily, so that the main thread can spread the work over turns. Consume it once, before any is written.
+   * `roomBytes` is the most that the copies of replaced records may take. A full disk must still allow deletes, so the
+   * records beyond that are dropped.
+   */
+  *operations(roomBytes = Number.POSITIVE_INFINITY): Generator<RowOperation> {
     const crypto = this.#crypto;
     const { changes, mark } = this.#slice;
     for (const operation of this.#trim.operations) yield withChecksum(crypto, operation);
+    for (const operation of this.#replacedOperations(roomBytes)) {
+      this.#replacedRows.push(operation);
+      yield operation;
+    }
     for (const operation of this.#rows) {
       this.#trim.count(operation);
       yield withChecksum(crypto, operation);
@@ -72,6 +95,7 @@ export class SliceCommit {
   /** The committed rows with whole records, for a snapshot that is being written. Call after `operations`. */
   *wholeOperations(): Generator<RowOperation> {
     yield* this.#trim.operations;
+    yield* this.#replacedRows;
     yield* this.#rows;
     const { changes, mark } = this.#slice;
     // `operations` has written the checksums of these rows into the blocks.
@@ -80,8 +104,37 @@ export class SliceCommit {
     for (const row of packedKeyRows(changes)) yield stateOperation(this.#crypto, GROUP_ZERO, row);
   }
 
+  *#replacedOperations(roomBytes: number): Generator<RowOperation> {
+    let leftBytes = roomBytes;
+    for (const { key, record } of this.#replaced.writes()) {
+      if (record !== "stored") {
+        yield stateOperation(this.#crypto, GROUP_ZERO, { table: "replaced", key, record });
+        continue;
+      }
+      const rowKey = userKey(GROUP_ZERO, key);
+      const value = this.#before.wholeKeyRow(rowKey);
+      // A value that the row refers to is still in its change, and the trim of that change will keep it.
+      if (value === undefined || value.length > leftBytes) continue;
+      leftBytes -= value.length;
+      // One slice may replace gigabytes of old values, so a large one is in memory only while it is being written.
+      yield value.length > PAGE_BYTES
+        ? lazyCopy(this.#before, rowKey)
+        : { table: "replaced", key: rowKey, value };
+    }
+  }
+
   #writes(key: Uint8Array): boolean {
     this.#writtenKeys ??= new Set(Array.from(packedKeyRows(this.#slice.changes), (row) => keyText(row.key)));
     return this.#writtenKeys.has(keyText(key));
   }
+}
+
+function lazyCopy(state: PinnedState, key: Uint8Array): RowOperation {
+  return {
+    table: "replaced",
+    key,
+    get value() {
+      return state.wholeKeyRow(key);
+    },
+  };
 }

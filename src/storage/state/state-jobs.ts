@@ -48,6 +48,8 @@ export interface StateJobs {
       readonly before: StateMark;
       readonly slice: PackedSlice;
       readonly passed: Walking | undefined;
+      /** See `SliceCommit.operations`. */
+      readonly roomBytes?: number;
     };
     readonly output: undefined;
   };
@@ -74,7 +76,11 @@ export interface JobFiles extends StateFiles {
   hasReadDisk(): boolean;
   /** The slice that is being written. */
   flushing?:
-    | (StateJobs["flush"]["input"] & { readonly commit: SliceCommit; readonly writer: PieceWriter })
+    | (StateJobs["flush"]["input"] & {
+        readonly state: PinnedState;
+        readonly commit: SliceCommit;
+        readonly writer: PieceWriter;
+      })
     | undefined;
 }
 
@@ -90,18 +96,18 @@ type Job<Kind extends JobKind> = (
 /** These block their thread, also while they wait for the disk. */
 export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
   async flush(files, input) {
-    withLatest(files, input.before, (state) => {
-      const commit = new SliceCommit(state, input.slice, files.crypto);
-      // While all pages are in the cache, reading ahead would only copy them.
-      if (input.slice.mark.machine.compacted > 0 && files.hasReadDisk())
-        readAhead(files.environment.options.path, commit.trimmed);
-      while (commit.trim());
-      files.flushing = { ...input, commit, writer: new PieceWriter(files, files.clock, commit.operations()) };
-    });
+    const state = pinLatest(files, input.before);
+    const commit = new SliceCommit(state, input.slice, files.crypto);
+    // While all pages are in the cache, reading ahead would only copy them.
+    if (input.slice.mark.machine.compacted > 0 && files.hasReadDisk())
+      readAhead(files.environment.options.path, commit.trimmed);
+    while (commit.trim());
+    const writer = new PieceWriter(files, files.clock, commit.operations(input.roomBytes));
+    files.flushing = { ...input, state, commit, writer };
     return { output: undefined, moved: [] };
   },
   async piece(files, { pagesMax }) {
-    const { slice, passed, commit, writer } = present(
+    const { slice, passed, state, commit, writer } = present(
       files.flushing,
       "a slice is prepared before its pieces",
     );
@@ -109,6 +115,7 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
     if (!piece.isLast) return { output: { ...piece, end: undefined }, moved: [] };
     files.flushing = undefined;
     const redo = passed === undefined ? EMPTY_BYTES : redoStream([...commit.wholeOperations()], passed);
+    state.release();
     const { blocks } = slice.changes;
     return {
       output: { ...piece, end: { mark: commit.mark, redo, blocks } },
@@ -132,10 +139,14 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
   },
 };
 
-function withLatest<Result>(files: StateFiles, mark: StateMark, use: (state: PinnedState) => Result): Result {
-  const state = new PinnedState(files, mark, (reason) => {
+function pinLatest(files: StateFiles, mark: StateMark): PinnedState {
+  return new PinnedState(files, mark, (reason) => {
     throw new StateDamage(reason);
   });
+}
+
+function withLatest<Result>(files: StateFiles, mark: StateMark, use: (state: PinnedState) => Result): Result {
+  const state = pinLatest(files, mark);
   try {
     return use(state);
   } finally {

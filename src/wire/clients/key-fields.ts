@@ -78,7 +78,14 @@ export function recordAnswerField(body: kvd.RecordReply): AnswerOf<"record"> {
 
 export function rangeBody(request: RequestOf<"range">): kvd.RangeRequest.$Properties {
   const { id, timeoutMs, limit, bytesMax, keysOnly, revision = 0, consistency } = request;
-  const page = { ...intervalBody(request), limit, bytesMax, keysOnly, revision };
+  const page = {
+    ...intervalBody(request),
+    limit,
+    bytesMax,
+    keysOnly,
+    revision,
+    counts: request.counts ?? null,
+  };
   return { id, timeoutMs, ...page, ...consistencyBody(consistency) };
 }
 
@@ -93,6 +100,7 @@ export function readRangeRequest(reader: protobuf.Reader): Request {
     limit: positiveField(body.limit, "limit"),
     bytesMax: positiveField(body.bytesMax, "limit in bytes"),
     keysOnly: body.keysOnly,
+    ...(body.counts && { counts: true }),
     consistency: consistencyField(body),
     ...(body.revision === 0 ? {} : { revision: positiveField(body.revision, "revision") }),
   };
@@ -100,14 +108,32 @@ export function readRangeRequest(reader: protobuf.Reader): Request {
 
 export function rangeReplyBody(
   head: ReplyHead,
-  { items, more, nextKey }: AnswerOf<"range">,
+  { items, more, nextKey, counted }: AnswerOf<"range">,
   freshness: FreshnessBody,
 ): kvd.RangeReply.$Properties {
-  return { ...head, ...freshness, more, items: items.map(itemBody), nextKey: nextKey ?? null };
+  return {
+    ...head,
+    ...freshness,
+    more,
+    items: items.map(itemBody),
+    nextKey: nextKey ?? null,
+    counted: counted ?? null,
+  };
 }
 
-export function rangeField({ items, more, nextKey }: kvd.RangeReply): AnswerOf<"range"> {
-  return { kind: "range", items: items.map(itemField), more, ...(nextKey.length > 0 && { nextKey }) };
+export function rangeField({ items, more, nextKey, counted }: kvd.RangeReply): AnswerOf<"range"> {
+  return {
+    kind: "range",
+    items: items.map(itemField),
+    more,
+    ...(nextKey.length > 0 && { nextKey }),
+    ...(counted && {
+      counted: {
+        keys: countField(counted.keys ?? 0, "count"),
+        revision: countField(counted.revision ?? 0, "revision"),
+      },
+    }),
+  };
 }
 
 function itemBody(item: RangeItem): kvd.RangeItem.$Properties {

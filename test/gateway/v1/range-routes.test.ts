@@ -71,10 +71,12 @@ t.test("a range whose past is forgotten says from where on there is any", async 
   await filled(ask, 5);
   await ask("POST /kv/set?key=k/00003&value=changed");
   await world.resolve(client.compact(1));
+  t.match(await ask("GET /v1/kv?prefix=k/&revision=1"), { status: 200, json: { count: 5 } });
+  await world.resolve(client.compact(2));
   client.close();
   t.match(await ask("GET /v1/kv?prefix=k/&revision=1"), {
     status: 410,
-    json: { code: "compacted", oldest: 2 },
+    json: { code: "compacted", oldest: 3 },
   });
   t.match(await ask("GET /v1/kv?prefix=k/&revision=1", { headers: { accept: "application/x-ndjson" } }), {
     status: 410,

@@ -24,15 +24,6 @@ function overTurns<Found>(
   throw new Error("it never ends");
 }
 
-/** The revision of the key's next change, if its record at this revision is compacted. */
-function forgottenSince(recorded: Recorded, key: string, revision: number): number | undefined {
-  const own = recorded.all.filter((event) => keyText(event.key) === key);
-  const then = own.findLast((event) => event.revision <= revision);
-  const next = own.find((event) => event.revision > revision);
-  const isForgotten = then?.record !== undefined && then.revision <= recorded.events.compacted;
-  return isForgotten ? next?.revision : undefined;
-}
-
 const someQuery = fc.record({
   start: fc.constantFrom("", "a", "b", "c"),
   end: fc.constantFrom(undefined, "b", "c", "d"),
@@ -42,59 +33,45 @@ const someQuery = fc.record({
   compacted: fc.option(fc.nat(), { freq: 3 }),
 });
 
-t.test(
-  "an interval is as it was at any revision that is kept, while more is changed, or says since when",
-  async () => {
-    const someSlots = fc.array(someSlot, { minLength: 1, maxLength: 20 });
-    fc.assert(
-      fc.property(someSlots, someSlots, someQuery, (slots, laterSlots, query) => {
-        const recorded = new Recorded();
-        const step = ({ operations, seals, flushes }: (typeof slots)[number]): void => {
-          recorded.apply(operations);
-          if (seals) recorded.seal();
-          if (flushes) recorded.flush();
-        };
-        for (const slot of slots) step(slot);
-        const compacted = (query.compacted ?? 0) % (recorded.events.revision + 1);
-        recorded.apply([{ kind: "compact", revision: compacted }]);
-        const kept = recorded.events.revision - compacted;
-        if (kept === 0) return;
-        const revision = compacted + 1 + (query.revision % kept);
-        const end = query.end === undefined ? undefined : text(query.end);
-        const { limit, keysOnly } = query;
-        const asked = { ...ALL, start: text(query.start), end, limit, keysOnly, revision };
-        const later = [...laterSlots];
-        const search = new PastRange(recorded, asked);
-        const answer = overTurns(search, () => {
-          const slot = later.shift();
-          if (slot !== undefined) step(slot);
-        });
-        const inside = recorded
-          .contentAt(revision)
-          .filter(([key]) => key >= query.start && (query.end === undefined || key < query.end));
-        const forgotten = inside.slice(0, limit + 1).map(([key]) => forgottenSince(recorded, key, revision));
-        if (answer.kind === "forgotten") {
-          equal(forgotten.includes(answer.since), true);
-          return;
-        }
-        // A key that changed after the read passed it was still known then.
-        if (laterSlots.length === 0)
-          equal(
-            forgotten.every((since) => since === undefined),
-            true,
-          );
-        equal(answer.more, inside.length > limit);
-        deepStrictEqual(
-          answer.items.map(({ key, record }) => [keyText(key), record]),
-          inside
-            .slice(0, limit)
-            .map(([key, record]) => [key, keysOnly ? { ...record, value: NO_VALUE } : record]),
-        );
-      }),
-      { numRuns: 600 },
-    );
-  },
-);
+t.test("an interval is as it was at any revision that is kept, while more is changed", async () => {
+  const someSlots = fc.array(someSlot, { minLength: 1, maxLength: 20 });
+  fc.assert(
+    fc.property(someSlots, someSlots, someQuery, (slots, laterSlots, query) => {
+      const recorded = new Recorded();
+      const step = ({ operations, seals, flushes }: (typeof slots)[number]): void => {
+        recorded.apply(operations);
+        if (seals) recorded.seal();
+        if (flushes) recorded.flush();
+      };
+      for (const slot of slots) step(slot);
+      const compacted = (query.compacted ?? 0) % (recorded.events.revision + 1);
+      recorded.apply([{ kind: "compact", revision: compacted }]);
+      const kept = recorded.events.revision - compacted;
+      const revision = compacted + (query.revision % (kept + 1));
+      const end = query.end === undefined ? undefined : text(query.end);
+      const { limit, keysOnly } = query;
+      const asked = { ...ALL, start: text(query.start), end, limit, keysOnly, revision };
+      const later = [...laterSlots];
+      const search = new PastRange(recorded, asked);
+      const answer = overTurns(search, () => {
+        const slot = later.shift();
+        if (slot !== undefined) step(slot);
+      });
+      const inside = recorded
+        .contentAt(revision)
+        .filter(([key]) => key >= query.start && (query.end === undefined || key < query.end));
+      if (answer.kind === "forgotten") throw new Error(`forgotten until ${answer.since}`);
+      equal(answer.more, inside.length > limit);
+      deepStrictEqual(
+        answer.items.map(({ key, record }) => [keyText(key), record]),
+        inside
+          .slice(0, limit)
+          .map(([key, record]) => [key, keysOnly ? { ...record, value: NO_VALUE } : record]),
+      );
+    }),
+    { numRuns: 600 },
+  );
+});
 
 t.test("a page ends where it is full, and says whether anything follows that was there then", async (t) => {
   const recorded = new Recorded();

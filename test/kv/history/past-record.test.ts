@@ -22,7 +22,7 @@ function past(): Recorded {
   return recorded;
 }
 
-t.test("a record is as it was after any revision that is kept, or since when it is known", async (t) => {
+t.test("a record is as it was after any revision that is kept", async (t) => {
   const recorded = past();
   const at = (key: string, revision: number): string => {
     const found = new PastRecord(recorded, text(key), revision).run(new WorkBudget(1000));
@@ -35,8 +35,8 @@ t.test("a record is as it was after any revision that is kept, or since when it 
   );
   t.equal(at("old", 5), "1", "unchanged since before the window: as it is now");
   t.equal(at("none", 5), "absent");
-  t.equal(at("later", 5), "since 6");
+  t.equal(at("later", 5), "2");
   t.equal(at("later", 6), "6");
-  t.equal(at("late delete", 7), "since 8");
+  t.equal(at("late delete", 7), "3");
   t.equal(at("late delete", 8), "absent");
 });

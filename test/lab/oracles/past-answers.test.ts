@@ -78,30 +78,25 @@ t.test("the past is refused only where it is forgotten", async (t) => {
   const get = { kind: "get", key: text("k") } as const;
   const other = { kind: "get", key: text("other") } as const;
   const range = { kind: "range", start: text("a"), end: undefined } as const;
-  t.doesNotThrow(refused({ ...get, revision: 2 }, compacted(2, 3)));
+  t.doesNotThrow(refused({ ...get, revision: 1 }, compacted(1, 3)));
+  t.throws(
+    refused({ ...get, revision: 2 }, compacted(2, 3)),
+    /^I22 only/,
+    "the compacted revision is readable",
+  );
   t.throws(refused({ ...get, revision: 3 }, compacted(3, 4)), /^I22 only/);
   t.throws(refused({ ...other, revision: 3 }, compacted(3, 4)), /^I22/, "it was never there");
   t.throws(refused({ ...range, revision: 3 }, compacted(3, 6)), /^I22/);
-  t.throws(refused({ ...get, revision: 2 }, compacted(2, 2)), /^I22/, "it says to ask for the same again");
+  t.throws(refused({ ...get, revision: 1 }, compacted(1, 1)), /^I22/, "it says to ask for the same again");
   const history = { kind: "history", key: text("k"), before: 2 } as const;
   t.doesNotThrow(refused(history, compacted(1, 3)));
   t.throws(refused({ ...history, before: 4 }, compacted(3, 4)), /^I22/);
 });
 
-t.test(
-  "a read may be refused if the key changed before the window and again after the revision",
-  async (t) => {
-    const { refused } = world(5);
-    const { refused: early } = world(4);
-    const range = { kind: "range", start: text("a"), end: undefined, revision: 5 } as const;
-    t.doesNotThrow(refused({ ...range, revision: 5 }, compacted(5, 6)));
-    t.throws(
-      early({ ...range, revision: 5 }, compacted(5, 6)),
-      /^I22/,
-      "what changes next was not there then",
-    );
-  },
-);
+t.test("a read is not refused because its key last changed before the window", async (t) => {
+  const { refused } = world(4);
+  t.throws(refused({ kind: "get", key: text("k"), revision: 5 }, compacted(5, 6)), /^I22 only/);
+});
 
 t.test("a revision that a client has seen counts as reached", async (t) => {
   const { refused } = world();

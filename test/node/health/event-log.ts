@@ -1,5 +1,10 @@
 import { equalBytes } from "../../../src/base/bytes.ts";
-import type { ChangeRecord, EventReader } from "../../../src/kv/history/change-record.ts";
+import {
+  type ChangeRecord,
+  type EventReader,
+  replacesRecord,
+} from "../../../src/kv/history/change-record.ts";
+import type { KeyRecord } from "../../../src/kv/key-record.ts";
 import { text } from "../../kv/test-state.ts";
 
 /** An in-memory history for tests. It counts the changes that are read. */
@@ -8,6 +13,8 @@ export class EventLog implements EventReader {
   revision = 0;
   compacted = 0;
   looked = 0;
+  /** As in data of 0.2.0, which kept no record from before the window. */
+  lacksOldRecords = false;
 
   /** One revision that puts the keys, or deletes those written as `-key`; the value is the revision. */
   change(...keys: readonly string[]): number {
@@ -38,6 +45,13 @@ export class EventLog implements EventReader {
     const found = this.all.find((event) => event.revision === revision && equalBytes(event.key, key));
     if (found === undefined) throw new Error(`no change at ${revision}`);
     return found;
+  }
+
+  replacedBy(change: ChangeRecord): KeyRecord | undefined | "forgotten" {
+    if (!replacesRecord(change)) return undefined;
+    const { key, previousRevision } = change;
+    if (this.lacksOldRecords && previousRevision <= this.compacted) return "forgotten";
+    return this.at(key, previousRevision).record;
   }
 
   newest(key: Uint8Array): number {

@@ -14,6 +14,8 @@ function harness() {
     get: () => undefined,
     head: () => undefined,
     range: () => [],
+    heads: () => [],
+    replaced: () => [],
     tombstone: () => undefined,
     tombstones: () => [],
     eventRows: () => [],

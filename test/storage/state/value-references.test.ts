@@ -156,11 +156,11 @@ t.test(
 t.test("a large value that one slice compacts and overwrites gives its room back", async (t) => {
   const { path, storage, state, model, write } = await setUp(t);
   await write(put(1, 30_000), put(2, 30_000));
-  await write({ kind: "compact", revision: 2 }, put(1, 9), put(2, 5000));
+  await write(put(1, 9), put(2, 5000), { kind: "compact", revision: 4 });
   t.ok(state.bytes() < 40_000, `${state.bytes()} bytes`);
   await storage.close();
   const again = await openDataDirectory(path, deps);
-  deepStrictEqual(contentOf(again.state(GROUP_ZERO)), contentOf(model, 2));
+  deepStrictEqual(contentOf(again.state(GROUP_ZERO)), contentOf(model, 4));
   await again.close();
 });
 

@@ -75,8 +75,6 @@ export async function printRange(run: Run, interval: IntervalOptions): Promise<E
   return count > 0 ? EXIT_CODES.done : EXIT_CODES.negative;
 }
 
-const PAGE_KEYS = 10_000;
-
 /** `kvcli count [PREFIX]`. */
 export const countCommand: Command = {
   usage: "count [prefix]",
@@ -86,8 +84,8 @@ export const countCommand: Command = {
   },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS, ...REVISION_OPTION },
   examples: [
-    ["$0 count app/", "counts page by page, so concurrent changes may affect the result"],
-    ["$0 count app/ --rev 41", "the exact count at revision 41"],
+    ["$0 count app/", "the number of keys under app/"],
+    ["$0 count app/ --rev 41", "the same at revision 41"],
   ],
   run: count,
 };
@@ -96,12 +94,8 @@ async function count(run: Run): Promise<Result> {
   const prefixText = run.args.optionalText("prefix");
   const named = prefixText ? keyBoundOf(run.args, prefixText) : undefined;
   const found = await withClient(run, async (client) => {
-    let keys = 0;
     const prefix = named ?? (await ownPrefix(run, client));
-    const asked = { prefix, ...readOptionsOf(run), ...revisionOf(run.args) };
-    const options = { ...asked, keysOnly: true, limit: PAGE_KEYS };
-    for await (const _ of client.scan(options)) keys++;
-    return keys;
+    return (await client.count({ prefix, ...readOptionsOf(run), ...revisionOf(run.args) })).count;
   });
   return { kind: "count", json: { count: found }, text: `${found}\n` };
 }

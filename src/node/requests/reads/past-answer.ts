@@ -9,13 +9,18 @@ import {
 import { badRequest } from "../../../kv/arguments/invalid-reasons.ts";
 import type { ChangeRecord, EventReader } from "../../../kv/history/change-record.ts";
 import { PastChanges } from "../../../kv/history/past-changes.ts";
-import { type KnownKeys, PastRange } from "../../../kv/history/past-range.ts";
+import { PastCount } from "../../../kv/history/past-count.ts";
+import { PastRange } from "../../../kv/history/past-range.ts";
 import { PastRecord, type PastSource } from "../../../kv/history/past-record.ts";
 import type { WorkBudget } from "../../../kv/history/work-budget.ts";
+import type { AppliedState } from "../../../kv/state.ts";
 import type { EventItem, ReplyBody } from "../../../wire/reply-messages.ts";
 import type { Consistency } from "../../../wire/request-messages.ts";
 import { eventBytes } from "../watches/watch-page.ts";
 import type { ReadRequest } from "./waiting-reads.ts";
+
+/** One request counts about this many keys, in well under a second. The client asks again for the rest. */
+const COUNT_WORK_MAX = 100_000;
 
 /** The answer to a read of the past, found over several turns: the past does not change meanwhile. */
 export interface PastAnswer {
@@ -24,16 +29,18 @@ export interface PastAnswer {
 }
 
 /** The rows from which reads of the past are answered. */
-export type PastAnswerSource = PastSource<KnownKeys>;
+export type PastAnswerSource = PastSource<AppliedState>;
 
 type GetRequest = Extract<ReadRequest, { kind: "get" }> & { readonly revision: number };
 type RangeRequest = Extract<ReadRequest, { kind: "range" }> & { readonly revision: number };
+type CountRequest = Extract<ReadRequest, { kind: "range" }> & { readonly counts: true };
 type HistoryRequest = Extract<ReadRequest, { kind: "history" }>;
 
-export type PastRequest = GetRequest | RangeRequest | HistoryRequest;
+export type PastRequest = GetRequest | RangeRequest | CountRequest | HistoryRequest;
 
-/** Whether a read asks for the past, and not for the present state. */
+/** Whether a read asks for the past. A count always does, because the present passes while it runs. */
 export function isPast(request: ReadRequest): request is PastRequest {
+  if (request.kind === "range" && request.counts) return true;
   if (request.kind === "get" || request.kind === "range") return request.revision !== undefined;
   return request.kind === "history";
 }
@@ -44,7 +51,7 @@ export function pastAnswer(request: PastRequest, source: PastAnswerSource): Past
     case "get":
       return recordAnswer(request, source);
     case "range":
-      return rangeAnswer(request, source);
+      return isCount(request) ? countAnswer(request, source) : rangeAnswer(request, source);
     case "history":
       return historyAnswer(request, source.events);
     default:
@@ -79,6 +86,35 @@ function rangeAnswer(request: RangeRequest, source: PastAnswerSource): PastAnswe
       if (found === undefined) return undefined;
       if (found.kind === "forgotten") return failed(compacted(revision, found.since));
       return { kind: "range", items: found.items, more: found.more };
+    },
+  };
+}
+
+function isCount(request: RangeRequest | CountRequest): request is CountRequest {
+  return request.counts === true;
+}
+
+function countAnswer(request: CountRequest, source: PastAnswerSource): PastAnswer {
+  const { events } = source;
+  const begin = (): PastCount =>
+    new PastCount(source, {
+      ...request,
+      revision: request.revision ?? events.revision,
+      workMax: COUNT_WORK_MAX,
+    });
+  let count = begin();
+  return {
+    run: (budget) => {
+      // The caller has named no revision, so a later one is as good as the compacted one.
+      if (request.revision === undefined && count.query.revision < events.compacted) count = begin();
+      const { revision } = count.query;
+      const refused = outsideReason(revision, events, request.consistency);
+      if (refused !== undefined) return failed(refused);
+      const found = count.run(budget);
+      if (found === undefined) return undefined;
+      const { keys, nextKey } = found;
+      const rest = nextKey === undefined ? { more: false } : { more: true, nextKey };
+      return { kind: "range", items: [], counted: { keys, revision }, ...rest };
     },
   };
 }
@@ -125,7 +161,8 @@ class HistoryPage {
 /** Why the store at this revision cannot be read. */
 function outsideReason(revision: number, events: EventReader, consistency: Consistency): Failure | undefined {
   if (revision > events.revision) return aheadReason(revision, events, consistency);
-  return revision <= events.compacted ? compacted(revision, events.compacted + 1) : undefined;
+  // The changes of the compacted revision are gone, but the later ones lead back to the state after it.
+  return revision < events.compacted ? compacted(revision, events.compacted + 1) : undefined;
 }
 
 /** A replica that lags may still reach the revision. After a linearizable read no replica has it. */

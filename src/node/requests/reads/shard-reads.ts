@@ -51,6 +51,7 @@ export function changesSinceArrival(
     },
     events: (from) => events.events(from),
     at: (key, revision, budget) => events.at(key, revision, budget),
+    replacedBy: (change, budget) => events.replacedBy(change, budget),
     newest: (key) => events.newest(key),
   };
 }

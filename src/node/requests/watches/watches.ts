@@ -260,14 +260,9 @@ export class Watches {
     return { end: "all-seen", cost };
   }
 
-  #previousOf({ key, revision, previousRevision }: ChangeRecord): KeyRecord | undefined {
-    const { events, machine } = this.#context.state;
-    if (
-      previousRevision <= events.compacted ||
-      machine.ownedShards.isBeforeArrival(key, previousRevision, revision)
-    )
-      return undefined;
-    return events.at(key, previousRevision).record;
+  #previousOf(event: ChangeRecord): KeyRecord | undefined {
+    const record = this.#context.state.events.replacedBy(event);
+    return record === "forgotten" ? undefined : record;
   }
 
   /** Whether this node cannot take the leader's entries for now, although it hears the leader. */

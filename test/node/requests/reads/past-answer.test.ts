@@ -44,6 +44,7 @@ function shown(answer: ReplyBody): string {
   if (answer.kind === "failure") return `${answer.failure.code} ${answer.failure.oldest ?? ""}`.trim();
   if (answer.kind === "record") return answer.record === undefined ? "absent" : value(answer.record.value);
   if (answer.kind === "range") {
+    if (answer.counted !== undefined) return `${answer.counted.keys} at ${answer.counted.revision}`;
     const items = answer.items.map(({ key, record }) => `${value(key)}=${value(record.value)}`);
     return `${items.join(" ")}${answer.more ? " ..." : ""}`;
   }
@@ -80,12 +81,15 @@ t.test("a record can be read at any retained revision", async (t) => {
   t.equal(at("a", 4), "4");
   t.equal(at("a", 5), "absent");
   t.equal(at("gone", 5), "absent", "created anew within the window");
-  t.equal(at("later", 5), "compacted 6", "overwritten within the window: what it was is forgotten");
-  t.equal(at("a", 3), "compacted 4");
+  t.equal(at("later", 5), "1", "written before the window, and overwritten within it");
+  t.equal(at("a", 3), "2", "the compacted revision itself");
+  t.equal(at("a", 2), "compacted 4");
   t.equal(at("a", 9), "bad_request");
   const consistency = { level: "sequential", token: 0 as never } as const;
   const ahead = answer({ ...get, key: text("a"), revision: 9, consistency }, source);
   t.match(ahead, { failure: { code: "behind", retryable: true } }, "another replica may be there");
+  source.events.lacksOldRecords = true;
+  t.equal(at("later", 5), "compacted 6");
 });
 
 t.test("a range can be read at any retained revision", async (t) => {
@@ -99,10 +103,55 @@ t.test("a range can be read at any retained revision", async (t) => {
   t.equal(at("a", "c", 4, 1), "a=4 ...");
   t.equal(at("a", "c", 5), "b=4");
   t.equal(at("a", "c", 7), "a=7 b=4");
-  t.equal(at("a", "c", 3), "compacted 4");
+  t.equal(at("a", "c", 3), "a=2");
+  t.equal(at("a", "c", 2), "compacted 4");
   t.equal(at("a", "c", 9), "bad_request");
+  t.equal(at("a", "later", 7), "a=7 b=4 gone=7 late delete=1");
+  source.events.lacksOldRecords = true;
   t.equal(at("a", "later", 7), "compacted 8", "of one key it is forgotten what it was");
   t.equal(at("later", undefined, 6), "later=6 old=1");
+});
+
+const COUNT = {
+  kind: "range",
+  id: 1,
+  timeoutMs: 1,
+  start: text(""),
+  end: undefined,
+  limit: 1,
+  bytesMax: 1,
+  keysOnly: true,
+  counts: true,
+  consistency: LINEARIZABLE,
+} as const;
+
+t.test("keys are counted at any retained revision, even without their old records", async (t) => {
+  const source = past();
+  source.events.lacksOldRecords = true;
+  const counts = [2, 3, 4, 5, 7, 8, 9].map((revision) => shown(answer({ ...COUNT, revision }, source)));
+  t.same(counts, ["compacted 4", "4 at 3", "5 at 4", "4 at 5", "6 at 7", "5 at 8", "bad_request"]);
+});
+
+t.test("a count of the present keeps its revision over its turns, unless that is compacted", async (t) => {
+  const countDuring = (meanwhile: (events: EventLog) => void): string => {
+    const source = past();
+    const count = pastAnswer(COUNT, source);
+    t.equal(count.run(new WorkBudget(2)), undefined, "a turn is bounded");
+    source.events.change("-a", "-old", "z");
+    const later = stateOf(source.events);
+    source.state.heads = (start, end) => later.heads(start, end);
+    source.state.tombstones = (start, end) => later.tombstones(start, end);
+    meanwhile(source.events);
+    return shown(present(count.run(new WorkBudget(1000)), "a short past"));
+  };
+  t.equal(
+    countDuring(() => undefined),
+    "5 at 8",
+  );
+  t.equal(
+    countDuring((events) => Object.assign(events, { compacted: 9 })),
+    "4 at 9",
+  );
 });
 
 t.test("a read of the present is not treated as a past read", async (t) => {

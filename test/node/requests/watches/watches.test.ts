@@ -190,11 +190,15 @@ t.test("previous records are sent on request, if they are known", async (t) => {
     (bench.answers.get(id) as Page).events.map(
       ({ previous }) => previous && Number(Buffer.from(previous.value)),
     );
-  t.strictSame(values(with_.id), [undefined, 2, undefined, 3]);
+  t.strictSame(values(with_.id), [1, 2, undefined, 3]);
   t.strictSame(values(without.id), [undefined, undefined, undefined, undefined]);
   const past = bench.watch({ previous: true, from: 3 });
   bench.hub.run(0);
-  t.strictSame(values(past.id), [undefined, 2, undefined, 3]);
+  t.strictSame(values(past.id), [1, 2, undefined, 3]);
+  bench.log.lacksOldRecords = true;
+  const upgraded = bench.watch({ previous: true, from: 3 });
+  bench.hub.run(0);
+  t.strictSame(values(upgraded.id), [undefined, 2, undefined, 3]);
 });
 
 t.test("a compacted revision is refused with the oldest one, whenever it was compacted", async (t) => {

@@ -1,0 +1,81 @@
+import { hasCode } from "../../base/errors.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
+import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../base/limits.ts";
+import type { KeyInterval } from "../../kv/key-record.ts";
+import { locate } from "../../kv/shards/location.ts";
+import type { Request } from "../../wire/request-messages.ts";
+import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts";
+import { intervalOf, keyAfter } from "../arguments/key-bytes.ts";
+import { revisionOf } from "../arguments/misuse.ts";
+import { READ_NAMES } from "../arguments/option-names.ts";
+import { expectBody } from "../calls/exchange.ts";
+import { pause } from "../calls/pause.ts";
+import { MOVED_RETRY_MS, type Section, type Share, sectionsOf, sharesOf } from "../calls/sections.ts";
+import type { CountOptions } from "../options.ts";
+import type { CountReply } from "../replies.ts";
+import { type RangeSource, together } from "./ranges.ts";
+
+/** A node before 0.3.0 cannot count, and sends such pages of keys instead. */
+const PAGE = { limit: RANGE_PAGE_KEYS_MAX, bytesMax: RANGE_PAGE_BYTES_MAX, keysOnly: true } as const;
+
+/** Counts the keys of a range. Each group counts its share at one revision. */
+export async function countKeys(source: RangeSource, options: CountOptions): Promise<CountReply> {
+  const { caller, dispatcher, clock, timers } = source;
+  consistencyOf(options, READ_NAMES.count);
+  const { start: first, end } = intervalOf(options);
+  const namesRevision = options.revision !== undefined || (options.minRevision ?? 0) > 0;
+  const parts: CountReply[] = [];
+  let movedSinceMs: number | undefined;
+  for (let start: Uint8Array | undefined = first; start !== undefined; ) {
+    const { map } = dispatcher.directory.shards;
+    const rest: KeyInterval = { start, end };
+    // Home refuses this with the reason: each group counts its own revisions.
+    const isRefused: boolean = namesRevision && locate(map.prefixes, rest).kind === "spread";
+    const [section = rest, following]: readonly Section[] = isRefused ? [] : sectionsOf(map.prefixes, rest);
+    const shares = isRefused ? [{ ...rest, group: GROUP_ZERO }] : sharesOf(map, section);
+    try {
+      parts.push(...(await Promise.all(shares.map((share) => countShare(source, share, options)))));
+      start = following?.start;
+      movedSinceMs = undefined;
+    } catch (error) {
+      movedSinceMs ??= clock.nowMs();
+      const isLate = clock.nowMs() - movedSinceMs >= (options.timeoutMs ?? caller.timeoutMs);
+      if (!hasCode(error, "moved") || isLate) throw error;
+      await pause(timers, MOVED_RETRY_MS, options.signal);
+    }
+  }
+  return parts.reduce(added);
+}
+
+/** A large share takes several requests. The later ones name the revision of the first, if the keys share one order. */
+async function countShare(
+  { caller, dispatcher }: RangeSource,
+  { start: first, end, ...routing }: Share,
+  options: CountOptions,
+): Promise<CountReply> {
+  const consistency = consistencyOf(options, READ_NAMES.count);
+  const isSpread =
+    routing.scope !== undefined && locate([routing.scope], { start: first, end }).kind === "spread";
+  const parts: CountReply[] = [];
+  let past = revisionOf(options);
+  for (let start = first; ; ) {
+    const question = { kind: "range", start, end, counts: true, ...PAGE, ...past } as const;
+    const request = (id: number, timeoutMs: number): Request => ({
+      ...question,
+      id,
+      timeoutMs,
+      consistency: consistency(dispatcher.token),
+    });
+    const reply = await caller.ask({ ...readTarget(options), ...routing }, request, options);
+    const { items, more, nextKey, counted } = expectBody(reply, "range");
+    const revision = options.revision === undefined ? (counted?.revision ?? reply.revision) : reply.revision;
+    parts.push({ ...answeredAs(reply, options), revision, count: counted?.keys ?? items.length });
+    if (!more) return parts.reduce(added);
+    if (counted !== undefined && !isSpread) past = { revision: counted.revision };
+    start = nextKey ?? keyAfter(items.at(-1)?.key ?? start);
+  }
+}
+
+function added(first: CountReply, other: CountReply): CountReply {
+  return { ...together(first, other), count: first.count + other.count };
+}

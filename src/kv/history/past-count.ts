@@ -1,0 +1,81 @@
+import type { KeyInterval, ListedHead } from "../key-record.ts";
+import { isInScope, type Scope } from "../shards/shard.ts";
+import type { ChangeReader } from "../state.ts";
+import { replacesRecord } from "./change-record.ts";
+import { knownKeys } from "./known-keys.ts";
+import { NextChange } from "./next-change.ts";
+import type { PastSource } from "./past-record.ts";
+import type { WorkBudget } from "./work-budget.ts";
+
+/** A value that lies in its key's row costs one more unit of work for this many bytes, because its checksum is verified. */
+const BYTES_PER_WORK = 2048;
+
+export interface CountQuery extends KeyInterval {
+  /** At least `compacted`, at each run. */
+  readonly revision: number;
+  /** The count stops after about this much work, so that its reply comes in time. A key costs one unit or more. */
+  readonly workMax: number;
+  /** Only keys of these shards. */
+  readonly scope?: Scope;
+}
+
+export interface Counted {
+  readonly keys: number;
+  /** The first key that was not looked at; undefined at the end of the interval. */
+  readonly nextKey: Uint8Array | undefined;
+}
+
+/**
+ * Counts the keys of an interval as of a revision, over several turns. It needs no old record: a key's first change above
+ * the revision tells whether the key existed.
+ */
+export class PastCount {
+  readonly query: CountQuery;
+  readonly #source: PastSource<Pick<ChangeReader, "heads" | "tombstones">>;
+  /** The keys below are done. */
+  #start: Uint8Array;
+  /** The search for the key at `#start`, if it takes more than one turn. */
+  #search: NextChange | undefined;
+  #keys = 0;
+  #work = 0;
+
+  constructor(source: PastSource<Pick<ChangeReader, "heads" | "tombstones">>, query: CountQuery) {
+    this.query = query;
+    this.#source = source;
+    this.#start = query.start;
+  }
+
+  /** Undefined when the budget ran out first. */
+  run(budget: WorkBudget): Counted | undefined {
+    // A search that is under way must end here, or the next request would begin it again.
+    if (this.#work >= this.query.workMax && this.#search === undefined)
+      return { keys: this.#keys, nextKey: this.#start };
+    const hasEnded = this.#walk(budget);
+    this.#work += budget.spent;
+    return hasEnded ? { keys: this.#keys, nextKey: undefined } : undefined;
+  }
+
+  #walk(budget: WorkBudget): boolean {
+    const { state } = this.#source;
+    const { end, scope } = this.query;
+    for (const [key, known] of knownKeys(state.heads(this.#start, end), state.tombstones(this.#start, end))) {
+      this.#start = key;
+      if (budget.isSpent) return false;
+      const existed = (scope === undefined || isInScope(key, scope)) && this.#existed(key, known, budget);
+      if (existed === undefined) return false;
+      if (existed) this.#keys++;
+      budget.spend(1 + (typeof known === "number" ? 0 : (known.value?.length ?? 0) / BYTES_PER_WORK));
+    }
+    return true;
+  }
+
+  #existed(key: Uint8Array, known: ListedHead | number, budget: WorkBudget): boolean | undefined {
+    const { revision } = this.query;
+    const isDeleted = typeof known === "number";
+    if ((isDeleted ? known : known.createRevision) <= revision) return !isDeleted;
+    const search = this.#search ?? new NextChange(this.#source.events, key, revision);
+    const next = search.run(budget);
+    this.#search = next === undefined ? search : undefined;
+    return next && next !== "none" && replacesRecord(next);
+  }
+}

@@ -1,0 +1,106 @@
+import { GROUP_ZERO } from "../../base/ids.ts";
+import { type ChangeRecord, replacesRecord } from "../../kv/history/change-record.ts";
+import type { KeyRecord } from "../../kv/key-record.ts";
+import { keyText } from "../../kv/key-text.ts";
+import { type ChangeBlocks, eventRowsInPlace, packedKeyRows } from "../../kv/memtable/packed-rows.ts";
+import { OwnedShards } from "../../kv/shards/owned-shards.ts";
+import type { ChangeReader, MachineMeta } from "../../kv/state.ts";
+
+/** What a commit does to a key's row in the table `replaced`. */
+export interface ReplacedWrite {
+  readonly key: Uint8Array;
+  /** Undefined removes the row. "stored" stands for the record that the key has before the commit. */
+  readonly record: KeyRecord | "stored" | undefined;
+}
+
+type StoredKeys = Pick<ChangeReader, "head" | "tombstone" | "replaced">;
+
+/**
+ * Decides which old records one commit keeps. A change finds the record that it replaced in the change before it. Only a
+ * key's oldest retained change cannot, so the table `replaced` has that one record, until this change is trimmed too.
+ *
+ * A record gets there in two ways: its own change leaves the history while a later one stays, or a new change replaces
+ * it when the history does not have it.
+ */
+export class ReplacedRecords {
+  readonly #stored: StoredKeys;
+  readonly #changes: ChangeBlocks;
+  readonly #meta: MachineMeta;
+  /** Each key's last change that leaves the history. */
+  readonly #leaving = new Map<string, ChangeRecord>();
+
+  /** `stored` is the state before the commit. The other two are those of its slice. */
+  constructor(stored: StoredKeys, changes: ChangeBlocks, meta: MachineMeta) {
+    this.#stored = stored;
+    this.#changes = changes;
+    this.#meta = meta;
+  }
+
+  /** Call for each change that the commit removes, oldest first. */
+  onTrimmed(change: ChangeRecord): void {
+    this.#leaving.set(keyText(change.key), change);
+  }
+
+  /** Call once, after the trim. The records are views of the changes. */
+  writes(): ReplacedWrite[] {
+    const replacing = this.#readSlice();
+    if (replacing.length === 0 && this.#leaving.size === 0) return [];
+    const writes = new Map<string, ReplacedWrite>();
+    const newest = lastChanges(this.#changes);
+    for (const [text, change] of this.#leaving) {
+      const write = this.#afterLeaving(change, newest.get(text)?.revision ?? this.#newestStored(change.key));
+      if (write !== undefined) writes.set(text, write);
+    }
+    const arrived = lastChanges({ ...this.#changes, keys: this.#changes.arrived });
+    for (const { key, previousRevision } of replacing) {
+      const text = keyText(key);
+      if (this.#leaving.get(text)?.revision === previousRevision) continue;
+      const { record } = arrived.get(text) ?? {};
+      if (record?.modRevision === previousRevision) writes.set(text, { key, record });
+      else if (this.#stored.head(key)?.modRevision === previousRevision)
+        writes.set(text, { key, record: "stored" });
+    }
+    return [...writes.values()];
+  }
+
+  /** Notes the changes that never reach the disk. Returns those that replace a record from outside the history. */
+  #readSlice(): ChangeRecord[] {
+    const { compacted, sharding } = this.#meta;
+    if (compacted === 0 && sharding === undefined) return [];
+    const shards = new OwnedShards(GROUP_ZERO, sharding);
+    const replacing: ChangeRecord[] = [];
+    for (const row of eventRowsInPlace(this.#changes, 0)) {
+      for (const change of row.events) {
+        const { key, revision, previousRevision } = change;
+        if (row.revision <= compacted) this.onTrimmed(change);
+        if (revision <= compacted || !replacesRecord(change)) continue;
+        if (previousRevision <= compacted || shards.isBeforeArrival(key, previousRevision, revision))
+          replacing.push(change);
+      }
+    }
+    return replacing;
+  }
+
+  /** `newest` is the revision of the key's last change, as of the end of the slice. */
+  #afterLeaving({ key, revision, record }: ChangeRecord, newest: number): ReplacedWrite | undefined {
+    const [kept] = this.#stored.replaced(key);
+    const hasRetainedChange = newest > this.#meta.compacted;
+    // The trim may lag behind the slices, which have then kept a later record already.
+    if (hasRetainedChange && kept !== undefined && kept.modRevision >= revision) return undefined;
+    if (hasRetainedChange && record !== undefined) return { key, record };
+    return kept && { key, record: undefined };
+  }
+
+  #newestStored(key: Uint8Array): number {
+    return this.#stored.head(key)?.modRevision ?? this.#stored.tombstone(key) ?? 0;
+  }
+}
+
+function lastChanges(changes: ChangeBlocks): Map<string, ChangeRecord> {
+  const byKey = new Map<string, ChangeRecord>();
+  for (const row of packedKeyRows(changes)) {
+    const change = row.inPlace();
+    byKey.set(keyText(change.key), change);
+  }
+  return byKey;
+}
