@@ -351,6 +351,7 @@ export class FakeNode {
       case "get":
       case "range":
       case "history":
+      case "floor":
       case "leases":
       case "principals":
         return this.world.read(request);
@@ -376,8 +377,6 @@ export class FakeNode {
         return { kind: "handed-over", to: this.name };
       case "shorten-log":
         return { kind: "shortening", below: 1 as Slot };
-      case "floor":
-        return { kind: "floor", floor: 0, compacted: 0 };
       case "age":
         return { kind: "age", last: 0 };
       case "log": {

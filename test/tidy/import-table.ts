@@ -139,6 +139,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     files: ["src/wire/reply-messages.ts", "src/wire/status-messages.ts"],
     exceptions: {
       "src/etcd/protocol/": { folders: ["io"], outside: ["protobufjs/*", "node:*"] },
+      "src/etcd/services/": { folders: [], outside: ["node:crypto", "node:stream"] },
       // The door authenticates callers as the gateway does.
       "src/etcd/server/": { folders: ["io", "gateway"], outside: ["node:*"] },
     },

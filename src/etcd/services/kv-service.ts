@@ -1,0 +1,91 @@
+import { etcdError, isEtcdError } from "../protocol/errors.ts";
+import type {
+  CompactionRequest,
+  CompactionResponse,
+  DeleteRangeRequest,
+  DeleteRangeResponse,
+  PutRequest,
+  PutResponse,
+  RequestOp,
+} from "../protocol/messages.generated.ts";
+import type { Sparse } from "../protocol/schema.ts";
+import type { Call, Door, Service } from "../protocol/service.ts";
+import { boundsOf, intervalOf } from "./intervals.ts";
+import { leaseIdOf } from "./key-value.ts";
+import { ListCounts } from "./list-counts.ts";
+import { range } from "./range.ts";
+import { checkKey, checkPut, checkTxn } from "./request-checks.ts";
+import { txn } from "./txn.ts";
+
+export function kvService(door: Door): Service<"KV"> {
+  const lists = new ListCounts(door.client);
+  return {
+    async Range(request, call) {
+      checkKey(request);
+      return await range(request, call, lists);
+    },
+    Put: put,
+    DeleteRange: deleteRange,
+    async Txn(request, call) {
+      checkTxn(request);
+      return await txn(request, call);
+    },
+    Compact: compact,
+  };
+}
+
+async function put(request: PutRequest, call: Call): Promise<Sparse<PutResponse>> {
+  checkPut(request);
+  const { key, value, lease } = request;
+  const leaseId = leaseIdOf(lease);
+  if (lease !== 0n && leaseId === undefined) throw etcdError("leaseNotFound");
+  if (request.prevKv || request.ignoreValue || request.ignoreLease) return putInTxn(request, leaseId, call);
+  const options = leaseId === undefined ? call.options : { ...call.options, leaseId };
+  return { header: call.header((await call.client.put(key, value, options)).revision) };
+}
+
+async function putInTxn(
+  request: PutRequest,
+  leaseId: number | undefined,
+  call: Call,
+): Promise<Sparse<PutResponse>> {
+  try {
+    const { header, responsePut } = await alone({ requestPut: request }, call);
+    return { ...responsePut, header };
+  } catch (error) {
+    // Outside a transaction, etcd looks for the lease before it looks for the key.
+    if (leaseId === undefined || !isEtcdError(error, "keyNotFound")) throw error;
+    throw (await call.client.lease(leaseId, call.options)).lease ? error : etcdError("leaseNotFound");
+  }
+}
+
+async function deleteRange(request: DeleteRangeRequest, call: Call): Promise<Sparse<DeleteRangeResponse>> {
+  checkKey(request);
+  const interval = intervalOf(request);
+  if (request.prevKv || interval === undefined) {
+    const { header, responseDeleteRange } = await alone({ requestDeleteRange: request }, call);
+    return { ...responseDeleteRange, header };
+  }
+  if (request.rangeEnd.length === 0) {
+    const { revision, deleted } = await call.client.delete(request.key, call.options);
+    return { header: call.header(revision), deleted: deleted ? 1 : 0 };
+  }
+  const { revision, count } = await call.client.deleteRange({ ...call.options, ...boundsOf(interval) });
+  return { header: call.header(revision), deleted: count };
+}
+
+/** Runs one operation as a transaction. */
+async function alone(operation: RequestOp, call: Call) {
+  const { header, responses } = await txn({ compare: [], success: [operation], failure: [] }, call);
+  return { header, ...responses?.[0] };
+}
+
+/** Moves only the floor, so kvd's own clients keep their history. The settings `history.*` free the space. */
+async function compact({ revision: wanted }: CompactionRequest, call: Call): Promise<CompactionResponse> {
+  if (wanted < 0) throw etcdError("compacted");
+  if (!Number.isSafeInteger(wanted)) throw etcdError("futureRevision");
+  const { revision, previousFloor } = await call.client.raiseFloor(wanted, call.options);
+  if (wanted > revision) throw etcdError("futureRevision");
+  if (previousFloor > 0 && wanted <= previousFloor) throw etcdError("compacted");
+  return { header: call.header(revision) };
+}

@@ -1,0 +1,106 @@
+import { Readable } from "node:stream";
+import { hasCode } from "../../base/errors.ts";
+import { TTL_MS_MAX } from "../../base/limits.ts";
+import { EtcdError, etcdError } from "../protocol/errors.ts";
+import type {
+  LeaseGrantRequest,
+  LeaseGrantResponse,
+  LeaseKeepAliveRequest,
+  LeaseKeepAliveResponse,
+  LeaseLeasesResponse,
+  LeaseRevokeRequest,
+  LeaseRevokeResponse,
+  LeaseStatus,
+  LeaseTimeToLiveRequest,
+  LeaseTimeToLiveResponse,
+} from "../protocol/messages.generated.ts";
+import type { Sparse } from "../protocol/schema.ts";
+import type { Call, Service } from "../protocol/service.ts";
+import { readable } from "./floor.ts";
+import { leaseIdOf, randomLeaseId, UNKNOWN_LEASE_ID } from "./key-value.ts";
+
+/** etcd's bounds: it raises a shorter time to live, and refuses a longer one. */
+const TTL_SECONDS_MIN = 2;
+const TTL_SECONDS_MAX = 9e9;
+/** A client renews all its leases on one stream, and each renewal is a write. This many share a round trip. */
+const RENEWALS_AT_ONCE = 64;
+/** The memory of one lease in a list. */
+const LISTED_BYTES = 64;
+
+export function leaseService(): Service<"Lease"> {
+  return {
+    LeaseGrant: grant,
+    LeaseRevoke: revoke,
+    LeaseKeepAlive: (requests, call) =>
+      Readable.from(requests).map((request) => renew(request, call), { concurrency: RENEWALS_AT_ONCE }),
+    LeaseTimeToLive: timeToLive,
+    LeaseLeases: (_, call) => list(call),
+  };
+}
+
+async function grant(request: LeaseGrantRequest, call: Call): Promise<Sparse<LeaseGrantResponse>> {
+  if (request.TTL > TTL_SECONDS_MAX) throw etcdError("leaseTtlTooLarge");
+  const ttlMs = Math.min(Math.max(request.TTL, TTL_SECONDS_MIN) * 1000, TTL_MS_MAX);
+  const leaseId = request.ID === 0n ? randomLeaseId() : leaseIdOf(request.ID);
+  if (leaseId === undefined || leaseId === UNKNOWN_LEASE_ID) {
+    const reason = `a lease id must be from 1 to ${UNKNOWN_LEASE_ID - 1}; pass 0, and the server picks one`;
+    throw new EtcdError("InvalidArgument", `kvd: ${reason}`);
+  }
+  try {
+    const { revision } = await call.client.grantLease({ ...call.options, ttlMs, leaseId });
+    return { header: call.header(revision), ID: BigInt(leaseId), TTL: ttlMs / 1000 };
+  } catch (error) {
+    if (request.ID === 0n && hasCode(error, "lease_exists")) return grant(request, call);
+    throw error;
+  }
+}
+
+async function revoke({ ID }: LeaseRevokeRequest, call: Call): Promise<LeaseRevokeResponse> {
+  const leaseId = leaseIdOf(ID);
+  if (leaseId === undefined) throw etcdError("leaseNotFound");
+  return { header: call.header((await call.client.revokeLease(leaseId, call.options)).revision) };
+}
+
+/** A time to live of 0 says that there is no such lease. */
+async function renew({ ID }: LeaseKeepAliveRequest, call: Call): Promise<LeaseKeepAliveResponse> {
+  const leaseId = leaseIdOf(ID);
+  try {
+    if (leaseId !== undefined) {
+      const { revision, ttlMs } = await call.client.keepLeaseAlive(leaseId, call.options);
+      return { header: call.header(revision), ID, TTL: secondsOf(ttlMs) };
+    }
+  } catch (error) {
+    if (!hasCode(error, "lease_not_found")) throw error;
+  }
+  return { header: call.header((await readable(call)).revision), ID, TTL: 0 };
+}
+
+/** A time to live of -1 says that there is no such lease. */
+async function timeToLive(
+  { ID, keys }: LeaseTimeToLiveRequest,
+  call: Call,
+): Promise<Sparse<LeaseTimeToLiveResponse>> {
+  // No lease has the id 0.
+  const { lease, revision } = await call.client.lease(leaseIdOf(ID) ?? 0, call.options);
+  const header = call.header(revision);
+  if (lease === undefined) return { header, ID, TTL: -1 };
+  const TTL = Math.floor(lease.timeLeftMs / 1000);
+  return { header, ID, TTL, grantedTTL: secondsOf(lease.ttlMs), keys: keys ? lease.keys : [] };
+}
+
+async function list(call: Call): Promise<LeaseLeasesResponse> {
+  const leases: LeaseStatus[] = [];
+  for (let from = 0; ; ) {
+    const page = await call.client.leases({ ...call.options, from });
+    call.hold(page.leases.length * LISTED_BYTES);
+    leases.push(...page.leases.map(({ id }) => ({ ID: BigInt(id) })));
+    const last = page.leases.at(-1);
+    if (!page.more || last === undefined) return { header: call.header(page.revision), leases };
+    from = last.id + 1;
+  }
+}
+
+/** Rounds up, because a lease that one of kvd's own clients was granted may last less than a second. */
+function secondsOf(ttlMs: number): number {
+  return Math.ceil(ttlMs / 1000);
+}

@@ -1,0 +1,93 @@
+import { assert } from "../../base/assert.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import type { TxnRequest as StoreTxn, TxnCompare, TxnDo } from "../../client/arguments/txn.ts";
+import type { Relation } from "../../kv/arguments/operation-parts.ts";
+import type { KeyInterval } from "../../kv/key-record.ts";
+import { related } from "../../kv/operations/compare.ts";
+import type { Compare, PutRequest, RequestOp, TxnRequest } from "../protocol/messages.generated.ts";
+import { boundsOf, intervalOf, overlap } from "./intervals.ts";
+import { leaseIdOf, UNKNOWN_LEASE_ID } from "./key-value.ts";
+import { writeOf } from "./request-checks.ts";
+
+const RELATIONS: Record<Compare["result"], Relation> = {
+  EQUAL: "=",
+  NOT_EQUAL: "!=",
+  LESS: "<",
+  GREATER: ">",
+};
+const NOTHING: TxnDo = { txn: {} };
+
+/** The operations of both branches, at all levels. */
+export function operationsOf({ success, failure }: TxnRequest): RequestOp[] {
+  return [...success, ...failure].flatMap((operation) =>
+    operation.requestTxn === undefined ? operation : operationsOf(operation.requestTxn),
+  );
+}
+
+/**
+ * The transaction that the store runs, with one step for each operation. It returns no record, so its answer is always
+ * small enough to be kept for a retry. A dry run takes the same branches, and writes nothing.
+ */
+export function storeTxn(request: TxnRequest, { isDryRun = false } = {}): StoreTxn {
+  const deleted = operationsOf(request).flatMap((operation) => {
+    return (operation.requestDeleteRange && writeOf(operation)) ?? [];
+  });
+  const stepOf = (operation: RequestOp): TxnDo => {
+    if (operation.requestTxn !== undefined) return { txn: txnOf(operation.requestTxn) };
+    return isDryRun && operation.requestRange === undefined ? NOTHING : simpleStep(operation, deleted);
+  };
+  const txnOf = ({ compare, success, failure }: TxnRequest): StoreTxn => {
+    return { if: compare.flatMap(comparesOf), do: success.map(stepOf), else: failure.map(stepOf) };
+  };
+  return txnOf(request);
+}
+
+function simpleStep(operation: RequestOp, deleted: readonly KeyInterval[]): TxnDo {
+  const { requestPut, requestRange, requestDeleteRange } = operation;
+  if (requestPut !== undefined) return putStep(requestPut);
+  const keys = requestRange ?? requestDeleteRange;
+  assert(keys !== undefined, "an empty operation was refused");
+  const interval = intervalOf(keys);
+  if (interval === undefined) return NOTHING;
+  // The range is read afterwards. This step makes the store check the right to read it before anything is written.
+  if (requestRange !== undefined) return { range: boundsOf(interval), limit: 0 };
+  // Only ranges may delete a key twice. They are costlier, because the store reserves a whole slot for them.
+  const isAlone =
+    keys.rangeEnd.length === 0 && deleted.filter((other) => overlap(interval, other)).length === 1;
+  return isAlone ? { delete: keys.key } : { deleteRange: boundsOf(interval) };
+}
+
+function putStep({ key, value, lease, ignoreValue, ignoreLease }: PutRequest): TxnDo {
+  return {
+    put: key,
+    ...(ignoreValue ? { keepValue: true } : { value }),
+    ...(ignoreLease && { keepLease: true }),
+    ...(lease !== 0n && { leaseId: leaseIdOf(lease) ?? UNKNOWN_LEASE_ID }),
+  };
+}
+
+/** No compare at all if the result is true whatever the store holds. */
+function comparesOf(compare: Compare): TxnCompare[] {
+  const { key, rangeEnd, target, value = EMPTY_BYTES } = compare;
+  const is = RELATIONS[compare.result];
+  const constant = (holds: boolean): TxnCompare[] => (holds ? [] : [{ key, version: 0, is: "<" }]);
+  const interval = intervalOf(compare);
+  const keys = rangeEnd.length === 0 ? { key } : interval && { range: boundsOf(interval) };
+  if (target === "VALUE") {
+    if (keys === undefined) return constant(false);
+    // In etcd no comparison of a value holds for an absent key. In kvd "!=" does.
+    return [{ ...keys, value, is }, ...(is === "!=" ? [{ ...keys, exists: true }] : [])];
+  }
+  const { version: VERSION, createRevision: CREATE, modRevision: MOD, lease: LEASE } = compare;
+  const number = Number({ VERSION, CREATE, MOD, LEASE }[target] ?? 0);
+  // An empty range compares as zero. A number that kvd cannot represent lies on the same side of all that it can.
+  if (keys === undefined || number < 0 || !Number.isSafeInteger(number))
+    return constant(related(-number, is));
+  const property = {
+    VERSION: { version: number },
+    CREATE: { createRevision: number },
+    MOD: { revision: number },
+    LEASE: { leaseId: number },
+  }[target];
+  return [{ ...keys, ...property, is }];
+}
