@@ -81,6 +81,11 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }}: the {{ $labels.of }}'s certificate expires soon, or has expired"
+      - alert: KvdEtcdDoorEnds
+        expr: increase(kvd_etcd_restarts_total{job="kvd"}[30m]) > 3
+        labels: { severity: warning }
+        annotations:
+          summary: "The etcd door of {{ $labels.instance }} keeps ending, or cannot start"
       - alert: KvdFewDescriptors
         expr: process_open_fds{job="kvd"} / process_max_fds{job="kvd"} > 0.8
         for: 5m

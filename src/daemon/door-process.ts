@@ -1,5 +1,5 @@
 // The process of the etcd door. The node starts it, and `door-supervisor.ts` is the other end of its messages.
-import { writeFileSync } from "node:fs";
+import { closeSync, readdirSync, readlinkSync, writeFileSync } from "node:fs";
 import { unreachable } from "../base/assert.ts";
 import { ProgramError } from "../cli/shared/program/program-error.ts";
 import { formatEndpoint } from "../client/endpoint-text.ts";
@@ -23,6 +23,8 @@ async function open({ config, address, key }: DoorSetup): Promise<void> {
   const tls = config.tls && readTls(config.tls);
   const client = await openClient({
     endpoints: [address],
+    // etcd's clients rely on one order of revisions.
+    onlyUnsharded: true,
     // Only the local node knows the door's key, so the client must not contact the others.
     ...(key !== undefined && { key, onlyEndpoints: true }),
   });
@@ -76,23 +78,39 @@ async function onMessage(message: ToDoor): Promise<unknown> {
     case "view":
       return onView?.(message.view);
     case "close":
-      await server?.close();
-      return process.exit(0);
+      return close();
     default:
       return unreachable(message);
   }
 }
 
-/** A machine that runs out of memory should lose the door, not the node. Only Linux has this file. */
-function dieFirst(): void {
-  try {
-    writeFileSync("/proc/self/oom_score_adj", "500");
-  } catch {}
+async function close(): Promise<never> {
+  await server?.close();
+  process.exit(0);
+}
+
+/** Only Linux has these files, and the door also works without this. */
+function separateFromNode(): void {
+  const attempt = <Result>(act: () => Result): Result | undefined => {
+    try {
+      return act();
+    } catch {
+      return undefined;
+    }
+  };
+  // A machine that runs out of memory should lose the door, not the node.
+  attempt(() => writeFileSync("/proc/self/oom_score_adj", "500"));
+  // A child inherits LMDB's files. A state that the node has replaced would keep its space on the disk.
+  for (const descriptor of attempt(() => readdirSync("/proc/self/fd")) ?? []) {
+    const path = attempt(() => readlinkSync(`/proc/self/fd/${descriptor}`));
+    if (path?.includes("/data.mdb")) closeSync(Number(descriptor));
+  }
 }
 
 process.title = "kvd-etcd-door";
-dieFirst();
-// A terminal sends these to the node too, which then closes the door in order.
-for (const signal of ["SIGINT", "SIGHUP", "SIGTERM"]) process.on(signal, () => {});
+separateFromNode();
+// A terminal sends these to the node too, which decides what they mean.
+for (const signal of ["SIGINT", "SIGHUP"]) process.on(signal, () => {});
+process.on("SIGTERM", () => void close());
 process.on("disconnect", () => process.exit(0));
 process.on("message", (message: ToDoor) => void onMessage(message));

@@ -300,7 +300,7 @@ export class DevCluster {
 
   /** The doors are about to spend the first revision. Doing it here means that the next write always gets the second. */
   async #waitForRevision(): Promise<void> {
-    await this.#withClient((client) => client.ping(undefined, { timeoutMs: READY_MS }));
+    await this.#withClient((client) => client.advanceRevision(1, { timeoutMs: READY_MS }));
   }
 
   async #withClient<T>(use: (client: Client) => Promise<T>): Promise<T> {

@@ -115,3 +115,15 @@ tests:
             exp_annotations: { summary: "n1: the authority's certificate expires soon, or has expired" }
           - exp_labels: { severity: warning, job: kvd, instance: n2, of: node }
             exp_annotations: { summary: "n2: the node's certificate expires soon, or has expired" }
+
+  - name: an etcd door may end once, but not again and again
+    interval: 1m
+    input_series:
+      - { series: 'kvd_etcd_restarts_total{job="kvd",instance="n1"}', values: 0 1x9 }
+      - { series: 'kvd_etcd_restarts_total{job="kvd",instance="n2"}', values: 0+2x10 }
+    alert_rule_test:
+      - alertname: KvdEtcdDoorEnds
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kvd, instance: n2 }
+            exp_annotations: { summary: "The etcd door of n2 keeps ending, or cannot start" }

@@ -4,6 +4,8 @@ import { EtcdError, invalid } from "./errors.ts";
 
 /** Cuts the bytes of one direction of a gRPC call into messages. */
 export class FrameReader {
+  /** The size of the last message if it came compressed, and otherwise 0. */
+  inflatedBytes = 0;
   readonly #messageBytesMax: number;
   readonly #encoding: string | undefined;
   #chunks: Buffer[] = [];
@@ -42,8 +44,10 @@ export class FrameReader {
     this.#chunks = end === held.length ? [] : [held.subarray(end)];
     this.#heldBytes -= end;
     this.#neededBytes = PREFIX_BYTES;
-    const message = held.subarray(PREFIX_BYTES, end);
-    return held[0] === 0 ? message : this.#inflate(message);
+    const sent = held.subarray(PREFIX_BYTES, end);
+    const message = held[0] === 0 ? sent : this.#inflate(sent);
+    this.inflatedBytes = message === sent ? 0 : message.length;
+    return message;
   }
 
   #tooLarge(size: string): EtcdError {

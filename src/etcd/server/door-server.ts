@@ -85,7 +85,7 @@ export class DoorServer {
   }
 
   #tick(): void {
-    void this.#node.look();
+    this.#node.tick(TICK_MS);
     // If this fails, the next tick tries again, and each call reports the reason.
     if (!this.#firstRevision.isSpent) this.#firstRevision.spend().catch(() => undefined);
     this.#calls.sweep();

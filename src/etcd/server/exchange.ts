@@ -8,6 +8,8 @@ import type { Peer } from "./callers.ts";
 export interface RequestReader {
   /** The bytes that were pushed and not yet taken as requests. */
   readonly heldBytes: number;
+  /** The size of the last request, if it came compressed. */
+  readonly inflatedBytes?: number;
   push(chunk: Buffer): void;
   /** The next request, if it is complete. */
   next(): unknown;

@@ -15,7 +15,7 @@ export class FirstRevision {
 
   /** Whether the node has applied a revision, so that no answer of its own shows 0 either. */
   get isSpent(): boolean {
-    return this.#node.view !== undefined;
+    return (this.#node.view?.status.revision ?? 0) > 0;
   }
 
   /** Rejects with a `KvdError` if the cluster does not answer. */
@@ -29,7 +29,7 @@ export class FirstRevision {
   async #spend(): Promise<void> {
     await this.#node.look();
     if (this.isSpent) return;
-    await this.#client.ping(undefined, { timeoutMs: REQUEST_MS });
+    await this.#client.advanceRevision(1, { timeoutMs: REQUEST_MS });
     await this.#node.lookAgain();
   }
 }

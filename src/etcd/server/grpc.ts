@@ -133,6 +133,10 @@ class GrpcReader implements RequestReader {
     return this.#frames.heldBytes;
   }
 
+  get inflatedBytes(): number {
+    return this.#frames.inflatedBytes;
+  }
+
   push(chunk: Buffer): void {
     this.#frames.push(chunk);
   }

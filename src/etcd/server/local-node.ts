@@ -34,13 +34,13 @@ export class LocalNode {
   #askedMs = 0;
   #asking: Promise<NodeView> | undefined;
   #principals: ReadonlyMap<string, Principal> = new Map();
-  #ledMs: number;
+  /** Counted in ticks, so that a door that has itself stood still does not blame the node. */
+  #leaderlessMs = 0;
   #identity = { clusterId: 0n, memberId: 0n, raftTerm: 0 };
 
   constructor(ask: () => Promise<NodeView>, clock: Clock) {
     this.#ask = ask;
     this.#clock = clock;
-    this.#ledMs = clock.nowMs();
   }
 
   /** The latest view; undefined before the first. */
@@ -59,6 +59,11 @@ export class LocalNode {
     return this.#asking;
   }
 
+  tick(periodMs: number): void {
+    this.#leaderlessMs += periodMs;
+    void this.look();
+  }
+
   /** A view that is newer than this call. */
   async lookAgain(): Promise<NodeView> {
     await this.#asking;
@@ -67,7 +72,7 @@ export class LocalNode {
 
   /** Whether the node has had no leader for a while. A node that does not answer has none. */
   get isLeaderless(): boolean {
-    return this.#clock.nowMs() - this.#ledMs > LEADERLESS_MS;
+    return this.#leaderlessMs > LEADERLESS_MS;
   }
 
   principals(): PrincipalTable {
@@ -90,7 +95,7 @@ export class LocalNode {
     this.#view = view;
     this.#askedMs = askedMs;
     this.#principals = view.principals ?? this.#principals;
-    if (hasLeader(status)) this.#ledMs = this.#clock.nowMs();
+    if (hasLeader(status)) this.#leaderlessMs = 0;
     this.#identity = {
       clusterId: Buffer.from(status.clusterId).readBigUInt64BE(),
       memberId: BigInt(status.id),

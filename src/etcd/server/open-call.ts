@@ -87,9 +87,11 @@ export class OpenCall implements Call {
       const onData = (chunk: Buffer): void => {
         if (this.#receivingMs === undefined || this.#isOver) return;
         try {
-          this.#push(reader, chunk);
+          this.#receive(chunk.length);
+          reader.push(chunk);
           const request = reader.next();
           if (request === undefined) return;
+          this.#receive(reader.inflatedBytes ?? 0);
           this.#receivingMs = undefined;
           resolve(request);
         } catch (error) {
@@ -112,7 +114,8 @@ export class OpenCall implements Call {
     try {
       for await (const chunk of this.exchange.input.iterator({ destroyOnReturn: false })) {
         if (this.#isOver) return;
-        this.#push(reader, chunk);
+        this.#receive(chunk.length);
+        reader.push(chunk);
         for (let request = reader.next(); request !== undefined; request = reader.next()) {
           this.#receivingMs = undefined;
           yield request;
@@ -170,10 +173,9 @@ export class OpenCall implements Call {
     this.#controller?.abort();
   }
 
-  #push(reader: RequestReader, chunk: Buffer): void {
-    if (this.#context.heldBytes + chunk.length > HELD_BYTES_MAX) throw etcdError("tooManyRequests");
-    reader.push(chunk);
-    this.#holdRequest(this.#requestBytes + chunk.length);
+  #receive(bytes: number): void {
+    if (this.#context.heldBytes + bytes > HELD_BYTES_MAX) throw etcdError("tooManyRequests");
+    this.#holdRequest(this.#requestBytes + bytes);
   }
 
   #holdRequest(bytes: number): void {

@@ -233,8 +233,6 @@ function addExpiries(registry: Registry, { measures }: NodeStatus): void {
 
 function addDoor(registry: Registry, { measures }: NodeStatus): void {
   for (const { figure, name, help, label } of DOOR_FIGURES) {
-    // Without a label, prom-client would report 0 for a node that has no door.
-    if (label === undefined && measures?.figures.has(figure) !== true) continue;
     const described = {
       name: `kvd_etcd_${name}`,
       help,
@@ -242,6 +240,8 @@ function addDoor(registry: Registry, { measures }: NodeStatus): void {
       registers: [registry],
     };
     const metric = name.endsWith("_total") ? new Counter(described) : new Gauge(described);
+    // Otherwise prom-client would report 0 for a node that has no door.
+    if (label === undefined) metric.remove();
     for (const [key, value] of measures?.figures ?? []) {
       if (!key.startsWith(figure)) continue;
       metric.inc(

@@ -1,0 +1,325 @@
+// The port, both transports and the life of a call, in this process, with made-up services and a clock that a test sets.
+import { EventEmitter, once } from "node:events";
+import { request as httpRequest, type IncomingMessage } from "node:http";
+import { connect, type OutgoingHttpHeaders } from "node:http2";
+import { connect as connectTcp } from "node:net";
+import { gzipSync } from "node:zlib";
+import t, { type Test } from "tap";
+import type { Timers } from "../../../src/base/seams.ts";
+import type { Client } from "../../../src/client/client.ts";
+import { freePorts } from "../../../src/dev/ports.ts";
+import { encodeFrame, PREFIX_BYTES } from "../../../src/etcd/protocol/codec.ts";
+import { EtcdError } from "../../../src/etcd/protocol/errors.ts";
+import { GrpcClient } from "../../../src/etcd/protocol/grpc-client.ts";
+import { METHODS } from "../../../src/etcd/protocol/messages.generated.ts";
+import type { Call, Services } from "../../../src/etcd/protocol/service.ts";
+import { Callers } from "../../../src/etcd/server/callers.ts";
+import { Calls } from "../../../src/etcd/server/calls.ts";
+import type { Exchange } from "../../../src/etcd/server/exchange.ts";
+import { FirstRevision } from "../../../src/etcd/server/first-revision.ts";
+import {
+  CALLS_MAX,
+  HELD_BYTES_MAX,
+  LEADERLESS_MS,
+  MESSAGE_BYTES_MAX,
+  OPENING_MS,
+  STALL_MS,
+} from "../../../src/etcd/server/limits.ts";
+import { Listener } from "../../../src/etcd/server/listener.ts";
+import { LocalNode, type NodeView } from "../../../src/etcd/server/local-node.ts";
+import { SystemTimers } from "../../../src/io/system-timers.ts";
+import { until } from "../../until.ts";
+
+const PUT = "/etcdserverpb.KV/Put";
+const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();
+
+async function openDoor(t: Test) {
+  const world = { nowMs: 0, hasLeader: true, sent: 0, calls: [] as Call[], faults: [] as unknown[] };
+  const services: Services = {
+    KV: {
+      Put: async ({ key, value, lease }, call) => {
+        world.calls.push(call);
+        if (text(key) === "wait") await once(call.signal, "abort");
+        if (text(key) === "bug") throw new TypeError("a secret");
+        if (text(key) === "refuse") throw new EtcdError("NotFound", "100% é\n");
+        return { header: call.header(7), prevKv: { key, value, lease } };
+      },
+    },
+    Watch: {
+      async *Watch(requests, call) {
+        world.calls.push(call);
+        for await (const { createRequest } of requests) {
+          yield { created: true, watchId: createRequest?.watchId };
+          for (; text(createRequest?.key) === "flood"; world.sent++)
+            yield { events: [{ kv: { value: new Uint8Array(2 ** 20) } }] };
+        }
+        if (!call.signal.aborted) await once(call.signal, "abort");
+      },
+    },
+  };
+  const clock = { nowMs: () => world.nowMs, wallMs: () => 0 };
+  const pending = new Set<{ delayMs: number; action: () => void }>();
+  const timers: Timers = Object.assign(new SystemTimers(), {
+    after(delayMs: number, action: () => void) {
+      const timer = { delayMs, action };
+      pending.add(timer);
+      return { cancel: () => void pending.delete(timer) };
+    },
+  });
+  const status = { id: 1, clusterId: new Uint8Array(32), ballot: "2.1", role: "leader", revision: 1 };
+  const node = new LocalNode(
+    async () => ({ status: { ...status, serving: world.hasLeader } }) as NodeView,
+    clock,
+  );
+  await node.look();
+  const address = { host: "127.0.0.1", port: (await freePorts(1, "tcp"))[0]! };
+  const client = {} as Client;
+  const calls = new Calls({
+    services,
+    callers: new Callers({ client, clock, timers }, node, { address, hasKeys: false }),
+    node,
+    firstRevision: new FirstRevision(client, node),
+    clock,
+    onFault: (error) => world.faults.push(error),
+  });
+  const listener = new Listener(undefined, timers, { calls, illness: async () => undefined });
+  await listener.listen(address);
+  const url = `http://${address.host}:${address.port}`;
+  const etcd = new GrpcClient(url);
+  const session = connect(url).on("error", () => {});
+  t.teardown(() => {
+    etcd.close();
+    session.destroy();
+    listener.close();
+  });
+  const figure = (name: string) => new Map([...calls.figures, ...listener.figures]).get(`etcd_${name}`);
+  return {
+    ...{ world, node, calls, etcd, address, url, figure, pending },
+    /** Sends bytes as they are, and leaves the stream open unless `isWhole`. Resolves to `CODE MESSAGE`. */
+    raw: (bytes: Uint8Array, headers: OutgoingHttpHeaders = {}, isWhole = false): Promise<string> => {
+      const stream = session.request({
+        ":method": "POST",
+        ":path": PUT,
+        "content-type": "application/grpc",
+        ...headers,
+      });
+      stream.on("error", () => {}).resume();
+      if (isWhole) stream.end(bytes);
+      else stream.write(bytes);
+      return new Promise((resolve) => {
+        const onHeaders = (got: NodeJS.Dict<unknown>): void => {
+          if (got["grpc-status"] === undefined) return;
+          resolve(`${got["grpc-status"]} ${got["grpc-message"] ?? ""}`);
+          stream.close();
+        };
+        stream.on("response", onHeaders).on("trailers", onHeaders);
+      });
+    },
+    post: async (path: string, body: string, headers = {}): Promise<IncomingMessage> => {
+      const sent = httpRequest(`${url}${path}`, { method: "POST", headers, agent: false });
+      return (await once(sent.on("error", () => {}).end(body), "response"))[0];
+    },
+    isIdle: () =>
+      until("no call is left", async () => figure("open_calls") === 0 && figure("held_bytes") === 0),
+  };
+}
+
+async function answerOf(response: Promise<IncomingMessage>): Promise<string> {
+  return `${(await response).statusCode} ${(await (await response).toArray()).join("")}`;
+}
+
+function frame(flag: number, body: Uint8Array, length = body.length): Buffer {
+  const prefix = Buffer.of(flag, 0, 0, 0, 0);
+  prefix.writeUInt32BE(length, 1);
+  return Buffer.concat([prefix, body]);
+}
+
+t.test(
+  "one port answers gRPC and JSON, with all 64 bits of an id and the exact text of an error",
+  async (t) => {
+    const { etcd, post, world, isIdle } = await openDoor(t);
+    const value = Buffer.alloc(1.5 * 2 ** 20, 1);
+    const { prevKv } = await etcd.call("KV.Put", { value, lease: 2n ** 63n - 1n });
+    t.ok(value.equals(prevKv!.value));
+    t.equal(prevKv?.lease, 2n ** 63n - 1n);
+    await t.rejects(etcd.call("KV.Put", { key: Buffer.from("refuse") }), {
+      code: "NotFound",
+      message: "100% é\n",
+    });
+    for (const prefix of ["v3", "v3beta", "v3alpha"])
+      t.equal(
+        await answerOf(
+          post(`/${prefix}/kv/put`, ' {"key":"YQ==", "x":"}\\"{", "lease":"9223372036854775807"}\n'),
+        ),
+        '200 {"header":{"member_id":"1","revision":"7","raft_term":"2"},"prev_kv":{"key":"YQ==","lease":"9223372036854775807"}}',
+      );
+    t.equal(
+      await answerOf(post("/v3/kv/put", '{"key":"cmVmdXNl"}')),
+      '404 {"error":"100% é\\n","code":5,"message":"100% é\\n"}',
+    );
+    const bug = await etcd.call("KV.Put", { key: Buffer.from("bug") }).catch((error) => error);
+    t.equal(bug.code, "Internal");
+    t.notMatch(bug.message, "secret");
+    t.match(world.faults, [{ message: "a secret" }]);
+    await isIdle();
+  },
+);
+
+t.test("bad gRPC is refused without waiting for the rest, and the connection goes on", async (t) => {
+  const { raw, isIdle } = await openDoor(t);
+  const put = encodeFrame("PutRequest", { key: Buffer.from("a") });
+  const gzip = { "grpc-encoding": "gzip" };
+  t.match(
+    await raw(frame(0, Buffer.of(), MESSAGE_BYTES_MAX + 1)),
+    /^8 grpc: received message larger than max/,
+  );
+  t.match(
+    await raw(frame(1, gzipSync(Buffer.alloc(MESSAGE_BYTES_MAX + 1))), gzip),
+    /^8 .*after decompression/,
+  );
+  t.match(await raw(frame(1, Buffer.of(1, 2)), gzip), /^3 .*not valid gzip/);
+  t.match(await raw(frame(1, Buffer.of(1, 2)), { "grpc-encoding": "snappy" }), /^12 .*only with gzip/);
+  t.match(await raw(frame(0, Buffer.of(10, 200))), /^3 .*not a valid PutRequest/);
+  t.match(
+    await raw(frame(0, Buffer.of(10, 200)), { ":path": "/etcdserverpb.Watch/Watch" }),
+    /^3 .*WatchRequest/,
+  );
+  t.match(await raw(put.subarray(0, -1), {}, true), /^3 .*incomplete/);
+  t.match(await raw(put, { ":path": "/etcdserverpb.Cluster/MemberAdd" }), /^12 .*kvadm member/);
+  t.match(await raw(put, { ":path": "/etcdserverpb.Maintenance/Snapshot" }), /^12 .*kvadm snapshot save/);
+  t.equal(await raw(frame(1, gzipSync(put.subarray(PREFIX_BYTES))), gzip), "0 ");
+  await isIdle();
+});
+
+t.test("bad JSON is refused, and so is a request of a web page", async (t) => {
+  const { post, isIdle, world } = await openDoor(t);
+  for (const [path, body, expected] of [
+    ["/v3/kv/put", "[]", /^400 .*must be a JSON object/],
+    ["/v3/kv/put", "{a}", /^400 .*not valid JSON/],
+    ["/v3/kv/put", '{"key":', /^400 .*incomplete/],
+    ["/v3/kv/put", `{"value":"${"A".repeat(1.5 * MESSAGE_BYTES_MAX)}"}`, /^400 .*request is too large/],
+    ["/v3/watch", "{a}", /^400 {"error":{"grpc_code":3,/],
+    ["/v3/auth/user/add", "{}", /^501 .*kvadm key/],
+    ["/v2/keys", "", /^404 /],
+  ] as const)
+    t.match(await answerOf(post(path, body)), expected);
+  t.match(await answerOf(post("/v3/kv/put", "{}", { origin: "http://page.test" })), /^403 /);
+  t.equal(world.calls.length, 1, "only the stream has reached its method");
+  await isIdle();
+});
+
+t.test("a JSON stream outlives its request, and ends when its caller leaves", async (t) => {
+  const { post, world, isIdle } = await openDoor(t);
+  const response = await post(
+    "/v3/watch",
+    '{"create_request":{"watch_id":1}}{"createRequest":{"watchId":2}}',
+  );
+  let lines = "";
+  response.on("data", (chunk) => {
+    lines += chunk;
+  });
+  await until("both answers", async () => lines.split("\n").length === 3);
+  t.equal(lines, [1, 2].map((id) => `{"result":{"watch_id":"${id}","created":true}}\n`).join(""));
+  t.equal(world.calls[0]?.signal.aborted, false);
+  response.destroy();
+  await isIdle();
+  t.equal(world.calls[0]?.signal.aborted, true);
+});
+
+t.test("a caller that does not read holds up its stream, and is dropped in the end", async (t) => {
+  const { etcd, world, calls, figure, isIdle } = await openDoor(t);
+  etcd.stream("Watch.Watch").send({ createRequest: { key: Buffer.from("flood") } });
+  await until("the stream waits", async () => figure("held_bytes")! > 2 ** 20);
+  for (let round = 0; round < 20; round++) await etcd.call("KV.Put", {});
+  t.ok(world.sent < 8, `${world.sent} MiB were sent`);
+  await until("the stream is dropped", async () => {
+    world.nowMs += STALL_MS + 1;
+    calls.sweep();
+    return world.calls[0]?.signal.aborted;
+  });
+  await isIdle();
+});
+
+t.test("a deadline ends a call, and so does a request that never arrives whole", async (t) => {
+  const { raw, world, calls, figure, isIdle } = await openDoor(t);
+  const wait = encodeFrame("PutRequest", { key: Buffer.from("wait") });
+  const [late, half] = [raw(wait, { "grpc-timeout": "2S" }, true), raw(wait.subarray(0, -1))];
+  await until("both calls", async () => world.calls.length === 1 && figure("open_calls") === 2);
+  world.nowMs = 1_500;
+  calls.sweep();
+  t.same(world.calls[0]?.options, { timeoutMs: 500 });
+  t.equal(world.calls[0]?.signal.aborted, false);
+  world.nowMs = 2_000;
+  calls.sweep();
+  t.equal(await late, "4 context deadline exceeded");
+  world.nowMs = STALL_MS + 1;
+  calls.sweep();
+  t.match(await half, /^3 .*incomplete/);
+  await isIdle();
+});
+
+t.test("without a leader, only the calls that ask for one end", async (t) => {
+  const { etcd, world, node, calls } = await openDoor(t);
+  const metadata = { hasleader: "true" };
+  const stream = etcd.stream("Watch.Watch", { metadata })[Symbol.asyncIterator]().next();
+  const put = etcd.call("KV.Put", { key: Buffer.from("wait") }, { metadata });
+  etcd.stream("Watch.Watch");
+  await until("three calls", async () => world.calls.length === 3);
+  const ended = (): number => world.calls.filter(({ signal }) => signal.aborted).length;
+  world.hasLeader = false;
+  node.tick(LEADERLESS_MS);
+  calls.sweep();
+  t.equal(ended(), 0, "an election is no reason");
+  node.tick(1);
+  calls.sweep();
+  t.equal(ended(), 2);
+  await Promise.all([
+    t.rejects(stream, { code: "Unavailable", message: "etcdserver: no leader" }),
+    t.rejects(put, { message: "etcdserver: request timed out" }, "the put may have been made"),
+    t.rejects(etcd.call("KV.Put", {}, { metadata }), { message: "etcdserver: no leader" }),
+    t.resolves(etcd.call("KV.Put", {})),
+  ]);
+  world.hasLeader = true;
+  await node.lookAgain();
+  await t.resolves(etcd.call("KV.Put", {}, { metadata }));
+});
+
+t.test("calls are refused while the door's memory or its number of calls is used up", async (t) => {
+  const { etcd, world, calls, isIdle } = await openDoor(t);
+  const tooMany = { code: "ResourceExhausted", message: "etcdserver: too many requests" };
+  const holder = etcd.stream("Watch.Watch");
+  (await until("the stream", async () => world.calls[0])).hold(HELD_BYTES_MAX);
+  await t.rejects(etcd.call("KV.Put", {}), tooMany);
+  holder.cancel();
+  await isIdle();
+  const others = Array.from({ length: CALLS_MAX }, () => idleExchange());
+  for (const exchange of others) calls.serve(exchange);
+  await t.rejects(etcd.call("KV.Put", {}), tooMany);
+  others[0]?.output.emit("close");
+  await until("room for a call", async () => calls.count < CALLS_MAX);
+  await t.resolves(etcd.call("KV.Put", {}));
+});
+
+/** A call whose request never comes. A real stream would cost a hundred times as much. */
+function idleExchange(): Exchange {
+  const events = new EventEmitter();
+  const method = METHODS.find(({ path }) => path === PUT);
+  return { method, input: events, output: events, reader: () => ({}) } as unknown as Exchange;
+}
+
+t.test("a connection that is silent, or speaks no known protocol, is closed", async (t) => {
+  const { address, pending, figure, etcd } = await openDoor(t);
+  const closed = (bytes: string | Buffer): Promise<unknown> => {
+    const socket = connectTcp(address).on("error", () => {});
+    socket.resume().write(bytes);
+    return new Promise((resolve) => socket.on("close", resolve));
+  };
+  await Promise.all(["\0\0\0\0", "PRI * HTTP/9\r\n\r\n0123456789abcdef", Buffer.of(0x16, 3, 1)].map(closed));
+  await etcd.call("KV.Put", {});
+  const silent = Promise.all(["", "P", "PRI *"].map(closed));
+  const opening = () => [...pending].filter(({ delayMs }) => delayMs === OPENING_MS);
+  await until("three connections wait", async () => figure("connections") === 5 && opening().length === 3);
+  for (const { action } of opening()) action();
+  await silent;
+  await t.resolves(etcd.call("KV.Put", {}));
+});
