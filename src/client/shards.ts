@@ -14,7 +14,7 @@ import { bytesOf } from "./arguments/key-bytes.ts";
 import { misuse, refuseUnfit, wholeNumber } from "./arguments/misuse.ts";
 import { REQUEST_NAMES } from "./arguments/option-names.ts";
 import type { Caller } from "./calls/caller.ts";
-import type { Directory } from "./calls/directory.ts";
+import { Directory } from "./calls/directory.ts";
 import { expectBody } from "./calls/exchange.ts";
 import type { ClientSystem } from "./calls/links.ts";
 import { pause } from "./calls/pause.ts";
@@ -37,7 +37,8 @@ export class Shards {
 
   constructor(caller: Caller, directory: Directory, system: Pick<ClientSystem, "clock" | "timers">) {
     this.#caller = caller;
-    this.#directory = directory;
+    // A client that refuses sharded keys may read the map, but must not route its requests by it.
+    this.#directory = caller.isOnlyUnsharded ? new Directory([]) : directory;
     this.#system = system;
   }
 

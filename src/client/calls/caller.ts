@@ -58,6 +58,10 @@ export class Caller {
     };
   }
 
+  get isOnlyUnsharded(): boolean {
+    return this.#session.options.onlyUnsharded ?? false;
+  }
+
   /** A caller whose requests all go to this group, and end with `moved` if it does not have their keys. */
   in(group: GroupId): Caller {
     return new Caller({ ...this.#session, group });
