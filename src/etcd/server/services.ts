@@ -1,6 +1,9 @@
 import type { Door, Services } from "../protocol/service.ts";
+import { electionService } from "../services/election-service.ts";
 import { kvService } from "../services/kv-service.ts";
 import { leaseService } from "../services/lease-service.ts";
+import { lockService } from "../services/lock-service.ts";
+import { watchService } from "../services/watch-service.ts";
 import type { Callers } from "./callers.ts";
 import type { LocalNode } from "./local-node.ts";
 import { authService, clusterService, healthService, maintenanceService } from "./member-services.ts";
@@ -10,6 +13,9 @@ export function openServices(door: Door, node: LocalNode, callers: Callers): Ser
   return {
     KV: kvService(door),
     Lease: leaseService(),
+    Watch: watchService(door),
+    Lock: lockService(door),
+    Election: electionService(door),
     Cluster: clusterService(node),
     Maintenance: maintenanceService(node),
     Auth: authService(node, callers),

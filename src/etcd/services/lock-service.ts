@@ -1,0 +1,17 @@
+import { etcdError } from "../protocol/errors.ts";
+import type { Door, Service } from "../protocol/service.ts";
+import { Queue } from "./queue.ts";
+
+export function lockService(door: Door): Service<"Lock"> {
+  return {
+    async Lock({ name, lease }, call) {
+      const { key, revision } = await new Queue(name, door, call).win(lease);
+      return { header: call.header(revision), key };
+    },
+
+    async Unlock({ key }, call) {
+      if (key.length === 0) throw etcdError("emptyKey");
+      return { header: call.header((await call.client.delete(key, call.options)).revision) };
+    },
+  };
+}

@@ -1,0 +1,19 @@
+import type { Door, Service } from "../protocol/service.ts";
+import { Feeds } from "./watch/feeds.ts";
+import { type WatchLimits, WatchStream } from "./watch/stream.ts";
+
+const LIMITS: WatchLimits = {
+  // Go's client puts all of its watches on one stream. A watch takes about a kilobyte.
+  streamWatchesMax: 20_000,
+  doorWatchesMax: 100_000,
+  // kubeadm gives etcd the same interval.
+  progressMs: 5_000,
+};
+
+export function watchService(door: Door, limits = LIMITS): Service<"Watch"> {
+  const feeds = new Feeds(door);
+  return {
+    Watch: (requests, call) =>
+      new WatchStream(door, feeds, limits, call).run(requests[Symbol.asyncIterator]()),
+  };
+}

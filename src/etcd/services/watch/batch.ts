@@ -1,0 +1,58 @@
+import { failure, KvdError } from "../../../base/errors.ts";
+import { pause } from "../../../client/calls/pause.ts";
+import type { Call, Door } from "../../protocol/service.ts";
+import { type Change, type Cursor, changeBytes } from "./cursor.ts";
+import type { Feed } from "./feed.ts";
+import { LAG_MS, readPage } from "./pages.ts";
+
+/** A batch ends with the revision that passes this size. Many clients take messages of 4 MiB at most. */
+const BATCH_BYTES = 2 ** 20;
+/** A revision is sent whole, so the door has to hold it. Only the delete of many large values gets near this. */
+export const REVISION_BYTES_MAX = 64 * 2 ** 20;
+
+/** Changes of whole revisions. With them, the cursor has all of its changes below `next`. */
+export interface Batch {
+  readonly changes: readonly Change[];
+  readonly next: number;
+}
+
+/** The next changes of a due cursor, up to revision `upTo`. Undefined if the feed no longer has them. */
+export function recentBatch(cursor: Cursor, { recent }: Feed, upTo: number): Batch | undefined {
+  if (cursor.next < recent.oldest) return undefined;
+  const last = Math.min(upTo, cursor.last);
+  const changes: Change[] = [];
+  let bytes = 0;
+  for (const change of recent.between(cursor.interval, cursor.next, last)) {
+    if (bytes >= BATCH_BYTES && change.revision !== changes.at(-1)?.revision)
+      return { changes, next: change.revision };
+    changes.push(change);
+    bytes += changeBytes(change, cursor.scope.previous);
+  }
+  return { changes, next: last + 1 };
+}
+
+/** The same from the node's history, with the caller's rights. Rejects with a KvdError. */
+export async function pastBatch(cursor: Cursor, upTo: number, call: Call, door: Door): Promise<Batch> {
+  const { client, signal } = call;
+  const { scope, next: from } = cursor;
+  const changes: Change[] = [];
+  let bytes = 0;
+  for (let skip = 0; ; ) {
+    const page = await readPage(client, scope, { from, skip, signal });
+    changes.push(...page.changes);
+    if (page.next > from) {
+      const next = Math.min(page.next, upTo + 1);
+      return { changes: changes.filter(({ revision }) => revision < next), next };
+    }
+    for (const change of page.changes) bytes += changeBytes(change, scope.previous);
+    if (bytes > REVISION_BYTES_MAX) throw tooLarge(from);
+    if (page.changes.length === 0) await pause(door.timers, LAG_MS, signal);
+    skip = page.skip;
+  }
+}
+
+/** It counts as a compaction, because a client then reads its keys again and watches from a later revision. */
+function tooLarge(revision: number): KvdError {
+  const message = `the events of revision ${revision} exceed ${REVISION_BYTES_MAX / 2 ** 20} MiB; read the keys again`;
+  return new KvdError({ ...failure("too_large", "not_applied", message), oldest: revision + 1 });
+}

@@ -1,0 +1,21 @@
+import { KvdError } from "../../../base/errors.ts";
+import type { Client } from "../../../client/client.ts";
+import type { ChangesOptions } from "../../../client/options.ts";
+import type { ChangesPage } from "../../../client/replies.ts";
+import { boundsOf } from "../intervals.ts";
+import type { Scope } from "./cursor.ts";
+
+/** The pause after a failed request. The library has retried it for seconds already. */
+export const RETRY_MS = 250;
+/** The pause after an empty page from a node that has not applied the wanted revision yet. */
+export const LAG_MS = 5;
+
+export function readPage(client: Client, scope: Scope, place: ChangesOptions): Promise<ChangesPage> {
+  return client.changes({ ...boundsOf(scope), previous: scope.previous, ...place });
+}
+
+/** Turns a failed request into a value. Any other error is a bug, and is thrown again. */
+export function asKvdError(error: unknown): KvdError {
+  if (error instanceof KvdError) return error;
+  throw error;
+}

@@ -1,0 +1,306 @@
+import { KvdError } from "../../../base/errors.ts";
+import type { Timer } from "../../../base/seams.ts";
+import { pause } from "../../../client/calls/pause.ts";
+import { type EtcdError, etcdError, toEtcdError } from "../../protocol/errors.ts";
+import type {
+  Event,
+  WatchCreateRequest,
+  WatchRequest,
+  WatchResponse,
+} from "../../protocol/messages.generated.ts";
+import type { Sparse } from "../../protocol/schema.ts";
+import type { Call, Door } from "../../protocol/service.ts";
+import { intervalOf } from "../intervals.ts";
+import { keyValueOf } from "../key-value.ts";
+import { pastBatch, recentBatch } from "./batch.ts";
+import { type Change, Cursor, changeBytes } from "./cursor.ts";
+import type { Feeds } from "./feeds.ts";
+import { asKvdError, RETRY_MS, readPage } from "./pages.ts";
+
+/** The id in a response that concerns no single watch. */
+const NO_WATCH = -1;
+/** A watch that asks for fragments gets no response above this size, unless one event is larger. */
+const FRAGMENT_BYTES_MAX = 1.5 * 2 ** 20;
+const FIRST_KEY = Uint8Array.of(0);
+
+export interface WatchLimits {
+  readonly streamWatchesMax: number;
+  readonly doorWatchesMax: number;
+  /** How often a quiet watch with `progress_notify` is told its revision. */
+  readonly progressMs: number;
+}
+
+type Response = Sparse<WatchResponse>;
+type Responses = AsyncGenerator<Response, void, undefined>;
+
+interface Watch
+  extends Pick<WatchCreateRequest, "filters" | "fragment" | "progressNotify" | "startRevision"> {
+  readonly id: number;
+  readonly cursor: Cursor;
+  /** Whether it got no event since the last round of progress notifications. */
+  isQuiet: boolean;
+}
+
+/**
+ * One call of Watch, with all of its watches. It does one thing at a time, and only when the caller has read the response
+ * before. So it holds one request and one batch of events at most.
+ */
+export class WatchStream {
+  readonly #door: Door;
+  readonly #feeds: Feeds;
+  readonly #limits: WatchLimits;
+  readonly #call: Call;
+  readonly #watches = new Map<number, Watch>();
+  /** The watches that may have events to send, in the order of their turns. */
+  readonly #due = new Set<Watch>();
+  /** The request that has arrived, or the error with which the requests have ended. */
+  #arrived: { readonly request: WatchRequest } | { readonly error: unknown } | undefined;
+  #nextId = 0;
+  /** The highest revision in any response. */
+  #revision = 0;
+  #progressTimer: Timer | undefined;
+  #isProgressDue = false;
+  #resume: (() => void) | undefined;
+  readonly #wake = (): void => this.#resume?.();
+
+  constructor(door: Door, feeds: Feeds, limits: WatchLimits, call: Call) {
+    this.#door = door;
+    this.#feeds = feeds;
+    this.#limits = limits;
+    this.#call = call;
+  }
+
+  /** Goes on after the last request, until the call ends. */
+  async *run(requests: AsyncIterator<WatchRequest>): Responses {
+    const { signal } = this.#call;
+    signal.addEventListener("abort", () => this.#close());
+    this.#receive(requests);
+    try {
+      while (!signal.aborted) {
+        const arrived = this.#arrived;
+        if (arrived !== undefined) {
+          if ("error" in arrived) throw arrived.error;
+          this.#receive(requests);
+          yield* this.#answer(arrived.request);
+        }
+        if (this.#isProgressDue) yield* this.#notifyQuiet();
+        const [watch] = this.#due;
+        if (watch !== undefined) yield* this.#serve(watch, Number.POSITIVE_INFINITY);
+        else if (this.#arrived === undefined && !this.#isProgressDue) await this.#sleep();
+      }
+    } finally {
+      this.#close();
+    }
+  }
+
+  #receive(requests: AsyncIterator<WatchRequest>): void {
+    this.#arrived = undefined;
+    requests.next().then(
+      (result) => {
+        if (result.done !== true) this.#arrived = { request: result.value };
+        this.#wake();
+      },
+      (error: unknown) => {
+        this.#arrived = { error };
+        this.#wake();
+      },
+    );
+  }
+
+  async *#answer({ createRequest, cancelRequest, progressRequest }: WatchRequest): Responses {
+    if (createRequest !== undefined) yield* this.#create(createRequest);
+    else if (progressRequest !== undefined) yield* this.#reportProgress();
+    else if (cancelRequest !== undefined) {
+      const watch = this.#watches.get(cancelRequest.watchId);
+      if (watch !== undefined) yield this.#cancel(watch, {});
+    }
+  }
+
+  async *#create(request: WatchCreateRequest): Responses {
+    const { client, signal } = this.#call;
+    const interval = intervalOf(request.key.length === 0 ? { ...request, key: FIRST_KEY } : request);
+    const scope = interval && { ...interval, previous: request.prevKv };
+    // The feed has every right. So an empty page is read with the caller's rights, which also finds sharded keys.
+    const [{ floor, compacted, revision }, trial] = await Promise.all([
+      client.floor({ signal }),
+      scope && readPage(client, scope, { signal }).catch(asKvdError),
+    ]);
+    if (trial instanceof KvdError && trial.failure.retryable) throw trial;
+    if (signal.aborted) return;
+    const header = this.#header(revision);
+    const cancelReason = trial instanceof KvdError ? reasonOf(toEtcdError(trial)) : this.#refusal(request);
+    if (scope === undefined || cancelReason !== undefined) {
+      const reason = scope === undefined ? "mvcc: watcher range is empty" : cancelReason;
+      return yield { header, watchId: NO_WATCH, created: true, canceled: true, cancelReason: reason };
+    }
+    const { filters, fragment, progressNotify, startRevision } = request;
+    const id = request.watchId === 0 ? this.#freeId() : request.watchId;
+    const oldest = Math.max(floor, compacted + 1);
+    if (startRevision !== 0 && startRevision < oldest) {
+      yield { header, watchId: id, created: true };
+      return yield { header, watchId: id, canceled: true, compactRevision: oldest };
+    }
+    const cursor = new Cursor(scope, startRevision || revision + 1, () => this.#markDue(watch));
+    const watch = { id, cursor, filters, fragment, progressNotify, startRevision, isQuiet: true };
+    this.#open(watch, revision);
+    yield { header, watchId: id, created: true };
+  }
+
+  #refusal({ watchId }: WatchCreateRequest): string | undefined {
+    if (watchId !== 0 && this.#watches.has(watchId))
+      return "mvcc: duplicate watch ID provided on the WatchStream";
+    const { streamWatchesMax, doorWatchesMax } = this.#limits;
+    const isFull = this.#watches.size >= streamWatchesMax || this.#feeds.cursorCount >= doorWatchesMax;
+    return isFull ? reasonOf(etcdError("tooManyRequests")) : undefined;
+  }
+
+  #freeId(): number {
+    while (this.#watches.has(this.#nextId)) this.#nextId++;
+    return this.#nextId++;
+  }
+
+  #open(watch: Watch, revision: number): void {
+    this.#watches.set(watch.id, watch);
+    this.#feeds.add(watch.cursor, revision);
+    if (!watch.progressNotify) return;
+    this.#progressTimer ??= this.#door.timers.every(this.#limits.progressMs, () => {
+      this.#isProgressDue = true;
+      this.#wake();
+    });
+  }
+
+  #cancel(watch: Watch, why: Pick<Response, "compactRevision" | "cancelReason">): Response {
+    this.#watches.delete(watch.id);
+    this.#due.delete(watch);
+    this.#feeds.remove(watch.cursor);
+    return { header: this.#header(this.#revision), watchId: watch.id, canceled: true, ...why };
+  }
+
+  #markDue(watch: Watch): void {
+    this.#due.add(watch);
+    this.#wake();
+  }
+
+  /** Sends the watch's next batch of events, if it has any up to revision `limit`. */
+  async *#serve(watch: Watch, limit: number): Responses {
+    const { cursor } = watch;
+    this.#due.delete(watch);
+    if (cursor.failure !== undefined) return yield this.#cancel(watch, cancellationOf(cursor.failure));
+    const feed = this.#feeds.of(cursor);
+    const upTo = Math.min(limit, feed.revision);
+    if (!cursor.isDue(upTo)) return;
+    const batch =
+      recentBatch(cursor, feed, upTo) ??
+      (await pastBatch(cursor, upTo, this.#call, this.#door).catch(asKvdError));
+    if (this.#call.signal.aborted) return;
+    if (batch instanceof KvdError) {
+      if (!batch.failure.retryable) return yield this.#cancel(watch, cancellationOf(batch));
+      this.#due.add(watch);
+      return await pause(this.#door.timers, RETRY_MS, this.#call.signal);
+    }
+    cursor.next = batch.next;
+    if (cursor.next <= cursor.last) this.#due.add(watch);
+    yield* this.#events(watch, batch.changes);
+  }
+
+  *#events(watch: Watch, all: readonly Change[]): Generator<Response, void, undefined> {
+    const { id: watchId, filters, cursor } = watch;
+    const { previous } = cursor.scope;
+    const changes = all.filter(({ kind }) => !filters.includes(kind === "put" ? "NOPUT" : "NODELETE"));
+    const last = changes.at(-1);
+    if (last === undefined) return;
+    watch.isQuiet = false;
+    const header = this.#header(last.revision);
+    let events: Sparse<Event>[] = [];
+    let bytes = 0;
+    for (const change of changes) {
+      bytes += changeBytes(change, previous);
+      if (watch.fragment && bytes > FRAGMENT_BYTES_MAX && events.length > 0) {
+        yield { header, watchId, events, fragment: true };
+        events = [];
+        bytes = changeBytes(change, previous);
+      }
+      events.push(eventOf(change, previous));
+    }
+    yield { header, watchId, events };
+  }
+
+  /**
+   * Sends every event up to the cluster's current revision, and then that revision. A client resumes all of its watches
+   * there, so no later event may come before it.
+   */
+  async *#reportProgress(): Responses {
+    const { client, signal } = this.#call;
+    const target = Math.max((await client.floor({ signal })).revision, this.#revision);
+    await this.#reach(target);
+    for (const watch of [...this.#due]) {
+      const { id, cursor } = watch;
+      while (this.#watches.has(id) && (cursor.failure !== undefined || cursor.isDue(target))) {
+        yield* this.#serve(watch, target);
+        // The cursor may have moved to another feed meanwhile.
+        await this.#reach(target);
+      }
+    }
+    // A watch that starts in the future would be resumed before its start.
+    if ([...this.#watches.values()].some(({ startRevision }) => startRevision > target + 1)) return;
+    if (!signal.aborted) yield { header: this.#header(target), watchId: NO_WATCH };
+  }
+
+  async #reach(revision: number): Promise<void> {
+    this.#feeds.waiters.add(this.#wake);
+    while (!this.#call.signal.aborted && !this.#feeds.reach(revision)) await this.#sleep();
+    this.#feeds.waiters.delete(this.#wake);
+  }
+
+  *#notifyQuiet(): Generator<Response, void, undefined> {
+    this.#isProgressDue = false;
+    for (const watch of this.#watches.values()) {
+      const { cursor, isQuiet } = watch;
+      watch.isQuiet = true;
+      if (!watch.progressNotify || !isQuiet || cursor.failure !== undefined) continue;
+      const { revision } = this.#feeds.of(cursor);
+      if (!cursor.isDue(revision) && cursor.next <= revision + 1)
+        yield { header: this.#header(revision), watchId: watch.id };
+    }
+  }
+
+  #header(revision: number): Response["header"] {
+    this.#revision = Math.max(this.#revision, revision);
+    return this.#call.header(revision);
+  }
+
+  async #sleep(): Promise<void> {
+    if (this.#call.signal.aborted) return;
+    await new Promise<void>((resolve) => {
+      this.#resume = resolve;
+    });
+    this.#resume = undefined;
+  }
+
+  #close(): void {
+    for (const { cursor } of this.#watches.values()) this.#feeds.remove(cursor);
+    this.#watches.clear();
+    this.#due.clear();
+    this.#feeds.waiters.delete(this.#wake);
+    this.#progressTimer?.cancel();
+    this.#wake();
+  }
+}
+
+function eventOf(change: Change, hasPrevious: boolean): Sparse<Event> {
+  const { key, revision, previous } = change;
+  const prevKv = hasPrevious && previous !== undefined ? keyValueOf(key, previous) : undefined;
+  if (change.kind === "put") return { kv: keyValueOf(key, change.record), prevKv };
+  return { type: "DELETE", kv: { key, modRevision: revision }, prevKv };
+}
+
+function cancellationOf(error: KvdError): Pick<Response, "compactRevision" | "cancelReason"> {
+  const { code, oldest, message } = error.failure;
+  if (oldest === undefined) return { cancelReason: reasonOf(toEtcdError(error)) };
+  return { compactRevision: oldest, cancelReason: code === "compacted" ? "" : `kvd: ${message}` };
+}
+
+/** etcd puts Go's text of a gRPC error into `cancel_reason`, and clients match it. */
+function reasonOf({ code, message }: EtcdError): string {
+  return `rpc error: code = ${code} desc = ${message}`;
+}
