@@ -33,6 +33,7 @@ const PROGRAMS = {
     cluster: ["bench/cluster/main.ts", "throughput, latency and cost of a cluster (the default)"],
     compare: ["bench/commands/compare.ts", "two commits or checkouts, side by side"],
     peers: ["bench/commands/peers.ts", "kvd beside etcd and ZooKeeper"],
+    door: ["bench/commands/door.ts", "the etcd door beside etcd, with the same client"],
     stages: ["bench/commands/stages.ts", "the processor time of a put, by stage"],
     idle: ["bench/commands/idle.ts", "the cost of idle nodes, and the time of `kvcli get`"],
     recorder: ["bench/commands/recorder.ts", "puts with the recorder and without it"],

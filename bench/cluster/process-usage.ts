@@ -46,6 +46,11 @@ export function memoryOf(pid: number): { readonly residentMiB: number; readonly 
   return { residentMiB: mib("VmRSS"), anonymousMiB: mib("RssAnon") };
 }
 
+/** The processes that a process's main thread has started. */
+export function childrenOf(pid: number): readonly number[] {
+  return (readFileSync(`/proc/${pid}/task/${pid}/children`, "latin1").match(/\d+/g) ?? []).map(Number);
+}
+
 function statusField(id: number, field: string): string {
   return (
     new RegExp(`^${field}:\\s+(\\S+)`, "m").exec(readFileSync(`/proc/${id}/status`, "latin1"))?.[1] ?? ""

@@ -1,4 +1,4 @@
-// etcd's load generator. systems/generator.ts describes its commands.
+// The load generator of etcd and of kvd's etcd door. systems/generator.ts describes its commands.
 // Windows call the gRPC stubs directly, which is cheaper than clientv3. The probe uses clientv3.
 package main
 
@@ -121,15 +121,17 @@ func window(c command) {
 	fmt.Println("START")
 	start := time.Now()
 	hasBegun.Store(true)
+	watchEvents.Store(0)
 	c.sleep("windowMs")
 	isOver.Store(true)
+	events := watchEvents.Load()
 	seconds := time.Since(start).Seconds()
 	fmt.Println("END")
 	lanes.Wait()
-	printResult(seconds, ops.Load(), errors.Load(), laneMs)
+	printResult(seconds, ops.Load(), errors.Load(), events, laneMs)
 }
 
-func printResult(seconds float64, ops, errors int64, laneMs [][]float64) {
+func printResult(seconds float64, ops, errors, events int64, laneMs [][]float64) {
 	var ms []float64
 	for _, lane := range laneMs {
 		ms = append(ms, lane...)
@@ -141,8 +143,63 @@ func printResult(seconds float64, ops, errors int64, laneMs [][]float64) {
 		}
 		return ms[(len(ms)*permille-1)/1000]
 	}
-	fmt.Printf(`{"secs":%f,"ops":%d,"errors":%d,"p50":%f,"p99":%f,"p999":%f,"max":%f}`+"\n",
-		seconds, ops, errors, at(500), at(990), at(999), at(1000))
+	fmt.Printf(`{"secs":%f,"ops":%d,"errors":%d,"watchEvents":%d,"p50":%f,"p99":%f,"p999":%f,"max":%f}`+"\n",
+		seconds, ops, errors, events, at(500), at(990), at(999), at(1000))
+}
+
+// list reads all keys in pages of one revision, as Kubernetes does.
+func list(c command) {
+	connection := c.dial()
+	defer connection.Close()
+	request := &pb.RangeRequest{Key: []byte("key:"), RangeEnd: []byte("key;"), Limit: int64(c.number("pageKeys"))}
+	start := time.Now()
+	left := c.number("keys")
+	for left > 0 {
+		page := must(pb.NewKVClient(connection).Range(background, request))
+		if page.Count != int64(left) {
+			log.Fatalf("etcd's load generator: a page counts %d keys instead of %d", page.Count, left)
+		}
+		left -= len(page.Kvs)
+		request.Key = append(page.Kvs[len(page.Kvs)-1].Key, 0)
+		if request.Revision == 0 {
+			request.Revision = page.Header.Revision
+		}
+	}
+	fmt.Println(time.Since(start).Seconds() * 1000)
+}
+
+// Set while watches are open.
+var watchConnection *grpc.ClientConn
+var watchEvents atomic.Int64
+
+// watch opens a watch for each of the first keys. They share one stream, as those of clientv3 do.
+func watch(c command) {
+	keys, _ := c.data()
+	watchConnection = c.dial()
+	stream := must(pb.NewWatchClient(watchConnection).Watch(background))
+	count := c.number("watchers")
+	go func() {
+		for _, key := range keys[:count] {
+			create := &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: key}}
+			must(0, stream.Send(&pb.WatchRequest{RequestUnion: create}))
+		}
+	}()
+	for created := 0; created < count; created++ {
+		if response := must(stream.Recv()); response.Canceled {
+			log.Fatal("etcd's load generator: a watch was refused: ", response.CancelReason)
+		}
+	}
+	go func() {
+		for response, err := stream.Recv(); err == nil; response, err = stream.Recv() {
+			watchEvents.Add(int64(len(response.Events)))
+		}
+	}()
+	fmt.Println(count)
+}
+
+func unwatch(command) {
+	watchConnection.Close()
+	fmt.Println("END")
 }
 
 func probe(c command) {
@@ -172,7 +229,7 @@ func probe(c command) {
 func main() {
 	// The generator shares the processors with the servers, so it trades memory for time.
 	debug.SetGCPercent(1000)
-	commands := map[string]func(command){"fill": fill, "window": window, "probe": probe}
+	commands := map[string]func(command){"fill": fill, "window": window, "probe": probe, "list": list, "watch": watch, "unwatch": unwatch}
 	for stdin.Scan() {
 		c := command{must(url.ParseQuery(stdin.Text()))}
 		commands[c.Get("command")](c)

@@ -49,7 +49,7 @@ export interface Timing {
 
 /** A generator's result of one window. Latencies are in ms. */
 export interface LoadResult {
-  /** The changes that watches reported within the window. Only kvd's generator has watches. */
+  /** The changes that watches reported within the window. ZooKeeper's generator has no watches. */
   readonly watchEvents?: number;
   readonly secs: number;
   readonly ops: number;

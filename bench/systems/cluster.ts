@@ -2,6 +2,7 @@ import type { ChildProcess } from "node:child_process";
 import { closeSync, openSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { childrenOf } from "../cluster/process-usage.ts";
 import type { Load } from "../load/load.ts";
 import { Generator } from "./generator.ts";
 import { type CommandLine, endChild, startChild } from "./processes.ts";
@@ -19,6 +20,8 @@ export interface System {
   /** `HOST:PORT` of each server, for clients. */
   readonly endpoints: readonly string[];
   readonly generator: CommandLine;
+  /** Whether the servers have child processes, which count as a part of them. */
+  readonly hasChildren?: boolean;
   /** Rejects while the server neither leads nor follows a leader. */
   isLeader(server: number): Promise<boolean>;
   close?(): void;
@@ -59,7 +62,13 @@ export class Cluster<S extends System = System> {
   }
 
   pids(): readonly number[] {
-    return [...this.#servers.keys()].map((server) => this.pid(server));
+    return [...this.#servers.keys()].flatMap((server) => this.pidsOf(server));
+  }
+
+  /** All processes of a server. */
+  pidsOf(server: number): readonly number[] {
+    const pid = this.pid(server);
+    return this.system.hasChildren ? [pid, ...childrenOf(pid)] : [pid];
   }
 
   startServer(server: number): void {

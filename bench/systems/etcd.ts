@@ -7,7 +7,7 @@ import type { Peer } from "./peer.ts";
 import { type CommandLine, isInstalled, outputOf, scratchDirectory } from "./processes.ts";
 
 const GOPATH = "/usr/share/gocode";
-const GENERATOR = join(CACHE, "etcd-generator");
+export const ETCD_GENERATOR = join(CACHE, "etcd-generator");
 /** etcd keeps all history by default, and a long run would exceed its default quota. */
 const QUOTA_BYTES = 8 * 2 ** 30;
 
@@ -18,7 +18,7 @@ export const ETCD: Peer = {
 
   async prepare() {
     const source = join(REPOSITORY, "bench/load/etcd-generator.go");
-    await outputOf(["go", "build", "-o", GENERATOR, source], {
+    await outputOf(["go", "build", "-o", ETCD_GENERATOR, source], {
       env: { GOPATH, GO111MODULE: "off", GOFLAGS: "" },
     });
     return /[\d.]+/.exec(await outputOf(["etcd", "--version"]))?.[0] ?? "";
@@ -46,17 +46,17 @@ export const ETCD: Peer = {
           "--log-level=error",
         ],
       ),
-      generator: [GENERATOR],
-      isLeader: async (server) => {
-        const request = { method: "POST", body: "{}", signal: AbortSignal.timeout(2000) };
-        const response = await fetch(`http://${endpoints[server]}/v3/maintenance/status`, request);
-        const { leader, header } = (await response.json()) as {
-          leader?: string;
-          header: { member_id: string };
-        };
-        if (leader === undefined) throw new Error("the member knows no leader");
-        return leader === header.member_id;
-      },
+      generator: [ETCD_GENERATOR],
+      isLeader: (server) => isEtcdLeader(endpoints[server] as string),
     });
   },
 };
+
+/** Asks etcd's JSON gateway. Rejects while the member knows no leader. */
+export async function isEtcdLeader(endpoint: string): Promise<boolean> {
+  const request = { method: "POST", body: "{}", signal: AbortSignal.timeout(2000) };
+  const response = await fetch(`http://${endpoint}/v3/maintenance/status`, request);
+  const { leader, header } = (await response.json()) as { leader?: string; header: { member_id: string } };
+  if (leader === undefined) throw new Error("the member knows no leader");
+  return leader === header.member_id;
+}

@@ -15,7 +15,10 @@ const ANSWER_MS_MAX = 120_000;
  *   reading the line `mark`.
  *
  * kvd's generator also ends a closed loop's window at `mark`, and a fill after `limitMs`. The peers'
- * generators run only closed loops of puts or gets over uniform keys.
+ * generators run only closed loops of puts or gets over uniform keys. The generator of etcd has three more commands:
+ *
+ * - `list` reads all keys in pages, and prints the time in ms.
+ * - `watch` opens the watches of a load, and prints their number. `unwatch` closes them, and prints END.
  */
 export class Generator {
   readonly #child: ChildProcess;
@@ -32,7 +35,10 @@ export class Generator {
     return this.#child.pid as number;
   }
 
-  send(command: "fill" | "window" | "probe", fields: Readonly<Record<string, string | number>>): void {
+  send(
+    command: "fill" | "window" | "probe" | "list" | "watch" | "unwatch",
+    fields: Readonly<Record<string, string | number>>,
+  ): void {
     const query = new URLSearchParams({ command });
     for (const [name, value] of Object.entries(fields)) query.set(name, String(value));
     this.#child.stdin?.write(`${query}\n`);

@@ -39,6 +39,11 @@ export interface Kvd extends System {
 
 /** Starts real nodes with default settings. They are children of this process, like the peers' servers. */
 export async function startKvd(options: KvdOptions = {}): Promise<Cluster<Kvd>> {
+  return Cluster.start(await prepareKvd(options));
+}
+
+/** Makes the nodes' directories, and starts nothing. */
+export async function prepareKvd(options: KvdOptions): Promise<Kvd> {
   const { name = "kvd", checkout = REPOSITORY, nodes = 3, isEncrypted = true, nodeFlags = [] } = options;
   const urlOf = (path: string): string => pathToFileURL(join(checkout, path)).href;
   const { DevCluster }: typeof import("../../src/dev/cluster.ts") = await import(
@@ -52,7 +57,7 @@ export async function startKvd(options: KvdOptions = {}): Promise<Cluster<Kvd>> 
   const access = { endpoints: addresses, ...(keyFile !== undefined && { keyFile }) };
   const client = await openClient(access);
   const node = (...args: string[]): CommandLine => [process.execPath, ...nodeFlags, ...args];
-  return Cluster.start<Kvd>({
+  return {
     name,
     directory,
     addresses,
@@ -82,5 +87,5 @@ export async function startKvd(options: KvdOptions = {}): Promise<Cluster<Kvd>> 
       return status.role === "leader" && status.serving;
     },
     close: () => client.close(),
-  });
+  };
 }
