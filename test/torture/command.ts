@@ -5,15 +5,16 @@ import type { TortureSummary } from "./torture.ts";
 import { Torture } from "./torture.ts";
 
 const USAGE = `npm run check -- torture [--rounds N] [--seed S] [-n 3|5] [--clients C] [--store-clients S] [--keep]
-                         [--shards] [--history FILE]
+                         [--door-clients D] [--shards] [--history FILE]
 
 Kills and pauses nodes of a real cluster under load, round after round, and checks every answer that the
 clients got: no acknowledged write lost, no read older than an acknowledged write, nothing executed twice,
 service back each time a majority is up. C clients have keys of their own; S ask for every operation there
-is, on keys that they share. The seed decides keys, requests and kills; timing is real.
+is, on keys that they share; D use the etcd doors. The seed decides keys, requests and kills; timing is real.
 
 --shards moves the keys between groups every four seconds, and aims at the leaders of those groups, too.
---history writes the requests of the C clients as lines of JSON, for another checker.`;
+It runs without the doors, which refuse sharded keys.
+--history writes the requests of the C and D clients as lines of JSON, for another checker.`;
 
 function printSummary(summary: TortureSummary, seed: number): void {
   const { rounds, acknowledgedWrites, unknownWrites, reads, keys, store, groups, serviceBackMs } = summary;
@@ -28,6 +29,12 @@ function printSummary(summary: TortureSummary, seed: number): void {
     `${groups} groups of shared keys: ${store.changes} changes, ${store.refusals} refused by their conditions, ` +
       `${store.unknown} unknown; ${store.reads} reads, ${store.sequentialReads} sequential ones`,
   );
+  const { answers, events, progress, resumed } = summary.doors;
+  if (answers > 0)
+    console.log(
+      `through the etcd doors: ${answers} answers; ${events} events and ${progress} progress reports ` +
+        `watched, over ${resumed} broken streams`,
+    );
 }
 
 const options = {
@@ -36,6 +43,7 @@ const options = {
   nodes: { ...numeric(3, "3 or 5", (nodes) => nodes === 3 || nodes === 5), short: "n" },
   clients: whole(16),
   "store-clients": whole(9),
+  "door-clients": whole(6, 0),
   keep: FLAG,
   shards: FLAG,
   history: TEXT,
@@ -51,18 +59,22 @@ await runCheck({ usage: USAGE, options }, (settings) => {
     shards: isSharded,
     history,
   } = settings;
-  return onScratchCluster({ name: "torture", nodes, keep }, async (cluster, directory) => {
-    console.log(`seed ${seed}, ${nodes} nodes in ${directory}, ${clients} clients`);
-    const random = new SeededRandom(seed);
-    const plan = { rounds, clients, storeClients, thinkMsMax: 40, isSharded };
-    const run = new Torture(cluster, plan, { random, report: (line) => console.log(line) });
-    const summary = await run.run();
-    printSummary(summary, seed);
-    if (isSharded) console.log(`${summary.moves} moves of shards`);
-    if (history !== undefined) writeFileSync(history, `${run.lines.join("\n")}\n`);
-    const { violation } = summary;
-    if (violation === undefined) return [];
-    for (const line of run.linesOf(violation)) console.log(line);
-    return [`${violation.key}: ${violation.message} (seed ${seed})`];
-  });
+  const doorClients = isSharded ? 0 : settings["door-clients"];
+  return onScratchCluster(
+    { name: "torture", nodes, keep, hasDoors: doorClients > 0 },
+    async (cluster, directory) => {
+      console.log(`seed ${seed}, ${nodes} nodes in ${directory}, ${clients} clients`);
+      const random = new SeededRandom(seed);
+      const plan = { rounds, clients, storeClients, doorClients, thinkMsMax: 40, isSharded };
+      const run = new Torture(cluster, plan, { random, report: (line) => console.log(line) });
+      const summary = await run.run();
+      printSummary(summary, seed);
+      if (isSharded) console.log(`${summary.moves} moves of shards`);
+      if (history !== undefined) writeFileSync(history, `${run.lines.join("\n")}\n`);
+      const { violation } = summary;
+      if (violation === undefined) return [];
+      for (const line of run.linesOf(violation)) console.log(line);
+      return [`${violation.key}: ${violation.message} (seed ${seed})`];
+    },
+  );
 });

@@ -16,6 +16,7 @@ import { decodeTagged } from "../../src/lab/workload/stored-value.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import type { NodeStatus } from "../../src/wire/status-messages.ts";
 import { faultOfCheck } from "../endurance/replicas.ts";
+import { type DoorCounts, DoorWatcher, doorCounts } from "./door-watcher.ts";
 import { unexplainedKeys } from "./exported-history.ts";
 import { NodeCaller } from "./node-caller.ts";
 import { ReplicaAgreement } from "./replica-agreement.ts";
@@ -41,6 +42,8 @@ export interface TortureOptions {
   readonly clients: number;
   /** Clients that use every kind of operation, on keys that they share. */
   readonly storeClients: number;
+  /** Clients with keys of their own that use the etcd doors. With them, each door also has a watcher. */
+  readonly doorClients?: number;
   readonly thinkMsMax: number;
   /** Whether the keys are sharded, and move between groups all the time. */
   readonly isSharded?: boolean;
@@ -56,6 +59,7 @@ export interface TortureSummary {
   /** Groups of shared keys whose every answer was explained. */
   readonly groups: number;
   readonly moves: number;
+  readonly doors: DoorCounts;
   /** Ms from the moment when a majority was up to the first write that began later and was acknowledged. */
   readonly serviceBackMs: readonly number[];
   readonly violation: Violation | undefined;
@@ -69,6 +73,7 @@ export class Torture {
   readonly history: History;
   #store: StoreWorkload | undefined;
   #moves: ShardMoves | undefined;
+  #doorWatchers: readonly DoorWatcher[] = [];
   readonly #cluster: DevCluster;
   readonly #names: readonly string[];
   readonly #options: TortureOptions;
@@ -95,9 +100,10 @@ export class Torture {
 
   async run(): Promise<TortureSummary> {
     const endpoints = this.#cluster.addresses();
-    const { clients, storeClients, thinkMsMax, isSharded = false } = this.#options;
+    const { clients, storeClients, thinkMsMax, doorClients = 0, isSharded = false } = this.#options;
+    const urls = doorClients > 0 ? this.#cluster.doorUrls() : [];
     const workload = await Workload.open(
-      { endpoints, clients, thinkMsMax },
+      { endpoints, clients, doors: { urls, clients: doorClients }, thinkMsMax },
       this.history,
       this.#random.fork(),
     );
@@ -108,6 +114,7 @@ export class Torture {
     this.#store = store;
     const observer = await openClient({ endpoints });
     if (isSharded) this.#moves = new ShardMoves(observer, this.#random.fork());
+    this.#doorWatchers = urls.map((_, first) => new DoorWatcher(urls, first, this.history));
     this.#isWatching = true;
     const watching = this.#watchReplicas(observer);
     const stop = async (): Promise<void> =>
@@ -123,7 +130,7 @@ export class Torture {
     } finally {
       await stop();
       this.#isWatching = false;
-      await watching;
+      await Promise.all([watching, ...this.#doorWatchers.map((watcher) => watcher.stop())]);
       workload.close();
       store.close();
       observer.close();
@@ -295,6 +302,7 @@ export class Torture {
         message: "its exported history is not linearizable",
       }))[0] ??
       asViolation(await store.finalCheck()) ??
+      (await Promise.all(this.#doorWatchers.map((watcher) => watcher.finalCheck()))).find(Boolean) ??
       (await this.#compareReplicas(observer))
     );
   }
@@ -363,6 +371,7 @@ export class Torture {
       store,
       groups,
       moves: this.#moves?.count ?? 0,
+      doors: doorCounts(this.history, this.#doorWatchers),
       serviceBackMs: this.#serviceBackMs,
       violation,
     };

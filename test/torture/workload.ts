@@ -1,15 +1,19 @@
 import type { Address } from "../../src/base/seams.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
+import { GrpcClient } from "../../src/etcd/protocol/grpc-client.ts";
 import type { History } from "../../src/lab/oracles/history/history.ts";
 import { KeyRing } from "../../src/lab/workload/key-ring.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { DoorWorker } from "./door-worker.ts";
 import { NodeCaller } from "./node-caller.ts";
 import { Worker } from "./worker.ts";
 
 export interface WorkloadOptions {
   readonly endpoints: readonly Address[];
   readonly clients: number;
+  /** The URLs of the etcd doors, and the number of further clients that use them. */
+  readonly doors?: { readonly urls: readonly string[]; readonly clients: number };
   /** Each client waits up to this long between two requests. */
   readonly thinkMsMax: number;
 }
@@ -18,10 +22,17 @@ export interface WorkloadOptions {
 export class Workload {
   readonly keys: KeyRing;
   readonly #workers: readonly Worker[];
+  readonly #doorWorkers: readonly DoorWorker[];
   readonly #closeable: readonly { close(): void }[];
   #running: Promise<unknown> = Promise.resolve();
 
-  private constructor(keys: KeyRing, workers: readonly Worker[], closeable: readonly { close(): void }[]) {
+  private constructor(
+    keys: KeyRing,
+    workers: readonly Worker[],
+    doorWorkers: readonly DoorWorker[],
+    closeable: readonly { close(): void }[],
+  ) {
+    this.#doorWorkers = doorWorkers;
     this.keys = keys;
     this.#workers = workers;
     this.#closeable = closeable;
@@ -30,23 +41,28 @@ export class Workload {
   static async open(options: WorkloadOptions, history: History, random: SeededRandom): Promise<Workload> {
     const { endpoints, thinkMsMax } = options;
     const names = Array.from({ length: options.clients }, (_, index) => `c${index + 1}`);
-    const keys = new KeyRing(names);
+    const doorNames = Array.from({ length: options.doors?.clients ?? 0 }, (_, index) => `d${index + 1}`);
+    const keys = new KeyRing([...names, ...doorNames]);
     const clients = await Promise.all(names.map(() => openClient({ endpoints })));
     const callers = await Promise.all(endpoints.map((endpoint) => NodeCaller.open(endpoint)));
     const workers = names.map((name, index) => {
       const client = clients[index] as Client;
       return new Worker({ name, client, callers, history, keys, random: random.fork(), thinkMsMax });
     });
-    return new Workload(keys, workers, [...clients, ...callers]);
+    const doors = (options.doors?.urls ?? []).map((url) => new GrpcClient(url));
+    const doorWorkers = doorNames.map(
+      (name) => new DoorWorker({ name, doors, history, keys, random: random.fork(), thinkMsMax }),
+    );
+    return new Workload(keys, workers, doorWorkers, [...clients, ...callers, ...doors]);
   }
 
   start(): void {
-    this.#running = Promise.all(this.#workers.map((worker) => worker.run()));
+    this.#running = Promise.all([...this.#workers, ...this.#doorWorkers].map((worker) => worker.run()));
   }
 
   /** Resolves once every client has its last answer. Rejects when one of them failed in an unexpected way. */
   async stop(): Promise<void> {
-    for (const worker of this.#workers) worker.stop();
+    for (const worker of [...this.#workers, ...this.#doorWorkers]) worker.stop();
     await this.#running;
   }
 
