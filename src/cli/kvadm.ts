@@ -9,6 +9,7 @@ import { devCommand } from "./kvadm/verbs/dev.ts";
 import { failoverCommand } from "./kvadm/verbs/failover.ts";
 import { groupCommand } from "./kvadm/verbs/group.ts";
 import { doctorCommand, healthCommand, isHealthyCommand, isReadyCommand } from "./kvadm/verbs/health.ts";
+import { importEtcdCommand } from "./kvadm/verbs/import-etcd.ts";
 import { inspectCommand } from "./kvadm/verbs/inspect.ts";
 import { keyCommand } from "./kvadm/verbs/key.ts";
 import { logCommand } from "./kvadm/verbs/log.ts";
@@ -46,6 +47,7 @@ const TASKS = {
     configCommand,
     shardCommand,
     groupCommand,
+    importEtcdCommand,
   ],
   "Control access": [keyCommand, certCommand, contextCommand],
   "Back it up and free space": [snapshotCommand, compactCommand],

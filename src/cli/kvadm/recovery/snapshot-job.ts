@@ -11,7 +11,7 @@ import { ProgramError } from "../../shared/program/program-error.ts";
 import { EndSignals } from "../../shared/program/signals.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 
-/** Long work on snapshots, which shows its progress and can be interrupted. */
+/** Long work, which shows its progress and can be interrupted. */
 export interface Job {
   readonly signal: AbortSignal;
   /** `fraction` is the progress of the current stage, 0 to 1, if it is known. */
@@ -27,12 +27,8 @@ export interface SnapshotStream {
   readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 }
 
-/** Runs a job. After a signal it rejects with `interrupted; nothing was saved`, or `written`. */
-export async function runJob<T>(
-  run: Run,
-  verb: "saved" | "written",
-  work: (job: Job) => Promise<T>,
-): Promise<T> {
+/** Runs a job. After a signal it rejects with `interrupted` and the `consequence`. */
+export async function runJob<T>(run: Run, consequence: string, work: (job: Job) => Promise<T>): Promise<T> {
   const interruption = new EndSignals();
   const progress = new ProgressLine(run.terminal, () => performance.now());
   const onProgress: Job["onProgress"] = (fraction, what) => {
@@ -43,7 +39,7 @@ export async function runJob<T>(
   } catch (error) {
     const exitCode = interruption.status;
     if (exitCode === undefined) throw error;
-    throw new ProgramError(`interrupted; nothing was ${verb}`, {
+    throw new ProgramError(`interrupted; ${consequence}`, {
       exitCode,
       code: "interrupted",
       cause: error,

@@ -67,7 +67,9 @@ async function recover(run: Run): Promise<Result | ExitCode> {
     }
     refuseMajority(plan);
     refuseUnasked(run, file);
-    const { recovery, manifest } = await runJob(run, "written", (job) => writeBestPath(run, plan, file, job));
+    const { recovery, manifest } = await runJob(run, "nothing was written", (job) =>
+      writeBestPath(run, plan, file, job),
+    );
     return resultOf(recovery, { file, manifest });
   } catch (error) {
     throw contradictionOf(error, survivors);
@@ -85,7 +87,7 @@ function recoverSharded(
   const out = run.args.optionalPath("out");
   const file = run.args.flag("dry-run") ? undefined : out;
   if (file !== undefined) refuseUnasked(run, file);
-  return runJob(run, "written", (job) =>
+  return runJob(run, "nothing was written", (job) =>
     withScratch(out, async (scratch) => {
       const groups = await recoverGroups(run, { plan, replicas, scratch }, job);
       if (file === undefined) printResult(run, resultOf(groups.home, undefined, groups));

@@ -51,7 +51,7 @@ async function save(run: Run): Promise<Result> {
   if (file === "-" && run.terminal.isOutputTty) {
     throw usageError("cannot write a snapshot to a terminal: name a file, or redirect standard output");
   }
-  const saving = runJob(run, "saved", (job) =>
+  const saving = runJob(run, "nothing was saved", (job) =>
     withClient(run, (client) => saveTo(file, { run, client, job, maxAgeMs })),
   );
   return resultOf(file, await saving.catch((error: unknown) => Promise.reject(snapshotProblem(error, file))));

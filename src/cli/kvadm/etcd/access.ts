@@ -1,0 +1,76 @@
+import { X509Certificate } from "node:crypto";
+import { createSecureContext } from "node:tls";
+import { HAND_WRITTEN_BYTES_MAX, readText } from "../../shared/files/text-file.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { ProgramError, usageError } from "../../shared/program/program-error.ts";
+
+const ETCD_PORT = 2379;
+const ENDPOINT = /^(?:(https?):\/\/)?([\w.-]+|\[[\da-f:.]+\])(?::(\d+))?\/?$/i;
+const PEM_FILE = { name: "a certificate or key", bytesMax: 4 * HAND_WRITTEN_BYTES_MAX };
+
+/** How to reach an etcd cluster. */
+export interface EtcdAccess {
+  /** At least one. */
+  readonly urls: readonly string[];
+  /** PEM texts. */
+  readonly tls: { readonly ca?: string; readonly cert?: string; readonly key?: string };
+  readonly user: { readonly name: string; readonly password: string } | undefined;
+}
+
+/** Reads the options and variables that etcdctl has for the same purpose. Throws a usage error. */
+export async function etcdAccessOf(run: Run): Promise<EtcdAccess> {
+  const tls = await tlsOf(run);
+  const scheme = Object.keys(tls).length === 0 ? "http" : "https";
+  const endpoints = run.args.text("etcd").split(",");
+  return { urls: endpoints.map((endpoint) => urlOf(endpoint.trim(), scheme)), tls, user: userOf(run) };
+}
+
+function settingOf({ args, terminal }: Run, name: string): string | undefined {
+  return (args.optionalText(name) ?? terminal.environment[`ETCDCTL_${name.toUpperCase()}`]) || undefined;
+}
+
+function urlOf(endpoint: string, defaultScheme: string): string {
+  const [, scheme = defaultScheme, host, port = ETCD_PORT] = ENDPOINT.exec(endpoint) ?? [];
+  const url = `${scheme}://${host}:${port}`;
+  if (host !== undefined && URL.canParse(url)) return url;
+  throw usageError(`'${endpoint}' is not an endpoint of etcd; write HOST:PORT or https://HOST:PORT`);
+}
+
+async function tlsOf(run: Run): Promise<EtcdAccess["tls"]> {
+  const [ca, cert, key] = await Promise.all(
+    ["cacert", "cert", "key"].map((name) => {
+      const path = settingOf(run, name);
+      return path === undefined ? undefined : readText(path, PEM_FILE);
+    }),
+  );
+  if ((cert === undefined) !== (key === undefined))
+    throw usageError(
+      "a client certificate for etcd needs both --cert and --key; kvd's own key is --key-file",
+    );
+  if (ca !== undefined) demand(() => new X509Certificate(ca), "--cacert is not a certificate in PEM form");
+  const authority = ca === undefined ? {} : { ca };
+  if (cert === undefined || key === undefined) return authority;
+  const problem = "--cert and --key are not a certificate and its unencrypted key in PEM form";
+  demand(() => createSecureContext({ cert, key }), problem);
+  return { ...authority, cert, key };
+}
+
+function demand(parse: () => unknown, problem: string): void {
+  try {
+    parse();
+  } catch (cause) {
+    throw new ProgramError(problem, { exitCode: EXIT_CODES.usage, code: "usage", cause });
+  }
+}
+
+function userOf(run: Run): EtcdAccess["user"] {
+  const [user, password] = [settingOf(run, "user"), settingOf(run, "password")];
+  if (user === undefined && password === undefined) return undefined;
+  if (user === undefined) throw usageError("a password for etcd needs --user NAME");
+  if (password !== undefined) return { name: user, password };
+  const colon = user.indexOf(":");
+  if (colon === -1)
+    throw usageError(`etcd's user '${user}' needs a password: set ETCDCTL_PASSWORD or --password`);
+  return { name: user.slice(0, colon), password: user.slice(colon + 1) };
+}
