@@ -1,0 +1,103 @@
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { HostNetwork, IS_ROOT, noHostNetworkReason } from "../hosts/host-network.ts";
+import {
+  CannotRunError,
+  type Faults,
+  FLAG,
+  inScratchDirectory,
+  runCheck,
+  TEXTS,
+  UsageError,
+} from "../long-check.ts";
+import { checkEtcd3gw, ETCD3GW_TESTS, PYTHON } from "./etcd3gw.ts";
+import { checkEtcdctl } from "./etcdctl.ts";
+import { checkKubernetes } from "./kubernetes.ts";
+import { checkMovedKubernetes } from "./moved-kubernetes.ts";
+import { checkPatroni, POSTGRES_BIN } from "./patroni.ts";
+import { Site } from "./site.ts";
+import { checkTraefik } from "./traefik.ts";
+
+const USAGE = `npm run check -- etcd-programs [--only NAME]... [--keep]
+
+Runs programs that were written for etcd against kvd, in network namespaces. A part whose programs are not on
+the PATH is skipped. --keep leaves the directories and logs of the parts that pass, too.
+
+  NAME        needs
+  etcdctl     etcd-client (Debian)
+  etcd3gw     python3-etcd3gw, python3-oslotest (Debian)
+  traefik     traefik (conda-forge)
+  patroni     patroni, postgresql, python3-etcd (Debian); root
+  kubernetes  kubernetes-server, kubernetes-client (conda-forge)
+  move        the same, and etcd-server (Debian)`;
+
+const PART_MINUTES_MAX = 30;
+
+interface Part {
+  readonly name: string;
+  readonly check: (site: Site) => Promise<void>;
+  /** Each entry is the name of something that this machine lacks, or false. */
+  readonly lacks: () => readonly (string | false)[];
+}
+
+const absent = (...programs: string[]) =>
+  programs.filter((program) => spawnSync("sh", ["-c", 'command -v "$0"', program]).status !== 0);
+
+const PARTS: readonly Part[] = [
+  { name: "etcdctl", check: checkEtcdctl, lacks: () => absent("etcdctl") },
+  {
+    name: "etcd3gw",
+    check: checkEtcd3gw,
+    lacks: () => [spawnSync(PYTHON, ["-c", `import ${ETCD3GW_TESTS}`]).status !== 0 && ETCD3GW_TESTS],
+  },
+  { name: "traefik", check: checkTraefik, lacks: () => absent("traefik") },
+  {
+    name: "patroni",
+    check: checkPatroni,
+    lacks: () => [...absent("patroni", join(POSTGRES_BIN, "postgres")), !IS_ROOT && "root"],
+  },
+  {
+    name: "kubernetes",
+    check: checkKubernetes,
+    lacks: () => absent("kube-apiserver", "kube-controller-manager", "kubectl"),
+  },
+  { name: "move", check: checkMovedKubernetes, lacks: () => absent("kube-apiserver", "kubectl", "etcd") },
+];
+
+async function runPart({ name, check }: Part, directory: string): Promise<Faults> {
+  const network = await HostNetwork.open();
+  const late = sleep(PART_MINUTES_MAX * 60_000, [`${name}: not finished after ${PART_MINUTES_MAX} minutes`]);
+  try {
+    return await Promise.race([check(new Site(network, directory)).then(() => []), late]);
+  } catch (error) {
+    return [`${name}: ${error instanceof Error ? error.message : String(error)}`];
+  } finally {
+    await network.close();
+  }
+}
+
+await runCheck({ usage: USAGE, options: { only: TEXTS, keep: FLAG } }, async ({ only, keep }) => {
+  const unknown = only.find((name) => !PARTS.some((part) => part.name === name));
+  if (unknown !== undefined) throw new UsageError(`no part is named "${unknown}"`);
+  const reason = noHostNetworkReason() || (absent("curl").length > 0 && "this check needs curl");
+  if (reason !== false) throw new CannotRunError(reason);
+  const results: Faults[] = [];
+  for (const part of PARTS.filter(({ name }) => only.length === 0 || only.includes(name))) {
+    const lacking = part.lacks().filter((name) => name !== false);
+    if (lacking.length > 0) {
+      console.log(`${part.name}: SKIPPED, it needs ${lacking.join(", ")}`);
+      continue;
+    }
+    console.log(`${part.name}:`);
+    const faults = await inScratchDirectory({ name: part.name, keep }, (directory) =>
+      runPart(part, directory),
+    );
+    console.log(`${part.name}: ${faults.length === 0 ? "passed" : "FAILED"}`);
+    results.push(faults);
+  }
+  if (results.length === 0) throw new CannotRunError("every part was skipped");
+  return results.flat();
+});
+// Watchers and writers still try to reach their servers.
+process.exit();
