@@ -1,10 +1,10 @@
-import { randomBytes } from "node:crypto";
 import { equalBytes } from "../../../base/bytes.ts";
 import { hasCode } from "../../../base/errors.ts";
 import { TTL_MS_MAX, TXN_BYTES_MAX, VALUE_BYTES_MAX } from "../../../base/limits.ts";
 import type { TxnDo } from "../../../client/arguments/txn.ts";
 import type { Client } from "../../../client/client.ts";
 import type { KeyValue } from "../../../etcd/protocol/messages.generated.ts";
+import { randomLeaseId } from "../../../etcd/services/key-value.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { ProgramError } from "../../shared/program/program-error.ts";
 import { showKey } from "../../shared/syntax/key-text.ts";
@@ -118,7 +118,7 @@ export class ImportTarget {
 
   async #grant(etcdLease: bigint): Promise<void> {
     const timeLeftMs = await this.#timeLeftMs(etcdLease);
-    const leaseId = 2 ** 52 + Number(randomBytes(8).readBigUInt64BE() >> 12n);
+    const leaseId = randomLeaseId();
     if (timeLeftMs !== undefined)
       await this.#client.grantLease({ leaseId, ttlMs: Math.min(timeLeftMs, TTL_MS_MAX) });
     this.#leases.set(etcdLease, timeLeftMs === undefined ? undefined : leaseId);
