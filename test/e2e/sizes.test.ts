@@ -53,6 +53,20 @@ t.test(
         "the longest key",
       );
 
+      const [key, value] = [`size/${VALUE_BYTES_MAX}`, pattern(VALUE_BYTES_MAX)];
+      const { revision } = await client.advanceRevision(2 ** 40);
+      await client.txn({ if: [{ key, value }], do: [{ put: key, value }] }, { timeoutMs: 60_000 });
+      for await (const event of client.watch({ key, from: revision, previous: true })) {
+        const shown = event.kind === "put" && [
+          event.revision,
+          event.record.value.length,
+          event.previous?.value.length,
+        ];
+        t.same(shown, [2 ** 40 + 1, VALUE_BYTES_MAX, VALUE_BYTES_MAX], "a watch shows two of the largest");
+        break;
+      }
+      await client.raiseFloor(revision);
+
       for (const { id } of cluster.list()) await cluster.kill(id);
       for (const { id } of cluster.list()) cluster.start(id);
       await cluster.waitForLeader();
@@ -61,6 +75,7 @@ t.test(
         Buffer.from(record?.value ?? []).equals(pattern(VALUE_BYTES_MAX)),
         "the largest value after a restart",
       );
+      t.match(await client.floor(), { floor: 2 ** 40, revision: 2 ** 40 + 1 }, "the floor after a restart");
     });
   },
 );

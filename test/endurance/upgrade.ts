@@ -1,5 +1,6 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
+import { VALUE_BYTES_MAX } from "../../src/base/limits.ts";
 import type { Client } from "../../src/client/client.ts";
 import { type KvdError, openClient, parseRequestId } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
@@ -118,6 +119,29 @@ async function sharedIdFaults(clients: readonly Client[]): Promise<readonly stri
   return faults;
 }
 
+const LARGE = { key: `${SHARDED}a/large`, value: randomBytes(VALUE_BYTES_MAX) };
+
+/** What is new in 0.3.0 must be refused while a member is older, and must work afterwards. */
+async function newFormFaults(client: Client, isUpgraded: boolean): Promise<readonly string[]> {
+  const range = { prefix: "home/" };
+  const forms: Readonly<Record<string, () => Promise<unknown>>> = {
+    "a large value": () => client.put(LARGE.key, LARGE.value),
+    "a range compare": () => client.txn({ if: [{ range, exists: true }] }),
+    "a nested range": () => client.txn({ do: [{ txn: { do: [{ range }] } }] }),
+    "an advance": () => client.advanceRevision(100_000),
+    "a floor": () => client.raiseFloor(1),
+  };
+  const faults: string[] = [];
+  for (const [name, form] of Object.entries(forms)) {
+    const answer = await form().then(
+      () => "done",
+      (error: KvdError) => `${error.failure.code}: ${error.message}`,
+    );
+    if (!(isUpgraded ? /^done/ : /^(bad_request|too_large)/).test(answer)) faults.push(`${name}: ${answer}`);
+  }
+  return faults;
+}
+
 /**
  * Upgrades an encrypted, sharded cluster from the build in `from` to this one, a node at a time, while clients of both
  * versions repeat their writes. Returns the faults.
@@ -169,8 +193,11 @@ export async function upgradeFrom(from: string, dir: string, rate: number): Prom
     for (const [index, { id }] of cluster.list().entries()) {
       await stage(`${id} upgraded`, () => cluster.restart(id));
       if (index === 0) await stage("shards moved between versions", () => spread(3));
+      faults.push(...(await newFormFaults(admin, index === cluster.list().length - 1)));
     }
     await stage("shards moved", () => spread(2));
+    if (!LARGE.value.equals((await app.get(LARGE.key)).record?.value ?? Buffer.of()))
+      faults.push("the old client did not read the large value");
     stop.abort();
     await running;
     for (const { key, count } of counters) {
