@@ -6,6 +6,9 @@ export interface KeyAccess extends KeyInterval {
   readonly access: "read" | "write";
 }
 
+/** The right to access these keys, to use leases, to write every key, or the rights of an admin. */
+export type Access = readonly KeyAccess[] | "leases" | "all-keys" | "admin";
+
 /** The access to one key. */
 export function keyAccess(access: KeyAccess["access"], key: Uint8Array): KeyAccess {
   // The smallest key above it: nothing lies between.

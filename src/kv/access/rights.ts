@@ -1,8 +1,7 @@
 import { EMPTY_BYTES, prefixEnd } from "../../base/bytes.ts";
 import { declarationOf, fenceOf, type Operation } from "../command.ts";
 import { shownKey } from "../key-text.ts";
-import type { Access } from "../operations/operation.ts";
-import { isWithin, type KeyAccess, keyAccess } from "./key-access.ts";
+import { type Access, isWithin, type KeyAccess, keyAccess } from "./key-access.ts";
 import type { Role } from "./principal.ts";
 
 const ADVICE = "ask an admin for a key that allows it (kvadm key create)";

@@ -1,5 +1,5 @@
 import type { Failure } from "../../base/errors.ts";
-import type { KeyAccess } from "../access/key-access.ts";
+import type { Access } from "../access/key-access.ts";
 import type { Fields, StoredFields, ValuesOf } from "../arguments/fields.ts";
 import type { Draft } from "../draft.ts";
 
@@ -13,8 +13,6 @@ export type OutcomeOf<Answer> =
     }
   | { readonly kind: "failure"; readonly failure: Failure };
 
-export type Access = readonly KeyAccess[] | "leases" | "all-keys" | "admin";
-
 /** Everything that kvd knows about an operation. Clients send `Asked` and get `Answer`. */
 export interface Declaration<Asked, Answer> extends Traits<Asked> {
   readonly kind: string;
@@ -27,7 +25,7 @@ export interface Declaration<Asked, Answer> extends Traits<Asked> {
   readonly options: Fields;
   /** The answer's fields besides the revision. They are numbered within ResultReply, and stored in this order. */
   readonly result: StoredFields;
-  /** The rights that it needs: access to these keys, to leases, to write every key, or those of an admin. */
+  /** The rights that it needs. */
   access(operation: Asked): Access;
   /** Executes the operation on the draft. A failure has changed nothing. */
   apply(operation: Asked, draft: Draft): OutcomeOf<Answer>;

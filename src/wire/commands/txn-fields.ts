@@ -195,6 +195,7 @@ function times<Item>(count: number | null | undefined, read: () => Item): readon
   return items;
 }
 
+/** The answer of a step as it is sent. */
 export function answerBody(answer: StepAnswer): kvd.StepAnswer.$Properties {
   const kind = wordNumber(ANSWERS, answer.kind);
   switch (answer.kind) {
@@ -219,6 +220,7 @@ export function answerBody(answer: StepAnswer): kvd.StepAnswer.$Properties {
   }
 }
 
+/** Reads what `answerBody` gave; throws MalformedError for anything else. */
 export function answerField(body: kvd.StepAnswer.$Properties): StepAnswer {
   const kind = wordField(ANSWERS, body.kind ?? 0, "answer");
   switch (kind) {

@@ -24,12 +24,12 @@ export const txnCommand: Command = {
       type: "string",
       describe:
         "if COMPARE && ... then OPERATION; ... else OPERATION; ...; compares are rev(K)=N, create(K), version(K), " +
-        "lease(K), value(K) with = != < >, exists(K) and absent(K), where --prefix P or --range A B in place of K " +
-        "means every key in it; operations are put K V, put K V --ttl 30s, " +
+        "value(K) with = != < >, exists(K) and absent(K); operations are put K V, put K V --ttl 30s, " +
         "put K V --lease N, put K V --keep-ttl (V: - reads stdin, @FILE a file, unless quoted), " +
-        "incr K N --ttl 1m, get K, del K, del --prefix P, del --range A B, range A B or range --prefix P with " +
-        "--limit N, --keys-only or --count, and if ... then ... else ... end; put K --keep-value and " +
-        "put K V --keep-lease fail if K is absent; quote words like \"a b\\x00\" or 'a;b'",
+        "incr K N --ttl 1m, get K, del K, del --prefix P and del --range A B; quote words like \"a b\\x00\" or 'a;b'. " +
+        "A compare may also be lease(K)=N. With --prefix P or --range A B in place of K, it tests every key of the " +
+        "range. The operations range A B and range --prefix P read keys, and take --limit N, --keys-only and --count. " +
+        "put K --keep-value and put K V --keep-lease fail if K is absent. A nested if is closed by end.",
     },
   },
   options: {
