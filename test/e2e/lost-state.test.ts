@@ -1,6 +1,7 @@
-import { readdirSync, readFileSync, rmSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
+import { present } from "../../src/base/assert.ts";
 import { slot } from "../../src/base/ids.ts";
 import type { Address } from "../../src/base/seams.ts";
 import { type Client, openClient } from "../../src/client/open.ts";
@@ -9,7 +10,7 @@ import type { NodeStatus } from "../../src/wire/status-messages.ts";
 import { servingLeader } from "../torture/failover.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
 import { until } from "../until.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { withCluster, withDirectory } from "./with-cluster.ts";
 
 const WAIT_MS_MAX = 120_000;
 const KEYS = 40;
@@ -69,3 +70,24 @@ t.test("a node with a lost state starts, and fetches an equal one", { timeout: 3
     }
   });
 });
+
+t.test(
+  "a key is still there after a bit of its name has flipped in a stopped node",
+  { timeout: 300_000 },
+  (t) =>
+    withCluster(async (cluster, client) => {
+      const patient = { timeoutMs: WAIT_MS_MAX };
+      const { id, dir } = present(cluster.list()[0], "there is one node");
+      const file = join(dir, "state-1", "data.mdb");
+      await client.put("resting/key", "1", patient);
+      await until("the key is on disk", async () => readFileSync(file).includes("resting/key"));
+      await cluster.stop(id);
+      writeFileSync(file, readFileSync(file, "latin1").replaceAll("resting/key", "resting/kex"), "latin1");
+      cluster.start(id);
+      t.match(await client.get("resting/key", patient), { record: { version: 1 } });
+      const taken = client.put("resting/key", "2", { ifAbsent: true, ...patient });
+      t.match(await taken.catch((error: unknown) => error), {
+        failure: { code: "condition_failed" },
+      });
+    }, 1),
+);

@@ -91,6 +91,11 @@ t.test(
             t.match(again, { repeated: true, version: 2 }, `${key}: the library repeats what came by HTTP`);
           }
         }
+        // These two keys have the same CRC-32.
+        const identity = { client: new Uint8Array(16).fill(9), sequence: 1, repeatableMs: 600_000 };
+        await admin.put("plumless/k", "v", { identity });
+        const other = await admin.put("buckeroo/k", "v", { identity }).catch((error: unknown) => error);
+        t.match(other, { failure: { code: "sequence_reused" } });
         await checkSuccessor(t, cluster, admin);
       } finally {
         for (const client of clients) client.close();

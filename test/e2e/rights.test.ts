@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { present } from "../../src/base/assert.ts";
@@ -86,7 +86,9 @@ t.test("an encrypted cluster does for each key what its principal may, and rotat
       await admin.put("other", "1");
       const token = newToken("web");
       await admin.createPrincipal("web", { role: "read-write", prefix: "app/", verifier: verifierOf(token) });
-      const web = await clientOf({ key: formatToken(token) });
+      const keyFile = join(directory, "web.key");
+      writeFileSync(keyFile, formatToken(token), { mode: 0o600 });
+      const web = await clientOf({ keyFile });
       t.equal(await codeOf(web.put("app/a", "1")), "done");
       t.equal(await codeOf(web.put("other", "2")), "forbidden");
       t.equal(await codeOf(web.get("other")), "forbidden");
@@ -96,6 +98,12 @@ t.test("an encrypted cluster does for each key what its principal may, and rotat
       t.match(await asAdmin(cluster, "cluster", "rotate-key"), { status: 0 });
       t.match(await asAdmin(cluster, "member", "rotate-key", "n1"), { status: 0 });
       await administer(t, cluster, directory);
+      const rotated = newToken("web");
+      writeFileSync(keyFile, formatToken(rotated));
+      await admin.rotatePrincipal("web", { verifier: verifierOf(rotated), graceMs: 0 });
+      const oldKey = await clientOf({ key: formatToken(token) });
+      await until("the old key is refused", async () => (await codeOf(oldKey.get("app/a"))) === "forbidden");
+      t.equal(await codeOf(web.get("app/a")), "done", "a running client reads its key file again");
       const watching = codeOf(web.watch({ prefix: "app/", from: 1_000 })[Symbol.asyncIterator]().next());
       await admin.revokePrincipal("web");
       t.equal(await watching, "forbidden", "a watch that waits is ended");

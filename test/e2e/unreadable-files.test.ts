@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import t from "tap";
@@ -7,24 +7,35 @@ import { openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { unfinished } from "../../src/storage/directory/text-files.ts";
 import { SECRETS_FILE } from "../../src/storage/format/schema.ts";
+import { TEST_CERT, TEST_KEY } from "../gateway/certificate.ts";
 import { withDirectory } from "./with-cluster.ts";
 
 t.test("a node keeps serving when files that it does not store data in fail", (t) =>
   withDirectory(async (directory) => {
     const keyLog = join(directory, "key-log");
-    const startArguments = ["--key-log", keyLog];
+    const tls = join(directory, "tls");
+    const [cert, key] = [join(tls, "cert.pem"), join(tls, "key.pem")];
+    mkdirSync(tls);
+    writeFileSync(cert, TEST_CERT);
+    writeFileSync(key, TEST_KEY, { mode: 0o600 });
+    const startArguments = ["--key-log", keyLog, "--http-tls-cert", cert, "--http-tls-key", key];
     const dir = join(directory, "nodes");
     const cluster = await DevCluster.up({ dir, nodes: 1, isEncrypted: true, startArguments });
     const client = await openClient({ ...cluster.access, timeoutMs: 20_000 });
     try {
       const node = present(cluster.list()[0], "there is one node");
       const address = present(cluster.addresses()[0], "there is one node");
+      const log = (): string => readFileSync(node.log, "utf8");
+      // Unlike a directory without rights, a loop of links also stops root.
+      rmSync(tls, { recursive: true });
+      symlinkSync(tls, tls);
+      while (!/http_certificate_kept|fatal/.test(log())) await setTimeout(50);
+      t.match(log(), /http_certificate_kept.*ELOOP/);
       rmSync(keyLog);
       mkdirSync(keyLog);
       mkdirSync(join(node.dir, unfinished(SECRETS_FILE)));
-      // The node measures every state's file. A loop of links stops root, too.
+      // The node measures every state's file.
       symlinkSync("state-99", join(node.dir, "state-99"));
-      const log = (): string => readFileSync(node.log, "utf8");
       while (!/disk_not_measured|fatal/.test(log())) await setTimeout(50);
       t.equal((await client.put("a", "1")).version, 1);
       t.match(log(), /disk_not_measured.*ELOOP/);

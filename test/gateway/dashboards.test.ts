@@ -78,3 +78,8 @@ t.test("every alert is in the runbook, and every panel has its place", async (t)
   const places = dashboard.panels.map(({ gridPos: { x, y } }) => `${x},${y}`);
   t.equal(new Set(places).size, places.length);
 });
+
+t.test("the manual's job for Prometheus uses HTTPS, which a node needs beyond loopback", async (t) => {
+  const [example = ""] = /^scrape_configs:[^`]*/m.exec(readFileSync("docs/OPERATIONS.md", "utf8")) ?? [];
+  t.match(parse(example), { scrape_configs: [{ scheme: "https", tls_config: { ca_file: String } }] });
+});

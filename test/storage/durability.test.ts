@@ -189,3 +189,15 @@ t.test(
     t.same(await failFrom(8, "pieces"), [1, "ready\n1\n", 1], "also in the middle of a slice");
   },
 );
+
+t.test(
+  "a start syncs the state, whose last commit may be only in the page cache",
+  { skip: hasStrace ? false : "strace is not installed" },
+  async (t) => {
+    const directory = await initialised(t);
+    const only = ["-P", join(directory, "state-1", "data.mdb"), "-e", "trace=fsync,fdatasync"];
+    const child = [process.execPath, CHILD, directory, "0"];
+    const run = spawnSync("strace", ["-f", ...only, ...child], { encoding: "utf8", timeout: 60_000 });
+    t.match(run, { stdout: /^ready\n/, stderr: /sync\(\d+/ });
+  },
+);

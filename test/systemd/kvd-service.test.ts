@@ -81,6 +81,10 @@ t.test("the drop-in adds nothing but the settings that systemd has since 254", {
   t.not(verify(TEXT, BACK_OFF.replace("[Service]", "[Servise]")).complaints.length, 0, "it is read at all");
 });
 
+t.test("a restart waits five seconds at most, because systemd never resets the delay", async (t) => {
+  t.match(BACK_OFF, /^RestartMaxDelaySec=[1-5]s$/m);
+});
+
 t.test("the unit names documentation that the build makes or the repository has", async (t) => {
   t.equal(valueFor("Documentation"), "man:kvd(8) file:///usr/share/doc/kvd/OPERATIONS.md");
   t.ok(manPages().has("kvd.8"));

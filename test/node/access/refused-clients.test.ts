@@ -23,10 +23,13 @@ t.test("a watch outlasts the grace of its secret if its key file has the new one
     credentials: credentialsOf(old),
     readCredentials: () => credentialsOf(rotated),
   });
-  const watched = web.watch({ prefix: "a" })[Symbol.asyncIterator]().next();
+  const events = web.watch({ prefix: "a" })[Symbol.asyncIterator]();
+  const watched = events.next();
   await cluster.runFor(200);
   await cluster.ended(cluster.admin.rotatePrincipal("web", { verifier: verifierOf(rotated), graceMs: 500 }));
   await cluster.runFor(4_000);
   await cluster.ended(cluster.admin.put("a", "1"));
   t.equal(await cluster.codeOf(watched), "done");
+  await cluster.ended(cluster.admin.put("a", "2"));
+  t.equal(await cluster.codeOf(events.next()), "done", "also when it has to ask again");
 });

@@ -66,6 +66,15 @@ t.test("a cluster that has never stored a key is saved, inspected and restored",
   await storage.close();
 });
 
+t.test("a file tells when it was saved, not when the cluster last wrote", async (t) => {
+  const dated = join(dir, "dated.snap");
+  await client.put("last", "zero");
+  const before = new Date().toISOString();
+  await kvadm("snapshot", "save", dated);
+  const [, time = ""] = /^time +(\S+)$/m.exec((await kvadm("snapshot", "inspect", dated)).stdout) ?? [];
+  t.ok(time >= before, `${time} is not before ${before}`);
+});
+
 /** 4 MiB: more chunks than are asked for at once. */
 const LARGE = "x".repeat(256 * 1024);
 

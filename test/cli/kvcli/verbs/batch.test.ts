@@ -226,8 +226,10 @@ t.test("a damaged line is named, and earlier lines stay applied", async (t) => {
 t.test("a dry run stops where the import would, and a document is not imported by half", async (t) => {
   const { revision } = await client.get("dry/a");
   const large = JSON.stringify({ "dry/a": "1", "dry/huge": "x".repeat(2_000_000) });
+  const lines = `{"key":"dry/a","value":"1"}\n{"key":"dry/huge","value":"${"x".repeat(1_400_000)}"}\n`;
   for (const [text, flags, status, stderr] of [
     [large, ["--dry-run"], 5, /^kvcli: entry 2: dry\/huge: the value has 2000000 bytes/],
+    [lines, ["--dry-run"], 5, /^kvcli: line 2: dry\/huge: the value has 1400000 bytes/],
     [large, [], 5, /^kvcli: entry 2: dry\/huge: the value has 2000000 bytes/],
     [
       "key,value\ndry/a,1\ndry/a,2\n",
@@ -278,4 +280,21 @@ t.test("an import says so if a key that should expire stays permanent", async (t
       status: 0,
       stderr: /stays already has this value, and stays permanent/,
     });
+});
+
+t.test("standard input is read only up to its limit", async (t) => {
+  const piece = new Uint8Array(2 ** 20).fill(0x20);
+  for (const argv of [
+    ["put", "a", "-"],
+    ["txn", "-f", "-"],
+  ]) {
+    const terminal = new FakeTerminal({ KVD_ENDPOINTS: cluster.endpoints().join(",") });
+    let unread = 64;
+    terminal.input = async function* () {
+      for (; unread > 0; unread--) yield piece;
+    };
+    t.equal(await runProgram(KVCLI, argv, terminal), 5);
+    t.ok(unread > 0, `${argv[0]} stops early`);
+    t.match(terminal.stderr, /standard input is too large: the limit for /);
+  }
 });

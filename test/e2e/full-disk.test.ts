@@ -1,0 +1,83 @@
+import { spawnSync } from "node:child_process";
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import t from "tap";
+import { KvdError } from "../../src/base/errors.ts";
+import { DevCluster } from "../../src/dev/cluster.ts";
+import { InnerProgram } from "../hosts/inner-program.ts";
+import { until } from "../until.ts";
+import { withClient, withDirectory } from "./with-cluster.ts";
+
+const KVD = join(import.meta.dirname, "../../../bin/kvd");
+const PRIVATE = ["--map-root-user", "--mount"];
+const canMount = spawnSync("unshare", [...PRIVATE, "mount", "-t", "tmpfs", "tmpfs", "/mnt"]).status === 0;
+const skip = !canMount && "needs the right to mount";
+
+/** Creates a cluster of one node. Its command runs a script in which $1 is the data, $2 a mount point, and "$3" "$4" kvd. */
+async function oneNode(directory: string, script: string) {
+  const cluster = await DevCluster.create({ dir: join(directory, "nodes"), names: ["n1"] });
+  const disk = join(directory, "disk");
+  mkdirSync(disk);
+  const args = [cluster.list()[0]?.dir ?? "", disk, process.execPath, KVD];
+  return { cluster, command: [...PRIVATE, "sh", "-c", script, "sh", ...args] };
+}
+
+/** Copies the directory to a small disk, and starts it with each of these numbers of bytes left. */
+const START_WHEN_FULL = `
+  mount -t tmpfs -o size=8m tmpfs "$2" && cp -a "$1" "$2/data" || exit
+  for left in 0 8192; do
+    cat /dev/zero >> "$2/ballast" 2> /dev/null
+    truncate -s -$left "$2/ballast"
+    "$3" "$4" start --data-dir "$2/data" --security plain
+    echo $?
+  done`;
+
+t.test("a start on a full disk says so", { skip }, (t) =>
+  withDirectory(async (directory) => {
+    const { command } = await oneNode(directory, START_WHEN_FULL);
+    const { stdout, stderr } = spawnSync("unshare", command, {
+      encoding: "utf8",
+      timeout: 120_000,
+    });
+    t.equal(stdout, "9\n9\n");
+    t.equal(stderr.match(/cannot be written, because its disk is full: free some space/g)?.length, 2, stderr);
+  }),
+);
+
+const START_ON_SMALL_DISK = `
+  mount -t tmpfs -o size=24m tmpfs "$2" && cp -a "$1" "$2/data" || exit
+  exec "$3" "$4" start --data-dir "$2/data" --security plain --http-listen off`;
+
+t.test(
+  "a single node refuses writes before its disk is full, and takes them again after deletes",
+  { skip, timeout: 600_000 },
+  (t) =>
+    withDirectory(async (directory) => {
+      const { cluster, command } = await oneNode(directory, START_ON_SMALL_DISK);
+      const node = new InnerProgram(["unshare", "--fork", "--kill-child", ...command]);
+      let lastWords: string | undefined;
+      const ended = node.ended.then(({ stderr }) => {
+        lastWords = stderr;
+      });
+      await withClient(cluster, async (client) => {
+        const patient = { timeoutMs: 60_000 };
+        const put = (key: string): Promise<string> => {
+          if (lastWords !== undefined) throw new Error(`the node has ended: ${lastWords}`);
+          // The client repeats a refused put until its time is up, so the time is short.
+          return client.put(key, new Uint8Array(256 * 1024), { timeoutMs: 2_000 }).then(
+            () => "taken",
+            (error: unknown) => (error instanceof KvdError ? error.failure.code : String(error)),
+          );
+        };
+        await client.put("kept", "1", patient);
+        let count = 0;
+        await until("a put is refused", async () => (await put(`filler/${count++}`)) === "no_space");
+        await client.compact((await client.deleteRange({ prefix: "filler/", ...patient })).revision, patient);
+        await until("a put is taken again", async () => (await put("last")) === "taken");
+        t.match(await client.get("kept", patient), { record: { version: 1 } });
+      }).finally(() => {
+        node.signal("SIGKILL");
+        return ended;
+      });
+    }),
+);
