@@ -9,7 +9,7 @@ import { runProgram } from "../../src/cli/shared/program/program.ts";
 import { parseNodeFile } from "../../src/cli/shared/settings/node-file.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { freePorts } from "../../src/dev/ports.ts";
-import { certificatesIn, expiryMsOf } from "../../src/io/certificates.ts";
+import { certificatesIn, expiryMsOf, isSignedBy } from "../../src/io/certificates.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import { FakeTerminal } from "../cli/fake-terminal.ts";
 import { until } from "../until.ts";
@@ -123,6 +123,17 @@ t.test("another authority takes over only by force, and without a restart", asyn
   t.match(await kvadm("cert issue admin --ca @/next --out @/next.pem"), { status: 0 });
   await answer(404, "next.pem", "next/ca.crt");
   t.match(await answer(401, "secrets/admin.pem", "next/ca.crt"), /client certificate is not valid/);
+});
+
+t.test("a restored node gets the certificate of its node file, from the old authority", async (t) => {
+  for (const line of [
+    "snapshot save @/kvd.snap",
+    "cluster new n1=127.0.0.1 --ca @/secrets --out @/restored",
+    "snapshot restore @/kvd.snap --node-file @/restored/n1.node --data-dir @/r1",
+  ])
+    t.match(await kvadm(line), { status: 0 }, line);
+  const [[own], [authority]] = [certificatesIn(file("r1/tls.pem")), certificatesIn(file("secrets/ca.crt"))];
+  t.ok(own && authority && isSignedBy(own, authority));
 });
 
 t.test("a node without a certificate gets one, and so does a new member", async (t) => {

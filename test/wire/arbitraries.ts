@@ -18,7 +18,7 @@ import type {
   ReplyBody,
   SlotItem,
 } from "../../src/wire/reply-messages.ts";
-import type { Consistency, KeyChange, Request } from "../../src/wire/request-messages.ts";
+import type { ChangeKeysRequest, Consistency, Request } from "../../src/wire/request-messages.ts";
 import { LINEARIZABLE } from "../../src/wire/request-messages.ts";
 import { membershipOf } from "../paxos/fixtures.ts";
 
@@ -124,7 +124,8 @@ const memberStep: fc.Arbitrary<MemberStep> = fc.oneof(
   shape({ kind: fc.constant("update" as const), name, address: fc.constant({ host: "db1", port: 7400 }) }),
 );
 
-const keyChange: fc.Arbitrary<KeyChange> = fc.oneof(
+const keyChange: fc.Arbitrary<ChangeKeysRequest["change"]> = fc.oneof(
+  shape({ kind: fc.constant("certificate" as const), text: fc.string() }),
   shape({ kind: fc.constant("new-pair" as const) }),
   shape({
     kind: fc.constantFrom(
@@ -431,6 +432,7 @@ const body: fc.Arbitrary<ReplyBody> = fc.oneof(
         prefix: bytes({ maxLength: 40 }),
         graceLeftMs: fc.option(count, { nil: undefined }),
         format: fc.constantFrom(1 as const, 2 as const),
+        keyTag: fc.nat().map((tag) => tag.toString(16)),
       }),
       { maxLength: 3 },
     ),

@@ -124,7 +124,7 @@ export class OperatorRequests {
   #changeKeys(origin: Origin, change: ChangeKeysRequest["change"]): void {
     const { keyring } = this.#context;
     if (keyring === undefined)
-      return this.#refuse(origin, "this node has no keys to rotate: its links are plain");
+      return this.#refuse(origin, "this node has no keys, and takes no certificate: its links are plain");
     try {
       if (change.kind === "certificate") return this.#changeCertificate(origin, change.text);
       this.#context.replies.answer(origin, { kind: "keys-changed", publicKey: keyring.change(change) });
