@@ -7,7 +7,7 @@ import type { KeyChange } from "../../client/replies.ts";
 import type { RangeItem } from "../../wire/reply-messages.ts";
 import { EtcdError, etcdError } from "../protocol/errors.ts";
 import type { Call, Door } from "../protocol/service.ts";
-import { leaseIdOf } from "./key-value.ts";
+import { leaseIdOf, randomLeaseId } from "./key-value.ts";
 
 /** etcd grants a lease of this length to a contender that names none. */
 const DEFAULT_TTL_MS = 60_000;
@@ -82,7 +82,7 @@ export class Queue {
     const { client, options } = this.#call;
     const leaseId =
       lease === 0n
-        ? (await client.grantLease({ ...options, ttlMs: DEFAULT_TTL_MS })).leaseId
+        ? (await client.grantLease({ ...options, ttlMs: DEFAULT_TTL_MS, leaseId: randomLeaseId() })).leaseId
         : leaseIdOf(lease);
     if (leaseId === undefined) throw etcdError("leaseNotFound");
     const key = concatBytes([this.prefix, bytesOf(leaseId.toString(16))]);

@@ -6,6 +6,8 @@ const LIMITS: WatchLimits = {
   // Go's client puts all of its watches on one stream. A watch takes about a kilobyte.
   streamWatchesMax: 20_000,
   doorWatchesMax: 100_000,
+  // Only the delete of many large values gets near this.
+  revisionBytesMax: 64 * 2 ** 20,
   // kubeadm gives etcd the same interval.
   progressMs: 5_000,
 };

@@ -41,6 +41,7 @@ function localService(t: Test, client: Client, limits: Partial<WatchLimits> = {}
   const service = watchService(door, {
     streamWatchesMax: 1000,
     doorWatchesMax: 1000,
+    revisionBytesMax: 2 ** 20,
     progressMs: 20,
     ...limits,
   });
@@ -200,6 +201,20 @@ t.test(
     );
   },
 );
+
+t.test("a revision that the door cannot hold cancels the watch like a compaction", async (t) => {
+  const { client } = await sharedDoor(t);
+  const { revision } = await client.putAll(
+    ["a/1", "a/2", "a/3"].map((key) => [key, new Uint8Array(600_000)]),
+  );
+  const stream = localService(t, client).open();
+  await stream.create({ ...under("a"), startRevision: revision });
+  t.match(await stream.next(), {
+    canceled: true,
+    compactRevision: revision + 1,
+    cancelReason: "exceed 1 MiB",
+  });
+});
 
 t.test("only a watch that asks is told its progress while it is quiet", async (t) => {
   const { client } = await sharedDoor(t);

@@ -1,14 +1,13 @@
 import { failure, KvdError } from "../../../base/errors.ts";
+import type { Timers } from "../../../base/seams.ts";
 import { pause } from "../../../client/calls/pause.ts";
-import type { Call, Door } from "../../protocol/service.ts";
+import type { Call } from "../../protocol/service.ts";
 import { type Change, type Cursor, changeBytes } from "./cursor.ts";
 import type { Feed } from "./feed.ts";
 import { LAG_MS, readPage } from "./pages.ts";
 
 /** A batch ends with the revision that passes this size. Many clients take messages of 4 MiB at most. */
 const BATCH_BYTES = 2 ** 20;
-/** A revision is sent whole, so the door has to hold it. Only the delete of many large values gets near this. */
-export const REVISION_BYTES_MAX = 64 * 2 ** 20;
 
 /** Changes of whole revisions. With them, the cursor has all of its changes below `next`. */
 export interface Batch {
@@ -31,8 +30,15 @@ export function recentBatch(cursor: Cursor, { recent }: Feed, upTo: number): Bat
   return { changes, next: last + 1 };
 }
 
+interface PastSource {
+  readonly call: Call;
+  readonly timers: Timers;
+  readonly revisionBytesMax: number;
+}
+
 /** The same from the node's history, with the caller's rights. Rejects with a KvdError. */
-export async function pastBatch(cursor: Cursor, upTo: number, call: Call, door: Door): Promise<Batch> {
+export async function pastBatch(cursor: Cursor, upTo: number, source: PastSource): Promise<Batch> {
+  const { call, timers, revisionBytesMax } = source;
   const { client, signal } = call;
   const { scope, next: from } = cursor;
   const changes: Change[] = [];
@@ -45,14 +51,14 @@ export async function pastBatch(cursor: Cursor, upTo: number, call: Call, door: 
       return { changes: changes.filter(({ revision }) => revision < next), next };
     }
     for (const change of page.changes) bytes += changeBytes(change, scope.previous);
-    if (bytes > REVISION_BYTES_MAX) throw tooLarge(from);
-    if (page.changes.length === 0) await pause(door.timers, LAG_MS, signal);
+    if (bytes > revisionBytesMax) throw tooLarge(from, revisionBytesMax);
+    if (page.changes.length === 0) await pause(timers, LAG_MS, signal);
     skip = page.skip;
   }
 }
 
 /** It counts as a compaction, because a client then reads its keys again and watches from a later revision. */
-function tooLarge(revision: number): KvdError {
-  const message = `the events of revision ${revision} exceed ${REVISION_BYTES_MAX / 2 ** 20} MiB; read the keys again`;
+function tooLarge(revision: number, bytesMax: number): KvdError {
+  const message = `the events of revision ${revision} exceed ${bytesMax / 2 ** 20} MiB; read the keys again`;
   return new KvdError({ ...failure("too_large", "not_applied", message), oldest: revision + 1 });
 }

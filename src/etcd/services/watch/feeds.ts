@@ -31,7 +31,7 @@ export class Feeds implements FeedListener {
     return present(this.#feedOf.get(cursor), "an open cursor has a feed");
   }
 
-  /** Adds a cursor whose keys the node has served at `revision`, which is the current one. */
+  /** Adds a cursor whose keys the node has served at `revision`, a moment ago. */
   add(cursor: Cursor, revision: number): void {
     this.#sharded = this.#sharded.filter((prefix) => !overlapsPrefix(cursor.scope, prefix));
     const feed =

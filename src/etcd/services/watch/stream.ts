@@ -10,12 +10,12 @@ import type {
 } from "../../protocol/messages.generated.ts";
 import type { Sparse } from "../../protocol/schema.ts";
 import type { Call, Door } from "../../protocol/service.ts";
-import { intervalOf } from "../intervals.ts";
+import { boundsOf, intervalOf } from "../intervals.ts";
 import { keyValueOf } from "../key-value.ts";
 import { pastBatch, recentBatch } from "./batch.ts";
 import { type Change, Cursor, changeBytes } from "./cursor.ts";
 import type { Feeds } from "./feeds.ts";
-import { asKvdError, RETRY_MS, readPage } from "./pages.ts";
+import { asKvdError, RETRY_MS } from "./pages.ts";
 
 /** The id in a response that concerns no single watch. */
 const NO_WATCH = -1;
@@ -26,6 +26,8 @@ const FIRST_KEY = Uint8Array.of(0);
 export interface WatchLimits {
   readonly streamWatchesMax: number;
   readonly doorWatchesMax: number;
+  /** A revision is sent whole, so the door has to hold it. A larger one cancels the watch. */
+  readonly revisionBytesMax: number;
   /** How often a quiet watch with `progress_notify` is told its revision. */
   readonly progressMs: number;
 }
@@ -120,10 +122,12 @@ export class WatchStream {
     const { client, signal } = this.#call;
     const interval = intervalOf(request.key.length === 0 ? { ...request, key: FIRST_KEY } : request);
     const scope = interval && { ...interval, previous: request.prevKv };
-    // The feed has every right. So an empty page is read with the caller's rights, which also finds sharded keys.
+    // As in etcd, a watch begins at the node's revision and needs no leader.
+    const local = { consistency: "sequential", signal } as const;
+    // The feed has every right. So one key is read with the caller's rights, which also finds a sharded range.
     const [{ floor, compacted, revision }, trial] = await Promise.all([
-      client.floor({ signal }),
-      scope && readPage(client, scope, { signal }).catch(asKvdError),
+      client.floor(local),
+      scope && client.range({ ...boundsOf(scope), ...local, limit: 1, keysOnly: true }).catch(asKvdError),
     ]);
     if (trial instanceof KvdError && trial.failure.retryable) throw trial;
     if (signal.aborted) return;
@@ -189,9 +193,13 @@ export class WatchStream {
     const feed = this.#feeds.of(cursor);
     const upTo = Math.min(limit, feed.revision);
     if (!cursor.isDue(upTo)) return;
+    const source = {
+      call: this.#call,
+      timers: this.#door.timers,
+      revisionBytesMax: this.#limits.revisionBytesMax,
+    };
     const batch =
-      recentBatch(cursor, feed, upTo) ??
-      (await pastBatch(cursor, upTo, this.#call, this.#door).catch(asKvdError));
+      recentBatch(cursor, feed, upTo) ?? (await pastBatch(cursor, upTo, source).catch(asKvdError));
     if (this.#call.signal.aborted) return;
     if (batch instanceof KvdError) {
       if (!batch.failure.retryable) return yield this.#cancel(watch, cancellationOf(batch));
