@@ -21,7 +21,7 @@ export interface YamlText {
 const FOREIGN_BLANK = /[\u00a0\u202f]/g;
 const LEADING_BLANKS = /(?:^|:)[^\S\n]+/gm;
 /** Report at most this many problems: more would not help, and explaining each one parses the text again. */
-const PROBLEMS_MAX = 20;
+export const PROBLEMS_MAX = 20;
 
 /** Parses YAML, and explains syntax errors without the parser's jargon. */
 export function readYaml(saved: string): YamlText {

@@ -18,7 +18,7 @@ import { SNAPSHOT_PERIOD } from "../../../node/state/snapshots/snapshot-maker.ts
 import { LOG_TAIL, type LogTailBounds } from "../../../paxos/log/log-tail.ts";
 import type { RecorderSettings } from "../../../recorder/recorder.ts";
 import { DATAGRAM_BYTES_MAX, DATAGRAM_BYTES_SAFE } from "../../../transport/packets/packet.ts";
-import { readYaml } from "../files/yaml-file.ts";
+import { PROBLEMS_MAX, readYaml } from "../files/yaml-file.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";
 import { listenAddress } from "../syntax/listen-address.ts";
@@ -325,7 +325,8 @@ function readFile(
   for (const { name, offset, value } of namedValues(document.contents, "")) {
     const line = lineOf(offset);
     if (!(SETTING_KEYS as readonly string[]).includes(name)) {
-      problems.push({ text: `${path}:${line}: ${explainUnknown(name)}`, line });
+      if (problems.length < PROBLEMS_MAX)
+        problems.push({ text: `${path}:${line}: ${explainUnknown(name)}`, line });
       continue;
     }
     const hasScalar = isScalar(value) && value.value !== null;

@@ -295,3 +295,8 @@ t.test("one's own certificate needs its key, and opens HTTP to other machines", 
   const { config } = load(`${everywhere}tls.key: /k.pem\ntls.ca: /ca.pem\n`);
   t.same(httpOf(config.http, true, tlsOf(config))?.tls, { cert: "/c.pem", key: "/k.pem", ca: "/ca.pem" });
 });
+
+t.test("only the first twenty unknown settings of a file are explained", async (t) => {
+  const unknown = Array.from({ length: 100 }, (_, index) => `k${index}: 1\n`).join("");
+  t.equal(errorOf(unknown + GOOD).split("\n").length, 20);
+});
