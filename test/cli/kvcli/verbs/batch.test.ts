@@ -226,10 +226,10 @@ t.test("a damaged line is named, and earlier lines stay applied", async (t) => {
 t.test("a dry run stops where the import would, and a document is not imported by half", async (t) => {
   const { revision } = await client.get("dry/a");
   const large = JSON.stringify({ "dry/a": "1", "dry/huge": "x".repeat(2_000_000) });
-  const lines = `{"key":"dry/a","value":"1"}\n{"key":"dry/huge","value":"${"x".repeat(1_400_000)}"}\n`;
+  const lines = `{"key":"dry/a","value":"1"}\n{"key":"dry/huge","value":"${"x".repeat(1_600_000)}"}\n`;
   for (const [text, flags, status, stderr] of [
     [large, ["--dry-run"], 5, /^kvcli: entry 2: dry\/huge: the value has 2000000 bytes/],
-    [lines, ["--dry-run"], 5, /^kvcli: line 2: dry\/huge: the value has 1400000 bytes/],
+    [lines, ["--dry-run"], 5, /^kvcli: line 2: dry\/huge: the value has 1600000 bytes/],
     [large, [], 5, /^kvcli: entry 2: dry\/huge: the value has 2000000 bytes/],
     [
       "key,value\ndry/a,1\ndry/a,2\n",
@@ -265,7 +265,7 @@ t.test("a file beyond its limit is refused without being read", async (t) => {
   truncateSync(file, 2 ** 33);
   t.match(await kvcli("put", "a", `@${file}`), {
     status: 5,
-    stderr: /the limit for a value is 1048576 bytes/,
+    stderr: /the limit for a value is 1572864 bytes/,
   });
   t.match(await kvcli("txn", "-f", file), { status: 5, stderr: /the limit for the text of a transaction/ });
   const terminal = new FakeTerminal();
