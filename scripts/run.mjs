@@ -24,6 +24,8 @@ const PROGRAMS = {
     reshard: ["test/endurance/reshard-command.ts", "moves a million keys between groups under load"],
     mutants: ["test/mutants/command.ts", "breaks each rule on purpose, to see that a test notices"],
     fuzz: ["test/fuzz/command.ts", "gives damaged input to every decoder"],
+    "etcd-compare": ["test/etcd/compare/command.ts", "gives etcd and the door the same random requests"],
+    "etcd-go-tests": ["test/etcd/go-tests/command.ts", "runs etcd's own Go tests against the door"],
     paths: ["test/paths/command.ts", "measures kvd and TCP on networks that lose and delay packets"],
     hosts: ["test/hosts/command.ts", "operates the Debian package on several booted systems (as root)"],
     systemd: ["test/systemd/run.sh", "installs, upgrades and purges the Debian package (as root)"],
@@ -58,7 +60,7 @@ if (kind === "bench" && Object.hasOwn(REMOVED_BENCHES, name)) {
   process.exit(2);
 }
 if (!Object.hasOwn(PROGRAMS[kind], name)) {
-  const lines = Object.entries(PROGRAMS[kind]).map(([known, [, job]]) => `  ${known.padEnd(13)}${job}`);
+  const lines = Object.entries(PROGRAMS[kind]).map(([known, [, job]]) => `  ${known.padEnd(15)}${job}`);
   const list = `npm run ${kind} -- NAME [flags]\n\n${lines.join("\n")}`;
   if (isNamed) console.error(`No ${kind} is named "${name}".\n\n${list}`);
   else console.log(list);

@@ -3,7 +3,8 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 
 export const TESTS = new URL("../../build/test/", import.meta.url);
 /** Clusters of real processes that are killed, filled and restarted, and searches over many seeds. */
-const LONG = /^(?:compat|e2e|lab\/(?:explore|swarm)|cli\/kvlab\/verbs\/(?:blame|replay|run)|runbook)\b/;
+const LONG =
+  /^(?:compat|e2e|etcd\/compare|lab\/(?:explore|swarm)|cli\/kvlab\/verbs\/(?:blame|replay|run)|runbook)\b/;
 /** Tests of verbs that start daemons. */
 const VERBS = /^cli\/(?:kv(?:adm|cli)\/verbs|kvd)\//;
 /** Average seconds for a file on two cores, used until the file has run in this clone. */

@@ -1,0 +1,118 @@
+import { once } from "node:events";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
+import { join } from "node:path";
+import { isInstalled, outputOf } from "../../../bench/systems/processes.ts";
+import { CannotRunError, inScratchDirectory, runCheck, TEXT, UsageError, whole } from "../../long-check.ts";
+import { REPOSITORY } from "../../tidy/source-files.ts";
+import { type NewStore, newDoor } from "../new-stores.ts";
+import { LEFT_OUT, SUITES } from "./suites.ts";
+
+const USAGE = `npm run check -- etcd-go-tests [--only PATTERN] [--lanes 2]
+
+Builds etcd's own integration tests from Debian's sources, and runs those that apply against kvd's door. Each
+gets a new node. It lists the tests that it leaves out, with the reason. The first build takes some minutes,
+and so do the tests. It needs the packages golang-go and golang-etcd-server-dev.`;
+
+const GOPATH = "/usr/share/gocode";
+const ETCD = "go.etcd.io/etcd";
+const SOURCES = join(GOPATH, "src", ETCD);
+/** The functions of etcd's test cluster that door.go replaces. */
+const REPLACED =
+  /^func (NewClusterV3|\(c \*cluster\) (?:Terminate|waitLeader)|\(m \*member\) (?:Stop|Restart))\(/gm;
+
+interface GoTest {
+  readonly suite: string;
+  readonly name: string;
+}
+
+await runCheck({ usage: USAGE, options: { only: TEXT, lanes: whole(2) } }, ({ only = "", lanes }) => {
+  if (!isInstalled("go") || !existsSync(SOURCES))
+    throw new CannotRunError("skipped: this needs Debian's golang-go and golang-etcd-server-dev");
+  const tests = applicable(allTests().filter(({ name }) => new RegExp(only).test(name)));
+  if (tests.length === 0) throw new UsageError(`no test that applies matches ${only}`);
+  return inScratchDirectory({ name: "etcd-go-tests" }, async (directory) => {
+    await build(directory);
+    const stores = await serveStores(directory);
+    const faults: string[] = [];
+    const waiting = tests.values();
+    const lane = async (): Promise<void> => {
+      for (const { suite, name } of waiting) {
+        const flags = [`-test.run=^${name}$`, "-test.timeout=5m"];
+        const options = { cwd: directory, env: { KVD_STORES: stores.address } };
+        const failure = await outputOf([join(directory, suite), ...flags], options).then(() => "", String);
+        console.log(`${failure === "" ? "ok" : "NOT OK"} ${suite} ${name}`);
+        if (failure !== "") faults.push(failure);
+      }
+    };
+    await Promise.all(Array.from({ length: lanes }, lane));
+    await stores.close();
+    console.log(`${tests.length - faults.length} of ${tests.length} tests passed`);
+    return faults;
+  });
+});
+
+function allTests(): GoTest[] {
+  return SUITES.flatMap(({ name: suite, folder, files }) =>
+    readdirSync(join(SOURCES, folder))
+      .filter((file) => files.test(file))
+      .flatMap(
+        (file) => readFileSync(join(SOURCES, folder, file), "utf8").match(/(?<=^func )Test\w+/gm) ?? [],
+      )
+      .map((name) => ({ suite, name })),
+  );
+}
+
+function applicable(tests: readonly GoTest[]): GoTest[] {
+  return tests.filter(({ suite, name }) => {
+    const [reason] = LEFT_OUT.find(([, names]) => names.test(name)) ?? [];
+    if (reason !== undefined) console.log(`left out ${suite} ${name}: it ${reason}`);
+    return reason === undefined;
+  });
+}
+
+/** Go lays changed copies of two files over the installed sources, and adds door.go. */
+async function build(directory: string): Promise<void> {
+  const installed = (file: string): string => join(SOURCES, "integration", file);
+  const Replace = { [installed("door.go")]: join(REPOSITORY, "test/etcd/go-tests/door.go") };
+  const change = (file: string, from: RegExp, to: string): void => {
+    Replace[installed(file)] = join(directory, file);
+    writeFileSync(join(directory, file), readFileSync(installed(file), "utf8").replace(from, to));
+  };
+  change("cluster.go", REPLACED, "func $1OfEtcd(");
+  change("bridge.go", /net\.Dial\("unix"/, 'net.Dial("tcp"');
+  const overlay = join(directory, "overlay.json");
+  writeFileSync(overlay, JSON.stringify({ Replace }));
+  for (const { name, folder } of SUITES) {
+    console.log(`building ${folder}`);
+    const flags = ["-c", "-vet=off", "-overlay", overlay, "-o", join(directory, name)];
+    await outputOf(["go", "test", ...flags, `${ETCD}/${folder}`], {
+      env: { GOPATH, GO111MODULE: "off", GOFLAGS: "" },
+    });
+  }
+}
+
+/** Starts a new store for each connection, sends its endpoint, and stops the store when the connection ends. */
+async function serveStores(directory: string): Promise<{ address: string; close(): Promise<unknown> }> {
+  const open = new Set<Promise<NewStore>>();
+  const stop = async (starting: Promise<NewStore>): Promise<void> => {
+    await starting.then((store) => store.stop(), console.log);
+    open.delete(starting);
+  };
+  const server = createServer((socket) => {
+    const starting = newDoor(directory);
+    open.add(starting);
+    starting.then(
+      ({ endpoint }) => socket.write(`${endpoint}\n`),
+      () => socket.destroy(),
+    );
+    socket.on("error", () => {}).on("close", () => void stop(starting));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const close = (): Promise<unknown> => {
+    server.close();
+    return Promise.all([...open].map(stop));
+  };
+  for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => close().then(() => process.exit(1)));
+  return { address: `127.0.0.1:${(server.address() as AddressInfo).port}`, close };
+}

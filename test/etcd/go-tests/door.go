@@ -1,0 +1,74 @@
+// This file joins etcd's package of integration tests, and gives each test a door of kvd instead of etcd's members.
+// Every member is a proxy in front of the same door, so a test can still drop a member's connections, or stop it.
+package integration
+
+import (
+	"bufio"
+	"net"
+	"os"
+	"strings"
+	"testing"
+)
+
+// The check starts a new store for each connection, names its door, and removes it when the connection closes.
+var stores = map[*cluster]net.Conn{}
+
+func NewClusterV3(t testing.TB, cfg *ClusterConfig) *ClusterV3 {
+	store, err := net.Dial("tcp", os.Getenv("KVD_STORES"))
+	must(t, err)
+	door, err := bufio.NewReader(store).ReadString('\n')
+	must(t, err)
+	result := &ClusterV3{cluster: &cluster{cfg: cfg}}
+	stores[result.cluster] = store
+	for len(result.Members) < cfg.Size {
+		m := &member{
+			grpcAddr:                 "127.0.0.1:0",
+			grpcBridge:               &bridge{outaddr: strings.TrimSpace(door)},
+			clientMaxCallSendMsgSize: cfg.ClientMaxCallSendMsgSize,
+			clientMaxCallRecvMsgSize: cfg.ClientMaxCallRecvMsgSize,
+		}
+		must(t, m.Restart(t))
+		client, err := NewClientV3(m)
+		must(t, err)
+		result.Members = append(result.Members, m)
+		result.clients = append(result.clients, client)
+	}
+	return result
+}
+
+func (c *cluster) Terminate(t testing.TB) {
+	for _, m := range c.Members {
+		m.Stop(t)
+	}
+	stores[c].Close()
+}
+
+func (c *cluster) waitLeader(testing.TB, []*member) int { return 0 }
+
+func (m *member) Stop(testing.TB) { m.grpcBridge.Close() }
+
+func (m *member) Restart(testing.TB) error {
+	listener, err := net.Listen("tcp", m.grpcAddr)
+	if err != nil {
+		return err
+	}
+	m.grpcAddr = listener.Addr().String()
+	m.grpcBridge = &bridge{
+		outaddr:    m.grpcBridge.outaddr,
+		l:          listener,
+		conns:      map[*bridgeConn]struct{}{},
+		stopc:      make(chan struct{}),
+		pausec:     make(chan struct{}),
+		blackholec: make(chan struct{}),
+	}
+	m.grpcBridge.Unpause()
+	m.grpcBridge.wg.Add(1)
+	go m.grpcBridge.serveListen()
+	return nil
+}
+
+func must(t testing.TB, err error) {
+	if err != nil {
+		t.Fatal(err)
+	}
+}
