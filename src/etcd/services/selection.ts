@@ -5,8 +5,11 @@ import type { Call } from "../protocol/service.ts";
 import { keyValueOf } from "./key-value.ts";
 import type { View } from "./view.ts";
 
-/** What the reply to a sorted or filtered range may hold. One sort of more would block the door for too long. */
-export const SORTED_BYTES_MAX = 64 * 2 ** 20;
+const MIB = 2 ** 20;
+/** What the reply to one range may hold: half of the memory that all replies share. */
+const RANGE_BYTES_MAX = 256 * MIB;
+/** The same for a sorted or filtered range. One sort of more would block the door for too long. */
+const SORTED_BYTES_MAX = 64 * MIB;
 /** The memory of a key in a reply, besides its name and value. */
 const KEY_OVERHEAD_BYTES = 256;
 
@@ -69,9 +72,13 @@ export async function firstKeys(
   call: Pick<Call, "hold">,
 ): Promise<Found> {
   const kvs: KeyValue[] = [];
+  let bytes = 0;
   for await (const items of view.pages(wanted, keysOnly)) {
     const page = items.map(({ key, record }) => keyValueOf(key, record));
-    call.hold(bytesOf(page));
+    const pageBytes = bytesOf(page);
+    bytes += pageBytes;
+    if (bytes > RANGE_BYTES_MAX) throw tooLarge("a range", RANGE_BYTES_MAX);
+    call.hold(pageBytes);
     kvs.push(...page);
   }
   return { kvs, seen: kvs.length < wanted ? kvs.length : undefined };
@@ -96,7 +103,7 @@ async function bestKeys(
     kvs.push(...page);
     bytes += bytesOf(page);
     if (kvs.length > wanted) bytes -= bytesOf(sorted(kvs, order).splice(wanted));
-    if (bytes > SORTED_BYTES_MAX) throw tooMuchToSort();
+    if (bytes > SORTED_BYTES_MAX) throw tooLarge("a sorted or filtered range", SORTED_BYTES_MAX);
     call.hold(Math.max(0, bytes - heldBytes));
     heldBytes = Math.max(heldBytes, bytes);
     if (order === undefined && kvs.length === wanted) return { kvs, seen: undefined };
@@ -130,10 +137,7 @@ function bytesOf(kvs: readonly KeyValue[]): number {
   return kvs.reduce((sum, { key, value }) => sum + KEY_OVERHEAD_BYTES + key.length + value.length, 0);
 }
 
-function tooMuchToSort(): EtcdError {
-  return new EtcdError(
-    "ResourceExhausted",
-    `kvd: a sorted or filtered range may return at most ${SORTED_BYTES_MAX / 2 ** 20} MiB; ` +
-      "set a limit, or read the range in ascending order of keys",
-  );
+function tooLarge(what: string, bytesMax: number): EtcdError {
+  const reason = `${what} may return at most ${bytesMax / MIB} MiB; set a limit, or ask only for the keys`;
+  return new EtcdError("ResourceExhausted", `kvd: ${reason}`);
 }

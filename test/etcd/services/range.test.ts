@@ -80,33 +80,30 @@ t.test("only the latest lists are remembered", async (t) => {
   await t.rejects(lists.count(rest(1), {}), /counted again/);
 });
 
-t.test(
-  "a sorted range beyond its bound is refused, and with a limit it holds only what it returns",
-  async (t) => {
-    const value = new Uint8Array(2 ** 20);
-    let [pages, heldBytes] = [0, 0];
-    const view = {
-      count: async () => 1000,
-      async *pages() {
-        for (pages = 1; pages <= 1000; pages++) {
-          const record = { value, createRevision: pages, modRevision: pages, version: 1, leaseId: 0 };
-          yield [{ key: bytes(`${pages}`), record }];
-        }
-      },
-    };
-    const call = {
-      hold(count: number) {
-        heldBytes += count;
-      },
-    };
-    const request = (limit: number) =>
-      sent("RangeRequest", { sortTarget: "MOD", sortOrder: "DESCEND", limit });
-    t.match(await select(request(2), view, call), {
-      kvs: [{ modRevision: 1000 }, { modRevision: 999 }],
-      more: true,
-    });
-    t.equal(Math.round(heldBytes / 2 ** 20), 3);
-    await t.rejects(select(request(0), view, call), { code: "ResourceExhausted", message: /at most 64 MiB/ });
-    t.equal(pages, 64, "the rest is not read");
-  },
-);
+t.test("a range beyond its bound is refused, and a sorted one holds only what it returns", async (t) => {
+  const value = new Uint8Array(2 ** 20);
+  let [pages, heldBytes] = [0, 0];
+  const view = {
+    count: async () => 1000,
+    async *pages() {
+      for (pages = 1; pages <= 1000; pages++) {
+        const record = { value, createRevision: pages, modRevision: pages, version: 1, leaseId: 0 };
+        yield [{ key: bytes(`${pages}`), record }];
+      }
+    },
+  };
+  const call = {
+    hold(count: number) {
+      heldBytes += count;
+    },
+  };
+  const request = (limit: number) => sent("RangeRequest", { sortTarget: "MOD", sortOrder: "DESCEND", limit });
+  t.match(await select(request(2), view, call), {
+    kvs: [{ modRevision: 1000 }, { modRevision: 999 }],
+    more: true,
+  });
+  t.equal(Math.round(heldBytes / 2 ** 20), 3);
+  await t.rejects(select(request(0), view, call), { code: "ResourceExhausted", message: /at most 64 MiB/ });
+  t.equal(pages, 64, "the rest is not read");
+  await t.rejects(select(sent("RangeRequest", {}), view, call), /a range may return at most 256 MiB/);
+});
