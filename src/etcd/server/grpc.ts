@@ -13,12 +13,21 @@ import type { Peer } from "./callers.ts";
 import type { Calls } from "./calls.ts";
 import { type Exchange, type RequestReader, timeoutMsOf } from "./exchange.ts";
 import { PARTS_MAX } from "./limits.ts";
-import { unimplemented } from "./unimplemented.ts";
 
 const BY_PATH = new Map(METHODS.map((method) => [method.path, method]));
 const HEADERS = { ":status": 200, "content-type": "application/grpc" };
 const WITH_TRAILERS = { waitForTrailers: true, sendDate: false };
 const OK = { "grpc-status": "0" };
+const NOT_GRPC = { ":status": 415, "grpc-message": "HTTP/2 carries only gRPC here; use HTTP/1.1 for JSON" };
+/** No service has it, so it is refused like any other call. */
+const OTHER_METHOD = {
+  service: "",
+  name: "other",
+  jsonPaths: [],
+  request: "Empty",
+  response: "Empty",
+  streams: "none",
+} as const;
 const ignore = (): void => {};
 
 /** Serves one stream of HTTP/2 as a gRPC call. */
@@ -31,22 +40,9 @@ export function serveGrpc(
   // A reset by the caller also closes the stream, and that ends the call.
   stream.on("error", ignore);
   const path = headers[":path"] ?? "";
-  const method = BY_PATH.get(path);
-  if (headers["content-type"]?.startsWith("application/grpc") !== true)
-    refuse(stream, {
-      ":status": 415,
-      "grpc-message": "HTTP/2 carries only gRPC here; use HTTP/1.1 for JSON",
-    });
-  else if (method === undefined) refuse(stream, { ...HEADERS, ...statusOf(unimplemented(path)) });
-  else calls.serve(new GrpcExchange(stream, headers, peer, method));
-}
-
-/** Answers with headers alone. Node then resets the stream if the caller is still sending. */
-function refuse(stream: ServerHttp2Stream, headers: OutgoingHttpHeaders): void {
-  if (stream.closed || stream.destroyed) return;
-  stream.respond(headers, { endStream: true });
-  stream.close();
-  stream.resume();
+  if (headers["content-type"]?.startsWith("application/grpc") === true)
+    calls.serve(new GrpcExchange(stream, headers, peer, BY_PATH.get(path) ?? { ...OTHER_METHOD, path }));
+  else if (!stream.closed && !stream.destroyed) stream.respond(NOT_GRPC, { endStream: true });
 }
 
 function statusOf({ code, message }: EtcdError): OutgoingHttpHeaders {
@@ -107,7 +103,8 @@ class GrpcExchange implements Exchange {
     const isError = last instanceof EtcdError;
     const status = isError ? statusOf(last) : OK;
     if (!stream.headersSent) {
-      if (isError) return refuse(stream, { ...HEADERS, ...status });
+      // Closing the stream here would send a reset, which can overtake these headers.
+      if (isError) return stream.respond({ ...HEADERS, ...status }, { endStream: true });
       stream.respond(HEADERS, WITH_TRAILERS);
     }
     stream.on("wantTrailers", () => stream.sendTrailers(status));

@@ -15,6 +15,8 @@ export const HELD_BYTES_MAX = 512 * 2 ** 20;
 export const OPENING_MS = 10_000;
 /** How long a caller may take to send a request that it has begun, or to read a response. */
 export const STALL_MS = 60_000;
+/** How long a call that was refused may go on sending. Then its place is free again. */
+export const REFUSED_MS = 2_000;
 /** How long a request to the store may take. etcd gives up after the same time. */
 export const REQUEST_MS = 7_000;
 /** How long the node may lack a leader before calls that ask for one end. An election takes far less. */

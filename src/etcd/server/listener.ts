@@ -8,6 +8,7 @@ import { refuseConnection } from "../../gateway/access/connection-refusal.ts";
 import { clientSubjectOf, type TlsPair } from "../../gateway/server.ts";
 import type { Peer } from "./callers.ts";
 import { serveGrpc } from "./grpc.ts";
+import { openHttp2 } from "./http2-opening.ts";
 import { type JsonOptions, serveJson } from "./json-gateway.ts";
 import { CALLS_MAX, CONNECTIONS_MAX, HELD_BYTES_MAX, OPENING_MS } from "./limits.ts";
 
@@ -119,6 +120,7 @@ export class Listener {
     });
     server.on("tlsClientError", (_error, socket) => socket.destroy());
     return server.on("secureConnection", (socket) => {
+      socket.on("error", () => socket.destroy());
       if (socket.alpnProtocol === "h2") this.#serveHttp2(socket);
       else this.#http.emit("connection", socket);
     });
@@ -131,18 +133,13 @@ export class Listener {
     server.on("stream", (stream, headers) => serveGrpc(stream, headers, peer, this.#options.calls));
     server.once("session", (session) => {
       this.#sessions.add(session);
-      const opening = this.#timers.after(OPENING_MS, () => session.destroy());
-      session.once("remoteSettings", () => {
-        opening.cancel();
-        if (!session.destroyed) session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
-      });
+      session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
       session.once("close", () => {
-        opening.cancel();
         this.#sessions.delete(session);
         socket.destroy();
       });
     });
-    server.emit("connection", socket);
+    openHttp2(socket, this.#timers, () => server.emit("connection", socket));
   }
 
   #openHttp(): HttpServer {

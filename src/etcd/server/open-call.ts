@@ -7,7 +7,7 @@ import type { ResponseHeader } from "../protocol/messages.generated.ts";
 import type { Call } from "../protocol/service.ts";
 import type { Caller } from "./callers.ts";
 import type { Exchange, RequestReader } from "./exchange.ts";
-import { HELD_BYTES_MAX, REQUEST_MS, STALL_MS } from "./limits.ts";
+import { HELD_BYTES_MAX, REFUSED_MS, REQUEST_MS, STALL_MS } from "./limits.ts";
 import type { LocalNode } from "./local-node.ts";
 
 /** What the calls of one door share. */
@@ -34,6 +34,7 @@ export class OpenCall implements Call {
   /** Since when the call has waited for the rest of a request, and for the caller to read. */
   #receivingMs: number | undefined;
   #sendingMs: number | undefined;
+  #hasResponded = false;
 
   constructor(exchange: Exchange, caller: Caller, context: CallContext) {
     this.exchange = exchange;
@@ -134,6 +135,7 @@ export class OpenCall implements Call {
   async send(response: Fields): Promise<void> {
     if (this.#isOver) return;
     const bytes = this.exchange.encode(response);
+    this.#hasResponded = true;
     if (!this.exchange.write(bytes)) {
       this.#holdResponse(bytes.length);
       this.#sendingMs = this.#context.clock.nowMs();
@@ -150,13 +152,15 @@ export class OpenCall implements Call {
     const encoded = last === undefined || last instanceof EtcdError ? last : this.exchange.encode(last);
     this.#stop();
     if (encoded instanceof Uint8Array) this.#holdResponse(encoded.length);
+    this.#hasResponded ||= !(last instanceof EtcdError);
     this.#sendingMs ??= this.#context.clock.nowMs();
     this.exchange.end(encoded);
   }
 
   /** Ends the call if it has waited too long for anything. */
   expire(nowMs: number): void {
-    if (nowMs - (this.#sendingMs ?? nowMs) > STALL_MS) this.exchange.destroy();
+    if (nowMs - (this.#sendingMs ?? nowMs) > (this.#hasResponded ? STALL_MS : REFUSED_MS))
+      this.exchange.destroy();
     else if (nowMs >= (this.deadlineMs ?? Number.POSITIVE_INFINITY)) this.end(deadlineExceeded());
     else if (nowMs - (this.#receivingMs ?? nowMs) > STALL_MS) this.end(incomplete());
   }

@@ -23,6 +23,7 @@ import {
   LEADERLESS_MS,
   MESSAGE_BYTES_MAX,
   OPENING_MS,
+  REFUSED_MS,
   STALL_MS,
 } from "../../../src/etcd/server/limits.ts";
 import { Listener } from "../../../src/etcd/server/listener.ts";
@@ -94,7 +95,7 @@ async function openDoor(t: Test) {
   });
   const figure = (name: string) => new Map([...calls.figures, ...listener.figures]).get(`etcd_${name}`);
   return {
-    ...{ world, node, calls, etcd, address, url, figure, pending },
+    ...{ world, node, calls, etcd, session, address, url, figure, pending },
     /** Sends bytes as they are, and leaves the stream open unless `isWhole`. Resolves to `CODE MESSAGE`. */
     raw: (bytes: Uint8Array, headers: OutgoingHttpHeaders = {}, isWhole = false): Promise<string> => {
       const stream = session.request({
@@ -258,6 +259,24 @@ t.test("a deadline ends a call, and so does a request that never arrives whole",
   await isIdle();
 });
 
+t.test("a refused call whose caller never ends it soon frees its place", async (t) => {
+  const { session, world, calls, isIdle } = await openDoor(t);
+  const stream = session.request({ ":method": "POST", ":path": "/a/b", "content-type": "application/grpc" });
+  t.match(
+    (
+      await once(
+        stream.on("error", () => {}),
+        "response",
+      )
+    )[0],
+    { "grpc-status": "12" },
+  );
+  t.equal(calls.count, 1);
+  world.nowMs = REFUSED_MS + 1;
+  calls.sweep();
+  await isIdle();
+});
+
 t.test("without a leader, only the calls that ask for one end", async (t) => {
   const { etcd, world, node, calls } = await openDoor(t);
   const metadata = { hasleader: "true" };
@@ -307,8 +326,15 @@ function idleExchange(): Exchange {
   return { method, input: events, output: events, reader: () => ({}) } as unknown as Exchange;
 }
 
+t.test("a URL as the authority does no harm, in the first request and in later ones", async (t) => {
+  const { raw, url } = await openDoor(t);
+  const put = encodeFrame("PutRequest", {});
+  t.equal(await raw(put, { ":authority": url }), "0 ");
+  t.equal(await raw(put, { ":authority": url }), "0 ");
+});
+
 t.test("a connection that is silent, or speaks no known protocol, is closed", async (t) => {
-  const { address, pending, figure, etcd } = await openDoor(t);
+  const { address, pending, figure, etcd, raw } = await openDoor(t);
   const closed = (bytes: string | Buffer): Promise<unknown> => {
     const socket = connectTcp(address).on("error", () => {});
     socket.resume().write(bytes);
@@ -318,8 +344,11 @@ t.test("a connection that is silent, or speaks no known protocol, is closed", as
   await etcd.call("KV.Put", {});
   const silent = Promise.all(["", "P", "PRI *"].map(closed));
   const opening = () => [...pending].filter(({ delayMs }) => delayMs === OPENING_MS);
-  await until("three connections wait", async () => figure("connections") === 5 && opening().length === 3);
+  await until(
+    "these wait, and an idle one",
+    async () => figure("connections") === 5 && opening().length === 4,
+  );
   for (const { action } of opening()) action();
   await silent;
-  await t.resolves(etcd.call("KV.Put", {}));
+  t.equal(await raw(encodeFrame("PutRequest", {})), "0 ", "the idle one has opened properly, and stays");
 });

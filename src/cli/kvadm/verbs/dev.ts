@@ -177,7 +177,6 @@ async function up(run: Run): Promise<Result> {
   };
 }
 
-/** The endpoints have no scheme, because Node's HTTP/2 refuses the URL that etcdctl 3.4 would send as its authority. */
 function etcdctlExports(cluster: DevCluster): string {
   const endpoints = cluster.doorUrls().map((url) => new URL(url).host);
   if (endpoints.length === 0) return "";

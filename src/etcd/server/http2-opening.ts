@@ -1,0 +1,85 @@
+// Node's HTTP/2 resets a stream whose `:authority` is a URL, and has no option against that. etcd 3.4's client sends one
+// on the connection that it opens for each call of Maintenance, as in `etcdctl endpoint status --cluster`. So the door
+// reads a connection up to its first request, and replaces such an authority. Sources: RFC 9113, 3.4 and 4.1; RFC 7541, 6.
+import type { Socket } from "node:net";
+import type { Timers } from "../../base/seams.ts";
+import { OPENING_MS } from "./limits.ts";
+
+const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+/** A frame begins with a length of three bytes, a type, flags, and a stream id. */
+const [TYPE_AT, FLAGS_AT, HEAD_BYTES] = [3, 4, 9];
+const [HEADERS, SETTINGS, WINDOW_UPDATE] = [1, 4, 8];
+const [ACK, END_HEADERS] = [1, 4];
+const EMPTY_SETTINGS = Buffer.of(0, 0, 0, SETTINGS, 0, 0, 0, 0, 0);
+/** A client acknowledges within a round trip, and until then flow control limits its data to 64 KiB. */
+const OPENING_BYTES_MAX = 256 * 1024;
+
+/** The top two bits of a field that is one byte long. */
+const INDEXED = 0b10;
+/** A field that enters the table of later requests, with the name `:authority`. */
+const NEW_AUTHORITY = 0x41;
+/** The first 16 bits of `http` in HPACK's Huffman code. */
+const HTTP_BITS = 0x9d29;
+/** It is shorter than any URL, so Node's table keeps each entry at least as long as the client's does. */
+const PLAIN_AUTHORITY = Buffer.of(NEW_AUTHORITY, 3, ...Buffer.from("kvd"));
+
+/** Calls `onOpen` with what was read put back into the socket, or destroys a connection that does not open properly. */
+export function openHttp2(socket: Socket, timers: Timers, onOpen: () => void): void {
+  const frames: Buffer[] = [];
+  let rest = Buffer.alloc(0);
+  let [readBytes, isAcknowledged, hasBegun] = [0, false, false];
+  const finish = (): void => {
+    timer.cancel();
+    socket.off("readable", onReadable).unshift(Buffer.concat([...frames, rest]));
+    onOpen();
+  };
+  const onReadable = (): void => {
+    for (let chunk = socket.read(); chunk !== null; chunk = socket.read()) {
+      rest = Buffer.concat([rest, chunk]);
+      readBytes += chunk.length;
+    }
+    if (frames.length === 0) {
+      if (rest.length < PREFACE.length) return;
+      if (PREFACE.compare(rest, 0, PREFACE.length) !== 0) return void socket.destroy();
+      frames.push(PREFACE);
+      rest = rest.subarray(PREFACE.length);
+    }
+    while (rest.length >= HEAD_BYTES && rest.length >= HEAD_BYTES + rest.readUIntBE(0, 3)) {
+      const frame = rest.subarray(0, HEAD_BYTES + rest.readUIntBE(0, 3));
+      rest = rest.subarray(frame.length);
+      const type = frame[TYPE_AT];
+      // Node would take the answer to these settings for a breach of the protocol.
+      if (type === SETTINGS && frame[FLAGS_AT] === ACK) isAcknowledged = true;
+      else frames.push(type === HEADERS && !hasBegun ? withoutUrl(frame) : frame);
+      hasBegun ||= type !== SETTINGS && type !== WINDOW_UPDATE;
+    }
+    if (isAcknowledged && hasBegun) finish();
+    else if (readBytes > OPENING_BYTES_MAX) socket.destroy();
+  };
+  const timer = timers.after(OPENING_MS, () => (isAcknowledged ? finish() : socket.destroy()));
+  socket.once("close", () => timer.cancel());
+  // Go's client sends no request until it has the server's settings.
+  socket.on("readable", onReadable).write(EMPTY_SETTINGS);
+  onReadable();
+}
+
+/** Leaves the frame as it is unless it begins with pseudo-headers in their simplest forms, as those of Go's client do. */
+function withoutUrl(frame: Buffer): Buffer {
+  if (frame[FLAGS_AT] !== END_HEADERS) return frame;
+  for (let at = HEAD_BYTES; at + 4 <= frame.length; ) {
+    const field = frame.readUInt8(at);
+    const length = frame.readUInt8(at + 1) & 0x7f;
+    const end = at + 2 + length;
+    // The static table has the pseudo-headers at 1 to 7. A field names one with its value, or brings a value of its own.
+    const isPseudo = (field & 0x3f) >= 1 && (field & 0x3f) <= 7;
+    if (isPseudo && field >> 6 === INDEXED) at += 1;
+    else if (!isPseudo || field >> 6 > INDEXED || length === 0x7f) break;
+    else if (field !== NEW_AUTHORITY || frame.readUInt16BE(at + 2) !== HTTP_BITS) at = end;
+    else {
+      const mended = Buffer.concat([frame.subarray(0, at), PLAIN_AUTHORITY, frame.subarray(end)]);
+      mended.writeUIntBE(mended.length - HEAD_BYTES, 0, 3);
+      return mended;
+    }
+  }
+  return frame;
+}

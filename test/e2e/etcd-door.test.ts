@@ -1,0 +1,199 @@
+import { spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { readdirSync, readFileSync } from "node:fs";
+import { readlink } from "node:fs/promises";
+import { createServer } from "node:net";
+import { join } from "node:path";
+import t from "tap";
+import type { DevCluster } from "../../src/dev/cluster.ts";
+import { identify, stateOf } from "../../src/dev/process-identity.ts";
+import { isEtcdError } from "../../src/etcd/protocol/errors.ts";
+import { GrpcClient } from "../../src/etcd/protocol/grpc-client.ts";
+import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.ts";
+import { ownDoors } from "../etcd/shared-door.ts";
+import { until } from "../until.ts";
+import { runProgram } from "./programs.ts";
+
+const noEtcdctl =
+  spawnSync("etcdctl", ["version"]).status === 0 ? false : "etcdctl is needed (Debian: etcd-client)";
+const bytes = (text: string): Buffer => Buffer.from(text);
+
+/** The process ids that the first node's door has had. */
+function doorPids(cluster: DevCluster): readonly number[] {
+  const log = readFileSync(cluster.list()[0]!.log, "utf8");
+  return [...log.matchAll(/etcd_started .*pid=(\d+)/g)].map(([, pid]) => Number(pid));
+}
+
+/** The door reads files of /proc now and then, so a descriptor may be gone before it is looked at. */
+function openFilesOf(pid: number): Promise<readonly string[]> {
+  const folder = `/proc/${pid}/fd`;
+  return Promise.all(readdirSync(folder).map((name) => readlink(join(folder, name)).catch(() => "")));
+}
+
+t.test("the door of a plain node", async (t) => {
+  const { cluster, etcd, client, url, endpoint } = await ownDoors(t, {
+    startArguments: ["--disk-quota", "2MiB"],
+  });
+  const node = cluster.list()[0]!;
+  const health = async (): Promise<unknown> => (await fetch(`${url}/health`)).json();
+
+  await t.test("it describes its node as etcd would", async (t) => {
+    const status = await etcd.call("Maintenance.Status", {});
+    t.match(status, { version: "3.5.21", leader: 1n, header: { memberId: 1n, revision: 1 } });
+    t.same(status.errors, []);
+    t.same((await etcd.call("Maintenance.Alarm", {})).alarms, []);
+    t.same(await (await fetch(`${url}/version`)).json(), { etcdserver: "3.5.21", etcdcluster: "3.5.0" });
+    await until("it is healthy", async () => (await fetch(`${url}/health`)).ok);
+    await t.rejects(etcd.authenticate("a", "b"), { message: "etcdserver: authentication is not enabled" });
+  });
+
+  await t.test("it comes back after a crash, which status and the metrics show", async (t) => {
+    process.kill(doorPids(cluster)[0]!, "SIGKILL");
+    const second = await until("a second door", async () => doorPids(cluster)[1]);
+    t.equal(cluster.list()[0]?.pid, node.pid);
+    t.notMatch((await openFilesOf(second)).join(), /\.mdb/, "it keeps none of the node's files open");
+    t.equal((await etcd.call("Maintenance.Status", {})).header?.revision, 1, "no second revision is spent");
+    const metrics = await until("the call is counted", async () => {
+      const text = await (await fetch(`${node.url}/metrics`)).text();
+      return text.includes('\nkvd_etcd_calls_total{method="Status"} 1\n') && text;
+    });
+    t.match(metrics, /^kvd_etcd_up 1$.*^kvd_etcd_restarts_total 1$/ms);
+    const { stdout } = await runProgram("kvadm", ["status", "--endpoints", node.endpoint]);
+    t.match(stdout, new RegExp(`ETCD .*\nn1 .* ${url} `));
+  });
+
+  await t.test("a full node has the alarm NOSPACE", async (t) => {
+    let count = 0;
+    const { alarms } = await until("the alarm", async () => {
+      await client.put(`big/${count++}`, new Uint8Array(2 ** 19), { timeoutMs: 200 }).catch(() => undefined);
+      const answer = await etcd.call("Maintenance.Alarm", {});
+      return answer.alarms.length > 0 && answer;
+    });
+    t.same(alarms, [{ memberID: 1n, alarm: "NOSPACE" }]);
+    t.match(await health(), { health: "false" });
+  });
+
+  await t.test("it ends with its node, and a node whose door has no port does not start", async (t) => {
+    const door = identify(doorPids(cluster).at(-1)!);
+    await cluster.kill("n1");
+    await until("the door has ended", async () => stateOf(door) === "stopped");
+    const other = createServer();
+    t.teardown(() => other.close());
+    // A process keeps its port until its last thread has ended.
+    const listen = () => once(other.listen(Number(new URL(url).port), "127.0.0.1"), "listening");
+    await until("its port is free", () => listen().catch(() => undefined));
+    const flags = ["--security", "plain", "--http-listen", "off", "--etcd-listen", endpoint];
+    const { status, stderr } = await runProgram("kvd", ["start", "--data-dir", node.dir, ...flags]);
+    t.equal(status, 9);
+    t.match(stderr, /^kvd: cannot listen on .* the port is in use; choose another with etcd.listen/);
+  });
+});
+
+t.test("the doors of an encrypted cluster", async (t) => {
+  const { cluster, etcd: admin, client } = await ownDoors(t, { nodes: 2, isEncrypted: true });
+  const urls = cluster.doorUrls();
+  const ca = readFileSync(cluster.certificateFiles!.authority);
+  const open = (index: number, pem?: Buffer): GrpcClient => {
+    const etcd = new GrpcClient(urls[index]!, { ca, cert: pem, key: pem });
+    t.teardown(() => etcd.close());
+    return etcd;
+  };
+  /** On a busy machine the cluster may lose its leader at any time. */
+  const settled = <Answer>(call: () => Promise<Answer>): Promise<Answer | Error> =>
+    until("an answer", () => call().catch((error) => error.code !== "Unavailable" && (error as Error)));
+  const put = (etcd: GrpcClient, key: string, metadata = {}) =>
+    settled(() => etcd.call("KV.Put", { key: bytes(key) }, { metadata }));
+  /** Resolves once the watch is created. `end` then resolves to the error that ends its stream. */
+  const watch = async (etcd: GrpcClient, metadata = {}) => {
+    const stream = etcd.stream("Watch.Watch", { metadata });
+    stream.send({ createRequest: { key: bytes("app/never") } });
+    const responses = stream[Symbol.asyncIterator]();
+    await responses.next();
+    return { end: responses.next().catch((error) => error) };
+  };
+  const membersAt = async (etcd: GrpcClient) =>
+    (await etcd.call("Cluster.MemberList", {})).members.map(
+      ({ name, clientURLs }) => `${name} ${clientURLs}`,
+    );
+  const members = urls.map((url, index) => `n${index + 1} ${url}`);
+
+  await t.test("a stranger gets the members, and nothing else", async (t) => {
+    const stranger = open(1);
+    t.same(await membersAt(stranger), members);
+    t.ok(isEtcdError(await put(stranger, "a"), "userEmpty"));
+    t.ok(
+      isEtcdError(await put(stranger, "a", { token: formatToken(newToken("admin")) }), "invalidAuthToken"),
+    );
+    await t.rejects(stranger.call("Maintenance.Status", {}), { message: "etcdserver: user name is empty" });
+    t.ok(
+      isEtcdError(await settled(() => stranger.call("Auth.Authenticate", { name: "admin" })), "authFailed"),
+    );
+  });
+
+  await t.test(
+    "etcdctl reaches each member at its URL, and is told what kvadm does",
+    { skip: noEtcdctl },
+    async (t) => {
+      const { authority, admin: pem } = cluster.certificateFiles!;
+      const flags = [`--endpoints=${urls[0]}`, `--cacert=${authority}`, `--cert=${pem}`, `--key=${pem}`];
+      const etcdctl = (...args: string[]) =>
+        spawnSync("etcdctl", [...flags, "--dial-timeout=1m", "--command-timeout=1m", ...args], {
+          encoding: "utf8",
+        });
+      t.match(
+        etcdctl("endpoint", "status", "--cluster").stdout,
+        new RegExp(`^${urls[0]}, 1, .*\n${urls[1]}, 2, `),
+      );
+      t.match(etcdctl("endpoint", "hashkv").stderr, "this is done with kvadm check");
+    },
+  );
+
+  await t.test("a password's token has its principal's rights at every door, until a rotation", async (t) => {
+    const secret = newToken("app");
+    await client.createPrincipal("app", { role: "read-write", prefix: "app/", verifier: verifierOf(secret) });
+    const password = formatToken(secret).slice("app.".length);
+    const answer = await settled(() => open(0).call("Auth.Authenticate", { name: "app", password }));
+    const metadata = { token: "token" in answer ? answer.token : "" };
+    const etcd = open(1);
+    t.match(await put(etcd, "app/a", metadata), { header: { revision: Number } });
+    t.ok(isEtcdError(await put(etcd, "other", metadata), "permissionDenied"));
+    const { end } = await until("a watch", () => watch(etcd, metadata).catch(() => undefined));
+    await client.rotatePrincipal("app", { verifier: verifierOf(newToken("app")) });
+    t.match(await end, { message: /invalid auth token|permission denied/ });
+    await until("the token ends", async () =>
+      isEtcdError(await put(etcd, "app/a", metadata), "invalidAuthToken"),
+    );
+  });
+
+  await t.test(
+    "a certificate stands for its principal, and not for a later one with the same id",
+    async (t) => {
+      const file = join(cluster.dir, "k8s.pem");
+      const where = [
+        "--endpoints",
+        cluster.endpoints().join(),
+        "--key-file",
+        cluster.keyFile!,
+        "--timeout",
+        "30s",
+      ];
+      const args = ["key", "create", "--id", "k8s", "--role", "read-write", "--cert", file, ...where];
+      t.equal((await runProgram("kvadm", args)).status, 0);
+      const etcd = open(1, readFileSync(file));
+      t.match(await put(etcd, "a"), { header: { revision: Number } });
+      const { end } = await until("a watch", () => watch(etcd).catch(() => undefined));
+      await client.revokePrincipal("k8s");
+      t.ok(isEtcdError(await end, "permissionDenied"));
+      await client.createPrincipal("k8s", { role: "admin", verifier: verifierOf(newToken("k8s")) });
+      t.ok(isEtcdError(await put(etcd, "a"), "permissionDenied"));
+    },
+  );
+
+  await t.test("without a majority, streams end, and the dead member stays listed", async (t) => {
+    const { end } = await until("a watch", () => watch(admin, { hasleader: "true" }).catch(() => undefined));
+    await cluster.kill("n2");
+    t.ok(isEtcdError(await end, "noLeader"));
+    t.match(await admin.call("Maintenance.Status", {}), { leader: 0n, errors: ["etcdserver: no leader"] });
+    t.same(await membersAt(admin), members);
+  });
+});
