@@ -52,7 +52,9 @@ t.test(
         t.match(await kvadm("shard create vis --groups 2"), { status: 0 });
         t.match(await kvadm("check"), { status: 0, stdout: /^[12] +n2 .* 1 +equal$/m });
         t.equal(await read("visits"), "42");
-        await client.put("visits", "43", LONG_TIMEOUT);
+        const { revision: raised } = await client.put("visits", "43", LONG_TIMEOUT);
+        const arrived = await client.get("visits", { revision: raised - 1, ...LONG_TIMEOUT });
+        t.equal(new TextDecoder().decode(arrived.record?.value), "42", "a moved key's record is not lost");
         t.match(await kvadm("shard merge vis"), { status: 0 });
         t.match(await kvadm("check"), { status: 0, stdout: /^n2 .* 3 +equal$/m });
         t.equal(await read("visits"), "43");

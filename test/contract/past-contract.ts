@@ -15,10 +15,9 @@ import { Overlay } from "../../src/kv/memtable/overlay.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { ROW_TABLES } from "../../src/storage/format/schema.ts";
 import { openChunk, RowJoiner } from "../../src/storage/format/snapshot-chunks.ts";
-import type { SnapshotManifest } from "../../src/storage/snapshot.ts";
 import type { StateStorage, Storage } from "../../src/storage/storage.ts";
 import { batch, command, del, TestState, text } from "../kv/test-state.ts";
-import { installFrom, learn } from "./snapshot-contract.ts";
+import { installFrom, learn, snapshotOf } from "./snapshot-contract.ts";
 import { crypto, flush, pattern, sliceOf } from "./storage-fixture.ts";
 import type { MakeStorage } from "./storage-under-test.ts";
 
@@ -34,7 +33,7 @@ export function pastContract(t: Test, make: MakeStorage): void {
     const storage = await subject.open();
     await learn(storage, 200);
     const random = new SeededRandom(30);
-    const store = new Store(storage.state(GROUP_ZERO));
+    const store = new PastStore(storage.state(GROUP_ZERO));
     for (let round = 0; round < 150; round++) {
       for (let left = random.between(1, 3); left > 0; left--) {
         const key = random.below(1 + random.below(KEYS));
@@ -58,7 +57,7 @@ export function pastContract(t: Test, make: MakeStorage): void {
     const subject = await make(t);
     const storage = await subject.open();
     await learn(storage, 20);
-    const store = new Store(storage.state(GROUP_ZERO));
+    const store = new PastStore(storage.state(GROUP_ZERO));
     // One slice trims about 4 MiB, so the first rounds take two more slices to go.
     for (let round = 0; round < 6; round++) {
       store.plan(put(0, 5, round), put(1, 100, round));
@@ -118,9 +117,9 @@ function put(key: number, bytes: number, seed: number): Operation {
 }
 
 /** Three keys leave the history, and are then overwritten or deleted. */
-async function withOldKeysChanged(storage: Storage, isUpgraded: boolean): Promise<Store> {
+async function withOldKeysChanged(storage: Storage, isUpgraded: boolean): Promise<PastStore> {
   await learn(storage, 10);
-  const store = new Store(storage.state(GROUP_ZERO));
+  const store = new PastStore(storage.state(GROUP_ZERO));
   store.plan(...VALUE_BYTES.map((bytes, key) => put(key, bytes, 1)));
   store.planCompaction(0);
   store.apply();
@@ -132,12 +131,8 @@ async function withOldKeysChanged(storage: Storage, isUpgraded: boolean): Promis
   return store;
 }
 
-function snapshotOf(storage: Storage): Promise<SnapshotManifest> {
-  return new Promise((resolve) => storage.snapshots(GROUP_ZERO).write(resolve));
-}
-
 /** A machine on a storage, and a twin that forgets nothing. */
-export class Store {
+export class PastStore {
   disk: StateStorage;
   #overlay: Overlay;
   #machine: Machine;

@@ -116,10 +116,12 @@ await withCluster(async (cluster, client) => {
       ["u/{t}/b", "2"],
     ]);
     await t.rejects(client.range({ prefix: "u/", revision }), refusal("cross_shard"));
+    await t.rejects(client.count({ prefix: "u/", revision }), refusal("cross_shard"));
     await t.rejects(client.watch({ prefix: "u/", from: revision }).started, refusal("cross_shard"));
     await t.rejects(client.get("u/1/name", { revision: loaded }), refusal("compacted"));
     t.equal((await client.deleteRange({ prefix: "u/{t}", expectedCount: 2 })).count, 2);
     t.same(await keysOf(client, { prefix: "u/{t}", revision }), ["u/{t}/a", "u/{t}/b"]);
+    t.match(await client.count({ prefix: "u/{t}", revision }), { count: 2 });
   });
 
   await t.test("every node serves all keys over HTTP, and kvcli takes its cursor", async (t) => {

@@ -128,6 +128,22 @@ export function placedEvents(body: Uint8Array): (readonly [number, ChangeRecord]
   });
 }
 
+/** The changes of a row whose previous revision is from 1 to `upTo`. It does not decode the others. */
+export function eventsFollowing(body: Uint8Array, upTo: number): ChangeRecord[] {
+  const reader = new FieldReader(body);
+  const events: ChangeRecord[] = [];
+  for (let at = COUNTS_BYTES; at < body.length; ) {
+    const flags = reader.seek(at).u8();
+    const keyBytes = reader.u32();
+    const previousRevision = reader.skip(keyBytes + REVISION_BYTES).safeInteger();
+    if (previousRevision > 0 && previousRevision <= upTo) events.push(readEvent(reader.seek(at)));
+    at += CHANGE_BYTES + keyBytes + optionalBytes(flags);
+    // The length of the value is the last of the record's fixed fields.
+    if (flags & PUT) at += RECORD_BYTES + reader.seek(at + RECORD_BYTES - 4).u32();
+  }
+  return events;
+}
+
 /** Reads only the key of a change. */
 export function readEventKey(reader: FieldReader): Uint8Array {
   return reader.skip(1).bytes();

@@ -94,6 +94,7 @@ export class Ledger {
     if (ownedShards.part === undefined || ownedShards.part === part) return;
     this.#options.onPart(group, ownedShards.part);
     if (ownedShards.part.kind !== "adopted") return;
+    this.reference.onMoved(ownedShards.part.move);
     if (this.#lost.has(ownedShards.part.move.from)) this.reference.acceptLoss(ownedShards.part.move, replica);
     else this.#checkTarget(replica);
   }

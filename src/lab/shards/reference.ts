@@ -35,6 +35,8 @@ export class Reference {
   /** One for each family, because a change copies its store. */
   readonly #stores = new Map<string, ReferenceStore>();
   readonly #versions = new Map<string, Version[]>();
+  /** For each key, the moment at which it last came to another group. */
+  readonly #moved = new Map<string, number>();
   #moment = 0;
 
   /** The number of changes so far. */
@@ -50,6 +52,16 @@ export class Reference {
   /** Oldest first. */
   versionsOf(key: string): readonly Version[] {
     return this.#versions.get(key) ?? [];
+  }
+
+  /** A group has adopted these shards. */
+  onMoved(scope: Scope): void {
+    for (const key of this.#versions.keys())
+      if (isInScope(textBytes(key), scope)) this.#moved.set(key, this.#moment);
+  }
+
+  hasMovedSince(key: string, { moment }: Version): boolean {
+    return (this.#moved.get(key) ?? 0) >= moment;
   }
 
   /** The keys whose time to live is over. */

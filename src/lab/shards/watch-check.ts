@@ -38,7 +38,9 @@ export class WatchCheck {
     demand(version !== undefined && isReal, "a watch delivers only real changes", about);
     demand(version.moment > (this.#told.get(key) ?? this.#called), "a watch delivers nothing twice", about);
     const before = this.#reference.versionsOf(key).findLast(({ moment }) => moment < version.moment)?.record;
-    demand(equalData(event.previous, before), "a watch delivers the right previous record", about);
+    // A group does not keep the old records of keys that have left it.
+    const previous = event.previous ?? (this.#reference.hasMovedSince(key, version) ? before : undefined);
+    demand(equalData(previous, before), "a watch delivers the right previous record", about);
     const owed = this.#owed(key) ?? version;
     demand(
       owed.moment >= version.moment,

@@ -116,7 +116,7 @@ export class Space {
     return failure(
       "no_space",
       "not_applied",
-      "the leader's quota is used up; delete keys, or raise disk.quota",
+      "the leader's quota is used up; delete keys and compact, or raise disk.quota",
     );
   }
 

@@ -11,6 +11,7 @@ import type { RangeBounds } from "../lmdb/lmdb-environment.ts";
 import type { FirstRows } from "../lmdb/lmdb-trees.ts";
 import type { ChangeCounts } from "../snapshot.ts";
 import { type PinnedState, rowsAfter } from "./pinned-state.ts";
+import type { ReplacedRecords } from "./replaced-records.ts";
 import { TrimAllowance } from "./trim-allowance.ts";
 import { isReferred } from "./value-references.ts";
 
@@ -26,10 +27,8 @@ export interface TrimmingSlice {
   readonly compacted: number;
   /** The length of each row of changes that the slice adds. */
   readonly changeBytes: readonly number[];
-  /** Whether the slice writes or removes this key. */
-  writes(key: Uint8Array): boolean;
-  /** Gets each change that is removed, oldest first. */
-  onTrimmed(change: ChangeRecord): void;
+  /** Learns of each change that is removed. */
+  readonly replaced: Pick<ReplacedRecords, "onTrimmed" | "written">;
 }
 
 /**
@@ -115,16 +114,18 @@ export class HistoryTrim {
     this.operations.push({ table: "events", key, value: undefined });
     this.#eventRows--;
     const [revision, part] = [readRevision(key), readChunk(key)];
+    const { replaced } = this.#slice;
     for (const [offset, event] of placedEvents(body)) {
-      this.#slice.onTrimmed(event);
+      const text = keyText(event.key);
+      replaced.onTrimmed(event, text);
       if (event.record === undefined) this.#removeTombstone(event);
-      else if (isReferred(event.record)) this.#rescue(event, { revision, part, offset });
+      // If the same commit overwrote the rescued value, LMDB would keep its pages.
+      else if (isReferred(event.record) && !replaced.written.has(text))
+        this.#rescue(event, { revision, part, offset });
     }
   }
 
   #rescue({ key, record }: ChangeRecord, place: ChangePlace): void {
-    // If the same commit overwrote the rescued value, LMDB would keep its pages.
-    if (this.#slice.writes(key)) return;
     if (this.#stored.references.refers(userKey(GROUP_ZERO, key), place))
       this.operations.push(unsealedOperation(GROUP_ZERO, { table: "keys", key, record }));
   }

@@ -1,5 +1,6 @@
 import { GROUP_ZERO } from "../../base/ids.ts";
 import { type ChangeRecord, replacesRecord } from "../../kv/history/change-record.ts";
+import { eventsFollowing, ROW_HEADER_BYTES } from "../../kv/history/event-layout.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { keyText } from "../../kv/key-text.ts";
 import { type ChangeBlocks, eventRowsInPlace, packedKeyRows } from "../../kv/memtable/packed-rows.ts";
@@ -28,6 +29,7 @@ export class ReplacedRecords {
   readonly #meta: MachineMeta;
   /** Each key's last change that leaves the history. */
   readonly #leaving = new Map<string, ChangeRecord>();
+  #written: ReadonlyMap<string, ChangeRecord> | undefined;
 
   /** `stored` is the state before the commit. The other two are those of its slice. */
   constructor(stored: StoredKeys, changes: ChangeBlocks, meta: MachineMeta) {
@@ -36,9 +38,15 @@ export class ReplacedRecords {
     this.#meta = meta;
   }
 
+  /** The slice's last change of each key that it writes or removes, by the key's text. */
+  get written(): ReadonlyMap<string, ChangeRecord> {
+    this.#written ??= lastChanges(this.#changes);
+    return this.#written;
+  }
+
   /** Call for each change that the commit removes, oldest first. */
-  onTrimmed(change: ChangeRecord): void {
-    this.#leaving.set(keyText(change.key), change);
+  onTrimmed(change: ChangeRecord, text = keyText(change.key)): void {
+    this.#leaving.set(text, change);
   }
 
   /** Call once, after the trim. The records are views of the changes. */
@@ -46,9 +54,11 @@ export class ReplacedRecords {
     const replacing = this.#readSlice();
     if (replacing.length === 0 && this.#leaving.size === 0) return [];
     const writes = new Map<string, ReplacedWrite>();
-    const newest = lastChanges(this.#changes);
     for (const [text, change] of this.#leaving) {
-      const write = this.#afterLeaving(change, newest.get(text)?.revision ?? this.#newestStored(change.key));
+      const write = this.#afterLeaving(
+        change,
+        this.written.get(text)?.revision ?? this.#newestStored(change.key),
+      );
       if (write !== undefined) writes.set(text, write);
     }
     const arrived = lastChanges({ ...this.#changes, keys: this.#changes.arrived });
@@ -68,11 +78,15 @@ export class ReplacedRecords {
     const { compacted, sharding } = this.#meta;
     if (compacted === 0 && sharding === undefined) return [];
     const shards = new OwnedShards(GROUP_ZERO, sharding);
+    const outsideUpTo = Math.max(
+      compacted,
+      shards.transfers.findLast(({ isArrival }) => isArrival)?.revision ?? 0,
+    );
     const replacing: ChangeRecord[] = [];
     for (const row of eventRowsInPlace(this.#changes, 0)) {
-      for (const change of row.events) {
+      if (row.revision <= compacted) for (const change of row.events) this.onTrimmed(change);
+      for (const change of eventsFollowing(row.encoded.subarray(ROW_HEADER_BYTES), outsideUpTo)) {
         const { key, revision, previousRevision } = change;
-        if (row.revision <= compacted) this.onTrimmed(change);
         if (revision <= compacted || !replacesRecord(change)) continue;
         if (previousRevision <= compacted || shards.isBeforeArrival(key, previousRevision, revision))
           replacing.push(change);

@@ -1,7 +1,6 @@
 import { GROUP_ZERO } from "../../base/ids.ts";
 import { firstAtLeast } from "../../base/lists.ts";
 import type { Crypto } from "../../base/seams.ts";
-import { keyText } from "../../kv/key-text.ts";
 import { eventRowsInPlace, packedKeyRows } from "../../kv/memtable/packed-rows.ts";
 import type { RowOperation } from "../format/record.ts";
 import { makeRecord, RECORD_TYPE } from "../format/record.ts";
@@ -29,7 +28,6 @@ export class SliceCommit {
   readonly #replaced: ReplacedRecords;
   /** The operations on the table `replaced`, once `operations` has made them. */
   readonly #replacedRows: RowOperation[] = [];
-  #writtenKeys: ReadonlySet<string> | undefined;
 
   /** `before` must stay as it is for as long as the operations are used, because they read large records from it. */
   constructor(before: PinnedState, slice: PackedSlice, crypto: Crypto) {
@@ -42,12 +40,7 @@ export class SliceCommit {
     const changeBytes = lengths.slice(firstAtLeast(revisions, compacted + 1, Number));
     for (const { table, value } of this.#rows) if (table === "events") changeBytes.push(value?.length ?? 0);
     this.#replaced = new ReplacedRecords(before, slice.changes, slice.mark.machine);
-    this.#trim = new HistoryTrim(before, {
-      compacted,
-      changeBytes,
-      writes: (key) => this.#writes(key),
-      onTrimmed: (change) => this.#replaced.onTrimmed(change),
-    });
+    this.#trim = new HistoryTrim(before, { compacted, changeBytes, replaced: this.#replaced });
   }
 
   /** The state's mark after the commit. It is known once `operations` has ended. */
@@ -121,11 +114,6 @@ export class SliceCommit {
         ? lazyCopy(this.#before, rowKey)
         : { table: "replaced", key: rowKey, value };
     }
-  }
-
-  #writes(key: Uint8Array): boolean {
-    this.#writtenKeys ??= new Set(Array.from(packedKeyRows(this.#slice.changes), (row) => keyText(row.key)));
-    return this.#writtenKeys.has(keyText(key));
   }
 }
 

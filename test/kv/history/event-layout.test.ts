@@ -1,6 +1,12 @@
 import t from "tap";
-import { LayoutError } from "../../../src/base/layout.ts";
-import { decodeEvents, encodeEvents } from "../../../src/kv/history/event-layout.ts";
+import { FieldReader, LayoutError } from "../../../src/base/layout.ts";
+import {
+  decodeEvents,
+  encodeEvents,
+  eventsFollowing,
+  placedEvents,
+  readEventRecord,
+} from "../../../src/kv/history/event-layout.ts";
 import { decodeTombstone } from "../../../src/storage/format/row-bodies.ts";
 
 const EVENTS = [
@@ -25,6 +31,29 @@ t.test("changes are read as they were written", async (t) => {
   const body = row.subarray(9);
   t.same(decodeEvents(body), EVENTS);
   t.same([...body.subarray(0, 8)], [0, 0, 0, EVENTS.length, 0, 0, 0, 1], "changes and deletes are counted");
+});
+
+t.test("the time and the author of a change are skipped", async (t) => {
+  const plain = encodeEvents(EVENTS);
+  // The row's head, and the flags, key and two revisions of the first change.
+  const [flagsAt, fieldsAt] = [17, 17 + 1 + 5 + 16];
+  for (const [flags, bytes] of [
+    [3, 6],
+    [5, 6],
+    [7, 12],
+  ] as const) {
+    const fields = new Uint8Array(bytes).fill(255);
+    const row = Uint8Array.of(...plain.subarray(0, fieldsAt), ...fields, ...plain.subarray(fieldsAt));
+    row[flagsAt] = flags;
+    t.same(decodeEvents(row.subarray(9)), EVENTS);
+    t.same(eventsFollowing(row.subarray(9), 2 ** 39), [EVENTS[0]]);
+    t.same(eventsFollowing(row.subarray(9), 2 ** 39 - 1), []);
+    const records = placedEvents(row.subarray(9)).map(([at]) =>
+      readEventRecord(new FieldReader(row).seek(at)),
+    );
+    t.same(records, [EVENTS[0]?.record, undefined]);
+    t.equal(placedEvents(row.subarray(9))[1]?.[0], fieldsAt + bytes + 30);
+  }
 });
 
 t.test("a body that ends early, or late, is refused", async (t) => {

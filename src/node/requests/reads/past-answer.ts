@@ -20,7 +20,7 @@ import { eventBytes } from "../watches/watch-page.ts";
 import type { ReadRequest } from "./waiting-reads.ts";
 
 /** One request counts about this many keys, in well under a second. The client asks again for the rest. */
-const COUNT_WORK_MAX = 100_000;
+const COUNT_WORK_MAX = 50_000;
 
 /** The answer to a read of the past, found over several turns: the past does not change meanwhile. */
 export interface PastAnswer {

@@ -1,0 +1,55 @@
+import t from "tap";
+import type { ReplyBody } from "../../../src/wire/reply-messages.ts";
+import { text } from "../../kv/test-state.ts";
+import { threeNodes } from "../world.ts";
+
+/** A client whose nodes answer its ranges with these bodies, in order. */
+function answeredWith(...bodies: ReplyBody[]) {
+  const { world } = threeNodes();
+  const asked: string[] = [];
+  for (const node of world.nodes) {
+    node.intercept = (request) => {
+      if (request.kind !== "range") return undefined;
+      asked.push(`${Buffer.from(request.start)} at ${request.revision ?? "now"}`);
+      return bodies.shift();
+    };
+  }
+  return { world, client: world.client(), asked };
+}
+
+t.test("keys are counted now and in the past, and bad options are refused", async (t) => {
+  const { world } = threeNodes();
+  const client = world.client();
+  await world.resolve(client.putAll(["a/1", "a/2", "b"].map((key) => [key, "value"] as const)));
+  await world.resolve(client.delete("a/1"));
+  t.match(await world.resolve(client.count()), { count: 2, revision: 2 });
+  t.match(await world.resolve(client.count({ prefix: "a/", revision: 1 })), { count: 2, revision: 2 });
+  t.match(await world.resolve(client.count({ start: "a/", end: "b" })), { count: 1 });
+  for (const options of [{ revision: 3 }, { revision: 0 }, { prefix: "a", limit: 1 }])
+    t.match(await world.resolve(client.count(options)).catch((error: unknown) => error), {
+      failure: { code: "bad_request" },
+    });
+  client.close();
+});
+
+t.test("a count that takes several requests stays at the revision of the first", async (t) => {
+  const { world, client, asked } = answeredWith(
+    { kind: "range", items: [], more: true, nextKey: text("m"), counted: { keys: 70, revision: 9 } },
+    { kind: "range", items: [], more: false, counted: { keys: 5, revision: 9 } },
+  );
+  t.match(await world.resolve(client.count({ start: "a" })), { count: 75, revision: 9 });
+  t.same(asked, ["a at now", "m at 9"]);
+  client.close();
+});
+
+t.test("the keys of a node that cannot count are counted page by page", async (t) => {
+  const record = { value: text(""), createRevision: 1, modRevision: 1, version: 1, leaseId: 0 };
+  const items = (...keys: string[]) => keys.map((key) => ({ key: text(key), record }));
+  const { world, client, asked } = answeredWith(
+    { kind: "range", items: items("a", "b"), more: true },
+    { kind: "range", items: items("c"), more: false },
+  );
+  t.match(await world.resolve(client.count({ start: "a" })), { count: 3 });
+  t.same(asked, ["a at now", "b\0 at now"]);
+  client.close();
+});
