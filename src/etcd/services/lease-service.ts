@@ -28,8 +28,10 @@ const RENEWALS_AT_ONCE = 64;
 const LISTED_BYTES = 64;
 
 export function leaseService(): Service<"Lease"> {
+  // As in etcd, the ids of one door ascend, so a list has its leases in the order of their grants.
+  let lastId = randomLeaseId();
   return {
-    LeaseGrant: grant,
+    LeaseGrant: (request, call) => grant(request, call, () => ++lastId),
     LeaseRevoke: revoke,
     LeaseKeepAlive: (requests, call) =>
       Readable.from(requests).map((request) => renew(request, call), { concurrency: RENEWALS_AT_ONCE }),
@@ -38,10 +40,14 @@ export function leaseService(): Service<"Lease"> {
   };
 }
 
-async function grant(request: LeaseGrantRequest, call: Call): Promise<Sparse<LeaseGrantResponse>> {
+async function grant(
+  request: LeaseGrantRequest,
+  call: Call,
+  nextId: () => number,
+): Promise<Sparse<LeaseGrantResponse>> {
   if (request.TTL > TTL_SECONDS_MAX) throw etcdError("leaseTtlTooLarge");
   const ttlMs = Math.min(Math.max(request.TTL, TTL_SECONDS_MIN) * 1000, TTL_MS_MAX);
-  const leaseId = request.ID === 0n ? randomLeaseId() : leaseIdOf(request.ID);
+  const leaseId = request.ID === 0n ? nextId() : leaseIdOf(request.ID);
   if (leaseId === undefined || leaseId === UNKNOWN_LEASE_ID) {
     const reason = `a lease id must be from 1 to ${UNKNOWN_LEASE_ID - 1}; pass 0, and the server picks one`;
     throw new EtcdError("InvalidArgument", `kvd: ${reason}`);
@@ -50,7 +56,7 @@ async function grant(request: LeaseGrantRequest, call: Call): Promise<Sparse<Lea
     const { revision } = await call.client.grantLease({ ...call.options, ttlMs, leaseId });
     return { header: call.header(revision), ID: BigInt(leaseId), TTL: ttlMs / 1000 };
   } catch (error) {
-    if (request.ID === 0n && hasCode(error, "lease_exists")) return grant(request, call);
+    if (request.ID === 0n && hasCode(error, "lease_exists")) return grant(request, call, nextId);
     throw error;
   }
 }

@@ -1,18 +1,17 @@
-import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { isInstalled, outputOf } from "../../../bench/systems/processes.ts";
 import { CannotRunError, inScratchDirectory, runCheck, TEXT, UsageError, whole } from "../../long-check.ts";
 import { REPOSITORY } from "../../tidy/source-files.ts";
-import { type NewStore, newDoor } from "../new-stores.ts";
+import { Runner } from "./runner.ts";
 import { LEFT_OUT, SUITES } from "./suites.ts";
 
 const USAGE = `npm run check -- etcd-go-tests [--only PATTERN] [--lanes 2]
 
-Builds etcd's own integration tests from Debian's sources, and runs those that apply against kvd's door. Each
-gets a new node. It lists the tests that it leaves out, with the reason. The first build takes some minutes,
-and so do the tests. It needs the packages golang-go and golang-etcd-server-dev.`;
+Builds etcd's own integration tests from Debian's sources, and runs those that apply against kvd's door. It
+lists the tests that it leaves out, with the reason. The first build takes some minutes, and so do the tests.
+Many of them allow only a second for an answer, so the machine should be quiet. It needs the packages
+golang-go and golang-etcd-server-dev.`;
 
 const GOPATH = "/usr/share/gocode";
 const ETCD = "go.etcd.io/etcd";
@@ -33,20 +32,20 @@ await runCheck({ usage: USAGE, options: { only: TEXT, lanes: whole(2) } }, ({ on
   if (tests.length === 0) throw new UsageError(`no test that applies matches ${only}`);
   return inScratchDirectory({ name: "etcd-go-tests" }, async (directory) => {
     await build(directory);
-    const stores = await serveStores(directory);
     const faults: string[] = [];
     const waiting = tests.values();
-    const lane = async (): Promise<void> => {
+    const runners = Array.from({ length: lanes }, () => new Runner(directory));
+    const closeAll = () => Promise.all(runners.map((runner) => runner.close()));
+    for (const signal of ["SIGINT", "SIGTERM"])
+      process.on(signal, () => closeAll().then(() => process.exit(1)));
+    const drain = async (runner: Runner): Promise<void> => {
       for (const { suite, name } of waiting) {
-        const flags = [`-test.run=^${name}$`, "-test.timeout=5m"];
-        const options = { cwd: directory, env: { KVD_STORES: stores.address } };
-        const failure = await outputOf([join(directory, suite), ...flags], options).then(() => "", String);
-        console.log(`${failure === "" ? "ok" : "NOT OK"} ${suite} ${name}`);
-        if (failure !== "") faults.push(failure);
+        const failure = await runner.run(join(directory, suite), name);
+        console.log(failure === undefined ? `ok ${suite} ${name}` : `NOT OK ${suite} ${name}\n${failure}`);
+        if (failure !== undefined) faults.push(`${suite} ${name}`);
       }
     };
-    await Promise.all(Array.from({ length: lanes }, lane));
-    await stores.close();
+    await Promise.all(runners.map(drain)).finally(closeAll);
     console.log(`${tests.length - faults.length} of ${tests.length} tests passed`);
     return faults;
   });
@@ -90,29 +89,4 @@ async function build(directory: string): Promise<void> {
       env: { GOPATH, GO111MODULE: "off", GOFLAGS: "" },
     });
   }
-}
-
-/** Starts a new store for each connection, sends its endpoint, and stops the store when the connection ends. */
-async function serveStores(directory: string): Promise<{ address: string; close(): Promise<unknown> }> {
-  const open = new Set<Promise<NewStore>>();
-  const stop = async (starting: Promise<NewStore>): Promise<void> => {
-    await starting.then((store) => store.stop(), console.log);
-    open.delete(starting);
-  };
-  const server = createServer((socket) => {
-    const starting = newDoor(directory);
-    open.add(starting);
-    starting.then(
-      ({ endpoint }) => socket.write(`${endpoint}\n`),
-      () => socket.destroy(),
-    );
-    socket.on("error", () => {}).on("close", () => void stop(starting));
-  });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const close = (): Promise<unknown> => {
-    server.close();
-    return Promise.all([...open].map(stop));
-  };
-  for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => close().then(() => process.exit(1)));
-  return { address: `127.0.0.1:${(server.address() as AddressInfo).port}`, close };
 }

@@ -10,16 +10,14 @@ import (
 	"testing"
 )
 
-// The check starts a new store for each connection, names its door, and removes it when the connection closes.
-var stores = map[*cluster]net.Conn{}
-
+// The check answers each connection with the address of a door whose store is empty.
 func NewClusterV3(t testing.TB, cfg *ClusterConfig) *ClusterV3 {
 	store, err := net.Dial("tcp", os.Getenv("KVD_STORES"))
 	must(t, err)
+	defer store.Close()
 	door, err := bufio.NewReader(store).ReadString('\n')
 	must(t, err)
 	result := &ClusterV3{cluster: &cluster{cfg: cfg}}
-	stores[result.cluster] = store
 	for len(result.Members) < cfg.Size {
 		m := &member{
 			grpcAddr:                 "127.0.0.1:0",
@@ -40,7 +38,6 @@ func (c *cluster) Terminate(t testing.TB) {
 	for _, m := range c.Members {
 		m.Stop(t)
 	}
-	stores[c].Close()
 }
 
 func (c *cluster) waitLeader(testing.TB, []*member) int { return 0 }

@@ -29,5 +29,10 @@ export const LEFT_OUT: readonly (readonly [reason: string, names: RegExp])[] = [
     /LargeRequests$|ProgressNotify|^Test(KVPutError|V3StorageQuotaAPI|V3LeaseCheckpoint)$/,
   ],
   ["looks into etcd's process", /^Test(V3WatchCancellation|WatchCancelOnServer|TxnReadRetry)$/],
+  ["expects a new leader to renew every lease", /^TestV3LeasePrmote$/],
   ["chooses lease ids that kvd refuses", /^TestV3LeaseNegativeID$/],
 ];
+
+/** These tests name revisions, so they need a new store. For the others an emptied one is enough, which is faster. */
+export const NAMES_REVISIONS =
+  /Compact|^TestKV(Range|Delete|GetRetry)$|^TestV3(Txn(RangeCompare|InvalidRange)|RangeRequest|LeaseExpire|Watch)|^TestWatch(Fragment|Resume|Request|Overlap)|^Test(NamespaceWatch|MutexWaits)/;

@@ -13,6 +13,12 @@ t.test("a grant reports the time to live that it got, and picks an id with large
   const { ID, TTL } = await door.ask("Lease.LeaseGrant", { TTL: -5 });
   t.equal(TTL, 2);
   t.ok(BigInt.asIntN(32, ID) >= 2 ** 24, `CoreDNS may take ${ID} as a TTL`);
+  await door.ask("Lease.LeaseGrant", { ID: ID + 1n });
+  t.equal(
+    (await door.ask("Lease.LeaseGrant", {})).ID,
+    ID + 2n,
+    "ids ascend, and pass over one that is taken",
+  );
   t.match(await door.ask("Lease.LeaseGrant", { ID: 5n, TTL: 9e9 }), { ID: 5n, TTL: 3650 * 86_400 });
   await t.rejects(door.ask("Lease.LeaseGrant", { ID: 5n }), /lease already exists/);
   await t.rejects(door.ask("Lease.LeaseGrant", { TTL: 9e9 + 1 }), /too large lease TTL/);
