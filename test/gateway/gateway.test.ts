@@ -188,7 +188,7 @@ t.test("a list is counted before its entries are read", async (t) => {
       status: 400,
       json: { detail: path === "/kv/set-multi" ? /the limit is 10000:/ : /the limit is 1000:/ },
     });
-  t.match(await ask("POST /v1/txn", { body: `{"then":[[${"1,".repeat(600_000)}` }), {
+  t.match(await ask("POST /v1/txn", { body: `{"then":[[${"1,".repeat(900_000)}` }), {
     status: 400,
     json: { detail: /more than \d+ JSON values/ },
   });
