@@ -86,7 +86,13 @@ class TxnRun {
   }
 
   perform({ succeeded, steps }: Chosen): AnswerOf<"txn"> {
-    return { kind: "txn", succeeded, answers: steps.map((step) => this.#step(step)) };
+    const answers = steps.map((step) => {
+      const answer = this.#step(step);
+      // A step's own failure comes first, as in 0.2.0, because the state hash covers the code of a failure.
+      this.#spend(ITEM_BYTES);
+      return answer;
+    });
+    return { kind: "txn", succeeded, answers };
   }
 
   #holds(compare: Compare): boolean {
@@ -102,7 +108,6 @@ class TxnRun {
   }
 
   #step(step: PlainStep | Chosen): StepAnswer {
-    this.#spend(ITEM_BYTES);
     switch (step.kind) {
       case "put":
         return this.#put(step, step.value);
@@ -182,7 +187,8 @@ class TxnRun {
   #range(step: RangeStep): AnswerOf<"range"> {
     const items: { key: Uint8Array; record: KeyRecord }[] = [];
     let count = 0;
-    for (const [key, whole] of this.#draft.range(step)) {
+    // Otherwise each of a thousand steps could read, for free, all that an earlier step has deleted.
+    for (const [key, whole] of this.#draft.range(step, (passed) => this.#visit(passed))) {
       this.#visit(whole);
       count++;
       if (count <= step.limit) {

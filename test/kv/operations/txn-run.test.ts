@@ -161,6 +161,25 @@ t.test(
   },
 );
 
+t.test("a read of a range pays for the keys that earlier steps have deleted in it", async (t) => {
+  const asker = new Asker();
+  asker.ask(putAll(Object.fromEntries(Array.from({ length: 4000 }, (_, at) => [`j/${at}`, ""]))));
+  const ask = (reads: number) =>
+    asker.ask(txnOperation({ do: [{ deletePrefix: "j/" }, ...Array(reads).fill({ range: JOBS })] }));
+  t.match(ask(3), { failure: { code: "bad_value", message: /more than 10000 keys/ } });
+  t.match(ask(2), { result: { answers: [{ count: 4000 }, { more: false }, { more: false }] } });
+});
+
+t.test("a step that fails when the answer is just full gives its own code, as in 0.2.0", async (t) => {
+  const asker = new Asker();
+  // The answer of a get counts 48 bytes besides its value.
+  asker.ask(putAll({ a: "x".repeat(2 ** 20 - 48) }));
+  const gets = Array.from({ length: 4 }, () => ({ get: "a" }));
+  const ask = (last: TxnDo) => code(asker.ask(txnOperation({ do: [...gets, last] })));
+  t.equal(ask({ put: "b", value: "", leaseId: 9 }), "lease_not_found not_applied");
+  t.equal(ask({ put: "b", value: "" }), "bad_value not_applied");
+});
+
 t.test("depth and size count over the whole tree", async (t) => {
   const nest = (levels: number): TxnRequest => ({
     do: [levels === 0 ? { get: "a" } : { txn: nest(levels - 1) }],
