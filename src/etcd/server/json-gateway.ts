@@ -1,4 +1,5 @@
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
+import type { Socket } from "node:net";
 import { emptyMessage, type Fields, type MessageName } from "../protocol/codec.ts";
 import { EtcdError, etcdError, GRPC_CODES, type GrpcCode, invalid } from "../protocol/errors.ts";
 import { fromJson, toJson } from "../protocol/json-codec.ts";
@@ -77,6 +78,13 @@ function refuse(
   answer(response, status, { error: message, code: GRPC_CODES.indexOf(code), message });
 }
 
+/** Node emits no `close` for a response that is still queued behind another one when their connection ends. */
+function closeWithConnection(response: ServerResponse, socket: Socket): void {
+  const close = (): boolean => response.emit("close");
+  socket.setMaxListeners(0).once("close", close);
+  response.once("socket", () => socket.off("close", close));
+}
+
 class JsonExchange implements Exchange {
   readonly method: Method<MessageName>;
   readonly peer: Peer;
@@ -97,6 +105,7 @@ class JsonExchange implements Exchange {
     this.input = request;
     this.output = response;
     this.emptyRequest = emptyMessage(method.request);
+    if (response.socket === null) closeWithConnection(response, request.socket);
   }
 
   reader(messageBytesMax: number): RequestReader {

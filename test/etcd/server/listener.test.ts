@@ -227,6 +227,17 @@ t.test("a JSON stream outlives its request, and ends when its caller leaves", as
   t.equal(world.calls[0]?.signal.aborted, true);
 });
 
+t.test("JSON calls that wait behind another one end with their connection", async (t) => {
+  const { address, world, isIdle } = await openDoor(t);
+  const socket = connectTcp(address).on("error", () => {});
+  for (const path of ["watch", "kv/put", "watch"])
+    socket.write(`POST /v3/${path} HTTP/1.1\r\nHost: door\r\nContent-Length: 2\r\n\r\n{}`);
+  await until("three calls", async () => world.calls.length === 3);
+  socket.destroy();
+  await isIdle();
+  t.ok(world.calls.every(({ signal }) => signal.aborted));
+});
+
 t.test("a caller that does not read holds up its stream, and is dropped in the end", async (t) => {
   const { etcd, world, calls, figure, isIdle } = await openDoor(t);
   etcd.stream("Watch.Watch").send({ createRequest: { key: Buffer.from("flood") } });
