@@ -318,3 +318,16 @@ t.test("a principal watches only its keys until it is revoked, and sharded keys 
     "the watches on both sides go on",
   );
 });
+
+t.test("a watch keeps no view of its request's bytes", async (t) => {
+  const { client } = await sharedDoor(t);
+  const stream = localService(t, client, { progressMs: 600_000 }).open();
+  const received = Buffer.from("a/a0");
+  await stream.create({ key: received.subarray(0, 2), rangeEnd: received.subarray(2) });
+  received.write("b/b0");
+  // A second watch restarts the poll, with the bounds that the first one has kept.
+  await stream.create(under("c"));
+  await client.put("a/1", "x");
+  await client.put("c/1", "y");
+  t.same(eventTexts(await stream.next()), ["PUT a/1=x"]);
+});

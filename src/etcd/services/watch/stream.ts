@@ -1,3 +1,4 @@
+import { copyBytes } from "../../../base/bytes.ts";
 import { KvdError } from "../../../base/errors.ts";
 import type { Timer } from "../../../base/seams.ts";
 import { pause } from "../../../client/calls/pause.ts";
@@ -120,7 +121,9 @@ export class WatchStream {
 
   async *#create(request: WatchCreateRequest): Responses {
     const { client, signal } = this.#call;
-    const interval = intervalOf(request.key.length === 0 ? { ...request, key: FIRST_KEY } : request);
+    // A request's bytes are views of all that arrived with it, which a watch must not keep alive.
+    const key = request.key.length === 0 ? FIRST_KEY : copyBytes(request.key);
+    const interval = intervalOf({ key, rangeEnd: copyBytes(request.rangeEnd) });
     const scope = interval && { ...interval, previous: request.prevKv };
     // As in etcd, a watch begins at the node's revision and needs no leader.
     const local = { consistency: "sequential", signal } as const;
@@ -137,7 +140,8 @@ export class WatchStream {
       const reason = scope === undefined ? "mvcc: watcher range is empty" : cancelReason;
       return yield { header, watchId: NO_WATCH, created: true, canceled: true, cancelReason: reason };
     }
-    const { filters, fragment, progressNotify, startRevision } = request;
+    const { fragment, progressNotify, startRevision } = request;
+    const filters = [...new Set(request.filters)];
     const id = request.watchId === 0 ? this.#freeId() : request.watchId;
     const oldest = Math.max(floor, compacted + 1);
     if (startRevision !== 0 && startRevision < oldest) {
