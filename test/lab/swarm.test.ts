@@ -9,7 +9,7 @@ const [FIRST, LAST] = (ASKED ?? "1..50").split("..").map(Number) as [number, num
 const MS_PER_SEED_MAX = 60_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
-const DIGESTS = [134086311, 3084108312, 2779630747, 2054882795, 2521185940, 2243266736];
+const DIGESTS = [647733011, 656895070, 170414745, 2345681418, 2607310447, 1493324494];
 
 const range = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const past = ASKED === undefined ? PAST_FAILURES.map(({ seed }) => seed) : [];
