@@ -58,7 +58,10 @@ t.test("the door of a plain node", async (t) => {
       return text.includes('\nkvd_etcd_calls_total{method="Status"} 1\n') && text;
     });
     t.match(metrics, /^kvd_etcd_up 1$.*^kvd_etcd_restarts_total 1$/ms);
-    const { stdout } = await runProgram("kvadm", ["status", "--endpoints", node.endpoint]);
+    const stdout = await until("the node answers in time", async () => {
+      const told = await runProgram("kvadm", ["status", "--endpoints", node.endpoint]);
+      return told.status === 0 && told.stdout;
+    });
     t.match(stdout, new RegExp(`ETCD .*\nn1 .* ${url} `));
   });
 
@@ -193,7 +196,11 @@ t.test("the doors of an encrypted cluster", async (t) => {
     const { end } = await until("a watch", () => watch(admin, { hasleader: "true" }).catch(() => undefined));
     await cluster.kill("n2");
     t.ok(isEtcdError(await end, "noLeader"));
-    t.match(await admin.call("Maintenance.Status", {}), { leader: 0n, errors: ["etcdserver: no leader"] });
+    const status = await until("the door has noticed", async () => {
+      const answer = await admin.call("Maintenance.Status", {});
+      return answer.leader === 0n && answer;
+    });
+    t.same(status.errors, ["etcdserver: no leader"]);
     t.same(await membersAt(admin), members);
   });
 });

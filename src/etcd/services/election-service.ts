@@ -7,6 +7,7 @@ import type { Call, Door, Service } from "../protocol/service.ts";
 import { keyValueOf } from "./key-value.ts";
 import { Queue } from "./queue.ts";
 
+/** etcd's elections. The candidates queue under the election's name, and the first in the queue leads. */
 export function electionService(door: Door): Service<"Election"> {
   return {
     async Campaign({ name, lease, value }, call) {

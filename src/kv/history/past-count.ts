@@ -1,5 +1,4 @@
 import type { KeyInterval, ListedHead } from "../key-record.ts";
-import { isInScope, type Scope } from "../shards/shard.ts";
 import type { ChangeReader } from "../state.ts";
 import { replacesRecord } from "./change-record.ts";
 import { knownKeys } from "./known-keys.ts";
@@ -15,8 +14,8 @@ export interface CountQuery extends KeyInterval {
   readonly revision: number;
   /** The count stops after about this much work, so that its reply comes in time. A key costs one unit or more. */
   readonly workMax: number;
-  /** Only keys of these shards. */
-  readonly scope?: Scope;
+  /** Which keys of the range count; by default all. */
+  readonly includes?: (key: Uint8Array) => boolean;
 }
 
 export interface Counted {
@@ -57,11 +56,11 @@ export class PastCount {
 
   #walk(budget: WorkBudget): boolean {
     const { state } = this.#source;
-    const { end, scope } = this.query;
+    const { end, includes } = this.query;
     for (const [key, known] of knownKeys(state.heads(this.#start, end), state.tombstones(this.#start, end))) {
       this.#start = key;
       if (budget.isSpent) return false;
-      const existed = (scope === undefined || isInScope(key, scope)) && this.#existed(key, known, budget);
+      const existed = (includes?.(key) ?? true) && this.#existed(key, known, budget);
       if (existed === undefined) return false;
       if (existed) this.#keys++;
       budget.spend(1 + (typeof known === "number" ? 0 : (known.value?.length ?? 0) / BYTES_PER_WORK));

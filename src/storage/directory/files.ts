@@ -9,9 +9,13 @@ const PROBE_FILE = "room-probe";
 /** With this much room the probe is skipped. */
 const ROOMY_BYTES = 64 * 1024 * 1024;
 
-export function isRoomy(path: string): boolean {
+export function freeBytes(path: string): number {
   const { bavail, bsize } = statfsSync(path);
-  return bavail * bsize >= ROOMY_BYTES;
+  return bavail * bsize;
+}
+
+export function isRoomy(path: string): boolean {
+  return freeBytes(path) >= ROOMY_BYTES;
 }
 
 /** Tries a write, because some users may write to a disk that reports no room. */

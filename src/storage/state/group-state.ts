@@ -1,10 +1,10 @@
-import { statfsSync } from "node:fs";
 import { assert } from "../../base/assert.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import { KEY_BYTES_MAX, SLICE_ROWS_MAX } from "../../base/limits.ts";
 import type { Crypto, Fatal, Timers } from "../../base/seams.ts";
 import { NO_CHANGES } from "../../kv/memtable/packed-rows.ts";
 import { releaseBlocks } from "../../kv/memtable/spare-blocks.ts";
+import { freeBytes } from "../directory/files.ts";
 import { ROW_TABLES, userKey } from "../format/schema.ts";
 import { type CutChunks, cutChunks, type StreamParts } from "../format/snapshot-chunks.ts";
 import type { HangGuard } from "../lmdb/hang-guard.ts";
@@ -231,8 +231,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
 
   /** A replaced record is on the disk twice until its slice ends. The slice's own rows and the log need room too. */
   #roomForCopies(): number {
-    const { bavail, bsize } = statfsSync(this.#parts.environment.options.path);
-    return (bavail * bsize + this.room.spareBytes) * COPIED_PART_MAX;
+    return (freeBytes(this.#parts.environment.options.path) + this.room.spareBytes) * COPIED_PART_MAX;
   }
 
   #measure() {

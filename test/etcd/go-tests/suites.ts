@@ -34,5 +34,10 @@ export const LEFT_OUT: readonly (readonly [reason: string, names: RegExp])[] = [
 ];
 
 /** These tests name revisions, so they need a new store. For the others an emptied one is enough, which is faster. */
-export const NAMES_REVISIONS =
-  /Compact|^TestKV(Range|Delete|GetRetry)$|^TestV3(Txn(RangeCompare|InvalidRange)|RangeRequest|LeaseExpire|Watch)|^TestWatch(Fragment|Resume|Request|Overlap)|^Test(NamespaceWatch|MutexWaits)/;
+export const NAMES_REVISIONS = new RegExp(
+  [
+    "Compact|^TestKV(Range|Delete|GetRetry)$",
+    "^TestV3(Txn(RangeCompare|InvalidRange)|RangeRequest|LeaseExpire|Watch)",
+    "^TestWatch(Fragment|Resume|Request|Overlap)|^Test(NamespaceWatch|MutexWaits)",
+  ].join("|"),
+);

@@ -13,6 +13,7 @@ import { PastCount } from "../../../kv/history/past-count.ts";
 import { PastRange } from "../../../kv/history/past-range.ts";
 import { PastRecord, type PastSource } from "../../../kv/history/past-record.ts";
 import type { WorkBudget } from "../../../kv/history/work-budget.ts";
+import { isInScope } from "../../../kv/shards/shard.ts";
 import type { AppliedState } from "../../../kv/state.ts";
 import type { EventItem, ReplyBody } from "../../../wire/reply-messages.ts";
 import type { Consistency } from "../../../wire/request-messages.ts";
@@ -96,9 +97,11 @@ function isCount(request: RangeRequest | CountRequest): request is CountRequest 
 
 function countAnswer(request: CountRequest, source: PastAnswerSource): PastAnswer {
   const { events } = source;
+  const { scope } = request;
   const begin = (): PastCount =>
     new PastCount(source, {
       ...request,
+      ...(scope && { includes: (key: Uint8Array) => isInScope(key, scope) }),
       revision: request.revision ?? events.revision,
       workMax: COUNT_WORK_MAX,
     });
