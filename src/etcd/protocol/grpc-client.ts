@@ -154,9 +154,13 @@ class Responses {
   }
 
   abandon(reason: EtcdError): void {
+    const stream = this.#stream;
+    const isComplete = this.#status !== undefined && stream.readableEnded && stream.writableEnded;
     this.#status ??= reason;
-    this.#stream.close(constants.NGHTTP2_CANCEL);
-    this.#stream.destroy();
+    // Such a stream closes by itself, and a server ends a connection that resets a thousand streams in a row.
+    if (isComplete) return;
+    stream.close(constants.NGHTTP2_CANCEL);
+    stream.destroy();
   }
 
   async *read(bytesMax = RESPONSE_BYTES_MAX): AsyncGenerator<unknown> {

@@ -62,6 +62,11 @@ t.test("the door answers as a real etcd does", { skip, timeout: 900_000 }, async
   t.match(expected.at(-1), /\n1\napp\/c\n4\nexit 0$/, "etcdctl has run its script to the end");
   t.strictSame(found, expected, "etcdctl prints the same");
 
+  // `etcdctl lock` leaves its lease behind, under an id that each server has drawn. It may also expire meanwhile.
+  for (const { client } of [etcd, door])
+    for (const { ID } of (await client.call("Lease.LeaseLeases", {})).leases)
+      await client.call("Lease.LeaseRevoke", { ID }).catch(() => undefined);
+
   const comparison = new Comparison({ etcd: etcd.client, door: door.client }, 1, { floor: 4 });
   await t.resolves(comparison.run(2000), "2,000 random requests get the same replies and events");
   for (const what of ["KV.Txn: answered", "KV.Compact: answered", "Watch: events and notices"])
