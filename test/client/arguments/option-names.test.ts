@@ -14,7 +14,7 @@ type Calls = readonly (readonly [() => Promise<unknown>, RegExp])[];
 /** Calls that would otherwise be misread, or throw something other than a KvdError. */
 function unfit(client: Unchecked): Calls {
   const either = /prefix cannot be combined with start or end/;
-  const one = /needs exactly one of exists, value, version, revision, createRevision; this has/;
+  const one = /needs exactly one of exists, value, version, revision, createRevision, leaseId; this has/;
   const timeout = /timeoutMs is .*; expected a number of ms above 0/;
   const [to, every] = [
     { host: "n1", port: 7400 },

@@ -217,8 +217,7 @@ t.test("administrative requests need an admin without a prefix", async (t) => {
   fc.assert(
     fc.property(anyRequest, fc.constantFrom("web", "eye", "half"), (request, id) => {
       bench.remote = { kind: "principal", id: "root", secret: VERIFIER };
-      if (["mutate", "get", "range", "history", "watch", "leases", "status", "map"].includes(request.kind))
-        return;
+      if (/^(?:mutate|get|range|history|watch|leases|floor|status|map)$/.test(request.kind)) return;
       if (bench.rights.refusal(CLIENT, request) !== undefined) throw new Error(`${request.kind} for root`);
       bench.remote = { kind: "principal", id, secret: VERIFIER };
       const outcome = bench.ask(request);
