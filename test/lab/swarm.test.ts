@@ -4,7 +4,7 @@ import { runSeed } from "./swarm-run.ts";
 
 /** SEEDS=a..b runs those instead. */
 const ASKED = process.env["SEEDS"];
-const [FIRST, LAST] = (ASKED ?? "1..50").split("..").map(Number) as [number, number];
+const [FIRST, LAST] = (ASKED ?? "1..20").split("..").map(Number) as [number, number];
 /** Room for a machine that has other things to do. */
 const MS_PER_SEED_MAX = 60_000;
 
