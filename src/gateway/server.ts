@@ -51,7 +51,7 @@ export function boundedServer(onRequest: RequestListener, { connectionsMax, tls 
   return server;
 }
 
-/** The subject of a connection's client certificate, or why TLS refused it. Undefined if there is none. */
+/** Returns the client certificate's subject, or the reason why TLS refused it; undefined without one. */
 export function clientSubjectOf(socket: Socket): Subject | string | undefined {
   if (!(socket instanceof TLSSocket)) return undefined;
   // Without a certificate the object is empty, and after the connection's end it is null.

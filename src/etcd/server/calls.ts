@@ -107,7 +107,7 @@ export class Calls {
     }
   }
 
-  /** Throws if the call is refused whoever makes it. */
+  /** Throws if the door must refuse the call for a reason that does not depend on the caller. */
   #handlerOf({ method, needsLeader }: Exchange): Handler {
     const services = this.#options.services as Readonly<Record<string, Readonly<Record<string, Handler>>>>;
     const handler = services[method.service]?.[method.name];

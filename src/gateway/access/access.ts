@@ -18,7 +18,7 @@ export interface Credentials {
   /** Whether the request came over TLS. Otherwise its token may have leaked. */
   readonly encrypted: boolean;
   readonly remoteAddress: string;
-  /** The subject of the connection's client certificate, or why TLS refused it. Undefined if there is none. */
+  /** The client certificate's subject, or the reason why TLS refused it. Undefined without a certificate. */
   readonly subject?: Subject | string | undefined;
   /** Whether the route has the access `status`. */
   readonly isForStatus?: boolean;

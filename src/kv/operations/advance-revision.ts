@@ -10,7 +10,7 @@ export const advanceRevision = operation({
   type: 19,
   fields: { to: field("count", 1, "revision", invalidTargetReason) },
   result: {},
-  // Any write takes an empty store to revision 1, so whoever may write may do that.
+  // Any write takes an empty store to revision 1, so this step needs only the right to write.
   access: ({ to }) => (to <= 1 ? "leases" : "admin"),
   needsUpgrade: () => true,
   apply({ to }, draft) {

@@ -50,7 +50,7 @@ export class Authority {
     return new Authority(certificate, [certificate], privateKey);
   }
 
-  /** Reads an authority's two files, whoever made them. Throws a ProgramError that names the unusable one. */
+  /** Reads an authority's certificate and key, also from other tools. A ProgramError names an unusable file. */
   static read(directory: string): Authority {
     const [certPath, keyPath] = [join(directory, AUTHORITY_CERT_FILE), join(directory, AUTHORITY_KEY_FILE)];
     const [certText, keyText] = [readSavedText(certPath).text, readPrivateFile(keyPath)];

@@ -31,7 +31,7 @@ export class Feed {
   readonly #touched = new Set<Cursor>();
   /** The changes that it has seen of the next revision. */
   #skip = 0;
-  /** Somebody waits for this revision, so no poll may wait for a change until then. */
+  /** A caller waits for the feed to reach this revision. Until it does, polls return at once. */
   #wanted = 0;
   #poll = new AbortController();
 
