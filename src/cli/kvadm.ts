@@ -1,27 +1,32 @@
-import { bundleCommand } from "./kvadm/verbs/bundle.ts";
-import { certCommand } from "./kvadm/verbs/cert.ts";
-import { checkCommand } from "./kvadm/verbs/check.ts";
-import { clusterCommand } from "./kvadm/verbs/cluster.ts";
-import { compactCommand } from "./kvadm/verbs/compact.ts";
-import { configCommand } from "./kvadm/verbs/config.ts";
-import { contextCommand } from "./kvadm/verbs/context.ts";
-import { devCommand } from "./kvadm/verbs/dev.ts";
-import { failoverCommand } from "./kvadm/verbs/failover.ts";
-import { groupCommand } from "./kvadm/verbs/group.ts";
-import { doctorCommand, healthCommand, isHealthyCommand, isReadyCommand } from "./kvadm/verbs/health.ts";
-import { importEtcdCommand } from "./kvadm/verbs/import-etcd.ts";
-import { inspectCommand } from "./kvadm/verbs/inspect.ts";
-import { keyCommand } from "./kvadm/verbs/key.ts";
-import { logCommand } from "./kvadm/verbs/log.ts";
-import { memberCommand } from "./kvadm/verbs/member.ts";
-import { netCommand } from "./kvadm/verbs/net.ts";
-import { recoverCommand } from "./kvadm/verbs/recover.ts";
-import { refetchCommand } from "./kvadm/verbs/refetch.ts";
-import { shardCommand } from "./kvadm/verbs/shard.ts";
-import { snapshotCommand } from "./kvadm/verbs/snapshot.ts";
-import { isLeaderCommand, leaderCommand, statusCommand } from "./kvadm/verbs/status.ts";
-import { topCommand } from "./kvadm/verbs/top.ts";
-import { traceCommand } from "./kvadm/verbs/trace.ts";
+import { certCommand } from "./kvadm/verbs/access/cert.ts";
+import { contextCommand } from "./kvadm/verbs/access/context.ts";
+import { keyCommand } from "./kvadm/verbs/access/key.ts";
+import { compactCommand } from "./kvadm/verbs/backup/compact.ts";
+import { snapshotCommand } from "./kvadm/verbs/backup/snapshot.ts";
+import { bundleCommand } from "./kvadm/verbs/problems/bundle.ts";
+import { checkCommand } from "./kvadm/verbs/problems/check.ts";
+import { inspectCommand } from "./kvadm/verbs/problems/inspect.ts";
+import { logCommand } from "./kvadm/verbs/problems/log.ts";
+import { traceCommand } from "./kvadm/verbs/problems/trace.ts";
+import { recoverCommand } from "./kvadm/verbs/repair/recover.ts";
+import { refetchCommand } from "./kvadm/verbs/repair/refetch.ts";
+import { clusterCommand } from "./kvadm/verbs/setup/cluster.ts";
+import { configCommand } from "./kvadm/verbs/setup/config.ts";
+import { failoverCommand } from "./kvadm/verbs/setup/failover.ts";
+import { groupCommand } from "./kvadm/verbs/setup/group.ts";
+import { importEtcdCommand } from "./kvadm/verbs/setup/import-etcd.ts";
+import { memberCommand } from "./kvadm/verbs/setup/member.ts";
+import { shardCommand } from "./kvadm/verbs/setup/shard.ts";
+import {
+  doctorCommand,
+  healthCommand,
+  isHealthyCommand,
+  isReadyCommand,
+} from "./kvadm/verbs/state/health.ts";
+import { netCommand } from "./kvadm/verbs/state/net.ts";
+import { isLeaderCommand, leaderCommand, statusCommand } from "./kvadm/verbs/state/status.ts";
+import { topCommand } from "./kvadm/verbs/state/top.ts";
+import { devCommand } from "./kvadm/verbs/trial/dev.ts";
 import { CLIENT_EXIT_TABLE } from "./shared/program/exit-codes.ts";
 import type { Program } from "./shared/program/program.ts";
 import { runProgram } from "./shared/program/program.ts";

@@ -246,7 +246,11 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   // Members.
   "kvadm member add n4 10.0.0.4": { kind: "runs", after: joins("n4") },
   "kvadm member remove n4": { kind: "runs", after: endsRemoved("n4") },
-  "kvadm member replace ...": { kind: "seen", by: "test/cli/kvadm/verbs/member.test.ts", as: '"replace"' },
+  "kvadm member replace ...": {
+    kind: "seen",
+    by: "test/cli/kvadm/verbs/setup/member.test.ts",
+    as: '"replace"',
+  },
   "kvadm member remove n3": { kind: "runs", after: endsRemoved("n3") },
   "kvadm member add n3 10.0.0.3": { kind: "runs", after: joins("n3") },
 
@@ -272,7 +276,11 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   // Troubleshooting. The command waits for the truncation, and reports if it does not happen.
   "kvadm compact --keep 1": { kind: "runs", shows: /^(?!.*still keeps)/s },
   "kvadm compact --history 10m": { kind: "runs", statuses: [1] },
-  "kvadm recover DIR ...": { kind: "seen", by: "test/cli/kvadm/verbs/recover.test.ts", as: '"--unsafe"' },
+  "kvadm recover DIR ...": {
+    kind: "seen",
+    by: "test/cli/kvadm/verbs/repair/recover.test.ts",
+    as: '"--unsafe"',
+  },
   "chronyc tracking": { kind: "untried", why: "it asks the service that keeps the clock of a real host" },
   "smartctl -H": { kind: "untried", why: "it asks a disk of its own" },
 

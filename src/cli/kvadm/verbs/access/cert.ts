@@ -1,0 +1,226 @@
+import type { X509Certificate } from "node:crypto";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { KvdError } from "../../../../base/errors.ts";
+import type { Client } from "../../../../client/client.ts";
+import { certificatesIn, expiryDayOf, expiryMsOf, hostsOf, isSignedBy } from "../../../../io/certificates.ts";
+import type { Member } from "../../../../paxos/membership/membership.ts";
+import { WholeFile } from "../../../shared/files/whole-file.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { tableText } from "../../../shared/program/output.ts";
+import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
+import type { Json, Result } from "../../../shared/program/result.ts";
+import { withClient } from "../../../shared/session/session.ts";
+import { memberNamed } from "../../../shared/syntax/named-member.ts";
+import { AUTHORITY_CERT_FILE, Authority } from "../../secrets/authority.ts";
+import {
+  authorityDirectoryOf,
+  authorityOf,
+  CA_OPTION,
+  certifiedHost,
+  furtherHostsOf,
+  HOST_OPTION,
+  validMsOf,
+} from "../../secrets/certificate-options.ts";
+import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
+
+const valid = (byDefault: string) =>
+  ({ valid: { type: "string", describe: `how long it is valid: 90d, 12h [${byDefault}]` } }) as const;
+
+/** `kvadm cert`. */
+export const certCommand: Command = {
+  usage: "cert",
+  describe: "manage the certificates for TLS: those of nodes, of clients, and of their authority",
+  commands: [
+    {
+      usage: "ls",
+      describe: "list the nodes' certificates; status 1 if a node does not answer",
+      examples: [["$0 cert ls", "the hosts that each is valid for, and when it expires"]],
+      run: list,
+    },
+    {
+      usage: "renew [nodes..]",
+      describe: "send new certificates to the running nodes, which use them without a restart",
+      positionals: { nodes: { type: "string", array: true, describe: "the members' names [all]" } },
+      options: {
+        ...CA_OPTION,
+        ...HOST_OPTION,
+        ...valid("730d"),
+        force: { type: "boolean", describe: "also replace a certificate of another authority" },
+      },
+      examples: [
+        ["$0 cert renew", "all nodes; each certificate keeps its hosts"],
+        ["$0 cert renew n1 --host kvd.example", "for n1's address, loopback and this name only"],
+      ],
+      run: renew,
+    },
+    {
+      usage: "issue <id>",
+      describe: "write a client certificate that stands for a principal until its key is rotated or revoked",
+      positionals: { id: { type: "string", describe: "the principal's id" } },
+      options: {
+        ...CA_OPTION,
+        ...valid("as long as the authority"),
+        out: { type: "string", describe: "the file for the certificate and its key, of mode 0600 [ID.pem]" },
+        force: { type: "boolean", describe: "replace that file if it exists" },
+      },
+      examples: [["$0 cert issue web", "then: curl --cacert ca.crt --cert web.pem https://..."]],
+      run: issue,
+    },
+    {
+      usage: "new-authority",
+      describe: "create a certificate authority, for a cluster that has none",
+      options: { ...CA_OPTION, ...valid("3650d") },
+      examples: [["$0 cert new-authority", "beside the admin's key; then: kvadm cert renew"]],
+      run: createAuthority,
+    },
+    {
+      usage: "renew-authority",
+      describe: "extend the authority's certificate; its key and the certificates that it issued stay valid",
+      options: { ...CA_OPTION, ...valid("3650d") },
+      examples: [["$0 cert renew-authority", "then: kvadm cert renew, and give the clients the new ca.crt"]],
+      run: renewAuthority,
+    },
+  ],
+};
+
+/** A node's own certificate and then its authority's, or why the node does not tell them. */
+type Held = readonly X509Certificate[] | string;
+
+function list(run: Run): Promise<Result> {
+  return forMembers(run, "certificates", async (client, { address }) =>
+    certificatesIn(await client.operator.certificates(address)),
+  );
+}
+
+async function renew(run: Run): Promise<Result> {
+  const [further, validMs] = [furtherHostsOf(run), validMsOf(run)];
+  const authority = await authorityOf(run);
+  return forMembers(run, "certificates_renewed", async (client, { name, address }) => {
+    const [old] = certificatesIn(await client.operator.certificates(address));
+    const isForeign = old !== undefined && !authority.trusted.some((one) => isSignedBy(old, one));
+    if (isForeign && !run.args.flag("force"))
+      return "its certificate is from another authority, and its clients would refuse the new one: name that authority with --ca, or add --force";
+    const hosts = [address.host, ...(further ?? (old === undefined ? [] : hostsOf(old)))];
+    const text = await authority.forNode(name, hosts.map(certifiedHost), validMs);
+    return certificatesIn(await client.operator.installCertificate(address, text));
+  });
+}
+
+/** Acts on the named members, or on all, and shows what each holds afterwards. One failure does not stop the others. */
+function forMembers(
+  run: Run,
+  kind: string,
+  act: (client: Client, member: Member) => Promise<Held>,
+): Promise<Result> {
+  return withClient(run, async (client) => {
+    const { membership } = await client.operator.members();
+    const names = [...new Set(run.args.texts("nodes"))];
+    const members =
+      names.length === 0 ? membership.members : names.map((one) => memberNamed(membership, one));
+    const nodes = await Promise.all(
+      members.map(async (member) => ({ name: member.name, held: await act(client, member).catch(reasonOf) })),
+    );
+    const rows = nodes.flatMap(({ name, held }) => (typeof held === "string" ? [] : [rowOf(name, held)]));
+    const notes = nodes.flatMap(({ name, held }) =>
+      typeof held === "string" ? [{ note: `kvadm: ${name}: ${held}\n` }] : [],
+    );
+    return {
+      kind,
+      json: { nodes: nodes.map(({ name, held }) => jsonOf(name, held)) },
+      text: [
+        rows.length === 0 ? "" : tableText(run, ["NODE", "EXPIRES", "AUTHORITY EXPIRES", "HOSTS"], rows),
+        notes,
+      ],
+      status: notes.length === 0 ? EXIT_CODES.done : EXIT_CODES.negative,
+    };
+  });
+}
+
+function reasonOf(error: unknown): string {
+  if (!(error instanceof KvdError)) throw error;
+  const { message, retryable, outcome } = error.failure;
+  const isSilent = retryable || outcome === "unknown";
+  return isSilent ? `${message}; repeat the command once it runs, with 0.3.0 or later` : message;
+}
+
+function rowOf(name: string, [own, authority]: readonly X509Certificate[]): readonly string[] {
+  if (own === undefined) return [name, "-", "-", "-"];
+  const hosts = hostsOf(own).map(certifiedHost).join(",");
+  return [name, expiryDayOf(own), authority === undefined ? "-" : expiryDayOf(authority), hosts];
+}
+
+function jsonOf(node: string, held: Held): Json {
+  if (typeof held === "string") return { node, error: held };
+  const [own, authority] = held;
+  return {
+    node,
+    expires: expiryOf(own),
+    authority_expires: expiryOf(authority),
+    hosts: own === undefined ? [] : hostsOf(own).map(certifiedHost),
+  };
+}
+
+function expiryOf(certificate: X509Certificate | undefined): string | null {
+  return certificate === undefined ? null : new Date(expiryMsOf(certificate)).toISOString();
+}
+
+async function issue(run: Run): Promise<Result> {
+  const [id, validMs] = [run.args.text("id"), validMsOf(run)];
+  const authority = await authorityOf(run);
+  const { principals } = await withClient(run, (client) => client.principals());
+  const principal = principals.find((one) => one.id === id);
+  if (principal === undefined)
+    throw usageError(
+      `no principal is called '${id}'; create it with kvadm key create --id ${id} --cert FILE`,
+    );
+  if (principal.keyTag === undefined)
+    throw usageError(
+      "the cluster runs a version before 0.3.0, which takes no client certificates: upgrade it",
+    );
+  const file = run.args.optionalPath("out") ?? `${id}.pem`;
+  const text = await authority.forClient(id, principal.keyTag, validMs);
+  await WholeFile.save(file, Buffer.from(text), run.args.flag("force"));
+  const [certificate] = certificatesIn(text) as [X509Certificate];
+  return {
+    kind: "certificate",
+    json: { id, file, expires: expiryOf(certificate) },
+    text: `${id}  certificate and key in ${file}, valid until ${expiryDayOf(certificate)}\n`,
+    value: `${file}\n`,
+  };
+}
+
+async function createAuthority(run: Run): Promise<Result> {
+  const directory = await authorityDirectoryOf(run);
+  const authority = await Authority.create(validMsOf(run));
+  const taken = [...authority.files.keys()].map((name) => join(directory, name)).find(existsSync);
+  if (taken !== undefined) {
+    const message = `'${taken}' exists already, and is never overwritten: extend that authority with kvadm cert renew-authority, or name another directory with --ca`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "exists" });
+  }
+  if (!existsSync(directory)) await writeSecretDirectory(directory, authority.files);
+  else
+    for (const [name, text] of authority.files)
+      await WholeFile.save(join(directory, name), Buffer.from(text), false);
+  return authorityResult(directory, authority, "give the nodes their certificates with kvadm cert renew");
+}
+
+async function renewAuthority(run: Run): Promise<Result> {
+  const directory = await authorityDirectoryOf(run);
+  const authority = await (await authorityOf(run)).extended(validMsOf(run));
+  await WholeFile.save(join(directory, AUTHORITY_CERT_FILE), Buffer.from(authority.trusted.join("")), true);
+  const next =
+    "before the old date, run kvadm cert renew, and give each client this file and a new certificate (kvadm cert issue)";
+  return authorityResult(directory, authority, next);
+}
+
+function authorityResult(directory: string, { certificate }: Authority, next: string): Result {
+  const file = join(directory, AUTHORITY_CERT_FILE);
+  return {
+    kind: "authority",
+    json: { ca_file: file, expires: expiryOf(certificate) },
+    text: `${file}: valid until ${expiryDayOf(certificate)}\nnext: ${next}\n`,
+    value: `${file}\n`,
+  };
+}

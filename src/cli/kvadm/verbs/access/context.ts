@@ -1,0 +1,105 @@
+import { resolve } from "node:path";
+import { readKeyFile } from "../../../../io/key-file.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { usageError } from "../../../shared/program/program-error.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { endpointsOf } from "../../../shared/session/session.ts";
+import type { Context, Contexts } from "../../../shared/settings/context-file.ts";
+import { contextNamed, readContexts, writeContexts } from "../../../shared/settings/contexts.ts";
+import { formatTable } from "../../../shared/terminal/table.ts";
+
+const NAME = { name: { type: "string", describe: "the context's name" } } as const;
+
+/** `kvadm context`: clusters by name, for kvcli and kvadm. */
+export const contextCommand: Command = {
+  usage: "context",
+  describe: "save a cluster's endpoints and key under a name",
+  commands: [
+    {
+      usage: "add <name>",
+      describe: "save --endpoints and --key-file, replacing any context of that name",
+      positionals: NAME,
+      examples: [
+        ["$0 context add prod -E 10.0.0.1,10.0.0.2 --key-file prod/admin.key", "the key file is not copied"],
+      ],
+      run: add,
+    },
+    {
+      usage: "use [name]",
+      describe: "make this context the default for kvcli and kvadm; without a name, clear the default",
+      positionals: NAME,
+      examples: [["$0 context use prod", "and then kvcli get a"]],
+      run: use,
+    },
+    { usage: "ls", describe: "list the contexts; * marks the one in use", run: list },
+    {
+      usage: "rm <name>",
+      describe: "remove a context, but not its key file",
+      positionals: NAME,
+      run: remove,
+    },
+  ],
+};
+
+async function add(run: Run): Promise<Result> {
+  const { args, terminal } = run;
+  const name = args.text("name");
+  if (!/^[\w.-]{1,64}$/.test(name))
+    throw usageError(`'${name}' is not a valid name: use letters, digits, '_', '.' and '-'`);
+  const endpoints = args.optionalText("endpoints") ?? terminal.environment["KVD_ENDPOINTS"];
+  if (endpoints === undefined)
+    throw usageError("the endpoints are missing: name them with -E HOST:PORT[,HOST:PORT...]");
+  await endpointsOf(run);
+  const file = args.optionalText("key-file") ?? terminal.environment["KVD_KEY_FILE"];
+  if (file !== undefined) readKeyFile(file);
+  const context = { name, endpoints, keyFile: file && resolve(file) };
+  const { current, all } = await readContexts(terminal);
+  await writeContexts(terminal, { current, all: [...all.filter((one) => one.name !== name), context] });
+  return {
+    kind: "context",
+    json: jsonContext(context, current),
+    text: `${name}: ${endpoints}\n${current === name ? "" : `next: kvadm context use ${name}\n`}`,
+  };
+}
+
+async function use(run: Run): Promise<Result> {
+  const name = run.args.optionalText("name");
+  const contexts = await readContexts(run.terminal);
+  if (name !== undefined) contextNamed(contexts, name, "use");
+  await writeContexts(run.terminal, { ...contexts, current: name });
+  return {
+    kind: "context_used",
+    json: { name: name ?? null },
+    text: name === undefined ? "no context is in use\n" : `${name} is in use\n`,
+  };
+}
+
+async function remove(run: Run): Promise<Result> {
+  const name = run.args.text("name");
+  const contexts = await readContexts(run.terminal);
+  contextNamed(contexts, name, "rm");
+  const current = contexts.current === name ? undefined : contexts.current;
+  await writeContexts(run.terminal, { current, all: contexts.all.filter((one) => one.name !== name) });
+  return { kind: "context_removed", json: { name }, text: `${name}: forgotten\n` };
+}
+
+async function list(run: Run): Promise<Result> {
+  const { current, all } = await readContexts(run.terminal);
+  return {
+    kind: "contexts",
+    json: { contexts: all.map((context) => jsonContext(context, current)) },
+    text: formatTable(
+      ["NAME", "USED", "ENDPOINTS", "KEY FILE"],
+      all.map((context) => rowOf(context, current)),
+    ),
+    value: all.map(({ name }) => `${name}\n`).join(""),
+  };
+}
+
+function rowOf({ name, endpoints, keyFile }: Context, current: Contexts["current"]): readonly string[] {
+  return [name, name === current ? "*" : "-", endpoints, keyFile ?? "-"];
+}
+
+function jsonContext({ name, endpoints, keyFile }: Context, current: Contexts["current"]) {
+  return { name, endpoints: endpoints.split(","), key_file: keyFile ?? null, used: name === current };
+}

@@ -1,0 +1,325 @@
+import { join } from "node:path";
+import { hasCode, KvdError } from "../../../../base/errors.ts";
+import { ROTATION_GRACE_MS_MAX } from "../../../../base/limits.ts";
+import type { KeyFormat } from "../../../../base/verifier.ts";
+import { Client } from "../../../../client/client.ts";
+import { openSystem } from "../../../../io/open-system.ts";
+import { formatToken, newToken, verifierOf } from "../../../../io/principal-token.ts";
+import { SystemRandom } from "../../../../io/system-random.ts";
+import { keyTagOf } from "../../../../kv/access/certified.ts";
+import type { Role } from "../../../../kv/access/principal.ts";
+import { ROLES } from "../../../../kv/access/principal.ts";
+import { SECRETS_FILE } from "../../../../storage/format/schema.ts";
+import { Endpoint } from "../../../../transport/endpoint.ts";
+import type { PrincipalItem } from "../../../../wire/reply-messages.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { tableText } from "../../../shared/program/output.ts";
+import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
+import type { Json, Result } from "../../../shared/program/result.ts";
+import { accessOf } from "../../../shared/session/cluster-access.ts";
+import { endpointsOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { readNodeKeys } from "../../../shared/settings/directory-security.ts";
+import { parseDuration, showDuration } from "../../../shared/syntax/duration.ts";
+import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
+import { jsonBytes, showKey } from "../../../shared/syntax/key-text.ts";
+import { authorityOf, CA_OPTION } from "../../secrets/certificate-options.ts";
+import { createTokenFile, replaceTokenFile, type TokenFile } from "../../secrets/token-file.ts";
+
+const ID = { id: { type: "string", describe: "the principal's id" } } as const;
+const DATA_DIR = {
+  "data-dir": {
+    type: "string",
+    describe: "without an admin's key: use the keys in this data directory, whose node -E names",
+  },
+} as const;
+const FORMATS = ["1", "2"];
+/** A member that is down must not hold up a new key for long. */
+const VERSION_TIMEOUT_MS = 1_000;
+
+/** `kvadm key create|ls|rotate|revoke`. */
+export const keyCommand: Command = {
+  usage: "key",
+  describe: "manage access to the cluster: ids, roles, key prefixes and secrets",
+  commands: [
+    {
+      usage: "create",
+      describe: "create a principal and print its token ID.SECRET, which is shown only once",
+      options: {
+        ...KEY_OPTIONS,
+        ...DATA_DIR,
+        id: { type: "string", describe: "letters, digits, '_' and '-' [a random one]" },
+        role: { type: "string", choices: ROLES, describe: "the principal's role [read-write]" },
+        prefix: { type: "string", describe: "allow access only to keys with this prefix [all]" },
+        format: {
+          type: "string",
+          choices: FORMATS,
+          describe: "1 for clients older than 0.3.0; anyone with a backup can use such a key [2]",
+        },
+        out: {
+          type: "string",
+          describe: "write the token to this new file of mode 0600, instead of printing it",
+        },
+        cert: { type: "string", describe: "also write a client certificate with its key to this new file" },
+        ...CA_OPTION,
+      },
+      examples: [
+        ["$0 key create --id web --role read-only --prefix app/", "allow reading the keys under app/"],
+        ["$0 key create --id deploy --out deploy.key", "write the token to a file"],
+        ["$0 key create --id k8s --cert k8s.pem", "for a program that logs in with a certificate"],
+        ["$0 key create --id legacy --format 1", "for a program that uses the client of 0.2.0"],
+      ],
+      run: create,
+    },
+    { usage: "ls", describe: "list the principals, without their secrets", options: DATA_DIR, run: list },
+    {
+      usage: "rotate <id>",
+      describe: "replace a principal's secret, which ends its certificates too, and print the new token once",
+      positionals: ID,
+      options: {
+        ...DATA_DIR,
+        grace: {
+          type: "string",
+          describe: "how long the old secret stays valid: 10m, 24h [not at all]",
+        },
+        format: {
+          type: "string",
+          choices: FORMATS,
+          describe: "2 is safe in backups, and needs clients of 0.3.0 or later [as before]",
+        },
+        out: {
+          type: "string",
+          describe: "write the token to this file of mode 0600, replacing the old one",
+        },
+        cert: {
+          type: "string",
+          describe: "also write a client certificate to this file, replacing the old one",
+        },
+        ...CA_OPTION,
+      },
+      examples: [
+        ["$0 key rotate web --grace 1h", "allow an hour to distribute the new token"],
+        ["$0 key rotate web --format 2", "replace a key of format 1, once its clients are upgraded"],
+        [
+          "$0 key rotate admin --data-dir /var/lib/kvd/main -E 10.0.0.1 --out admin.key",
+          "as root on a node, when the admin's key is lost",
+        ],
+      ],
+      run: rotate,
+    },
+    {
+      usage: "revoke <id>",
+      describe: "revoke a principal's access; status 1 if it does not exist",
+      positionals: ID,
+      run: revoke,
+    },
+  ],
+};
+
+async function create(run: Run): Promise<Result> {
+  const id = run.args.optionalText("id") ?? randomId();
+  const role = (run.args.optionalText("role") ?? "read-write") as Role;
+  const prefix = keyBoundOf(run.args, run.args.optionalText("prefix") ?? "");
+  const format = namedFormat(run) ?? (await withAdmin(run, newestFormat));
+  return issue(run, { id, format, write: createTokenFile, verb: "created" }, (client, verifier) =>
+    client.createPrincipal(id, { role, prefix, verifier }),
+  );
+}
+
+async function rotate(run: Run): Promise<Result> {
+  const id = run.args.text("id");
+  const text = run.args.optionalText("grace");
+  const graceMs = text === undefined ? 0 : parseDuration(text, "--grace", { msMax: ROTATION_GRACE_MS_MAX });
+  const format = namedFormat(run) ?? (await withAdmin(run, (client) => presentFormat(client, id)));
+  return issue(run, { id, format, write: replaceTokenFile, verb: "rotated" }, (client, verifier) =>
+    client.rotatePrincipal(id, { verifier, graceMs }),
+  );
+}
+
+/** Runs `use` with the user's key, or with the key of the node in `--data-dir`, which has all rights at that node. */
+async function withAdmin<T>(run: Run, use: (client: Client) => Promise<T>): Promise<T> {
+  const directory = run.args.optionalPath("data-dir");
+  if (directory === undefined) return withClient(run, use);
+  const { pairs, clusterKeys } = readNodeKeys(join(directory, SECRETS_FILE));
+  const endpoints = await endpointsOf(run);
+  if (endpoints.length > 1)
+    throw usageError("--data-dir needs -E with one address: that of the directory's node");
+  let refusal: unknown;
+  // The file also has earlier pairs, and only the node knows which one is in force.
+  for (const pair of [...pairs].reverse()) {
+    const keyring = { pairs: [pair], clusterKeys, principalKeys: () => [] };
+    const client = new Client(
+      { endpoints, onlyEndpoints: true, timeoutMs: timeoutOf(run) },
+      {
+        ...(await openSystem()),
+        openTransport: (options, deps) => new Endpoint(options, { ...deps, keyring }),
+        credentials: { kind: "node", key: pair.publicKey },
+      },
+    );
+    try {
+      return await use(client);
+    } catch (error) {
+      if (!hasCode(error, "forbidden")) throw error;
+      refusal = error;
+    } finally {
+      client.close();
+    }
+  }
+  const message = `the node does not accept the keys in ${directory}: -E must name the directory's own node, and it must run 0.3.0 or later`;
+  throw new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "forbidden", cause: refusal });
+}
+
+function namedFormat(run: Run): KeyFormat | undefined {
+  const text = run.args.optionalText("format");
+  return text === undefined ? undefined : (Number(text) as KeyFormat);
+}
+
+/** The HTTP port of a member older than 0.3.0 refuses keys of format 2. */
+async function newestFormat(client: Client): Promise<KeyFormat> {
+  // This also tells the client who the members are.
+  await client.principals();
+  const answers = await Promise.allSettled(
+    client.members.map(({ host, port }) => client.status({ host, port }, { timeoutMs: VERSION_TIMEOUT_MS })),
+  );
+  const hasOlder = answers.some((one) => one.status === "fulfilled" && /^0\.[12]\./.test(one.value.version));
+  return hasOlder ? 1 : 2;
+}
+
+/** A rotation keeps the format, because the principal's clients may know no other. */
+async function presentFormat(client: Client, id: string): Promise<KeyFormat> {
+  return (await client.principals()).principals.find((one) => one.id === id)?.format ?? 2;
+}
+
+async function revoke(run: Run): Promise<Result> {
+  const id = run.args.text("id");
+  const { servedBy } = await withClient(run, async (client) => {
+    if ((await accessOf(run)).keyFile !== undefined) await refuseLastAdmin(client, id);
+    return client.revokePrincipal(id);
+  });
+  return { kind: "key", json: { id, revoked: true, served_by: servedBy }, text: `${id}  revoked\n` };
+}
+
+/** An encrypted cluster without an admin can never change its keys or members again. */
+async function refuseLastAdmin(client: Client, id: string): Promise<void> {
+  const { principals } = await client.principals();
+  const admins = principals.filter(({ role, prefix }) => role === "admin" && prefix.length === 0);
+  if (admins.length !== 1 || admins[0]?.id !== id) return;
+  throw new ProgramError(
+    `${id} is the last admin, and the cluster cannot be managed without one: ` +
+      `run 'kvadm key create --role admin' first, or replace its secret with 'kvadm key rotate ${id}'`,
+    { exitCode: EXIT_CODES.unsafe, code: "unsafe" },
+  );
+}
+
+async function list(run: Run): Promise<Result> {
+  const { principals } = await withAdmin(run, (client) => client.principals());
+  return {
+    kind: "keys",
+    json: { count: principals.length, keys: principals.map(jsonPrincipal) },
+    text: tableText(run, ["ID", "ROLE", "PREFIX", "GRACE", "FORMAT"], principals.map(rowOf)),
+    value: principals.map(({ id }) => `${id}\n`).join(""),
+  };
+}
+
+interface Issue {
+  readonly id: string;
+  readonly format: KeyFormat;
+  readonly write: (path: string, token: string) => Promise<TokenFile>;
+  readonly verb: string;
+}
+
+/** Creates a token, registers its verifier with the cluster, and reveals the token once that is confirmed. */
+async function issue(
+  run: Run,
+  { id, format, write, verb }: Issue,
+  tell: (client: Client, verifier: Uint8Array) => Promise<unknown>,
+): Promise<Result> {
+  const made = newToken(id, format);
+  const token = formatToken(made);
+  const out = run.args.optionalPath("out");
+  const cert = run.args.optionalPath("cert");
+  if (cert !== undefined && cert === out) throw usageError("--out and --cert need a file each");
+  const pem = cert && (await (await authorityOf(run)).forClient(id, keyTagOf(verifierOf(made))));
+  const file = out === undefined ? undefined : await write(out, token);
+  let certFile: TokenFile | undefined;
+  try {
+    if (cert && pem) certFile = await write(cert, pem.trimEnd());
+    await withAdmin(run, (client) => tell(client, verifierOf(made)));
+  } catch (error) {
+    if (!(error instanceof KvdError && error.failure.outcome === "unknown")) {
+      await file?.discard();
+      await certFile?.discard();
+      throw error;
+    }
+    throw doubtful(error, { id, verb, file });
+  }
+  await file?.keep();
+  await certFile?.keep();
+  return tokenResult({ id, format, token, out, cert, verb });
+}
+
+interface Doubt {
+  readonly id: string;
+  readonly verb: string;
+  readonly file: TokenFile | undefined;
+}
+
+/** Explains an unknown outcome. The request cannot be repeated, because its secret is lost unless a file holds it. */
+function doubtful(error: KvdError, { id, verb, file }: Doubt): ProgramError {
+  const { code, message, outcome } = error.failure;
+  const advice =
+    file === undefined
+      ? `see kvadm key ls, and rotate or revoke '${id}'`
+      : `'${file.path}' holds the valid token if it was ${verb}; see kvadm key ls`;
+  return new ProgramError(`outcome unknown: ${message}; ${advice}`, {
+    exitCode: EXIT_CODES.unknown,
+    code,
+    details: { outcome, id },
+    cause: error,
+  });
+}
+
+interface Handed {
+  readonly id: string;
+  readonly format: KeyFormat;
+  readonly token: string;
+  readonly out: string | undefined;
+  readonly cert: string | undefined;
+  readonly verb: string;
+}
+
+function tokenResult({ id, format, token, out, cert, verb }: Handed): Result {
+  return {
+    kind: "key",
+    json: { id, ...(out === undefined ? { token } : { file: out }), ...(cert && { cert_file: cert }) },
+    text: [
+      out === undefined ? `${token}\n` : `${id}  ${verb}  token in ${out}\n`,
+      out === undefined
+        ? { note: `kvadm: ${id} ${verb}; this token is shown only once and is not stored\n` }
+        : "",
+      cert === undefined
+        ? ""
+        : { note: `kvadm: its certificate and that certificate's key are in ${cert}\n` },
+      format === 1
+        ? {
+            note: `kvadm: this key has format 1, so anyone with a backup can use it; once nodes and its clients run 0.3.0 or later: kvadm key rotate ${id} --format 2\n`,
+          }
+        : "",
+    ],
+    value: out === undefined ? `${token}\n` : `${out}\n`,
+  };
+}
+
+function randomId(): string {
+  return `k-${Buffer.from(new SystemRandom().bytes(6)).toString("hex")}`;
+}
+
+function rowOf({ id, role, prefix, graceLeftMs, format }: PrincipalItem): readonly string[] {
+  const grace = graceLeftMs === undefined ? "-" : showDuration(graceLeftMs);
+  return [id, role, prefix.length === 0 ? "-" : showKey(prefix), grace, String(format)];
+}
+
+function jsonPrincipal({ id, role, prefix, graceLeftMs, format }: PrincipalItem): Json {
+  const grace = graceLeftMs === undefined ? {} : { grace_left_ms: graceLeftMs };
+  return { id, role, ...jsonBytes("prefix", prefix), ...grace, format };
+}

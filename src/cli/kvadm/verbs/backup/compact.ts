@@ -1,0 +1,226 @@
+import { GROUP_ZERO } from "../../../../base/ids.ts";
+import type { Address } from "../../../../base/seams.ts";
+import type { Client } from "../../../../client/client.ts";
+import type { Operator } from "../../../../client/operator.ts";
+import { pause } from "../../../../io/system-timers.ts";
+import type { NodeStatus } from "../../../../wire/status-messages.ts";
+import {
+  type AskedGroup,
+  askGroup,
+  groupName,
+  groupsInUse,
+  surveyGroups,
+} from "../../../shared/monitor/group-survey.ts";
+import { formatBytes } from "../../../shared/monitor/status-table.ts";
+import { leaderOf, type Surveyed } from "../../../shared/monitor/survey.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import type { ExitCode } from "../../../shared/program/exit-codes.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { printResult, tableText } from "../../../shared/program/output.ts";
+import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { parseDuration } from "../../../shared/syntax/duration.ts";
+import { askNamedGroup } from "../../shards/group-option.ts";
+
+/** Applied slots take a few seconds to become durable, and a single node writes a snapshot first. */
+const TIMEOUT_MS = 30_000;
+const POLL_MS = 100;
+/** Longer than an idle node waits before it deletes truncated slots. */
+const SWEPT_MS = 500;
+const KEEP_MAX = 1_000_000_000;
+
+/** `kvadm compact`: discards the log retained for lagging members, or old key history. */
+export const compactCommand: Command = {
+  usage: "compact",
+  describe: "truncate every node's log now, or discard old key history",
+  options: {
+    keep: {
+      type: "string",
+      describe: "keep this many recent slots for lagging members [0]",
+    },
+    history: {
+      type: "string",
+      describe: "discard changes up to this revision, or older than an age such as 10m",
+    },
+    group: { type: "string", describe: "in a sharded cluster: only this group [all; home for a revision]" },
+    "dry-run": { type: "boolean", describe: "only show what would be discarded" },
+  },
+  examples: [
+    ["$0 compact", "truncate each log up to the node's durable state"],
+    ["$0 compact --keep 1000 --dry-run", "count the slots that would be discarded"],
+    ["$0 compact --history 10m", "keep ten minutes of history; the log is unchanged"],
+    ["$0 compact --history 41", "keep history from revision 42"],
+  ],
+  run: compact,
+};
+
+/** A member before and after truncation. `after` is undefined if it does not answer. */
+interface Shortened {
+  readonly member: Surveyed;
+  readonly after: NodeStatus | undefined;
+  /** Slots below this one should be discarded. */
+  readonly below: number;
+}
+
+async function compact(run: Run): Promise<ExitCode> {
+  const history = run.args.optionalText("history");
+  const keep = run.args.integer("keep", 0, KEEP_MAX);
+  const named = history === undefined ? undefined : pastOf(history);
+  return withClient(run, async (client) => {
+    const groups = await groupsOf(run, client);
+    // The revisions of different groups do not compare.
+    if (named !== undefined) await forgetAll(run, "revision" in named ? groups.slice(0, 1) : groups, named);
+    if (named !== undefined && keep === undefined) return EXIT_CODES.done;
+    return shortenAll(run, groups, keep ?? 0);
+  });
+}
+
+/** The group that is named, or else home and all groups with shards. */
+async function groupsOf(run: Run, client: Client): Promise<readonly AskedGroup[]> {
+  const first = await askNamedGroup(run, client);
+  const survey = run.args.has("group") ? undefined : await surveyGroups(client, first.members);
+  const others = survey === undefined ? [] : groupsInUse(survey);
+  return [first, ...(await Promise.all(others.map((group) => askGroup(client, group, first.members))))];
+}
+
+/** A revision, or an age in ms. */
+type Past = { readonly revision: number } | { readonly ageMs: number };
+
+function pastOf(text: string): Past {
+  if (/^\d{1,15}$/.test(text)) return { revision: Number(text) };
+  if (/^\d/.test(text)) return { ageMs: parseDuration(text, "--history") };
+  throw usageError(`--history: '${text}' is neither a revision nor an age such as 10m`);
+}
+
+async function forgetAll(run: Run, groups: readonly AskedGroup[], named: Past): Promise<void> {
+  const limits = await Promise.all(
+    groups.map(async (group) => ({
+      group,
+      revision: "revision" in named ? named.revision : await revisionOf(group, named.ageMs),
+    })),
+  );
+  if ("ageMs" in named && limits.every(({ revision }) => revision === 0)) {
+    const message = "no retained change is known to be that old: name a shorter time, or a revision";
+    throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "not_so_old" });
+  }
+  const isDry = run.args.flag("dry-run");
+  const all = await Promise.all(limits.map(({ group, revision }) => forget(group, revision, isDry)));
+  const isSeveral = all.length > 1;
+  printResult(run, {
+    kind: "compact_history",
+    json: {
+      dry_run: isDry,
+      ...all[0]?.json,
+      ...(isSeveral && { groups: all.map(({ id, json }) => ({ group: id, ...json })) }),
+    },
+    text: all.map(({ id, text }) => (isSeveral ? `${groupName(id)}: ${text}` : text)),
+  });
+}
+
+async function forget({ id, operator }: AskedGroup, revision: number, isDry: boolean) {
+  if (isDry)
+    return {
+      id,
+      json: { compacted: revision },
+      text: `changes up to revision ${revision} would be forgotten\n`,
+    };
+  // Compacting to revision 0 changes nothing and returns the current compaction point.
+  const before = await operator.compact(0);
+  const compacted = await operator.compact(revision);
+  return {
+    id,
+    json: { compacted, revisions: compacted - before },
+    text: `changes up to revision ${compacted} are forgotten, ${compacted - before} revisions more than before\n`,
+  };
+}
+
+/** The leader can map an age to a revision, within the retained window and its own uptime. Otherwise it is 0. */
+function revisionOf({ id, operator, members }: AskedGroup, ageMs: number): Promise<number> {
+  const leader = leaderOf(members);
+  if (leader !== undefined) return operator.revisionOfAge(leader.address, ageMs);
+  const message = id === GROUP_ZERO ? "no leader" : `group ${id} has no leader`;
+  throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "no_leader" });
+}
+
+async function shortenAll(run: Run, groups: readonly AskedGroup[], keep: number): Promise<ExitCode> {
+  const isDry = run.args.flag("dry-run");
+  const all = await Promise.all(
+    groups.flatMap(({ operator, members }) =>
+      members.map((member) =>
+        isDry ? wouldShorten(member, keep) : shorten(run, operator, { member, keep }),
+      ),
+    ),
+  );
+  printResult(run, resultOf(run, all, isDry));
+  for (const { member, after, below } of all) {
+    if (isDry || after === undefined || after.firstKept >= below || run.args.flag("quiet")) continue;
+    const why = "its state is not on disk yet, or a snapshot transfer still needs them";
+    run.terminal.err(`kvadm: ${member.name} still keeps ${below - after.firstKept} slots more: ${why}\n`);
+  }
+  return all.some(({ after }) => after === undefined) ? EXIT_CODES.unhealthy : EXIT_CODES.done;
+}
+
+function wouldShorten(member: Surveyed, keep: number): Shortened {
+  const { status } = member;
+  if (status === undefined) return { member, after: undefined, below: 0 };
+  const below = Math.max(status.firstKept, status.chosen - keep);
+  return { member, after: status, below };
+}
+
+async function shorten(
+  run: Run,
+  operator: Operator,
+  { member, keep }: { readonly member: Surveyed; readonly keep: number },
+): Promise<Shortened> {
+  if (member.status === undefined) return { member, after: undefined, below: 0 };
+  const { address } = member;
+  const limits = { timeoutMs: timeoutOf(run) };
+  const endMs = performance.now() + (namedTimeoutOf(run) ?? TIMEOUT_MS);
+  const below = await operator.shortenLog(address, keep, limits);
+  for (;;) {
+    const after = await operator.status(address, limits);
+    const isDone = after.firstKept >= below;
+    if (isDone && after.firstKept > member.status.firstKept)
+      return { member, after: await swept(operator, address, after), below };
+    if (isDone || performance.now() >= endMs) return { member, after, below };
+    await pause(POLL_MS);
+  }
+}
+
+/** Waits until the log stops shrinking, and returns the member's status. Truncated slots are deleted gradually. */
+async function swept(operator: Operator, address: Address, dropped: NodeStatus): Promise<NodeStatus> {
+  for (let before = dropped; ; ) {
+    await pause(SWEPT_MS);
+    const after = await operator.status(address);
+    if (after.logBytes >= before.logBytes) return after;
+    before = after;
+  }
+}
+
+/** Sums the slots of a node's groups. They share one log, so each reports the same bytes. */
+function nodeRow(node: string, all: readonly Shortened[], isDry: boolean) {
+  let [slots, kept, bytesBefore, bytesAfter] = [0, 0, 0, Number.POSITIVE_INFINITY];
+  for (const { member, after, below } of all.filter((one) => one.member.name === node)) {
+    const before = member.status;
+    if (before === undefined || after === undefined) return { node, answered: false } as const;
+    const firstKept = isDry ? below : after.firstKept;
+    slots += firstKept - before.firstKept;
+    kept += after.chosen - firstKept;
+    bytesBefore = Math.max(bytesBefore, before.logBytes);
+    bytesAfter = Math.min(bytesAfter, after.logBytes);
+  }
+  const bytes = isDry ? null : Math.max(0, bytesBefore - bytesAfter);
+  return { node, answered: true, slots, bytes, kept, log_bytes: bytesAfter } as const;
+}
+
+function resultOf(run: Run, all: readonly Shortened[], isDry: boolean): Result {
+  const rows = [...new Set(all.map(({ member }) => member.name))].map((node) => nodeRow(node, all, isDry));
+  const header = ["NODE", isDry ? "WOULD FREE" : "FREED", "BYTES", "KEPT", "LOG"];
+  const cells = rows.map((row) => {
+    if (!row.answered) return [row.node, "no answer"];
+    const bytes = row.bytes === null ? "-" : formatBytes(row.bytes);
+    return [row.node, `${row.slots}`, bytes, `${row.kept}`, formatBytes(row.log_bytes)];
+  });
+  return { kind: "compact_log", json: { dry_run: isDry, nodes: rows }, text: tableText(run, header, cells) };
+}

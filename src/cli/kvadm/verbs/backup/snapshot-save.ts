@@ -1,0 +1,119 @@
+import { toHex } from "../../../../base/bytes.ts";
+import { GROUP_ZERO, type GroupId } from "../../../../base/ids.ts";
+import { OwnedShards } from "../../../../kv/shards/owned-shards.ts";
+import type { SnapshotManifest } from "../../../../storage/snapshot.ts";
+import { WholeFile } from "../../../shared/files/whole-file.ts";
+import { formatBytes } from "../../../shared/monitor/status-table.ts";
+import { surveyMembers } from "../../../shared/monitor/survey.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { parseDuration } from "../../../shared/syntax/duration.ts";
+import { fetchParts } from "../../recovery/fetched-parts.ts";
+import { writeJoined } from "../../recovery/joined-snapshot.ts";
+import { type Fetching, fetchSnapshot } from "../../recovery/snapshot-fetch.ts";
+import { snapshotProblem } from "../../recovery/snapshot-input.ts";
+import { runJob, type Sink, withScratch, writeSnapshot } from "../../recovery/snapshot-job.ts";
+
+export const saveSnapshot: Command = {
+  usage: "save <file>",
+  describe: "save all keys, leases and principals of a running cluster, each group at one revision",
+  positionals: { file: { type: "string", describe: "the file to write; - writes to stdout" } },
+  options: {
+    "max-age": {
+      type: "string",
+      describe: "reuse an existing snapshot if it has every change older than this",
+    },
+    force: { type: "boolean", describe: "overwrite an existing file" },
+  },
+  examples: [
+    ["$0 snapshot save kvd.snap", "save all acknowledged writes, from a follower"],
+    ["$0 snapshot save -E 127.0.0.1:7402 kvd.snap", "from that node"],
+    ["$0 snapshot save - --max-age 1h | gzip > kvd.snap.gz", "accept a snapshot up to an hour old"],
+  ],
+  run: save,
+};
+
+interface Saved {
+  readonly manifest: SnapshotManifest;
+  /** The node that sent the snapshot of home. */
+  readonly node: string;
+  /** The other groups whose keys are in the snapshot. */
+  readonly groups: readonly GroupId[];
+}
+
+async function save(run: Run): Promise<Result> {
+  const file = run.args.text("file");
+  const maxAge = run.args.optionalText("max-age");
+  const maxAgeMs = maxAge === undefined ? 0 : parseDuration(maxAge, "--max-age");
+  if (file === "-" && run.terminal.isOutputTty) {
+    throw usageError("cannot write a snapshot to a terminal: name a file, or redirect standard output");
+  }
+  const saving = runJob(run, "nothing was saved", (job) =>
+    withClient(run, (client) => saveTo(file, { run, client, job, maxAgeMs })),
+  );
+  return resultOf(file, await saving.catch((error: unknown) => Promise.reject(snapshotProblem(error, file))));
+}
+
+async function saveTo(file: string, fetching: Fetching): Promise<Saved> {
+  const { run, client, job } = fetching;
+  const members = await surveyMembers(client, timeoutOf(run));
+  const sink = file === "-" ? standardOutput(run) : await WholeFile.create(file, run.args.flag("force"));
+  try {
+    const home = await fetchSnapshot({ id: GROUP_ZERO, operator: client.operator, members }, fetching);
+    if (new OwnedShards(GROUP_ZERO, home.manifest.machine.sharding).isWhole) {
+      await writeSnapshot(home, sink, job);
+      return { ...home, groups: [] };
+    }
+    return await withScratch(file === "-" ? undefined : file, async (scratch) => {
+      const parts = await fetchParts(home, scratch, fetching);
+      const groups = [...new Set(parts.others.map(({ ownedShards }) => ownedShards.group))];
+      return { manifest: await writeJoined(parts, { scratch, sink }, job), node: home.node, groups };
+    });
+  } finally {
+    await sink.abandon();
+  }
+}
+
+function standardOutput({ terminal }: Run): Sink {
+  let isLost = false;
+  // A truncated snapshot must not look like a success.
+  terminal.whenOutputLost(() => {
+    isLost = true;
+    // The error may arrive after the last write.
+    process.exitCode = EXIT_CODES.local;
+  });
+  const write = async (bytes: Uint8Array): Promise<void> => {
+    terminal.out(bytes);
+    await terminal.flushed().catch(() => undefined);
+    if (!isLost) return;
+    const message = "standard output was closed before the snapshot was complete";
+    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "output" });
+  };
+  return { write, finish: () => write(new Uint8Array(0)), abandon: async () => undefined };
+}
+
+/** The result goes to stderr if stdout carries the snapshot. */
+function resultOf(file: string, { manifest, node, groups }: Saved): Result {
+  const { machine } = manifest;
+  const fields = {
+    file,
+    node,
+    cluster_id: toHex(manifest.clusterId),
+    watermark: Number(manifest.watermark),
+    revision: machine.revision,
+    cluster_time: new Date(machine.timeMs).toISOString(),
+    keys: machine.keyCount,
+    chunks: manifest.chunks,
+    bytes: manifest.bytes,
+    hash: toHex(manifest.hash),
+    ...(groups.length > 0 && { groups }),
+  };
+  const name = file === "-" ? "kvadm: saved" : file;
+  const more =
+    groups.length === 0 ? "" : ` and ${groups.length === 1 ? "1 group" : `${groups.length} groups`}`;
+  const text = `${name}: ${formatBytes(fields.bytes)}, ${fields.keys} keys at revision ${fields.revision}, from ${node}${more}\n`;
+  return { kind: "snapshot_saved", json: fields, text, toStderr: file === "-" };
+}

@@ -1,0 +1,200 @@
+import { KvdError } from "../../../../base/errors.ts";
+import { GROUP_ZERO, type GroupId, type Slot, slot } from "../../../../base/ids.ts";
+import type { Operator } from "../../../../client/operator.ts";
+import { pause } from "../../../../io/system-timers.ts";
+import { formatStateHash } from "../../../../kv/state-hash.ts";
+import type { HashAnswer } from "../../../../wire/reply-messages.ts";
+import {
+  type AskedGroup,
+  askGroup,
+  groupCell,
+  groupName,
+  groupsInUse,
+  isSharded,
+  surveyGroups,
+} from "../../../shared/monitor/group-survey.ts";
+import { type Surveyed, surveyMembers } from "../../../shared/monitor/survey.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { print } from "../../../shared/program/output.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { ProgressLine } from "../../../shared/terminal/progress-line.ts";
+import { formatTable } from "../../../shared/terminal/table.ts";
+import { type Comparison, compareStates } from "../../diagnosis/state-comparison.ts";
+import { checkHistoryCommand } from "./check-history.ts";
+
+/** The default time to wait for lagging members. */
+const TIMEOUT_MS = 30_000;
+const POLL_MS = 50;
+/** The part of the time that may pass while the members verify their rows. The rest is for the comparison. */
+const SCRUB_PART = 3 / 4;
+
+/** `kvadm check`: verifies that all members derived the same state from the log. */
+export const checkCommand: Command = {
+  usage: "check",
+  describe:
+    "have every member verify its rows, and compare the hashes of their states at one slot, in each group; exit status 1 when two differ",
+  examples: [
+    ["$0 check", "a line for each member: slot, hash, keys, verdict"],
+    ["$0 check --timeout 10m -o json", "wait up to ten minutes for a member that is catching up"],
+  ],
+  commands: [checkHistoryCommand],
+  run: check,
+};
+
+/** A member and its answer, if it gave one. */
+interface Asked {
+  readonly member: Surveyed;
+  readonly answer: HashAnswer | undefined;
+}
+
+/** The answers of one group's members, compared. */
+interface Checked extends Comparison {
+  readonly id: GroupId;
+  readonly asked: readonly Asked[];
+}
+
+function check(run: Run): Promise<Result> {
+  return withClient(run, async (client) => {
+    const members = await surveyMembers(client, timeoutOf(run));
+    const endMs = performance.now() + (namedTimeoutOf(run) ?? TIMEOUT_MS);
+    const home = await compare(run, { id: GROUP_ZERO, operator: client.operator, members }, endMs);
+    const survey = await surveyGroups(client, members);
+    const others: Checked[] = [];
+    for (const group of survey === undefined ? [] : groupsInUse(survey))
+      others.push(await compare(run, await askGroup(client, group, members), endMs));
+    if (survey !== undefined || !isSharded(members)) return resultOf(home, others);
+    print(run, {
+      note: "kvadm: only home was checked, because the other groups do not answer while it has no leader\n",
+    });
+    return resultOf({ ...home, isComplete: false }, []);
+  });
+}
+
+async function compare(run: Run, group: AskedGroup, endMs: number): Promise<Checked> {
+  const members = await scrub(run, group, endMs);
+  const asked = await settle(run, { ...group, members }, endMs);
+  const hashed = asked.map(({ member: { name }, answer }) => ({ name, hash: answer?.state?.hash }));
+  return { ...compareStates(hashed), id: group.id, asked };
+}
+
+/** Has the members verify their rows, and waits for that. Returns them, without the status of those that fell silent. */
+async function scrub(run: Run, { id, operator, members }: AskedGroup, endMs: number): Promise<Surveyed[]> {
+  const untilMs = performance.now() + (endMs - performance.now()) * SCRUB_PART;
+  const limits = { timeoutMs: timeoutOf(run) };
+  const scrubOne = async (member: Surveyed): Promise<Surveyed> => {
+    if (member.status === undefined) return member;
+    let answer = await operator.scrub(member.address, limits).catch(noAnswer);
+    while (answer?.isScrubbing && performance.now() < untilMs) {
+      await pause(POLL_MS);
+      ({ answer } = await askOne(run, operator, { member, at: slot(0) }));
+    }
+    const rows = `its rows of ${groupName(id)}`;
+    if (answer?.isScrubbing)
+      print(run, {
+        note: `kvadm: ${member.name} is still verifying ${rows}; a longer --timeout waits for that\n`,
+      });
+    if (answer !== undefined) return member;
+    const why = "a node that finds damage exits, and repairs its state at the next start; see its log";
+    print(run, { note: `kvadm: ${member.name} stopped answering while it verified ${rows}: ${why}\n` });
+    return { ...member, status: undefined };
+  };
+  return Promise.all(members.map(scrubOne));
+}
+
+/**
+ * Polls every member for its hash at the highest applied slot, until all have answered or time runs out. On a busy
+ * cluster a member may already have forgotten that slot; the check then moves to a later one.
+ */
+async function settle(
+  run: Run,
+  { id, operator, members }: AskedGroup,
+  endMs: number,
+): Promise<readonly Asked[]> {
+  const progress = new ProgressLine(run.terminal, () => performance.now());
+  const ask = (at: Slot): Promise<readonly Asked[]> =>
+    Promise.all(members.map((member) => askOne(run, operator, { member, at })));
+  let at = newest(await ask(slot(0)));
+  for (;;) {
+    const asked = await ask(at);
+    const waiting = asked.filter(({ answer }) => answer !== undefined && answer.state === undefined);
+    if (waiting.length === 0 || performance.now() >= endMs) {
+      progress.clear();
+      return asked;
+    }
+    const isForgotten = waiting.some(({ answer }) => answer !== undefined && answer.watermark >= at);
+    if (isForgotten) at = newest(asked);
+    progress.show(
+      undefined,
+      `waiting for ${waiting.map(({ member }) => member.name).join(", ")} at slot ${at} of ${groupName(id)}`,
+    );
+    await pause(POLL_MS);
+  }
+}
+
+function newest(asked: readonly Asked[]): Slot {
+  return slot(Math.max(1, ...asked.map(({ answer }) => answer?.watermark ?? 0)));
+}
+
+async function askOne(
+  run: Run,
+  operator: Operator,
+  { member, at }: { readonly member: Surveyed; readonly at: Slot },
+): Promise<Asked> {
+  if (member.status === undefined) return { member, answer: undefined };
+  const limits = { timeoutMs: timeoutOf(run) };
+  return {
+    member,
+    answer: await operator.stateHash(member.address, at, limits).catch(noAnswer),
+  };
+}
+
+/** Treats a failed request as a missing answer, except that a permission error ends the command. */
+function noAnswer(error: unknown): undefined {
+  if (error instanceof KvdError && error.failure.code === "forbidden") throw error;
+}
+
+function rowsOf({ asked, verdicts }: Checked) {
+  return asked.map(({ member: { name }, answer }) => ({
+    node: name,
+    slot: answer === undefined ? null : Number(answer.state === undefined ? answer.watermark : answer.at),
+    hash: answer?.state === undefined ? null : formatStateHash(answer.state.hash),
+    keys: answer?.state?.keys ?? null,
+    verdict: verdictText(answer, verdicts.get(name) ?? "unknown"),
+  }));
+}
+
+function cellsOf(checked: Checked): readonly (readonly string[])[] {
+  return rowsOf(checked).map((row) => [
+    row.node,
+    `${row.slot ?? "-"}`,
+    row.hash ?? "-",
+    `${row.keys ?? "-"}`,
+    row.verdict.replace("_", " "),
+  ]);
+}
+
+function jsonVerdict(groups: readonly Checked[]): { readonly equal: boolean; readonly differs: boolean } {
+  const differs = groups.some((group) => group.differs);
+  return { equal: !differs && groups.every(({ isComplete }) => isComplete), differs };
+}
+
+function resultOf(home: Checked, others: readonly Checked[]): Result {
+  const all = [home, ...others];
+  const verdict = jsonVerdict(all);
+  const unlessDifferent = verdict.equal ? EXIT_CODES.done : EXIT_CODES.unhealthy;
+  const result = { kind: "check", status: verdict.differs ? EXIT_CODES.negative : unlessDifferent };
+  const json = { ...verdict, members: rowsOf(home) };
+  const header = ["NODE", "SLOT", "HASH", "KEYS", "VERDICT"];
+  if (others.length === 0) return { ...result, json, text: formatTable(header, cellsOf(home)) };
+  const groups = all.map((one) => ({ group: one.id, ...jsonVerdict([one]), members: rowsOf(one) }));
+  const cells = all.flatMap((one) => cellsOf(one).map((row) => [groupCell(one.id), ...row]));
+  return { ...result, json: { ...json, groups }, text: formatTable(["GROUP", ...header], cells) };
+}
+
+/** A member without a hash is either silent or behind. */
+function verdictText(answer: HashAnswer | undefined, verdict: string): string {
+  if (answer === undefined) return "no_answer";
+  return answer.state === undefined ? "behind" : verdict;
+}

@@ -1,0 +1,74 @@
+import type { Capture } from "../../../../recorder/capture.ts";
+import { encodeCapture } from "../../../shared/capture/capture-file.ts";
+import { coveredMs, missingNotes } from "../../../shared/capture/coverage.ts";
+import { groupOf, withGroup } from "../../../shared/capture/group-option.ts";
+import { refuseExisting, WholeFile } from "../../../shared/files/whole-file.ts";
+import { formatBytes } from "../../../shared/monitor/status-table.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { usageError } from "../../../shared/program/program-error.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { showDuration } from "../../../shared/syntax/duration.ts";
+import { formatTable } from "../../../shared/terminal/table.ts";
+import { captureFor, captureOptions } from "../../diagnosis/gather-capture.ts";
+
+const LAST = "60s";
+
+const captureCommand: Command = {
+  usage: "capture <file>",
+  describe: "save what all members have recorded recently, with their clocks aligned; no values, keys hashed",
+  positionals: { file: { type: "string", describe: "the file to write, for kvlab view, trace and replay" } },
+  options: {
+    ...captureOptions(LAST),
+    group: { type: "string", describe: "the consensus group to show [0]" },
+    force: { type: "boolean", describe: "overwrite an existing file" },
+  },
+  examples: [
+    ["$0 trace capture incident.capture", "the last minute; then: kvlab view incident.capture"],
+    ["$0 trace capture --last 5m --reveal jobs/7 jobs.capture", "five minutes, with one key by its name"],
+  ],
+  run: capture,
+};
+
+/** `kvadm trace`: the recorders of the members. */
+export const traceCommand: Command = {
+  usage: "trace",
+  describe: "save the last minutes of the cluster, step by step, for the debugger",
+  examples: [["$0 trace capture incident.capture", "right after an incident"]],
+  commands: [captureCommand],
+};
+
+async function capture(run: Run): Promise<Result> {
+  const path = run.args.text("file");
+  const mayReplace = run.args.flag("force");
+  if (path === "-") throw usageError("a capture is written to a file: name one, such as incident.capture");
+  if (!mayReplace) refuseExisting(path);
+  const captured = withGroup(await captureFor(run, LAST, groupOf(run) ?? 0));
+  const bytes = encodeCapture(captured);
+  await WholeFile.save(path, bytes, mayReplace);
+  return resultOf(captured, path, bytes.length);
+}
+
+function resultOf(capture: Capture, file: string, bytes: number): Result {
+  const nodes = capture.parts.map((part) => ({
+    node: part.head.node,
+    covered_ms: coveredMs(capture, part, "protocol"),
+    clock_offset_ms: Math.round(part.head.wallMs - part.readAtMs),
+    clock_error_ms: Number(part.errorMs?.toFixed(2)),
+  }));
+  const rows = nodes.map((one) => [
+    one.node,
+    showDuration(one.covered_ms),
+    `${one.clock_offset_ms}ms`,
+    `±${one.clock_error_ms}ms`,
+  ]);
+  return {
+    kind: "capture",
+    json: { file, bytes, group: capture.group, nodes, missing: capture.missing },
+    text: [
+      missingNotes(capture),
+      formatTable(["NODE", "REACHES BACK", "CLOCK AHEAD", "ALIGNED TO"], rows),
+      `${file}: ${formatBytes(bytes)}; open it with: kvlab view ${file}\n`,
+    ],
+    value: [missingNotes(capture), `${file}\n`],
+  };
+}

@@ -1,0 +1,149 @@
+import { toHex } from "../../../../base/bytes.ts";
+import { SystemCrypto } from "../../../../io/system-crypto.ts";
+import type { SnapshotManifest } from "../../../../storage/snapshot.ts";
+import { refuseExisting, WholeFile } from "../../../shared/files/whole-file.ts";
+import { formatBytes } from "../../../shared/monitor/status-table.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import type { ExitCode } from "../../../shared/program/exit-codes.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { printResult } from "../../../shared/program/output.ts";
+import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { titledText } from "../../../shared/terminal/table.ts";
+import { contradictionOf, nothingLeft, recoveryOf, writeBestPath } from "../../recovery/best-path.ts";
+import { writeJoined } from "../../recovery/joined-snapshot.ts";
+import {
+  groupFields,
+  groupLines,
+  haveMajorities,
+  type RecoveredGroups,
+  recoverGroups,
+} from "../../recovery/recovered-groups.ts";
+import { type Recovery, recoveryFields, recoveryLines } from "../../recovery/recovery-lines.ts";
+import { hasMap, planRecovery, type RecoveryPlan } from "../../recovery/recovery-plan.ts";
+import { runJob, withScratch } from "../../recovery/snapshot-job.ts";
+import { openStoppedNodes, type StoppedNode } from "../../recovery/stopped-nodes.ts";
+import { showScope } from "../../shards/shard-text.ts";
+
+/** `kvadm recover`: salvages a snapshot from a cluster that has permanently lost its majority. */
+export const recoverCommand: Command = {
+  usage: "recover <data-dirs..>",
+  describe:
+    "after the permanent loss of a majority: build a snapshot from the data directories of stopped nodes, and report what may be lost",
+  positionals: {
+    "data-dirs": { type: "string", describe: "the data directories of all surviving members" },
+  },
+  options: {
+    out: { type: "string", describe: "the snapshot's file, for kvadm snapshot restore" },
+    unsafe: { type: "boolean", describe: "accept that acknowledged writes may be lost; a last resort" },
+    "dry-run": { type: "boolean", describe: "only show what would be recovered and what may be lost" },
+    force: { type: "boolean", describe: "overwrite an existing file" },
+  },
+  examples: [
+    ["$0 recover /var/lib/kvd --dry-run", "what the directory holds, and what may be lost"],
+    ["$0 recover n1/ n2/ --out left.snap --unsafe", "several directories may recover more than one"],
+    ["$0 snapshot restore left.snap --single --data-dir new/", "then create a new cluster from the snapshot"],
+  ],
+  run: recover,
+};
+
+async function recover(run: Run): Promise<Result | ExitCode> {
+  const { args } = run;
+  const file = args.optionalPath("out");
+  const isDryRun = args.flag("dry-run");
+  if (file === undefined && !isDryRun)
+    throw usageError("give --out FILE for the snapshot, or --dry-run to see what it would hold");
+  if (file === "-") throw usageError("--out needs the name of a file: standard output is used for the plan");
+  const { survivors, replicas, close } = await openStoppedNodes(args.texts("data-dirs"), new SystemCrypto());
+  try {
+    const plan = planRecovery(survivors);
+    const [best] = plan.paths;
+    if (best === undefined) throw nothingLeft(plan);
+    if (replicas.length > 0 || hasMap(plan, best)) return await recoverSharded(run, plan, replicas);
+    if (isDryRun || file === undefined) {
+      printResult(run, resultOf(recoveryOf(plan, best), undefined));
+      refuseMajority(plan);
+      return EXIT_CODES.done;
+    }
+    refuseMajority(plan);
+    refuseUnasked(run, file);
+    const { recovery, manifest } = await runJob(run, "nothing was written", (job) =>
+      writeBestPath(run, plan, file, job),
+    );
+    return resultOf(recovery, { file, manifest });
+  } catch (error) {
+    throw contradictionOf(error, survivors);
+  } finally {
+    await close();
+  }
+}
+
+/** Only the replayed states say which group has which shards, so a dry run replays them, too. */
+function recoverSharded(
+  run: Run,
+  plan: RecoveryPlan,
+  replicas: readonly StoppedNode[],
+): Promise<Result | ExitCode> {
+  const out = run.args.optionalPath("out");
+  const file = run.args.flag("dry-run") ? undefined : out;
+  if (file !== undefined) refuseUnasked(run, file);
+  return runJob(run, "nothing was written", (job) =>
+    withScratch(out, async (scratch) => {
+      const groups = await recoverGroups(run, { plan, replicas, scratch }, job);
+      if (file === undefined) printResult(run, resultOf(groups.home, undefined, groups));
+      if (haveMajorities(groups)) refuseMajority(plan);
+      if (file === undefined) return EXIT_CODES.done;
+      const sink = await WholeFile.create(file, run.args.flag("force"));
+      const manifest = await writeJoined(groups.parts, { scratch, sink }, job).finally(() => sink.abandon());
+      for (const gap of groups.parts.cover.gaps)
+        run.terminal.err(
+          `kvadm: the snapshot lacks ${showScope(gap)}, which none of these directories has\n`,
+        );
+      return resultOf(groups.home, { file, manifest }, groups);
+    }),
+  );
+}
+
+function resultOf(
+  recovery: Recovery,
+  written: { readonly file: string; readonly manifest: SnapshotManifest } | undefined,
+  groups?: RecoveredGroups,
+): Result {
+  const json = {
+    dry_run: written === undefined,
+    ...recoveryFields(recovery),
+    ...(groups && groupFields(groups)),
+  };
+  const text = titledText([...recoveryLines(recovery), ...(groups === undefined ? [] : groupLines(groups))]);
+  if (written === undefined) return { kind: "recovery", json, text };
+  const { file, manifest } = written;
+  const { keyCount, revision } = manifest.machine;
+  const next =
+    `${file}: ${formatBytes(manifest.bytes)}, ${keyCount} keys at revision ${revision}; create a new cluster from it ` +
+    "with 'kvadm snapshot restore', and never start a node of the old one again\n";
+  return {
+    kind: "recovery",
+    json: { ...json, file, keys: keyCount, revision, hash: toHex(manifest.hash) },
+    text: [text, next],
+  };
+}
+
+/** Recovery risks data needlessly if a majority can be started. */
+function refuseMajority({ majority }: RecoveryPlan): void {
+  if (majority === undefined) return;
+  const message =
+    `${majority.join(" and ")} are a majority of the voters, and their directories are sound: start these nodes, ` +
+    "and nothing is lost";
+  throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "majority" });
+}
+
+function refuseUnasked({ args }: Run, file: string): void {
+  if (!args.flag("unsafe")) throw unacknowledged();
+  if (!args.flag("force")) refuseExisting(file);
+}
+
+function unacknowledged(): ProgramError {
+  const message =
+    "acknowledged writes may be lost: see which with --dry-run, and add --unsafe when no majority can be brought back";
+  return new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "unsafe" });
+}

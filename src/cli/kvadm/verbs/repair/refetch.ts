@@ -1,0 +1,53 @@
+import { pause } from "../../../../io/system-timers.ts";
+import { disagreements } from "../../../shared/monitor/findings.ts";
+import { memberNamed } from "../../../shared/monitor/survey.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { ProgramError } from "../../../shared/program/program-error.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { askNamedGroup, GROUP_OPTION } from "../../shards/group-option.ts";
+
+/** The default time allowed for creating, sending and installing a snapshot. */
+const TIMEOUT_MS = 10 * 60_000;
+const POLL_MS = 200;
+
+/** `kvadm refetch NODE`: repairs a member that was fenced because its state diverged. */
+export const refetchCommand: Command = {
+  usage: "refetch <node>",
+  describe: "replace a fenced node's wrong state with that of the other members",
+  positionals: { node: { type: "string", describe: "the node's name" } },
+  options: GROUP_OPTION,
+  examples: [["$0 refetch n3", "first save a copy of its data directory for investigation"]],
+  run: refetch,
+};
+
+async function refetch(run: Run): Promise<Result> {
+  const name = run.args.text("node");
+  const timeoutMs = timeoutOf(run);
+  const endMs = performance.now() + (namedTimeoutOf(run) ?? TIMEOUT_MS);
+  const isDone = await withClient(run, async (client) => {
+    const { operator, members } = await askNamedGroup(run, client);
+    const { address } = memberNamed(members, name);
+    const [found] = disagreements(members);
+    if (found !== undefined) {
+      const message = `${found.evidence}; a refetch could erase the only copy of a write, so ${found.remedy}`;
+      throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "diverged" });
+    }
+    await operator.refetch(address, { timeoutMs });
+    for (;;) {
+      // The node applies nothing until it has a state.
+      const { applied } = await operator.status(address, { timeoutMs });
+      if (applied > 1 || performance.now() >= endMs) return applied > 1;
+      await pause(POLL_MS);
+    }
+  });
+  return {
+    kind: "refetch",
+    json: { node: name, done: isDone },
+    text: isDone
+      ? `${name} has the state of the others\n`
+      : `${name} is still fetching the state; see kvadm status\n`,
+    status: isDone ? EXIT_CODES.done : EXIT_CODES.unhealthy,
+  };
+}

@@ -1,0 +1,298 @@
+import { writeFile } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { toHex } from "../../../../base/bytes.ts";
+import type { Address } from "../../../../base/seams.ts";
+import type { Client } from "../../../../client/client.ts";
+import { DEFAULT_PORT, formatEndpoint } from "../../../../client/endpoint-text.ts";
+import { verifierOf } from "../../../../io/principal-token.ts";
+import { SystemCrypto } from "../../../../io/system-crypto.ts";
+import { SystemRandom } from "../../../../io/system-random.ts";
+import { keyTagOf } from "../../../../kv/access/certified.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { withClient } from "../../../shared/session/session.ts";
+import { formatClusterFile, type NamedEndpoint, planCluster } from "../../../shared/settings/cluster-file.ts";
+import {
+  ADMIN_KEY_FILE,
+  addedClusterSecrets,
+  type ClusterSecrets,
+  newClusterSecrets,
+  nodeFileName,
+} from "../../../shared/settings/cluster-secrets.ts";
+import { formatNodeFile, plannedMember } from "../../../shared/settings/node-file.ts";
+import { keyOf } from "../../../shared/settings/node-keys-text.ts";
+import { withoutLocalhost } from "../../../shared/syntax/listen-address.ts";
+import { memberAddress, typedAddress, warnOfUnreachable } from "../../../shared/syntax/member-address.ts";
+import { AUTHORITY_CERT_FILE, Authority } from "../../secrets/authority.ts";
+import { certifiedHost, furtherHostsOf, HOST_OPTION } from "../../secrets/certificate-options.ts";
+import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
+
+const ADMIN_CERTIFICATE_FILE = "admin.pem";
+
+const CERTIFICATE_OPTIONS = {
+  ...HOST_OPTION,
+  ca: {
+    type: "string",
+    describe: "copy the authority (ca.crt, ca.key) from this directory [make a new one]",
+  },
+} as const;
+
+const newCommand: Command = {
+  usage: "new <members..>",
+  describe:
+    "create the files for a new cluster: with --out a secret file for each node, otherwise one plain cluster file",
+  positionals: { members: { type: "string", array: true, describe: "NAME=HOST[:PORT] of each member" } },
+  options: {
+    out: {
+      type: "string",
+      describe:
+        "encrypt the cluster, and write the node files, the first admin's key and a certificate authority to this new directory",
+    },
+    file: {
+      alias: "f",
+      type: "string",
+      describe: "where to write the file of a plain cluster [cluster.yaml]",
+    },
+    ...CERTIFICATE_OPTIONS,
+  },
+  examples: [
+    ["$0 cluster new n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3 --out prod", "three machines, encrypted"],
+    ["$0 cluster new n1=10.0.0.1=PUBLIC-KEY ... --out prod", "n1 made its own key pair with kvd key new"],
+    ["$0 cluster new n1=127.0.0.1:7401 n2=127.0.0.1:7402 n3=127.0.0.1:7403", "three plain nodes on one host"],
+  ],
+  run: (run) => (run.args.has("out") ? createEncrypted(run) : createPlain(run)),
+};
+
+const secureCommand: Command = {
+  usage: "secure",
+  describe: "create keys for a running plain cluster; they take effect once each node has its own",
+  options: {
+    out: {
+      type: "string",
+      describe: "a new directory for the node files, the first admin's key and a certificate authority",
+    },
+    ...CERTIFICATE_OPTIONS,
+  },
+  examples: [["$0 cluster secure --out prod", "and then on each machine: kvd init n1.node --add-keys"]],
+  run: secure,
+};
+
+const rotateKeyCommand: Command = {
+  usage: "rotate-key",
+  describe: "replace the cluster key on all running members; the old key stops working",
+  examples: [["$0 cluster rotate-key", "after removing a machine whose disk others may read"]],
+  run: rotateKey,
+};
+
+/** `kvadm cluster`. */
+export const clusterCommand: Command = {
+  usage: "cluster",
+  describe: "prepare a cluster, encrypt a plain one, and rotate the key that members share",
+  commands: [newCommand, secureCommand, rotateKeyCommand],
+};
+
+async function createPlain(run: Run): Promise<Result> {
+  if (run.args.has("host") || run.args.has("ca"))
+    throw usageError("only an encrypted cluster has certificates: add --out DIR");
+  const path = run.args.optionalPath("file") ?? "cluster.yaml";
+  const members = await Promise.all(
+    run.args.texts("members").map(async (text) => {
+      const member = parseMember(text);
+      if (member.key !== undefined)
+        throw usageError(`'${text}' has a public key, which requires an encrypted cluster: add --out DIR`);
+      return { name: member.name, ...(await memberAddress(member)) };
+    }),
+  );
+  const plan = orUsage(() => planCluster(members, new SystemRandom().bytes(32), new SystemCrypto()));
+  try {
+    await writeFile(path, formatClusterFile(plan), { flag: "wx", mode: 0o644 });
+  } catch (error) {
+    throw cannotWrite(path, (error as NodeJS.ErrnoException).code);
+  }
+  warnOfUnreachable(run, plan.genesis.members);
+  const names = members.map((member) => member.name);
+  return {
+    kind: "cluster",
+    json: { file: path, cluster_id: toHex(plan.clusterId), nodes: names },
+    text: [
+      `${path}: cluster ${toHex(plan.clusterId).slice(0, 16)} of ${names.join(", ")}\n`,
+      `next, on each node: kvd init --cluster ${path} --node NAME --data-dir DIR\n`,
+    ],
+  };
+}
+
+async function createEncrypted(run: Run): Promise<Result> {
+  const directory = run.args.optionalPath("out") ?? "";
+  if (run.args.has("file"))
+    throw usageError("--file cannot be used with --out, which writes a file for each node");
+  // Host names stay unresolved: this machine may resolve one to an address that the others cannot use.
+  const members = run.args.texts("members").map((text) => {
+    const member = parseMember(text);
+    return { ...member, ...withoutLocalhost(member) };
+  });
+  const deps = { crypto: new SystemCrypto(), random: new SystemRandom() };
+  const secrets = orUsage(() => newClusterSecrets(members, deps));
+  const { clusterId } = secrets;
+  await writeSecretDirectory(directory, await withCertificates(run, secrets));
+  warnOfUnreachable(
+    run,
+    members.map((member) => ({ name: member.name, address: member })),
+  );
+  const told = members.map((member) => ({
+    node: member.name,
+    endpoint: formatEndpoint(member),
+    file: join(directory, nodeFileName(member)),
+  }));
+  const keyFile = join(directory, ADMIN_KEY_FILE);
+  const nodes = told.map(({ node }) => node);
+
+  const names = members.map(({ name }) => name).join(", ");
+  const [first] = members;
+  return {
+    kind: "cluster",
+    json: {
+      dir: directory,
+      key_file: keyFile,
+      ca_file: join(directory, AUTHORITY_CERT_FILE),
+      cluster_id: toHex(clusterId),
+      nodes,
+      members: told,
+    },
+    text: [
+      `${directory}: encrypted cluster ${toHex(clusterId).slice(0, 16)} of ${names}\n`,
+      "next, on each machine, with its own file:\n",
+      told.map(
+        ({ endpoint, file }) =>
+          `  ${endpoint}  kvd init ${basename(file)} --data-dir DIR && kvd start --data-dir DIR\n`,
+      ),
+      "  or, with the package: copy the file to /etc/kvd/, then systemctl enable --now kvd\n",
+      first === undefined
+        ? ""
+        : `then, here: kvcli -E ${shortEndpoint(first)} --key-file ${keyFile} put a 1\n`,
+    ],
+  };
+}
+
+/** The same files with an authority, and with certificates for the first admin and the nodes. */
+async function withCertificates(run: Run, secrets: ClusterSecrets): Promise<ReadonlyMap<string, string>> {
+  const [source, further = []] = [run.args.optionalPath("ca"), furtherHostsOf(run)];
+  const authority = source === undefined ? await Authority.create() : Authority.read(source);
+  const files = new Map([...secrets.files, ...authority.files]);
+  // A member that made its own key pair wants no private key from another machine.
+  for (const plan of secrets.plans.filter(({ keys }) => keys?.pairs.length !== 0)) {
+    const member = plannedMember(plan);
+    const tls = await authority.forNode(member.name, [certifiedHost(member.address.host), ...further]);
+    files.set(nodeFileName(member), formatNodeFile({ ...plan, tls }, new SystemCrypto()));
+  }
+  const { founder } = secrets;
+  return files.set(
+    ADMIN_CERTIFICATE_FILE,
+    await authority.forClient(founder.id, keyTagOf(verifierOf(founder))),
+  );
+}
+
+function secure(run: Run): Promise<Result> {
+  return withClient(run, (client) => secureWith(run, client));
+}
+
+async function secureWith(run: Run, client: Client): Promise<Result> {
+  const directory = run.args.text("out");
+  const { clusterId, genesis, membership: joined } = await client.operator.members();
+  const { members } = joined;
+  if (members.some(({ key }) => key !== undefined)) {
+    const message = "the members of this cluster have keys already: it is encrypted";
+    throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "has_keys" });
+  }
+  const deps = { crypto: new SystemCrypto(), random: new SystemRandom() };
+  const taken = (await client.principals()).principals.map(({ id }) => id);
+  const secrets = addedClusterSecrets({ clusterId, genesis, joined }, taken, deps);
+  const { founder } = secrets;
+  await writeSecretDirectory(directory, await withCertificates(run, secrets));
+  // The cluster already exists, so its first admin must be added through the log.
+  await client.createPrincipal(founder.id, { role: "admin", verifier: verifierOf(founder) });
+  const told = members.map((member) => ({ node: member.name, file: join(directory, nodeFileName(member)) }));
+  const keyFile = join(directory, ADMIN_KEY_FILE);
+  return {
+    kind: "cluster_secured",
+    json: { dir: directory, key_file: keyFile, ca_file: join(directory, AUTHORITY_CERT_FILE), members: told },
+    text: [
+      `${directory}: keys for ${members.map(({ name }) => name).join(", ")}\n`,
+      "next: stop all of them, because encrypted and plain nodes cannot talk to each other; then, for each:\n",
+      told.map(({ file }) => `  kvd init ${file} --data-dir DIR --add-keys\n`),
+      "take 'security: plain' out of their settings, start them, and use --key-file\n",
+    ],
+  };
+}
+
+/** Each of three steps completes on all members before the next, so any two members always accept each other's key. */
+function rotateKey(run: Run): Promise<Result> {
+  return withClient(run, async (client) => {
+    const { members } = (await client.operator.members()).membership;
+    const key = new SystemRandom().bytes(32);
+    for (const kind of ["add-cluster-key", "use-cluster-key", "keep-cluster-key"] as const) {
+      const asked = members.map(({ address }) => client.operator.changeKeys(address, { kind, key }));
+      const answers = await Promise.allSettled(asked);
+      const failed = answers.flatMap((answer, index) =>
+        answer.status === "rejected" ? [`${members[index]?.name}: ${messageOf(answer.reason)}`] : [],
+      );
+      if (failed.length > 0) throw interruptedRotation(failed);
+    }
+    const names = members.map(({ name }) => name);
+    return {
+      kind: "cluster_key_rotated",
+      json: { members: names },
+      text: `${names.join(", ")} have a new cluster key and no longer accept the old one\n`,
+    };
+  });
+}
+
+function interruptedRotation(failed: readonly string[]): ProgramError {
+  const message =
+    `not every member was reached, so the old cluster key is still accepted: ${failed.join("; ")}. ` +
+    "Repeat the command once all of them answer; or remove those that are gone, and then repeat it";
+  return new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "unreached" });
+}
+
+function messageOf(reason: unknown): string {
+  return reason instanceof Error ? reason.message : String(reason);
+}
+
+function shortEndpoint(address: Address): string {
+  return address.port === DEFAULT_PORT && !address.host.includes(":")
+    ? address.host
+    : formatEndpoint(address);
+}
+
+function orUsage<T>(plan: () => T): T {
+  try {
+    return plan();
+  } catch (error) {
+    throw usageError(error instanceof Error ? error.message : String(error));
+  }
+}
+
+/** NAME=HOST[:PORT][=PUBLIC-KEY] */
+function parseMember(text: string): NamedEndpoint {
+  const [name = "", endpoint = "", publicKey] = text.split("=");
+  const address = typedAddress(endpoint, `'${text}'`, "NAME=HOST:PORT");
+  if (publicKey === undefined) return { name, ...address };
+  const key = keyOf(publicKey);
+  if (key === undefined)
+    throw usageError(`'${text}': the second '=' must be followed by the public key that kvd key new printed`);
+  return { name, ...address, key };
+}
+
+function cannotWrite(path: string, code: string | undefined): ProgramError {
+  if (code === "EEXIST") {
+    return new ProgramError(`'${path}' exists already; remove it or name another with -f`, {
+      exitCode: EXIT_CODES.local,
+      code: "exists",
+    });
+  }
+  return new ProgramError(`cannot write '${path}': ${code ?? "unknown error"}`, {
+    exitCode: EXIT_CODES.local,
+    code: "file",
+  });
+}

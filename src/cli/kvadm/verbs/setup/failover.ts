@@ -1,0 +1,208 @@
+import { unreachable } from "../../../../base/assert.ts";
+import { GROUP_ZERO } from "../../../../base/ids.ts";
+import type { Client } from "../../../../client/client.ts";
+import type { Operator } from "../../../../client/operator.ts";
+import type { NodeStatus } from "../../../../wire/status-messages.ts";
+import {
+  leaderOf,
+  NODE_TIMEOUT_MS,
+  outageOf,
+  type Surveyed,
+  surveyAgain,
+  votersOf,
+} from "../../../shared/monitor/survey.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
+import { print, printResult } from "../../../shared/program/output.ts";
+import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
+import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { askNamedGroup, GROUP_OPTION, groupOption } from "../../shards/group-option.ts";
+
+/** `kvadm failover [--to NODE]`: the leader hands over, without an election's pause. */
+export const failoverCommand: Command = {
+  usage: "failover",
+  describe: "make the leader hand over to another node",
+  options: {
+    to: { type: "string", describe: "the new leader; by default the most advanced node" },
+    force: { type: "boolean", describe: "when no leader answers: ask a node to stand for election" },
+    "dry-run": { type: "boolean", describe: "only show what would happen" },
+    ...GROUP_OPTION,
+  },
+  examples: [
+    ["$0 failover --to n2", "n2 leads from now on"],
+    ["$0 failover --force", "the most advanced node that answers stands for election"],
+    ["$0 failover --force --to n3 --dry-run", "preview it"],
+  ],
+  run: failover,
+};
+
+async function failover(run: Run): Promise<ExitCode> {
+  const to = run.args.optionalText("to") ?? "";
+  if (to === "" && run.args.has("to")) throw usageError("--to needs the name of a node");
+  const id = groupOption(run);
+  const leads = await withClient(run, async (client) => {
+    await client.ping();
+    const group = id === GROUP_ZERO ? undefined : await askNamedGroup(run, client);
+    const names = (group ?? client).members.map((member) => member.name);
+    if (to !== "" && !names.includes(to)) {
+      throw usageError(`no member is called '${to}'; the members are ${names.join(", ")}`);
+    }
+    if (run.args.flag("force")) return force(run, client, to);
+    if (run.args.flag("dry-run")) return describeHandOver(run, client, to);
+    if (to === "" && names.length === 1) {
+      const message = `${names[0]} is the only member and remains the leader; add another with kvadm member add`;
+      throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "only_member" });
+    }
+    if (to !== "") await warnOfDoubt(run, client, to);
+    return (group ?? client).operator.handOver(to);
+  });
+  if (leads === undefined) return EXIT_CODES.done;
+  printResult(run, { kind: "handed_over", json: { node: leads }, text: `${leads} leads\n` });
+  if (id !== GROUP_ZERO)
+    print(run, {
+      note: "kvadm: the cluster spreads the leaders of groups evenly, and may hand this one back\n",
+    });
+  if (to === "" || leads === to) return EXIT_CODES.done;
+  const message = `${to} does not lead: it was behind or did not answer in time; try again`;
+  throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "not_leader" });
+}
+
+/** Throws if the node is certainly unreachable, and only warns if that is likely. */
+async function warnOfDoubt(run: Run, client: Client, to: string): Promise<void> {
+  const { operator, members } = await askNamedGroup(run, client);
+  const leader = leaderOf(members);
+  const doubt = leader && (await doubtOf(run, operator, { members, leader, to }));
+  if (doubt !== undefined && !run.args.flag("quiet")) {
+    run.terminal.err(`kvadm: ${doubt}; asking it to take over anyway\n`);
+  }
+}
+
+/** Returns the reason a hand-over may fail, if any. Throws if it is certain to fail. */
+async function doubtOf(
+  run: Run,
+  operator: Operator,
+  { members, leader, to }: { members: readonly Surveyed[]; leader: Surveyed; to: string },
+): Promise<string | undefined> {
+  if (to === "" || to === leader.name) return undefined;
+  const reach = await lookAtReach(operator, members, { leader, to, timeoutMs: timeoutOf(run) });
+  switch (reach.kind) {
+    case "reached":
+      return undefined;
+    case "doubtful":
+      return reach.why;
+    case "away": {
+      const message = `${reach.why}: it cannot take over; start it, or have kvadm doctor look at its paths`;
+      throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "no_answer" });
+    }
+    default:
+      return unreachable(reach);
+  }
+}
+
+/** Returns the new leader, or undefined for a dry run. */
+async function force(run: Run, client: Client, to: string): Promise<string | undefined> {
+  const { operator, members } = await askNamedGroup(run, client);
+  const outage = outageOf(members);
+  if (outage === undefined) {
+    const message =
+      `${leaderOf(members)?.name ?? "a node"} leads and answers, there is nothing to force: ` +
+      "kvadm failover without --force hands over and fails no request";
+    throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "leader_answers" });
+  }
+  const candidate = to === "" ? mostAdvanced(votersOf(members)) : members.find(({ name }) => name === to);
+  if (candidate?.status === undefined) {
+    const message = `${to} does not answer, and cannot be asked to stand`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "no_answer" });
+  }
+  if (!run.args.flag("dry-run")) return operator.stand(candidate.address);
+  printResult(run, {
+    kind: "handed_over",
+    json: { dry_run: true, node: candidate.name, outage },
+    text: `${candidate.name} would be asked to stand for election; ${outage}\n`,
+  });
+  return undefined;
+}
+
+async function describeHandOver(run: Run, client: Client, to: string): Promise<undefined> {
+  const { operator, members } = await askNamedGroup(run, client);
+  const leader = leaderOf(members);
+  const outage = outageOf(members);
+  if (leader === undefined || outage !== undefined) {
+    const message = `${outage ?? "no leader"}; kvadm failover --force asks a node to stand`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "no_leader" });
+  }
+  const others = members.filter(({ name }) => name !== leader.name).map(({ name }) => name);
+  const target = to === "" ? `the most advanced of ${others.join(", ")}` : to;
+  const doubt = await doubtOf(run, operator, { members, leader, to });
+  const told = { dry_run: true, from: leader.name, node: to === "" ? null : to, doubt: doubt ?? null };
+  printResult(run, {
+    kind: "handed_over",
+    json: told,
+    text:
+      to === leader.name || others.length === 0
+        ? `${leader.name} would remain the leader\n`
+        : `${leader.name} would hand over to ${target}${doubt === undefined ? "" : `; but ${doubt}`}\n`,
+  });
+  return undefined;
+}
+
+/** The answering member that has learned the most slots. */
+function mostAdvanced(members: readonly Surveyed[]): Surveyed | undefined {
+  const chosenOf = ({ status }: Surveyed): number => status?.chosen ?? -1;
+  return members.toSorted((left, right) => chosenOf(right) - chosenOf(left))[0];
+}
+
+/** Whether the target of a hand-over is reachable. */
+type Reach =
+  | { readonly kind: "reached" }
+  /** Only one of the leader and this client reaches it. It may be starting or stopping. */
+  | { readonly kind: "doubtful"; readonly why: string }
+  /** Neither reaches it, so it cannot take over. */
+  | { readonly kind: "away"; readonly why: string };
+
+/** The two sides of a hand-over, and the timeout of the survey that found them. */
+interface HandOverSides {
+  readonly leader: Surveyed;
+  /** The name of a member, which is not the leader. */
+  readonly to: string;
+  readonly timeoutMs: number;
+}
+
+/** Checks whether the leader and this client reach the member. If it is silent, asks the leader again. */
+async function lookAtReach(
+  client: Pick<Client, "status">,
+  members: readonly Surveyed[],
+  { leader, to, timeoutMs }: HandOverSides,
+): Promise<Reach> {
+  const isSilent = members.some(({ name, status }) => name === to && status === undefined);
+  // A shorter survey does not prove that the member is silent.
+  if (!isSilent || timeoutMs < NODE_TIMEOUT_MS) return reachOf(members, leader, to);
+  const [later] = await surveyAgain(client, [leader]);
+  return reachOf(members, leader, to, later?.status);
+}
+
+/**
+ * Judges reachability from existing answers. `later` is the leader's status after several heartbeats. A link
+ * outlives its peer, so it counts only if some of those were acknowledged.
+ */
+export function reachOf(
+  members: readonly Surveyed[],
+  leader: Surveyed,
+  to: string,
+  later?: NodeStatus,
+): Reach {
+  const answers = members.some(({ name, status }) => name === to && status !== undefined);
+  const first = linkTo(leader.status, to);
+  const last = later === undefined ? first : linkTo(later, to);
+  const isMute = later !== undefined && first?.path !== undefined && first.path.acked === last?.path?.acked;
+  const isHeard = last?.up === true && !isMute;
+  const silent = `${to} does not answer`;
+  const apart = `the leader ${leader.name} hears nothing from it`;
+  if (answers && isHeard) return { kind: "reached" };
+  if (!answers && !isHeard) return { kind: "away", why: `${silent}, and ${apart}` };
+  return { kind: "doubtful", why: answers ? `${to} answers, but ${apart}` : silent };
+}
+
+function linkTo(status: NodeStatus | undefined, name: string): NodeStatus["peers"][number] | undefined {
+  return status?.peers.find((peer) => peer.name === name);
+}

@@ -1,0 +1,135 @@
+import { GROUP_ZERO, type GroupId, type NodeId } from "../../../../base/ids.ts";
+import { groupOf } from "../../../../kv/shards/map.ts";
+import { leastLoaded, removalPlan, replacementPlan } from "../../../../kv/shards/plans.ts";
+import { nodeName } from "../../../shared/monitor/group-survey.ts";
+import { memberNamed } from "../../../shared/monitor/survey.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { usageError } from "../../../shared/program/program-error.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { withClient } from "../../../shared/session/session.ts";
+import { EDIT_OPTIONS, editMap, type Layout, SIZE_OPTION, withGroupSize } from "../../shards/map-edit.ts";
+import { loseGroups, REPAIR_OPTIONS } from "../../shards/repairs.ts";
+import { knownGroup, parseGroup } from "../../shards/shard-text.ts";
+
+const GROUP = { group: { type: "string", describe: "the group's number" } } as const;
+const GROUPS = { groups: { type: "string", array: true, describe: "the numbers of the groups" } } as const;
+const NODES = {
+  nodes: { type: "string", array: true, describe: "three or five nodes; the group then stays on them" },
+} as const;
+
+/** `kvadm group`. */
+export const groupCommand: Command = {
+  usage: "group",
+  describe: "add, remove and recover the groups that serve shards, and choose their members",
+  commands: [
+    {
+      usage: "add [nodes..]",
+      describe: "add an empty group; kvadm shard create, rebalance or move gives it shards",
+      positionals: NODES,
+      options: { ...SIZE_OPTION, ...EDIT_OPTIONS },
+      examples: [
+        ["$0 group add", "on the three nodes that have the fewest groups"],
+        ["$0 group add n1 n2 n3", "on these nodes"],
+      ],
+      run: add,
+    },
+    {
+      usage: "remove <group>",
+      describe: "give a group's shards to the other groups of their prefix, or else to home, and remove it",
+      positionals: GROUP,
+      options: EDIT_OPTIONS,
+      examples: [["$0 group remove 2 --dry-run", "show where its shards would go"]],
+      run: (run) => {
+        const id = groupIn(run);
+        return editMap(run, ({ map }) => removalPlan(map, knownGroup(map, id)));
+      },
+    },
+    {
+      usage: "members <group> [nodes..]",
+      describe: "show a group's members, or move its shards to a new group on other nodes",
+      positionals: { ...GROUP, ...NODES },
+      options: EDIT_OPTIONS,
+      examples: [
+        ["$0 group members 2", "one name on each line"],
+        ["$0 group members 2 n1 n4 n5", "a group with a new number takes the place of group 2"],
+      ],
+      run: (run) => (run.args.texts("nodes").length === 0 ? showMembers(run) : replace(run)),
+    },
+    {
+      usage: "recover <groups..>",
+      describe:
+        "after a group has lost its majority for good: copy its shards from a surviving member to a new group",
+      positionals: GROUPS,
+      options: REPAIR_OPTIONS,
+      examples: [
+        ["$0 group recover 2 --dry-run", "show what may be lost"],
+        ["$0 group recover 2 5", "two groups; all others go on serving"],
+      ],
+      run: (run) => loseGroups(run, run.args.texts("groups").map(besidesHome), "recover"),
+    },
+    {
+      usage: "abandon <groups..>",
+      describe:
+        "after a group has lost all members for good: give up its keys, and serve its shards again, empty",
+      positionals: GROUPS,
+      options: REPAIR_OPTIONS,
+      examples: [["$0 group abandon 2 --dry-run", "show the shards whose keys would be lost"]],
+      run: (run) => loseGroups(run, run.args.texts("groups").map(besidesHome), "abandon"),
+    },
+  ],
+};
+
+function add(run: Run): Promise<Result> {
+  const isPinned = run.args.texts("nodes").length > 0;
+  if (isPinned && run.args.has("size")) throw usageError("give either the nodes or --size");
+  return editMap(run, (layout) => {
+    if (isPinned) return [{ kind: "add-group", members: namedNodes(run, layout), isPinned }];
+    const placed = layout.map.groups.filter(({ isRetired }) => !isRetired).map(({ members }) => members);
+    const nodes = leastLoaded(placed, layout.available);
+    return withGroupSize(run, layout, (size) => [
+      { kind: "add-group", members: nodes.slice(0, size), isPinned },
+    ]);
+  });
+}
+
+function replace(run: Run): Promise<Result> {
+  const id = groupIn(run);
+  return editMap(run, (layout) => {
+    const { map } = layout;
+    const members = namedNodes(run, layout);
+    const group = groupOf(map, knownGroup(map, id));
+    if (group?.isRetired !== false) throw usageError(`group ${id} is being removed; see kvadm shard ls`);
+    const isSame = group.isPinned && group.members.join() === members.join();
+    return isSame ? [] : replacementPlan(map, id, { members, isPinned: true });
+  });
+}
+
+async function showMembers(run: Run): Promise<Result> {
+  const id = groupIn(run);
+  const view = await withClient(run, (client) => client.shards.view());
+  const group = groupOf(view.map, knownGroup(view.map, id));
+  const members = (group?.members ?? []).map((node) => nodeName(view, node));
+  return {
+    kind: "group_members",
+    json: { group: id, members, pinned: group?.isPinned },
+    text: members.map((name) => `${name}\n`),
+  };
+}
+
+function groupIn({ args }: Run): GroupId {
+  return besidesHome(args.text("group"));
+}
+
+function besidesHome(text: string): GroupId {
+  const id = parseGroup(text);
+  if (id === GROUP_ZERO) throw usageError("home consists of all members of the cluster: see kvadm member");
+  return id;
+}
+
+/** Ascending. */
+function namedNodes({ args }: Run, { nodes }: Layout): readonly NodeId[] {
+  const names = new Set(args.texts("nodes").flatMap((word) => word.split(",")));
+  const ids = [...names].map((name) => memberNamed(nodes, name).id);
+  if (ids.length === 3 || ids.length === 5) return ids.sort((left, right) => left - right);
+  throw usageError(`a group has three or five different members, not ${ids.length}`);
+}

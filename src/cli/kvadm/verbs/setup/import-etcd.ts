@@ -1,0 +1,68 @@
+import { formatBytes } from "../../../shared/monitor/status-table.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import type { Imported } from "../../etcd/import.ts";
+import { runJob } from "../../recovery/snapshot-job.ts";
+
+/** For each request. A large page takes a busy etcd several seconds. */
+const TIMEOUT_MS = 30_000;
+
+export const importEtcdCommand: Command = {
+  usage: "import-etcd <etcd>",
+  describe: "copy all keys and leases of a running etcd into an empty cluster, and verify them",
+  positionals: { etcd: { type: "string", describe: "etcd's endpoints, [https://]HOST[:PORT],..." } },
+  options: {
+    cacert: { type: "string", describe: "the authority of etcd's certificate; or ETCDCTL_CACERT" },
+    cert: { type: "string", describe: "your client certificate for etcd; or ETCDCTL_CERT" },
+    key: { type: "string", describe: "the private key of that certificate; or ETCDCTL_KEY" },
+    user: { type: "string", describe: "your user in etcd, NAME[:PASSWORD]; or ETCDCTL_USER" },
+    password: { type: "string", describe: "that user's password; or ETCDCTL_PASSWORD" },
+    "dry-run": { type: "boolean", describe: "only check that everything fits" },
+  },
+  examples: [
+    ["$0 import-etcd etcd1:2379 --dry-run", "count the keys, and name those that kvd cannot store"],
+    ["$0 import-etcd etcd1:2379", "stop etcd's clients first; repeat the command if it is interrupted"],
+    ["$0 import-etcd etcd1:2379 --cacert ca.crt --cert client.crt --key client.key", "with TLS"],
+  ],
+  run: importEtcd,
+};
+
+async function importEtcd(given: Run): Promise<Result> {
+  const timeoutMs = namedTimeoutOf(given) ?? TIMEOUT_MS;
+  const run = { ...given, args: given.args.with("timeout", `${timeoutMs}ms`) };
+  const isDryRun = run.args.flag("dry-run");
+  // Other verbs should not pay for loading HTTP/2 and TLS.
+  const { etcdAccessOf } = await import("../../etcd/access.ts");
+  const { EtcdSource } = await import("../../etcd/source.ts");
+  const { importAll } = await import("../../etcd/import.ts");
+  const access = await etcdAccessOf(run);
+  const imported = await withClient(run, async (client) => {
+    // A wrong address should not take the long timeout.
+    await client.ping(undefined, { timeoutMs: timeoutOf(given) });
+    return runJob(run, "repeat the command to copy again", (job) => {
+      const source = new EtcdSource(access, { timeoutMs, signal: job.signal });
+      return importAll({ source, client, job }, isDryRun).finally(() => source.close());
+    });
+  });
+  return resultOf(imported);
+}
+
+function resultOf({ etcdRevision, keys, bytes, leases, copy }: Imported): Result {
+  const content = `${keys} keys (${formatBytes(bytes)}) and ${leases} leases from etcd's revision ${etcdRevision}`;
+  const json = { dry_run: copy === undefined, etcd_revision: etcdRevision, keys, bytes, leases };
+  if (copy === undefined) return { kind: "import_etcd", json, text: `would copy ${content}\n` };
+  const { revision, expired, hasEtcdChanged } = copy;
+  const note =
+    "kvadm: etcd changed during the copy, and kvd lacks those changes; stop etcd's clients, and repeat the command\n";
+  return {
+    kind: "import_etcd",
+    json: { ...json, expired_keys: expired, revision, etcd_changed: hasEtcdChanged },
+    text: [
+      `copied and verified ${content}${expired === 0 ? "" : `; ${expired} of the keys have expired since`}\n`,
+      hasEtcdChanged ? { note } : `kvd continues from revision ${revision}\n`,
+    ],
+    status: hasEtcdChanged ? EXIT_CODES.negative : EXIT_CODES.done,
+  };
+}

@@ -1,0 +1,408 @@
+import { rm, writeFile } from "node:fs/promises";
+import { EMPTY_BYTES, equalBytes, toHex } from "../../../../base/bytes.ts";
+import { KvdError } from "../../../../base/errors.ts";
+import type { Address } from "../../../../base/seams.ts";
+import type { Client } from "../../../../client/client.ts";
+import { formatEndpoint } from "../../../../client/endpoint-text.ts";
+import { SystemCrypto } from "../../../../io/system-crypto.ts";
+import { SystemRandom } from "../../../../io/system-random.ts";
+import type { Member } from "../../../../paxos/membership/membership.ts";
+import type { MemberStep, MembersView } from "../../../../wire/member-messages.ts";
+import { hasMajority, outageOf, type Surveyed, surveyMembers } from "../../../shared/monitor/survey.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import type { ExitCode } from "../../../shared/program/exit-codes.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { print, printResult } from "../../../shared/program/output.ts";
+import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
+import type { Json, Result } from "../../../shared/program/result.ts";
+import { accessOf, tokenOf } from "../../../shared/session/cluster-access.ts";
+import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { joinPlan, newKeyPair, nodeFileName } from "../../../shared/settings/cluster-secrets.ts";
+import { formatNodeFile, type NodePlan, plannedMember } from "../../../shared/settings/node-file.ts";
+import { memberAddress, typedAddress, warnOfUnreachable } from "../../../shared/syntax/member-address.ts";
+import { memberNamed } from "../../../shared/syntax/named-member.ts";
+import { changeMembers, type MemberResult, withGroupsOf } from "../../members/member-change.ts";
+import { knownMembers, memberLines, memberRows } from "../../members/member-table.ts";
+import { awaitVote, memberOfView } from "../../members/promotion-wait.ts";
+import { confirmHalfDone, type Replacement } from "../../members/replacement.ts";
+import {
+  CA_OPTION,
+  certifiedHost,
+  furtherHostsOf,
+  HOST_OPTION,
+  optionalAuthorityOf,
+} from "../../secrets/certificate-options.ts";
+
+const DRY_RUN = { type: "boolean", describe: "only show what would change" } as const;
+const WAIT = {
+  type: "boolean",
+  describe: "wait until the new node votes; Ctrl-C cancels only the wait",
+} as const;
+const FILE = {
+  alias: "f",
+  type: "string",
+  describe: "where to write the file for kvd init, - for stdout [NAME.node, or NAME.join in a plain cluster]",
+} as const;
+
+const NO_CERTIFICATE =
+  "kvadm: the file has no certificate, because no ca.key lies beside your key file; for TLS, run kvadm cert renew --ca DIR once the node runs\n";
+
+const lsCommand: Command = {
+  usage: "ls",
+  describe: "list the members with their roles and lag",
+  examples: [
+    ["$0 member ls", "without a majority, shows one member's view and exits with status 1"],
+    ["$0 member ls -o json", "for scripts"],
+  ],
+  run: list,
+};
+
+const addCommand: Command = {
+  usage: "add <name> <address>",
+  describe: "add a node; it votes as soon as it has caught up",
+  positionals: {
+    name: { type: "string", describe: "the new node's name" },
+    address: { type: "string", describe: "HOST:PORT at which the others reach it" },
+  },
+  options: {
+    learner: { type: "boolean", describe: "add it without a vote, until kvadm member promote" },
+    file: FILE,
+    ...CA_OPTION,
+    ...HOST_OPTION,
+    wait: WAIT,
+    "dry-run": DRY_RUN,
+  },
+  examples: [
+    [
+      "$0 member add n4 127.0.0.1:7404",
+      "writes n4.join; then, on n4: kvd init --join n4.join --data-dir DIR",
+    ],
+    ["$0 member add n4 127.0.0.1:7404 --wait", "and waits until n4 votes"],
+    ["$0 member add n4 127.0.0.1:7404", "repeat it to write the file again, as long as n4 has no vote"],
+  ],
+  run: add,
+};
+
+const promoteCommand: Command = {
+  usage: "promote <name>",
+  describe: "make a learner that has caught up a voter",
+  positionals: { name: { type: "string", describe: "the learner" } },
+  options: { "dry-run": DRY_RUN },
+  examples: [["$0 member promote n4", "for a node added with --learner"]],
+  run: (run) => step(run, { kind: "promote", name: run.args.text("name") }),
+};
+
+const removeCommand: Command = {
+  usage: "remove <name>",
+  describe: "remove a node permanently; it exits and keeps its data directory",
+  positionals: { name: { type: "string", describe: "the member" } },
+  options: { "dry-run": DRY_RUN },
+  examples: [
+    ["$0 member remove n3", "a leader hands over first"],
+    ["$0 member remove n3 --dry-run", "check that the remaining members suffice"],
+  ],
+  run: (run) => step(run, { kind: "remove", name: run.args.text("name") }),
+};
+
+const replaceCommand: Command = {
+  usage: "replace <old> <new> [address]",
+  describe: "replace a member with a new node; repeat the command to resume",
+  positionals: {
+    old: { type: "string", describe: "the member to remove" },
+    new: { type: "string", describe: "the new node, which needs a different name" },
+    address: { type: "string", describe: "HOST:PORT of the new one" },
+  },
+  options: {
+    file: FILE,
+    ...CA_OPTION,
+    ...HOST_OPTION,
+    wait: WAIT,
+    yes: {
+      type: "boolean",
+      alias: "y",
+      describe: "remove OLD without asking, even if NEW was already a voter",
+    },
+    "dry-run": DRY_RUN,
+  },
+  examples: [
+    ["$0 member replace n3 n4 127.0.0.1:7404 --wait", "adds n4, waits until it votes, and removes n3"],
+    ["$0 member replace n3 n4", "resume: remove n3 if n4 votes"],
+  ],
+  run: replace,
+};
+
+const updateCommand: Command = {
+  usage: "update <name> <address>",
+  describe: "change a member's address",
+  positionals: {
+    name: { type: "string", describe: "the member" },
+    address: { type: "string", describe: "HOST:PORT at which the others reach it" },
+  },
+  options: { "dry-run": DRY_RUN },
+  examples: [["$0 member update n1 db1.example:7400", "before or after the machine has its new address"]],
+  run: async (run) => {
+    const address = await addressOf(run, run.args.text("address"));
+    return step(run, { kind: "update", name: run.args.text("name"), address });
+  },
+};
+
+const rotateKeyCommand: Command = {
+  usage: "rotate-key <name>",
+  describe: "make a running member generate a new key pair and publish its public key",
+  positionals: { name: { type: "string", describe: "the member" } },
+  examples: [["$0 member rotate-key n1", "when its files may have been read by others"]],
+  run: rotateKey,
+};
+
+/** `kvadm member`. */
+export const memberCommand: Command = {
+  usage: "member",
+  describe: "add, remove, replace and move members",
+  commands: [
+    lsCommand,
+    addCommand,
+    promoteCommand,
+    removeCommand,
+    replaceCommand,
+    updateCommand,
+    rotateKeyCommand,
+  ],
+};
+
+/** The node keeps its old pair until the membership has the new one, so an interrupted rotation can be repeated. */
+function rotateKey(run: Run): Promise<Result> {
+  return withClient(run, async (client) => {
+    const name = run.args.text("name");
+    const { address } = memberNamed((await client.operator.members()).membership, name);
+    const key = await client.operator.changeKeys(address, { kind: "new-pair" });
+    const view = await changeMembers(client.operator, { step: { kind: "update", name, key }, dryRun: false });
+    return {
+      kind: "member_key_rotated",
+      json: { node: name, key: toHex(key), epoch: view.membership.epoch },
+      text: `${name} has a new key: ${toHex(key)}\n`,
+    };
+  });
+}
+
+function list(run: Run): Promise<Result> {
+  return withClient(run, async (client) => {
+    const surveyed = await surveyMembers(client, timeoutOf(run));
+    const view = hasMajority(surveyed) ? await leadersView(client) : undefined;
+    if (view === undefined) return listKnown(run, surveyed);
+    const rows = memberRows(view, surveyed);
+    const { epoch, nextNodeId } = view.membership;
+    return {
+      kind: "members",
+      json: { epoch, settled: view.settled, next_id: nextNodeId, members: rows },
+      text: memberLines(rows),
+    };
+  });
+}
+
+/** Undefined when no leader answers in time. */
+async function leadersView(client: Client): Promise<MembersView | undefined> {
+  try {
+    return await client.operator.members();
+  } catch (error) {
+    if (error instanceof KvdError && error.failure.retryable) return undefined;
+    throw error;
+  }
+}
+
+/** Prints one member's view, then throws the reason there is no leader. */
+function listKnown(run: Run, surveyed: readonly Surveyed[]): never {
+  const known = knownMembers(surveyed);
+  if (known !== undefined) {
+    const members = known.rows.map((row) => ({ ...row, id: row.id ?? null, endpoint: row.endpoint ?? null }));
+    const untold = { epoch: null, settled: false, next_id: null };
+    printResult(run, {
+      kind: "members",
+      json: { ...untold, known_by: known.knownBy, members },
+      text: [
+        `no leader; this is the view of ${known.knownBy} and may be out of date\n`,
+        memberLines(known.rows),
+      ],
+    });
+  }
+  const message = outageOf(surveyed) ?? "no leader answered in time";
+  throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "no_leader" });
+}
+
+async function add(run: Run): Promise<ExitCode> {
+  const { args } = run;
+  const name = args.text("name");
+  const address = await addressOf(run, args.text("address"));
+  const isLearner = args.flag("learner");
+  if (isLearner && args.flag("wait"))
+    throw usageError("--wait cannot be used with --learner: it waits until the node votes");
+  return withClient(run, async (client) => {
+    await addAndWriteFile(run, client, { kind: "add", name, address, vote: !isLearner });
+    if (args.flag("wait") && !args.flag("dry-run")) await awaitVote(run, client, name);
+    return EXIT_CODES.done;
+  });
+}
+
+/** Adds a member, unless it already exists without a vote, and writes its node file. */
+async function addAndWriteFile(
+  run: Run,
+  client: Client,
+  step: Extract<MemberStep, { kind: "add" }>,
+): Promise<void> {
+  const dryRun = run.args.flag("dry-run");
+  // A client with a token is talking to an encrypted cluster.
+  const pair = (await tokenOf(run)) === undefined ? undefined : newKeyPair(new SystemRandom());
+  const key = pair && { key: pair.publicKey };
+  // An unusable authority must stop the command before the membership changes.
+  const tls = pair && (await certificateFor(run, step));
+  const view = await changeMembers(client.operator, { step: { ...step, ...key }, dryRun });
+  warnOfUnreachable(run, view.membership.members);
+  const member = memberOfView(view, step.name);
+  if (member.role === "voter") {
+    const message = `${step.name} is already a voter, so its directory cannot be created again; replace it if its disk is lost`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "votes" });
+  }
+  if (dryRun) return printResult(run, resultOf(view, { step, dryRun }));
+  if (pair === undefined || equalBytes(member.key ?? EMPTY_BYTES, pair.publicKey))
+    return writeNodeFile(run, { ...joinPlan(view, member, pair), ...tls });
+  // The member was added earlier and only its first file has that private key, so register the new pair.
+  const update = { kind: "update", name: step.name, key: pair.publicKey } as const;
+  const updated = await changeMembers(client.operator, { step: update, dryRun });
+  await writeNodeFile(run, { ...joinPlan(updated, member, pair), ...tls });
+}
+
+/** Empty if the operator has no authority. */
+async function certificateFor(
+  run: Run,
+  { name, address }: Pick<Member, "name" | "address">,
+): Promise<Pick<NodePlan, "tls">> {
+  const hosts = [certifiedHost(address.host), ...(furtherHostsOf(run) ?? [])];
+  const authority = await optionalAuthorityOf(run);
+  return authority === undefined ? {} : { tls: await authority.forNode(name, hosts) };
+}
+
+async function writeNodeFile(run: Run, plan: NodePlan): Promise<void> {
+  const member = plannedMember(plan);
+  const text = formatNodeFile(plan, new SystemCrypto());
+  const isSecret = plan.keys !== undefined;
+  const path = run.args.optionalText("file") ?? (isSecret ? nodeFileName(member) : `${member.name}.join`);
+  if (path === "-") return print(run, text);
+  try {
+    // Overwriting would keep the mode of an existing file.
+    if (isSecret) await rm(path, { force: true });
+    await writeFile(path, text, { mode: isSecret ? 0o600 : 0o644 });
+  } catch (error) {
+    const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
+    const message = `${member.name} is a member, but '${path}' cannot be written: ${code}; repeat the command with another -f`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause: error });
+  }
+  const init = isSecret ? `kvd init ${path}` : `kvd init --join ${path}`;
+  printResult(run, {
+    kind: "member_added",
+    json: { ...told(member), epoch: plan.joined?.epoch, file: path },
+    text: [
+      `${member.name} is a member without a vote, ${becomes(member)}\n`,
+      `next, on its machine: ${init} --data-dir DIR, then kvd start\n`,
+      isSecret && plan.tls === undefined ? { note: NO_CERTIFICATE } : "",
+    ],
+  });
+}
+
+function becomes({ role }: Member): string {
+  return role === "joining" ? "and gets one when it has caught up" : "until kvadm member promote";
+}
+
+/** Makes a membership change that needs no follow-up. */
+async function step(run: Run, wanted: MemberStep): Promise<Result> {
+  const dryRun = run.args.flag("dry-run");
+  return withClient(run, (client) => {
+    const change = async (): Promise<MemberResult> => {
+      const view = await changeMembers(client.operator, { step: wanted, dryRun });
+      if (wanted.kind === "update") warnOfUnreachable(run, view.membership.members);
+      return resultOf(view, { step: wanted, dryRun });
+    };
+    return wanted.kind === "remove" ? withGroupsOf(run, client, wanted.name, change) : change();
+  });
+}
+
+function resultOf(
+  { membership }: MembersView,
+  { step: made, dryRun }: { readonly step: MemberStep; readonly dryRun: boolean },
+): MemberResult {
+  const members = membership.members.map(told);
+  const change = { dry_run: dryRun, change: made.kind, node: made.name };
+  const voters = membership.members.filter(({ role }) => role === "voter");
+  const majority = Math.floor(voters.length / 2) + 1;
+  const names = voters.map(({ name }) => name).join(", ");
+  const verb = dryRun ? "would be" : "are";
+  return {
+    kind: "member_changed",
+    json: { ...change, epoch: membership.epoch, members },
+    text: `${DONE[made.kind](made.name, dryRun)}; the voters ${verb} ${names}, and a majority is ${majority}\n`,
+  };
+}
+
+const DONE: Readonly<Record<MemberStep["kind"], (name: string, dryRun: boolean) => string>> = {
+  add: (name) => `${name} would be a member without a vote`,
+  promote: (name, dryRun) => `${name} ${dryRun ? "would get a vote" : "votes"}`,
+  remove: (name, dryRun) => `${name} ${dryRun ? "would no longer be" : "is no longer"} a member`,
+  update: (name, dryRun) =>
+    `${name} ${dryRun ? "would be" : "is"} expected at its new address: start it there`,
+};
+
+function told({ id, name, address, role }: Member): Json {
+  return { node: name, id, endpoint: formatEndpoint(address), role };
+}
+
+async function replace(run: Run): Promise<Result | ExitCode> {
+  const { args } = run;
+  const [old, fresh] = [args.text("old"), args.text("new")];
+  if (old === fresh) throw usageError(`the new node needs a name of its own, not ${old}`);
+  return withClient(run, async (client) => {
+    const view = await client.operator.members();
+    const { members } = view.membership;
+    const isHere = (name: string): boolean => members.some((member) => member.name === name);
+    if (!isHere(fresh)) {
+      if (!isHere(old)) throw usageError(`no member is called '${old}': there is nothing to replace`);
+      const address = await addressOf(run, args.text("address"));
+      await addAndWriteFile(run, client, { kind: "add", name: fresh, address, vote: true });
+      if (args.flag("dry-run")) return EXIT_CODES.done;
+    } else {
+      if (args.has("address")) {
+        refuseOtherAddress(memberOfView(view, fresh), await addressOf(run, args.text("address")));
+      }
+      await confirmHalfDone(run, view, { old, fresh });
+    }
+    if (args.flag("wait")) await awaitVote(run, client, fresh);
+    return finishReplacing(run, client, { old, fresh });
+  });
+}
+
+function refuseOtherAddress({ name, address }: Member, named: Address): void {
+  const [own, other] = [formatEndpoint(address), formatEndpoint(named)];
+  if (own !== other) throw usageError(`${name} is already a member at ${own}, not at ${other}`);
+}
+
+async function finishReplacing(
+  run: Run,
+  client: Client,
+  { old, fresh }: Replacement,
+): Promise<Result | ExitCode> {
+  const dryRun = run.args.flag("dry-run");
+  const view = await client.operator.members();
+  if (memberOfView(view, fresh).role !== "voter") {
+    const text = `${fresh} does not vote yet; once it does: kvadm member replace ${old} ${fresh}\n`;
+    return { kind: "replacement_pending", json: { old, new: fresh }, text, status: EXIT_CODES.negative };
+  }
+  const wanted: MemberStep = { kind: "remove", name: old };
+  const isGone = view.membership.members.every(({ name }) => name !== old);
+  const { epoch } = view.membership;
+  return withGroupsOf(run, client, old, async () => {
+    // Use the epoch that was just checked, so that the old node is never removed without its replacement.
+    const after = isGone ? view : await client.operator.changeMembers({ epoch, step: wanted, dryRun });
+    return resultOf(after, { step: wanted, dryRun });
+  });
+}
+
+async function addressOf(run: Run, text: string): Promise<Address> {
+  return memberAddress(typedAddress(text), (await accessOf(run)).keyFile !== undefined);
+}

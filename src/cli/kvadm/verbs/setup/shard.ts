@@ -1,0 +1,221 @@
+import { GROUPS_MAX } from "../../../../base/limits.ts";
+import { pause } from "../../../../io/system-timers.ts";
+import {
+  groupOf,
+  isInUse,
+  misplacedCount,
+  type ShardedPrefix,
+  type ShardMap,
+  shardsByGroup,
+} from "../../../../kv/shards/map.ts";
+import { type MapChange, reassigned } from "../../../../kv/shards/map-change.ts";
+import { GROUP_SIZE, spreadPlan, targetGroups } from "../../../../kv/shards/plans.ts";
+import { entryFor, hasPrefix, type ShardSet, shardBit, shardOf } from "../../../../kv/shards/shard.ts";
+import { groupCell, groupSurvey, isSharded } from "../../../shared/monitor/group-survey.ts";
+import { groupRates, groupTable, jsonGroups } from "../../../shared/monitor/group-table.ts";
+import { surveyAgain, surveyMembers } from "../../../shared/monitor/survey.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { tableText } from "../../../shared/program/output.ts";
+import { usageError } from "../../../shared/program/program-error.ts";
+import type { Json, Result } from "../../../shared/program/result.ts";
+import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
+import { jsonBytes, showKey } from "../../../shared/syntax/key-text.ts";
+import { columnsOf } from "../../../shared/terminal/table.ts";
+import { EDIT_OPTIONS, editMap, type Layout, SIZE_OPTION, withGroupSize } from "../../shards/map-edit.ts";
+import { jsonMove, moveProgress } from "../../shards/moves.ts";
+import { cancelMoves, REPAIR_OPTIONS } from "../../shards/repairs.ts";
+import { knownGroup, parseGroup, parseShards, showShards } from "../../shards/shard-text.ts";
+
+/** `ls` counts requests for this long. */
+const SAMPLE_MS = 500;
+const PREFIX = { prefix: { type: "string", describe: "the prefix, such as users/" } } as const;
+const OPTIONS = { ...EDIT_OPTIONS, ...KEY_OPTIONS };
+
+/** `kvadm shard`. Its verbs only say where shards belong; the cluster moves them. */
+export const shardCommand: Command = {
+  usage: "shard",
+  describe: "spread a large prefix over several groups of nodes",
+  commands: [
+    {
+      usage: "create <prefix>",
+      describe:
+        "spread a prefix over groups; its keys can then have no leases, and no transactions across tags",
+      positionals: PREFIX,
+      options: { groups: { type: "string", describe: "the number of groups" }, ...SIZE_OPTION, ...OPTIONS },
+      examples: [
+        ["$0 shard create users/ --groups 4", "the keys stay available while they move"],
+        ["$0 shard create users/ --groups 4 --dry-run", "show the groups and their members first"],
+      ],
+      run: create,
+    },
+    {
+      usage: "ls",
+      describe:
+        "list the sharded prefixes, the groups with their leaders, sizes and load, and the move under way",
+      examples: [["$0 shard ls -o json", "with the shards of each group"]],
+      run: list,
+    },
+    {
+      usage: "move <prefix> <group>",
+      describe: "move some shards to a group",
+      positionals: { ...PREFIX, group: { type: "string", describe: "the group that takes them, or home" } },
+      options: {
+        shards: { type: "string", describe: "these shards, such as 0-99,512" },
+        key: { type: "string", describe: "the shard of this key" },
+        from: { type: "string", describe: "all shards of this group" },
+        ...OPTIONS,
+      },
+      examples: [
+        ["$0 shard move users/ 2 --shards 0-99", "a hundred of the 1,024 shards"],
+        ["$0 shard move users/ 2 --key users/42/name", "the shard of a busy key"],
+      ],
+      run: move,
+    },
+    {
+      usage: "rebalance <prefix>",
+      describe: "spread a sharded prefix evenly, moving as few shards as possible",
+      positionals: PREFIX,
+      options: {
+        groups: { type: "string", describe: "the number of groups [its present groups and all empty ones]" },
+        size: { ...SIZE_OPTION.size, describe: "the members of each new group [as many as its groups have]" },
+        ...OPTIONS,
+      },
+      examples: [
+        ["$0 shard rebalance users/ --groups 6", "adds or removes groups"],
+        ["$0 shard rebalance users/ --no-wait", "after kvadm group add; returns at once"],
+      ],
+      run: rebalance,
+    },
+    {
+      usage: "merge <prefix>",
+      describe: "move a prefix back into home, and remove the groups that this leaves empty",
+      positionals: PREFIX,
+      options: OPTIONS,
+      examples: [["$0 shard merge users/", "its keys are ordinary keys again"]],
+      run: (run) =>
+        editMap(run, (layout) => spread(run, layout, { ...shardedOf(run, layout.map), groups: 0 })),
+    },
+    {
+      usage: "cancel",
+      describe:
+        "cancel the move under way and those that wait; the shards stay where they are, and no key is lost",
+      options: REPAIR_OPTIONS,
+      examples: [
+        ["$0 shard cancel --dry-run", "show the moves that would be cancelled"],
+        ["$0 shard cancel --yes", "also works while the target group has no majority"],
+      ],
+      run: cancelMoves,
+    },
+  ],
+};
+
+function create(run: Run): Promise<Result> {
+  const prefix = prefixOf(run);
+  const groups = run.args.integer("groups", 1, GROUPS_MAX);
+  if (groups === undefined) throw usageError("the number of groups is missing: give --groups N");
+  return editMap(run, (layout) => {
+    const present = targetGroups(entryFor(layout.map.prefixes, prefix) ?? { targets: [] }).length;
+    if (present === 0) return spread(run, layout, { prefix, groups });
+    // The map already has this change, so repeating the command only waits for the moves.
+    if (present === groups) return [];
+    throw usageError(
+      `${showKey(prefix)} is sharded already; change its ${present} groups with kvadm shard rebalance`,
+    );
+  });
+}
+
+function rebalance(run: Run): Promise<Result> {
+  const named = run.args.integer("groups", 1, GROUPS_MAX);
+  return editMap(run, (layout) => {
+    const { map } = layout;
+    const sharded = shardedOf(run, map);
+    const sizes = targetGroups(sharded).map((id) => groupOf(map, id)?.members.length ?? 0);
+    const empty = map.groups.filter(({ id, isRetired }) => !isRetired && !isInUse(map, id));
+    const groups = named ?? sizes.length + empty.length;
+    return spread(run, layout, { ...sharded, groups }, Math.max(GROUP_SIZE, ...sizes));
+  });
+}
+
+function spread(
+  run: Run,
+  layout: Layout,
+  { prefix, groups }: { readonly prefix: Uint8Array; readonly groups: number },
+  usualSize?: number,
+): readonly MapChange[] {
+  const { map, available: nodes } = layout;
+  return withGroupSize(run, layout, (size) => spreadPlan(map, { prefix, groups, nodes, size }), usualSize);
+}
+
+function move(run: Run): Promise<Result> {
+  const to = parseGroup(run.args.text("group"));
+  if (["shards", "key", "from"].filter((name) => run.args.has(name)).length !== 1)
+    throw usageError("select the shards with exactly one of --shards, --key and --from");
+  return editMap(run, ({ map }) => {
+    const sharded = shardedOf(run, map);
+    const targets = reassigned(sharded.targets, namedShards(run, map, sharded), knownGroup(map, to));
+    return [{ kind: "assign", prefix: sharded.prefix, targets }];
+  });
+}
+
+function namedShards({ args }: Run, map: ShardMap, { prefix, targets }: ShardedPrefix): ShardSet {
+  if (args.has("shards")) return parseShards(args.text("shards"));
+  if (args.has("from"))
+    return shardsByGroup(targets).get(knownGroup(map, parseGroup(args.text("from")))) ?? 0n;
+  const key = keyBoundOf(args, args.text("key"));
+  if (hasPrefix(key, prefix)) return shardBit(shardOf(key, prefix));
+  throw usageError(`--key: ${showKey(key)} does not begin with ${showKey(prefix)}`);
+}
+
+function prefixOf({ args }: Run): Uint8Array {
+  return keyBoundOf(args, args.text("prefix"));
+}
+
+function shardedOf(run: Run, { prefixes }: ShardMap): ShardedPrefix {
+  const prefix = prefixOf(run);
+  const sharded = entryFor(prefixes, prefix);
+  if (sharded !== undefined) return sharded;
+  throw usageError(`${showKey(prefix)} is not sharded: kvadm shard ls lists the prefixes that are`);
+}
+
+function list(run: Run): Promise<Result> {
+  return withClient(run, async (client) => {
+    const startMs = performance.now();
+    const before = await surveyMembers(client, timeoutOf(run));
+    if (!isSharded(before)) {
+      const text = "no prefix is sharded; see kvadm shard create --help\n";
+      return { kind: "shards", json: { prefixes: [], groups: [], move: null }, text, value: "" };
+    }
+    await pause(SAMPLE_MS);
+    const view = await client.shards.view();
+    const survey = groupSurvey(view, await surveyAgain(client, before));
+    const rates = groupRates(groupSurvey(view, before), survey, performance.now() - startMs);
+    const { epoch, prefixes, move: current } = view.map;
+    const groups = jsonGroups(survey, rates);
+    return {
+      kind: "shards",
+      json: { epoch, prefixes: prefixes.map(jsonPrefix), groups, move: current ? jsonMove(current) : null },
+      text: [
+        prefixes.length === 0
+          ? ""
+          : `${tableText(run, ["PREFIX", "GROUPS", "TO MOVE"], prefixes.map(prefixRow))}\n`,
+        groupTable(survey, columnsOf(run.terminal), rates),
+        current === undefined ? "" : `\n${moveProgress(survey)}\n`,
+      ],
+      value: prefixes.map(({ prefix }) => `${showKey(prefix)}\n`),
+    };
+  });
+}
+
+function prefixRow(sharded: ShardedPrefix): readonly string[] {
+  const groups = [...new Set(sharded.owners)].sort((left, right) => left - right);
+  return [showKey(sharded.prefix), groups.map(groupCell).join(","), `${misplacedCount(sharded)}`];
+}
+
+function jsonPrefix(sharded: ShardedPrefix): Json {
+  const owners = [...shardsByGroup(sharded.owners)].map(([group, set]) => ({
+    group,
+    shards: showShards(set),
+  }));
+  return { ...jsonBytes("prefix", sharded.prefix), owners, to_move: misplacedCount(sharded) };
+}

@@ -1,0 +1,237 @@
+import { closeSync, constants, fdatasyncSync, openSync, unlinkSync, writeSync } from "node:fs";
+import { join } from "node:path";
+import { KvdError } from "../../../../base/errors.ts";
+import { type ClusterProbe, endpointFindings, probeCluster } from "../../../shared/monitor/cluster-probe.ts";
+import { diagnose, doctorText, type Finding, worstFirst } from "../../../shared/monitor/findings.ts";
+import { groupFindings } from "../../../shared/monitor/group-findings.ts";
+import { isSharded, surveyGroups } from "../../../shared/monitor/group-survey.ts";
+import { memberNamed, outageOf, type Surveyed, surveyMembers } from "../../../shared/monitor/survey.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
+import { printResult } from "../../../shared/program/output.ts";
+import { ProgramError } from "../../../shared/program/program-error.ts";
+import type { Json, Result } from "../../../shared/program/result.ts";
+import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { wrapped } from "../../../shared/terminal/physical-lines.ts";
+import { columnsOf, formatTable } from "../../../shared/terminal/table.ts";
+
+/** `kvadm health`: status 7 if there is any finding. */
+export const healthCommand: Command = {
+  usage: "health",
+  describe: "check the health of every member; exit status 7 if one is unhealthy",
+  examples: [
+    ["$0 health", "a line for each member"],
+    ["$0 health -q || mail -s 'kvd is not well' root </dev/null", "from a timer"],
+  ],
+  run: health,
+};
+
+async function health(run: Run): Promise<ExitCode> {
+  const { members, findings } = await survey(run);
+  printResult(run, {
+    kind: "health",
+    json: {
+      healthy: findings.length === 0,
+      serves: outageOf(members) === undefined,
+      findings: findings.map(jsonFinding),
+    },
+    text: wrapped(healthTable(members, findings), columnsOf(run.terminal), /^\S+(?: \d+)? +\S+ +/),
+    value: findings.length === 0 ? "healthy\n" : "unhealthy\n",
+  });
+  if (findings.length === 0) return EXIT_CODES.done;
+  const message = `${findings.length === 1 ? "1 finding" : `${findings.length} findings`}: kvadm doctor says what to do`;
+  throw new ProgramError(message, { exitCode: EXIT_CODES.unhealthy, code: "unhealthy" });
+}
+
+function healthTable(members: readonly Surveyed[], findings: readonly Finding[]): string {
+  const subjects = new Set([
+    "cluster",
+    ...members.map(({ name }) => name),
+    ...findings.map(({ subject }) => subject),
+  ]);
+  const rows = [...subjects].map((subject) => {
+    const own = findings.filter((finding) => finding.subject === subject);
+    // Do not print `cluster ok` while one of the groups has no leader.
+    return [
+      subject === "cluster" && isSharded(members) ? "home" : subject,
+      own.length === 0 ? "ok" : (own[0]?.severity ?? ""),
+      own.map(({ evidence }) => evidence).join("; "),
+    ];
+  });
+  return formatTable(["SUBJECT", "HEALTH", "DETAIL"], rows);
+}
+
+/** `kvadm doctor`: prints each finding with its evidence, consequence and remedy. */
+export const doctorCommand: Command = {
+  usage: "doctor",
+  describe: "diagnose problems and suggest remedies; exit status 7 for a warning or a critical finding",
+  options: {
+    "data-dir": {
+      type: "string",
+      describe: "also measure how long this host's disk takes to sync, in this directory",
+    },
+  },
+  examples: [
+    ["$0 doctor", "the members, their disks, clocks, settings, and the paths between them"],
+    ["$0 doctor --data-dir /var/lib/kvd/main", "on a node's host: also measure its disk"],
+    ["$0 doctor -o json", "for scripts"],
+  ],
+  run: doctor,
+};
+
+async function doctor(run: Run): Promise<Result> {
+  const findings = worstFirst([...diskOf(run), ...(await examined(run))]);
+  const isWell = findings.every(({ severity }) => severity === "advice");
+  return {
+    kind: "doctor",
+    json: { findings: findings.map(jsonFinding) },
+    text: wrapped(doctorText(findings), columnsOf(run.terminal), /^ {2}\w+: +|^\w+ {2}/),
+    status: isWell ? EXIT_CODES.done : EXIT_CODES.unhealthy,
+  };
+}
+
+function diskOf(run: Run): readonly Finding[] {
+  const directory = run.args.optionalText("data-dir");
+  if (directory === undefined) return [];
+  return diskFindings(
+    directory,
+    measureDisk(directory, () => performance.now()),
+  );
+}
+
+async function examined(run: Run): Promise<readonly Finding[]> {
+  return (await withClient(run, (client) => probeCluster(client, timeoutOf(run)))).findings;
+}
+
+const jsonFinding = (finding: Finding): Json => ({ ...finding });
+
+/** `kvadm is-healthy [NODE]`: the answer is the exit status, 0 or 7. */
+export const isHealthyCommand: Command = {
+  usage: "is-healthy [node]",
+  describe: "check whether a node or the whole cluster is healthy: exit status 0 or 7",
+  positionals: { node: { type: "string", describe: "the node's name; by default the whole cluster" } },
+  examples: [["$0 is-healthy n2 -q && echo yes", "in a script"]],
+  run: isHealthy,
+};
+
+async function isHealthy(run: Run): Promise<Result> {
+  const { members, findings: all } = await survey(run);
+  const node = run.args.optionalText("node");
+  if (node !== undefined) memberNamed(members, node);
+  const findings = all.filter(({ subject }) => node === undefined || subject === node);
+  return answer({
+    kind: "is_healthy",
+    node,
+    holds: findings.length === 0,
+    otherwise: EXIT_CODES.unhealthy,
+  });
+}
+
+/** `kvadm is-ready [NODE]`: the answer is the exit status, 0 or 1. */
+export const isReadyCommand: Command = {
+  usage: "is-ready [node]",
+  describe: "check whether a node or the cluster answers linearizable reads: exit status 0 or 1",
+  positionals: { node: { type: "string", describe: "the node's name; by default any node" } },
+  examples: [["until kvadm is-ready n2 -q; do sleep 1; done", "wait for it after a restart"]],
+  run: isReady,
+};
+
+async function isReady(run: Run): Promise<Result> {
+  const node = run.args.optionalText("node");
+  const timeoutMs = timeoutOf(run);
+  const holds = await withClient(run, async (client) => {
+    const members = await surveyMembers(client, timeoutMs);
+    if (node === undefined) return outageOf(members) === undefined;
+    const { address, status } = memberNamed(members, node);
+    if (status === undefined) return false;
+    // This linearizable read can target a single node. Its result is not used.
+    const reading = client.principals({ endpoint: address, timeoutMs });
+    return reading.then(
+      () => true,
+      (error: unknown) => {
+        if (error instanceof KvdError) return false;
+        throw error;
+      },
+    );
+  });
+  return answer({ kind: "is_ready", node, holds, otherwise: EXIT_CODES.negative });
+}
+
+interface YesOrNo {
+  readonly kind: string;
+  readonly node: string | undefined;
+  readonly holds: boolean;
+  readonly otherwise: ExitCode;
+}
+
+function answer({ kind, node, holds, otherwise }: YesOrNo): Result {
+  const field = kind.replace("is_", "");
+  return {
+    kind,
+    json: { node: node ?? null, [field]: holds },
+    text: holds ? "yes\n" : "no\n",
+    status: holds ? EXIT_CODES.done : otherwise,
+  };
+}
+
+function survey(run: Run): Promise<Pick<ClusterProbe, "members" | "findings">> {
+  return withClient(run, async (client) => {
+    const members = await surveyMembers(client, timeoutOf(run));
+    const groups = await surveyGroups(client, members);
+    const strangers = (await endpointFindings(client)).filter(({ severity }) => severity !== "advice");
+    return { members, findings: worstFirst([...diagnose(members), ...groupFindings(groups), ...strangers]) };
+  });
+}
+
+const WRITES = 50;
+
+const WRITE_BYTES = 4096;
+
+/** The threshold that a leader applies to its own writes. */
+const SLOW_MS = 75;
+
+const DULL_MS = 25;
+
+/** Times syncs of a temporary file in the directory. Returns ms in ascending order. */
+export function measureDisk(directory: string, nowMs: () => number): readonly number[] {
+  const path = join(directory, `doctor-${process.pid}.tmp`);
+  try {
+    const file = openSync(path, constants.O_CREAT | constants.O_EXCL | constants.O_WRONLY, 0o600);
+    try {
+      const page = new Uint8Array(WRITE_BYTES);
+      return Array.from({ length: WRITES }, () => {
+        const startMs = nowMs();
+        writeSync(file, page);
+        fdatasyncSync(file);
+        return nowMs() - startMs;
+      }).sort((left, right) => left - right);
+    } finally {
+      closeSync(file);
+      unlinkSync(path);
+    }
+  } catch (error) {
+    const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
+    throw new ProgramError(`cannot measure the disk of ${directory}: ${code}`, {
+      exitCode: EXIT_CODES.local,
+      code: "disk",
+      cause: error,
+    });
+  }
+}
+
+/** Returns no finding if the disk is fast. */
+export function diskFindings(directory: string, times: readonly number[]): readonly Finding[] {
+  const p99 = times[Math.ceil(0.99 * times.length) - 1] ?? 0;
+  if (p99 <= DULL_MS) return [];
+  const p50 = times[Math.ceil(0.5 * times.length) - 1] ?? 0;
+  return [
+    {
+      severity: p99 > SLOW_MS ? "warning" : "advice",
+      subject: "this host",
+      evidence: `${directory}: ${times.length} syncs took ${p50.toFixed(1)} ms at p50 and ${p99.toFixed(1)} ms at p99`,
+      consequence: "every promise and every write waits for a sync",
+      remedy:
+        "run iostat -x 1 to find other load on the disk; a disk with a power-protected cache syncs in under 1 ms",
+    },
+  ];
+}

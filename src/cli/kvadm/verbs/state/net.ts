@@ -1,0 +1,145 @@
+import type { Client } from "../../../../client/client.ts";
+import { parseKeyLog } from "../../../../daemon/key-log.ts";
+import { SystemCrypto } from "../../../../io/system-crypto.ts";
+import type { NodeStatus, PeerStatus } from "../../../../wire/status-messages.ts";
+import { readBytes, textIn } from "../../../shared/files/text-file.ts";
+import { formatBytes } from "../../../shared/monitor/status-table.ts";
+import { absenceOf, type Surveyed, surveyMembers } from "../../../shared/monitor/survey.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
+import { formatOf, jsonLine, printResult } from "../../../shared/program/output.ts";
+import { usageError } from "../../../shared/program/program-error.ts";
+import type { Json, Result } from "../../../shared/program/result.ts";
+import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { showDuration } from "../../../shared/syntax/duration.ts";
+import { formatTable } from "../../../shared/terminal/table.ts";
+import { PacketReader } from "../../diagnosis/packet-lines.ts";
+import { datagramsOf } from "../../diagnosis/pcap.ts";
+import { canShowLive, type LiveSubject, showLive } from "../../live/live-view.ts";
+import { jsonPath } from "../../members/member-json.ts";
+
+const WATCH_MS = 1_000;
+const HEADER = ["FROM", "TO", "RTT", "LOSS", "SENT", "LOST", "WINDOW", "QUEUED", "DATAGRAM", "KEYS"];
+const DROPPED = "dropped_";
+
+/** `kvadm net decode FILE`. */
+const decodeCommand: Command = {
+  usage: "decode <file>",
+  describe: "decode packets captured by tcpdump",
+  positionals: { file: { type: "string", describe: "the capture" } },
+  options: {
+    keys: { type: "string", describe: "the file written by kvd start --key-log; needed for encrypted links" },
+  },
+  examples: [["$0 net decode kvd.pcap --keys n1.secrets", "after tcpdump -i any -w kvd.pcap udp port 7400"]],
+  run: decode,
+};
+
+/** `kvadm net`: shows the paths between members and the datagrams that each dropped. */
+export const netCommand: Command = {
+  usage: "net",
+  describe:
+    "show each path between members (round trip, loss, window, datagram size, key age) and dropped datagrams",
+  options: { watch: { alias: "w", type: "boolean", describe: "refresh every second" } },
+  examples: [
+    ["$0 net", "kvadm doctor interprets these figures"],
+    ["$0 net -o json", "for scripts"],
+  ],
+  commands: [decodeCommand],
+  run: net,
+};
+
+function net(run: Run): Promise<Result | ExitCode> {
+  return withClient(run, async (client) => {
+    const timeoutMs = timeoutOf(run);
+    const isTable = formatOf(run, "table") === "table";
+    if (run.args.flag("watch") && isTable && canShowLive(run.terminal))
+      return showLive(run.terminal, livePaths(client, timeoutMs));
+    const members = await surveyMembers(client, timeoutMs);
+    const json = { nodes: members.map(jsonNode) };
+    return { kind: "net", json, text: netText(members), value: jsonLine("net", json) };
+  });
+}
+
+function livePaths(client: Client, timeoutMs: number): LiveSubject {
+  let members: readonly Surveyed[] = [];
+  return {
+    look: async () => {
+      members = await surveyMembers(client, timeoutMs);
+    },
+    text: () => netText(members),
+    periodMs: WATCH_MS,
+    keys: "",
+    onKey: () => undefined,
+  };
+}
+
+/** A row for each direction, then a line for each node that dropped something. */
+export function netText(members: readonly Surveyed[]): string {
+  const rows = members.flatMap((member) => {
+    const { name, status } = member;
+    if (status === undefined) return [[name, "-", absenceOf(member)]];
+    return status.peers.map((peer) => [name, peer.name, ...pathCells(peer)]);
+  });
+  const lines = members.flatMap(({ name, status }) => {
+    const drops = status === undefined ? [] : [...dropsOf(status)];
+    if (drops.length === 0) return [];
+    return [`${name} dropped: ${drops.map(([reason, count]) => `${reason} ${count}`).join(", ")}\n`];
+  });
+  return formatTable(HEADER, rows) + lines.join("");
+}
+
+function pathCells({ up, rttMs, loss, path }: PeerStatus): readonly string[] {
+  if (!up) return ["no link"];
+  const measured = [rttMs > 0 ? `${rttMs.toFixed(1)}ms` : "-", `${(loss * 100).toFixed(1)}%`];
+  if (path === undefined) return measured;
+  const { acked, lost, windowBytes, queuedBytes, datagramBytes, keysAgeMs } = path;
+  const sizes = [windowBytes, queuedBytes].map(formatBytes);
+  const keys = keysAgeMs === undefined ? "-" : showDuration(Math.round(keysAgeMs));
+  return [...measured, `${acked + lost}`, `${lost}`, ...sizes, `${datagramBytes}`, keys];
+}
+
+/** Dropped datagrams by reason. `full_buffer` counts those that the kernel dropped. */
+function dropsOf({ counters, measures }: NodeStatus): ReadonlyMap<string, number> {
+  const drops = new Map<string, number>();
+  for (const [name, count] of counters) {
+    if (name.startsWith(DROPPED)) drops.set(name.slice(DROPPED.length), count);
+  }
+  const full = measures?.figures.get("receive_drops") ?? 0;
+  return full > 0 ? drops.set("full_buffer", full) : drops;
+}
+
+function jsonNode({ name, endpoint, status }: Surveyed): Json {
+  if (status === undefined) return { node: name, endpoint, answered: false };
+  const paths = status.peers.map(({ name: to, up, rttMs, loss, path }) => {
+    return { to, up, rtt_ms: rttMs, loss, ...(path && jsonPath(path)) };
+  });
+  return { node: name, endpoint, answered: true, paths, dropped: Object.fromEntries(dropsOf(status)) };
+}
+
+async function decode(run: Run): Promise<ExitCode> {
+  const capture = await read(run.args.text("file"), (bytes) => [...datagramsOf(bytes)]);
+  const keys = run.args.optionalText("keys");
+  const secrets =
+    keys === undefined ? new Map() : await read(keys, (bytes) => parseKeyLog(textIn(bytes, "the key log")));
+  const reader = new PacketReader(secrets, new SystemCrypto());
+
+  for (const { wallMs, from, to, bytes } of capture) {
+    const text = reader.read(bytes, wallMs);
+    if (text === undefined) continue;
+    printResult(run, {
+      kind: "packet",
+      json: { wall_ms: wallMs, from, to, bytes: bytes.length, text },
+      text: `${new Date(wallMs).toISOString()}  ${from} > ${to}  ${bytes.length}B  ${text}\n`,
+    });
+  }
+  return EXIT_CODES.done;
+}
+
+async function read<T>(path: string, parse: (bytes: Uint8Array) => T): Promise<T> {
+  const bytes = await readBytes(path, { name: "a packet capture or a key log", bytesMax: 256 * 1024 * 1024 });
+  try {
+    return parse(bytes);
+  } catch (error) {
+    throw usageError(`${path}: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}

@@ -1,0 +1,213 @@
+import { toHex } from "../../../../base/bytes.ts";
+import { GROUP_ZERO } from "../../../../base/ids.ts";
+import type { Client } from "../../../../client/client.ts";
+import { pause } from "../../../../io/system-timers.ts";
+import { disagreements } from "../../../shared/monitor/findings.ts";
+import { type GroupSurvey, groupsInUse, surveyGroups } from "../../../shared/monitor/group-survey.ts";
+import { groupTable, jsonGroups } from "../../../shared/monitor/group-table.ts";
+import { doorOf, statusTable } from "../../../shared/monitor/status-table.ts";
+import {
+  bestInformed,
+  leaderNameOf,
+  leaderOf,
+  memberNamed,
+  outageOf,
+  type Surveyed,
+  surveyMembers,
+  whyNoLeader,
+} from "../../../shared/monitor/survey.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
+import { formatOf, printResult } from "../../../shared/program/output.ts";
+import { ProgramError } from "../../../shared/program/program-error.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { wrapped } from "../../../shared/terminal/physical-lines.ts";
+import { columnsOf } from "../../../shared/terminal/table.ts";
+import { canShowLive, type LiveSubject, showLive } from "../../live/live-view.ts";
+import { jsonMember } from "../../members/member-json.ts";
+import { askNamedGroup, GROUP_OPTION } from "../../shards/group-option.ts";
+
+const WATCH_MS = 1_000;
+
+/** `kvadm status [-w]`: status 1 if the cluster is unavailable, or its members disagree. */
+export const statusCommand: Command = {
+  usage: "status",
+  describe:
+    "show every member: role, ballot, lag, lease, size, round trip; exit status 1 if the cluster is unavailable or has diverged",
+  options: {
+    watch: {
+      alias: "w",
+      type: "boolean",
+      describe: "refresh every second; on a terminal q quits and p pauses",
+    },
+    ...GROUP_OPTION,
+  },
+  examples: [
+    ["$0 status", "a table"],
+    ["$0 status -o json", "every figure of every node"],
+    ["$0 status -w", "live"],
+    ["$0 status -q || echo down", "check that the cluster is available"],
+  ],
+  run: status,
+};
+
+function status(run: Run): Promise<ExitCode> {
+  return withClient(run, async (client) => {
+    if (!run.args.flag("watch")) {
+      const seen = await look(run, client);
+      printResult(run, resultOf(run, seen));
+      return exitCodeOf(run, seen);
+    }
+    const isTable = formatOf(run, "table") === "table" && !run.args.flag("quiet");
+    if (isTable && canShowLive(run.terminal)) return showLive(run.terminal, tableOf(run, client));
+    for (;;) {
+      printResult(run, resultOf(run, await look(run, client)));
+      await pause(WATCH_MS);
+    }
+  });
+}
+
+/** The members of the group that was asked for. For home, also the other groups if there are any. */
+interface Seen {
+  readonly members: readonly Surveyed[];
+  readonly groups: GroupSurvey | undefined;
+}
+
+async function look(run: Run, client: Client): Promise<Seen> {
+  const { id, members } = await askNamedGroup(run, client);
+  return { members, groups: id === GROUP_ZERO ? await surveyGroups(client, members) : undefined };
+}
+
+function textOf(seen: Seen, columns: number): string {
+  const { members, groups } = seen;
+  const tables = [
+    statusTable(members, columns),
+    ...(groups === undefined ? [] : [groupTable(groups, columns)]),
+  ];
+  const { verdict, reason } = verdictOn(seen);
+  return [...tables, wrapped(`${verdict}: ${reason}\n`, columns)].join("\n");
+}
+
+/** The cluster's overall state. It is degraded if it still serves, but a member does not answer or has an alarm. */
+function verdictOn({ members, groups }: Seen): {
+  readonly verdict: "healthy" | "degraded" | "unavailable" | "diverged";
+  readonly reason: string;
+} {
+  const [disagreement] = disagreements(members);
+  if (disagreement !== undefined)
+    return {
+      verdict: "diverged",
+      reason: `${disagreement.evidence}; change nothing before you have run kvadm doctor`,
+    };
+  const down = groups && groupsInUse(groups).find(({ hasMajority }) => !hasMajority);
+  const outage = outageOf(members) ?? (down && `group ${down.id} has no majority: see kvadm doctor`);
+  if (outage !== undefined) return { verdict: "unavailable", reason: outage };
+  const { revision } = leaderOf(members)?.status ?? bestInformed(members) ?? {};
+  const leading = `${leaderNameOf(members)} leads at revision ${revision}`;
+  const troubles = members.flatMap(({ name, status, reachedBy }) => {
+    if (reachedBy !== undefined) return [`this host cannot reach ${name}`];
+    if (status === undefined) return [`${name} does not answer`];
+    if (doorOf(status) === "down") return [`the etcd door of ${name} is down`];
+    return status.alarms.length === 0 ? [] : [`${name} has an alarm`];
+  });
+  if (troubles.length === 0) return { verdict: "healthy", reason: `${leading}, and every member answers` };
+  return { verdict: "degraded", reason: `${leading}, but ${troubles.join(", ")}; see kvadm doctor` };
+}
+
+function tableOf(run: Run, client: Client): LiveSubject {
+  let seen: Seen = { members: [], groups: undefined };
+  return {
+    look: async () => {
+      seen = await look(run, client);
+    },
+    text: (columns) => textOf(seen, columns),
+    periodMs: WATCH_MS,
+    keys: "",
+    onKey: () => undefined,
+  };
+}
+
+function exitCodeOf(run: Run, seen: Seen): ExitCode {
+  const { verdict, reason } = verdictOn(seen);
+  if (verdict === "healthy" || verdict === "degraded") return EXIT_CODES.done;
+  if (run.args.flag("quiet")) return EXIT_CODES.negative;
+  const code = verdict === "diverged" ? "diverged" : "no_leader";
+  throw new ProgramError(reason, { exitCode: EXIT_CODES.negative, code });
+}
+
+function resultOf(run: Run, seen: Seen): Result {
+  const { members, groups } = seen;
+  const leader = leaderOf(members);
+  return {
+    kind: "status",
+    json: {
+      verdict: verdictOn(seen).verdict,
+      leader: leaderNameOf(members) ?? null,
+      revision: leader?.status?.revision ?? null,
+      nodes: members.map(jsonMember),
+      ...(groups && { groups: jsonGroups(groups) }),
+    },
+    text: textOf(seen, columnsOf(run.terminal)),
+    value: `${leaderNameOf(members) ?? ""}\n`,
+  };
+}
+
+/** `kvadm leader`: status 1 if there is no leader. */
+export const leaderCommand: Command = {
+  usage: "leader",
+  describe: "show the leader",
+  examples: [
+    ["$0 leader", "n1  127.0.0.1:7400  ballot=12.1"],
+    ["$0 leader -o value", "only its name"],
+  ],
+  run: leader,
+};
+
+async function leader(run: Run): Promise<Result> {
+  const members = await withClient(run, (client) => surveyMembers(client, timeoutOf(run)));
+  const found = leaderOf(members);
+  const status = found?.status;
+  if (found === undefined || status === undefined) {
+    const message = whyNoLeader(members);
+    throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "no_leader" });
+  }
+  return {
+    kind: "leader",
+    json: {
+      node: found.name,
+      ballot: status.ballot,
+      endpoint: found.endpoint,
+      cluster_id: toHex(status.clusterId),
+      chosen: status.chosen,
+      applied: status.applied,
+    },
+    text: `${found.name}  ${found.endpoint}  ballot=${status.ballot}\n`,
+    value: `${found.name}\n`,
+  };
+}
+
+/** `kvadm is-leader [NODE]`: the answer is the exit status, 0 or 1. */
+export const isLeaderCommand: Command = {
+  usage: "is-leader [node]",
+  describe: "check whether a node is the leader: exit status 0 or 1",
+  positionals: { node: { type: "string", describe: "the node's name; by default the one that answers" } },
+  examples: [["$0 is-leader n2 -q && echo yes", "in a script"]],
+  run: isLeader,
+};
+
+async function isLeader(run: Run): Promise<Result> {
+  const wanted = run.args.optionalText("node");
+  const { members, name } = await withClient(run, async (client) => {
+    const pong = await client.ping();
+    return { members: await surveyMembers(client, timeoutOf(run)), name: wanted ?? pong.servedBy };
+  });
+  memberNamed(members, name);
+  const leads = leaderNameOf(members) === name;
+  return {
+    kind: "is_leader",
+    json: { node: name, leader: leads },
+    text: `${leads ? "yes" : "no"}\n`,
+    status: leads ? EXIT_CODES.done : EXIT_CODES.negative,
+  };
+}

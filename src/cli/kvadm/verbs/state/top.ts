@@ -1,0 +1,117 @@
+import { present } from "../../../../base/assert.ts";
+import { pause } from "../../../../io/system-timers.ts";
+import type { Activity, NodeActivity, Rates } from "../../../shared/monitor/activity.ts";
+import { surveyGroups } from "../../../shared/monitor/group-survey.ts";
+import { jsonGroups } from "../../../shared/monitor/group-table.ts";
+import { surveyMembers } from "../../../shared/monitor/survey.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
+import { formatOf, printResult } from "../../../shared/program/output.ts";
+import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { parseDuration } from "../../../shared/syntax/duration.ts";
+import { ActivityView } from "../../live/activity-view.ts";
+import { canShowLive, showLive } from "../../live/live-view.ts";
+
+const PERIOD = "1s";
+const PERIOD_LIMITS_MS = { msMin: 100, msMax: 3_600_000 };
+const COUNT_MAX = 1_000_000;
+
+/** `kvadm top`: how busy each member is. */
+export const topCommand: Command = {
+  usage: "top",
+  describe:
+    "show every member's load live: request rates and latency, slots applied, lag, processor, sizes, paths",
+  options: {
+    period: {
+      type: "string",
+      describe: `the sampling interval [${PERIOD}]`,
+    },
+    count: {
+      alias: "n",
+      type: "string",
+      describe: "print this many tables and exit",
+    },
+  },
+  examples: [
+    ["$0 top", "live: q quits, p pauses, s sorts, + and - change the period, ? shows help"],
+    ["$0 top -n 1 --period 10s", "one table for the next ten seconds"],
+    ["$0 top -o json --period 1m >> top.jsonl", "one JSON line every minute"],
+  ],
+  run: top,
+};
+
+function top(run: Run): Promise<ExitCode> {
+  const periodMs = parseDuration(run.args.optionalText("period") ?? PERIOD, "--period", PERIOD_LIMITS_MS);
+  const count = run.args.integer("count", 1, COUNT_MAX);
+  return withClient(run, async (client) => {
+    const view = new ActivityView(
+      () => surveyMembers(client, timeoutOf(run)),
+      periodMs,
+      (members) => surveyGroups(client, members),
+    );
+    const isTable = formatOf(run, "table") !== "json" && !run.args.flag("quiet");
+    if (isTable && count === undefined && canShowLive(run.terminal)) return showLive(run.terminal, view);
+    await view.look();
+    for (let shown = 0; shown < (count ?? Number.POSITIVE_INFINITY); shown++) {
+      await pause(periodMs);
+      await view.look();
+      printResult(run, {
+        kind: "top",
+        json: {
+          ...jsonActivity(present(view.activity, "a sample was taken")),
+          ...(view.groups && { groups: jsonGroups(view.groups.survey, view.groups.rates) }),
+        },
+        text: `${shown === 0 ? "" : "\n"}${view.text(Number.POSITIVE_INFINITY)}`,
+      });
+      await run.terminal.flushed();
+    }
+    return EXIT_CODES.done;
+  });
+}
+
+/** The cluster's activity as JSON. Unknown values are null. */
+export function jsonActivity(activity: Activity): Readonly<Record<string, unknown>> {
+  return {
+    leader: activity.leader ?? null,
+    leader_age_ms: activity.ledMs ?? null,
+    ballot: activity.ballot ?? null,
+    chosen_per_s: activity.chosen ?? null,
+    changes_per_s: activity.revisions ?? null,
+    keys: activity.keys ?? null,
+    outage: activity.outage ?? null,
+    nodes: activity.nodes.map(jsonNode),
+  };
+}
+
+function jsonNode(node: NodeActivity): Readonly<Record<string, unknown>> {
+  return {
+    node: node.name,
+    role: node.role,
+    ...jsonRates(node.rates),
+    lag: node.lag ?? null,
+    log_bytes: node.logBytes ?? null,
+    state_bytes: node.stateBytes ?? null,
+    memory_bytes: node.memoryBytes ?? null,
+    rtt_ms: node.rttMs ?? null,
+    loss: node.loss ?? null,
+    alarms: node.alarms,
+  };
+}
+
+function jsonRates(rates: Rates | undefined): Readonly<Record<string, unknown>> {
+  return {
+    writes_per_s: rates?.writes ?? null,
+    write_p50_ms: rates?.writeTimes.p50Ms ?? null,
+    write_p99_ms: rates?.writeTimes.p99Ms ?? null,
+    reads_per_s: rates?.reads ?? null,
+    read_p50_ms: rates?.readTimes.p50Ms ?? null,
+    read_p99_ms: rates?.readTimes.p99Ms ?? null,
+    failures_per_s: rates?.failures ?? null,
+    applied_per_s: rates?.applied ?? null,
+    processor: rates?.processor ?? null,
+    sync_p50_ms: rates?.syncTimes.p50Ms ?? null,
+    sync_p99_ms: rates?.syncTimes.p99Ms ?? null,
+    sent_bytes_per_s: rates?.sentBytes ?? null,
+    received_bytes_per_s: rates?.receivedBytes ?? null,
+  };
+}

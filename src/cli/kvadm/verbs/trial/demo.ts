@@ -1,0 +1,130 @@
+import { realpathSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { delimiter, dirname, join, resolve } from "node:path";
+import type { Client } from "../../../../client/client.ts";
+import { openClient } from "../../../../client/open.ts";
+import { DevCluster } from "../../../../dev/cluster.ts";
+import { pause } from "../../../../io/system-timers.ts";
+import { statusTable } from "../../../shared/monitor/status-table.ts";
+import { surveyMembers } from "../../../shared/monitor/survey.ts";
+import type { Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
+import { END_SIGNALS, onSignals } from "../../../shared/program/signals.ts";
+import { physicalLines } from "../../../shared/terminal/physical-lines.ts";
+import { columnsOf } from "../../../shared/terminal/table.ts";
+
+const REFRESH_MS = 1_000;
+const SURVEY_MS = 2_000;
+
+/** Runs a temporary cluster and shows its status live. Ctrl-C or closing the terminal removes it completely. */
+export async function runDemo(run: Run, nodes: number): Promise<ExitCode> {
+  const { terminal } = run;
+  let status: ExitCode = EXIT_CODES.done;
+  const interrupt = new Promise<"interrupted">((resolve) => {
+    onSignals(END_SIGNALS, () => resolve("interrupted"));
+    // The nodes must be stopped even if the output is lost.
+    terminal.whenOutputLost((lost) => {
+      status = lost;
+      resolve("interrupted");
+    });
+  });
+  const dir = await mkdtemp(join(tmpdir(), "kvd-demo-"));
+  terminal.err(`starting ${nodes} nodes in ${dir} ...\n`);
+  try {
+    const started = await Promise.race([DevCluster.up({ dir, nodes }), interrupt]);
+    if (started === "interrupted") return status;
+    terminal.out(greeting(started, (name) => programPath(name, terminal.environment["PATH"])));
+    await show(run, started, interrupt);
+  } finally {
+    terminal.err("\nstopping ...\n");
+    await clear(dir);
+  }
+  return status;
+}
+
+function greeting(cluster: DevCluster, pathOf: (program: string) => string): string {
+  const [kvcli, kvadm] = [pathOf("kvcli"), pathOf("kvadm")];
+  // A relative path works only in this directory.
+  const where = kvcli.includes("/") && !kvcli.startsWith("/") ? ", in this directory," : "";
+  return `
+export KVD_ENDPOINTS=${cluster.endpoints().join(",")}
+export KVD_URL=${cluster.urls()[0]}
+
+Put these lines into a second terminal${where} and try:
+  ${kvcli} put greeting hello && ${kvcli} get greeting
+
+The console shows the cluster in a browser: ${cluster.urls()[0]}/
+
+The leader dies, and another node takes over; then the dead one comes back:
+  ${kvadm} dev kill $(${kvadm} leader -o value) --dir ${cluster.dir}
+  ${kvadm} dev restart --dir ${cluster.dir}
+
+Ctrl-C ends it all and removes the data.
+
+`;
+}
+
+async function show(run: Run, cluster: DevCluster, interrupt: Promise<unknown>): Promise<void> {
+  const client = await openClient({ endpoints: cluster.addresses() });
+  try {
+    let isInterrupted = false;
+    const ended = interrupt.then(() => {
+      isInterrupted = true;
+    });
+    let shown = "";
+    while (!isInterrupted) {
+      const table = await tableOf(client, columnsOf(run.terminal));
+      // On a terminal each table replaces the last one; in a file one is enough.
+      if (run.terminal.isOutputTty && shown !== "") {
+        const lines = physicalLines(shown, run.terminal.outputColumns());
+        run.terminal.out(`\x1b[${lines}A\x1b[J`);
+      }
+      if (run.terminal.isOutputTty || shown === "") run.terminal.out(table);
+      shown = table;
+      await Promise.race([ended, pause(REFRESH_MS)]);
+    }
+  } finally {
+    client.close();
+  }
+}
+
+async function tableOf(client: Client, columns: number): Promise<string> {
+  try {
+    return statusTable(await surveyMembers(client, SURVEY_MS), columns);
+  } catch (error) {
+    return `no node answers: ${error instanceof Error ? error.message : String(error)}\n`;
+  }
+}
+
+async function clear(dir: string): Promise<void> {
+  try {
+    await DevCluster.open({ dir }).down();
+  } catch {
+    // Interrupted before the cluster was created.
+  }
+  await rm(dir, { recursive: true, force: true });
+}
+
+/**
+ * Returns the command that starts the sibling program `name`: its bare name if PATH resolves to it, `bin/NAME` in a
+ * clone, and otherwise its full path.
+ */
+export function programPath(name: string, searchPath = ""): string {
+  const own = join(dirname(realpathOf(process.argv[1] ?? "") ?? ""), name);
+  const first = searchPath
+    .split(delimiter)
+    .map((directory) => realpathOf(join(directory, name)))
+    .find((found) => found !== undefined);
+  if (first === own) return name;
+  const near = join("bin", name);
+  return resolve(near) === own ? near : own;
+}
+
+function realpathOf(path: string): string | undefined {
+  try {
+    return realpathSync(path);
+  } catch {
+    return undefined;
+  }
+}

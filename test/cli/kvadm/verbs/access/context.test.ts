@@ -1,0 +1,89 @@
+import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import t from "tap";
+import { KVADM } from "../../../../../src/cli/kvadm.ts";
+import { Arguments } from "../../../../../src/cli/shared/program/command.ts";
+import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
+import { accessOf, tokenOf } from "../../../../../src/cli/shared/session/cluster-access.ts";
+import { contextsPath, readContexts } from "../../../../../src/cli/shared/settings/contexts.ts";
+import { formatToken, newToken } from "../../../../../src/io/principal-token.ts";
+import { FakeTerminal } from "../../../fake-terminal.ts";
+
+const dir = mkdtempSync(join(tmpdir(), "kvd-contexts-"));
+t.teardown(() => rmSync(dir, { recursive: true, force: true }));
+const HOME = { XDG_CONFIG_HOME: join(dir, "config") };
+const KEY = join(dir, "admin.key");
+const TOKEN = formatToken(newToken("admin"));
+writeFileSync(KEY, `${TOKEN}\n`, { mode: 0o600 });
+
+async function context(...argv: string[]) {
+  const terminal = new FakeTerminal(HOME);
+  const status = await runProgram(KVADM, ["context", ...argv], terminal);
+  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
+}
+
+const access = async (options: Record<string, string>, environment: Record<string, string> = {}) => {
+  const terminal = new FakeTerminal({ ...HOME, ...environment });
+  const run = { args: new Arguments(options), terminal, argv: [] };
+  const { endpoints, keyFile } = await accessOf(run);
+  return [endpoints?.[1], keyFile?.[1]];
+};
+
+t.test("contexts are remembered for this user only, and one of them is in use", async (t) => {
+  t.match(await context("ls"), { status: 0, stdout: /^NAME/ });
+  t.match(await context("add", "prod"), { status: 2, stderr: /-E HOST:PORT/ });
+  t.match(await context("add", "a b", "-E", "10.0.0.1"), { status: 2 });
+  t.match(await context("add", "prod", "-E", "10.0.0.1,10.0.0.2", "--key-file", KEY), { status: 0 });
+  const open = join(dir, "open.key");
+  writeFileSync(open, `${TOKEN}\n`, { mode: 0o644 });
+  t.match(await context("add", "open", "-E", "10.0.0.1", "--key-file", open), {
+    status: 9,
+    stderr: /chmod o=/,
+  });
+  t.match(await context("add", "lab", "-E", "127.0.0.1:7401"), { status: 0, stdout: /context use lab/ });
+  t.match(await context("use", "prodd"), { status: 2, stderr: /the contexts are prod, lab/ });
+  t.match(await context("use", "prod"), { status: 0 });
+  t.match(await context("ls"), { stdout: /prod +\* +10\.0\.0\.1,10\.0\.0\.2 +\S+admin\.key\nlab +- / });
+  const path = contextsPath({ environment: HOME }) ?? "";
+  t.equal(statSync(path).mode & 0o777, 0o600);
+});
+
+t.test("flags win over the environment, and both over the context in use", async (t) => {
+  const [PROD, LAB] = ["10.0.0.1,10.0.0.2", "127.0.0.1:7401"];
+  t.same(await access({}), [PROD, KEY]);
+  t.same(await access({}, { KVD_CONTEXT: "lab" }), [LAB, undefined]);
+  t.same(
+    await access({}, { KVD_ENDPOINTS: "e" }),
+    ["e", undefined],
+    "the key is for the context's own cluster",
+  );
+  t.same(await access({ endpoints: "f" }, { KVD_ENDPOINTS: "e", KVD_KEY_FILE: "k" }), ["f", "k"]);
+  t.same(await access({ context: "prod" }, { KVD_ENDPOINTS: "e", KVD_KEY_FILE: "k" }), [PROD, KEY]);
+  t.same(await access({ context: "prod", endpoints: "f" }), ["f", KEY]);
+  t.same(await access({ "key-file": "g" }, { KVD_KEY_FILE: "k" }), [PROD, "g"]);
+  await t.rejects(access({ context: "none" }), /no context is called 'none'/);
+  t.equal(await tokenOf({ args: new Arguments({}), terminal: new FakeTerminal(HOME), argv: [] }), TOKEN);
+});
+
+t.test("a context that is forgotten is not in use any more", async (t) => {
+  t.match(await context("rm", "prod"), { status: 0 });
+  t.same(await access({}), [undefined, undefined]);
+  t.match(await context("rm", "prod"), { status: 2, stderr: /the contexts are lab/ });
+  t.match(await context("use", "lab"), { status: 0 });
+  t.match(await context("use"), { status: 0 });
+  t.match(await readContexts({ environment: HOME }), { current: undefined, all: [{ name: "lab" }] });
+});
+
+t.test("a damaged file is named, and nothing is written over it", async (t) => {
+  const path = contextsPath({ environment: HOME }) ?? "";
+  writeFileSync(path, "contexts: 5\n");
+  t.match(await context("ls"), { status: 9, stderr: /contexts\.yaml: / });
+  t.match(await context("add", "x", "-E", "10.0.0.1"), { status: 9 });
+});
+
+t.test("the contexts file may be saved as UTF-16", async (t) => {
+  const terminal = new FakeTerminal(HOME);
+  writeFileSync(contextsPath(terminal) ?? "", "\ufeffcurrent: prod\r\n", "utf16le");
+  t.equal((await readContexts(terminal)).current, "prod");
+});

@@ -1,0 +1,71 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import t from "tap";
+import { KVADM } from "../../../../../src/cli/kvadm.ts";
+import { openClient } from "../../../../../src/client/open.ts";
+import { DevCluster } from "../../../../../src/dev/cluster.ts";
+import { until } from "../../../../until.ts";
+import { runAt } from "../../../run-at.ts";
+
+const dir = mkdtempSync(join(tmpdir(), "kvd-check-test-"));
+const cluster = await DevCluster.up({ dir, nodes: 3 });
+const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
+t.teardown(async () => {
+  client.close();
+  await cluster.down();
+  rmSync(dir, { recursive: true, force: true });
+});
+
+const kvadm = (...argv: string[]) => runAt(cluster, KVADM, argv);
+
+t.test("equal states are confirmed while the cluster takes writes", async (t) => {
+  let isOver = false;
+  const writing = (async () => {
+    for (let at = 0; !isOver; at++) await client.put(`key-${at % 7}`, `${at}`);
+  })();
+  const { status, stdout } = await kvadm("check", "--timeout", "60s", "-o", "json");
+  isOver = true;
+  await writing;
+  t.equal(status, 0, stdout);
+  const told = JSON.parse(stdout);
+  t.match(told, { kind: "check", equal: true, differs: false });
+  t.same(
+    told.members.map(({ node, verdict }: { node: string; verdict: string }) => [node, verdict]),
+    [
+      ["n1", "equal"],
+      ["n2", "equal"],
+      ["n3", "equal"],
+    ],
+  );
+  t.equal(
+    new Set(
+      told.members.map(
+        ({ slot, hash, keys }: Readonly<Record<string, unknown>>) => `${slot} ${hash} ${keys}`,
+      ),
+    ).size,
+    1,
+  );
+});
+
+t.test("a member that does not answer leaves the question open", async (t) => {
+  await cluster.kill("n3");
+  const { status, stdout } = await kvadm("check", "--timeout", "60s");
+  t.equal(status, 7);
+  t.match(stdout, /^NODE +SLOT +HASH +KEYS +VERDICT\nn1 +\d+ +[0-9a-f]{14} +\d+ +equal\n/);
+  t.match(stdout, /\nn3 +- +- +- +no answer\n$/);
+});
+
+t.test("a flipped bit in a row that nobody reads is found", async (t) => {
+  const { dir: data = "", log = "" } = cluster.list()[1] ?? {};
+  const file = join(data, "state-1", "data.mdb");
+  await client.put("resting/key", "1");
+  await until("the key is on disk", async () => readFileSync(file).includes("resting/key"));
+  // Only the name changes, and it stays in order.
+  const bytes = readFileSync(file);
+  for (let at = bytes.indexOf("resting/key"); at >= 0; at = bytes.indexOf("resting/key"))
+    bytes.write("resting/kex", at);
+  writeFileSync(file, bytes, { flag: "r+" });
+  await until("n2 is reported", async () => /\nn2 .* no answer\n/.test((await kvadm("check")).stdout));
+  t.match(readFileSync(log, "utf8"), /a record fails its checks: it will be rebuilt/);
+});
