@@ -207,7 +207,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "etcd",
     ],
     files: ["src/console/reports.ts"],
-    outside: ["@peculiar/*", "papaparse", "yargs", "yargs/*", "yaml", "zod", "node:*"],
+    outside: ["@peculiar/*", "age-encryption", "papaparse", "yargs", "yargs/*", "yaml", "zod", "node:*"],
     // The daemon and its tools must work without the lab.
     exceptions: {
       "src/cli/kvlab/": { folders: ["lab", "view"] },
