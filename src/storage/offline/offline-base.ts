@@ -106,25 +106,36 @@ export function* stateRows(
   crypto: Crypto,
 ): Generator<readonly StoredRow[], void, undefined> {
   const expected = rowCounts(mark);
+  for (const table of ROW_TABLES) {
+    if (table === ADDED_TABLE) continue;
+    let count = 0;
+    for (const page of tableRows(environment, table, crypto)) {
+      count += page.length;
+      yield page;
+    }
+    const wanted = expected[table] ?? count;
+    if (count !== wanted) throw new UnsoundBaseError(`it holds ${count} ${table} instead of ${wanted}`);
+  }
+}
+
+/** The rows of one table, verified, in pages. */
+export function* tableRows(
+  environment: RowReader,
+  table: RowTable,
+  crypto: Crypto,
+): Generator<readonly StoredRow[], void, undefined> {
   const references = new ValueReferences(
     crypto,
-    (table, key) => environment.get(table, key),
+    (from, key) => environment.get(from, key),
     (reason) => {
       throw new UnsoundBaseError(reason);
     },
   );
-  for (const table of ROW_TABLES) {
-    if (table === ADDED_TABLE) continue;
-    let count = 0;
-    for (let after: Uint8Array | undefined; ; ) {
-      const page = pageOf(environment, references, table, after);
-      after = page.at(-1)?.key;
-      if (after === undefined) break;
-      count += page.length;
-      yield sound(page, crypto);
-    }
-    const wanted = expected[table] ?? count;
-    if (count !== wanted) throw new UnsoundBaseError(`it holds ${count} ${table} instead of ${wanted}`);
+  for (let after: Uint8Array | undefined; ; ) {
+    const page = pageOf(environment, references, table, after);
+    after = page.at(-1)?.key;
+    if (after === undefined) return;
+    yield sound(page, crypto);
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Crypto } from "../../base/seams.ts";
-import { STATE_TABLES } from "../format/schema.ts";
+import { type RowTable, STATE_TABLES } from "../format/schema.ts";
 import {
   type CutChunks,
   cutChunks,
@@ -10,7 +10,7 @@ import {
 import { makeManifest } from "../format/snapshot-manifest.ts";
 import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
-import { stateRows } from "./offline-base.ts";
+import { stateRows, tableRows } from "./offline-base.ts";
 
 /**
  * Joins rows of several snapshots in a temporary state, and makes one snapshot of them. They have to pass through a
@@ -33,6 +33,15 @@ export class JoinedRows {
 
   async add(rows: readonly StoredRow[]): Promise<void> {
     if (rows.length > 0) await this.#environment.commit(rows);
+  }
+
+  count(table: RowTable): number {
+    return this.#environment.rows(table);
+  }
+
+  /** The rows of a table, ascending, in pages. */
+  pages(table: RowTable): Iterable<readonly StoredRow[]> {
+    return tableRows(this.#environment, table, this.#crypto);
   }
 
   /** Counts the keys and hashes all rows. The other fields come from `base`. Awaits `onChunk` after each chunk. */
