@@ -4,6 +4,7 @@ import type { KeyFormat } from "../base/verifier.ts";
 import type { Role } from "../kv/access/principal.ts";
 import type { Result } from "../kv/command.ts";
 import type { ChangeRecord } from "../kv/history/change-record.ts";
+import type { UsageStep } from "../kv/history/usage.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
 import type { ValueKind } from "../paxos/value.ts";
 import type { MembersView } from "./member-messages.ts";
@@ -86,6 +87,8 @@ export type ReplyBody =
       readonly nextKey?: Uint8Array;
       /** Stands for the items of a request that counts: how many keys there were at this revision. */
       readonly counted?: { readonly keys: number; readonly revision: number };
+      /** Stands for the items of a request that sums. */
+      readonly usage?: UsageStep;
     }
   /** An encoded `ShardView` or `CopyPage`; empty if the client's map is current, or there is no page. */
   | { readonly kind: "shards"; readonly content: Uint8Array }

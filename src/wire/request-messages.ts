@@ -1,4 +1,5 @@
 import type { GroupId, Slot } from "../base/ids.ts";
+import type { UsageQuestion } from "../kv/history/usage.ts";
 import type { CopyCursor } from "../kv/shards/page.ts";
 import type { Scope } from "../kv/shards/shard.ts";
 import type { ChangeMembersRequest } from "./member-messages.ts";
@@ -75,6 +76,8 @@ type Question =
       readonly keysOnly: boolean;
       /** Asks only for the number of keys. A node before 0.3.0 ignores this, and sends the page. */
       readonly counts?: true;
+      /** With `counts`: asks for one step of a sum by folder, instead of one number. */
+      readonly usage?: UsageQuestion;
       /** The interval as it was after this revision; by default as it is now. */
       readonly revision?: number;
       readonly consistency: Consistency;

@@ -1,5 +1,7 @@
 import type protobuf from "protobufjs/minimal.js";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { encodeShape } from "../../base/shape.ts";
+import { USAGE_QUESTION, USAGE_STEP } from "../../kv/history/usage.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { amountField, bytesField, countField, malformed, positiveField } from "../fields.ts";
 import type { AnswerOf, RangeItem } from "../reply-messages.ts";
@@ -8,6 +10,7 @@ import { kvd } from "../schema.generated.js";
 import type { ReplyHead } from "./common-fields.ts";
 import { principalIdField } from "./principal-fields.ts";
 import { consistencyBody, consistencyField, type FreshnessBody, intervalBody } from "./read-fields.ts";
+import { shapeField } from "./shard-codec.ts";
 
 // Writes, gets and ranges.
 
@@ -85,6 +88,7 @@ export function rangeBody(request: RequestOf<"range">): kvd.RangeRequest.$Proper
     keysOnly,
     revision,
     counts: request.counts ?? null,
+    usage: request.usage === undefined ? null : encodeShape(USAGE_QUESTION, request.usage),
   };
   return { id, timeoutMs, ...page, ...consistencyBody(consistency) };
 }
@@ -101,6 +105,7 @@ export function readRangeRequest(reader: protobuf.Reader): Request {
     bytesMax: positiveField(body.bytesMax, "limit in bytes"),
     keysOnly: body.keysOnly,
     ...(body.counts && { counts: true }),
+    ...(body.usage.length > 0 && { usage: shapeField(USAGE_QUESTION, body.usage) }),
     consistency: consistencyField(body),
     ...(body.revision === 0 ? {} : { revision: positiveField(body.revision, "revision") }),
   };
@@ -108,7 +113,7 @@ export function readRangeRequest(reader: protobuf.Reader): Request {
 
 export function rangeReplyBody(
   head: ReplyHead,
-  { items, more, nextKey, counted }: AnswerOf<"range">,
+  { items, more, nextKey, counted, usage }: AnswerOf<"range">,
   freshness: FreshnessBody,
 ): kvd.RangeReply.$Properties {
   return {
@@ -118,15 +123,17 @@ export function rangeReplyBody(
     items: items.map(itemBody),
     nextKey: nextKey ?? null,
     counted: counted ?? null,
+    usage: usage === undefined ? null : encodeShape(USAGE_STEP, usage),
   };
 }
 
-export function rangeField({ items, more, nextKey, counted }: kvd.RangeReply): AnswerOf<"range"> {
+export function rangeField({ items, more, nextKey, counted, usage }: kvd.RangeReply): AnswerOf<"range"> {
   return {
     kind: "range",
     items: items.map(itemField),
     more,
     ...(nextKey.length > 0 && { nextKey }),
+    ...(usage.length > 0 && { usage: shapeField(USAGE_STEP, usage) }),
     ...(counted && {
       counted: {
         keys: countField(counted.keys ?? 0, "count"),

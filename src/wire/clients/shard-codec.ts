@@ -75,7 +75,7 @@ export function readCopyPageRequest(reader: protobuf.Reader): Request {
   };
 }
 
-function shapeField<Value extends object>(shape: Shape<Value>, bytes: Uint8Array): Value {
+export function shapeField<Value extends object>(shape: Shape<Value>, bytes: Uint8Array): Value {
   const value = decodeShape(shape, bytesField(bytes));
   return typeof value === "string" ? malformed(value) : value;
 }

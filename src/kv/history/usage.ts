@@ -1,0 +1,75 @@
+import { BOOLEAN, BYTES, checked, listOf, optional, struct, variants, WHOLE } from "../../base/shape.ts";
+
+/** The space that some keys take. Bytes are those of keys and values, without the overhead of the storage. */
+export interface Usage {
+  readonly keys: number;
+  readonly bytes: number;
+  /** The values that were replaced or deleted, and that the history still keeps. */
+  readonly historyValues: number;
+  readonly historyBytes: number;
+}
+
+export const NO_USAGE: Usage = { keys: 0, bytes: 0, historyValues: 0, historyBytes: 0 };
+
+export function addUsage(left: Usage, right: Usage): Usage {
+  return {
+    keys: left.keys + right.keys,
+    bytes: left.bytes + right.bytes,
+    historyValues: left.historyValues + right.historyValues,
+    historyBytes: left.historyBytes + right.historyBytes,
+  };
+}
+
+/** How keys are grouped into folders. */
+export interface Folding {
+  /** The length of the prefix that all keys share. Folders begin after it. */
+  readonly prefixBytes: number;
+  /** The byte that ends the name of a folder. */
+  readonly separator: number;
+  /** Deeper folders count as their parent. */
+  readonly depth: number;
+  /** Whether a key within that depth gets a sum of its own. Otherwise it counts as its folder. */
+  readonly listsKeys: boolean;
+}
+
+/** Where a sum continues. It reads the keys first, and then the history. */
+export type UsageCursor =
+  | { readonly kind: "keys"; readonly from: Uint8Array }
+  | {
+      readonly kind: "history";
+      /** The bounds of the history when the sum reached it. */
+      readonly compacted: number;
+      readonly last: number;
+      /** The first `skip` changes of `revision` are done. */
+      readonly revision: number;
+      readonly skip: number;
+    };
+
+export interface UsageQuestion extends Folding {
+  readonly cursor: UsageCursor;
+}
+
+/** One step of a sum. A name may occur again in later steps. */
+export interface UsageStep {
+  readonly sums: readonly (Usage & { readonly name: Uint8Array })[];
+  /** Undefined after the last step. */
+  readonly next: UsageCursor | undefined;
+}
+
+const CURSOR = variants<UsageCursor>({
+  keys: { from: BYTES },
+  history: { compacted: WHOLE, last: WHOLE, revision: WHOLE, skip: WHOLE },
+});
+
+export const USAGE_QUESTION = struct<UsageQuestion>({
+  prefixBytes: WHOLE,
+  separator: checked(WHOLE, (byte) => byte <= 0xff, "a separator"),
+  depth: WHOLE,
+  listsKeys: BOOLEAN,
+  cursor: CURSOR,
+});
+
+export const USAGE_STEP = struct<UsageStep>({
+  sums: listOf(struct({ name: BYTES, keys: WHOLE, bytes: WHOLE, historyValues: WHOLE, historyBytes: WHOLE })),
+  next: optional(CURSOR),
+});
