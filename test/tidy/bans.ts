@@ -20,7 +20,13 @@ const BROWSER = "console";
 const PURE = ["base", "paxos", "kv", "transport"];
 
 export const BANS: readonly Ban[] = [
-  { name: "Date", pattern: /\bDate\b/g, instead: "take a Clock", allowedIn: MACHINE },
+  {
+    // A date that is made from a given time reads no clock.
+    name: "Date",
+    pattern: /\bDate\s*\.\s*now\b|\bDate\s*\(\s*\)|\bnew\s+Date\b(?!\s*\()/g,
+    instead: "take a Clock",
+    allowedIn: MACHINE,
+  },
   { name: "performance", pattern: /\bperformance\b/g, instead: "take a Clock", allowedIn: MACHINE },
   {
     name: "a timer of Node's own",
