@@ -192,14 +192,8 @@ export class Draft {
     return changed === undefined ? this.#reader.get(key, hash) : changed.record;
   }
 
-  /**
-   * Keys of the interval with their records, ascending. Nothing may be changed until it has ended. `onPassed` gets each
-   * record that is read in vain, because the slot has replaced or deleted it.
-   */
-  *range(
-    { start, end }: KeyInterval,
-    onPassed?: (record: KeyRecord) => void,
-  ): Iterable<readonly [Uint8Array, KeyRecord]> {
+  /** Keys of the interval with their records, ascending. Nothing may be changed until it has ended. */
+  *range({ start, end }: KeyInterval): Iterable<readonly [Uint8Array, KeyRecord]> {
     const own = this.#changedWithin({ start, end });
     let next = 0;
     for (const item of this.#reader.range(start, end)) {
@@ -208,7 +202,6 @@ export class Draft {
         const { key, record } = own[next] as ChangedKey;
         order = compareBytes(key, item[0]);
         if (order > 0) break;
-        if (order === 0) onPassed?.(item[1]);
         if (record !== undefined) yield [key, record];
         if (order === 0) break;
       }

@@ -12,6 +12,7 @@ import { CHANGED_TWICE, changesTwice } from "./invalid-txn-reason.ts";
 import { expiryOf, lifetimeFailure } from "./lifetime.ts";
 import { nextValue } from "./modify.ts";
 import { rangeKeys } from "./range-keys.ts";
+import { WalkedRanges } from "./walked-ranges.ts";
 
 type StepOf<Kind> = Extract<TxnStep, { readonly kind: Kind }>;
 type AnswerOf<Kind> = Extract<StepAnswer, { readonly kind: Kind }>;
@@ -63,6 +64,7 @@ function pastLimit(reason: string): Refused {
 /** One transaction while it runs, with the work that it may still do. Methods throw Refused. */
 class TxnRun {
   readonly #draft: Draft;
+  readonly #ranges: WalkedRanges;
   /** Only this principal's leases may be named; undefined: any lease. */
   readonly #owner: string | undefined;
   #changesLeft = SLOT_KEYS_MAX;
@@ -72,6 +74,7 @@ class TxnRun {
 
   constructor(draft: Draft, owner: string | undefined) {
     this.#draft = draft;
+    this.#ranges = new WalkedRanges(draft);
     this.#owner = owner;
   }
 
@@ -98,7 +101,7 @@ class TxnRun {
   #holds(compare: Compare): boolean {
     if ("key" in compare) return holds(compare, this.#draft.get(compare.key));
     let isEmpty = true;
-    for (const [, record] of this.#draft.range(compare.range)) {
+    for (const [, record] of this.#ranges.range(compare.range)) {
       this.#visit(record);
       if (!holds(compare, record)) return false;
       if (compare.target === "exists") return true;
@@ -141,6 +144,7 @@ class TxnRun {
     if (failed !== undefined) throw new Refused(failed);
     const previous = step.previous ? this.#shown(draft.get(key)) : undefined;
     const { createRevision, version } = draft.put(key, value, expiryOf(lifetime, key, draft));
+    this.#ranges.onPut(key);
     this.#change(1);
     return { kind: "put", createRevision, version, previous };
   }
@@ -166,6 +170,7 @@ class TxnRun {
       next.kind === "same"
         ? next.record
         : draft.put(key, next.value, expiryOf({ kind: "kept", newTtlMs }, key, draft));
+    this.#ranges.onPut(key);
     this.#change(1);
     return {
       kind: "put",
@@ -177,18 +182,18 @@ class TxnRun {
 
   /** Counts one key more than fits, to detect a range that is too large. */
   #deleteAll(interval: KeyInterval): AnswerOf<"delete-range"> {
-    const { keys, end } = rangeKeys(this.#draft, interval, this.#changesLeft + 1);
+    const { keys, end } = rangeKeys(this.#ranges, interval, this.#changesLeft + 1);
     if (end === "bytes") throw new Refused(tooLargeRange());
     this.#change(keys.length);
     for (const { key, modRevision } of keys) this.#draft.deleteFound(key, modRevision);
+    this.#ranges.onEmptied(interval);
     return { kind: "delete-range", count: keys.length };
   }
 
   #range(step: RangeStep): AnswerOf<"range"> {
     const items: { key: Uint8Array; record: KeyRecord }[] = [];
     let count = 0;
-    // Otherwise each of a thousand steps could read, for free, all that an earlier step has deleted.
-    for (const [key, whole] of this.#draft.range(step, (passed) => this.#visit(passed))) {
+    for (const [key, whole] of this.#ranges.range(step)) {
       this.#visit(whole);
       count++;
       if (count <= step.limit) {

@@ -161,13 +161,30 @@ t.test(
   },
 );
 
-t.test("a read of a range pays for the keys that earlier steps have deleted in it", async (t) => {
-  const asker = new Asker();
-  asker.ask(putAll(Object.fromEntries(Array.from({ length: 4000 }, (_, at) => [`j/${at}`, ""]))));
-  const ask = (reads: number) =>
-    asker.ask(txnOperation({ do: [{ deletePrefix: "j/" }, ...Array(reads).fill({ range: JOBS })] }));
-  t.match(ask(3), { failure: { code: "bad_value", message: /more than 10000 keys/ } });
-  t.match(ask(2), { result: { answers: [{ count: 4000 }, { more: false }, { more: false }] } });
+t.test("hundreds of ranges read each stored key once, and see the steps before them", async (t) => {
+  const { asker, ask } = filled();
+  const walks = t.capture(asker.bench.state, "range", asker.bench.state.range);
+  const repeated = <T>(one: T): T[] => Array(300).fill(one);
+  const outcome = ask({
+    if: repeated({ range: JOBS, exists: true }),
+    do: [
+      ...repeated({ deleteRange: { start: "j/1", end: "j/3" } }),
+      ...repeated({ range: JOBS }),
+      { put: "j/0", value: "" },
+      { modify: "j/4", op: "incr" },
+      { range: JOBS, limit: 0, count: true },
+    ],
+  });
+  t.match(outcome, { result: { answers: { 0: { count: 2 }, 299: { count: 0 }, 602: { count: 3 } } } });
+  t.strictSame(
+    walks().map(({ args }) => args.map(String)),
+    [
+      ["j/", "j0"],
+      ["j/1\0", "j/3"],
+      ["j/3", "j0"],
+    ].map((bounds) => bounds.map((bound) => String(text(bound)))),
+    "the compares stop at the first key, and each later walk begins where one has ended",
+  );
 });
 
 t.test("a step that fails when the answer is just full gives its own code, as in 0.2.0", async (t) => {

@@ -1,0 +1,92 @@
+import type { Draft } from "../draft.ts";
+import type { KeyInterval, KeyRecord } from "../key-record.ts";
+import { keyText, textBytes } from "../key-text.ts";
+
+/** Sorts above the text of every key. */
+const NO_END = "\u0100";
+
+type Items = Iterable<readonly [Uint8Array, KeyRecord]>;
+
+/** An interval that was walked. Bounds and keys are texts, and the keys ascend. */
+interface Part {
+  readonly start: string;
+  end: string;
+  keys: string[];
+}
+
+/**
+ * Reads the ranges of one transaction, and walks each part of the store only once.
+ *
+ * A walk also passes every deleted key that is still on disk. That work cannot count against a limit, because each node
+ * writes its state at its own pace. Without this class a thousand ranges could repeat it a thousand times.
+ */
+export class WalkedRanges {
+  readonly #draft: Pick<Draft, "get" | "range">;
+  /** Ascending, and disjoint. */
+  readonly #parts: Part[] = [];
+
+  constructor(draft: Pick<Draft, "get" | "range">) {
+    this.#draft = draft;
+  }
+
+  /** Yields what `Draft.range` would. */
+  *range(interval: KeyInterval): Items {
+    const [start, end] = textsOf(interval);
+    for (let index = 0, at = start; at < end; index++) {
+      const next = this.#parts[index];
+      if (next !== undefined && next.end <= at) continue;
+      if (next !== undefined && next.start <= at) {
+        yield* this.#recall(next, at, end);
+        at = next.end;
+      } else {
+        const part: Part = { start: at, end: at, keys: [] };
+        this.#parts.splice(index, 0, part);
+        yield* this.#walk(part, next !== undefined && next.start < end ? next.start : end);
+        at = part.end;
+      }
+    }
+  }
+
+  /** Must be called for each put. */
+  onPut(key: Uint8Array): void {
+    if (this.#parts.length === 0) return;
+    const text = keyText(key);
+    const keys = this.#parts.find(({ start, end }) => start <= text && text < end)?.keys;
+    if (keys === undefined) return;
+    const before = keys.findLastIndex((other) => other <= text);
+    if (keys[before] !== text) keys.splice(before + 1, 0, text);
+  }
+
+  /** Saves later ranges from looking up each of the deleted keys. */
+  onEmptied(interval: KeyInterval): void {
+    const [start, end] = textsOf(interval);
+    for (const part of this.#parts)
+      if (part.start < end && start < part.end)
+        part.keys = part.keys.filter((text) => text < start || text >= end);
+  }
+
+  *#recall({ keys }: Part, start: string, end: string): Items {
+    for (const text of keys) {
+      if (text < start || text >= end) continue;
+      const key = textBytes(text);
+      const record = this.#draft.get(key);
+      if (record !== undefined) yield [key, record];
+    }
+  }
+
+  /** The part grows with each key, because the caller may stop at any. */
+  *#walk(part: Part, end: string): Items {
+    const interval = { start: textBytes(part.start), end: end === NO_END ? undefined : textBytes(end) };
+    for (const item of this.#draft.range(interval)) {
+      const text = keyText(item[0]);
+      part.keys.push(text);
+      part.end = `${text}\0`;
+      yield item;
+    }
+    part.end = end;
+  }
+}
+
+function textsOf({ start, end }: KeyInterval): readonly [start: string, end: string] {
+  return [keyText(start), end === undefined ? NO_END : keyText(end)];
+}
