@@ -68,7 +68,7 @@ function recordAnswer({ key, revision, consistency }: GetRequest, source: PastAn
       if (refused !== undefined) return failed(refused);
       const found = search.run(budget);
       if (found === undefined) return undefined;
-      if (found.kind === "forgotten") return failed(compacted(revision, found.since));
+      if (found.kind === "forgotten") return failed(lacksRecord(revision, found.since));
       return { kind: "record", record: found.record };
     },
   };
@@ -85,7 +85,7 @@ function rangeAnswer(request: RangeRequest, source: PastAnswerSource): PastAnswe
       if (refused !== undefined) return failed(refused);
       const found = search.run(budget);
       if (found === undefined) return undefined;
-      if (found.kind === "forgotten") return failed(compacted(revision, found.since));
+      if (found.kind === "forgotten") return failed(lacksRecord(revision, found.since));
       return { kind: "range", items: found.items, more: found.more };
     },
   };
@@ -166,6 +166,14 @@ function outsideReason(revision: number, events: EventReader, consistency: Consi
   if (revision > events.revision) return aheadReason(revision, events, consistency);
   // The changes of the compacted revision are gone, but the later ones lead back to the state after it.
   return revision < events.compacted ? compacted(revision, events.compacted + 1) : undefined;
+}
+
+/** The history has the revision, so the usual message of `compacted` would mislead. */
+function lacksRecord(revision: number, since: number): Failure {
+  const message =
+    `this node lacks a record that was valid at revision ${revision} and was replaced at ${since}, because of ` +
+    "an upgrade from 0.2.0 or a full disk; read a later revision, or ask another node";
+  return { ...compacted(revision, since), message };
 }
 
 /** A replica that lags may still reach the revision. After a linearizable read no replica has it. */

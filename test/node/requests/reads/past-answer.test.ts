@@ -109,6 +109,10 @@ t.test("a range can be read at any retained revision", async (t) => {
   t.equal(at("a", "later", 7), "a=7 b=4 gone=7 late delete=1");
   source.events.lacksOldRecords = true;
   t.equal(at("a", "later", 7), "compacted 8", "of one key it is forgotten what it was");
+  t.match(
+    answer({ ...page, start: text("a"), end: undefined, limit: 100, bytesMax: 1000, revision: 7 }, source),
+    { failure: { message: /^this node lacks a record that was valid at revision 7 and was replaced at 8,/ } },
+  );
   t.equal(at("later", undefined, 6), "later=6 old=1");
 });
 
