@@ -33,6 +33,9 @@ interface Content {
   readonly leases: number;
 }
 
+/** The number of keys of each lease. Lease 0 stands for the keys without one. */
+type KeysOfLease = ReadonlyMap<bigint, number>;
+
 export interface Imported extends Content {
   /** Absent after a dry run. */
   readonly copy?: {
@@ -49,7 +52,7 @@ export interface Imported extends Content {
 export async function importAll(importing: Importing, isDryRun: boolean): Promise<Imported> {
   const { source, client } = importing;
   const target = await ImportTarget.open(client, (lease) => source.timeLeftMs(lease));
-  const content = await survey(importing);
+  const { content, keysOfLease } = await survey(importing);
   if (isDryRun) return content;
   try {
     await target.begin(content.etcdRevision);
@@ -57,7 +60,9 @@ export async function importAll(importing: Importing, isDryRun: boolean): Promis
     await target.flush();
     const expired = await verify(importing, content, target);
     const latest = (await source.state()).revision;
-    const hasEtcdChanged = await hasChanged(source, content, latest);
+    const ended = await endedLeases(source, { ...content, keysOfLease }, latest);
+    const hasEtcdChanged = ended === "changed";
+    if (!hasEtcdChanged) for (const lease of ended) await target.revoke(lease);
     const floor = await target.hideEarlierRevisions(latest);
     const revision = hasEtcdChanged ? floor : await target.finish();
     return { ...content, copy: { revision, expired, hasEtcdChanged } };
@@ -81,7 +86,7 @@ async function* read(
 }
 
 /** Counts etcd's content, and throws if any of it is beyond kvd's limits. */
-async function survey(importing: Importing): Promise<Content> {
+async function survey(importing: Importing): Promise<{ content: Content; keysOfLease: KeysOfLease }> {
   const { revision: etcdRevision, count: keys } = await importing.source.state();
   const keysOfLease = new Map<bigint, number>();
   const shown: string[] = [];
@@ -101,7 +106,8 @@ async function survey(importing: Importing): Promise<Content> {
   }
   if (misfits > shown.length) shown.push(`and ${misfits - shown.length} more keys`);
   if (misfits > 0) throw tooLarge(shown);
-  return { etcdRevision, keys, leasedKeys, bytes, leases: keysOfLease.size };
+  const content = { etcdRevision, keys, leasedKeys, bytes, leases: keysOfLease.size };
+  return { content, keysOfLease: keysOfLease.set(0n, keys - leasedKeys) };
 }
 
 function misfitReason({ key, value, lease }: KeyValue, keysOfLease: number | undefined): string | undefined {
@@ -153,15 +159,25 @@ function differs(key: Uint8Array): ProgramError {
   return new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "differs" });
 }
 
-/** The loss of a key with a lease does not count: leases expire without any client, and do so in kvd too. */
-async function hasChanged(source: EtcdSource, content: Content, latest: number): Promise<boolean> {
-  if (latest === content.etcdRevision) return false;
-  let permanentKeys = 0;
+/**
+ * The leases that have ended in etcd since the copied revision, or "changed" if anything else has happened to a key.
+ * The end of a lease is no change, because leases expire without any client.
+ */
+async function endedLeases(
+  source: EtcdSource,
+  { etcdRevision, keysOfLease }: { readonly etcdRevision: number; readonly keysOfLease: KeysOfLease },
+  latest: number,
+): Promise<readonly bigint[] | "changed"> {
+  if (latest === etcdRevision) return [];
+  const missing = new Map(keysOfLease);
   for await (const { modRevision, lease } of source.keys({ revision: latest, keysOnly: true })) {
-    if (modRevision > content.etcdRevision) return true;
-    if (lease === 0n) permanentKeys++;
+    if (modRevision > etcdRevision) return "changed";
+    missing.set(lease, (missing.get(lease) ?? 0) - 1);
   }
-  return permanentKeys !== content.keys - content.leasedKeys;
+  const leases = [...missing.keys()].filter((lease) => missing.get(lease) !== 0);
+  for (const lease of leases)
+    if (lease === 0n || (await source.timeLeftMs(lease)) !== undefined) return "changed";
+  return leases;
 }
 
 /** The usual advice after an unknown outcome, to repeat a request by its id, does not apply here. */

@@ -94,6 +94,12 @@ export class ImportTarget {
     return true;
   }
 
+  /** Ends the copy of one of etcd's leases, with its keys. */
+  async revoke(etcdLease: bigint): Promise<void> {
+    const id = this.#leases.get(etcdLease);
+    if (id !== undefined) await this.#client.revokeLease(id).catch(unlessExpired);
+  }
+
   /** Makes every revision up to etcd's, and the one after it, count as compacted. Returns the store's revision. */
   async hideEarlierRevisions(etcdRevision: number): Promise<number> {
     const { revision } = await this.#client.advanceRevision(etcdRevision + 2);

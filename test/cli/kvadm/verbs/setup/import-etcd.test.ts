@@ -176,6 +176,16 @@ t.test("with a real etcd", { skip: NO_ETCD, timeout: 600_000 }, async (t) => {
     }
   });
 
+  t.test("a copied key with a lease does not outlive its delete in etcd, or its lease", async (t) => {
+    const lease = await grant(1000);
+    await Promise.all([put("leased/1", "", lease), put("leased/2", "", lease)]);
+    const deleteOne = () => etcd.call("KV.DeleteRange", { key: Buffer.from("leased/1") });
+    t.match(await disturbed(VERIFYING, deleteOne), { copy: { hasEtcdChanged: true } });
+    const revoke = () => etcd.call("Lease.LeaseRevoke", { ID: lease });
+    t.match(await disturbed(VERIFYING, revoke), { copy: { hasEtcdChanged: false } });
+    t.strictSame(await keysInKvd(), ["a"]);
+  });
+
   t.test("a dry run and keys beyond the limits change nothing", async (t) => {
     const { revision } = await client.floor();
     t.match(await copy(plain, "--dry-run"), { status: 0, stdout: /^would copy 1 keys/ });
