@@ -4,9 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text as textOf } from "node:stream/consumers";
 import t from "tap";
+import { failure, KvdError } from "../../src/base/errors.ts";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { runProgram } from "../../src/cli/shared/program/program.ts";
 import { parseNodeFile } from "../../src/cli/shared/settings/node-file.ts";
+import { Client } from "../../src/client/client.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { freePorts } from "../../src/dev/ports.ts";
 import { certificatesIn, expiryMsOf, isSignedBy } from "../../src/io/certificates.ts";
@@ -98,6 +100,21 @@ t.test("a refused command leaves no principal and no file, and overwrites none",
   }
   t.notOk(existsSync(join(dir, "late.key")));
   t.same([file("secrets/admin.pem"), file("secrets/ca.key")], before);
+});
+
+t.test("after an unknown outcome, the message names each file that may be valid", async (t) => {
+  const unknown = new KvdError(failure("timeout", "unknown", "no answer"));
+  for (const method of ["createPrincipal", "rotatePrincipal"] as const)
+    t.capture(Client.prototype, method, () => Promise.reject(unknown));
+  t.match(await kvadm("key create --id doubt --cert @/doubt.pem"), {
+    status: 4,
+    stderr: /doubt\.pem' holds the valid certificate if it was created, and otherwise must be removed/,
+  });
+  t.match(await kvadm("key rotate doubt --out @/doubt.key --cert @/doubt.pem"), {
+    status: 4,
+    stderr: /doubt\.key\.new' holds the valid token.*doubt\.pem\.new' holds the valid certificate/,
+  });
+  t.ok(["doubt.pem", "doubt.pem.new"].every((name) => existsSync(join(dir, name))));
 });
 
 t.test("a renewal keeps the hosts, and the doctor and the metrics know its date", async (t) => {

@@ -251,7 +251,7 @@ async function issue(
       await certFile?.discard();
       throw error;
     }
-    throw doubtful(error, { id, verb, file });
+    throw doubtful(error, { id, verb, file, certFile });
   }
   await file?.keep();
   await certFile?.keep();
@@ -262,16 +262,21 @@ interface Doubt {
   readonly id: string;
   readonly verb: string;
   readonly file: TokenFile | undefined;
+  readonly certFile: TokenFile | undefined;
 }
 
 /** Explains an unknown outcome. The request cannot be repeated, because its secret is lost unless a file holds it. */
-function doubtful(error: KvdError, { id, verb, file }: Doubt): ProgramError {
+function doubtful(error: KvdError, { id, verb, file, certFile }: Doubt): ProgramError {
   const { code, message, outcome } = error.failure;
   const advice =
     file === undefined
       ? `see kvadm key ls, and rotate or revoke '${id}'`
       : `'${file.path}' holds the valid token if it was ${verb}; see kvadm key ls`;
-  return new ProgramError(`outcome unknown: ${message}; ${advice}`, {
+  const kept =
+    certFile === undefined
+      ? ""
+      : `; '${certFile.path}' holds the valid certificate if it was ${verb}, and otherwise must be removed`;
+  return new ProgramError(`outcome unknown: ${message}; ${advice}${kept}`, {
     exitCode: EXIT_CODES.unknown,
     code,
     details: { outcome, id },
