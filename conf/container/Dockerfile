@@ -11,9 +11,6 @@ COPY . .
 RUN npm run build && npm prune --omit=dev --ignore-scripts
 
 FROM ${NODE_IMAGE}
-# openssl makes the certificate of the compose file's HTTP interface.
-RUN command -v openssl > /dev/null \
-  || (apt-get update && apt-get install -y --no-install-recommends openssl && rm -rf /var/lib/apt/lists/*)
 # The number is for those who say that no container may run as root.
 RUN useradd --system --uid 7400 --user-group --home-dir /var/lib/kvd --shell /usr/sbin/nologin kvd \
   && install -d -m 0700 -o kvd -g kvd /var/lib/kvd /run/secrets/kvd

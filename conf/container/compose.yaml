@@ -33,8 +33,6 @@ x-node: &node
 x-settings: &settings
   KVD_SERVER_HTTP_LISTEN: 0.0.0.0:7480
   KVD_SERVER_HTTP_AUTH: token
-  KVD_SERVER_HTTP_TLS_CERT: /run/secrets/kvd/http.crt
-  KVD_SERVER_HTTP_TLS_KEY: /run/secrets/kvd/http.key
   # For kvcli and kvadm in the container.
   KVD_ENDPOINTS: n1,n2,n3
   KVD_KEY_FILE: /run/secrets/kvd/cluster/admin.key
@@ -49,10 +47,7 @@ services:
       - -euc
       - |
         cd /run/secrets/kvd
-        test ! -e cluster || exit 0
-        openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 3650 -subj /CN=kvd \
-          -addext subjectAltName=DNS:localhost,IP:127.0.0.1,DNS:n1,DNS:n2,DNS:n3 -keyout http.key -out http.crt
-        kvadm cluster new n1=n1 n2=n2 n3=n3 --out cluster
+        test -e cluster || kvadm cluster new n1=n1 n2=n2 n3=n3 --out cluster
 
   n1:
     <<: *node

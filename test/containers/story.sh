@@ -47,9 +47,9 @@ all_are_healthy
 ! node n1 touch /usr/lib/kvd/x 2> /dev/null || fail "its root can be written"
 
 step "requests by HTTP"
-node n1 cat /run/secrets/kvd/http.crt > "$WORK/http.crt"
+node n1 cat /run/secrets/kvd/cluster/ca.crt > "$WORK/ca.crt"
 node n1 cat /run/secrets/kvd/cluster/admin.key > "$WORK/admin.key"
-sh "$HERE/requests.sh" "$WORK/http.crt" "$WORK/admin.key" || fail "requests"
+sh "$HERE/requests.sh" "$WORK/ca.crt" "$WORK/admin.key" || fail "requests"
 
 step "a node is killed, and comes back"
 leader=$(node n1 kvadm leader -o value)

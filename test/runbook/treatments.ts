@@ -222,7 +222,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
     kind: "untried",
     why: "an engine is needed: npm run containers has one",
   },
-  "curl --cacert http.crt ...": {
+  "curl --cacert ca.crt ...": {
     kind: "untried",
     why: "the containers' interface: test/containers/requests.sh",
   },
