@@ -4,21 +4,21 @@ import { isInstalled, outputOf } from "../../../bench/systems/processes.ts";
 import { CannotRunError, inScratchDirectory, runCheck, TEXT, UsageError, whole } from "../../long-check.ts";
 import { REPOSITORY } from "../../tidy/source-files.ts";
 import { Runner } from "./runner.ts";
-import { LEFT_OUT, SUITES } from "./suites.ts";
+import { DIFFERENCES, LEFT_OUT, type Reasons, SUITES } from "./suites.ts";
 
 const USAGE = `npm run check -- etcd-go-tests [--only PATTERN] [--lanes 2]
 
 Builds etcd's own integration tests from Debian's sources, and runs those that apply against kvd's door. It
-lists the tests that it leaves out, with the reason. The first build takes some minutes, and so do the tests.
-Many of them allow only a second for an answer, so the machine should be quiet. It needs the packages
-golang-go and golang-etcd-server-dev.`;
+says why it leaves a test out, or why one fails by design. It takes some minutes. Many tests allow only a
+second for an answer, so the machine should be quiet. It needs the packages golang-go and
+golang-etcd-server-dev.`;
 
 const GOPATH = "/usr/share/gocode";
 const ETCD = "go.etcd.io/etcd";
 const SOURCES = join(GOPATH, "src", ETCD);
 /** The functions of etcd's test cluster that door.go replaces. */
 const REPLACED =
-  /^func (NewClusterV3|\(c \*cluster\) (?:Terminate|waitLeader)|\(m \*member\) (?:Stop|Restart))\(/gm;
+  /^func (NewClusterV3|\(c \*cluster\) (?:Terminate|waitLeader)|\(m \*member\) (?:Stop|Restart|WaitOK))\(/gm;
 
 interface GoTest {
   readonly suite: string;
@@ -33,6 +33,7 @@ await runCheck({ usage: USAGE, options: { only: TEXT, lanes: whole(2) } }, ({ on
   return inScratchDirectory({ name: "etcd-go-tests" }, async (directory) => {
     await build(directory);
     const faults: string[] = [];
+    let passed = 0;
     const waiting = tests.values();
     const runners = Array.from({ length: lanes }, () => new Runner(directory));
     const closeAll = () => Promise.all(runners.map((runner) => runner.close()));
@@ -41,12 +42,18 @@ await runCheck({ usage: USAGE, options: { only: TEXT, lanes: whole(2) } }, ({ on
     const drain = async (runner: Runner): Promise<void> => {
       for (const { suite, name } of waiting) {
         const failure = await runner.run(join(directory, suite), name);
-        console.log(failure === undefined ? `ok ${suite} ${name}` : `NOT OK ${suite} ${name}\n${failure}`);
-        if (failure !== undefined) faults.push(`${suite} ${name}`);
+        const difference = reasonFor(name, DIFFERENCES);
+        if (failure === undefined) {
+          console.log(`ok ${suite} ${name}`);
+          passed++;
+        } else if (difference === undefined) {
+          console.log(`NOT OK ${suite} ${name}\n${failure}`);
+          faults.push(`${suite} ${name}`);
+        } else console.log(`fails by design ${suite} ${name}: it ${difference}`);
       }
     };
     await Promise.all(runners.map(drain)).finally(closeAll);
-    console.log(`${tests.length - faults.length} of ${tests.length} tests passed`);
+    console.log(`${passed} of ${tests.length} tests passed`);
     return faults;
   });
 });
@@ -64,10 +71,14 @@ function allTests(): GoTest[] {
 
 function applicable(tests: readonly GoTest[]): GoTest[] {
   return tests.filter(({ suite, name }) => {
-    const [reason] = LEFT_OUT.find(([, names]) => names.test(name)) ?? [];
+    const reason = reasonFor(name, LEFT_OUT);
     if (reason !== undefined) console.log(`left out ${suite} ${name}: it ${reason}`);
     return reason === undefined;
   });
+}
+
+function reasonFor(name: string, reasons: Reasons): string | undefined {
+  return reasons.find(([, names]) => names.test(name))?.[0];
 }
 
 /** Go lays changed copies of two files over the installed sources, and adds door.go. */

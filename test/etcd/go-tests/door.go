@@ -40,7 +40,19 @@ func (c *cluster) Terminate(t testing.TB) {
 	}
 }
 
-func (c *cluster) waitLeader(testing.TB, []*member) int { return 0 }
+// The first member that is not stopped counts as the leader.
+func (c *cluster) waitLeader(_ testing.TB, members []*member) int {
+	for index, m := range members {
+		select {
+		case <-m.grpcBridge.stopc:
+		default:
+			return index
+		}
+	}
+	return -1
+}
+
+func (m *member) WaitOK(testing.TB) {}
 
 func (m *member) Stop(testing.TB) { m.grpcBridge.Close() }
 

@@ -18,8 +18,10 @@ export const SUITES: readonly Suite[] = [
   },
 ];
 
-/** The tests of those files that do not apply, with the reason. */
-export const LEFT_OUT: readonly (readonly [reason: string, names: RegExp])[] = [
+export type Reasons = readonly (readonly [reason: string, names: RegExp])[];
+
+/** The tests of those files that cannot run against a door. */
+export const LEFT_OUT: Reasons = [
   ["asks for a hash of etcd's storage", /^TestV3Hash/],
   ["takes the quorum away, and all members here are one node", /RequireLeader$|^TestV3LeaseFailover$/],
   ["changes the members", /Learner$/],
@@ -28,16 +30,28 @@ export const LEFT_OUT: readonly (readonly [reason: string, names: RegExp])[] = [
     "starts etcd with other limits or intervals",
     /LargeRequests$|ProgressNotify|^Test(KVPutError|V3StorageQuotaAPI|V3LeaseCheckpoint)$/,
   ],
-  ["looks into etcd's process", /^Test(V3WatchCancellation|WatchCancelOnServer|TxnReadRetry)$/],
-  ["expects a new leader to renew every lease", /^TestV3LeasePrmote$/],
-  ["chooses lease ids that kvd refuses", /^TestV3LeaseNegativeID$/],
+  ["looks into etcd's process", /^Test(V3WatchCancellation|WatchCancelOnServer)$/],
+  ["is skipped by etcd itself", /^TestTxnReadRetry$/],
+  ["needs a change of leader, which in etcd renews every lease", /^TestV3LeasePrmote$/],
 ];
 
-/** These tests name revisions, so they need a new store. For the others an emptied one is enough, which is faster. */
+/** These run, but fail where the manual says that kvd differs. */
+export const DIFFERENCES: Reasons = [
+  ["chooses lease ids that kvd refuses", /^TestV3LeaseNegativeID$/],
+  [
+    "expects ten revisions of 1 MiB in one response; the door sends each by itself, so a slow watcher holds little",
+    /^TestWatchFragment/,
+  ],
+];
+
+/**
+ * These tests need a new store, because they name revisions. A watch that reconnects would also get the deletes that
+ * emptied a store. For the other tests an emptied store is enough, which is faster.
+ */
 export const NAMES_REVISIONS = new RegExp(
   [
     "Compact|^TestKV(Range|Delete|GetRetry)$",
     "^TestV3(Txn(RangeCompare|InvalidRange)|RangeRequest|LeaseExpire|Watch)",
-    "^TestWatch(Fragment|Resume|Request|Overlap)|^Test(NamespaceWatch|MutexWaits)",
+    "^Test(Watch|NamespaceWatch|MutexWaits|MirrorSync$|LeasingTxnOwnerIf$)",
   ].join("|"),
 );
