@@ -47,7 +47,7 @@ t.test("the door of a plain node", async (t) => {
     await t.rejects(etcd.authenticate("a", "b"), { message: "etcdserver: authentication is not enabled" });
   });
 
-  await t.test("it comes back after a crash, which status and the metrics show", async (t) => {
+  await t.test("it comes back after a crash, which status, doctor and the metrics show", async (t) => {
     process.kill(doorPids(cluster)[0]!, "SIGKILL");
     const second = await until("a second door", async () => doorPids(cluster)[1]);
     t.equal(cluster.list()[0]?.pid, node.pid);
@@ -63,6 +63,8 @@ t.test("the door of a plain node", async (t) => {
       return told.status === 0 && told.stdout;
     });
     t.match(stdout, new RegExp(`ETCD .*\nn1 .* ${url} `));
+    const doctor = await runProgram("kvadm", ["doctor", "--endpoints", node.endpoint, "--timeout", "60s"]);
+    t.match(doctor.stdout, /n1: its etcd door has ended once since the node started, and is up again/);
   });
 
   await t.test("a full node has the alarm NOSPACE", async (t) => {

@@ -73,6 +73,26 @@ t.test("the verbs of a sharded, encrypted cluster", async (t) => {
     }
   });
 
+  await t.test("a transaction may compare, read and nest within one tag, but not beyond it", async (t) => {
+    const tag = { prefix: "users/{cart}/" };
+    const [one, two] = [`${tag.prefix}1`, `${tag.prefix}2`];
+    await admin.put(one, "kept");
+    const inner = { if: [{ key: one, leaseId: 0 }], do: [{ put: two, value: "new" }] };
+    const done = await admin.txn({
+      if: [{ range: tag, version: 1 }],
+      do: [{ put: one, keepValue: true }, { txn: inner }, { range: tag, count: true }],
+    });
+    t.match(done, { succeeded: true, answers: [{ version: 2 }, { succeeded: true }, { count: 2 }] });
+    for (const request of [
+      { if: [{ range: { prefix: "users/" }, exists: true }] },
+      { do: [{ range: { prefix: "" } }] },
+      { do: [{ get: one }, { txn: { else: [{ get: "plain" }] } }] },
+      { do: [{ get: one }, { txn: { if: [{ range: { prefix: "users/{other}/" }, exists: true }] } }] },
+    ])
+      t.match(await admin.txn(request).catch((error) => error), { failure: { code: "cross_shard" } });
+    t.match(await admin.txn({ do: [{ deletePrefix: tag.prefix }] }), { answers: [{ count: 2 }] });
+  });
+
   await t.test("mistakes are explained", async (t) => {
     for (const [line, stderr] of [
       ["shard create users/ --groups 3", /sharded already/],

@@ -47,12 +47,12 @@ install_package() {
     dpkg --ignore-depends=nodejs -i "$1" && echo 'KVD_NODE=/opt/node/bin/node' > /etc/default/kvd
   fi
 }
-# documented HEADING N: the commands of the Nth block under that heading of OPERATIONS.md, as they stand there.
+# documented HEADING N [PAGE]: the Nth block under that heading of OPERATIONS.md or of PAGE, as it stands there.
 documented() {
   awk -v heading="$1" -v wanted="$2" '
     /^##/ { title = $0; sub(/^#+ /, "", title); inside = title == heading; blocks = 0 }
     /^ *```/ { open = !open; if (open) blocks++; next }
-    inside && open && blocks == wanted' /kvd-test/OPERATIONS.md
+    inside && open && blocks == wanted' "/kvd-test/${3:-OPERATIONS.md}"
 }
 exposure() {
   local score
@@ -219,6 +219,38 @@ check "no link to a unit is left" equal "$(find /etc/systemd -name 'kvd*.service
 check "it installs again" install_package ./kvd.deb
 check "and a purge that is asked for it takes the data" env KVD_PURGE_DATA=yes dpkg -P kvd
 check "which is gone" not test -e /var/lib/kvd
+
+step "an encrypted node with an etcd door"
+door() { pgrep --parent "$(property kvd MainPID)" --full kvd-etcd-door; }
+door_put() { $NODE door-put.mjs https://127.0.0.1:2379 "$1" prod/ca.crt app.pem; }
+doctor_says() { kvadm doctor | grep -- "$1"; }
+export KVD_ENDPOINTS=127.0.0.1:7400 KVD_KEY_FILE=/kvd-test/prod/admin.key
+check "the package installs" install_package ./kvd.deb
+check "it makes certificates" kvadm cluster new n1=127.0.0.1 --out prod
+install -m 0600 prod/n1.node /etc/kvd/
+documented "Open the door" 1 ETCD.md >> /etc/kvd/kvd.yaml
+check "the node starts with the settings of the manual" systemctl start kvd
+check "a principal gets a certificate" bash -e <(documented "Open the door" 2 ETCD.md)
+check "a key is written through the door" until_true 30 door_put first
+check "and read by kvcli" equal "$(kvcli get -o raw first)" first
+check "the door is the user kvd" equal "$(stat -c %U "/proc/$(door)")" kvd
+check "it goes first when memory runs out" equal "$(cat "/proc/$(door)/oom_score_adj")" 500
+node_pid=$(property kvd MainPID)
+check "the door is killed" kill -KILL "$(door)"
+check "it comes back" until_true 60 door_put second
+check "under the same node" equal "$(property kvd MainPID)" "$node_pid"
+check "doctor reports it" doctor_says "its etcd door has ended once"
+check "the journal has the reason" journal_has kvd "etcd_ended.*SIGKILL"
+check "the sandbox allows a renewal" kvadm cert renew --valid 5d
+check "the door loads the new certificate" until_true 60 journal_has kvd etcd_certificate_renewed
+check "doctor warns of its end" doctor_says "its certificate expires in 5 days"
+check "the package upgrades" install_package ./kvd-upgrade.deb
+check "the door is open again" until_true 60 door_put third
+check "it stops" systemctl stop kvd
+check "a stop is no failure" has_property kvd Result success
+check "no door is left" not pgrep -u kvd
+check "the package is purged" env KVD_PURGE_DATA=yes dpkg -P kvd
+unset KVD_KEY_FILE
 
 step "a clone"
 [ -x /usr/bin/node ] || ln -s /opt/node/bin/node /usr/local/bin/node

@@ -54,9 +54,9 @@ trap 'exit 130' INT TERM
 
 cp -a --reflink=auto "$BASE/." "$ROOT"
 mkdir "$ROOT/kvd-test"
-cp "$HERE/inside.sh" "$HERE/steady-client.mjs" "$ROOT/kvd-test/"
+cp "$HERE/inside.sh" "$HERE/steady-client.mjs" "$HERE/door-put.mjs" "$ROOT/kvd-test/"
 cp "$REPOSITORY/$package" "$ROOT/kvd-test/kvd.deb"
-cp "$REPOSITORY/docs/OPERATIONS.md" "$ROOT/kvd-test/"
+cp "$REPOSITORY/docs/OPERATIONS.md" "$REPOSITORY/docs/ETCD.md" "$ROOT/kvd-test/"
 make_upgrade "$ROOT/kvd-test/kvd.deb" "$ROOT/kvd-test/kvd-upgrade.deb"
 make_clone "$ROOT/kvd-test/kvd.deb" "$ROOT/opt/kvd"
 if [ "$SUITE" = bookworm ]; then

@@ -33,6 +33,7 @@ async function saved(): Promise<number> {
   try {
     for (let at = 0; at < KEYS; at++) await client.put(`key-${at}`, `value-${at}`, longTimeout);
     await client.put("short", "lived", { ...longTimeout, ttlMs: 3_600_000 });
+    await client.raiseFloor(5, longTimeout);
     const { revision } = await client.delete("key-0", longTimeout);
     // Applied slots reach the state on disk after a delay.
     const { applied } = await statusOf(cluster);
@@ -182,6 +183,14 @@ t.test("members that are restored of one snapshot are a new cluster with its key
   const longTimeout = { timeoutMs: 60_000 };
   const first = await client.put("key-1", "changed", longTimeout);
   t.ok(first.revision > revision + 1_000_000, "its revision means nothing else in the old cluster");
+  const restored = revision + 1_000_000;
+  t.match(await client.floor(longTimeout), { floor: 5, compacted: restored });
+  const { record } = await client.get("key-1", { ...longTimeout, revision: restored });
+  t.equal(
+    new TextDecoder().decode(record?.value),
+    "value-1",
+    "the restored state is the beginning of the past",
+  );
   for (const { endpoint } of cluster.list()) {
     const [host = "", port = ""] = endpoint.split(":");
     const own = await openClient({ endpoints: [{ host, port: Number(port) }] });
