@@ -47,6 +47,8 @@ export class Watches {
   readonly #byLink = new Map<LinkId, Map<number, Watch>>();
   /** The revision up to which live watches have been told. */
   #told: number;
+  /** The compacted revision at the last `run`. */
+  #compacted = 0;
   /** No watch times out before this. */
   #nextDeadlineMs = Number.POSITIVE_INFINITY;
 
@@ -96,6 +98,7 @@ export class Watches {
   /** At the end of a turn: tells live watches what is new, and has others catch up. True when some are still behind. */
   run(nowMs: number): boolean {
     this.#tellLive();
+    this.#answerOvertaken();
     if (this.#behind.size > 0) this.#catchUp(nowMs);
     return this.#behind.size > 0;
   }
@@ -187,6 +190,17 @@ export class Watches {
     for (const watch of this.#live) {
       if (watch.page.revision <= this.#context.state.events.compacted) this.#answerLive(watch, 0);
     }
+  }
+
+  /**
+   * Tells quiet watches their position when a compaction passes the one that their clients know. A client that asked
+   * again from there would be refused, although it has missed nothing.
+   */
+  #answerOvertaken(): void {
+    const forgotten = this.#context.state.events.compacted;
+    if (forgotten === this.#compacted) return;
+    this.#compacted = forgotten;
+    for (const watch of this.#live) if (watch.request.from <= forgotten) this.#answerLive(watch, this.#told);
   }
 
   #catchUp(nowMs: number): void {

@@ -221,6 +221,21 @@ t.test("a compacted revision is refused with the oldest one, whenever it was com
   t.equal(bench.told(later.id), undefined);
 });
 
+t.test("a quiet watch is told its position as soon as a compaction passes its start", async (t) => {
+  const bench = new Bench();
+  const { id } = bench.watch({ from: 1, ...one("quiet") });
+  bench.hub.run(0);
+  for (let index = 0; index < 3; index++) bench.log.change("a");
+  bench.hub.run(0);
+  const later = bench.watch({ from: 3, ...one("quiet") });
+  bench.hub.run(0);
+  t.equal(bench.told(id), undefined);
+  bench.log.compacted = 2;
+  bench.hub.run(0);
+  t.equal(bench.told(id), ">4");
+  t.equal(bench.told(later.id), undefined);
+});
+
 t.test("old events are read a few at a time, and every watch gets a turn", async (t) => {
   const bench = new Bench((log) => {
     for (let index = 0; index < 8000; index++) log.change("x");
