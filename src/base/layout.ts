@@ -34,6 +34,12 @@ export function putSafeInteger(view: DataView, offset: number, value: number): v
   view.setUint32(offset + 4, value);
 }
 
+/** Writes an integer below 2^48 as 6 bytes, big-endian. */
+export function putU48(view: DataView, offset: number, value: number): void {
+  view.setUint16(offset, highHalf(value));
+  view.setUint32(offset + 2, value);
+}
+
 /** The upper 32 bits of a number that is to be stored. */
 export function highHalf(value: number): number {
   // Here and below the message does not name the value: building the text would cost more than the write
@@ -95,6 +101,12 @@ export class FieldWriter {
     assert(Number.isInteger(value) && value >= 0 && value < TWO_TO_32, "a stored count has 32 bits");
     const offset = this.#reserve(4);
     this.#view.setUint32(offset, value);
+    return this;
+  }
+
+  u48(value: number): this {
+    const offset = this.#reserve(6);
+    putU48(this.#view, offset, value);
     return this;
   }
 
@@ -171,6 +183,11 @@ export class FieldReader {
 
   u32(): number {
     return this.#view.getUint32(this.#take(4));
+  }
+
+  u48(): number {
+    const offset = this.#take(6);
+    return joinHalves(this.#view.getUint16(offset), this.#view.getUint32(offset + 2), offset);
   }
 
   safeInteger(): number {

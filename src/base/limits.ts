@@ -46,6 +46,8 @@ export const EXPIRIES_MAX = 1_000_000;
 export const LEASES_PAGE_MAX = 1000;
 /** A node holds all principals in memory, and one answer lists them all. */
 export const PRINCIPALS_MAX = 1000;
+/** Names of authors that a group remembers. Half of it must exceed PRINCIPALS_MAX, or new numbers would push each other out. */
+export const AUTHORS_MAX = 4096;
 /** Length of the verifier that is stored instead of a principal's secret. */
 export const VERIFIER_BYTES = 32;
 /** The longest time for which the old secret may stay valid after a rotation. */

@@ -20,6 +20,7 @@ import {
   putOperation,
 } from "./arguments/operations.ts";
 import { LOCK_NAMES, READ_NAMES, REQUEST_NAMES } from "./arguments/option-names.ts";
+import { atOf } from "./arguments/past.ts";
 import { modifyReply, timedModify } from "./arguments/timed-modify.ts";
 import type { TxnRequest } from "./arguments/txn.ts";
 import { txnOperation } from "./arguments/txn.ts";
@@ -64,6 +65,7 @@ import type {
   RangeOptions,
   ReadOptions,
   RequestOptions,
+  RevisionAtOptions,
   RotatePrincipalOptions,
   WatchOptions,
   WriteOptions,
@@ -97,12 +99,14 @@ import type {
   PutReply,
   RangePage,
   ReplyOf,
+  RevisionAtReply,
   RevokeReply,
   TxnReply,
 } from "./replies.ts";
 import { Shards } from "./shards.ts";
 import { changesPage } from "./watches/changes.ts";
 import { walkHistory } from "./watches/history.ts";
+import { revisionAt } from "./watches/revision-at.ts";
 import type { Watch } from "./watches/watch.ts";
 import { Watches } from "./watches/watches.ts";
 
@@ -363,11 +367,12 @@ export class Client {
     return { principals, ...answeredAs(reply, options) };
   }
 
-  /** Reads a key, optionally as of `revision`. `record` is undefined if the key does not exist. */
+  /** Reads a key, optionally as of `revision` or `at`. `record` is undefined if the key does not exist. */
   async get(key: Bytes, options: GetOptions = {}): Promise<GetReply> {
     const consistency = consistencyOf(options);
     const keyBytes = bytesOf(key);
-    const past = revisionOf(options);
+    const past = { ...revisionOf(options), ...atOf(options, "revision") };
+    const isCurrent = past.revision === undefined && past.atMs === undefined;
     const request = (id: number, timeoutMs: number): Request => {
       const current = {
         kind: "get",
@@ -376,11 +381,10 @@ export class Client {
         key: keyBytes,
         consistency: consistency(this.#dispatcher.token),
       } as const;
-      return past.revision === undefined ? current : { ...current, ...past };
+      return isCurrent ? current : { ...current, ...past };
     };
     const target = atKey(readTarget(options), keyBytes);
-    const isCurrentLinearizable =
-      past.revision === undefined && consistency(this.#dispatcher.token) === LINEARIZABLE;
+    const isCurrentLinearizable = isCurrent && consistency(this.#dispatcher.token) === LINEARIZABLE;
     const reply = await (isCurrentLinearizable
       ? this.#caller.get(target, keyBytes, options)
       : this.#ask(target, request, options));
@@ -389,7 +393,7 @@ export class Client {
     return { record, timeLeftMs, revision, servedBy, level, stalenessMs };
   }
 
-  /** Reads one page of a range. Pages are consistent with each other only if `revision` is given. */
+  /** Reads one page of a range. Pages are consistent with each other only if `revision` or `at` is given. */
   range(options: RangeOptions = {}): Promise<RangePage> {
     return this.#ranges.page(options);
   }
@@ -436,10 +440,22 @@ export class Client {
     return changesPage(this.#caller, options);
   }
 
+  /**
+   * The last revision at or before a time. The answer never changes. Rejects with `compacted` if the history does not
+   * reach back so far, and with `cross_shard` for a range over several tags of a sharded prefix.
+   */
+  revisionAt(time: Date, options: RevisionAtOptions = {}): Promise<RevisionAtReply> {
+    return revisionAt(this.#caller, this.#dispatcher.directory, time, options);
+  }
+
   /** A key's changes in the retained window, newest first. */
   history(key: Bytes, options: HistoryOptions = {}): AsyncGenerator<KeyChange, void, undefined> {
     const consistency = consistencyOf(options, READ_NAMES.history);
-    const question = { key: bytesOf(key), consistency: () => consistency(this.#dispatcher.token) };
+    const question = {
+      key: bytesOf(key),
+      consistency: () => consistency(this.#dispatcher.token),
+      revisionAt: (time: Date, how: RequestOptions) => this.revisionAt(time, { ...how, key }),
+    };
     return walkHistory(question, options, async (request) => {
       return expectBody(
         await this.#ask(atKey(readTarget(options), question.key), request, options),

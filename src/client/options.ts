@@ -188,13 +188,27 @@ export interface ReadOptions extends RequestOptions {
   readonly minRevision?: number;
 }
 
-export interface GetOptions extends ReadOptions {
+/** An alternative to a revision. */
+export interface AtOptions {
+  /**
+   * Reads the store as it was at this time; a watch starts after it. Rejects with `compacted` if the history does not
+   * reach back so far, and with `bad_request` for a time in the future.
+   */
+  readonly at?: Date;
+}
+
+/** The keys whose order of revisions is meant; by default those that are not sharded. */
+export interface RevisionAtOptions extends RequestOptions, IntervalOptions {
+  readonly key?: Bytes;
+}
+
+export interface GetOptions extends ReadOptions, AtOptions {
   /** The record as it was after this revision, which must be in the retained window. */
   readonly revision?: number;
 }
 
 /** Watches one key or a range; all keys by default. */
-export interface WatchOptions extends IntervalOptions {
+export interface WatchOptions extends IntervalOptions, AtOptions {
   readonly key?: Bytes;
   /** The first revision to report; by default the next one. */
   readonly from?: number;
@@ -217,8 +231,8 @@ export interface WatchOptions extends IntervalOptions {
   readonly onOutage?: (error: KvdError) => void;
 }
 
-export interface ChangesOptions extends RequestOptions, IntervalOptions {
-  /** The first revision to report. Without it the page is empty, and `next` follows the cluster's current revision. */
+export interface ChangesOptions extends RequestOptions, IntervalOptions, AtOptions {
+  /** The first revision to report. Without it the page is empty, and `next` follows the current revision, or that of `at`. */
   readonly from?: number;
   /** How many changes of the revision `from` the pages before have reported. */
   readonly skip?: number;
@@ -230,7 +244,7 @@ export interface ChangesOptions extends RequestOptions, IntervalOptions {
 
 export type ObserveOptions = Pick<WatchOptions, "signal" | "onOutage">;
 
-export interface HistoryOptions extends ReadOptions {
+export interface HistoryOptions extends ReadOptions, AtOptions {
   /** Returns at most this many changes, newest first. */
   readonly limit?: number;
   /** Returns only changes below this revision. */
@@ -244,12 +258,12 @@ export interface LeasesOptions extends ReadOptions {
   readonly limit?: number;
 }
 
-export interface CountOptions extends ReadOptions, IntervalOptions {
+export interface CountOptions extends ReadOptions, IntervalOptions, AtOptions {
   /** The number of keys after this revision; by default the current one. */
   readonly revision?: number;
 }
 
-export interface RangeOptions extends ReadOptions, IntervalOptions {
+export interface RangeOptions extends ReadOptions, IntervalOptions, AtOptions {
   /** Keys per page, at most 10,000; 1,000 by default. */
   readonly limit?: number;
   /** About how many bytes of keys and values a page holds; 1 MiB by default. */

@@ -1,5 +1,6 @@
 import type { StepAnswer } from "../kv/arguments/operation-parts.ts";
 import type { Result } from "../kv/command.ts";
+import type { Author } from "../kv/history/authors.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
 import type { LeaseItem, PrincipalItem, RangeItem } from "../wire/reply-messages.ts";
 import type { ReadLevel } from "./options.ts";
@@ -75,6 +76,16 @@ export interface GetReply extends Answered, FreshAnswer {
   readonly timeLeftMs: number | undefined;
 }
 
+export interface RevisionAtReply {
+  /** The last revision at or before the time; 0 if nothing had been written. */
+  readonly revision: number;
+  /** When that revision was made, or when the history begins if that is later. */
+  readonly time: Date;
+}
+
+/** A principal, a client of a cluster without principals, or the end of a time to live or of a lease. */
+export type ChangeAuthor = Author;
+
 /** A change of a key at a revision. */
 export type KeyChange = PutChange | DeleteChange;
 
@@ -84,6 +95,10 @@ interface ChangeAt {
   readonly revision: number;
   /** The revision of the key's previous put or delete; 0 if unknown. */
   readonly previousRevision: number;
+  /** By the leader's clock. It never falls as revisions rise. Undefined for a change from before the upgrade to 0.3.0. */
+  readonly time: Date | undefined;
+  /** Undefined for a change from before the upgrade. */
+  readonly author: ChangeAuthor | undefined;
 }
 
 export interface PutChange extends ChangeAt {

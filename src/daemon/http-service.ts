@@ -10,6 +10,7 @@ import { openClient } from "../client/open.ts";
 import { type Authenticate, admitAnonymous } from "../gateway/access/access.ts";
 import { Authenticator, tokenOverPlain } from "../gateway/access/authenticator.ts";
 import { Gateway, urlOf } from "../gateway/gateway.ts";
+import { SystemClock } from "../io/system-clock.ts";
 import { SystemCrypto } from "../io/system-crypto.ts";
 import { SystemRandom } from "../io/system-random.ts";
 import { SystemTimers } from "../io/system-timers.ts";
@@ -74,6 +75,7 @@ export async function openHttpService(config: HttpConfig, options: HttpServiceOp
     {
       client,
       timers,
+      clock: new SystemClock(),
       random: new SystemRandom(),
       crypto: new SystemCrypto(),
       authenticate: authenticator?.authenticate ?? admitWithoutToken,

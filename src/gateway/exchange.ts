@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { toHex } from "../base/bytes.ts";
-import type { Crypto, Timers } from "../base/seams.ts";
+import type { Clock, Crypto, Timers } from "../base/seams.ts";
 import type { Client } from "../client/client.ts";
 import type { FencedOptions, ReadLevel, ReadOptions, RequestOptions } from "../client/options.ts";
 import type { KeyAccess } from "../kv/access/key-access.ts";
@@ -25,6 +25,7 @@ export interface RequestScope {
   readonly reply: FastifyReply;
   readonly crypto: Pick<Crypto, "sha256">;
   readonly timers: Timers;
+  readonly clock: Pick<Clock, "wallMs">;
 }
 
 const NO_BODY = new Uint8Array();
@@ -32,7 +33,7 @@ const NO_BODY = new Uint8Array();
 /** Handles one request, from its head to its answer. Throws errors that `problemOf` explains. */
 export async function exchange(found: Route, request: FastifyRequest, scope: RequestScope): Promise<Answer> {
   const route = isHistoryPath(restOf(request)) ? (found.history ?? found) : found;
-  const input = inputOf(route, request);
+  const input = inputOf(route, request, new Date(scope.clock.wallMs()));
   const plan = route.plan(input);
   // The sender relies on its condition, so a write must not ignore it.
   if (route.access === "write" && plan.conditional !== true)
@@ -65,7 +66,7 @@ function refuseAccess({ rights }: Principal, touch: KeyAccess): void {
   if (refusal !== undefined) throw new HttpError(403, "forbidden", refusal);
 }
 
-function inputOf(route: Route, request: FastifyRequest): Input {
+function inputOf(route: Route, request: FastifyRequest, now: Date): Input {
   const { url = "" } = request.raw;
   const question = url.indexOf("?");
   return {
@@ -75,6 +76,7 @@ function inputOf(route: Route, request: FastifyRequest): Input {
     rest: restOf(request),
     segments: segmentsOf(request),
     body: request.body instanceof Uint8Array ? request.body : NO_BODY,
+    now,
   };
 }
 

@@ -11,7 +11,7 @@ import {
   fastify,
 } from "fastify";
 import { toHex } from "../base/bytes.ts";
-import type { Address, Crypto, Random, Timers } from "../base/seams.ts";
+import type { Address, Clock, Crypto, Random, Timers } from "../base/seams.ts";
 import type { Client } from "../client/client.ts";
 import { formatEndpoint } from "../client/endpoint-text.ts";
 import { ANONYMOUS, type Authenticate, type Principal } from "./access/access.ts";
@@ -66,6 +66,7 @@ export interface GatewayServices {
   /** The gateway does not close it. */
   readonly client: Client;
   readonly timers: Timers;
+  readonly clock: Pick<Clock, "wallMs">;
   readonly random: Random;
   readonly crypto: Pick<Crypto, "sha256">;
   readonly authenticate: Authenticate;
@@ -162,9 +163,9 @@ export class Gateway {
       bodyLimit: Math.max(1, route.bodyBytesMax),
       onRequest: async (request) => this.#admit(route, request),
       handler: async (request, reply) => {
-        const { client, crypto, timers } = this.#services;
+        const { client, crypto, timers, clock } = this.#services;
         const principal = this.#principals.get(request) as Principal;
-        const scope = { client, stopping: this.#stopping.signal, principal, reply, crypto, timers };
+        const scope = { client, stopping: this.#stopping.signal, principal, reply, crypto, timers, clock };
         const answer = await exchange(route, request, scope);
         return send(reply.header("Kvd-Request-Id", request.id), answer, client);
       },

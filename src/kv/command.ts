@@ -48,7 +48,7 @@ export interface Command {
 export interface Batch {
   /** Cluster time that the leader proposes, ms; a smaller one than the last is legal and has no effect. */
   readonly stampMs: number;
-  /** The leader's wall clock, in ms since 1970. It is only shown to people. */
+  /** The leader's wall clock, in ms since 1970. Changes get it as their time, unless an earlier batch had a later one. */
   readonly wallMs: number;
   /** The ballot under which the batch was stamped. A batch recovered after a later leader's does not move time. */
   readonly stampBallot: Ballot;
@@ -64,7 +64,7 @@ export interface FastCommand extends FastPut {
 }
 
 /** A batch that holds only puts without options, and at least one. */
-export interface FastBatch extends Pick<Batch, "stampMs" | "stampBallot" | "bindings" | "binds"> {
+export interface FastBatch extends Pick<Batch, "stampMs" | "wallMs" | "stampBallot" | "bindings" | "binds"> {
   readonly bytes: Uint8Array;
   /** Of `bytes`. */
   readonly view: DataView;

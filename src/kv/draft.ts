@@ -3,7 +3,8 @@ import { compareBytes, equalBytes } from "../base/bytes.ts";
 import { VALUE_BYTES_MAX, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../base/limits.ts";
 import type { Principals } from "./access/principals.ts";
 import type { Expiries } from "./expiries.ts";
-import { type ChangeRecord, touchNote } from "./history/change-record.ts";
+import { ANONYMOUS, type Author, type Authors } from "./history/authors.ts";
+import { arrivalNote, type ChangeRecord, touchNote } from "./history/change-record.ts";
 import { cutEvents } from "./history/event-rows.ts";
 import type { KeyInterval, KeyRecord } from "./key-record.ts";
 import { keyText } from "./key-text.ts";
@@ -51,7 +52,10 @@ export interface DraftStart {
   readonly serial?: number | undefined;
   /** Cluster time of the slot, ms. */
   readonly timeMs: number;
+  /** The wall-clock time of the slot, in ms since 1970; 0 until all members run 0.3.0. */
+  readonly wallMs: number;
   /** Changed along with the keys. */
+  readonly authors: Authors;
   readonly expiries: Expiries;
   readonly principals: Principals;
   readonly ownedShards: OwnedShards;
@@ -80,8 +84,13 @@ export class Draft {
   readonly timeMs: number;
   readonly isUpgraded: boolean;
   readonly serial: number | undefined;
+  /** The time that changes get; 0 while they get neither a time nor an author. It must never fall. */
+  wallMs: number;
+  /** Who makes the changes that follow. */
+  author: Author = ANONYMOUS;
   floor: number;
   leaderLeaseMs: number;
+  readonly #authors: Authors;
   #revision: number;
   #keyCount: number;
   #lastLeaseId: number;
@@ -100,6 +109,8 @@ export class Draft {
     this.#lastLeaseId = start.lastLeaseId;
     this.#compacted = start.compacted;
     this.timeMs = start.timeMs;
+    this.wallMs = start.wallMs;
+    this.#authors = start.authors;
     this.isUpgraded = start.isUpgraded === true;
     this.serial = start.serial;
     this.expiries = start.expiries;
@@ -229,7 +240,7 @@ export class Draft {
     this.#note(key, hash, changed, record);
     const previousRevision = previous?.modRevision ?? this.#recall(key);
     if (previous === undefined) this.#keyCount++;
-    this.#events.push({ key, revision, record, previousRevision });
+    this.#addEvent({ key, revision, record, previousRevision });
     return record;
   }
 
@@ -251,7 +262,7 @@ export class Draft {
     this.expiries.set(text, undefined);
     this.#note(key, hash, changed, undefined);
     this.#setTombstone(text, { table: "tombstones", key, revision });
-    this.#events.push({ key, revision, record: undefined, previousRevision });
+    this.#addEvent({ key, revision, record: undefined, previousRevision });
   }
 
   /** Sets the time at which a key ends. */
@@ -259,7 +270,7 @@ export class Draft {
     this.expiries.set(keyText(key), { kind: "ttl", expiresMs });
     const { part } = this.ownedShards;
     if (part?.kind === "offered" && isInScope(key, part.move))
-      this.#events.push(touchNote(key, this.#takeRevision()));
+      this.#addEvent(touchNote(key, this.#takeRevision()));
   }
 
   /**
@@ -283,6 +294,21 @@ export class Draft {
   takeRevisionAbove(revision: number): number {
     this.#revision = Math.max(this.#revision, revision);
     return this.#takeRevision();
+  }
+
+  /** Records that shards have arrived at the request's revision, and not before the source group's time. */
+  noteArrival(sourceWallMs: number): void {
+    if (this.wallMs === 0) return;
+    this.wallMs = Math.max(this.wallMs, sourceWallMs);
+    this.#addEvent(arrivalNote(this.#takeRevision()));
+  }
+
+  #addEvent(change: ChangeRecord): void {
+    const { wallMs } = this;
+    if (wallMs === 0) return void this.#events.push(change);
+    const { key, revision, record, previousRevision } = change;
+    const author = this.#authors.numberOf(this.author);
+    this.#events.push({ key, revision, record, previousRevision, wallMs, author });
   }
 
   #note(key: Uint8Array, hash: number, changed: ChangedKey | undefined, record: KeyRecord | undefined): void {

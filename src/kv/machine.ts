@@ -16,7 +16,9 @@ import { ExactlyOnce } from "./exactly-once/exactly-once.ts";
 import { EXECUTED_RECORDS } from "./exactly-once/executed-layout.ts";
 import { Expiries } from "./expiries.ts";
 import { canSucceed, FastPutSlot } from "./fast-path/fast-put-slot.ts";
+import { ANONYMOUS, Authors } from "./history/authors.ts";
 import type { FastChanges } from "./history/fast-puts.ts";
+import { firstChangeFrom, nextWallMs } from "./history/revision-at.ts";
 import type { Overlay } from "./memtable/overlay.ts";
 import { execute } from "./operations/execute.ts";
 import { expireDue } from "./operations/expire.ts";
@@ -24,7 +26,7 @@ import type { CommandOutcome } from "./outcome.ts";
 import { OwnedShards } from "./shards/owned-shards.ts";
 import { writeRefusal } from "./shards/write-refusal.ts";
 import type { ExecutedRecord, Row, SlotEffects } from "./slot-effects.ts";
-import type { ExpiryRows, MachineMeta } from "./state.ts";
+import type { ChangeReader, ExpiryRows, MachineMeta } from "./state.ts";
 
 /** The stored state that a machine starts from: its meta and all rows except those of keys. */
 export interface RecoveredMachine extends ExpiryRows {
@@ -33,6 +35,8 @@ export interface RecoveredMachine extends ExpiryRows {
   executed(): Iterable<{ readonly slot: Slot; readonly records: readonly ExecutedRecord[] }>;
   principals(): Iterable<{ readonly id: string; readonly principal: Principal }>;
 }
+
+type MachineReader = DraftReader & Pick<ChangeReader, "eventRows">;
 
 export interface AppliedSlot {
   readonly effects: SlotEffects;
@@ -58,11 +62,12 @@ const UNBOUND: CommandOutcome = {
 export class Machine {
   /** The shards after the last applied slot. */
   readonly ownedShards: OwnedShards;
-  readonly #reader: DraftReader;
+  readonly #reader: MachineReader;
   readonly #crypto: Pick<Crypto, "crc32">;
   readonly #executed: ExactlyOnce;
   readonly #expiries: Expiries;
   readonly #principals: Principals;
+  readonly #authors: Authors;
   #lastSlot: Slot | undefined;
   #timeMs: number;
   #stampBallot: Ballot;
@@ -73,9 +78,11 @@ export class Machine {
   #floor: number;
   #leaderLeaseMs: number;
   #binds: boolean;
+  #wallMs: number;
+  #sinceMs: number;
 
   constructor(
-    reader: DraftReader,
+    reader: MachineReader,
     recovered: RecoveredMachine,
     crypto: Pick<Crypto, "crc32">,
     group: GroupId = GROUP_ZERO,
@@ -95,11 +102,33 @@ export class Machine {
     this.#floor = recovered.meta.floor ?? 0;
     this.#leaderLeaseMs = recovered.meta.leaderLeaseMs;
     this.#binds = recovered.meta.binds === true;
+    this.#wallMs = recovered.meta.wall?.lastMs ?? 0;
+    this.#sinceMs = recovered.meta.wall?.sinceMs ?? 0;
+    this.#authors = new Authors(recovered.meta.authors);
   }
 
   /** Cluster time after the last applied slot, ms. */
   get timeMs(): number {
     return this.#timeMs;
+  }
+
+  /** The wall-clock time of the last applied batch, in ms since 1970. It never falls, and is 0 until the upgrade. */
+  get wallMs(): number {
+    return this.#wallMs;
+  }
+
+  /** The earliest wall-clock time at which the store can be read. */
+  get sinceMs(): number {
+    return this.#sinceMs;
+  }
+
+  /** Whether all changes at or before this wall-clock time are applied, because no later one can get such a time. */
+  hasPassed(wallMs: number): boolean {
+    return this.#wallMs > wallMs && this.hasBegun;
+  }
+
+  get authors(): Pick<Authors, "named"> {
+    return this.#authors;
   }
 
   /** The store's revision: that of the last change, unless it was advanced since. */
@@ -175,6 +204,8 @@ export class Machine {
       floor: this.#floor,
       leaderLeaseMs: this.#leaderLeaseMs,
       timeMs: this.#timeMs,
+      wallMs: this.#wallMs,
+      authors: this.#authors,
       expiries: this.#expiries,
       principals: this.#principals,
       ownedShards: this.ownedShards,
@@ -195,7 +226,8 @@ export class Machine {
     this.#revision = draft.revision;
     this.#keyCount = draft.keyCount;
     this.#lastLeaseId = draft.lastLeaseId;
-    this.#compacted = draft.compacted;
+    this.#wallMs = draft.wallMs;
+    this.#compact(draft.compacted);
     this.#floor = draft.floor;
     this.#leaderLeaseMs = draft.leaderLeaseMs;
     return { effects: this.#effects(slot, draft.rows()), outcomes };
@@ -215,6 +247,8 @@ export class Machine {
     const fast = new FastPutSlot(batch, overlay, {
       slot,
       timeMs: this.#timeMs,
+      wallMs: this.#wallMs,
+      authors: this.#authors,
       revision: this.#revision,
       compacted: this.#compacted,
       crypto: this.#crypto,
@@ -244,12 +278,29 @@ export class Machine {
     this.#lastSlot = slot;
   }
 
-  #stamp({ stampMs, stampBallot, binds }: Batch | FastBatch): void {
+  #stamp({ stampMs, wallMs, stampBallot, binds }: Batch | FastBatch): void {
     this.#binds ||= binds === true;
+    if (this.#binds) this.#followWall(wallMs);
     // A smaller stamp is legal, because a new leader's clock may be behind. A stale leader's batch that is recovered
     // after its successor's may be ahead. Its stamp is ignored, or leases granted since would end early.
     if (stampBallot >= this.#stampBallot) this.#timeMs = Math.max(this.#timeMs, stampMs);
     if (stampBallot > this.#stampBallot) this.#stampBallot = stampBallot;
+  }
+
+  #followWall(leaderMs: number): void {
+    // No time is known before the upgrade, and a restored cluster has no history.
+    const isFirst = this.#wallMs === 0 || !this.hasBegun;
+    this.#wallMs = nextWallMs(this.#wallMs, leaderMs);
+    if (isFirst) this.#sinceMs = this.#wallMs;
+  }
+
+  /** The history now begins at the time of this revision. A revision without changes takes the time of the next one. */
+  #compact(revision: number): void {
+    if (revision > this.#compacted && this.#wallMs > 0) {
+      const change = firstChangeFrom(this.#reader, revision);
+      this.#sinceMs = Math.max(this.#sinceMs, change === undefined ? this.#wallMs : (change.wallMs ?? 0));
+    }
+    this.#compacted = revision;
   }
 
   /** Members before 0.3.0 ignore bindings, so every member ignores them until the log says that all are upgraded. */
@@ -261,6 +312,7 @@ export class Machine {
     const { identity } = command;
     const wrongIdentity = invalidIdentityReason(identity);
     if (wrongIdentity !== undefined) return { kind: "failure", failure: wrongIdentity };
+    draft.author = binding?.author ?? ANONYMOUS;
     // These steps are idempotent, and a repeat has to tell where the move stands now.
     if (command.operation.kind === "move-step") return execute(command.operation, draft);
     const checksum = this.#crypto.crc32(command.payload);
@@ -300,6 +352,7 @@ export class Machine {
     }
     for (const row of this.#expiries.takeRows()) rows.push(row);
     for (const row of this.#principals.takeRows()) rows.push(row);
+    const authors = this.#authors.encoded;
     const meta: MachineMeta = {
       revision: this.#revision,
       timeMs: this.#timeMs,
@@ -313,6 +366,8 @@ export class Machine {
       leaderLeaseMs: this.#leaderLeaseMs,
       ...(this.#binds && { binds: true }),
       ...(this.#floor > 0 && { floor: this.#floor }),
+      ...(this.#wallMs > 0 && { wall: { sinceMs: this.#sinceMs, lastMs: this.#wallMs } }),
+      ...(authors && { authors }),
     };
     const sharding = this.ownedShards.encoded;
     return { slot, fast, rows, meta: sharding === undefined ? meta : { ...meta, sharding } };

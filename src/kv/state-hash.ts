@@ -31,8 +31,8 @@ export class StateHash {
   #copied: Uint8Array | undefined;
   #low = 0;
   #high = 0;
-  /** The owned shards are long and seldom change. */
-  #sharding: { readonly bytes: Uint8Array; readonly sum: number } | undefined;
+  /** The checksums of the owned shards and of the authors, which are long and seldom change. */
+  readonly #sums = new WeakMap<Uint8Array, number>();
 
   constructor(crypto: Pick<Crypto, "crc32">) {
     this.#crypto = crypto;
@@ -88,10 +88,12 @@ export class StateHash {
     }
   }
 
-  #event({ key, revision, previousRevision, record }: ChangeRecord): void {
+  #event({ key, revision, previousRevision, record, wallMs, author }: ChangeRecord): void {
     this.#bytes(key);
     this.#double(revision);
     this.#double(previousRevision);
+    if (wallMs !== undefined) this.#double(wallMs);
+    if (author !== undefined) this.#double(author);
     if (record === undefined) return this.#word(0);
     this.#bytes(record.value);
     this.#double(record.createRevision);
@@ -107,6 +109,10 @@ export class StateHash {
     else this.#short(source, keyStart, keyEnd);
     this.#double(change.modRevision);
     this.#double(change.previousRevision);
+    if (change.wallMs > 0) {
+      this.#double(change.wallMs);
+      this.#double(change.author);
+    }
     this.#word(end - valueStart);
     if (end - valueStart > SHORT_BYTES_MAX) this.#word(change.valueSum);
     else this.#short(source, valueStart, end);
@@ -167,11 +173,18 @@ export class StateHash {
     this.#double(meta.leaderLeaseMs);
     if (meta.binds) this.#word(1);
     if (meta.floor !== undefined) this.#double(meta.floor);
-    const { sharding } = meta;
-    if (sharding === undefined) return;
-    if (this.#sharding?.bytes !== sharding)
-      this.#sharding = { bytes: sharding, sum: this.#crypto.crc32(sharding) };
-    this.#word(this.#sharding.sum);
+    if (meta.wall !== undefined) {
+      this.#double(meta.wall.sinceMs);
+      this.#double(meta.wall.lastMs);
+    }
+    if (meta.authors !== undefined) this.#lasting(meta.authors);
+    if (meta.sharding !== undefined) this.#lasting(meta.sharding);
+  }
+
+  #lasting(bytes: Uint8Array): void {
+    const sum = this.#sums.get(bytes) ?? this.#crypto.crc32(bytes);
+    this.#sums.set(bytes, sum);
+    this.#word(sum);
   }
 
   #bytes(bytes: Uint8Array): void {

@@ -103,6 +103,18 @@ export interface MachineMeta {
   readonly binds?: true;
   /** Clients of etcd's API may not read below this revision; absent while it is 0. */
   readonly floor?: number;
+  /** Absent until changes get a time and an author, which is from the first batch after the upgrade on. */
+  readonly wall?: WallSpan;
+  /** The encoded `Authors`; absent until a principal has changed a key. */
+  readonly authors?: Uint8Array;
+}
+
+/** The wall-clock times that the history covers, in ms since 1970. */
+export interface WallSpan {
+  /** The store as it was before this time is not known any more, or not known by its time. */
+  readonly sinceMs: number;
+  /** The latest time of any batch. No later change gets an earlier time. */
+  readonly lastMs: number;
 }
 
 /** Before the first slot. */

@@ -1,4 +1,5 @@
 import type protobuf from "protobufjs/minimal.js";
+import { atPayload, readAt } from "./clients/at-codec.ts";
 import type { ReplyHead } from "./clients/common-fields.ts";
 import { readRouted, routedPayload } from "./clients/shard-codec.ts";
 import { readFastReply, writeFastReply } from "./fast-path/fast-replies.ts";
@@ -16,7 +17,8 @@ const REPLY_READERS = readersOf(Object.values(REPLIES));
 
 /** The payload of a client's request. */
 export function encodeRequest(request: Request): Uint8Array {
-  return routedPayload(writeFastRequest(request) ?? declarationOf(request).encode(request), request);
+  const payload = writeFastRequest(request) ?? declarationOf(request).encode(request);
+  return routedPayload(atPayload(payload, request), request);
 }
 
 /**
@@ -33,6 +35,11 @@ export function decodeAnyRequest(payload: Uint8Array): Request | string {
 }
 
 function readRequest(reader: protobuf.Reader): Request {
+  if (reader.buf[reader.pos] === MESSAGE_TYPE.atRequest) return readAt(reader.skip(1), readQuestion);
+  return readQuestion(reader);
+}
+
+function readQuestion(reader: protobuf.Reader): Request {
   const type = reader.uint32();
   const read = REQUEST_READERS[type] ?? malformed(`message type ${type} is not a request`);
   return read(reader);

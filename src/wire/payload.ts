@@ -34,6 +34,7 @@ export const MESSAGE_TYPE = {
   historyRequest: 40,
   cancelRequest: 41,
   copyPageRequest: 42,
+  atRequest: 43,
   floorRequest: 45,
   measureRequest: 46,
   standRequest: 47,

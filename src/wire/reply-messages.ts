@@ -3,6 +3,7 @@ import type { Ballot, Slot } from "../base/ids.ts";
 import type { KeyFormat } from "../base/verifier.ts";
 import type { Role } from "../kv/access/principal.ts";
 import type { Result } from "../kv/command.ts";
+import type { Author } from "../kv/history/authors.ts";
 import type { ChangeRecord } from "../kv/history/change-record.ts";
 import type { UsageStep } from "../kv/history/usage.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
@@ -37,7 +38,8 @@ export interface RangeItem {
 }
 
 /** A change of a key in a reply. */
-export interface EventItem extends ChangeRecord {
+export interface EventItem extends Omit<ChangeRecord, "author"> {
+  readonly author?: Author;
   /** The previous record, if it was asked for and is still in the history. */
   readonly previous: KeyRecord | undefined;
 }
@@ -98,6 +100,8 @@ export type ReplyBody =
       readonly events: readonly EventItem[];
       readonly next: number;
       readonly skip: number;
+      /** For a request with `atMs`: the time of the revision before `next`. */
+      readonly wallMs?: number;
     }
   /** Newest first. */
   | { readonly kind: "history"; readonly events: readonly EventItem[]; readonly more: boolean }

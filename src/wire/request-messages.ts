@@ -31,6 +31,8 @@ export interface Routing {
   readonly group?: GroupId;
   /** Restricts a range or a watch to these shards. The group answers `moved` unless it has all of them. */
   readonly scope?: Scope;
+  /** A get or a range reads the store as of this wall-clock time, and a watch with `from: 0` starts after it. */
+  readonly atMs?: number;
 }
 
 /** A read about shards. It is always linearizable. */

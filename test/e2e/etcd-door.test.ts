@@ -161,6 +161,7 @@ t.test("the doors of an encrypted cluster", async (t) => {
     const metadata = { token: "token" in answer ? answer.token : "" };
     const etcd = open(1);
     t.match(await put(etcd, "app/a", metadata), { header: { revision: Number } });
+    t.same((await client.history("app/a").next()).value?.author, { kind: "principal", id: "app" });
     t.ok(isEtcdError(await put(etcd, "other", metadata), "permissionDenied"));
     const { end } = await until("a watch", () => watch(etcd, metadata).catch(() => undefined));
     await client.rotatePrincipal("app", { verifier: verifierOf(newToken("app")) });

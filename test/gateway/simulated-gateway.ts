@@ -51,6 +51,7 @@ export function simulatedGateway(t: Test, authenticate: Authenticate = admitAnon
     {
       client,
       timers: world,
+      clock: world,
       random: world,
       crypto: world.crypto,
       authenticate,

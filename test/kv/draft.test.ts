@@ -5,6 +5,7 @@ import { GROUP_ZERO } from "../../src/base/ids.ts";
 import { Principals } from "../../src/kv/access/principals.ts";
 import { Draft } from "../../src/kv/draft.ts";
 import { Expiries } from "../../src/kv/expiries.ts";
+import { Authors } from "../../src/kv/history/authors.ts";
 import type { ChangeRecord } from "../../src/kv/history/change-record.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
 import { OwnedShards } from "../../src/kv/shards/owned-shards.ts";
@@ -41,6 +42,8 @@ function draftOver(keys: Readonly<Record<string, string>>) {
     compacted: 0,
     leaderLeaseMs: 0,
     timeMs: 0,
+    wallMs: 0,
+    authors: new Authors(),
     expiries: new Expiries(state.recovered()),
     principals: new Principals([]),
   });

@@ -3,6 +3,7 @@ import { ClusterTimeEstimate } from "../../src/kv/cluster-time.ts";
 import { Draft } from "../../src/kv/draft.ts";
 import { ExactlyOnce } from "../../src/kv/exactly-once/exactly-once.ts";
 import { Expiries } from "../../src/kv/expiries.ts";
+import * as revisionAt from "../../src/kv/history/revision-at.ts";
 import { WorkBudget } from "../../src/kv/history/work-budget.ts";
 import { Machine } from "../../src/kv/machine.ts";
 import { Generation } from "../../src/kv/memtable/generation.ts";
@@ -25,6 +26,24 @@ export const STATE_MUTANTS: readonly Mutant[] = [
         const whole = slice();
         return { ...whole, rows: whole.rows.filter(({ table }) => table !== "expiries") };
       });
+    },
+  },
+  {
+    name: "wall-time-runs-backwards",
+    breaks: "a change gets its leader's wall-clock time, even if an earlier change has a later one",
+    invariants: [22],
+    detectors: [SWARM],
+    apply() {
+      override(revisionAt, "nextWallMs", (next) => (_lastMs, leaderMs) => next(0, leaderMs));
+    },
+  },
+  {
+    name: "read-at-open-time",
+    breaks: "a read at a time is answered although a later change may still get that time",
+    invariants: [22],
+    detectors: [SWARM],
+    apply() {
+      override(Machine.prototype, "hasPassed", () => () => true);
     },
   },
   {

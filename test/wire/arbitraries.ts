@@ -410,7 +410,15 @@ const event: fc.Arbitrary<EventItem> = fc
     previousRevision: count,
     previous: optionalRecord,
   })
-  .map((made) => ({ ...made, previousRevision: Math.min(made.previousRevision, made.revision - 1) }));
+  .map((made) => ({ ...made, previousRevision: Math.min(made.previousRevision, made.revision - 1) }))
+  .chain((made) =>
+    fc.constantFrom<EventItem>(
+      made,
+      { ...made, wallMs: 1 },
+      { ...made, wallMs: 2 ** 48 - 1, author: { kind: "lease" } },
+      { ...made, wallMs: 2 ** 41, author: { kind: "principal", id: "ada" } },
+    ),
+  );
 
 const itemKey = bytes({ minLength: 1, maxLength: 40 });
 const rangeItem: fc.Arbitrary<RangeItem> = fc.oneof(

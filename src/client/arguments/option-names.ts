@@ -24,6 +24,7 @@ import type {
   RangeOptions,
   ReadOptions,
   RequestOptions,
+  RevisionAtOptions,
   RotatePrincipalOptions,
   WatchOptions,
   WriteOptions,
@@ -56,7 +57,7 @@ const READ: Names<ReadOptions> = {
   maxStalenessMs: true,
   minRevision: true,
 };
-const GET: Names<GetOptions> = { ...READ, revision: true };
+const GET: Names<GetOptions> = { ...READ, revision: true, at: true };
 const RANGE: Names<RangeOptions> = {
   ...READ,
   ...INTERVAL,
@@ -64,9 +65,11 @@ const RANGE: Names<RangeOptions> = {
   bytesMax: "count",
   keysOnly: "flag",
   revision: true,
+  at: true,
 };
-const COUNT: Names<CountOptions> = { ...READ, ...INTERVAL, revision: true };
-const HISTORY: Names<HistoryOptions> = { ...READ, limit: true, before: true };
+const COUNT: Names<CountOptions> = { ...READ, ...INTERVAL, revision: true, at: true };
+const HISTORY: Names<HistoryOptions> = { ...READ, limit: true, before: true, at: true };
+const REVISION_AT: Names<RevisionAtOptions> = { ...REQUEST, ...INTERVAL, key: true };
 const LEASES: Names<LeasesOptions> = { ...READ, from: true, limit: "count" };
 const PRINCIPALS: Names<PrincipalsOptions> = { ...READ, endpoint: true };
 const LOCK: Names<LockOptions> = { ...REQUEST, ttlMs: true, value: true };
@@ -78,6 +81,7 @@ const WATCH: Names<WatchOptions> = {
   key: true,
   from: true,
   cursor: true,
+  at: true,
   consistency: true,
   ...REQUEST,
   previous: "flag",
@@ -89,6 +93,7 @@ const CHANGES: Names<ChangesOptions> = {
   ...INTERVAL,
   from: true,
   skip: true,
+  at: true,
   previous: "flag",
   waitMs: "wait",
 };
@@ -127,6 +132,7 @@ export const READ_NAMES = {
   range: RANGE,
   count: COUNT,
   history: HISTORY,
+  revisionAt: REVISION_AT,
   leases: LEASES,
   principals: PRINCIPALS,
   watch: WATCH,

@@ -8,6 +8,7 @@ import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts
 import { intervalOf, keyAfter } from "../arguments/key-bytes.ts";
 import { revisionOf } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
+import { atOf } from "../arguments/past.ts";
 import { expectBody } from "../calls/exchange.ts";
 import { pause } from "../calls/pause.ts";
 import { MOVED_RETRY_MS, type Section, type Share, sectionsOf, sharesOf } from "../calls/sections.ts";
@@ -57,7 +58,7 @@ async function countShare(
   const isSpread =
     routing.scope !== undefined && locate([routing.scope], { start: first, end }).kind === "spread";
   const parts: CountReply[] = [];
-  let past = revisionOf(options);
+  let past = { ...revisionOf(options), ...atOf(options, "revision") };
   for (let start = first; ; ) {
     const question = { kind: "range", start, end, counts: true, ...PAGE, ...past } as const;
     const request = (id: number, timeoutMs: number): Request => ({

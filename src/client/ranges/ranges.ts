@@ -13,6 +13,7 @@ import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts
 import { intervalOf, keyAfter } from "../arguments/key-bytes.ts";
 import { revisionOf } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
+import { atOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";
 import type { Dispatcher } from "../calls/dispatcher.ts";
 import { expectBody } from "../calls/exchange.ts";
@@ -65,7 +66,11 @@ export class Ranges {
     const { caller, dispatcher, clock } = this.#source;
     const consistency = consistencyOf(options, READ_NAMES.range);
     const interval = intervalOf(options);
-    const fixed = { ...revisionOf(options), keysOnly: options.keysOnly ?? false };
+    const fixed = {
+      ...revisionOf(options),
+      ...atOf(options, "revision"),
+      keysOnly: options.keysOnly ?? false,
+    };
     const read: ReadShare = ({ start, end, ...routing }, size, how) => {
       const request = (id: number, timeoutMs: number): Request => ({
         kind: "range",

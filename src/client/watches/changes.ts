@@ -5,6 +5,7 @@ import { LINEARIZABLE } from "../../wire/request-messages.ts";
 import { intervalOf } from "../arguments/key-bytes.ts";
 import { positiveRevision, refuseUnfit, wholeNumber } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
+import { atOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";
 import { expectBody } from "../calls/exchange.ts";
 import type { ChangesOptions } from "../options.ts";
@@ -22,6 +23,7 @@ export async function changesPage(caller: Caller, options: ChangesOptions): Prom
   const waitMs = Math.min(Math.ceil(options.waitMs ?? 0), WATCH_WAIT_MS_MAX);
   const poll = {
     ...interval,
+    ...atOf(options, "from"),
     from: options.from === undefined ? 0 : positiveRevision(options.from),
     skip: wholeNumber(options.skip ?? 0, "skip"),
     previous: options.previous ?? false,

@@ -2,14 +2,16 @@ import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../base/limits.ts";
 import type { EventItem } from "../../wire/reply-messages.ts";
 import type { Consistency, Request } from "../../wire/request-messages.ts";
 import { wholeNumber } from "../arguments/misuse.ts";
-import type { HistoryOptions } from "../options.ts";
-import type { KeyChange } from "../replies.ts";
+import { atOf } from "../arguments/past.ts";
+import type { HistoryOptions, RequestOptions } from "../options.ts";
+import type { KeyChange, RevisionAtReply } from "../replies.ts";
 import { changeOf } from "./watch-poll.ts";
 
 /** The key whose history is read, and the consistency of the read. */
 export interface HistoryQuestion {
   readonly key: Uint8Array;
   readonly consistency: () => Consistency;
+  readonly revisionAt: (time: Date, how: RequestOptions) => Promise<RevisionAtReply>;
 }
 
 export type AskHistory = (
@@ -18,12 +20,18 @@ export type AskHistory = (
 
 /** A key's changes, newest first, page after page. */
 export async function* walkHistory(
-  { key, consistency }: HistoryQuestion,
+  { key, consistency, revisionAt }: HistoryQuestion,
   options: HistoryOptions,
   ask: AskHistory,
 ): AsyncGenerator<KeyChange, void, undefined> {
   const limit = options.limit === undefined ? Number.POSITIVE_INFINITY : wholeNumber(options.limit, "limit");
   let before = options.before === undefined ? 0 : wholeNumber(options.before, "before");
+  const { atMs } = atOf(options, "before");
+  if (atMs !== undefined) {
+    const { timeoutMs, signal } = options;
+    const how = { ...(timeoutMs !== undefined && { timeoutMs }), ...(signal && { signal }) };
+    before = (await revisionAt(new Date(atMs), how)).revision + 1;
+  }
   for (let told = 0; told < limit; ) {
     const pageLimit = Math.min(limit - told, EVENTS_PAGE_MAX);
     const page = { before, limit: pageLimit, bytesMax: EVENTS_PAGE_BYTES_MAX };

@@ -39,6 +39,8 @@ export interface WatchSource {
 export interface WatchPlan extends KeyInterval {
   /** The first revision to report; 0 means the next one. */
   readonly from: number;
+  /** With `from` 0, the watch starts after this wall-clock time. */
+  readonly atMs?: number;
   /** Takes the place of `from` when the watch goes on from a cursor. */
   readonly position?: WatchPosition;
   readonly previous: boolean;
@@ -55,7 +57,16 @@ export function pollRequest(
   place: Pick<WatchRequest, "start" | "end" | "from" | "skip" | "waitMs">,
 ): Poll["request"] {
   const page = { previous: plan.previous, limit: EVENTS_PAGE_MAX, bytesMax: EVENTS_PAGE_BYTES_MAX };
-  return (id, timeoutMs) => ({ kind: "watch", id, timeoutMs, ...place, ...page, consistency: consistency() });
+  const at = place.from === 0 && plan.atMs !== undefined && { atMs: plan.atMs };
+  return (id, timeoutMs) => ({
+    kind: "watch",
+    id,
+    timeoutMs,
+    ...place,
+    ...page,
+    ...at,
+    consistency: consistency(),
+  });
 }
 
 /** An empty page becomes a progress event. */
@@ -67,7 +78,8 @@ export function eventsOf(items: readonly EventItem[], next: number): readonly Wa
   });
 }
 
-export function changeOf({ key, revision, previousRevision, record }: EventItem): KeyChange {
-  if (record === undefined) return { kind: "delete", key, revision, previousRevision };
-  return { kind: "put", key, revision, previousRevision, record };
+export function changeOf({ key, revision, previousRevision, record, wallMs, author }: EventItem): KeyChange {
+  const time = wallMs === undefined ? undefined : new Date(wallMs);
+  if (record === undefined) return { kind: "delete", key, revision, previousRevision, time, author };
+  return { kind: "put", key, revision, previousRevision, time, author, record };
 }

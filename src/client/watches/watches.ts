@@ -6,6 +6,7 @@ import { consistencyOf } from "../arguments/freshness.ts";
 import { bytesOf, intervalOf, keyAfter } from "../arguments/key-bytes.ts";
 import { misuse, positiveRevision } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
+import { atOf } from "../arguments/past.ts";
 import type { WatchOptions } from "../options.ts";
 import { Watch } from "./watch.ts";
 import { parseCursor } from "./watch-cursor.ts";
@@ -36,6 +37,7 @@ export class Watches {
     const interval = watchedInterval(options);
     const plan = {
       ...interval,
+      ...atOf(options, "from", "cursor"),
       from: from === undefined ? 0 : positiveRevision(from),
       ...(cursor === undefined ? {} : { position: parseCursor(String(cursor).trim(), interval) }),
       previous: options.previous ?? false,
@@ -63,7 +65,10 @@ export class Watches {
   }
 }
 
-function watchedInterval(options: WatchOptions): KeyInterval {
+/** The interval of a key, a prefix or a range. Throws `bad_request` for an invalid one. */
+export function watchedInterval(
+  options: Pick<WatchOptions, "key" | "prefix" | "start" | "end">,
+): KeyInterval {
   if (options.key === undefined) {
     const interval = intervalOf(options);
     refuse(invalidRangeReason(interval));

@@ -1,4 +1,4 @@
-import type { ReadLevel, ReadOptions } from "../../client/options.ts";
+import type { AtOptions, ReadLevel, ReadOptions } from "../../client/options.ts";
 import { badRequest } from "./http-error.ts";
 import type { Parameter, Parameters } from "./parameters.ts";
 import type { Input } from "./route.ts";
@@ -41,7 +41,7 @@ export const CHANGE_PARAMETERS: readonly Parameter[] = [
   TIMEOUT,
 ];
 
-export const REVISION: Parameter = {
+const REVISION: Parameter = {
   name: "revision",
   kind: "integer",
   min: 1,
@@ -49,9 +49,24 @@ export const REVISION: Parameter = {
   describe: "reads the store as it was after this revision, which has to be in the retained window",
 };
 
-export function revisionOf(query: Parameters): { readonly revision?: number } {
-  const revision = query.integer("revision", 1, Number.MAX_SAFE_INTEGER);
-  return revision === undefined ? {} : { revision };
+export const AT: Parameter = {
+  name: "at",
+  kind: "text",
+  describe:
+    "reads the store as it was at this time: an age such as 10m, or an ISO time such as 2031-05-17T14:05:00Z",
+};
+
+export const PAST_PARAMETERS: readonly Parameter[] = [REVISION, AT];
+
+/** The options that `PAST_PARAMETERS` stand for. The client library refuses both together. */
+export function pastOf(input: Input): AtOptions & { readonly revision?: number } {
+  const revision = input.query.integer("revision", 1, Number.MAX_SAFE_INTEGER);
+  return { ...atOf(input), ...(revision !== undefined && { revision }) };
+}
+
+export function atOf({ query, now }: Input): AtOptions {
+  const at = query.moment("at", now);
+  return at === undefined ? {} : { at };
 }
 
 /**

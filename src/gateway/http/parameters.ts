@@ -1,5 +1,6 @@
 import { choiceOf } from "../../base/choice.ts";
 import { DURATION_FORMS, durationMs } from "../../base/duration.ts";
+import { MOMENT_FORMS, momentOf } from "../../base/moment.ts";
 import { nearestName } from "../../base/nearest.ts";
 import { YES_NO_FORMS, yesOrNo } from "../../base/yes-no.ts";
 import { badRequest } from "./http-error.ts";
@@ -87,6 +88,16 @@ export class Parameters implements Fields {
   duration(name: string, msMax: number, msMin = 1): number | undefined {
     const text = this.text(name);
     return text === undefined ? undefined : checkedDuration(text, name, msMax, msMin);
+  }
+
+  moment(name: string, now: Date): Date | undefined {
+    const text = this.text(name);
+    const moment = text === undefined ? undefined : momentOf(text, now);
+    if (text !== undefined && moment === undefined)
+      throw badRequest(
+        `${name}=${text.slice(0, 40)}: a time is needed, such as ${MOMENT_FORMS}; write + as %2B`,
+      );
+    return moment;
   }
 
   choice<Value extends string>(name: string, values: readonly Value[]): Value | undefined {

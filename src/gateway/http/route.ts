@@ -63,6 +63,8 @@ export interface Input {
   /** The text for each `:name` in the path. */
   readonly segments: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
+  /** An age such as `10m` counts back from here. */
+  readonly now: Date;
 }
 
 /** Everything that a request will do. It is checked against the principal's rights before it is done. */

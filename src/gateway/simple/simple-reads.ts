@@ -2,7 +2,7 @@ import { keyAfter } from "../../client/arguments/key-bytes.ts";
 import type { RangeOptions } from "../../client/options.ts";
 import type { RangePage } from "../../client/replies.ts";
 import { headersOf, json } from "../http/answer.ts";
-import { KEY, READ_PARAMETERS, REVISION, revisionOf } from "../http/common-parameters.ts";
+import { KEY, PAST_PARAMETERS, pastOf, READ_PARAMETERS } from "../http/common-parameters.ts";
 import { notFound } from "../http/http-error.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";
 import { checkedKey, intervalField, itemOf, touchKey } from "../http/keys.ts";
@@ -62,7 +62,7 @@ export const SIMPLE_READS: readonly Route[] = [
     method: "GET, HEAD",
     path: "/kv/get",
     access: "read",
-    parameters: [KEY, REVISION, ...READ_PARAMETERS],
+    parameters: [KEY, ...PAST_PARAMETERS, ...READ_PARAMETERS],
     bodyBytesMax: 0,
     document: {
       tag: "keys and values",
@@ -121,12 +121,12 @@ function textOf(keys: readonly Uint8Array[], page: RangePage, isBase64: boolean)
   };
 }
 
-function planGet({ query }: Input): Plan {
-  const key = checkedKey(query.bytes("key"), "say /kv/get?key=KEY");
+function planGet(input: Input): Plan {
+  const key = checkedKey(input.query.bytes("key"), "say /kv/get?key=KEY");
   return {
     touches: [touchKey("read", key)],
     act: async ({ client, read }) => {
-      const reply = await client.get(key, { ...read("linearizable"), ...revisionOf(query) });
+      const reply = await client.get(key, { ...read("linearizable"), ...pastOf(input) });
       const { record, timeLeftMs } = reply;
       if (record === undefined) throw notFound(`there is no key ${showOctets(key)}`);
       return json({ ...itemOf(key, record), ttl_ms: timeLeftMs ?? null }, reply);

@@ -11,6 +11,8 @@ export const CHANGE = object({
   ...octets("value"),
   revision: COUNT,
   previous_revision: COUNT,
+  time: orNull({ ...TEXT, format: "date-time" }),
+  author: orNull(object({ kind: { enum: ["principal", "anonymous", "expiry", "lease"] }, "id?": TEXT })),
   "create_revision?": COUNT,
   "version?": COUNT,
   "cursor?": TEXT,
@@ -20,9 +22,9 @@ export const CHANGE = object({
 export type Change = Exclude<WatchEvent, { readonly kind: "progress" }>;
 
 export function changeFields(change: KeyChange): Readonly<Record<string, unknown>> {
-  const { kind, key, revision, previousRevision } = change;
+  const { kind, key, revision, previousRevision, time, author = null } = change;
   const told = { kind, ...octetsField("key", key) };
-  const place = { revision, previous_revision: previousRevision };
+  const place = { revision, previous_revision: previousRevision, time: time?.toISOString() ?? null, author };
   if (change.kind === "delete") return { ...told, ...place };
   const { record } = change;
   return { ...told, ...octetsField("value", record.value), ...headOf(record), ...place };

@@ -1,4 +1,4 @@
-import { READ_PARAMETERS } from "../http/common-parameters.ts";
+import { AT, atOf, READ_PARAMETERS } from "../http/common-parameters.ts";
 import { historyKey } from "../http/item-path.ts";
 import { touchKey } from "../http/keys.ts";
 import { octetsField } from "../http/octets.ts";
@@ -31,6 +31,7 @@ export const ITEM_HISTORY: Route = {
       max: Number.MAX_SAFE_INTEGER,
       describe: "only changes below this revision",
     },
+    { ...AT, describe: "only changes up to this time: an age such as 10m, or an ISO time" },
     ...READ_PARAMETERS,
   ],
   bodyBytesMax: 0,
@@ -48,7 +49,8 @@ export const ITEM_HISTORY: Route = {
   plan: planHistory,
 };
 
-function planHistory({ rest, query }: Input): Plan {
+function planHistory(input: Input): Plan {
+  const { rest, query } = input;
   const key = historyKey(rest);
   const limit = query.integer("limit", 1, CHANGES_MAX) ?? CHANGES;
   const before = query.integer("before", 1, Number.MAX_SAFE_INTEGER);
@@ -58,6 +60,7 @@ function planHistory({ rest, query }: Input): Plan {
       const options = {
         ...read("linearizable"),
         limit: limit + 1,
+        ...atOf(input),
         ...(before === undefined ? {} : { before }),
       };
       const changes: Readonly<Record<string, unknown>>[] = [];

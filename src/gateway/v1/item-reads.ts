@@ -1,7 +1,7 @@
 import type { GetReply } from "../../client/replies.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { headersOf, json, withHeaders } from "../http/answer.ts";
-import { READ_PARAMETERS, REVISION, revisionOf } from "../http/common-parameters.ts";
+import { PAST_PARAMETERS, pastOf, READ_PARAMETERS } from "../http/common-parameters.ts";
 import { isUnchanged, tagOf } from "../http/entity-tags.ts";
 import { notFound } from "../http/http-error.ts";
 import { itemKey } from "../http/item-path.ts";
@@ -21,7 +21,7 @@ export const ITEM_READ: Route = {
   access: "read",
   parameters: [
     { name: "raw", kind: "flag", describe: `returns the value, byte for byte; so does Accept: ${RAW_TYPE}` },
-    REVISION,
+    ...PAST_PARAMETERS,
     ...READ_PARAMETERS,
   ],
   bodyBytesMax: 0,
@@ -57,7 +57,7 @@ function planGet(input: Input): Plan {
     touches: [touchKey("read", key)],
     conditional: true,
     act: async ({ client, read }) => {
-      const reply = await client.get(key, { ...read("linearizable"), ...revisionOf(input.query) });
+      const reply = await client.get(key, { ...read("linearizable"), ...pastOf(input) });
       const { record } = reply;
       if (record === undefined) throw notFound(`there is no key ${showOctets(key)}`);
       const tag = tagOf(

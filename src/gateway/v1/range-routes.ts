@@ -5,10 +5,10 @@ import type { RangePage } from "../../client/replies.ts";
 import { headersOf, json } from "../http/answer.ts";
 import {
   CHANGE_PARAMETERS,
+  PAST_PARAMETERS,
+  pastOf,
   READ_PARAMETERS,
-  REVISION,
   refuseWeakChange,
-  revisionOf,
 } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";
@@ -65,7 +65,7 @@ export const RANGE_ROUTES: readonly Route[] = [
       },
       { name: "keys_only", kind: "flag", describe: "leaves the values out" },
       { name: "count_only", kind: "flag", describe: "returns only how many keys there are" },
-      REVISION,
+      ...PAST_PARAMETERS,
       ...READ_PARAMETERS,
     ],
     bodyBytesMax: 0,
@@ -75,7 +75,7 @@ export const RANGE_ROUTES: readonly Route[] = [
       replies: {
         200: {
           describe:
-            "a page, and the path of the next one; without revision, pages may show different revisions",
+            "a page, and the path of the next one; without revision or at, pages may show different revisions",
           content: {
             "application/json": {
               anyOf: [
@@ -142,7 +142,7 @@ function planRange(input: Input): Plan {
   const bytesMax = query.integer("max_bytes", 1, PAGE_BYTES_MAX);
   const isCount = query.flag("count_only");
   const isLines = preferredType(headers.accept, JSON_MEDIA_TYPE, LINES_TYPE) === LINES_TYPE;
-  const wanted = { start, ...(end === undefined ? {} : { end }), ...revisionOf(query) };
+  const wanted = { start, ...(end === undefined ? {} : { end }), ...pastOf(input) };
   return {
     touches: [{ access: "read", start, end }],
     act: async (context) => {
@@ -162,13 +162,16 @@ function planRange(input: Input): Plan {
 }
 
 /** The path of the next page, or null when there is none. */
-function nextLink({ query }: Input, { items, more }: RangePage): string | null {
+function nextLink({ query, now }: Input, { items, more }: RangePage): string | null {
   const last = items.at(-1);
   if (!more || last === undefined) return null;
   const kept = query.names.filter((name) => name !== "after" && name !== "after_b64");
   const parameters = new URLSearchParams(
     kept.map((name): [string, string] => [name, query.text(name) ?? ""]),
   );
+  // An age would mean a later time for each page.
+  const at = query.moment("at", now);
+  if (at !== undefined) parameters.set("at", at.toISOString());
   parameters.set("after_b64", base64Text(last.key));
   return `/v1/kv?${parameters}`;
 }

@@ -2,7 +2,7 @@ import type { KvdError } from "../../base/errors.ts";
 import { keyAfter } from "../../client/arguments/key-bytes.ts";
 import type { WatchOptions } from "../../client/options.ts";
 import type { Watch } from "../../client/watches/watch.ts";
-import { TIMEOUT } from "../http/common-parameters.ts";
+import { AT, atOf, TIMEOUT } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";
 import { checkedKey, intervalField } from "../http/keys.ts";
@@ -43,6 +43,7 @@ export const WATCH_ROUTE: Route = {
       max: Number.MAX_SAFE_INTEGER,
       describe: "the first revision to report; by default the next one",
     },
+    { ...AT, describe: "reports the changes after this time: an age such as 10m, or an ISO time" },
     {
       name: "cursor",
       kind: "text",
@@ -97,6 +98,8 @@ function planWatch(input: Input): Plan {
   const { query, headers } = input;
   const interval = watchedInterval(input);
   const start = startOf(input);
+  // A reader that has reconnected goes on from its last event.
+  const at = headers["last-event-id"] === undefined ? atOf(input) : {};
   const withPrevious = query.flag("prev");
   const waitMs = query.duration("wait", WAIT_MS_MAX) ?? WAIT_MS;
   const form = formOf(headers.accept);
@@ -111,6 +114,7 @@ function planWatch(input: Input): Plan {
         ...(start.from === undefined ? {} : { from: start.from }),
         ...(start.cursor === undefined ? {} : { cursor: start.cursor }),
         ...(context.change.timeoutMs === undefined ? {} : { timeoutMs: context.change.timeoutMs }),
+        ...at,
         previous: withPrevious,
         progress: true,
         onOutage: endOnOutage,

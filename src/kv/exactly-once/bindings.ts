@@ -1,6 +1,8 @@
 import { assert } from "../../base/assert.ts";
 import { concatBytes, EMPTY_BYTES, hasBytesAt } from "../../base/bytes.ts";
 import type { RequestIdentity } from "../command.ts";
+import { ANONYMOUS, type Author } from "../history/authors.ts";
+import { keyText } from "../key-text.ts";
 
 // A client chooses its own id, so the leader adds to a batch who sent each command, and a strong hash of its payload.
 // Layout for each command: the fingerprint, the length of its `senderName` in one byte, and that name.
@@ -14,6 +16,7 @@ export interface Binding {
   readonly client: Uint8Array;
   /** Of the payload, with one character for each byte. */
   readonly fingerprint: string;
+  readonly author: Author;
 }
 
 /** A client's id followed by its principal's name. No principal can name the requests of another. */
@@ -48,18 +51,32 @@ export function decodeBindings(
   let unbound: Uint8Array | undefined;
   let principal: Uint8Array = EMPTY_BYTES;
   let client: Uint8Array = EMPTY_BYTES;
+  let author = ANONYMOUS;
   let at = 0;
   for (const { identity } of commands) {
     for (let index = 0; index < FINGERPRINT_BYTES; index++) UNITS[index] = bytes[at++] ?? 0;
     const length = bytes[at++] ?? 0;
-    if (identity.client !== unbound || length !== principal.length || !hasBytesAt(bytes, at, principal)) {
-      unbound = identity.client;
+    const isOtherSender = length !== principal.length || !hasBytesAt(bytes, at, principal);
+    if (isOtherSender) {
       principal = length === 0 ? EMPTY_BYTES : bytes.subarray(at, at + length);
+      author = authorOf(principal);
+    }
+    if (isOtherSender || identity.client !== unbound) {
+      unbound = identity.client;
       client = boundClient(unbound, principal);
     }
     at += length;
-    bindings.push({ client, fingerprint: String.fromCharCode.apply(null, UNITS) });
+    bindings.push({ client, fingerprint: String.fromCharCode.apply(null, UNITS), author });
   }
   assert(at === bytes.length, "I20: a batch has one binding for each command");
   return bindings;
+}
+
+const DOT = 0x2e;
+
+/** An author is known by its id alone, without the serial that follows the dot. */
+function authorOf(sender: Uint8Array): Author {
+  if (sender.length === 0) return ANONYMOUS;
+  const dot = sender.indexOf(DOT);
+  return { kind: "principal", id: keyText(dot < 0 ? sender : sender.subarray(0, dot)) };
 }

@@ -6,6 +6,7 @@ import type { FastBatch, FastCommand } from "../command.ts";
 import type { Binding } from "../exactly-once/bindings.ts";
 import type { ExactlyOnce } from "../exactly-once/exactly-once.ts";
 import type { Expiries } from "../expiries.ts";
+import type { Authors } from "../history/authors.ts";
 import { fastChangeBytes } from "../history/event-layout.ts";
 import type { FastChange, FastPut } from "../history/fast-puts.ts";
 import { keyText } from "../key-text.ts";
@@ -23,6 +24,9 @@ const SHORT_VALUE_BYTES_MAX = 96;
 export interface SlotStart {
   readonly slot: Slot;
   readonly timeMs: number;
+  /** The wall-clock time of the changes; 0 while they get none. */
+  readonly wallMs: number;
+  readonly authors: Authors;
   readonly revision: number;
   readonly compacted: number;
   readonly crypto: Pick<Crypto, "crc32">;
@@ -65,6 +69,8 @@ export class FastPutSlot {
   /** The rows of changes so far, and the length of the changes in the last one. */
   #rowCount = 0;
   #rowBytes = 0;
+  /** The number of the author of the put that is being executed. */
+  #author = 0;
 
   constructor(batch: FastBatch, overlay: Overlay, start: SlotStart) {
     this.#start = start;
@@ -77,18 +83,19 @@ export class FastPutSlot {
   /** Returns one outcome for each put. */
   run(): CommandOutcome[] {
     const { bytes, puts } = this.#batch;
-    for (const put of puts) this.#restBytes += fastChangeBytes(put);
+    const { wallMs } = this.#start;
+    for (const put of puts) this.#restBytes += fastChangeBytes(put, wallMs);
     const outcomes: CommandOutcome[] = [];
     for (const put of puts) {
       const hash = keyHash(bytes, put.keyStart, put.keyEnd);
       outcomes.push(this.#answer(put, hash, this.#start.bindings[outcomes.length]));
-      this.#restBytes -= fastChangeBytes(put);
+      this.#restBytes -= fastChangeBytes(put, wallMs);
     }
     return outcomes;
   }
 
   #answer(put: FastCommand, hash: number, binding: Binding | undefined): CommandOutcome {
-    const { slot, timeMs, crypto, executed } = this.#start;
+    const { slot, timeMs, crypto, executed, authors } = this.#start;
     const { bytes, view } = this.#batch;
     const { identity, payloadStart, valueStart, end } = put;
     const value = bytes.subarray(valueStart, end);
@@ -97,6 +104,7 @@ export class FastPutSlot {
     const checksum = joinedCrc32(crc32Within(view, payloadStart, valueStart), valueSum, end - valueStart);
     const verdict = executed.examine(identity, checksum, timeMs, binding);
     if (verdict.kind === "answered") return verdict.outcome;
+    if (binding !== undefined) this.#author = authors.numberOf(binding.author);
     const { modRevision: revision, createRevision, version } = this.#put(put, hash, value, valueSum);
     const outcome: CommandOutcome = {
       kind: "result",
@@ -108,7 +116,7 @@ export class FastPutSlot {
   }
 
   #put(put: FastPut, hash: number, value: Uint8Array, valueSum: number): FastChange {
-    const { expiries } = this.#start;
+    const { expiries, wallMs } = this.#start;
     const { view } = this.#batch;
     const packed = this.#packed;
     const number = packed.findInPlace(view, put, hash);
@@ -122,9 +130,11 @@ export class FastPutSlot {
       createRevision: previous?.createRevision ?? revision,
       version: (previous?.version ?? 0) + 1,
       valueSum,
+      wallMs,
+      author: this.#author,
     };
     if (expiries.keyCount > 0) expiries.set(keyText(key ?? this.#keyOf(put)), undefined);
-    this.#makeRoom(fastChangeBytes(put));
+    this.#makeRoom(fastChangeBytes(put, wallMs));
     const position = packed.append(view, change, value);
     packed.point(key === undefined ? number : packed.enter(key, hash, position), position, change);
     this.changes.push(change);

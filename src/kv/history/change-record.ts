@@ -1,5 +1,6 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { KeyRecord } from "../key-record.ts";
+import type { Author } from "./authors.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
 /** A change of one key, as watches report it and the history keeps it. */
@@ -11,6 +12,10 @@ export interface ChangeRecord {
   readonly record: KeyRecord | undefined;
   /** The revision of the change of this key before it, a delete included; 0 when none is known. */
   readonly previousRevision: number;
+  /** The wall-clock time, in ms since 1970. It is absent, like `author`, in a change from before the upgrade to 0.3.0. */
+  readonly wallMs?: number;
+  /** The number that `Authors` has given. */
+  readonly author?: number;
 }
 
 /**
@@ -33,6 +38,8 @@ export interface EventReader {
   replacedBy(change: ChangeRecord, budget?: WorkBudget): KeyRecord | undefined | "forgotten";
   /** The revision of a key's last change; 0 when none is known. */
   newest(key: Uint8Array): number;
+  /** Undefined if the change has no author, or if its name is forgotten. */
+  authorOf(change: ChangeRecord): Author | undefined;
 }
 
 /** Whether the key existed before the change. */
@@ -47,6 +54,11 @@ export function replacesRecord({ previousRevision, record, revision }: ChangeRec
 export function touchNote(key: Uint8Array, revision: number): ChangeRecord {
   const record = { value: key, createRevision: revision, modRevision: revision, version: 1, leaseId: 0 };
   return { key: EMPTY_BYTES, revision, record, previousRevision: 0 };
+}
+
+/** The arrival of shards changes no key, but a read at a time must know when it was. It leaves a note that names no key. */
+export function arrivalNote(revision: number): ChangeRecord {
+  return touchNote(EMPTY_BYTES, revision);
 }
 
 /** The key that a note names; undefined for a real change. */

@@ -3,14 +3,16 @@ import { equalBytes } from "../../base/bytes.ts";
 import type { KeyRecord } from "../key-record.ts";
 import { keyText } from "../key-text.ts";
 import type { AppliedState } from "../state.ts";
+import type { Author, Authors } from "./authors.ts";
 import type { ChangeRecord, EventReader } from "./change-record.ts";
 import { replacesRecord, touchedKey } from "./change-record.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
-/** How far the changes reach, as of the last applied slot. */
+/** How far the changes reach, and who their authors are, as of the last applied slot. */
 export interface EventMarks {
   readonly revision: number;
   readonly compacted: number;
+  readonly authors: Pick<Authors, "named">;
 }
 
 /** The cost of finding a row by its revision, in changes looked at. */
@@ -74,6 +76,10 @@ export class EventHistory implements EventReader {
 
   newest(key: Uint8Array): number {
     return this.#state.head(key)?.modRevision ?? this.#state.tombstone(key) ?? 0;
+  }
+
+  authorOf({ author }: ChangeRecord): Author | undefined {
+    return author === undefined ? undefined : this.#marks.authors.named(author);
   }
 
   #kept({ key, previousRevision }: ChangeRecord, budget: WorkBudget | undefined): KeyRecord | undefined {

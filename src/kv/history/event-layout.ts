@@ -1,4 +1,4 @@
-import { FieldReader, FieldWriter, putSafeInteger } from "../../base/layout.ts";
+import { FieldReader, FieldWriter, putSafeInteger, putU48 } from "../../base/layout.ts";
 import type { KeyRecord } from "../key-record.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import type { FastChange, FastPut } from "./fast-puts.ts";
@@ -13,14 +13,15 @@ import type { FastChange, FastPut } from "./fast-puts.ts";
  *           for the flag AUTHORED: the number of its author, 6 bytes
  *           for the flag PUT: create revision, version, lease id, value
  *
- * Nothing writes a time or an author yet, and readers skip them. Version 0.2.0 knows only the flag PUT, so a change may
- * have the others only once all members are upgraded.
+ * Version 0.2.0 knows only the flag PUT, so a change has the others only once all members are upgraded.
  */
 
 const PUT = 1;
 const TIMED = 2;
 const AUTHORED = 4;
 const OPTIONAL_FIELD_BYTES = 6;
+/** The latest time that fits, in the year 10889. */
+export const WALL_MS_MAX = 2 ** 48 - 1;
 
 /** Each row begins with this many zeros, so that the storage can add its checksum without a copy. */
 export const ROW_HEADER_BYTES = 9;
@@ -32,12 +33,16 @@ const RECORD_BYTES = 28;
 const REVISION_BYTES = 8;
 
 /** The length of one change in its row. */
-export function changeBytes({ key, record }: ChangeRecord): number {
-  return CHANGE_BYTES + key.length + (record === undefined ? 0 : RECORD_BYTES + record.value.length);
+export function changeBytes(change: ChangeRecord): number {
+  const { key, record } = change;
+  const recordBytes = record === undefined ? 0 : RECORD_BYTES + record.value.length;
+  return CHANGE_BYTES + key.length + optionalBytes(flagsOf(change)) + recordBytes;
 }
 
-export function fastChangeBytes({ keyStart, keyEnd, valueStart, end }: FastPut): number {
-  return CHANGE_BYTES + (keyEnd - keyStart) + RECORD_BYTES + (end - valueStart);
+export function fastChangeBytes({ keyStart, keyEnd, valueStart, end }: FastPut, wallMs: number): number {
+  return (
+    CHANGE_BYTES + (keyEnd - keyStart) + optionalBytes(fastFlags(wallMs)) + RECORD_BYTES + (end - valueStart)
+  );
 }
 
 /** The length of the row that holds these changes. */
@@ -55,12 +60,12 @@ export function writeRowHead(writer: FieldWriter, events: readonly ChangeRecord[
   writer.u8(0).double(0).u32(events.length).u32(deletes);
 }
 
-export function writeEvent(
-  writer: FieldWriter,
-  { key, revision, previousRevision, record }: ChangeRecord,
-): void {
-  writer.u8(record === undefined ? 0 : PUT).bytes(key);
+export function writeEvent(writer: FieldWriter, change: ChangeRecord): void {
+  const { key, revision, previousRevision, wallMs, author, record } = change;
+  writer.u8(flagsOf(change)).bytes(key);
   writer.safeInteger(revision).safeInteger(previousRevision);
+  if (wallMs !== undefined) writer.u48(wallMs);
+  if (author !== undefined) writer.u48(author);
   if (record === undefined) return;
   writer.safeInteger(record.createRevision).safeInteger(record.version);
   writer.safeInteger(record.leaseId).bytes(record.value);
@@ -74,7 +79,7 @@ export function writeFastChange(
   change: FastChange,
 ): void {
   const { keyStart, keyEnd, valueStart, end } = change.put;
-  target.setUint8(offset, PUT);
+  target.setUint8(offset, fastFlags(change.wallMs));
   target.setUint32(offset + 1, keyEnd - keyStart);
   let to = offset + 5;
   let at = keyStart;
@@ -82,6 +87,11 @@ export function writeFastChange(
   for (; at < keyEnd; at++, to++) target.setUint8(to, source.getUint8(at));
   putSafeInteger(target, to, change.modRevision);
   putSafeInteger(target, to + 8, change.previousRevision);
+  if (change.wallMs > 0) {
+    putU48(target, to + 16, change.wallMs);
+    putU48(target, to + 16 + OPTIONAL_FIELD_BYTES, change.author);
+    to += 2 * OPTIONAL_FIELD_BYTES;
+  }
   putSafeInteger(target, to + 16, change.createRevision);
   putSafeInteger(target, to + 24, change.version);
   putSafeInteger(target, to + 32, 0);
@@ -123,7 +133,7 @@ export function placedEvents(body: Uint8Array): (readonly [number, ChangeRecord]
   let end = EMPTY_ROW_BYTES;
   return decodeEvents(body).map((event) => {
     const offset = end;
-    end += changeBytes(event) + optionalBytes(body[offset - ROW_HEADER_BYTES] as number);
+    end += changeBytes(event);
     return [offset, event];
   });
 }
@@ -166,8 +176,27 @@ export function readEvent(reader: FieldReader): ChangeRecord {
   const key = reader.bytes();
   const revision = reader.safeInteger();
   const previousRevision = reader.safeInteger();
-  reader.skip(optionalBytes(flags));
-  return { key, revision, record: flags & PUT ? readRecord(reader, revision) : undefined, previousRevision };
+  const wallMs = flags & TIMED ? reader.u48() : undefined;
+  const author = flags & AUTHORED ? reader.u48() : undefined;
+  const record = flags & PUT ? readRecord(reader, revision) : undefined;
+  // Spreading would be slow, so the usual case is spelled out.
+  if (wallMs !== undefined && author !== undefined)
+    return { key, revision, record, previousRevision, wallMs, author };
+  const change = { key, revision, record, previousRevision };
+  if (wallMs !== undefined) return { ...change, wallMs };
+  return author === undefined ? change : { ...change, author };
+}
+
+function flagsOf({ record, wallMs, author }: ChangeRecord): number {
+  return (
+    (record === undefined ? 0 : PUT) |
+    (wallMs === undefined ? 0 : TIMED) |
+    (author === undefined ? 0 : AUTHORED)
+  );
+}
+
+function fastFlags(wallMs: number): number {
+  return wallMs > 0 ? PUT | TIMED | AUTHORED : PUT;
 }
 
 function optionalBytes(flags: number): number {

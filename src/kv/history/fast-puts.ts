@@ -15,6 +15,9 @@ export interface FastChange extends KeyHead {
   readonly previousRevision: number;
   /** The CRC-32 of the value. */
   readonly valueSum: number;
+  /** As in a `ChangeRecord`; 0 if the change has neither a time nor an author. */
+  readonly wallMs: number;
+  readonly author: number;
 }
 
 /** The changes that a fast batch has made, in order. */

@@ -14,6 +14,8 @@ const ZERO_BYTE = new Uint8Array(1);
 export interface PastRangeQuery extends RangeQuery {
   /** At least `compacted`, at each run. */
   readonly revision: number;
+  /** Which keys of the range are read; by default all. */
+  readonly includes?: (key: Uint8Array) => boolean;
 }
 
 /** Lists the present keys and the deleted ones. */
@@ -62,7 +64,8 @@ export class PastRange {
   }
 
   #find(key: Uint8Array, known: KeyRecord | number, budget: WorkBudget): FoundRecord | undefined {
-    const { revision } = this.#query;
+    const { revision, includes } = this.#query;
+    if (includes?.(key) === false) return { kind: "known", record: undefined };
     const isDeleted = typeof known === "number";
     if ((isDeleted ? known : known.modRevision) <= revision)
       return { kind: "known", record: isDeleted ? undefined : known };

@@ -102,7 +102,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     const writer = present(this.#writer, "a row is begun before its changes");
     const { revisions, positions, lengths } = this.rows;
     const row = revisions.length - 1;
-    const bytes = fastChangeBytes(change.put);
+    const bytes = fastChangeBytes(change.put, change.wallMs);
     const position = this.#position(writer);
     const offset = writer.length;
     // Past the end of the block this throws, so the writer never replaces its memory.

@@ -1,6 +1,7 @@
 import { assert } from "../../base/assert.ts";
 import { RANGE_READ_BYTES_MAX } from "../../base/limits.ts";
 import type { Draft } from "../draft.ts";
+import { EXPIRY, LEASE } from "../history/authors.ts";
 import { textBytes } from "../key-text.ts";
 
 /** What one slot may still expire: a number of keys and leases, and the bytes of values that this reads. */
@@ -24,6 +25,7 @@ export function expireDue(draft: Draft, limit: number): void {
   while (leaves(allowance)) {
     const due = expiries.first;
     if (due === undefined || due.atMs > timeMs) return;
+    draft.author = due.kind === "lease" ? LEASE : EXPIRY;
     if (due.kind === "lease") endLease(draft, due.id, allowance);
     else if (draft.ownedShards.serves(textBytes(due.text))) endKey(draft, textBytes(due.text), allowance);
     // Only the group that serves a key expires it. Skipping the key must not count against the slot's limit: a

@@ -102,12 +102,9 @@ export class MoveSteps {
     if (!draft.inheritResults(results)) return undefined;
     for (const row of rows) draft.place(row);
     if (release === undefined) return { kind: "copying", move, cursor: next, newest };
-    return {
-      kind: "adopted",
-      move,
-      releasedAt: release.revision,
-      adoptedAt: this.#transfer(move, release.revision),
-    };
+    const adoptedAt = this.#transfer(move, release.revision);
+    draft.noteArrival(release.wallMs ?? 0);
+    return { kind: "adopted", move, releasedAt: release.revision, adoptedAt };
   }
 
   #forget(move: Move, start: Uint8Array): MovePart {

@@ -24,7 +24,7 @@ const RESULT_BYTES = 256;
 /** The state of the source group. It must be at least as new as the state from which the earlier pages were made. */
 export interface SourceState {
   readonly reader: AppliedState;
-  readonly machine: Pick<Machine, "ownedShards" | "expiries" | "executed" | "revision" | "timeMs">;
+  readonly machine: Pick<Machine, "ownedShards" | "expiries" | "executed" | "revision" | "timeMs" | "wallMs">;
 }
 
 /** Ends the copy from a lost group that has no survivor. The target group keeps the rows that it has got so far. */
@@ -71,7 +71,8 @@ export class PageMaker {
   }
 
   #page(move: Move, cursor: CopyCursor, pinned: number, releasedAt: number | undefined): CopyPage {
-    const { timeMs } = this.#source.machine;
+    const { timeMs, wallMs } = this.#source.machine;
+    const times = wallMs === 0 ? { timeMs } : { timeMs, wallMs };
     const nextKey = cursor.nextKey && this.#walk(move, cursor.nextKey);
     let { changes, results } = cursor;
     if (nextKey === undefined) {
@@ -91,7 +92,7 @@ export class PageMaker {
         results,
         isCaughtUp,
       },
-      release: isCaughtUp && releasedAt !== undefined ? { revision: releasedAt, timeMs } : undefined,
+      release: isCaughtUp && releasedAt !== undefined ? { revision: releasedAt, ...times } : undefined,
     };
   }
 

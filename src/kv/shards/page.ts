@@ -1,5 +1,6 @@
-import { BOOLEAN, BYTES, checked, listOf, optional, struct, WHOLE } from "../../base/shape.ts";
+import { BOOLEAN, BYTES, checked, listOf, optional, type Shape, struct, WHOLE } from "../../base/shape.ts";
 import { invalidKeyReason, invalidValueReason } from "../arguments/invalid-reasons.ts";
+import { WALL_MS_MAX } from "../history/event-layout.ts";
 import type { KeyRecord } from "../key-record.ts";
 
 /** Keys in one page. A page is applied in one slot, so this bounds the pause that a move causes. */
@@ -42,8 +43,10 @@ export interface CopyPage {
   /** Encoded records of the exactly-once table. */
   readonly results: Uint8Array;
   readonly next: CopyCursor;
-  /** Only the last page has it: the revision of the release, and the source group's time when it made the page. */
-  readonly release: { readonly revision: number; readonly timeMs: number } | undefined;
+  /** Only the last page has it: the revision of the release, and the source group's times when it made the page. */
+  readonly release:
+    | { readonly revision: number; readonly timeMs: number; readonly wallMs?: number }
+    | undefined;
 }
 
 export function firstCursor(prefix: Uint8Array): CopyCursor {
@@ -75,9 +78,24 @@ const MOVED_ROW = struct<MovedRow>({
   expiresMs: optional(WHOLE),
 });
 
+const RELEASE_OF_ALL_VERSIONS = struct({ revision: POSITIVE, timeMs: WHOLE });
+const WALL_MS = checked(WHOLE, (wallMs) => wallMs <= WALL_MS_MAX, "a time");
+
+/** Version 0.2.0 refuses `wallMs`, so it is left out until the upgrade. Nothing may follow a release. */
+const RELEASE: Shape<NonNullable<CopyPage["release"]>> = {
+  write: (writer, release) => {
+    RELEASE_OF_ALL_VERSIONS.write(writer, release);
+    if (release.wallMs !== undefined) WALL_MS.write(writer, release.wallMs);
+  },
+  read: (reader) => ({
+    ...RELEASE_OF_ALL_VERSIONS.read(reader),
+    ...(!reader.isAtEnd && { wallMs: WALL_MS.read(reader) }),
+  }),
+};
+
 export const COPY_PAGE = struct<CopyPage>({
   rows: checked(listOf(MOVED_ROW), ({ length }) => length <= PAGE_ROWS_MAX, "the number of keys"),
   results: BYTES,
   next: COPY_CURSOR,
-  release: optional(struct({ revision: POSITIVE, timeMs: WHOLE })),
+  release: optional(RELEASE),
 });

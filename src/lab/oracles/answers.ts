@@ -11,7 +11,7 @@ import type { Consistency, ReadLevel, Request } from "../../wire/request-message
 import { Changes } from "./changes.ts";
 import type { Asked, ClientListener } from "./client-tap.ts";
 import { equalData } from "./equal-data.ts";
-import { checkHistory, checkPastRefusal } from "./past-answers.ts";
+import { checkHistory, checkPastRefusal, revisionShownAt } from "./past-answers.ts";
 import { equalRecords, type Model } from "./reference/model.ts";
 import type { StaleBounds } from "./stale-bounds.ts";
 import { demand } from "./violation.ts";
@@ -66,7 +66,8 @@ export class Answers implements ClientListener {
   }
 
   onReply(asked: Asked, reply: Reply): void {
-    const { request, principal = "" } = asked;
+    const { principal = "" } = asked;
+    const request = this.#withRevision(asked.request, reply);
     const command = commandOf(request);
     const { body } = reply;
     switch (body.kind) {
@@ -106,6 +107,7 @@ export class Answers implements ClientListener {
         return checkHistory(this.#model, { request, floor, ...body }, reply);
       }
       case "events":
+        return this.#checkStart(request, reply, body.next);
       case "status":
       case "pong":
       case "handed-over":
@@ -127,6 +129,23 @@ export class Answers implements ClientListener {
   /** Checks at the end that no request with a final refusal was executed in a later slot. */
   finish(): void {
     this.#changes.finish();
+  }
+
+  /** A read at a time must be answered like a read at the revision of that time. */
+  #withRevision(request: Request, reply: Reply): Request {
+    if (request.atMs === undefined || reply.body.kind === "failure") return request;
+    if (request.kind !== "get" && request.kind !== "range") return request;
+    return { ...request, revision: revisionShownAt(this.#model, request.atMs, reply) };
+  }
+
+  #checkStart({ atMs }: Request, reply: Reply, next: number): void {
+    if (atMs === undefined) return;
+    const right = revisionShownAt(this.#model, atMs, reply);
+    demand(
+      next === right + 1,
+      "I22 a read shows its time",
+      () => `${reply.servedBy} found revision ${next - 1} for the time ${atMs}; expected ${right}`,
+    );
   }
 
   /** Checks that the read is fresh enough, and that the revision it names is the one at its watermark. */

@@ -2,7 +2,7 @@ import type { Failure } from "../../base/errors.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { EventItem, Reply } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
-import { equalRecords, type Model } from "./reference/model.ts";
+import { equalRecords, isSignedLike, type Model } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 
 const HISTORY_RULE = "I22 a history lists each change exactly once, newest first";
@@ -42,6 +42,7 @@ export function checkHistory(
         right !== undefined &&
         equalRecords(record, right.record) &&
         previousRevision === right.previousRevision &&
+        isSignedLike(right, event.wallMs, event.author) &&
         revision >= least &&
         revision <= most &&
         revision > known.compacted,
@@ -60,6 +61,7 @@ export function checkHistory(
 
 /** Checks that a read at a revision is refused only if that revision is below the compacted one, or does not exist yet. */
 export function checkPastRefusal(model: Model, request: Request, watermark: number, failure: Failure): void {
+  if (request.atMs !== undefined) return checkTimeRefusal(model, request.atMs, failure);
   if (failure.code === "compacted") return checkForgotten(model, request, failure);
   if (failure.code !== "bad_request" || !("revision" in request)) return;
   const { revision } = model.metaAt(watermark);
@@ -67,6 +69,37 @@ export function checkPastRefusal(model: Model, request: Request, watermark: numb
     request.revision > revision,
     "I28 a revision that a client has seen can be read",
     () => `revision ${request.revision} was refused as a future one, though the store was at ${revision}`,
+  );
+}
+
+/**
+ * The revision that a read at a time must show. No later change may get that time or an earlier one, or the answer would
+ * not stay true.
+ */
+export function revisionShownAt(model: Model, atMs: number, { applied, servedBy }: Reply): number {
+  const { wall, compacted } = model.metaAt(applied);
+  demand(
+    wall !== undefined && wall.lastMs > atMs,
+    "I22 the answer for a time never changes",
+    () =>
+      `${servedBy} answered for the time ${atMs} at watermark ${applied}, where the log had reached ${wall?.lastMs}`,
+  );
+  const revision = model.revisionAt(atMs);
+  demand(
+    model.changeCount(revision, compacted) <= 0,
+    "I22 a read shows its time",
+    () => `${servedBy} answered for the time ${atMs}, but revision ${revision} is compacted`,
+  );
+  // Revisions without changes may lie between the last change and the compacted revision.
+  return Math.max(revision, compacted);
+}
+
+function checkTimeRefusal(model: Model, atMs: number, { code }: Failure): void {
+  const sinceMs = model.metaAt(model.watermark).wall?.sinceMs ?? 0;
+  demand(
+    code !== "compacted" || atMs < sinceMs,
+    FORGOTTEN_RULE,
+    () => `the time ${atMs} was refused, but the history reaches back to ${sinceMs}`,
   );
 }
 

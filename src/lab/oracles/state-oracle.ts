@@ -19,7 +19,9 @@ const RESULT_FIXED_BYTES = 64;
  * table. That table must hold no wrong result, and every result that a client may still ask for (I18, I24, I25).
  */
 export function checkState(name: string, state: MemoryState, model: Model, verified: ComparisonCache): void {
-  const { watermark, meta } = state;
+  const { watermark } = state;
+  // The numbers of authors are checked by the names that replies show.
+  const { authors: _, ...meta } = state.meta;
   const expected = model.metaAt(watermark);
   demand(
     equalData(meta, expected),

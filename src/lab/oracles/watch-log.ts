@@ -1,7 +1,7 @@
 import type { Failure } from "../../base/errors.ts";
 import type { WatchEvent } from "../../client/replies.ts";
 import { keyText } from "../../kv/key-text.ts";
-import { equalRecords, type LoggedChange, type Model } from "./reference/model.ts";
+import { equalRecords, isSignedLike, type LoggedChange, type Model } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 
 const RULE = "I22 a watch delivers each change exactly once, in order";
@@ -97,6 +97,7 @@ export class WatchTrack {
         wanted.key === keyText(key) &&
         wanted.change.revision === revision &&
         wanted.change.previousRevision === previousRevision &&
+        isSignedLike(wanted.change, event.time?.getTime(), event.author) &&
         equalRecords(wanted.change.record, record),
       RULE,
       () => `${name} received ${keyText(key)}@${revision}; expected ${textOf(wanted)}`,

@@ -138,15 +138,17 @@ export class Ledger {
     const hasRoom =
       batch.commands.reduce((keys, { operation }) => keys + changedKeysMax(operation), 0) < SLOT_KEYS_MAX;
     const ended = this.reference.dueKeys(timeMs).filter((key) => hasRoom && mayEnd.includes(key));
+    const events = effects.rows.flatMap((row) => (row.table === "events" ? row.events : []));
+    // The arrival of shards may raise the time within a slot.
+    const nextWallMs = (): number | undefined => events.find((event) => event.revision > revision)?.wallMs;
     if (ended.length > 0) {
-      this.reference.remove(ended, { revision: revision++, timeMs });
+      this.reference.remove(ended, { wallMs: nextWallMs(), revision: revision++, timeMs, isExpiry: true });
       this.#options.count("operation:ended");
     }
-    const events = effects.rows.flatMap((row) => (row.table === "events" ? row.events : []));
     for (const [index, command] of batch.commands.entries()) {
       const outcome = outcomes[index];
       if (outcome === undefined || !this.#isExecution(command, outcome)) continue;
-      this.#execute(command, outcome, { revision, timeMs, events });
+      this.#execute(command, outcome, { revision, timeMs, wallMs: nextWallMs(), events });
       if (outcome.kind === "result") revision = outcome.result.revision;
     }
     demand(

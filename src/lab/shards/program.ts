@@ -106,7 +106,9 @@ export class ShardProgram implements ClientProgram {
 
   async #make(client: Client, kind: RequestKind, family: string): Promise<void> {
     await this.requests.make(client, kind, family).catch((thrown) => {
-      if (kind !== "past" || !hasCode(thrown, "compacted"))
+      // The clocks of the nodes differ, so one group's time may be in the future for another.
+      const isOutside = hasCode(thrown, "compacted") || (kind === "at" && hasCode(thrown, "bad_request"));
+      if ((kind !== "past" && kind !== "at") || !isOutside)
         this.#checkRefusal(`${kind} of ${family}`, thrown);
       throw thrown;
     });

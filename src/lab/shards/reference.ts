@@ -1,4 +1,5 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
+import type { KeyChange } from "../../client/replies.ts";
 import type { Operation } from "../../kv/command.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { keyText, textBytes } from "../../kv/key-text.ts";
@@ -17,12 +18,18 @@ export interface Version {
   readonly revision: number;
   /** Undefined for a delete. */
   readonly record: KeyRecord | undefined;
+  /** Undefined before the upgrade, and for a key that was recovered from a lost group. */
+  readonly wallMs: number | undefined;
+  readonly isExpiry: boolean;
 }
 
 /** The revision and the cluster time of a group, just before it makes a change. */
 export interface GroupTime {
   readonly revision: number;
   readonly timeMs: number;
+  /** The wall-clock time that the change gets. */
+  readonly wallMs?: number | undefined;
+  readonly isExpiry?: true;
 }
 
 /** All keys of the lab have a tag in braces. A key's family is its text up to the end of the tag. */
@@ -37,6 +44,8 @@ export class Reference {
   readonly #versions = new Map<string, Version[]>();
   /** For each key, the moment at which it last came to another group. */
   readonly #moved = new Map<string, number>();
+  /** For each key, the latest time at which it was read. */
+  readonly #readAtMs = new Map<string, number>();
   #moment = 0;
 
   /** The number of changes so far. */
@@ -73,14 +82,15 @@ export class Reference {
   }
 
   /** Performs an operation on keys of one family. */
-  perform(family: string, operation: Operation, { revision, timeMs }: GroupTime): ReferenceOutcome {
+  perform(family: string, operation: Operation, at: GroupTime): ReferenceOutcome {
+    const { revision, timeMs } = at;
     const before = new ReferenceStore(this.#stores.get(family), revision);
     before.timeMs = timeMs;
     const { store, outcome } = perform(before, operation);
     this.#stores.set(family, store);
     for (const key of store.touchedKeys) {
       const record = store.records.get(key);
-      if (record !== before.records.get(key)) this.#add(key, store.revision, record);
+      if (record !== before.records.get(key)) this.#add(key, store.revision, record, at);
     }
     return outcome;
   }
@@ -101,6 +111,17 @@ export class Reference {
       "a read sees the current value",
       () => `${key} was read as ${recordText(record)}, but was ${possible.map(recordText).join(", then ")}`,
     );
+  }
+
+  /** Checks that a key had this record at a wall-clock time. */
+  checkReadAt(key: string, record: KeyRecord | undefined, atMs: number): void {
+    const right = this.versionsOf(key).findLast(({ wallMs = 0 }) => wallMs <= atMs)?.record;
+    demand(
+      equalData(record, right),
+      "a read at a time is exact, or refused",
+      () => `${key} was read as ${recordText(record)} at ${atMs}, but was ${recordText(right)}`,
+    );
+    this.#readAtMs.set(key, Math.max(atMs, this.#readAtMs.get(key) ?? 0));
   }
 
   /** Checks the keys that a replica serves, and their times to live. The replica must have applied its whole log. */
@@ -141,17 +162,35 @@ export class Reference {
       if (record === undefined) store?.remove(key);
       else store?.correct(key, record);
       store?.setEnd(key, machine.expiries.of(key));
-      this.#add(key, machine.revision, record);
+      this.#add(key, machine.revision, record, {});
+      this.#readAtMs.delete(key);
     }
   }
 
-  #add(key: string, revision: number, record: KeyRecord | undefined): void {
+  #add(
+    key: string,
+    revision: number,
+    record: KeyRecord | undefined,
+    { wallMs, isExpiry }: Pick<GroupTime, "wallMs" | "isExpiry">,
+  ): void {
     const versions = this.#versions.get(key) ?? [];
     const last = versions.at(-1)?.revision ?? 0;
     demand(revision > last, "the revisions of a key rise", () => `${key} went from ${last} to ${revision}`);
-    versions.push({ moment: ++this.#moment, revision, record });
+    const leastMs = Math.max(versions.at(-1)?.wallMs ?? 0, (this.#readAtMs.get(key) ?? -1) + 1);
+    demand(
+      wallMs === undefined || wallMs >= leastMs,
+      "the times of a key never fall, and stay above those that were read",
+      () => `${key} was changed at ${wallMs}, before ${leastMs}`,
+    );
+    versions.push({ moment: ++this.#moment, revision, record, wallMs, isExpiry: isExpiry === true });
     this.#versions.set(key, versions);
   }
+}
+
+/** Whether a client was told the time and the author of a version. The lab's sharded clusters have no principals. */
+export function isSignedLike({ wallMs, isExpiry }: Version, { time, author }: KeyChange): boolean {
+  const kind = isExpiry ? "expiry" : "anonymous";
+  return time?.getTime() === wallMs && author?.kind === (wallMs === undefined ? undefined : kind);
 }
 
 function recordText(record: KeyRecord | undefined): string {

@@ -7,7 +7,7 @@ import { demand } from "../oracles/violation.ts";
 import { asRefusal } from "../workload/retries.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import { PREFIXES } from "./plan.ts";
-import type { Reference } from "./reference.ts";
+import { isSignedLike, type Reference, type Version } from "./reference.ts";
 
 export const REQUESTS = [
   "register",
@@ -18,6 +18,7 @@ export const REQUESTS = [
   "delete",
   "get",
   "past",
+  "at",
   "history",
   "range",
   "count",
@@ -83,6 +84,8 @@ export class Requests {
         return this.#get(client, key);
       case "past":
         return this.#getPast(client, key);
+      case "at":
+        return this.#scanAt(client, key, random.pick(["", family, ...PREFIXES]));
       case "history":
         return this.#readHistory(client, key);
       case "range":
@@ -144,6 +147,25 @@ export class Requests {
     );
   }
 
+  /** Reads a prefix at about the time of one of a key's changes. */
+  async #scanAt(client: Client, key: string, prefix: string): Promise<void> {
+    const { reference, random } = this.#options;
+    const wallMs = reference.versionsOf(key).at(-random.between(1, 3))?.wallMs;
+    if (wallMs === undefined) return;
+    const at = new Date(wallMs + random.pick([-1, 0, 0, 300]));
+    const limit = 1 + Math.floor(reference.keys(prefix).length / random.between(1, 3));
+    const found = new Map<string, KeyRecord>();
+    for await (const item of client.scan({ prefix, limit, at })) found.set(keyText(item.key), item.record);
+    for (const one of new Set([...found.keys(), ...reference.keys(prefix)]))
+      reference.checkReadAt(one, found.get(one), at.getTime());
+    const { count } = await client.count({ prefix, at });
+    demand(
+      count === found.size,
+      "a count shows its time",
+      () => `${count} of ${found.size} keys under '${prefix}'`,
+    );
+  }
+
   /** The keys of a family share their revisions, in whichever group they are. */
   async #count(client: Client, family: string): Promise<void> {
     const { reference } = this.#options;
@@ -172,6 +194,11 @@ export class Requests {
       const isNext =
         index >= 0 && (newer ?? index + 1) === index + 1 && equalData(versions[index]?.record, record);
       demand(isNext, "a history has no gaps", () => `${key} at revision ${change.revision}`);
+      demand(
+        isSignedLike(versions[index] as Version, change),
+        "a change has its time and author",
+        () => `${key} at revision ${change.revision}`,
+      );
       newer = index;
     }
   }

@@ -1,4 +1,4 @@
-import type { ReadOptions } from "../../client/options.ts";
+import type { AtOptions, ReadOptions } from "../../client/options.ts";
 import type { Program } from "./program.ts";
 import { asRefusal, TIMEOUT_MS } from "./retries.ts";
 
@@ -9,6 +9,9 @@ const REVISIONS_BACK = [4, 40, 400, 2000] as const;
 const AHEAD_CHANCE = 0.05;
 const AHEAD_MAX = 5;
 const PAGE_KEYS_MAX = 4;
+const AT_CHANCE = 0.4;
+/** How far a time lies before the client's clock. A negative one is in the future. */
+const AGES_MS = [-500, 0, 20, 500, 5_000, 60_000] as const;
 
 /**
  * Reads of the past, and reads that may be stale. Their answers are checked where they arrive, against the
@@ -16,6 +19,8 @@ const PAGE_KEYS_MAX = 4;
  */
 export class PastReads {
   readonly #program: Program;
+  /** The time of the change that a history has shown last. */
+  #seenMs: number | undefined;
 
   constructor(program: Program) {
     this.#program = program;
@@ -25,25 +30,29 @@ export class PastReads {
   async read(key: string): Promise<void> {
     const { random, keys } = this.#program.context;
     const { client } = this.#program;
-    switch (random.below(7)) {
+    switch (random.below(8)) {
       case 0:
       case 1:
         return this.#told("stale", client.get(key, { ...this.#stale(), timeoutMs: TIMEOUT_MS }));
       case 2:
-        return this.#told("past", client.get(key, { ...this.#level(), revision: this.#revision() }));
+        return this.#told("past", client.get(key, { ...this.#level(), ...this.#past() }));
       case 3:
       case 4: {
         const page = { limit: random.between(1, PAGE_KEYS_MAX), keysOnly: random.isLucky(0.3) };
-        const options = { prefix: keys.prefixOf(key), ...page, revision: this.#revision() };
+        const options = { prefix: keys.prefixOf(key), ...page, ...this.#past() };
         return this.#told("past-range", client.range({ ...this.#level(), ...options }));
       }
       case 5: {
-        const past = random.isLucky(0.5) ? {} : { revision: this.#revision() };
+        const past = random.isLucky(0.5) ? {} : this.#past();
         return this.#told("count", client.count({ ...this.#level(), prefix: keys.prefixOf(key), ...past }));
       }
+      case 6:
+        return this.#told("revision-at", client.revisionAt(this.#time(), { key, timeoutMs: TIMEOUT_MS }));
       default: {
         const before = random.isLucky(0.5) ? {} : { before: this.#revision() };
-        return this.#told("history", client.history(key, { ...this.#level(), ...before, limit: 8 }).next());
+        const first = client.history(key, { ...this.#level(), ...before, limit: 8 }).next();
+        await this.#told("history", first);
+        this.#seenMs = (await first).value?.time?.getTime() ?? this.#seenMs;
       }
     }
   }
@@ -71,6 +80,20 @@ export class PastReads {
     const { random } = this.#program.context;
     const level = random.pick(["linearizable", "sequential", "stale"] as const);
     return { ...(level === "stale" ? this.#stale() : { consistency: level }), timeoutMs: TIMEOUT_MS };
+  }
+
+  #past(): AtOptions | { readonly revision: number } {
+    return this.#program.context.random.isLucky(AT_CHANCE)
+      ? { at: this.#time() }
+      : { revision: this.#revision() };
+  }
+
+  /** A time right at a change, or one by this client's clock, which differs from those of the nodes. */
+  #time(): Date {
+    const { random, host } = this.#program.context;
+    if (this.#seenMs !== undefined && random.isLucky(0.6))
+      return new Date(this.#seenMs + random.between(-1, 1));
+    return new Date(host.wallMs() - random.pick(AGES_MS));
   }
 
   /** A revision that some client has seen, or occasionally a future one. */

@@ -30,7 +30,7 @@ interface Relayed {
 }
 
 /**
- * Forwards a write to its group's leader, and any request for a group that is not here to a member of that group. So
+ * Forwards a write or a read at a recent time to its group's leader, and any request for a group that is not here to a member of that group. So
  * any node serves any key. The rights of the sender were checked here.
  */
 export class Relay {
@@ -111,7 +111,7 @@ export class Relay {
     const refusal =
       request.kind === "mutate"
         ? undefined
-        : this.#groups.isCurrent
+        : group === GROUP_ZERO || this.#groups.isCurrent
           ? rights.refusal(origin.link, request)
           : HOME_IS_AWAY;
     if (refusal === undefined) this.replies.passOn(origin, reply);

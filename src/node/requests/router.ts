@@ -21,6 +21,7 @@ import type { AnswerObserver } from "../node-recorder.ts";
 import type { Origin } from "../replies.ts";
 import { OperatorRequests } from "./operator/operator-requests.ts";
 import { ReadVotes } from "./reads/read-votes.ts";
+import { untimedReason } from "./reads/time-reads.ts";
 import type { Relay } from "./relay.ts";
 import { type EncodedCommand, encodedCommand } from "./writes/encoded-command.ts";
 
@@ -115,6 +116,7 @@ export class Router {
       return this.#relay.refuse(origin, request, movedAway({ group: id }));
     const group = groups.wake(id);
     if (group === undefined) return this.#passOn(origin, request, rights);
+    if (request.atMs !== undefined && !this.#willPass(group, origin, request, request.atMs)) return;
     switch (request.kind) {
       case "mutate":
         return this.#write(group, origin, request, rights);
@@ -140,6 +142,21 @@ export class Router {
       default:
         return this.#operatorOf(group).begin(origin, request);
     }
+  }
+
+  /**
+   * Whether this node can answer a read at a time. Until a batch with a later time is applied, another change may still
+   * get that time, and only the leader can propose such a batch. False when the request was forwarded or refused.
+   */
+  #willPass(group: Group, origin: Origin, request: Request, atMs: number): boolean {
+    if (group.state.machine.hasPassed(atMs)) return true;
+    const { isLeading, state } = group;
+    // A leader of an earlier version would drop the request. A node without any batch cannot tell the version.
+    const untimed = state.machine.hasBegun ? untimedReason(group.context) : undefined;
+    const refusal = isLeading ? group.writes.passTime(atMs) : untimed;
+    if (refusal !== undefined) group.replies.refuse(origin, refusal);
+    else if (!isLeading) this.#relay.send(origin, request, group.consensus.view.leader);
+    return isLeading && refusal === undefined;
   }
 
   #pong(

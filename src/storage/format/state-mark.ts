@@ -45,10 +45,12 @@ export function writeStateMark(writer: FieldWriter, mark: StateMark): void {
     .safeInteger(mark.counts.eventRows)
     .safeInteger(mark.counts.tombstones);
   writeMembership(writer, mark.membership);
-  const { sharding, binds, floor } = mark.machine;
+  // A state with `wall` also has `binds`.
+  const { sharding, binds, floor = 0, wall, authors = EMPTY_BYTES } = mark.machine;
   if (sharding !== undefined || binds || floor) writer.bytes(sharding ?? EMPTY_BYTES);
   if (binds || floor) writer.u8(binds ? 1 : 0);
-  if (floor) writer.safeInteger(floor);
+  if (floor || wall) writer.safeInteger(floor);
+  if (wall) writer.safeInteger(wall.sinceMs).safeInteger(wall.lastMs).bytes(authors);
 }
 
 export function decodeStateMark(body: Uint8Array): StateMark {
@@ -81,9 +83,13 @@ export function readStateMark(reader: FieldReader): StateMark {
   const sharding = reader.isAtEnd ? EMPTY_BYTES : copyBytes(reader.bytes());
   const binds = !reader.isAtEnd && reader.u8() === 1;
   const floor = reader.isAtEnd ? 0 : reader.safeInteger();
+  const wall = reader.isAtEnd ? undefined : { sinceMs: reader.safeInteger(), lastMs: reader.safeInteger() };
+  const authors = wall === undefined ? EMPTY_BYTES : copyBytes(reader.bytes());
   const optional = {
     ...(binds && { binds }),
     ...(floor > 0 && { floor }),
+    ...(wall && { wall }),
+    ...(authors.length > 0 && { authors }),
     ...(sharding.length > 0 && { sharding }),
   };
   return { watermark, digest, stateHash, membership, machine: { ...machine, ...optional }, counts };

@@ -1,13 +1,26 @@
 import type protobuf from "protobufjs/minimal.js";
-import { amountField, bytesField, countField, malformed, positiveField } from "../fields.ts";
+import type { Author } from "../../kv/history/authors.ts";
+import { WALL_MS_MAX } from "../../kv/history/event-layout.ts";
+import {
+  amountField,
+  bytesField,
+  countField,
+  malformed,
+  positiveField,
+  wordField,
+  wordNumber,
+} from "../fields.ts";
 import type { AnswerOf, EventItem } from "../reply-messages.ts";
 import type { Request, RequestOf, WatchRequest } from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
 import type { ReplyHead } from "./common-fields.ts";
 import { recordField } from "./key-fields.ts";
+import { principalIdField } from "./principal-fields.ts";
 import { consistencyBody, consistencyField, intervalBody } from "./read-fields.ts";
 
 // Watches, the history of a key, and the age of revisions.
+
+const AUTHOR_KINDS: readonly Author["kind"][] = ["principal", "anonymous", "expiry", "lease"];
 
 export function watchBody(request: WatchRequest): kvd.WatchRequest.$Properties {
   const { id, timeoutMs, from, skip, previous, limit, bytesMax, waitMs, consistency } = request;
@@ -34,13 +47,20 @@ export function readWatch(reader: protobuf.Reader): Request {
 }
 
 export function eventsBody(head: ReplyHead, body: AnswerOf<"events">): kvd.EventsReply.$Properties {
-  return { ...head, next: body.next, skip: body.skip, events: body.events.map(eventBody) };
+  const { next, skip, wallMs = null } = body;
+  return { ...head, next, skip, wallMs, events: body.events.map(eventBody) };
 }
 
 export function eventsField(body: kvd.EventsReply): AnswerOf<"events"> {
   const next = positiveField(body.next, "next revision");
   const skip = countField(body.skip, "skip");
-  return { kind: "events", events: body.events.map(eventField), next, skip };
+  return {
+    kind: "events",
+    events: body.events.map(eventField),
+    next,
+    skip,
+    ...(body.wallMs !== 0 && { wallMs: wallMsField(body.wallMs) }),
+  };
 }
 
 export function historyBody(request: RequestOf<"history">): kvd.HistoryRequest.$Properties {
@@ -80,8 +100,11 @@ export function readAge(reader: protobuf.Reader): Request {
   };
 }
 
-function eventBody({ key, revision, record, previousRevision, previous }: EventItem): kvd.Event.$Properties {
-  return { key, revision, previousRevision, record: record ?? null, previous: previous ?? null };
+function eventBody(event: EventItem): kvd.Event.$Properties {
+  const { key, revision, record = null, previousRevision, previous = null, wallMs = null } = event;
+  const author = event.author === undefined ? null : wordNumber(AUTHOR_KINDS, event.author.kind);
+  const principal = event.author?.kind === "principal" ? event.author.id : null;
+  return { key, revision, previousRevision, record, previous, wallMs, author, principal };
 }
 
 function eventField(body: kvd.Event.$Properties): EventItem {
@@ -92,5 +115,28 @@ function eventField(body: kvd.Event.$Properties): EventItem {
   if (previousRevision >= revision)
     malformed(`the revision ${revision} of an event is not above its previous revision ${previousRevision}`);
   const record = recordField(body.record);
-  return { key, revision, record, previousRevision, previous: recordField(body.previous) };
+  const previous = recordField(body.previous);
+  const wallMs = wallMsField(body.wallMs ?? 0);
+  if (wallMs === 0) return { key, revision, record, previousRevision, previous };
+  if (!body.author) return { key, revision, record, previousRevision, previous, wallMs };
+  return {
+    key,
+    revision,
+    record,
+    previousRevision,
+    previous,
+    wallMs,
+    author: authorField(body.author, body.principal ?? ""),
+  };
+}
+
+function authorField(number: number, principal: string): Author {
+  const kind = wordField(AUTHOR_KINDS, number, "author");
+  return kind === "principal" ? { kind, id: principalIdField(principal) } : { kind };
+}
+
+/** A wall-clock time, in whole ms since 1970. */
+export function wallMsField(value: number): number {
+  const wallMs = countField(value, "time");
+  return wallMs <= WALL_MS_MAX ? wallMs : malformed(`the time ${wallMs} is out of range`);
 }

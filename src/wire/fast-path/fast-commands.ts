@@ -75,7 +75,7 @@ function readBindings(reader: FastReader): Pick<Batch, "bindings" | "binds"> {
 export function scanFastPuts(bytes: Uint8Array): FastBatch | undefined {
   const reader = new FastReader(bytes);
   const stampMs = reader.count(BATCH.stampMs);
-  reader.amount(BATCH.wallMs);
+  const wallMs = reader.amount(BATCH.wallMs);
   const puts: FastCommand[] = [];
   for (let end = reader.enter(BATCH.command); end > 0; end = reader.enter(BATCH.command)) {
     const scanned = scanFastPut(reader, end);
@@ -86,6 +86,7 @@ export function scanFastPuts(bytes: Uint8Array): FastBatch | undefined {
   if (puts.length === 0 || !reader.isWhole || !isBallot(stampBallot)) return undefined;
   return {
     stampMs,
+    wallMs,
     stampBallot,
     bytes,
     view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length),

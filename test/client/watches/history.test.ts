@@ -6,7 +6,11 @@ import { text } from "../../kv/test-state.ts";
 async function walk(options: { readonly limit?: number; readonly before?: number }) {
   const asked: { readonly before: number }[] = [];
   const seen: number[] = [];
-  const question = { key: text("a"), consistency: () => ({ level: "linearizable" }) as const };
+  const question = {
+    key: text("a"),
+    consistency: () => ({ level: "linearizable" }) as const,
+    revisionAt: () => Promise.reject(new Error("no time was named")),
+  };
   const walked = walkHistory(question, options, async (request) => {
     const page = request(1, 1);
     asked.push(page);

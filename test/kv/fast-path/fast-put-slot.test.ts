@@ -159,7 +159,8 @@ function compareBothWays(ownedShards?: OwnedShards): number {
         round % 3 === 0
           ? {}
           : { bindings: encodeBindings(senders), ...(last > 30 && { binds: true as const }) };
-      const bytes = new Uint8Array(encodeBatch({ stampMs, wallMs: 1, stampBallot, ...binding }, encoded));
+      const wallMs = 2 ** 40 + stampMs - 500 * round;
+      const bytes = new Uint8Array(encodeBatch({ stampMs, wallMs, stampBallot, ...binding }, encoded));
       apply(bytes);
       if (next === "send again") apply(bytes);
       if (next === "seal") for (const replica of [short, general]) replica.seal();

@@ -33,20 +33,23 @@ t.test("changes are read as they were written", async (t) => {
   t.same([...body.subarray(0, 8)], [0, 0, 0, EVENTS.length, 0, 0, 0, 1], "changes and deletes are counted");
 });
 
-t.test("the time and the author of a change are skipped", async (t) => {
+t.test("the time and the author of a change take 6 bytes each", async (t) => {
   const plain = encodeEvents(EVENTS);
   // The row's head, and the flags, key and two revisions of the first change.
   const [flagsAt, fieldsAt] = [17, 17 + 1 + 5 + 16];
-  for (const [flags, bytes] of [
-    [3, 6],
-    [5, 6],
-    [7, 12],
+  const most = 2 ** 48 - 1;
+  for (const [flags, bytes, optional] of [
+    [3, 6, { wallMs: most }],
+    [5, 6, { author: most }],
+    [7, 12, { wallMs: most, author: most }],
   ] as const) {
+    const events = EVENTS.map((event, index) => (index === 0 ? { ...event, ...optional } : event));
     const fields = new Uint8Array(bytes).fill(255);
     const row = Uint8Array.of(...plain.subarray(0, fieldsAt), ...fields, ...plain.subarray(fieldsAt));
     row[flagsAt] = flags;
-    t.same(decodeEvents(row.subarray(9)), EVENTS);
-    t.same(eventsFollowing(row.subarray(9), 2 ** 39), [EVENTS[0]]);
+    t.same(encodeEvents(events), row);
+    t.same(decodeEvents(row.subarray(9)), events);
+    t.same(eventsFollowing(row.subarray(9), 2 ** 39), [events[0]]);
     t.same(eventsFollowing(row.subarray(9), 2 ** 39 - 1), []);
     const records = placedEvents(row.subarray(9)).map(([at]) =>
       readEventRecord(new FieldReader(row).seek(at)),

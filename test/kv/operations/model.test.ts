@@ -232,7 +232,9 @@ function changesOfModel(model: Model) {
     const own: string[] = [];
     for (let at = revision; at > compacted; at--) {
       const change = model.changeOf(key, at);
-      if (change !== undefined) own.push(changeText({ key: text(key), ...change }));
+      if (change === undefined) continue;
+      const { record, previousRevision } = change;
+      own.push(changeText({ key: text(key), revision: at, record, previousRevision }));
     }
     return own;
   });

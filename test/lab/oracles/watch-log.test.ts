@@ -22,7 +22,15 @@ function eventOf(model: Model, revision: number): Exclude<WatchEvent, { kind: "p
   const { key, change } = found;
   const { record, previousRevision } = change;
   const previous = model.recordAtRevision(key, revision - 1);
-  const told = { key: bytesOf(key), revision, previousRevision, previous, endsRevision: true };
+  const told = {
+    key: bytesOf(key),
+    revision,
+    previousRevision,
+    previous,
+    time: undefined,
+    author: undefined,
+    endsRevision: true,
+  };
   return record === undefined ? { kind: "delete", ...told } : { kind: "put", ...told, record };
 }
 

@@ -33,6 +33,10 @@ export class EventLog implements EventReader {
     return revision;
   }
 
+  authorOf(): undefined {
+    return undefined;
+  }
+
   *events(from: number): Iterable<ChangeRecord> {
     for (const event of this.all) {
       if (event.revision < from) continue;

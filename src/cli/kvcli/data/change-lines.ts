@@ -1,5 +1,6 @@
-import type { KeyChange, WatchEvent } from "../../../client/replies.ts";
+import type { ChangeAuthor, KeyChange, WatchEvent } from "../../../client/replies.ts";
 import type { KeyRecord } from "../../../kv/key-record.ts";
+import { textBytes } from "../../../kv/key-text.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
@@ -28,6 +29,8 @@ export function changeResult(run: Run, change: KeyChange, previous?: KeyRecord, 
       ...jsonBytes("key", change.key),
       revision: change.revision,
       previous_revision: change.previousRevision,
+      time: change.time?.toISOString() ?? null,
+      author: change.author ?? null,
       ...(change.kind === "put" ? jsonRecord(change.record) : {}),
       ...(previous === undefined ? {} : { previous: jsonRecord(previous) }),
       ...(cursor === undefined ? {} : { cursor }),
@@ -35,6 +38,11 @@ export function changeResult(run: Run, change: KeyChange, previous?: KeyRecord, 
     text: () => `${changeLine(change, previous, columnsOf(run.terminal))}\n`,
     value: change.kind === "put" ? [change.record.value, "\n"] : "",
   };
+}
+
+/** No id of a principal has brackets, so none can pass for an expiry. */
+export function authorText(author: ChangeAuthor): string {
+  return author.kind === "principal" ? showKey(textBytes(author.id)) : `(${author.kind})`;
 }
 
 /** Values are cut where the line would not fit the terminal. */
@@ -45,6 +53,9 @@ function changeLine(change: KeyChange, previous: KeyRecord | undefined, columns:
     parts.push(`version=${change.record.version}`);
     values.push(`value=${showKey(change.record.value)}`);
   }
+  const { time, author } = change;
+  if (time !== undefined) parts.push(`at=${time.toISOString()}`);
+  if (author !== undefined && author.kind !== "anonymous") parts.push(`by=${authorText(author)}`);
   if (previous !== undefined) values.push(`previous=${showKey(previous.value)}`);
   const room = Math.floor((columns - parts.join("  ").length) / values.length) - 2;
   return [...parts, ...values.map((value) => shortened(value, Math.max(VALUE_CHARACTERS_MIN, room)))].join(

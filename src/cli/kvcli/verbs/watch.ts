@@ -134,7 +134,15 @@ interface Present {
 async function watchAfterPresent(run: Run, client: Client, { options, signal }: Present): Promise<Watch> {
   const tell = async ({ key, record }: RangeItem): Promise<void> => {
     const revision = record.modRevision;
-    const change = { kind: "put", key, revision, previousRevision: 0, record } as const;
+    const change = {
+      kind: "put",
+      key,
+      revision,
+      previousRevision: 0,
+      time: undefined,
+      author: undefined,
+      record,
+    } as const;
     await reportChange(run, { ...change, previous: undefined, endsRevision: true }, { signal });
   };
   const { key, prefix = "" } = options;

@@ -2,11 +2,13 @@ import { equalBytes } from "../../../base/bytes.ts";
 import type { Ballot, Slot } from "../../../base/ids.ts";
 import { RESULT_GRACE_MS } from "../../../base/limits.ts";
 import type { Principal } from "../../../kv/access/principal.ts";
-import type { Batch, Command } from "../../../kv/command.ts";
+import { type Batch, CLIENT_BYTES, type Command } from "../../../kv/command.ts";
 import { decodeBindings } from "../../../kv/exactly-once/bindings.ts";
+import type { Author } from "../../../kv/history/authors.ts";
 import type { KeyRecord } from "../../../kv/key-record.ts";
 import { keyText } from "../../../kv/key-text.ts";
-import { type Expiry, FRESH_META, type Lease, type MachineMeta } from "../../../kv/state.ts";
+import { type Expiry, FRESH_META, type Lease, type MachineMeta, type WallSpan } from "../../../kv/state.ts";
+import { equalData } from "../equal-data.ts";
 import { demand } from "../violation.ts";
 import { withoutEnded } from "./reference-expiry.ts";
 import { perform, roomOf } from "./reference-operations.ts";
@@ -50,6 +52,9 @@ export interface Change {
    * The revision of the previous change; 0 if there was none, or if it was compacted before the key was created again.
    */
   readonly previousRevision: number;
+  /** Both are undefined before the upgrade. */
+  readonly wallMs: number | undefined;
+  readonly author: Author | undefined;
 }
 
 /** One item in the order of all changes. */
@@ -76,6 +81,7 @@ export function executionKey(client: Uint8Array, sequence: number): string {
 export class Model {
   #store = new ReferenceStore();
   #binds = false;
+  #wall: WallSpan | undefined;
   readonly #changes = new Map<string, Change[]>();
   readonly #leases = new Map<number, Standing<Lease>[]>();
   readonly #ends = new Map<string, Standing<Expiry>[]>();
@@ -130,6 +136,7 @@ export class Model {
       leaderLeaseMs,
       ...(this.#binds && { binds: true }),
       ...(floor > 0 && { floor }),
+      ...(this.#wall && { wall: this.#wall }),
     });
     return ended;
   }
@@ -186,6 +193,11 @@ export class Model {
     return (this.#changeCounts[through] ?? 0) - (this.#changeCounts[after] ?? 0);
   }
 
+  /** The revision of the last change at or before a wall-clock time; 0 without one. */
+  revisionAt(wallMs: number): number {
+    return this.#log.findLast(({ change }) => (change.wallMs ?? 0) <= wallMs)?.change.revision ?? 0;
+  }
+
   /** The key's record at a revision of the store. */
   recordAtRevision(key: string, revision: number): KeyRecord | undefined {
     return lastOf(this.#changes.get(key), (change) => change.revision <= revision)?.record;
@@ -226,12 +238,14 @@ export class Model {
     const isStale = batch.stampBallot < this.#store.stampBallot;
     if (!isStale && batch.stampMs > this.#store.timeMs) this.#store.timeMs = batch.stampMs;
     this.#store.stampBallot = Math.max(this.#store.stampBallot, batch.stampBallot);
+    this.#binds ||= batch.binds === true;
+    if (this.#binds) this.#followWall(Math.floor(batch.wallMs), isFirst);
     // Expiry comes first, so that no command of the slot sees an expired key.
     const rest = withoutEnded(this.#store, roomOf(batch));
     const keys = [...rest.touchedKeys];
     const hasEnded = rest !== this.#store && keys.length > 0;
-    this.#goOn(slot, rest);
-    this.#binds ||= batch.binds === true;
+    const { ends } = this.#store;
+    this.#goOn(slot, rest, (key) => ({ kind: ends.get(key)?.kind === "lease" ? "lease" : "expiry" }));
     this.#store.isUpgraded = this.#binds;
     this.#store.serial = this.#binds && !isFirst ? slot + this.#store.timeMs : undefined;
     if (!this.#binds)
@@ -240,6 +254,11 @@ export class Model {
       for (const [index, { client }] of decodeBindings(batch.bindings, batch.commands).entries())
         this.#perform(slot, batch.commands[index] as Command, client);
     return hasEnded ? { slot, revision: rest.revision, keys } : undefined;
+  }
+
+  #followWall(leaderMs: number, isFirst: boolean): void {
+    const lastMs = Math.max(this.#wall?.lastMs ?? 1, leaderMs);
+    this.#wall = { sinceMs: this.#wall === undefined || isFirst ? lastMs : this.#wall.sinceMs, lastMs };
   }
 
   #perform(slot: Slot, command: Command, bound: Uint8Array): void {
@@ -256,7 +275,8 @@ export class Model {
     // A repeat before its deadline gets the stored result, which is kept beyond the deadline.
     if (isRepeat) return;
     const { store, outcome } = perform(this.#store, command.operation);
-    this.#goOn(slot, store);
+    const [id = ""] = client.slice(CLIENT_BYTES).split(".");
+    this.#goOn(slot, store, () => (id === "" ? { kind: "anonymous" } : { kind: "principal", id }));
     const keepUntilMs = deadlineMs + RESULT_GRACE_MS;
     const execution: Execution = {
       slot,
@@ -274,7 +294,7 @@ export class Model {
   }
 
   /** Adopts the store that results from one step of the slot, and records its changes. */
-  #goOn(slot: Slot, store: ReferenceStore): void {
+  #goOn(slot: Slot, store: ReferenceStore, authorOf: (key: string) => Author): void {
     if (store === this.#store) return;
     const before = this.#store;
     this.#store = store;
@@ -282,7 +302,7 @@ export class Model {
     for (const key of store.touchedKeys) {
       const record = store.records.get(key);
       if (record !== before.records.get(key)) {
-        this.#change(slot, key, record);
+        this.#change(slot, key, record, authorOf(key));
         changeCount++;
       }
       listOf(this.#ends, key).push({ slot, content: store.ends.get(key) });
@@ -290,18 +310,30 @@ export class Model {
     // Revisions that were only spent have no changes.
     while (this.#changeCounts.length < store.revision) this.#changeCounts.push(changeCount);
     this.#changeCounts[store.revision] = changeCount;
+    if (store.compacted > before.compacted && this.#wall !== undefined) {
+      const { sinceMs, lastMs } = this.#wall;
+      const first = this.changeAt(this.placeOf(store.compacted))?.change ?? { wallMs: lastMs };
+      this.#wall = { sinceMs: Math.max(sinceMs, first.wallMs ?? 0), lastMs };
+    }
     for (const id of store.touchedLeases)
       listOf(this.#leases, id).push({ slot, content: store.leases.get(id) });
     for (const id of store.touchedPrincipals)
       listOf(this.#principals, id).push({ slot, content: store.principals.get(id) });
   }
 
-  #change(slot: Slot, key: string, record: KeyRecord | undefined): void {
+  #change(slot: Slot, key: string, record: KeyRecord | undefined, author: Author): void {
     const { revision, compacted } = this.#store;
     const changes = listOf(this.#changes, key);
     const last = changes.at(-1);
     const isKnown = last !== undefined && (last.record !== undefined || last.revision > compacted);
-    const change = { slot, revision, record, previousRevision: isKnown ? last.revision : 0 };
+    const change = {
+      slot,
+      revision,
+      record,
+      previousRevision: isKnown ? last.revision : 0,
+      wallMs: this.#wall?.lastMs,
+      author: this.#wall && author,
+    };
     changes.push(change);
     this.#log.push({ key, change });
   }
@@ -325,6 +357,11 @@ function standingAt<Key, Content>(
     if (content !== undefined) found.set(key, content);
   }
   return found;
+}
+
+/** Whether a change has the time and the author that the model gives it. */
+export function isSignedLike(right: Change, wallMs: number | undefined, author: Author | undefined): boolean {
+  return wallMs === right.wallMs && equalData(author, right.author);
 }
 
 export function equalRecords(left: KeyRecord | undefined, right: KeyRecord | undefined): boolean {

@@ -7,7 +7,7 @@ import {
   RANGE_PAGE_KEYS_MAX,
 } from "../../../base/limits.ts";
 import { badRequest } from "../../../kv/arguments/invalid-reasons.ts";
-import type { ChangeRecord, EventReader } from "../../../kv/history/change-record.ts";
+import type { EventReader } from "../../../kv/history/change-record.ts";
 import { PastChanges } from "../../../kv/history/past-changes.ts";
 import { PastCount } from "../../../kv/history/past-count.ts";
 import { PastRange } from "../../../kv/history/past-range.ts";
@@ -16,8 +16,8 @@ import type { WorkBudget } from "../../../kv/history/work-budget.ts";
 import { isInScope } from "../../../kv/shards/shard.ts";
 import type { AppliedState } from "../../../kv/state.ts";
 import type { EventItem, ReplyBody } from "../../../wire/reply-messages.ts";
-import type { Consistency } from "../../../wire/request-messages.ts";
-import { eventBytes } from "../watches/watch-page.ts";
+import type { Consistency, Routing } from "../../../wire/request-messages.ts";
+import { eventBytes, eventItem } from "../watches/watch-page.ts";
 import type { ReadRequest } from "./waiting-reads.ts";
 
 /** One request counts about this many keys, in well under a second. The client asks again for the rest. */
@@ -78,7 +78,7 @@ function rangeAnswer(request: RangeRequest, source: PastAnswerSource): PastAnswe
   const limit = Math.min(request.limit, RANGE_PAGE_KEYS_MAX);
   const bytesMax = Math.min(request.bytesMax, RANGE_PAGE_BYTES_MAX);
   const { revision, consistency } = request;
-  const search = new PastRange(source, { ...request, limit, bytesMax });
+  const search = new PastRange(source, { ...request, ...inScope(request), limit, bytesMax });
   return {
     run: (budget) => {
       const refused = outsideReason(revision, source.events, consistency);
@@ -91,17 +91,20 @@ function rangeAnswer(request: RangeRequest, source: PastAnswerSource): PastAnswe
   };
 }
 
+function inScope({ scope }: Routing): { readonly includes?: (key: Uint8Array) => boolean } {
+  return scope === undefined ? {} : { includes: (key) => isInScope(key, scope) };
+}
+
 function isCount(request: RangeRequest | CountRequest): request is CountRequest {
   return request.counts === true;
 }
 
 function countAnswer(request: CountRequest, source: PastAnswerSource): PastAnswer {
   const { events } = source;
-  const { scope } = request;
   const begin = (): PastCount =>
     new PastCount(source, {
       ...request,
-      ...(scope && { includes: (key: Uint8Array) => isInScope(key, scope) }),
+      ...inScope(request),
       revision: request.revision ?? events.revision,
       workMax: COUNT_WORK_MAX,
     });
@@ -130,7 +133,11 @@ function historyAnswer(request: HistoryRequest, events: EventReader): PastAnswer
   return {
     run: (budget) => {
       if (upTo < events.compacted) return failed(compacted(upTo, events.compacted + 1));
-      return search.run(budget, (event) => page.offer(event)) ? page.answer() : undefined;
+      return search.run(budget, (event) =>
+        page.offer(eventItem(event, undefined, (change) => events.authorOf(change))),
+      )
+        ? page.answer()
+        : undefined;
     },
   };
 }
@@ -148,11 +155,11 @@ class HistoryPage {
   }
 
   /** Adds the next change; false when the page is full. A first change of any size fits. */
-  offer({ key, revision, record, previousRevision }: ChangeRecord): boolean {
-    this.#bytes += eventBytes(key, record);
+  offer(event: EventItem): boolean {
+    this.#bytes += eventBytes(event.key, event.record);
     const isFull = this.#events.length >= this.#limit || this.#bytes > this.#bytesMax;
     this.#more = isFull && this.#events.length > 0;
-    if (!this.#more) this.#events.push({ key, revision, record, previousRevision, previous: undefined });
+    if (!this.#more) this.#events.push(event);
     return !this.#more;
   }
 

@@ -3,7 +3,8 @@ import { WorkBudget } from "../../../kv/history/work-budget.ts";
 import type { LinkId } from "../../../transport/service.ts";
 import type { Freshness } from "../../../wire/reply-messages.ts";
 import type { Origin, Replies } from "../../replies.ts";
-import type { PastAnswer, PastRequest } from "./past-answer.ts";
+import type { PastAnswer } from "./past-answer.ts";
+import type { ReadRequest } from "./waiting-reads.ts";
 
 /** Changes that all reads together may look at in one turn: a few ms. */
 export const WORK_PER_TURN = 4_000;
@@ -18,7 +19,7 @@ export const PAST_READS_MAX = 4_096;
 
 export interface PastRead {
   readonly origin: Origin;
-  readonly request: PastRequest;
+  readonly request: ReadRequest;
   readonly deadlineMs: number;
   /** The freshness when the read began. It stays valid, because the past does not change. */
   readonly freshness: Freshness;

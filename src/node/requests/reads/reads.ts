@@ -4,12 +4,13 @@ import { SuspensionClock } from "../../../base/suspension-clock.ts";
 import type { Freshness } from "../../../wire/reply-messages.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { Origin } from "../../replies.ts";
-import { isPast, pastAnswer } from "./past-answer.ts";
+import { isPast, type PastRequest, pastAnswer } from "./past-answer.ts";
 import type { PastReads } from "./past-reads.ts";
 import { invalidReadReason, readAnswer } from "./read-answer.ts";
 import { changesSinceArrival, readRefusal } from "./shard-reads.ts";
 import { Staleness } from "./staleness.ts";
-import { type Floor, type ReadRequest, type WaitingRead, WaitingReads } from "./waiting-reads.ts";
+import { revisionAt } from "./time-reads.ts";
+import { type Floor, isReached, type ReadRequest, type WaitingRead, WaitingReads } from "./waiting-reads.ts";
 
 const LINEARIZABLE: Freshness = { level: "linearizable" };
 
@@ -51,7 +52,10 @@ export class Reads {
     const needsIndex = consistency.level === "sequential" && state.machine.ownedShards.group !== GROUP_ZERO;
     if (consistency.level === "linearizable" || needsIndex) return this.#waiting.arrive(read);
     const applied = consistency.level === "sequential" ? consistency.token : (0 as Slot);
-    this.#await({ applied, revision: consistency.minRevision ?? 0, isConfirmed: false }, read);
+    this.#await(
+      { applied, revision: consistency.minRevision ?? 0, atMs: request.atMs, isConfirmed: false },
+      read,
+    );
   }
 
   /** The state includes every change that any node acknowledged more than this many ms ago. Undefined if unknown. */
@@ -84,15 +88,14 @@ export class Reads {
     );
     for (const read of question.reads) {
       const revision = read.request.consistency.minRevision ?? 0;
-      this.#await({ applied: index, revision, isConfirmed: true }, read);
+      this.#await({ applied: index, revision, atMs: read.request.atMs, isConfirmed: true }, read);
     }
   }
 
   /** Answers the reads that waited for what may have been applied since the last call. */
   answerReached(): void {
-    const { applied, machine } = this.#context.state;
-    this.#staleness.onApplied(applied);
-    for (const { read, isConfirmed } of this.#waiting.takeReached(applied, machine.revision))
+    this.#staleness.onApplied(this.#context.state.applied);
+    for (const { read, isConfirmed } of this.#waiting.takeReached(this.#context.state))
       this.#answer(read, isConfirmed);
   }
 
@@ -124,8 +127,7 @@ export class Reads {
     const refusal =
       floor.revision > machine.revision ? readRefusal(machine.ownedShards, read.request) : undefined;
     if (refusal !== undefined) return this.#context.replies.refuse(read.origin, refusal);
-    if (floor.applied > applied || floor.revision > machine.revision)
-      return this.#waiting.waitFor(floor, [read]);
+    if (!isReached(floor, this.#context.state)) return this.#waiting.waitFor(floor, [read]);
     this.#staleness.onApplied(applied);
     this.#answer(read, floor.isConfirmed);
   }
@@ -143,19 +145,36 @@ export class Reads {
   }
 
   /** Answers from the state as it is now. */
-  #tell({ origin, request, deadlineMs }: WaitingRead, freshness: Freshness): void {
+  #tell(read: WaitingRead, freshness: Freshness): void {
     const { state, time, replies } = this.#context;
-    const { reader, events, machine } = state;
+    const { origin, request } = read;
+    const { reader, machine } = state;
     const refusal = readRefusal(machine.ownedShards, request);
     if (refusal !== undefined) return replies.refuse(origin, refusal);
-    if (isPast(request)) {
-      const past = pastAnswer(request, {
-        state: reader,
-        events: changesSinceArrival(machine.ownedShards, request, events),
-      });
-      return this.#pastReads.add({ origin, request, deadlineMs, freshness, past });
-    }
+    if (request.atMs !== undefined) return this.#tellAt(request.atMs, read, freshness);
+    if (isPast(request)) return this.#search(request, read, freshness);
     const source = { state: reader, revision: machine.revision, machine, time };
     replies.answer(origin, readAnswer(request, source), freshness);
+  }
+
+  #tellAt(atMs: number, read: WaitingRead, freshness: Freshness): void {
+    const { state, clock, replies } = this.#context;
+    const { origin, request } = read;
+    const found = revisionAt(atMs, request, state, clock.wallMs());
+    if ("code" in found) return replies.refuse(origin, found);
+    const { revision, wallMs } = found;
+    if (request.kind === "get" || request.kind === "range")
+      return this.#search({ ...request, revision }, read, freshness);
+    replies.answer(origin, { kind: "events", events: [], next: revision + 1, skip: 0, wallMs }, freshness);
+  }
+
+  /** Begins to answer `read`. `asked` is its request, with a revision in place of a time. */
+  #search(asked: PastRequest, read: WaitingRead, freshness: Freshness): void {
+    const { reader, events, machine } = this.#context.state;
+    const past = pastAnswer(asked, {
+      state: reader,
+      events: changesSinceArrival(machine.ownedShards, asked, events),
+    });
+    this.#pastReads.add({ ...read, freshness, past });
   }
 }

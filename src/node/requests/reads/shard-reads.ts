@@ -39,21 +39,30 @@ export function changesSinceArrival(
   request: ReadRequest,
   events: EventReader,
 ): EventReader {
-  const interval = keysRead(request);
-  const arrival = interval && ownedShards.transfersOf(interval).findLast(({ isArrival }) => isArrival);
+  const arrival = lastArrival(ownedShards, request);
   if (arrival === undefined) return events;
   return {
     get revision() {
       return events.revision;
     },
     get compacted() {
-      return Math.max(events.compacted, arrival.revision - 1);
+      return Math.max(events.compacted, arrival - 1);
     },
     events: (from) => events.events(from),
     at: (key, revision, budget) => events.at(key, revision, budget),
     replacedBy: (change, budget) => events.replacedBy(change, budget),
     newest: (key) => events.newest(key),
+    authorOf: (change) => events.authorOf(change),
   };
+}
+
+/** The revision at which the last of a read's keys came here; undefined if the history knows of no such move. */
+export function lastArrival(ownedShards: OwnedShards, request: ReadRequest): number | undefined {
+  const interval = keysRead(request);
+  return (
+    interval &&
+    ownedShards.transfersOf(interval, request.scope).findLast(({ isArrival }) => isArrival)?.revision
+  );
 }
 
 /**

@@ -1,6 +1,7 @@
 import type { Slot } from "../../../base/ids.ts";
 import { SerialMap } from "../../../base/serial-map.ts";
 import type { Rights } from "../../../kv/access/rights.ts";
+import type { Machine } from "../../../kv/machine.ts";
 import type { Member } from "../../../paxos/membership/membership.ts";
 import type { Request } from "../../../wire/request-messages.ts";
 import type { Origin } from "../../replies.ts";
@@ -27,8 +28,21 @@ export interface Floor {
   /** Every slot below is applied. */
   readonly applied: Slot;
   readonly revision: number;
+  /** The machine must have passed this wall-clock time. */
+  readonly atMs?: number | undefined;
   /** Whether `applied` is an index that was confirmed after the read arrived. */
   readonly isConfirmed: boolean;
+}
+
+/** How far the state is. */
+interface Progress {
+  readonly applied: Slot;
+  readonly machine: Pick<Machine, "revision" | "hasPassed">;
+}
+
+export function isReached({ applied, revision, atMs }: Floor, state: Progress): boolean {
+  if (applied > state.applied || revision > state.machine.revision) return false;
+  return atMs === undefined || state.machine.hasPassed(atMs);
 }
 
 /** The reads that share one question for a read index, and when it was asked. */
@@ -95,13 +109,13 @@ export class WaitingReads {
   }
 
   /** Removes and returns the reads whose floor is reached. */
-  takeReached(applied: Slot, revision: number): readonly Reached[] {
+  takeReached(state: Progress): readonly Reached[] {
     if (this.#applying.length === 0) return [];
     const reached: Reached[] = [];
     let kept = 0;
     for (const entry of this.#applying) {
       const { floor, reads } = entry;
-      if (floor.applied > applied || floor.revision > revision) {
+      if (!isReached(floor, state)) {
         this.#applying[kept++] = entry;
         continue;
       }

@@ -1,4 +1,4 @@
-import type { ChangeRecord } from "../../../kv/history/change-record.ts";
+import type { ChangeRecord, EventReader } from "../../../kv/history/change-record.ts";
 import type { KeyRecord } from "../../../kv/key-record.ts";
 import type { EventItem, ReplyBody } from "../../../wire/reply-messages.ts";
 import type { WatchRequest } from "../../../wire/request-messages.ts";
@@ -16,12 +16,26 @@ export function eventBytes(key: Uint8Array, record: KeyRecord | undefined, previ
   return EVENT_BYTES + key.length + (record?.value.length ?? 0) + (previous?.value.length ?? 0);
 }
 
+/** A change as a reply has it, with the name of its author. */
+export function eventItem(
+  change: ChangeRecord,
+  previous: KeyRecord | undefined,
+  authorOf: EventReader["authorOf"],
+): EventItem {
+  const { key, revision, record, previousRevision, wallMs } = change;
+  if (wallMs === undefined) return { key, revision, record, previousRevision, previous };
+  const author = authorOf(change);
+  if (author === undefined) return { key, revision, record, previousRevision, previous, wallMs };
+  return { key, revision, record, previousRevision, previous, wallMs, author };
+}
+
 /**
  * The next events of a watch's interval, in order, as many as fit. The first one fits whatever its size, so that every
  * watch makes progress.
  */
 export class WatchPage {
   readonly #bounds: PageBounds;
+  readonly #authorOf: EventReader["authorOf"];
   readonly #events: EventItem[] = [];
   #bytes = 0;
   /** The page continues after all events below this revision, and the first `#skip` of it. */
@@ -30,7 +44,12 @@ export class WatchPage {
   /** Events of `#revision` that were offered. */
   #offered = 0;
 
-  constructor({ from, skip }: Pick<WatchRequest, "from" | "skip">, bounds: PageBounds) {
+  constructor(
+    { from, skip }: Pick<WatchRequest, "from" | "skip">,
+    bounds: PageBounds,
+    authorOf: EventReader["authorOf"],
+  ) {
+    this.#authorOf = authorOf;
     this.#revision = from;
     this.#skip = skip;
     this.#bounds = bounds;
@@ -63,8 +82,7 @@ export class WatchPage {
     const bytes = eventBytes(event.key, event.record, previous);
     const isFull = this.#events.length >= this.#bounds.events || this.#bytes + bytes > this.#bounds.bytes;
     if (isFull && !this.isEmpty) return false;
-    const { key, revision, record, previousRevision } = event;
-    this.#events.push({ key, revision, record, previousRevision, previous });
+    this.#events.push(eventItem(event, previous, this.#authorOf));
     this.#bytes += bytes;
     this.#skip++;
     this.#offered++;

@@ -85,7 +85,7 @@ export class Watches {
       interval,
       key,
       isTouched: false,
-      page: new WatchPage(request, bounds),
+      page: new WatchPage(request, bounds, (change) => this.#context.state.events.authorOf(change)),
       until,
       deadlineMs,
     };

@@ -18,6 +18,7 @@ import { encodeBatch } from "../../../wire/commands/command-codec.ts";
 import type { NodeKeys } from "../../access/node-keys.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { Origin } from "../../replies.ts";
+import { futureReason, untimedReason } from "../reads/time-reads.ts";
 import type { Compaction } from "./compaction.ts";
 import { type EncodedCommand, OwnRequests } from "./encoded-command.ts";
 import type { Admitted, Proposals, ProposedBatch } from "./proposals.ts";
@@ -49,6 +50,8 @@ export class Writes {
   #founding: readonly Admitted[] | undefined;
   /** Cluster time at the first admission of this turn, which is exact enough for all of them. */
   #turnTimeMs: number | undefined;
+  /** The latest wall-clock time that a read waits for. */
+  #awaitedMs: number | undefined;
 
   constructor(context: GroupContext) {
     this.#context = context;
@@ -90,6 +93,13 @@ export class Writes {
     if (refusal !== undefined) return replies.refuse(origin, refusal);
     space.onAdmitted(bytes.length);
     this.#proposals.enqueue({ origin, bytes, principal, command });
+  }
+
+  /** Proposes empty batches until the machine has passed this wall-clock time, or says why not. */
+  passTime(atMs: number): Failure | undefined {
+    const refusal = this.#unreachableReason(atMs);
+    if (refusal === undefined) this.#awaitedMs = Math.max(atMs, this.#awaitedMs ?? 0);
+    return refusal;
   }
 
   /** This node leads, and its own first entry, the last one below `chosen`, is chosen. */
@@ -175,16 +185,30 @@ export class Writes {
     this.#proposals.enqueue(this.#ownCommand({ kind: "compact", revision: upTo }));
   }
 
-  /** Whether an empty batch is needed: to move cluster time because something is to end, or to finish an upgrade. */
+  /** Whether an empty batch is needed: to move cluster time because something is to end, to finish an upgrade, or for a read. */
   #isEmptyBatchDue(): boolean {
     const { clock, state, time, group } = this.#context;
     if (!this.#emptyBatches.isTime(clock.nowMs(), state.applied)) return false;
     // Only home's log keeps members of earlier versions out, so it must not wait for a write.
     if (group === GROUP_ZERO && this.#beginsToBind()) return true;
+    if (this.#isTimeAwaited()) return true;
     const { ownedShards, timeMs: stampedMs, dueMs } = state.machine;
     if (ownedShards.map.groups.length > 0 && time.timeMs >= stampedMs + HOME_STAMP_MS) return true;
     // A new cluster's time begins with its first leader: until then clients take any node's wall clock for it.
     return stampedMs === 0 || time.timeMs >= dueMs;
+  }
+
+  #isTimeAwaited(): boolean {
+    const atMs = this.#awaitedMs;
+    if (atMs === undefined) return false;
+    // A clock that was set back may not reach the time for long.
+    if (this.#context.state.machine.hasPassed(atMs) || this.#unreachableReason(atMs) !== undefined)
+      this.#awaitedMs = undefined;
+    return this.#awaitedMs !== undefined;
+  }
+
+  #unreachableReason(atMs: number): Failure | undefined {
+    return untimedReason(this.#context) ?? futureReason(atMs, this.#context.clock.wallMs());
   }
 
   #batchOf(admitted: readonly Admitted[]): ProposedBatch | undefined {

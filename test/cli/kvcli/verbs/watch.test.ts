@@ -50,7 +50,10 @@ t.test("changes are printed from a revision on, one per line", async (t) => {
   await kvcli("mput", "app/b=x", "app/c=two words");
   await kvcli("del", "app/a");
   const once = await kvcli("watch", "--prefix", "app/", "--from", from, "--once");
-  t.match(once, { status: 0, stdout: /^put app\/a {2}rev=\d+ {2}version=1 {2}value=one\n$/ });
+  t.match(once, {
+    status: 0,
+    stdout: /^put app\/a {2}rev=\d+ {2}version=1 {2}at=[\d-]{10}T[\d:.]{12}Z {2}value=one\n$/,
+  });
   const second = `${Number(from) + 1}`;
   const both = await kvcli("watch", "--prefix", "app/", "--from", second, "--once");
   t.match(both.stdout, /^put app\/b .*\nput app\/c .* {2}value=two words\n$/, "a revision is told whole");

@@ -34,6 +34,11 @@ function floor(applied: number): Floor {
   return { applied: slot(applied), revision: 0, isConfirmed: true };
 }
 
+const stateAt = (applied: number, revision: number) => ({
+  applied: slot(applied),
+  machine: { revision, hasPassed: () => true },
+});
+
 t.test("reads of one turn share one question, later ones take another", async (t) => {
   const reads = new WaitingReads();
   reads.arrive(read(1));
@@ -54,17 +59,17 @@ t.test("a confirmed read waits until everything below its index is applied", asy
   const reads = new WaitingReads();
   reads.waitFor(floor(5), [read(1)]);
   reads.waitFor(floor(7), [read(2)]);
-  t.strictSame(reached(reads.takeReached(slot(4), 0)), []);
-  t.strictSame(reached(reads.takeReached(slot(6), 0)), [1]);
-  t.strictSame(reached(reads.takeReached(slot(7), 0)), [2]);
+  t.strictSame(reached(reads.takeReached(stateAt(4, 0))), []);
+  t.strictSame(reached(reads.takeReached(stateAt(6, 0))), [1]);
+  t.strictSame(reached(reads.takeReached(stateAt(7, 0))), [2]);
 });
 
 t.test("a read that wants a revision waits for it, though its slot is applied", async (t) => {
   const reads = new WaitingReads();
   reads.waitFor({ applied: slot(5), revision: 3, isConfirmed: false }, [read(1)]);
-  t.strictSame(reached(reads.takeReached(slot(9), 2)), []);
-  t.strictSame(reached(reads.takeReached(slot(4), 3)), []);
-  t.match(reads.takeReached(slot(5), 3), [{ read: { origin: { id: 1 } }, isConfirmed: false }]);
+  t.strictSame(reached(reads.takeReached(stateAt(9, 2))), []);
+  t.strictSame(reached(reads.takeReached(stateAt(4, 3))), []);
+  t.match(reads.takeReached(stateAt(5, 3)), [{ read: { origin: { id: 1 } }, isConfirmed: false }]);
 });
 
 t.test("reads past their deadline are taken out of both waits", async (t) => {
@@ -82,5 +87,5 @@ t.test("reads past their deadline are taken out of both waits", async (t) => {
     ],
   );
   t.strictSame(ids(reads.takeConfirmed(id)?.reads ?? []), [2]);
-  t.strictSame(reached(reads.takeReached(slot(9), 0)), []);
+  t.strictSame(reached(reads.takeReached(stateAt(9, 0))), []);
 });

@@ -15,7 +15,7 @@ function shown(page: WatchPage): string {
 }
 
 t.test("the next page starts after the last event of this one", async (t) => {
-  const page = new WatchPage({ from: 3, skip: 1 }, { events: 3, bytes: 10_000 });
+  const page = new WatchPage({ from: 3, skip: 1 }, { events: 3, bytes: 10_000 }, () => undefined);
   t.ok(page.offer(event("a", 2), undefined), "too early");
   t.ok(page.offer(event("a", 3), undefined), "had before");
   t.ok(page.isEmpty);
@@ -33,7 +33,7 @@ t.test("the next page starts after the last event of this one", async (t) => {
 });
 
 t.test("a page that is full where a revision ends stands at the next one", async (t) => {
-  const page = new WatchPage({ from: 1, skip: 0 }, { events: 1, bytes: 10_000 });
+  const page = new WatchPage({ from: 1, skip: 0 }, { events: 1, bytes: 10_000 }, () => undefined);
   t.ok(page.offer(event("a", 1), undefined));
   t.notOk(page.offer(event("a", 5), undefined));
   t.equal(shown(page), "a1 >5+0");
@@ -46,7 +46,7 @@ t.test("the previous record is looked up only if the event lacks it, and counts 
     asked++;
     return before;
   };
-  const page = new WatchPage({ from: 1, skip: 1 }, { events: 10, bytes: 1000 });
+  const page = new WatchPage({ from: 1, skip: 1 }, { events: 10, bytes: 1000 }, () => undefined);
   page.offer(event("a", 1), previousOf);
   t.equal(asked, 0);
   t.ok(page.offer(event("b", 1), previousOf));

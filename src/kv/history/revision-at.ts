@@ -1,0 +1,51 @@
+import type { ChangeReader } from "../state.ts";
+import type { ChangeRecord } from "./change-record.ts";
+import type { EventMarks } from "./event-history.ts";
+import { WALL_MS_MAX } from "./event-layout.ts";
+
+type Rows = Pick<ChangeReader, "eventRows">;
+
+/** The retained changes on both sides of a wall-clock time. Notes count as changes. */
+export interface Neighbours {
+  /** One of the last revision at or before the time. */
+  readonly before: ChangeRecord | undefined;
+  /** The first one after the time. */
+  readonly after: ChangeRecord | undefined;
+}
+
+/** The time that the changes of a batch get: its leader's, unless an earlier batch had a later one. It is never 0. */
+export function nextWallMs(lastMs: number, leaderMs: number): number {
+  return Math.max(lastMs, Math.min(Math.floor(leaderMs), WALL_MS_MAX), 1);
+}
+
+/**
+ * Finds a time in the history by a binary search, because times never fall as revisions rise. A change without a time
+ * is older than all others.
+ */
+export function changesAround(
+  rows: Rows,
+  marks: Pick<EventMarks, "revision" | "compacted">,
+  wallMs: number,
+): Neighbours {
+  let before: ChangeRecord | undefined;
+  let after: ChangeRecord | undefined;
+  for (let low = marks.compacted + 1, high = marks.revision; low <= high; ) {
+    const middle = low + Math.floor((high - low) / 2);
+    const change = firstChangeFrom(rows, middle);
+    if (change === undefined || (change.wallMs ?? 0) > wallMs) {
+      after = change;
+      high = middle - 1;
+    } else {
+      before = change;
+      low = change.revision + 1;
+    }
+  }
+  return { before, after };
+}
+
+/** The first change or note at `revision` or later. The revision must not be compacted. */
+export function firstChangeFrom(rows: Rows, revision: number): ChangeRecord | undefined {
+  for (const { events } of rows.eventRows(revision))
+    return events.find((event) => event.revision >= revision);
+  return undefined;
+}

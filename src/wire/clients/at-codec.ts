@@ -1,0 +1,25 @@
+import type protobuf from "protobufjs/minimal.js";
+import { bytesField, malformed } from "../fields.ts";
+import { decodeBytes, encodePayload, MESSAGE_TYPE } from "../payload.ts";
+import type { Request, Routing } from "../request-messages.ts";
+import { kvd } from "../schema.generated.js";
+import { wallMsField } from "./history-fields.ts";
+
+/** Wraps the payload of a read at a wall-clock time. Any other request stays as it is. */
+export function atPayload(request: Uint8Array, { atMs }: Routing): Uint8Array {
+  if (atMs === undefined) return request;
+  return encodePayload(MESSAGE_TYPE.atRequest, kvd.AtRequest, { wallMs: atMs, request });
+}
+
+/** Reads what `atPayload` has wrapped. `read` reads the request inside. */
+export function readAt(reader: protobuf.Reader, read: (reader: protobuf.Reader) => Request): Request {
+  const body = kvd.AtRequest.decode(reader);
+  const request = decodeBytes(bytesField(body.request), read);
+  if (typeof request === "string") return malformed(request);
+  const isOfPresent =
+    request.kind === "watch"
+      ? request.from === 0
+      : (request.kind === "get" || request.kind === "range") && request.revision === undefined;
+  if (!isOfPresent) return malformed("only gets, ranges and watches without a revision take a time");
+  return Object.assign(request, { atMs: wallMsField(body.wallMs) });
+}
