@@ -6,11 +6,14 @@ const UNREAD_FILE =
   /\.(?:md|markdown|map|[cm]?ts|c|cc|cpp|h|gyp|gypi|yml|sh|html|tsbuildinfo)$|^\.|^rollup\.config\.js$/i;
 const UNREAD_FOLDER = /^(?:tests?|benchmarks?|bench|examples?|docs|docsify|fixtures|integration|scripts)$/;
 /** Binaries for another C library than Debian's, another platform, or another runtime than Node. */
-const FOREIGN_BINARY = new RegExp(`\\.musl\\.node$|\\.bare$|/prebuilds/(?!linux-${process.arch}(?:/|$))`);
+const FOREIGN_BINARY = new RegExp(
+  `\\.musl\\.node$|/musl_|\\.bare$|/prebuilds/(?!linux-${process.arch}(?:/|$))`,
+);
 /** Only compilers read this package, although lmdb lists it as a run-time dependency. */
 const BUILD_ONLY = new Set(["node_modules/node-addon-api"]);
-/** The sources and build files of lmdb's binary. */
-const LMDB_SOURCES = /^node_modules\/lmdb\/(?:dependencies|src)$/;
+/** The sources and build files of the binaries. */
+const SOURCES =
+  /^node_modules\/(?:lmdb\/(?:dependencies|src)|koffi\/(?:doc|lib|vendor|src\/koffi\/src\/abi))$/;
 /** Licences must be shipped, although no program reads them. */
 const LICENSE = /^(?:licen[cs]e|notice|copying)/i;
 
@@ -47,7 +50,7 @@ function isRead(path, at) {
   if (at === path || LICENSE.test(basename(at))) return true;
   const inner = relative(path, at).split("/");
   // Nested packages have their own entries in the lock file. Skipping them here leaves out development packages.
-  if (inner[0] === "node_modules" || LMDB_SOURCES.test(at)) return false;
+  if (inner[0] === "node_modules" || SOURCES.test(at)) return false;
   if (FOREIGN_BINARY.test(at)) return false;
   return !UNREAD_FILE.test(basename(at)) && !(inner.length === 1 && UNREAD_FOLDER.test(basename(at)));
 }

@@ -1,6 +1,6 @@
 import { unreachable } from "../base/assert.ts";
 import type { Clock, Timers } from "../base/seams.ts";
-import type { ServiceManager } from "../io/sd-notify.ts";
+import type { ServiceManager } from "../io/kernel/sd-notify.ts";
 import type { NodeStatus } from "../wire/status-messages.ts";
 
 /** The interval between status checks. */

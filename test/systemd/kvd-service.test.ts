@@ -66,7 +66,7 @@ t.test("the users and directories that the units need are described", async (t) 
 
 t.test("the start waits for the node's own word, and the watchdog for its event loop", async (t) => {
   t.equal(valueFor("Type"), "notify");
-  t.equal(valueFor("NotifyAccess"), "all", "the word comes through a child");
+  t.equal(valueFor("NotifyAccess"), "all", "a running node of 0.2 reports through a child");
   t.equal(valueFor("WatchdogSec"), "30s");
   t.equal(valueFor("WatchdogSignal"), "SIGKILL");
 });

@@ -72,8 +72,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/storage/snapshots/snapshot-directory.ts",
       "src/storage/state/state-directory.ts",
     ],
-    // Node has no call for a lock that works across containers, so this file runs `flock`.
-    exceptions: { "src/storage/directory/kernel-lock.ts": { folders: [], outside: ["node:child_process"] } },
+    files: ["src/io/kernel/file-lock.ts"],
   },
   io: {
     folders: ["base"],
@@ -89,9 +88,8 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node:process",
       "node:perf_hooks",
     ],
-    // Node has no Unix datagram sockets, so this file runs `systemd-notify`.
     exceptions: {
-      "src/io/sd-notify.ts": { folders: [], outside: ["node:child_process"] },
+      "src/io/kernel/": { folders: [], outside: ["koffi", "node:os", "node:util"] },
       "src/io/disk-space.ts": { folders: [], outside: ["node:fs", "node:child_process"] },
       "src/io/private-file.ts": { folders: [], outside: ["node:fs"] },
       "src/io/system-timers.ts": { folders: [], outside: ["node:fs"] },

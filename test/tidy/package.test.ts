@@ -10,7 +10,14 @@ t.test("the package brings what it depends on, as it was tested", async (t) => {
   );
   const lmdb = JSON.parse(readFileSync("node_modules/lmdb/package.json", "utf8"));
   const { "sodium-native": sodium, ...binaries } = manifest.optionalDependencies;
-  t.strictSame(binaries, lmdb.optionalDependencies, "and finds the binary of each platform");
+  // Only a node needs koffi, and none runs on Windows.
+  const platforms = Object.keys(lmdb.optionalDependencies).filter((name) => !name.includes("win32"));
+  const koffi = platforms.map((name) => [
+    name.replace("@lmdb/lmdb", "@koromix/koffi"),
+    manifest.dependencies.koffi,
+  ]);
+  const expected = { ...lmdb.optionalDependencies, ...Object.fromEntries(koffi) };
+  t.strictSame(binaries, expected, "and finds the binary of each platform");
   t.match(sodium, /^[0-9.]+$/, "the optional cipher is pinned");
 });
 

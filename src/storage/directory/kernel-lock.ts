@@ -1,15 +1,10 @@
-import { spawnSync } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
-import { DataDirectoryError, fileSystemError, hasCode } from "./data-directory-error.ts";
-
-/** The descriptor's number in the child process: the first one after its standard ones. */
-const LENT_DESCRIPTOR = 3;
+import { tryLock } from "../../io/kernel/file-lock.ts";
+import { DataDirectoryError, fileSystemError } from "./data-directory-error.ts";
 
 /**
  * flock(2) on a directory itself. It holds in every container that sees the directory, needs no right to
- * write there, and the kernel releases it when the process ends, in whatever way. Node cannot call flock(2).
- * The program `flock` can lock a file that this process has opened and passes to it: the lock belongs to the
- * open file, and so stays when that program has ended.
+ * write there, and the kernel releases it when the process ends, in whatever way.
  */
 export class KernelLock {
   readonly #descriptor: number;
@@ -21,14 +16,14 @@ export class KernelLock {
   /** Undefined when another process holds the lock. Throws DataDirectoryError. */
   static take(directory: string): KernelLock | undefined {
     const descriptor = open(directory);
-    const { error, status, stderr } = spawnSync("flock", ["-x", "-n", `${LENT_DESCRIPTOR}`], {
-      stdio: ["ignore", "ignore", "pipe", descriptor],
-      encoding: "utf8",
-    });
-    if (status === 0) return new KernelLock(descriptor);
+    try {
+      if (tryLock(descriptor)) return new KernelLock(descriptor);
+    } catch (cause) {
+      closeSync(descriptor);
+      throw unlockable(directory, cause as Error);
+    }
     closeSync(descriptor);
-    if (status === 1 && stderr === "") return undefined;
-    throw unlockable(directory, error ?? new Error(stderr.trim()));
+    return undefined;
   }
 
   release(): void {
@@ -45,9 +40,5 @@ function open(directory: string): number {
 }
 
 function unlockable(directory: string, cause: Error): DataDirectoryError {
-  const isMissing = hasCode(cause, "ENOENT");
-  const why = isMissing
-    ? "the program 'flock' is missing: install util-linux"
-    : `${cause.message}: name a directory on a local disk`;
-  return new DataDirectoryError("unreadable", `${directory} cannot be locked: ${why}`, { cause });
+  return new DataDirectoryError("unreadable", `${directory} cannot be locked: ${cause.message}`, { cause });
 }

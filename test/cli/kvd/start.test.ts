@@ -17,6 +17,7 @@ import { openClient } from "../../../src/client/open.ts";
 import { freePorts } from "../../../src/dev/ports.ts";
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";
 import { SystemRandom } from "../../../src/io/system-random.ts";
+import { listenAsManager, NEEDS_LINUX } from "../../io/kernel/service-manager.ts";
 import { FakeTerminal } from "../fake-terminal.ts";
 
 const KVD = join(import.meta.dirname, "../../../../bin/kvd");
@@ -114,20 +115,15 @@ t.test(
   },
 );
 
-t.test("kvd start tells the service manager when it listens and when it stops", async (t) => {
+t.test("kvd start tells the service manager when it listens and when it stops", NEEDS_LINUX, async (t) => {
   const { path } = await madeDirectory("service");
-  const heard = join(dir, "heard");
-  writeFileSync(join(dir, "systemd-notify"), `#!/bin/sh\necho "$1" >> '${heard}'\n`, { mode: 0o755 });
-  const env = {
-    PATH: `${dir}:${process.env["PATH"] ?? ""}`,
-    NOTIFY_SOCKET: "/run/notify",
-    WATCHDOG_USEC: "300000",
-  };
+  const env = { NOTIFY_SOCKET: join(dir, "notify"), WATCHDOG_USEC: "300000" };
+  const heard = listenAsManager(t, env.NOTIFY_SOCKET);
   const child = execFile(process.execPath, [KVD, ...START, path], { env });
   t.teardown(() => child.kill("SIGKILL"));
   const until = async (pattern: RegExp): Promise<string> => {
-    for (;;) {
-      const text = existsSync(heard) ? readFileSync(heard, "utf8") : "";
+    for (let text = ""; ; ) {
+      for (const message of heard()) text += `${message}\n`;
       if (pattern.test(text) || child.exitCode !== null) return text;
       await new Promise((resolve) => setTimeout(resolve, 20));
     }

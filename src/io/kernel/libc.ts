@@ -1,0 +1,74 @@
+import { createRequire } from "node:module";
+import type Koffi from "koffi";
+
+/** The argument of `sendmsg`, for one buffer and one control message with a 16-bit value. */
+export interface MessageHeader {
+  readonly name: Uint8Array;
+  readonly nameBytes: number;
+  readonly parts: { readonly bytes: Uint8Array; readonly length: number };
+  readonly partCount: 1;
+  readonly control: {
+    readonly length: number;
+    readonly level: number;
+    readonly type: number;
+    readonly value: number;
+  };
+  readonly controlBytes: number;
+  readonly flags: 0;
+}
+
+/** Functions of the C library. Each returns a negative number when it fails, and `errno` then says why. */
+export interface Libc {
+  flock(descriptor: number, operation: number): number;
+  socket(family: number, type: number, protocol: number): number;
+  setsockopt(...args: [descriptor: number, level: number, name: number, value: Int32Array, bytes: 4]): number;
+  sendmsg(descriptor: number, header: MessageHeader, flags: number): number;
+  sendto(
+    ...args: [
+      descriptor: number,
+      text: Uint8Array,
+      bytes: number,
+      flags: number,
+      to: Uint8Array,
+      toBytes: number,
+    ]
+  ): number;
+  /** Returns 1 for a valid address. */
+  inet_pton(family: number, text: string, address: Uint8Array): number;
+  errno(): number;
+  /** The sizes of a `MessageHeader`'s control message on this machine, without and with its padding. */
+  readonly controlBytes: readonly [length: number, padded: number];
+}
+
+let loaded: Libc | undefined;
+
+/** The first call takes about 15 ms. Throws on a platform for which `koffi` has no binary. */
+export function libc(): Libc {
+  loaded ??= declare(createRequire(import.meta.url)("koffi") as typeof Koffi);
+  return loaded;
+}
+
+function declare(koffi: typeof Koffi): Libc {
+  const library = koffi.load(null);
+  const part = koffi.struct({ bytes: "void *", length: "size_t" });
+  const control = koffi.struct({ length: "size_t", level: "int", type: "int", value: "uint16_t" });
+  const header = koffi.struct({
+    name: "void *",
+    nameBytes: "uint32_t",
+    parts: koffi.pointer(part),
+    partCount: "size_t",
+    control: koffi.pointer(control),
+    controlBytes: "size_t",
+    flags: "int",
+  });
+  return {
+    flock: library.func("int flock(int, int)"),
+    socket: library.func("int socket(int, int, int)"),
+    setsockopt: library.func("int setsockopt(int, int, int, void *, uint32_t)"),
+    sendmsg: library.func("sendmsg", "long", ["int", koffi.pointer(header), "int"]),
+    sendto: library.func("long sendto(int, void *, size_t, int, void *, uint32_t)"),
+    inet_pton: library.func("int inet_pton(int, const char *, void *)"),
+    errno: () => koffi.errno(),
+    controlBytes: [koffi.offsetof(control, "value") + Uint16Array.BYTES_PER_ELEMENT, koffi.sizeof(control)],
+  };
+}
