@@ -109,6 +109,11 @@ export type Probe = (
 export interface Network {
   /** The caller may reuse the buffer when this returns. A lost datagram is not reported. */
   send(to: Address, datagram: Uint8Array): void;
+  /**
+   * Sends packets that lie one after the other, each of `packetBytes` except for a shorter last one. The handler of a network
+   * that has this may also get several packets of one sender as one datagram.
+   */
+  readonly sendJoined?: ((to: Address, packets: Uint8Array, packetBytes: number) => void) | undefined;
   /** The handler owns the memory of each datagram. */
   onDatagram(handler: DatagramHandler): void;
   /** Size of the receive buffer that the system granted, in bytes of kernel memory. */

@@ -9,7 +9,7 @@ import { fragmentedPackets, unfragmentedBytes } from "./unfragmented-bytes.ts";
 /** Opens a UDP socket, and returns it with all else that a client needs of this machine. */
 export async function openSystem() {
   // Members discovered later may be on other machines or use another address family.
-  const network = await openUdpNetwork({ host: EVERYWHERE, port: 0 });
+  const network = await openUdpNetwork({ host: EVERYWHERE, port: 0 }, { joinsPackets: true });
   return {
     network,
     clock: new SystemClock(),

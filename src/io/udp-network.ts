@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { networkInterfaces } from "node:os";
 import { copyBytes } from "../base/bytes.ts";
 import type { Address, DatagramHandler, Network, Probe } from "../base/seams.ts";
+import { UdpOffload } from "./kernel/udp-offload.ts";
 import type { Families } from "./system-lookup.ts";
 
 /** The size that is asked for. The system grants at most net.core.rmem_max, and does not say so. */
@@ -15,6 +16,11 @@ export const SEND_BUFFER_BYTES = 1024 * 1024;
 const SEND_QUEUE_BYTES_MAX = 8 * 1024 * 1024;
 /** More than a datagram can hold. A longer one goes to the system as it is, which refuses it. */
 const OUTGOING_BYTES = 64 * 1024;
+
+/** Offload begins after this many full packets, so that a program that sends a few requests does not load it. */
+export const FULL_PACKETS_BEFORE_OFFLOAD = 100;
+/** The sizes of a full packet between hosts. Larger ones stay within a host, where nothing is to be gained. */
+const FULL_BYTES = { min: 1000, max: 9000 } as const;
 
 /** Listens at all addresses of this machine, IPv6 and IPv4. */
 export const EVERYWHERE = "::";
@@ -52,6 +58,11 @@ export interface UdpNetworkCounters {
   readonly receivedBytes: number;
 }
 
+export interface UdpOptions {
+  /** Set it if the handler can take joined packets apart, as the transport does. */
+  readonly joinsPackets?: boolean;
+}
+
 /**
  * One UDP port. An error of a single datagram is counted and treated as loss, which the transport handles.
  */
@@ -61,9 +72,13 @@ export class UdpNetwork implements Network {
   readonly local: Address;
   /** The kinds of addresses that it can send to. */
   readonly families: Families;
+  readonly sendJoined: Network["sendJoined"];
   readonly #socket: Socket;
   /** Sockets at the same port, by the address of this machine that each is bound to. */
   readonly #byAddress = new Map<string, Socket>();
+  /** Undefined for a socket that cannot have it. */
+  readonly #offloads = new WeakMap<Socket, UdpOffload | undefined>();
+  #fullPackets = 0;
   #addressTimer: NodeJS.Timeout | undefined;
   #handler: DatagramHandler | undefined;
   /**
@@ -77,7 +92,8 @@ export class UdpNetwork implements Network {
   #receivedBytes = 0;
 
   /** Takes a bound socket whose errors are handled. Call `openUdpNetwork` to get one. */
-  constructor(socket: Socket, families: Families) {
+  constructor(socket: Socket, families: Families, { joinsPackets }: UdpOptions = {}) {
+    this.sendJoined = joinsPackets ? this.#sendJoined.bind(this) : undefined;
     this.#socket = socket;
     this.families = families;
     // Linux reports the memory that it really uses: twice the granted size, including its own overhead.
@@ -99,7 +115,7 @@ export class UdpNetwork implements Network {
 
   send(to: Address, datagram: Uint8Array): void {
     if (this.#state === "closed") return;
-    const socket = (to.via === undefined ? undefined : this.#byAddress.get(to.via)) ?? this.#socket;
+    const socket = this.#socketFor(to);
     const isWaiting = socket.getSendQueueCount() > 0;
     if (isWaiting && socket.getSendQueueSize() + datagram.length > SEND_QUEUE_BYTES_MAX) {
       this.#sendErrors++;
@@ -179,8 +195,32 @@ export class UdpNetwork implements Network {
     this.#socket.disconnect();
   }
 
+  #sendJoined(to: Address, packets: Uint8Array, packetBytes: number): void {
+    if (this.#state === "closed") return;
+    const socket = this.#socketFor(to);
+    const offload = this.#offloadOf(socket);
+    if (socket.getSendQueueCount() === 0 && offload?.send(to, packets, packetBytes))
+      this.#sentBytes += packets.length;
+    else
+      for (let at = 0; at < packets.length; at += packetBytes)
+        this.send(to, packets.subarray(at, at + packetBytes));
+  }
+
+  #socketFor({ via }: Address): Socket {
+    return (via === undefined ? undefined : this.#byAddress.get(via)) ?? this.#socket;
+  }
+
+  /** Call for each use of full packets. */
+  #offloadOf(socket: Socket): UdpOffload | undefined {
+    if (this.sendJoined === undefined || ++this.#fullPackets <= FULL_PACKETS_BEFORE_OFFLOAD) return undefined;
+    if (!this.#offloads.has(socket)) this.#offloads.set(socket, UdpOffload.start(socket));
+    return this.#offloads.get(socket);
+  }
+
   #deliver(datagram: Uint8Array, from: Address): void {
     this.#receivedBytes += datagram.length;
+    if (datagram.length >= FULL_BYTES.min && datagram.length <= FULL_BYTES.max)
+      this.#offloadOf(this.#socketFor(from));
     // A Uint8Array, because each view of a Buffer is another Buffer, which takes several times as long to make.
     this.#handler?.(new Uint8Array(datagram.buffer, datagram.byteOffset, datagram.length), from);
   }
@@ -204,15 +244,15 @@ export class UdpNetwork implements Network {
  * Opens a socket at an IP address; port 0 takes a free one. `EVERYWHERE` listens to IPv6 and IPv4, or only to
  * IPv4 on a machine without IPv6. Rejects with a BindError.
  */
-export async function openUdpNetwork(bind: Address): Promise<UdpNetwork> {
+export async function openUdpNetwork(bind: Address, options: UdpOptions = {}): Promise<UdpNetwork> {
   const families: Families = bind.host === EVERYWHERE ? "both" : familyOf(bind.host);
   if (families === "ipv4" && !/^[0-9.]+$/.test(bind.host)) throw new BindError(bind, "EINVAL", undefined);
   try {
-    return await openNetwork(bind, families);
+    return await openNetwork(bind, families, options);
   } catch (error) {
     const hasNoIpv6 = error instanceof BindError && /^(EAFNOSUPPORT|EADDRNOTAVAIL)$/.test(error.code);
     if (families !== "both" || !hasNoIpv6) throw error;
-    return openNetwork({ host: "0.0.0.0", port: bind.port }, "ipv4");
+    return openNetwork({ host: "0.0.0.0", port: bind.port }, "ipv4", options);
   }
 }
 
@@ -236,8 +276,8 @@ export const probeUdp: Probe = (to, datagrams, done) => {
   socket.connect(to.port, to.host);
 };
 
-async function openNetwork(bind: Address, families: Families): Promise<UdpNetwork> {
-  const network = new UdpNetwork(await openSocket(bind, families), families);
+async function openNetwork(bind: Address, families: Families, options: UdpOptions): Promise<UdpNetwork> {
+  const network = new UdpNetwork(await openSocket(bind, families), families, options);
   const isListener = bind.port !== 0 && (bind.host === EVERYWHERE || bind.host === "0.0.0.0");
   if (isListener && process.platform === "linux") await network.followAddresses();
   return network;

@@ -189,6 +189,7 @@ export class KvdNode {
       random,
       crypto,
       transmit: (to, datagram) => network.send(to, datagram),
+      transmitJoined: network.sendJoined,
       keyring,
       handler: {
         admit: (hello, _from, remote) => this.#members.handshakes.admit(hello, remote),

@@ -16,6 +16,7 @@ import { type HandshakeCrypto, isPrincipalsHello, openSealed } from "./handshake
 import { Link, type LinkContext, type LinkPeer } from "./link.ts";
 import { AckBlock } from "./packets/ack-ranges.ts";
 import { KEY_LIFETIME } from "./packets/cipher-protection.ts";
+import { Joiner, packetsIn } from "./packets/joined-packets.ts";
 import { readU32 } from "./packets/octets.ts";
 import {
   DATAGRAM_BYTES_MAX,
@@ -91,6 +92,7 @@ export class Endpoint implements TransportService {
     this.#sealing = { keyLifetime: KEY_LIFETIME, ...services, checksum: this.#checksum };
     this.#context = {
       transmit: services.transmit,
+      joiner: services.transmitJoined && new Joiner(services.transmit, services.transmitJoined),
       random: services.random,
       handler: services.handler,
       drops: this.#drops,
@@ -160,6 +162,10 @@ export class Endpoint implements TransportService {
   receive(datagram: Uint8Array, from: Address, nowMs: number): void {
     this.#reportEndings();
     this.#noteStall(nowMs);
+    for (const packet of packetsIn(datagram, this.#services.crypto)) this.#onPacket(packet, from, nowMs);
+  }
+
+  #onPacket(datagram: Uint8Array, from: Address, nowMs: number): void {
     if (datagram.length < PACKET_BYTES_MIN) return this.#drops.count("too_short");
     if (datagram.length > DATAGRAM_BYTES_MAX) return this.#drops.count("too_long");
     const type = datagram[PACKET_OFFSET.type];

@@ -5,7 +5,7 @@ import type { Cut, Outbox } from "./delivery/outbox.ts";
 import { SentPacket, type SentPackets } from "./delivery/retransmit.ts";
 import type { Drops } from "./drops.ts";
 import { Fifo } from "./fifo.ts";
-import { ACK_BLOCK_BYTES_MAX, writeEmptyAckBlock } from "./packets/ack-ranges.ts";
+import { ACK_BLOCK_BYTES_MAX, ACK_BLOCK_BYTES_USUAL, writeEmptyAckBlock } from "./packets/ack-ranges.ts";
 import {
   DATAGRAM_OVERHEAD_BYTES,
   FRAGMENT_OVERHEAD_BYTES,
@@ -15,6 +15,7 @@ import {
   writeDatagram,
   writePing,
 } from "./packets/frame.ts";
+import { JOINED_PACKET_BYTES_MAX, type Joiner } from "./packets/joined-packets.ts";
 import { U48_LIMIT } from "./packets/octets.ts";
 import { DATAGRAM_BYTES_SAFE, PACKET_OFFSET, PACKET_TYPE, writeHeader } from "./packets/packet.ts";
 import type { Protection } from "./packets/protection.ts";
@@ -32,10 +33,14 @@ const SIGNAL_BYTES = 1;
 const FIXED_BYTES = PACKET_OFFSET.payload + TAG_BYTES + ACK_BLOCK_BYTES_MAX + SIGNAL_BYTES;
 /** A header, an empty ack block, a ping and the tag. No packet with a frame is shorter. */
 export const CHALLENGE_BYTES = PACKET_OFFSET.payload + 1 + SIGNAL_BYTES + TAG_BYTES;
+/** A packet is padded, so that it can be joined with the next, if it is at least this full. */
+const PADDED_FROM_PART = 3 / 4;
 
 /** What the packers of all links of an endpoint share. */
 export interface PackerContext {
   readonly transmit: (to: Address, datagram: Uint8Array) => void;
+  /** Undefined if the network cannot send joined packets. */
+  readonly joiner: Joiner | undefined;
   readonly drops: Drops;
   /** Where packets are put together, one at a time. */
   readonly buffer: Uint8Array;
@@ -118,6 +123,7 @@ export class Packer {
     this.#nowMs = nowMs;
     for (let bytes = size.takeProbe(); bytes !== undefined; bytes = size.takeProbe()) this.#tryPath(bytes);
     while (this.#emit(false));
+    this.#context.joiner?.flush(this.#peer.address);
     this.#probePackets = 0;
   }
 
@@ -129,7 +135,7 @@ export class Packer {
     record.isProbe = true;
     this.#nowMs = nowMs;
     this.#number(length, record, true);
-    this.#transmit(length, false);
+    this.#transmit(length, "alone");
   }
 
   /** Transmits the last packet. Call right after `flush`. */
@@ -145,7 +151,7 @@ export class Packer {
 
   /** Puts one packet together and transmits it; false when there is nothing to send, or no window for it. */
   #emit(isLast: boolean): boolean {
-    const { acknowledger, outbox, windows, size, tally } = this.#parts;
+    const { acknowledger, outbox, windows, tally } = this.#parts;
     const isProbe = this.#probePackets > 0;
     const isOpen = this.#isPingDue || isProbe || windows.isOpen;
     const hasPrompt = isOpen && outbox.hasWork("prompt");
@@ -156,11 +162,7 @@ export class Packer {
     if (!isWanted && !acknowledger.isDue(this.#nowMs)) return false;
     const { buffer, spare } = this.#context;
     const record = spare.pop() ?? new SentPacket();
-    const room: Room = {
-      bytes: buffer,
-      offset: this.#writeAcks(record),
-      end: size.bytes - TAG_BYTES - SIGNAL_BYTES,
-    };
+    const room = this.#roomAfter(this.#writeAcks(record));
     record.isProbe = isProbe;
     if (isProbe) this.#probePackets--;
     const isPing = this.#isPingDue || isMeasure;
@@ -171,12 +173,34 @@ export class Packer {
     if (carries) this.#pack(room, record, isBackground ? "background" : "prompt");
     if (isMeasure) this.#fill(room);
     if (isLast) room.offset = writeClose(buffer, room.offset);
+    const isFollowed = carries && !isLast && this.#padToJoin(room);
     const isEliciting = isPing || record.messages.length > 0;
     // Heartbeats and acknowledgements are never retransmitted, and a few lost in a row depose a leader.
     // The peer's replay window drops the second copy when both arrive.
     const isDoubled = tally.isLossy && (hasDatagrams || !isEliciting);
     this.#number(room.offset, record, isEliciting);
-    this.#transmit(room.offset, isDoubled);
+    this.#transmit(room.offset, isDoubled ? "twice" : isFollowed ? "followed" : "alone");
+    return true;
+  }
+
+  #joins(): boolean {
+    return this.#context.joiner !== undefined && this.#parts.size.bytes <= JOINED_PACKET_BYTES_MAX;
+  }
+
+  /** Pieces leave room for the longest ack block. Packets that may be joined all do, so that they can be equally long. */
+  #roomAfter(offset: number): Room {
+    const ackBytes = Math.max(offset - PACKET_OFFSET.payload, ACK_BLOCK_BYTES_USUAL);
+    const unused = this.#joins() ? Math.max(0, ACK_BLOCK_BYTES_MAX - ackBytes - SIGNAL_BYTES) : 0;
+    const end = this.#parts.size.bytes - TAG_BYTES - SIGNAL_BYTES - unused;
+    return { bytes: this.#context.buffer, offset, end };
+  }
+
+  /** Fills a nearly full packet with pings if more messages wait, and returns whether it did. */
+  #padToJoin(room: Room): boolean {
+    const { outbox } = this.#parts;
+    if (!this.#joins() || room.offset < room.end * PADDED_FROM_PART) return false;
+    if (!outbox.hasWork("prompt") && !outbox.hasWork("background")) return false;
+    while (room.offset < room.end) room.offset = writePing(room.bytes, room.offset);
     return true;
   }
 
@@ -207,7 +231,7 @@ export class Packer {
     let offset = this.#writeAcks(record);
     while (offset < bytes - TAG_BYTES) offset = writePing(buffer, offset);
     this.#number(offset, record, true);
-    this.#transmit(offset, false);
+    this.#transmit(offset, "alone");
   }
 
   #writeAcks(record: SentPacket): number {
@@ -247,12 +271,13 @@ export class Packer {
     }
   }
 
-  #transmit(length: number, isDoubled: boolean): void {
-    const { buffer, transmit } = this.#context;
+  #transmit(length: number, how: "alone" | "followed" | "twice"): void {
+    const { buffer, transmit, joiner } = this.#context;
     const { address, protection } = this.#peer;
     const datagram = protection.seal(buffer, length);
-    transmit(address, datagram);
-    if (isDoubled) transmit(address, datagram);
+    if (joiner === undefined) transmit(address, datagram);
+    else joiner.add(address, datagram, how === "followed");
+    if (how === "twice") transmit(address, datagram);
   }
 }
 

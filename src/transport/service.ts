@@ -1,4 +1,4 @@
-import type { Address, Crypto, Probe, Random } from "../base/seams.ts";
+import type { Address, Crypto, Network, Probe, Random } from "../base/seams.ts";
 import type { Silence } from "./echo.ts";
 import type { Credentials, Keyring, Remote } from "./handshake/keyring.ts";
 import type { KeyLifetime } from "./packets/cipher-protection.ts";
@@ -90,6 +90,8 @@ export interface EndpointServices {
   readonly crypto: Crypto;
   /** Hands one datagram to the network; the buffer is reused after the call. */
   readonly transmit: (to: Address, datagram: Uint8Array) => void;
+  /** Like `Network.sendJoined`. Without it, packets are not padded to one length. */
+  readonly transmitJoined?: Network["sendJoined"];
   /** Sends the echoes that find out why a handshake gets no answer. Without it, no cause is reported. */
   readonly probe?: Probe | undefined;
   /** How many packets this machine has split into IP fragments so far. */

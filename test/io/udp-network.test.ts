@@ -3,7 +3,12 @@ import type { Socket } from "node:dgram";
 import { EventEmitter } from "node:events";
 import t from "tap";
 import type { Address } from "../../src/base/seams.ts";
-import { BindError, openUdpNetwork, UdpNetwork } from "../../src/io/udp-network.ts";
+import {
+  BindError,
+  FULL_PACKETS_BEFORE_OFFLOAD,
+  openUdpNetwork,
+  UdpNetwork,
+} from "../../src/io/udp-network.ts";
 
 async function pairOf(t: { teardown(action: () => void): unknown }, host: string): Promise<UdpNetwork[]> {
   const networks = [await openUdpNetwork({ host, port: 0 }), await openUdpNetwork({ host, port: 0 })];
@@ -39,6 +44,43 @@ for (const host of ["127.0.0.1", "::1"]) {
     }
     t.match([a.counters, b.counters], [{ sentBytes: 20_000 }, { sentBytes: 0, receivedBytes: 20_000 }]);
   });
+}
+
+for (const [from, to] of [
+  ["::", "127.0.0.1"],
+  ["127.0.0.1", "127.0.0.1"],
+  ["::", "::1"],
+] as const) {
+  const skip = process.platform !== "linux" && "only Linux joins packets";
+  t.test(
+    `${from} to ${to}: busy networks pass joined packets as one, and others get them one by one`,
+    { skip },
+    async (t) => {
+      const joining = { joinsPackets: true };
+      const sender = await openUdpNetwork({ host: from, port: 0 }, joining);
+      const busy = await openUdpNetwork({ host: to, port: 0 }, joining);
+      const other = await openUdpNetwork({ host: to, port: 0 });
+      for (const network of [sender, busy, other]) t.teardown(() => network.close());
+      const lengths = new Map([busy, other].map((network) => [network, [] as number[]]));
+      for (const [network, list] of lengths) network.onDatagram((bytes) => list.push(bytes.length));
+      const exchange = async (receiver: UdpNetwork, bytes: number, packetBytes: number) => {
+        const before = receiver.counters.receivedBytes;
+        sender.sendJoined?.(receiver.local, new Uint8Array(bytes), packetBytes);
+        while (receiver.counters.receivedBytes < before + bytes) await new Promise(setImmediate);
+        return lengths.get(receiver)?.splice(0);
+      };
+
+      t.same(await exchange(busy, 3000, 1200), [1200, 1200, 600]);
+      for (let sent = 0; sent < FULL_PACKETS_BEFORE_OFFLOAD; sent++) await exchange(busy, 3000, 1200);
+      t.same(await exchange(busy, 3000, 1400), [3000]);
+      t.same(await exchange(other, 3000, 1400), [1400, 1400, 200]);
+      t.equal(
+        (await exchange(busy, 150 * 30, 30))?.length,
+        150,
+        "the kernel refuses so many, so they leave one by one",
+      );
+    },
+  );
 }
 
 /** Acts like node:dgram with a full kernel buffer: it keeps each datagram uncopied, and sends it later. */

@@ -281,7 +281,7 @@ async function bind(config: Config, { storage, member, keys, log }: NodePlace): 
         code: "config",
       });
     }
-    const network = await openUdpNetwork(address);
+    const network = await openUdpNetwork(address, { joinsPackets: true });
     if (config.listen !== undefined) warnOfOtherAddress(log, network.local, member);
     return network;
   } catch (error) {

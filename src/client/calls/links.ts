@@ -124,7 +124,13 @@ export class Links implements LinkHandler {
         unfragmentedBytes: system.unfragmentedBytes,
         idleTimeoutMs: IDLE_TIMEOUT_MS,
       },
-      { random, crypto, transmit: (to, datagram) => network.send(to, datagram), handler: this },
+      {
+        random,
+        crypto,
+        transmit: (to, datagram) => network.send(to, datagram),
+        transmitJoined: network.sendJoined,
+        handler: this,
+      },
     );
     network.onDatagram((datagram, from) => this.#onDatagram(datagram, from));
   }

@@ -46,6 +46,7 @@ const SITUATIONS = [
   "fault-after-resting",
   "change-behind-new-port",
   "read-at-stranded-leader",
+  "packets-joined",
 ];
 
 const payloads = (prefix: string): readonly string[] =>

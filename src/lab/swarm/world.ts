@@ -95,6 +95,7 @@ export class SwarmWorld {
     this.trace = new Trace(options.crypto, () => this.scheduler.nowMs, options.observer);
     const deps = { scheduler: this.scheduler, random: this.random.fork(), trace: this.trace };
     this.#network = new SimulatedNetwork(deps, plan.weather);
+    this.#network.joinsPackets = plan.transport !== "whole-message";
     this.history = new History(() => this.scheduler.nowMs);
     this.slots = new SlotOracle(options.crypto, () => this.members.map(({ storage }) => storage.lastOwn));
     const genesis = genesisOf(plan.members, plan.isOneHost, plan.learners);

@@ -304,19 +304,9 @@ export class Member {
 
   #network(): Network {
     const { host, address: local } = this;
-    const network = this.#options.network.open({ host, local, onSend: (to) => this.#onSend(to) });
     const isAllowed = (other: Address): boolean =>
       this.onlyPeer === undefined || addressText(other) === addressText(this.onlyPeer);
-    return {
-      ...network,
-      send: (to, datagram) => {
-        if (isAllowed(to)) network.send(to, datagram);
-      },
-      onDatagram: (handler) =>
-        network.onDatagram((datagram, from) => {
-          if (isAllowed(from)) handler(datagram, from);
-        }),
-    };
+    return this.#options.network.open({ host, local, isAllowed, onSend: (to) => this.#onSend(to) });
   }
 
   #observed(storage: MemoryStorage): ObservedStorage {

@@ -1,4 +1,7 @@
+import { concatBytes } from "../../base/bytes.ts";
 import type { Address, DatagramHandler, Network } from "../../base/seams.ts";
+import { JOINED_PACKET_BYTES_MAX } from "../../transport/packets/joined-packets.ts";
+import { DATAGRAM_BYTES_MAX } from "../../transport/packets/packet.ts";
 import { chargeOf } from "../../transport/path/path.ts";
 import type { Trace } from "../trace.ts";
 import { BytePool } from "./byte-pool.ts";
@@ -45,6 +48,8 @@ interface Route {
   readonly socket: string;
   /** The names of both hosts, as `FROM>TO`. */
   readonly path: string;
+  /** The packets that left last, to which the receiver's kernel may still join others. */
+  latest?: { readonly sentMs: number; readonly packets: Uint8Array[] } | undefined;
 }
 
 /** The parts of a simulated world that its members, clients and faults all use. */
@@ -72,6 +77,8 @@ export class SimulatedNetwork {
   readonly #slow = new Map<string, number>();
   #natPorts = 0;
   weather: NetworkConditions;
+  /** Whether packets that leave together may arrive as one datagram. Only the real transport takes those apart. */
+  joinsPackets = false;
 
   constructor(context: Omit<WorldContext, "network">, weather: NetworkConditions) {
     const { scheduler, random, trace } = context;
@@ -125,27 +132,38 @@ export class SimulatedNetwork {
     readonly host: Host;
     readonly local: Address;
     readonly onSend?: (to: Address) => void;
+    /** A firewall for both directions. */
+    readonly isAllowed?: (other: Address) => boolean;
   }): Network {
-    const { host, local, onSend } = options;
+    const { host, local, onSend, isAllowed = () => true } = options;
     const key = addressText(local);
     const { life } = host;
     this.#names.set(key, host.name);
     const routes = new Map<Address, Route>();
     let socket: Socket | undefined;
+    const send: Network["send"] = (to, datagram) => {
+      if (!isAllowed(to)) return;
+      onSend?.(to);
+      if (socket === undefined || host.life !== life) return;
+      this.#trace.addBytes(datagram);
+      const known = routes.get(to);
+      const route = known?.from === socket.address ? known : this.#route(socket.address, host.name, to);
+      if (route === undefined) return;
+      routes.set(to, route);
+      this.#send(route, datagram);
+    };
+    const sendJoined: Network["sendJoined"] = (to, packets, bytes) => {
+      for (let at = 0; at < packets.length; at += bytes) send(to, packets.subarray(at, at + bytes));
+    };
     return {
       receiveBufferBytes: RECEIVE_BUFFER_BYTES,
       local,
-      send: (to, datagram) => {
-        onSend?.(to);
-        if (socket === undefined || host.life !== life) return;
-        this.#trace.addBytes(datagram);
-        const known = routes.get(to);
-        const route = known?.from === socket.address ? known : this.#route(socket.address, host.name, to);
-        if (route === undefined) return;
-        routes.set(to, route);
-        this.#send(route, datagram);
-      },
-      onDatagram: (handler) => {
+      send,
+      sendJoined: this.joinsPackets && this.#random.isLucky(JOIN_CHANCE) ? sendJoined : undefined,
+      onDatagram: (receive) => {
+        const handler: DatagramHandler = (datagram, from) => {
+          if (isAllowed(from)) receive(datagram, from);
+        };
         socket = { host, life, handler, address: local, key, waitingBytes: 0 };
         this.#sockets.set(key, socket);
       },
@@ -186,13 +204,33 @@ export class SimulatedNetwork {
     return copy;
   }
 
-  #carry(route: Route, datagram: Uint8Array): void {
+  #carry(route: Route, packet: Uint8Array): void {
+    if (this.joinsPackets && this.#join(route, packet)) return;
+    const packets = [packet];
+    const latest = { sentMs: this.#scheduler.nowMs, packets };
+    route.latest = latest;
     const { delayMs, straggleChance, straggleMsMax } = this.weather;
     const [min, max] = delayMs;
     const random = this.#random;
     let takesMs = min + random.fraction() * (max - min) + (this.#slow.get(route.path) ?? 0);
     if (this.#strikes("straggle", straggleChance)) takesMs += random.fraction() * straggleMsMax;
-    this.#scheduler.after(takesMs, () => this.#arrive(route, datagram));
+    this.#scheduler.after(takesMs, () => {
+      if (route.latest === latest) route.latest = undefined;
+      this.#arrive(route, packets.length === 1 ? packet : concatBytes(packets));
+    });
+  }
+
+  /** As Linux does: packets of any kind and any link, if they are equally long except for a shorter last one. */
+  #join({ latest }: Route, packet: Uint8Array): boolean {
+    if (latest?.sentMs !== this.#scheduler.nowMs) return false;
+    const { packets } = latest;
+    const bytes = packets[0]?.length ?? 0;
+    const hasRoom = bytes <= JOINED_PACKET_BYTES_MAX && (packets.length + 1) * bytes <= DATAGRAM_BYTES_MAX;
+    if (!hasRoom || packets.at(-1)?.length !== bytes || packet.length > bytes) return false;
+    if (!this.#random.isLucky(JOIN_CHANCE)) return false;
+    this.#trace.count("situation:packets-joined");
+    packets.push(packet);
+    return true;
   }
 
   #arrive(route: Route, datagram: Uint8Array): void {
@@ -217,6 +255,9 @@ export class SimulatedNetwork {
     });
   }
 }
+
+/** The chance that a process sends joined packets, and that a packet which can be joined on its way is. */
+const JOIN_CHANCE = 0.75;
 
 /** The ports that a NAT hands out, above those that the lab's processes listen on. */
 const NAT_PORT_FIRST = 56_000;

@@ -9,7 +9,9 @@ export const ACK_RANGES_MAX = 16;
 const COUNT_BYTES = 1;
 const HEAD_BYTES = 10;
 const RANGE_BYTES = 4;
-export const ACK_BLOCK_BYTES_MAX = COUNT_BYTES + HEAD_BYTES + (ACK_RANGES_MAX - 1) * RANGE_BYTES;
+/** A block with one range, as on a path that loses nothing. */
+export const ACK_BLOCK_BYTES_USUAL = COUNT_BYTES + HEAD_BYTES;
+export const ACK_BLOCK_BYTES_MAX = ACK_BLOCK_BYTES_USUAL + (ACK_RANGES_MAX - 1) * RANGE_BYTES;
 
 const U16_MAX = 0xffff;
 const DELAY_UNITS_PER_MS = 10;

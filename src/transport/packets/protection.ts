@@ -27,6 +27,12 @@ export interface Protection {
 
 const CHECKSUM_BYTES = 4;
 
+/** Whether the tag that ends at `end` has the zeros of a plain packet. A cipher's tag practically never does. */
+export function hasChecksumTag(bytes: Uint8Array, end: number): boolean {
+  for (let at = end - TAG_BYTES + CHECKSUM_BYTES; at < end; at++) if (bytes[at] !== 0) return false;
+  return true;
+}
+
 /**
  * Plain mode: no secrecy, but damage is found. UDP's own checksum is 16 bits and skipped on loopback, so
  * the tag carries a CRC-32 of everything before it, then zeros, both checked strictly.
@@ -50,10 +56,7 @@ export class ChecksumProtection implements Protection {
 
   open(datagram: Uint8Array): Uint8Array | undefined {
     const length = datagram.length - TAG_BYTES;
-    if (length < PACKET_OFFSET.payload) return undefined;
-    for (let index = length + CHECKSUM_BYTES; index < datagram.length; index++) {
-      if (datagram[index] !== 0) return undefined;
-    }
+    if (length < PACKET_OFFSET.payload || !hasChecksumTag(datagram, datagram.length)) return undefined;
     const isSound = readU32(datagram, length) === this.#crypto.crc32(datagram.subarray(0, length));
     return isSound ? datagram.subarray(PACKET_OFFSET.payload, length) : undefined;
   }

@@ -65,7 +65,8 @@ export class PacketReader {
     for (let at = frames; at >= 0 && at < payload.length; ) {
       const end = frameEnd(payload, at);
       if (end < 0) return "(malformed)";
-      texts.push(frameText(payload, at, end));
+      const isPadding = payload[at] === FRAME_TYPE.ping && texts.at(-1) === "ping";
+      if (!isPadding) texts.push(frameText(payload, at, end));
       at = end;
     }
     return texts.join(", ");

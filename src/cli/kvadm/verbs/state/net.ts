@@ -1,6 +1,7 @@
 import type { Client } from "../../../../client/client.ts";
 import { parseKeyLog } from "../../../../daemon/key-log.ts";
 import { SystemCrypto } from "../../../../io/system-crypto.ts";
+import { packetsIn } from "../../../../transport/packets/joined-packets.ts";
 import type { NodeStatus, PeerStatus } from "../../../../wire/status-messages.ts";
 import { readBytes, textIn } from "../../../shared/files/text-file.ts";
 import { formatBytes } from "../../../shared/monitor/status-table.ts";
@@ -121,9 +122,14 @@ async function decode(run: Run): Promise<ExitCode> {
   const keys = run.args.optionalText("keys");
   const secrets =
     keys === undefined ? new Map() : await read(keys, (bytes) => parseKeyLog(textIn(bytes, "the key log")));
-  const reader = new PacketReader(secrets, new SystemCrypto());
+  const crypto = new SystemCrypto();
+  const reader = new PacketReader(secrets, crypto);
+  // A capture at either end shows joined packets as one datagram.
+  const packets = capture.flatMap((datagram) =>
+    packetsIn(datagram.bytes, crypto).map((bytes) => ({ ...datagram, bytes })),
+  );
 
-  for (const { wallMs, from, to, bytes } of capture) {
+  for (const { wallMs, from, to, bytes } of packets) {
     const text = reader.read(bytes, wallMs);
     if (text === undefined) continue;
     printResult(run, {

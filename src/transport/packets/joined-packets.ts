@@ -1,0 +1,91 @@
+import { type Address, type Crypto, TAG_BYTES } from "../../base/seams.ts";
+import { readU32 } from "./octets.ts";
+import {
+  DATAGRAM_BYTES_MAX,
+  PACKET_BYTES_MIN,
+  PACKET_OFFSET,
+  PACKET_TYPE,
+  PACKET_VERSION,
+  PHASE_BIT,
+  receiverOf,
+} from "./packet.ts";
+import { hasChecksumTag } from "./protection.ts";
+
+/**
+ * Packets are *joined* when they lie one after the other in one buffer, all of one length except for a shorter last one.
+ * The system sends such a buffer with one call, and it may deliver the packets of any sender that way.
+ */
+
+/** The payload of a jumbo frame. Longer packets travel only within a host, and are never joined. */
+export const JOINED_PACKET_BYTES_MAX = 8952;
+
+type Transmit = (to: Address, datagram: Uint8Array) => void;
+type TransmitJoined = (to: Address, packets: Uint8Array, packetBytes: number) => void;
+
+/** Joins the packets that one link sends in a row. */
+export class Joiner {
+  readonly #transmit: Transmit;
+  readonly #transmitJoined: TransmitJoined;
+  readonly #buffer = new Uint8Array(DATAGRAM_BYTES_MAX);
+  #length = 0;
+  #packetBytes = 0;
+
+  constructor(transmit: Transmit, transmitJoined: TransmitJoined) {
+    this.#transmit = transmit;
+    this.#transmitJoined = transmitJoined;
+  }
+
+  /** A packet that `isFollowed` waits for others to the same address, or for `flush`. */
+  add(to: Address, packet: Uint8Array, isFollowed: boolean): void {
+    if (packet.length > this.#packetBytes || this.#length + packet.length > DATAGRAM_BYTES_MAX)
+      this.flush(to);
+    if (this.#length === 0 && !isFollowed) return this.#transmit(to, packet);
+    if (this.#length === 0) this.#packetBytes = packet.length;
+    this.#buffer.set(packet, this.#length);
+    this.#length += packet.length;
+    if (packet.length < this.#packetBytes || !isFollowed) this.flush(to);
+  }
+
+  flush(to: Address): void {
+    if (this.#length === 0) return;
+    const packets = this.#buffer.subarray(0, this.#length);
+    this.#length = 0;
+    if (packets.length === this.#packetBytes) this.#transmit(to, packets);
+    else this.#transmitJoined(to, packets, this.#packetBytes);
+  }
+}
+
+/** The packets of a datagram that may be joined, as views of it. */
+export function packetsIn(datagram: Uint8Array, crypto: Pick<Crypto, "crc32">): readonly Uint8Array[] {
+  const bytes = firstPacketBytes(datagram, crypto);
+  if (bytes === datagram.length) return [datagram];
+  const packets = [];
+  for (let at = 0; at < datagram.length; at += bytes) packets.push(datagram.subarray(at, at + bytes));
+  return packets;
+}
+
+/**
+ * Node does not pass on the length of joined packets, so this looks for the second packet.
+ * Encrypted bytes look like a header of the same link once in 2^47 places. Plain bytes may hold anything, so there the first
+ * packet's checksum decides. An encrypted packet that is joined with one of another link counts as lost.
+ */
+function firstPacketBytes(datagram: Uint8Array, crypto: Pick<Crypto, "crc32">): number {
+  const last = Math.min(datagram.length - PACKET_BYTES_MIN, JOINED_PACKET_BYTES_MAX);
+  const isEncrypted = !hasChecksumTag(datagram, datagram.length);
+  let checksum = 0;
+  let summed = 0;
+  for (let at = PACKET_BYTES_MIN; at <= last; at++) {
+    if (datagram[at] !== PACKET_VERSION) continue;
+    if (hasChecksumTag(datagram, at)) {
+      checksum = crypto.crc32(datagram.subarray(summed, at - TAG_BYTES), checksum);
+      summed = at - TAG_BYTES;
+      if (checksum === readU32(datagram, summed)) return at;
+    } else if (isEncrypted && continuesLink(datagram, at)) return at;
+  }
+  return datagram.length;
+}
+
+function continuesLink(datagram: Uint8Array, at: number): boolean {
+  const type = (datagram[at + PACKET_OFFSET.type] as number) & ~PHASE_BIT;
+  return type === PACKET_TYPE.data && readU32(datagram, at + PACKET_OFFSET.receiver) === receiverOf(datagram);
+}
