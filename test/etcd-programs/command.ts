@@ -1,6 +1,8 @@
 import { spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { SOURCES } from "../etcd/go-tests/suites.ts";
 import { HostNetwork, IS_ROOT, noHostNetworkReason } from "../hosts/host-network.ts";
 import {
   CannotRunError,
@@ -14,6 +16,7 @@ import {
 import { checkEtcd3gw, ETCD3GW_TESTS, PYTHON } from "./etcd3gw.ts";
 import { checkEtcdctl } from "./etcdctl.ts";
 import { checkKubernetes } from "./kubernetes.ts";
+import { checkManualClients } from "./manual-clients.ts";
 import { checkMovedKubernetes } from "./moved-kubernetes.ts";
 import { checkPatroni, POSTGRES_BIN } from "./patroni.ts";
 import { Site } from "./site.ts";
@@ -27,6 +30,7 @@ the PATH is skipped. --keep leaves the directories and logs of the parts that pa
   NAME        needs
   etcdctl     etcd-client (Debian)
   etcd3gw     python3-etcd3gw, python3-oslotest (Debian)
+  manual      the same, golang-go and golang-etcd-server-dev (Debian)
   traefik     traefik (conda-forge)
   patroni     patroni, postgresql, python3-etcd (Debian); root
   kubernetes  kubernetes-server, kubernetes-client (conda-forge)
@@ -44,12 +48,15 @@ interface Part {
 const absent = (...programs: string[]) =>
   programs.filter((program) => spawnSync("sh", ["-c", 'command -v "$0"', program]).status !== 0);
 
+const absentModule = (name: string) => spawnSync(PYTHON, ["-c", `import ${name}`]).status !== 0 && name;
+
 const PARTS: readonly Part[] = [
   { name: "etcdctl", check: checkEtcdctl, lacks: () => absent("etcdctl") },
+  { name: "etcd3gw", check: checkEtcd3gw, lacks: () => [absentModule(ETCD3GW_TESTS)] },
   {
-    name: "etcd3gw",
-    check: checkEtcd3gw,
-    lacks: () => [spawnSync(PYTHON, ["-c", `import ${ETCD3GW_TESTS}`]).status !== 0 && ETCD3GW_TESTS],
+    name: "manual",
+    check: checkManualClients,
+    lacks: () => [...absent("go"), !existsSync(SOURCES) && SOURCES, absentModule("etcd3gw")],
   },
   { name: "traefik", check: checkTraefik, lacks: () => absent("traefik") },
   {

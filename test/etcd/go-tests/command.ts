@@ -4,7 +4,7 @@ import { isInstalled, outputOf } from "../../../bench/systems/processes.ts";
 import { CannotRunError, inScratchDirectory, runCheck, TEXT, UsageError, whole } from "../../long-check.ts";
 import { REPOSITORY } from "../../tidy/source-files.ts";
 import { Runner } from "./runner.ts";
-import { DIFFERENCES, LEFT_OUT, type Reasons, SUITES } from "./suites.ts";
+import { DIFFERENCES, ETCD, GO_ENV, LEFT_OUT, type Reasons, SOURCES, SUITES } from "./suites.ts";
 
 const USAGE = `npm run check -- etcd-go-tests [--only PATTERN] [--lanes 2]
 
@@ -13,9 +13,6 @@ says why it leaves a test out, or why one fails by design. It takes some minutes
 second for an answer, so the machine should be quiet. It needs the packages golang-go and
 golang-etcd-server-dev.`;
 
-const GOPATH = "/usr/share/gocode";
-const ETCD = "go.etcd.io/etcd";
-const SOURCES = join(GOPATH, "src", ETCD);
 /** The functions of etcd's test cluster that door.go replaces. */
 const REPLACED =
   /^func (NewClusterV3|\(c \*cluster\) (?:Terminate|waitLeader)|\(m \*member\) (?:Stop|Restart|WaitOK))\(/gm;
@@ -96,8 +93,6 @@ async function build(directory: string): Promise<void> {
   for (const { name, folder } of SUITES) {
     console.log(`building ${folder}`);
     const flags = ["-c", "-vet=off", "-overlay", overlay, "-o", join(directory, name)];
-    await outputOf(["go", "test", ...flags, `${ETCD}/${folder}`], {
-      env: { GOPATH, GO111MODULE: "off", GOFLAGS: "" },
-    });
+    await outputOf(["go", "test", ...flags, `${ETCD}/${folder}`], { env: GO_ENV });
   }
 }
