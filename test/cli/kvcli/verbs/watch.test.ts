@@ -58,7 +58,7 @@ t.test("changes are printed from a revision on, one per line", async (t) => {
   const both = await kvcli("watch", "--prefix", "app/", "--from", second, "--once");
   t.match(both.stdout, /^put app\/b .*\nput app\/c .* {2}value=two words\n$/, "a revision is told whole");
   const gone = await kvcli("watch", "app/a", "--from", second, "--once", "--prev");
-  t.match(gone.stdout, /^delete app\/a {2}rev=\d+ {2}previous=one\n$/);
+  t.match(gone.stdout, /^delete app\/a {2}rev=\d+ {2}at=\S+Z {2}previous=one\n$/);
   const json = await kvcli("watch", "app/a", "--from", from, "--once", "-o", "json");
   t.match(JSON.parse(json.stdout), { kind: "change", v: 1, change: "put", key: "app/a", value: "one" });
   const value = await kvcli("watch", "app/a", "--from", from, "--once", "-o", "value");
