@@ -9,8 +9,10 @@ import { open } from "lmdb";
 import type { Clock } from "../../src/base/seams.ts";
 import { SystemClock } from "../../src/io/system-clock.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
+import { SYSTEM_DISK } from "../../src/storage/lmdb/system-disk.ts";
 import { JournalFile } from "../../src/storage/log/journal-file.ts";
 import { commitSectors, FIRST_POSITION } from "../../src/storage/log/journal-layout.ts";
+import { SIZES } from "../../src/storage/sizes.ts";
 import { scratchDirectory } from "../systems/processes.ts";
 
 export const ECHO_PROGRAM = fileURLToPath(new URL("./udp-echo.js", import.meta.url));
@@ -125,7 +127,11 @@ async function journalCommit(directory: string, clock: Clock, copies: number): P
   const journals = Array.from({ length: copies }, (_, copy) => {
     const path = join(root, `${copy}`);
     mkdirSync(path, { recursive: true });
-    return new JournalFile({ path }, { crypto: new SystemCrypto(), salt: 0 });
+    return new JournalFile(
+      { path },
+      { crypto: new SystemCrypto(), salt: 0, ringSectors: SIZES.ringSectors },
+      SYSTEM_DISK,
+    );
   });
   const rows = [{ table: "entries", key: Buffer.alloc(8), value: Buffer.alloc(RECORD_BYTES, 1) }];
   let position = FIRST_POSITION;

@@ -2,10 +2,11 @@
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import type { RowOperation } from "../../src/storage/format/record.ts";
-import { makeRecord, RECORD_TYPE } from "../../src/storage/format/record.ts";
-import { COMMIT_SECTORS_MAX, JournalFile } from "../../src/storage/log/journal-file.ts";
+import { makeRecord, RECORD_TYPE, type RowOperation } from "../../src/storage/format/record.ts";
+import { SYSTEM_DISK } from "../../src/storage/lmdb/system-disk.ts";
+import { JournalFile } from "../../src/storage/log/journal-file.ts";
 import { commitSectors, FIRST_POSITION } from "../../src/storage/log/journal-layout.ts";
+import { SIZES } from "../../src/storage/sizes.ts";
 import { DEFAULT_LOAD } from "../load/load.ts";
 import { batchOf, KIND, openLink } from "./link.ts";
 
@@ -15,7 +16,11 @@ const [port, follower] = process.argv.slice(2).map(Number) as [number, number?];
 const crypto = new SystemCrypto();
 mkdirSync(`log-${port}`);
 /** The whole log: nothing moves on to LMDB, and the ring needs no truncation. */
-const journal = new JournalFile({ path: `log-${port}` }, { crypto, salt: 0 });
+const journal = new JournalFile(
+  { path: `log-${port}` },
+  { crypto, salt: 0, ringSectors: SIZES.ringSectors },
+  SYSTEM_DISK,
+);
 /** Loopback keeps the order, so the follower answers the oldest batch first. */
 const unanswered: (() => void)[] = [];
 const waiting: { readonly row: RowOperation; readonly done: () => void }[] = [];
@@ -30,7 +35,7 @@ function commit(batch: Uint8Array, done: () => void): void {
 
 function writeWaiting(): void {
   const rows = waiting.map(({ row }) => row);
-  while (commitSectors(rows) > COMMIT_SECTORS_MAX) rows.pop();
+  while (commitSectors(rows) > SIZES.commitSectorsMax) rows.pop();
   isWriting = rows.length > 0;
   if (!isWriting) return;
   journal.write(position, rows, (error) => {

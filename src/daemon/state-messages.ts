@@ -1,4 +1,4 @@
-import type { EnvironmentOptions } from "../storage/lmdb/lmdb-environment.ts";
+import type { EnvironmentOptions } from "../storage/disk.ts";
 import type { JobKind, StateJobs } from "../storage/state/state-jobs.ts";
 
 // When a thread transfers a buffer for the first time, V8 discards all optimised code that uses typed arrays. So both

@@ -5,6 +5,7 @@ import { watchDiskReads } from "../io/disk-reads.ts";
 import { SystemClock } from "../io/system-clock.ts";
 import { SystemCrypto } from "../io/system-crypto.ts";
 import { LmdbEnvironment } from "../storage/lmdb/lmdb-environment.ts";
+import { SIZES } from "../storage/sizes.ts";
 import { type JobFiles, type JobKind, STATE_JOBS, StateDamage } from "../storage/state/state-jobs.ts";
 import { ownBuffers, type StateAnswer, type StateOrder } from "./state-messages.ts";
 
@@ -33,7 +34,13 @@ port.on("message", async (order: StateOrder) => {
 
 async function perform<Kind extends JobKind>({ job, options }: StateOrder<Kind>): Promise<StateAnswer> {
   if (job === "open")
-    states.set(options.path, { environment: new LmdbEnvironment(options), crypto, clock, hasReadDisk });
+    states.set(options.path, {
+      environment: new LmdbEnvironment(options),
+      crypto,
+      clock,
+      hasReadDisk,
+      sizes: SIZES,
+    });
   const files = present(states.get(options.path), "an environment is opened before it is used");
   if (job === "close") {
     states.delete(options.path);

@@ -1,8 +1,6 @@
-import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { assert } from "../base/assert.ts";
-import type { GroupId } from "../base/ids.ts";
-import { GROUP_ZERO } from "../base/ids.ts";
+import { GROUP_ZERO, type GroupId } from "../base/ids.ts";
 import type { Crypto, Fatal } from "../base/seams.ts";
 import type { GroupDeps, StorageDeps } from "./deps.ts";
 import {
@@ -17,9 +15,9 @@ import {
   isUnfinished,
   listDirectory,
 } from "./directory/directory-contents.ts";
-import { DirectoryLock } from "./directory/directory-lock.ts";
-import { isDiskFull, isRoomy, syncPath } from "./directory/files.ts";
+import { ROOMY_BYTES } from "./directory/files.ts";
 import { replaceFile, writeSecrets } from "./directory/text-files.ts";
+import type { Disk } from "./disk.ts";
 import { encodeIdentity, type FoundingIdentity } from "./format/identity-record.ts";
 import { RECORD_TYPE } from "./format/record.ts";
 import {
@@ -33,12 +31,13 @@ import {
   START_COUNT_KEY,
 } from "./format/schema.ts";
 import { GroupDirectory, groupPaths, removeOtherGroups } from "./group-directory.ts";
+import { COMMIT_FAILED, commitNew } from "./lmdb/failed-commits.ts";
 import { commitOrFail, HangGuard } from "./lmdb/hang-guard.ts";
-import { COMMIT_FAILED, commitNew, LmdbEnvironment } from "./lmdb/lmdb-environment.ts";
+import { SYSTEM_DISK } from "./lmdb/system-disk.ts";
 import { LmdbStorage } from "./lmdb-storage.ts";
 import { JOURNAL_FILE, JournalFile } from "./log/journal-file.ts";
 import { FIRST_POSITION } from "./log/journal-layout.ts";
-import { journalChecksums, journalOperation, NO_JOURNAL } from "./log/journal-recovery.ts";
+import { journalFormat, journalOperation, NO_JOURNAL } from "./log/journal-recovery.ts";
 import {
   countOperation,
   encodeFormat,
@@ -67,6 +66,8 @@ export interface InitialContent {
   readonly secrets?: string | undefined;
   /** The text of CERTIFICATE_FILE. By default there is no such file. */
   readonly tls?: string | undefined;
+  /** The machine's own by default. Only that one takes `secrets` and `tls`. */
+  readonly disk?: Disk;
 }
 
 /**
@@ -78,30 +79,30 @@ export async function initDataDirectory(
   directory: string,
   identity: FoundingIdentity,
   crypto: Crypto,
-  { founding = emptyState(identity.genesis), secrets, tls }: InitialContent = {},
+  { founding = emptyState(identity.genesis), secrets, tls, disk = SYSTEM_DISK }: InitialContent = {},
 ): Promise<void> {
   assert(identity.clusterId.length === CLUSTER_ID_BYTES, "a cluster id has 32 bytes");
   assert(identity.incarnation.length === INCARNATION_BYTES, "an incarnation has 16 bytes");
   const path = resolve(directory);
-  const firstMade = makeDirectory(path);
-  refuseFilled(path);
-  const lock = await DirectoryLock.takeUnwritten(path);
+  const firstMade = makeDirectory(path, disk);
+  refuseFilled(path, disk);
+  const lock = await disk.lock(path, "unwritten");
   try {
-    removeUnfinished(path);
+    removeUnfinished(path, disk);
     const identityBody = encodeIdentity(identity);
     // Made first, so that a directory with a state and no log is never taken for an unfinished `init`.
-    mkdirSync(join(path, LOG_DIRECTORY_UNFINISHED), { mode: 0o700 });
-    const deps = { crypto, identity: identityBody };
+    disk.makeDirectory(join(path, LOG_DIRECTORY_UNFINISHED));
+    const deps = { crypto, disk, identity: identityBody };
     await createStateDirectory(path, FIRST_STATE, deps, founding);
     await createLog(path, deps, founding.mark);
     if (secrets !== undefined) writeSecrets(path, secrets);
     if (tls !== undefined) replaceFile(path, CERTIFICATE_FILE, tls);
     // This rename completes the directory. Until then `init` may simply be repeated.
-    renameSync(join(path, LOG_DIRECTORY_UNFINISHED), join(path, LOG_DIRECTORY));
-    syncPath(path);
-    syncParents(path, firstMade);
+    disk.rename(join(path, LOG_DIRECTORY_UNFINISHED), join(path, LOG_DIRECTORY));
+    disk.sync(path);
+    syncParents(path, firstMade, disk);
   } catch (error) {
-    if (error instanceof SnapshotFileError) removeUnfinished(path);
+    if (error instanceof SnapshotFileError) removeUnfinished(path, disk);
     throw fileSystemError(path, error);
   } finally {
     await lock.release();
@@ -112,11 +113,11 @@ export async function initDataDirectory(
  * Makes the directory and its missing parents. Returns the topmost one that it made, if any. It makes them
  * one by one, because the recursive form never ends where a parent takes no directory, as below /proc.
  */
-function makeDirectory(path: string): string | undefined {
+function makeDirectory(path: string, disk: Disk): string | undefined {
   const missing: string[] = [];
-  for (let at = path; !existsSync(at); at = dirname(at)) missing.unshift(at);
+  for (let at = path; !disk.exists(at); at = dirname(at)) missing.unshift(at);
   try {
-    for (const directory of missing) mkdirSync(directory, { mode: 0o700 });
+    for (const directory of missing) disk.makeDirectory(directory);
   } catch (error) {
     throw unmakeable(path, error);
   }
@@ -129,13 +130,13 @@ function unmakeable(path: string, cause: unknown): DataDirectoryError {
   return new DataDirectoryError("unreadable", message, { cause });
 }
 
-function removeUnfinished(path: string): void {
-  for (const name of refuseFilled(path)) rmSync(join(path, name), { recursive: true, force: true });
+function removeUnfinished(path: string, disk: Disk): void {
+  for (const name of refuseFilled(path, disk)) disk.remove(join(path, name));
 }
 
 /** Returns the names that an unfinished `init` has left. Throws when the directory holds anything else. */
-function refuseFilled(path: string): readonly string[] {
-  const names = listDirectory(path);
+function refuseFilled(path: string, disk: Disk): readonly string[] {
+  const names = listDirectory(path, disk);
   if (names.length === 0 || isUnfinished(names)) return names;
   const what = names.includes(LOG_DIRECTORY) ? "already holds a node" : `is not empty (${names[0]})`;
   throw new DataDirectoryError("not_empty", `${path} ${what}: name a directory that is empty or missing`);
@@ -143,11 +144,11 @@ function refuseFilled(path: string): readonly string[] {
 
 async function createLog(
   directory: string,
-  { crypto, identity }: Pick<GroupDeps, "crypto" | "identity">,
+  { crypto, disk, identity }: Pick<GroupDeps, "crypto" | "disk" | "identity">,
   mark: StateMark,
 ): Promise<void> {
   const path = join(directory, LOG_DIRECTORY_UNFINISHED);
-  const environment = new LmdbEnvironment({ path, tables: LOG_TABLES, mode: "create" });
+  const environment = disk.openEnvironment({ path, tables: LOG_TABLES, mode: "create" });
   await commitNew(environment, path, [
     metaOperation(crypto, RECORD_TYPE.format, FORMAT_KEY, encodeFormat()),
     metaOperation(crypto, RECORD_TYPE.identity, IDENTITY_KEY, identity),
@@ -156,15 +157,15 @@ async function createLog(
     ...newLogOperations(crypto, GROUP_ZERO, mark),
   ]);
   await environment.close();
-  syncPath(join(path, DATA_FILE));
-  syncPath(path);
+  disk.sync(join(path, DATA_FILE));
+  disk.sync(path);
 }
 
 /** Syncs the parents, because a directory's name is durable only once its parent is synced. */
-function syncParents(path: string, firstMade: string | undefined): void {
+function syncParents(path: string, firstMade: string | undefined, disk: Disk): void {
   const last = dirname(firstMade ?? path);
   for (let parent = dirname(path); ; parent = dirname(parent)) {
-    syncPath(parent);
+    disk.sync(parent);
     if (parent === last || parent === dirname(parent)) return;
   }
 }
@@ -184,19 +185,21 @@ export async function openStorage(
   options: { readonly unsafeNoSync?: boolean },
 ): Promise<Storage> {
   const path = resolve(directory);
-  const deps = { ...given, fatal: namingFullDisk(path, given.fatal) };
-  checkDataDirectory(path);
-  const lock = await freeRoom(path)
-    .then(() => DirectoryLock.take(path))
+  const { disk = SYSTEM_DISK } = given;
+  const deps = { ...given, disk, fatal: namingFullDisk(path, disk, given.fatal) };
+  checkDataDirectory(path, "start", disk);
+  const lock = await freeRoom(path, disk)
+    .then(() => disk.lock(path, "written"))
     .catch((error: unknown) => {
       throw fileSystemError(path, error);
     });
   try {
     // LMDB maps its lock file, and on a full disk a write to such a page ends the process by a signal.
-    if (isDiskFull(path)) throw diskFull(path, undefined);
+    if (disk.isFull(path)) throw diskFull(path, undefined);
     const log = await openLogDirectory({
       path: join(path, LOG_DIRECTORY),
       crypto: deps.crypto,
+      disk,
       mode: "write",
       ...options,
     });
@@ -205,7 +208,7 @@ export async function openStorage(
     try {
       await saveJournal(log, deps);
       const shared = { ...deps, ...options, log, guard: snapshotGuard, root: path };
-      removeOtherGroups(path, [...log.groups.keys()]);
+      removeOtherGroups(path, [...log.groups.keys()], disk);
       for (const [group, found] of log.groups)
         directories.set(
           group,
@@ -215,7 +218,7 @@ export async function openStorage(
           }),
         );
       const identity = { ...log.identity, startCount: log.identity.startCount + 1 };
-      const journal = blankJournal(log, deps.crypto, identity);
+      const journal = blankJournal(log, deps, identity);
       await recordStart(log, deps, identity);
       return new LmdbStorage({ ...shared, lock, directories, identity, journal });
     } catch (error) {
@@ -225,17 +228,17 @@ export async function openStorage(
     }
   } catch (error) {
     const isOfLmdb = !(error instanceof DataDirectoryError) || error.code === "unreadable";
-    const problem = isOfLmdb && isDiskFull(path) ? diskFull(path, error) : fileSystemError(path, error);
+    const problem = isOfLmdb && disk.isFull(path) ? diskFull(path, error) : fileSystemError(path, error);
     await lock.release();
     throw problem;
   }
 }
 
 /** LMDB reports a full disk as "Commit failed" or as an error of input and output. */
-function namingFullDisk(path: string, fatal: Fatal): Fatal {
+function namingFullDisk(path: string, disk: Disk, fatal: Fatal): Fatal {
   return (reason, cause) =>
     fatal(
-      reason.includes(COMMIT_FAILED) && isDiskFull(path)
+      reason.includes(COMMIT_FAILED) && disk.isFull(path)
         ? `${diskFull(path, cause).message} (${reason})`
         : reason,
       cause,
@@ -243,11 +246,11 @@ function namingFullDisk(path: string, fatal: Fatal): Fatal {
 }
 
 /** Makes room for the start's own commits, which come before the snapshots are opened. */
-async function freeRoom(path: string): Promise<void> {
-  if (isRoomy(path)) return;
-  const lock = await DirectoryLock.takeUnwritten(path);
+async function freeRoom(path: string, disk: Disk): Promise<void> {
+  if (disk.freeBytes(path) >= ROOMY_BYTES) return;
+  const lock = await disk.lock(path, "unwritten");
   try {
-    for (const directory of groupPaths(path)) removeUnfinishedSnapshots(directory);
+    for (const directory of groupPaths(path, disk)) removeUnfinishedSnapshots(directory, disk);
   } finally {
     await lock.release();
   }
@@ -259,15 +262,21 @@ async function freeRoom(path: string): Promise<void> {
  * anything that it has read.
  */
 async function saveJournal(log: OpenedLog, deps: StorageDeps): Promise<void> {
-  await commitOrFail(log, deps, [...log.rows.seal(), journalOperation(deps.crypto, NO_JOURNAL)]);
+  const rows = log.rows.seal();
+  if (rows.length > 0) deps.onPath?.("journal-replayed");
+  await commitOrFail(log, deps, [...rows, journalOperation(deps.crypto, NO_JOURNAL)]);
   log.rows.forgetSealed();
 }
 
 /** Call only after `saveJournal`, because a crash may leave the file half blank. */
-function blankJournal(log: OpenedLog, crypto: Crypto, identity: Identity): JournalFile {
+function blankJournal(
+  log: OpenedLog,
+  { crypto, disk }: Pick<GroupDeps, "crypto" | "disk">,
+  identity: Identity,
+): JournalFile {
   const { options } = log.environment;
   try {
-    return new JournalFile(options, journalChecksums(crypto, identity));
+    return new JournalFile(options, journalFormat(crypto, identity, disk.sizes), disk);
   } catch (error) {
     throw unwritable(join(options.path, JOURNAL_FILE), error);
   }

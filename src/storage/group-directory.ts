@@ -1,17 +1,16 @@
-import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { assert, present } from "../base/assert.ts";
 import { GROUP_ZERO, type GroupId } from "../base/ids.ts";
-import type { GroupDeps } from "./deps.ts";
+import { detached, type GroupDeps } from "./deps.ts";
 import { fenceOf, liftFence } from "./directory/directory-contents.ts";
-import { syncInBackground } from "./directory/files.ts";
-import { GROUPS_DIRECTORY } from "./format/schema.ts";
-import { failStop } from "./lmdb/lmdb-environment.ts";
+import type { Files } from "./disk.ts";
+import { GROUPS_DIRECTORY, stateDirectoryName } from "./format/schema.ts";
+import { failStop } from "./lmdb/failed-commits.ts";
 import { LmdbSnapshots } from "./lmdb-snapshots.ts";
 import { type FoundSnapshots, openSnapshots } from "./snapshots/snapshot-directory.ts";
 import { AbsentState } from "./state/absent-state.ts";
 import type { GroupState } from "./state/group-state.ts";
-import { removeUnusableState, StateDirectory } from "./state/state-directory.ts";
+import { StateDirectory } from "./state/state-directory.ts";
 import { openUsableState, type StateSource } from "./state/usable-state.ts";
 import type { StateStorage } from "./storage.ts";
 
@@ -35,13 +34,13 @@ export function groupPath(root: string, group: GroupId): string {
 }
 
 /** The directories of home and of all other groups that have one. */
-export function groupPaths(root: string): string[] {
-  return [GROUP_ZERO, ...groupsOnDisk(root)].map((group) => groupPath(root, group));
+export function groupPaths(root: string, files: Files): string[] {
+  return [GROUP_ZERO, ...groupsOnDisk(root, files)].map((group) => groupPath(root, group));
 }
 
-function groupsOnDisk(root: string): GroupId[] {
+export function groupsOnDisk(root: string, files: Files): GroupId[] {
   const parent = join(root, GROUPS_DIRECTORY);
-  const names = existsSync(parent) ? readdirSync(parent) : [];
+  const names = files.exists(parent) ? files.list(parent) : [];
   return names.filter((name) => /^[1-9][0-9]*$/.test(name)).map((name) => Number(name) as GroupId);
 }
 
@@ -70,12 +69,12 @@ export class GroupDirectory {
     shared: SharedParts,
     { log, stateNumber }: Pick<StateSource, "log" | "stateNumber">,
   ): Promise<GroupDirectory> {
-    const path = await makeGroupPath(shared.root, group);
+    const path = await makeGroupPath(shared.root, group, shared.disk);
     const { identity, identityBody } = shared.log;
     const deps = { ...shared, dataDirectory: path, identity: identityBody };
     // Only home changes its members.
     const genesis = group === GROUP_ZERO ? identity.genesis : log.membership.membership;
-    const fence = fenceOf(path);
+    const fence = fenceOf(path, shared.disk);
     const found = await openSnapshots(path, deps, { clusterId: identity.clusterId, learned: log.learned });
     const snapshots = fence === undefined ? found : await withoutOwnSnapshot(found);
     try {
@@ -111,30 +110,35 @@ export class GroupDirectory {
   }
 
   #replace(state: StateDirectory): void {
-    const { dataDirectory, fatal } = this.#deps;
+    const { dataDirectory, disk, fatal } = this.#deps;
     const before = this.#state;
     this.#state = state;
     this.snapshots.onInstalled();
-    liftFence(dataDirectory);
-    const removed = before?.remove() ?? removeUnusableState(dataDirectory, this.#firstNumber);
-    this.#removal = removed.catch((error: unknown) => failStop("state", fatal, error));
+    liftFence(dataDirectory, disk);
+    const removed =
+      before?.remove() ?? disk.removeInBackground(join(dataDirectory, stateDirectoryName(this.#firstNumber)));
+    this.#removal = detached(
+      this.#deps,
+      removed.catch((error: unknown) => failStop("state", fatal, error)),
+    );
   }
 }
 
 /** Makes the directory of a group if it is missing, and returns its path. */
-export async function makeGroupPath(root: string, group: GroupId): Promise<string> {
+export async function makeGroupPath(root: string, group: GroupId, files: Files): Promise<string> {
   const path = groupPath(root, group);
-  if (existsSync(path)) return path;
-  mkdirSync(path, { recursive: true, mode: 0o700 });
-  await syncInBackground(dirname(path));
-  await syncInBackground(root);
+  if (files.exists(path)) return path;
+  if (!files.exists(dirname(path))) files.makeDirectory(dirname(path));
+  files.makeDirectory(path);
+  await files.syncInBackground(dirname(path));
+  await files.syncInBackground(root);
   return path;
 }
 
 /** Removes the directories of groups without a log. A crash leaves one while a group is added or removed. */
-export function removeOtherGroups(root: string, groups: readonly GroupId[]): void {
-  for (const group of groupsOnDisk(root))
-    if (!groups.includes(group)) rmSync(groupPath(root, group), { recursive: true, force: true });
+export function removeOtherGroups(root: string, groups: readonly GroupId[], files: Files): void {
+  for (const group of groupsOnDisk(root, files))
+    if (!groups.includes(group)) files.remove(groupPath(root, group));
 }
 
 /** Removes the snapshot that was made from a state that must not be used, so that no other member gets it. */

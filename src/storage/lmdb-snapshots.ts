@@ -1,9 +1,9 @@
 import { assert, present } from "../base/assert.ts";
 import { equalBytes } from "../base/bytes.ts";
-import type { GroupDeps } from "./deps.ts";
+import { detached, type GroupDeps } from "./deps.ts";
 import { chunkKey, type SealedChunk } from "./format/snapshot-chunks.ts";
 import { manifestOf } from "./format/snapshot-manifest.ts";
-import { failStop } from "./lmdb/lmdb-environment.ts";
+import { failStop } from "./lmdb/failed-commits.ts";
 import type { SnapshotManifest, SnapshotReceiver, SnapshotRoom, SnapshotStorage } from "./snapshot.ts";
 import { type ReceivedChunks, ReceivedSnapshot, type UnusedState } from "./snapshots/received-snapshot.ts";
 import { type FoundSnapshots, SnapshotDirectory } from "./snapshots/snapshot-directory.ts";
@@ -63,12 +63,13 @@ export class LmdbSnapshots implements SnapshotStorage {
 
   write(done: (manifest: SnapshotManifest) => void, room?: SnapshotRoom): void {
     assert(this.#writing === undefined, "one snapshot at a time");
-    const { crypto, timers, log } = this.#deps;
+    const { crypto, timers, log, disk } = this.#deps;
     const state = this.#state();
     const directory = this.#create();
     this.writtenBytes = 0;
     const drop = (): void => {
       state.writer = undefined;
+      this.#deps.onPath?.("snapshot-without-room");
       this.#dropWriting();
       room?.onDropped();
     };
@@ -85,6 +86,7 @@ export class LmdbSnapshots implements SnapshotStorage {
       crypto,
       timers,
       clusterId: log.identity.clusterId,
+      chunkBytes: disk.sizes.chunkBytes,
       state,
       sink: { write },
       onEnd: (manifest) =>
@@ -160,6 +162,7 @@ export class LmdbSnapshots implements SnapshotStorage {
 
   /** Drops the snapshot that is being received, for lack of room. */
   #dropReceived(): void {
+    this.#deps.onPath?.("snapshot-without-room");
     this.#received?.abandon();
     this.#receivedRoom?.onDropped();
   }
@@ -191,6 +194,7 @@ export class LmdbSnapshots implements SnapshotStorage {
       (error: unknown) => failStop("snapshot", this.#deps.fatal, error),
     );
     this.#removals.add(removal);
+    void detached(this.#deps, removal);
   }
 
   #receiver(manifest: SnapshotManifest, directory: SnapshotDirectory): ReceivedSnapshot {

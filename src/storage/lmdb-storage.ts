@@ -3,17 +3,15 @@ import { GROUP_ZERO, type GroupId, type NodeId } from "../base/ids.ts";
 import type { Timer } from "../base/seams.ts";
 import type { LogReader, RecoveredLog } from "../paxos/log/log-reader.ts";
 import type { Membership } from "../paxos/membership/membership.ts";
+import { detached } from "./deps.ts";
 import { FIRST_STATE } from "./directory/directory-contents.ts";
-import type { DirectoryLock } from "./directory/directory-lock.ts";
-import { removeInBackground } from "./directory/files.ts";
+import type { Lock } from "./disk.ts";
 import { encodePeer } from "./format/identity-record.ts";
-import type { RowOperation } from "./format/record.ts";
-import { RECORD_TYPE } from "./format/record.ts";
+import { RECORD_TYPE, type RowOperation } from "./format/record.ts";
 import { peerKey } from "./format/schema.ts";
-import type { SharedParts } from "./group-directory.ts";
-import { GroupDirectory, groupPath, makeGroupPath } from "./group-directory.ts";
+import { GroupDirectory, groupPath, makeGroupPath, type SharedParts } from "./group-directory.ts";
+import { failStop } from "./lmdb/failed-commits.ts";
 import { HangGuard } from "./lmdb/hang-guard.ts";
-import { failStop } from "./lmdb/lmdb-environment.ts";
 import type { JournalFile } from "./log/journal-file.ts";
 import { JournaledLog } from "./log/journaled-log.ts";
 import {
@@ -37,16 +35,16 @@ const QUIET_MS = 100;
 
 /** The parts of an opened data directory. The storage owns them from then on. */
 export interface LmdbStorageParts extends SharedParts {
-  readonly lock: DirectoryLock;
+  readonly lock: Lock;
   readonly directories: Map<GroupId, GroupDirectory>;
   readonly identity: Identity;
   readonly journal: JournalFile;
 }
 
-/** The `Storage` of a running node, over LMDB environments that are open and verified. */
+/** The `Storage` of a running node, over environments that are open and verified. */
 export class LmdbStorage implements Storage {
   readonly identity: Identity;
-  readonly #lock: DirectoryLock;
+  readonly #lock: Lock;
   readonly #log: JournaledLog;
   readonly #parts: LmdbStorageParts;
   /** Resolves when the last group was added or removed. */
@@ -67,7 +65,7 @@ export class LmdbStorage implements Storage {
     const { crypto, fatal, log } = parts;
     this.identity = parts.identity;
     this.#lock = parts.lock;
-    this.#log = new JournaledLog({ ...parts, environment: log.environment });
+    this.#log = new JournaledLog({ ...parts, environment: log.environment, sizes: parts.disk.sizes });
     this.#parts = parts;
 
     this.#peers = log.peers;
@@ -138,11 +136,13 @@ export class LmdbStorage implements Storage {
       done();
     };
     if (installs.length === 0) this.#log.append(operations, finish);
-    else
-      Promise.all([this.#log.checkpoint(operations), ...installs]).then(
+    else {
+      const installed = Promise.all([this.#log.checkpoint(operations), ...installs]).then(
         ([, ...replacements]) => finish(replacements),
         (error: unknown) => failStop("log", this.#groupParts.fatal, error),
       );
+      void detached(this.#parts, installed);
+    }
   }
 
   state(group: GroupId): StateStorage {
@@ -197,6 +197,7 @@ export class LmdbStorage implements Storage {
       this.#isSweeping = false;
       this.#sweep();
     });
+    void detached(this.#parts, this.#swept);
   }
 
   #planPeer(peer: PeerRecord): RowOperation {
@@ -209,16 +210,17 @@ export class LmdbStorage implements Storage {
     this.#regrouped = work.then(done, (error: unknown) =>
       failStop(`group ${group}`, this.#parts.fatal, error),
     );
+    void detached(this.#parts, this.#regrouped);
   }
 
   /** The group exists from the commit of its log on, so its state is made first. */
   async #add(group: GroupId, membership: Membership): Promise<void> {
-    const { crypto, log, root, directories } = this.#parts;
+    const { crypto, disk, log, root, directories } = this.#parts;
     const founding = emptyState(membership);
     await createStateDirectory(
-      await makeGroupPath(root, group),
+      await makeGroupPath(root, group, disk),
       FIRST_STATE,
-      { crypto, identity: log.identityBody },
+      { crypto, disk, identity: log.identityBody },
       founding,
     );
     await this.#log.checkpoint(newLogOperations(crypto, group, founding.mark));
@@ -236,7 +238,7 @@ export class LmdbStorage implements Storage {
     this.#parts.directories.delete(group);
     await directory.close();
     await this.#log.checkpoint(logRemovalOperations(this.#log.rows, group));
-    await removeInBackground(groupPath(this.#parts.root, group));
+    await this.#parts.disk.removeInBackground(groupPath(this.#parts.root, group));
   }
 
   #group(group: GroupId): LogGroup {

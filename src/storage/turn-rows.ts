@@ -1,20 +1,19 @@
 import type { RowOperation } from "./format/record.ts";
+import { SIZES } from "./sizes.ts";
 
-/** Encoding or hashing this much takes about a millisecond. */
-const ROWS_MAX = 256;
-const BYTES_MAX = 256 * 1024;
+const BYTES_PER_ROW = 1024;
 
-/** Takes as many rows as `turns` turns of the loop may work on. The iterator stays open for the next turn. */
+/** Takes the rows for a turn of the loop, and fewer if they are large. The iterator stays open for the next turn. */
 export function takeForTurn(
   rows: Iterator<RowOperation>,
-  turns = 1,
+  rowsMax = SIZES.turnRows,
 ): {
   readonly taken: readonly RowOperation[];
   readonly hasEnded: boolean;
 } {
   const taken: RowOperation[] = [];
   let bytes = 0;
-  while (taken.length < turns * ROWS_MAX && bytes <= turns * BYTES_MAX) {
+  while (taken.length < rowsMax && bytes <= rowsMax * BYTES_PER_ROW) {
     const { done, value: row } = rows.next();
     if (done === true) return { taken, hasEnded: true };
     taken.push(row);

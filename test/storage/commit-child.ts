@@ -2,7 +2,7 @@ import { writeSync } from "node:fs";
 import { GROUP_ZERO } from "../../src/base/ids.ts";
 import type { Fatal } from "../../src/base/seams.ts";
 import { openStorage } from "../../src/storage/data-directory.ts";
-import { SMALL_ROWS_MAX } from "../../src/storage/state/group-state.ts";
+import { SIZES } from "../../src/storage/sizes.ts";
 import {
   bytesOf,
   entryWrite,
@@ -52,7 +52,7 @@ async function flushSlices(last: number): Promise<void> {
     await write(storage, promise(1), entryWrite(at, pattern(1, at)), learned(at + 1));
   process.stdout.write("ready\n");
   for (let at = 1; at <= last; at++) {
-    const rows = Array.from({ length: SMALL_ROWS_MAX + 1 }, (_, index) =>
+    const rows = Array.from({ length: SIZES.smallRowsMax + 1 }, (_, index) =>
       keyRow(bytesOf(`${index}`), record(pattern(20, at), at)),
     );
     await flush(storage.state(GROUP_ZERO), sliceOf(at, at + 1, rows, rows.length));

@@ -21,7 +21,9 @@ import { initDataDirectory, openDataDirectory } from "../../src/storage/data-dir
 import { liftFence, markFenced, markRetired } from "../../src/storage/directory/directory-contents.ts";
 import { makeRecord, openRecord, RECORD_TYPE } from "../../src/storage/format/record.ts";
 import { FORMAT_KEY, FORMAT_VERSION, LOG_TABLES } from "../../src/storage/format/schema.ts";
-import { commitNew, LmdbEnvironment, STORAGE_OPTIONS } from "../../src/storage/lmdb/lmdb-environment.ts";
+import { commitNew } from "../../src/storage/lmdb/failed-commits.ts";
+import { LmdbEnvironment, STORAGE_OPTIONS } from "../../src/storage/lmdb/lmdb-environment.ts";
+import { SYSTEM_DISK } from "../../src/storage/lmdb/system-disk.ts";
 import { readIdentity, readLogOffline } from "../../src/storage/offline/offline-log.ts";
 import {
   bytesOf,
@@ -132,7 +134,7 @@ t.test("a fenced state is neither read nor made again, start after start", async
     t.equal(storage.snapshots(GROUP_ZERO).latest, undefined);
     await storage.close();
   }
-  liftFence(path);
+  liftFence(path, SYSTEM_DISK);
   const storage = await open(path);
   t.match(storage.state(GROUP_ZERO), { isLost: false, fence: undefined });
   await storage.close();

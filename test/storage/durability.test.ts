@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import t, { type Test } from "tap";
 import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
 import { openDataDirectory } from "../../src/storage/data-directory.ts";
-import { SMALL_ROWS_MAX } from "../../src/storage/state/group-state.ts";
+import { SIZES } from "../../src/storage/sizes.ts";
 import { deps, entryAt, pattern } from "../contract/storage-fixture.ts";
 import { initialised } from "./scratch.ts";
 
@@ -59,7 +59,7 @@ async function wholeSlice(t: Test, directory: string): Promise<number> {
   const state = storage.state(GROUP_ZERO);
   const { watermark } = state.recovered;
   const revisions = [...state.range(new Uint8Array(0), undefined)].map(([, record]) => record.modRevision);
-  t.same([revisions.length, ...new Set(revisions)], [SMALL_ROWS_MAX + 1, watermark]);
+  t.same([revisions.length, ...new Set(revisions)], [SIZES.smallRowsMax + 1, watermark]);
   await storage.close();
   return watermark - 1;
 }

@@ -1,7 +1,7 @@
 import { compareBytes } from "../../src/base/bytes.ts";
 import { keyText, textBytes } from "../../src/kv/key-text.ts";
+import type { RangeBounds, Row } from "../../src/storage/disk.ts";
 import type { RowOperation } from "../../src/storage/format/record.ts";
-import type { RangeBounds, Row } from "../../src/storage/lmdb/lmdb-environment.ts";
 import type { RowReader } from "../../src/storage/log/recent-rows.ts";
 
 /** The simplest model of an environment. */

@@ -1,6 +1,4 @@
-import type { RowOperation } from "../../src/storage/format/record.ts";
-import { makeRecord, RECORD_TYPE } from "../../src/storage/format/record.ts";
-import { COMMIT_SECTORS_MAX } from "../../src/storage/log/journal-file.ts";
+import { makeRecord, RECORD_TYPE, type RowOperation } from "../../src/storage/format/record.ts";
 import {
   BLOCK_SECTORS,
   commitSectors,
@@ -10,9 +8,10 @@ import {
   RING_SECTORS,
   SECTOR_BYTES,
 } from "../../src/storage/log/journal-layout.ts";
+import { SIZES } from "../../src/storage/sizes.ts";
 import { crypto, pattern } from "../contract/storage-fixture.ts";
 
-export const CHECKSUMS = { crypto, salt: 0xfedc_ba98 };
+export const CHECKSUMS = { crypto, salt: 0xfedc_ba98, ringSectors: RING_SECTORS };
 
 /** A row with a body of so many bytes, or its removal. */
 export function rowOf(table: string, number: number, bytes?: number, seed = number): RowOperation {
@@ -24,7 +23,7 @@ export function rowOf(table: string, number: number, bytes?: number, seed = numb
 /** A journal in memory, which begins blank. */
 export class MemoryRing {
   readonly bytes = new Uint8Array(RING_SECTORS * SECTOR_BYTES);
-  readonly #memory = new Uint8Array(COMMIT_SECTORS_MAX * SECTOR_BYTES);
+  readonly #memory = new Uint8Array(SIZES.commitSectorsMax * SECTOR_BYTES);
 
   constructor() {
     for (let position = 0; position < RING_SECTORS; position += BLOCK_SECTORS) this.write(position, []);

@@ -1,8 +1,8 @@
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { PAGE_BYTES } from "../../src/storage/disk.ts";
 import { DATA_FILE } from "../../src/storage/format/schema.ts";
 import { readTrees } from "../../src/storage/lmdb/lmdb-check.ts";
-import { PAGE_BYTES } from "../../src/storage/lmdb/lmdb-environment.ts";
 import { readTreeRecord } from "../../src/storage/lmdb/lmdb-trees.ts";
 
 // `src/storage/lmdb/lmdb-trees.ts` names the offsets that are used here.

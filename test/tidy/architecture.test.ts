@@ -53,7 +53,7 @@ const PLANTED: readonly (readonly [path: string, statement: string])[] = [
   ["src/storage/lmdb/lmdb-environment.ts", 'import protobuf from "protobufjs";'],
   ["src/storage/lmdb-log.ts", 'import { node } from "../node/node.ts";'],
   ["src/storage/lmdb-storage.ts", 'import { open } from "lmdb";'],
-  ["src/storage/memory/memory-storage.ts", 'import { readFileSync } from "node:fs";'],
+  ["src/storage/state/group-state.ts", 'import { readFileSync } from "node:fs";'],
   ["src/io/udp-network.ts", 'import { frame } from "../transport/frame.ts";'],
   ["src/node/node.ts", 'import { openLmdb } from "../storage/lmdb-storage.ts";'],
   ["src/node/node.ts", 'import { createSocket } from "node:dgram";'],
@@ -101,15 +101,12 @@ t.test("a planted circle is found, through type-only imports too", async (t) => 
   t.equal(importCycle(files.slice(0, 2)), undefined);
 });
 
-t.test("the list of storage files that touch the disk names files that exist", async (t) => {
-  const paths = new Set(SOURCES.map(({ path }) => path));
-  for (const path of IMPORT_TABLE["storage"]?.outsideIn ?? []) t.ok(paths.has(path), path);
-});
-
 t.test("protobufjs and lmdb have one home each", async (t) => {
   const homes = (name: string): readonly string[] =>
     Object.entries(IMPORT_TABLE)
-      .filter(([, row]) => row.outside?.some((allowed) => allowed === name) === true)
+      .filter(([, row]) =>
+        [row, ...Object.values(row.exceptions ?? {})].some(({ outside }) => outside?.includes(name)),
+      )
       .map(([folder]) => folder);
   t.strictSame(homes("lmdb"), ["storage"]);
   t.strictSame(homes("protobufjs"), ["wire"]);

@@ -12,8 +12,6 @@ interface Row {
   readonly files?: readonly string[];
   /** Packages and `node:` modules; a trailing `*` matches any suffix. */
   readonly outside?: readonly string[];
-  /** Restricts `outside` to these files of the folder. Absent: it applies to all. */
-  readonly outsideIn?: readonly string[];
   /** Files or path prefixes of this folder that may import more. */
   readonly exceptions?: Readonly<Record<string, Pick<Row, "folders" | "outside">>>;
 }
@@ -50,29 +48,15 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   storage: {
     rooms: ["format", "directory", "lmdb", "log", "snapshots", "state", "offline", "memory"],
     folders: ["base", "paxos", "kv", "wire"],
-    outside: ["lmdb", "node:fs", "node:fs/promises", "node:path", "node:net"],
-    outsideIn: [
-      "src/storage/directory/files.ts",
-      "src/storage/data-directory.ts",
-      "src/storage/directory/directory-contents.ts",
-      "src/storage/directory/directory-lock.ts",
-      "src/storage/log/journal-file.ts",
-      "src/storage/directory/kernel-lock.ts",
-      "src/storage/lmdb/lmdb-check.ts",
-      "src/storage/lmdb/lmdb-environment.ts",
-      "src/storage/lmdb/lmdb-read-ahead.ts",
-      "src/storage/lmdb/file-pages.ts",
-      "src/storage/group-directory.ts",
-      "src/storage/directory/text-files.ts",
-      "src/storage/lmdb/map-bytes.ts",
-      "src/storage/state/new-state-directory.ts",
-      "src/storage/offline/offline-base.ts",
-      "src/storage/offline/offline-log.ts",
-      "src/storage/offline/offline-state.ts",
-      "src/storage/snapshots/snapshot-directory.ts",
-      "src/storage/state/state-directory.ts",
-    ],
     files: ["src/io/kernel/file-lock.ts"],
+    outside: ["node:path"],
+    // The real side of the seam in `storage/disk.ts`, and the readers that only tools use.
+    exceptions: {
+      "src/storage/directory/": { folders: [], outside: ["node:fs", "node:fs/promises", "node:net"] },
+      "src/storage/lmdb/lmdb-environment.ts": { folders: [], outside: ["lmdb"] },
+      "src/storage/lmdb/": { folders: [], outside: ["node:fs"] },
+      "src/storage/offline/": { folders: [], outside: ["node:fs"] },
+    },
   },
   io: {
     folders: ["base"],
@@ -239,7 +223,6 @@ function breachReason(path: string, specifier: string): string | undefined {
   if (row === undefined) return `${folder ?? "src/"} has no row in the import table`;
   const exception = Object.entries(row.exceptions ?? {}).find(([start]) => path.startsWith(start))?.[1];
   if (!specifier.startsWith(".")) {
-    if (row.outsideIn?.includes(path) === false) return "this file may name nothing outside";
     const allowed = [...(row.outside ?? []), ...(exception?.outside ?? [])];
     return allowed.some((pattern) => matches(pattern, specifier)) ? undefined : `${folder} may not name it`;
   }

@@ -1,15 +1,6 @@
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeSync,
-} from "node:fs";
+import { closeSync, fsyncSync, openSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
+import type { Files } from "../disk.ts";
 import {
   CERTIFICATE_FILE,
   DATA_FILE,
@@ -25,6 +16,7 @@ import {
   NOTHING_THERE_ADVICE,
   REPLACE_NODE_ADVICE,
 } from "./data-directory-error.ts";
+import { SYSTEM_FILES } from "./files.ts";
 import { replaceFile, unfinished } from "./text-files.ts";
 
 /** Number of the state directory that `init` makes. */
@@ -40,14 +32,18 @@ const DISAGREES_FILE = "disagrees-";
  * Throws DataDirectoryError unless a completed `init` made the directory: `missing`, `unreadable`, `empty` or
  * `not_kvd`. Also throws `amnesia` for a retired directory, unless it is only to be read.
  */
-export function checkDataDirectory(path: string, use: "start" | "read" = "start"): void {
-  const names = listDirectory(path);
-  const reason = use === "start" ? retirementOf(path) : undefined;
+export function checkDataDirectory(
+  path: string,
+  use: "start" | "read" = "start",
+  files = SYSTEM_FILES,
+): void {
+  const names = listDirectory(path, files);
+  const reason = use === "start" ? readReason(path, RETIRED_FILE, files) : undefined;
   if (reason !== undefined) {
     throw new DataDirectoryError("amnesia", `${path} is retired and will not be started again: ${reason}`);
   }
   if (names.includes(LOG_DIRECTORY)) {
-    if (!statSync(join(path, LOG_DIRECTORY)).isDirectory()) throw notKvd(path);
+    if (!files.isDirectory(join(path, LOG_DIRECTORY))) throw notKvd(path);
     return;
   }
   if (names.length === 0) {
@@ -71,9 +67,9 @@ function notKvd(path: string): DataDirectoryError {
 const OF_FILE_SYSTEM = "lost+found";
 
 /** The names in the directory. Throws DataDirectoryError `missing`, `not_kvd` or `unreadable`. */
-export function listDirectory(path: string): string[] {
+export function listDirectory(path: string, files: Files): string[] {
   try {
-    return readdirSync(path).filter((name) => name !== OF_FILE_SYSTEM);
+    return files.list(path).filter((name) => name !== OF_FILE_SYSTEM);
   } catch (error) {
     throw fileSystemError(path, error);
   }
@@ -123,8 +119,8 @@ export function retirementOf(path: string): string | undefined {
 }
 
 /** Why the state in this directory must not be used; undefined when it may. */
-export function fenceOf(path: string): string | undefined {
-  return readReason(path, FENCED_FILE);
+export function fenceOf(path: string, files = SYSTEM_FILES): string | undefined {
+  return readReason(path, FENCED_FILE, files);
 }
 
 /** Reads the marks of a directory that this process has opened. One that has no record of its inode is the original. */
@@ -150,14 +146,15 @@ export function openMarks(path: string): DirectoryMarks {
   };
 }
 
-function readReason(path: string, name: string): string | undefined {
+/** The line in a file that marks a directory; undefined when there is no such file. */
+export function readReason(path: string, name: string, files = SYSTEM_FILES): string | undefined {
   const file = join(path, name);
-  return existsSync(file) ? readFileSync(file, "utf8").trim() : undefined;
+  return files.exists(file) ? new TextDecoder().decode(files.read(file)).trim() : undefined;
 }
 
 /** Call when another state has replaced the fenced one. */
-export function liftFence(path: string): void {
-  rmSync(join(path, FENCED_FILE), { force: true });
+export function liftFence(path: string, files: Files): void {
+  files.remove(join(path, FENCED_FILE));
 }
 
 function mark(path: string, name: string, reason: string): void {
@@ -165,7 +162,5 @@ function mark(path: string, name: string, reason: string): void {
   writeSync(file, `${reason}\n`);
   fsyncSync(file);
   closeSync(file);
-  const directory = openSync(path, "r");
-  fsyncSync(directory);
-  closeSync(directory);
+  SYSTEM_FILES.sync(path);
 }

@@ -1,32 +1,74 @@
-import { closeSync, fsyncSync, openSync, rmSync, statfsSync, writeFileSync } from "node:fs";
+import * as fs from "node:fs";
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
+import type { Files, SectorFile } from "../disk.ts";
 import { isOutOfRoom } from "./data-directory-error.ts";
 
 /** A disk that does not take a file of this size counts as full. */
 const PROBE_BYTES = 256 * 1024;
 const PROBE_FILE = "room-probe";
 /** With this much room the probe is skipped. */
-const ROOMY_BYTES = 64 * 1024 * 1024;
+export const ROOMY_BYTES = 64 * 1024 * 1024;
 
-export function freeBytes(path: string): number {
-  const { bavail, bsize } = statfsSync(path);
+const { O_CREAT, O_DSYNC, O_RDONLY, O_WRONLY } = fs.constants;
+
+/** The machine's file system. What it makes is for the owner alone. */
+export const SYSTEM_FILES: Files = {
+  exists: (path) => fs.existsSync(path),
+  isDirectory: (path) => fs.statSync(path).isDirectory(),
+  list: (path) => fs.readdirSync(path),
+  makeDirectory: (path) => fs.mkdirSync(path, { mode: 0o700 }),
+  rename: (from, to) => fs.renameSync(from, to),
+  remove: (path) => fs.rmSync(path, { recursive: true, force: true }),
+  removeInBackground: (path) => rm(path, { recursive: true, force: true }),
+  sync: (path) => withFile(path, O_RDONLY, fs.fsyncSync),
+  syncInBackground,
+  read: (path) => fs.readFileSync(path),
+  overwrite: (path, blocks) =>
+    withFile(path, O_WRONLY | O_CREAT, (file) => {
+      for (const block of blocks) fs.writeFileSync(file, block);
+    }),
+  openSectors: (path, { unsafeNoSync }) =>
+    sectorFile(fs.openSync(path, O_WRONLY | (unsafeNoSync ? 0 : O_DSYNC))),
+  freeBytes,
+  isFull,
+};
+
+function withFile(path: string, flags: number, use: (file: number) => void): void {
+  const file = fs.openSync(path, flags, 0o600);
+  try {
+    use(file);
+  } finally {
+    fs.closeSync(file);
+  }
+}
+
+function sectorFile(file: number): SectorFile {
+  return {
+    write: (bytes, offset, done) =>
+      fs.write(file, bytes, 0, bytes.length, offset, (error, written) => {
+        if (error !== null) done(error);
+        else if (written < bytes.length) done(new Error(`the disk took ${written} of ${bytes.length} bytes`));
+        else done();
+      }),
+    close: () => fs.closeSync(file),
+  };
+}
+
+function freeBytes(path: string): number {
+  const { bavail, bsize } = fs.statfsSync(path);
   return bavail * bsize;
 }
 
-export function isRoomy(path: string): boolean {
-  return freeBytes(path) >= ROOMY_BYTES;
-}
-
 /** Tries a write, because some users may write to a disk that reports no room. */
-export function isDiskFull(path: string): boolean {
+function isFull(path: string): boolean {
   const probe = join(path, PROBE_FILE);
   try {
-    if (isRoomy(path)) return false;
+    if (freeBytes(path) >= ROOMY_BYTES) return false;
     try {
-      writeFileSync(probe, new Uint8Array(PROBE_BYTES));
+      fs.writeFileSync(probe, new Uint8Array(PROBE_BYTES));
     } finally {
-      rmSync(probe, { force: true });
+      fs.rmSync(probe, { force: true });
     }
     return false;
   } catch (error) {
@@ -34,27 +76,11 @@ export function isDiskFull(path: string): boolean {
   }
 }
 
-/** Deletes a directory and its content in another thread. Succeeds when there is no such directory. */
-export function removeInBackground(path: string): Promise<void> {
-  return rm(path, { recursive: true, force: true });
-}
-
-/** Syncs a file's content, or a directory's names, to disk in another thread. */
-export async function syncInBackground(path: string): Promise<void> {
+async function syncInBackground(path: string): Promise<void> {
   const file = await open(path, "r");
   try {
     await file.sync();
   } finally {
     await file.close();
-  }
-}
-
-/** Syncs a file's or a directory's content to disk. */
-export function syncPath(path: string): void {
-  const file = openSync(path, "r");
-  try {
-    fsyncSync(file);
-  } finally {
-    closeSync(file);
   }
 }

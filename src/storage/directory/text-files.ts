@@ -11,7 +11,7 @@ import {
 import { join } from "node:path";
 import { SECRETS_FILE } from "../format/schema.ts";
 import { DirectoryLock } from "./directory-lock.ts";
-import { syncPath } from "./files.ts";
+import { SYSTEM_FILES } from "./files.ts";
 
 // The small text files of a data directory. Each is replaced as a whole, and is on disk when its writer returns.
 
@@ -73,7 +73,7 @@ export function replaceFile(directory: string, name: string, text: string): void
     closeSync(file);
   }
   renameSync(fresh, join(directory, name));
-  syncPath(directory);
+  SYSTEM_FILES.sync(directory);
 }
 
 async function replaceUnderLock(directory: string, name: string, text: string): Promise<void> {

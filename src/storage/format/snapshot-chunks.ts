@@ -110,6 +110,8 @@ export interface StreamParts {
   /** Results of `streamOf`. */
   readonly streams: readonly Uint8Array[];
   readonly isEnd: boolean;
+  /** CHUNK_BYTES by default, and never more. */
+  readonly chunkBytes?: number;
 }
 
 export interface SealedChunk {
@@ -123,14 +125,15 @@ export interface CutChunks {
 }
 
 /** Hashes and seals the chunks that these parts fill. */
-export function cutChunks(crypto: Crypto, { progress, streams, isEnd }: StreamParts): CutChunks {
+export function cutChunks(crypto: Crypto, parts: StreamParts): CutChunks {
+  const { progress, streams, isEnd, chunkBytes = CHUNK_BYTES } = parts;
   const chain = new ChunkChain(crypto, progress.chain);
   const stream = concatBytes([progress.rest, ...streams]);
-  const end = stream.length - (isEnd ? 0 : stream.length % CHUNK_BYTES);
+  const end = stream.length - (isEnd ? 0 : stream.length % chunkBytes);
   const sealed: SealedChunk[] = [];
-  for (let at = 0; at < end; at += CHUNK_BYTES) {
+  for (let at = 0; at < end; at += chunkBytes) {
     const index = progress.chunks + sealed.length;
-    const content = stream.subarray(at, at + CHUNK_BYTES);
+    const content = stream.subarray(at, at + chunkBytes);
     chain.add(content);
     sealed.push({ index, chunk: sealChunk(crypto, index, content) });
   }

@@ -1,7 +1,8 @@
 import { STORAGE_HANG_MS } from "../../base/limits.ts";
 import type { Fatal, Timer, Timers } from "../../base/seams.ts";
+import type { Environment } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
-import { failStop, type LmdbEnvironment } from "./lmdb-environment.ts";
+import { failStop } from "./failed-commits.ts";
 
 const CHECK_MS = 1000;
 /**
@@ -59,7 +60,7 @@ export class HangGuard {
  * could hang.
  */
 export async function commitOrFail(
-  { environment }: { readonly environment: Pick<LmdbEnvironment, "commit"> },
+  { environment }: { readonly environment: Pick<Environment, "commit"> },
   { fatal, timers }: { readonly fatal: Fatal; readonly timers: Timers },
   operations: readonly RowOperation[],
   what: "log" | "state" = "log",

@@ -1,15 +1,9 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { DataDirectoryError, fileSystemError, hasCode } from "../directory/data-directory-error.ts";
+import type { RowCheck } from "../disk.ts";
 import { DATA_FILE } from "../format/schema.ts";
-import {
-  findTreeDamage,
-  hasKey,
-  type RowCheck,
-  readTreeRecord,
-  type TreeFile,
-  type TreeRecord,
-} from "./lmdb-trees.ts";
+import { findTreeDamage, hasKey, readTreeRecord, type TreeFile, type TreeRecord } from "./lmdb-trees.ts";
 
 /**
  * LMDB opens a missing or empty file as an empty database, and a damaged file can end the process by a

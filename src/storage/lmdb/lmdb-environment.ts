@@ -2,14 +2,22 @@ import * as lmdb from "lmdb";
 import { type Database, open, type PutOptions, type RootDatabase } from "lmdb";
 import { present } from "../../base/assert.ts";
 import { newCopy } from "../../base/new-bytes.ts";
-import type { Fatal } from "../../base/seams.ts";
-import { isOutOfRoom, unwritable } from "../directory/data-directory-error.ts";
-import { isDiskFull } from "../directory/files.ts";
+import {
+  type Environment,
+  type EnvironmentOptions,
+  type FirstRows,
+  PAGE_BYTES,
+  type RangeBounds,
+  type ReadTransaction,
+  type Row,
+  type TableBytes,
+} from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
 import { ADDED_TABLE, GROUPS_DIRECTORY } from "../format/schema.ts";
+import { readAhead } from "./lmdb-read-ahead.ts";
 import { groupMapBytes, mapBytes } from "./map-bytes.ts";
 
-/**
+/*
  * The only module that calls lmdb. It relies on these facts, found by experiment with the pinned version:
  *
  * - With `overlappingSync: false` a batch's promise resolves after the fdatasync of its pages and the
@@ -26,7 +34,6 @@ import { groupMapBytes, mapBytes } from "./map-bytes.ts";
  * - A failure in a large map ends the process by a signal, not by an error. So files are checked before they
  *   are opened, and never made by opening them.
  */
-export const PAGE_BYTES = 4096;
 
 /**
  * Computed for the first environment. All later ones use it too, because they share the same address space.
@@ -47,18 +54,6 @@ let closing = 0;
 /** Everything that shapes the files, as recorded at `init`. A start refuses a directory with another text. */
 export const STORAGE_OPTIONS = `lmdb 3.5; overlappingSync=false; pageSize=${PAGE_BYTES}; keys and values binary; named tables`;
 
-export interface EnvironmentOptions {
-  readonly path: string;
-  readonly tables: readonly string[];
-  /** `create` only for a new environment: a missing file must never become an empty database. */
-  readonly mode: "create" | "write" | "read";
-  /**
-   * Leaves out every sync. Only for data that nothing relies on yet, and for tests that show what would be
-   * lost.
-   */
-  readonly unsafeNoSync?: boolean;
-}
-
 /** The types of lmdb leave out this export. */
 const OPENED = (lmdb as unknown as { readonly allDbs: Map<string, unknown> }).allDbs;
 
@@ -73,25 +68,6 @@ const POOLED_VALUES = {
   },
 };
 
-export interface Row {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
-}
-
-export interface RangeBounds {
-  readonly start: Uint8Array;
-  /** Exclusive. */
-  readonly end: Uint8Array;
-}
-
-export interface TableBytes {
-  readonly branches: number;
-  /** Of the pages that hold the rows, or lead to the large ones. */
-  readonly leaves: number;
-  /** Of the rows that have pages of their own. */
-  readonly large: number;
-}
-
 /** The types of lmdb leave out these fields. */
 type Statistics = Readonly<
   Record<
@@ -101,7 +77,6 @@ type Statistics = Readonly<
 >;
 
 type Table = Database<Uint8Array, Uint8Array>;
-export type ReadTransaction = ReturnType<Table["useReadTransaction"]>;
 
 /** The types of lmdb leave out these options. */
 interface FastReads {
@@ -117,7 +92,7 @@ interface SyncAppends {
 }
 
 /** An LMDB environment with its tables. Reads throw the errors of lmdb; the caller decides what they mean. */
-export class LmdbEnvironment {
+export class LmdbEnvironment implements Environment {
   readonly options: EnvironmentOptions;
   readonly #root: RootDatabase<Uint8Array, Uint8Array>;
   readonly #tables = new Map<string, Table>();
@@ -162,13 +137,11 @@ export class LmdbEnvironment {
     }
   }
 
-  /** The value, in new memory, as of `transaction` or else of the latest commit. */
   get(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {
     const shared = this.peek(table, key, transaction);
     return shared && newCopy(shared);
   }
 
-  /** Like `get`, but the next read of any environment overwrites the memory. */
   peek(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {
     const shared = (this.#table(table) as FastReads).getBinaryFast(key, { transaction });
     return shared && exactView(shared);
@@ -189,38 +162,33 @@ export class LmdbEnvironment {
     });
   }
 
-  /** Rows in [start, end), ascending, each in new memory. Consume them within the turn. */
+  readAhead(rows: FirstRows): void {
+    readAhead(this.options.path, rows);
+  }
+
   *range(table: string, bounds: Partial<RangeBounds>, transaction?: ReadTransaction): Generator<Row> {
     const at = transaction === undefined ? {} : { transaction };
     yield* this.#table(table).getRange({ ...bounds, ...at });
   }
 
-  /** The row of `key`, or else the one before the place at which the search for it ends. */
   rowUpTo(table: string, key: Uint8Array, transaction: ReadTransaction): Row | undefined {
     const [row] = this.#table(table).getRange({ start: key, reverse: true, limit: 1, transaction });
     return row;
   }
 
-  /** Keys in [start, end), ascending. Consume them within the turn. */
   *keys(table: string, bounds: RangeBounds): Generator<Uint8Array> {
     yield* this.#table(table).getKeys({ ...bounds });
   }
 
-  /** The highest key of the table; undefined when it is empty. */
   lastKey(table: string): Uint8Array | undefined {
     const [key] = this.#table(table).getKeys({ reverse: true, limit: 1 });
     return key;
   }
 
-  /** Number of rows in [start, end), counted by walking them. */
   count(table: string, bounds: Partial<RangeBounds>, transaction?: ReadTransaction): number {
     return this.#table(table).getKeysCount({ ...bounds, ...(transaction && { transaction }) });
   }
 
-  /**
-   * Takes a snapshot of the environment as it is now, which later commits do not change. LMDB cannot reuse
-   * the pages that those commits free until `unpin` or `close` ends it.
-   */
   pin(table: string, key: Uint8Array): ReadTransaction {
     // The transaction that this turn's reads use may hold an older snapshot.
     this.#root.resetReadTxn();
@@ -231,17 +199,12 @@ export class LmdbEnvironment {
     return transaction;
   }
 
-  /** Ends the snapshot. From here on reads without one see the latest commit. */
   unpin(transaction: ReadTransaction): void {
     this.#pinned.splice(this.#pinned.indexOf(transaction), 1);
     transaction.done();
     this.#root.resetReadTxn();
   }
 
-  /**
-   * Starts one atomic commit. Resolves when it is durable. After a rejection the environment must not be
-   * used.
-   */
   commit(operations: Iterable<RowOperation>): Promise<unknown> {
     const appends: Promise<boolean>[] = [];
     // Waits for the batch's promise, because those of its puts resolve before the commit.
@@ -253,7 +216,6 @@ export class LmdbEnvironment {
     return appends.length === 0 ? durable : Promise.all([durable, ...appends]).then(refuseDropped);
   }
 
-  /** Like `commit`, but blocks the thread until the commit is durable, and throws when it fails. */
   commitNow(operations: Iterable<RowOperation>): void {
     // The callback must return nothing: for a promise, lmdb would commit later.
     this.#root.transactionSync(() =>
@@ -263,12 +225,10 @@ export class LmdbEnvironment {
     );
   }
 
-  /** Number of rows in the table, from LMDB's own statistics. */
   rows(table: string): number {
     return this.#statistics(table).entryCount;
   }
 
-  /** The bytes of a table's pages, by their kind. */
   tableBytes(table: string): TableBytes {
     const { treeBranchPageCount, treeLeafPageCount, overflowPages } = this.#statistics(table);
     return {
@@ -278,7 +238,6 @@ export class LmdbEnvironment {
     };
   }
 
-  /** Bytes of the pages in use by the tables. */
   bytes(): number {
     let bytes = 0;
     for (const table of this.#tables.keys()) {
@@ -288,7 +247,6 @@ export class LmdbEnvironment {
     return bytes;
   }
 
-  /** Bytes of the file, which never shrinks. */
   fileBytes(): number {
     return ((this.#root.getStats() as Statistics).lastPageNumber + 1) * PAGE_BYTES;
   }
@@ -348,45 +306,4 @@ export async function createEnvironment(path: string, tables: readonly string[])
   const made = new LmdbEnvironment({ path, tables, mode: "create", unsafeNoSync: true });
   await made.close();
   return new LmdbEnvironment({ path, tables, mode: "write" });
-}
-
-export const COMMIT_FAILED = "a commit failed";
-
-/**
- * Ends the process after a failed commit, which is never tried again. Handles both promises of that commit
- * first.
- */
-export function failStop(what: string, fatal: Fatal, error: unknown): never {
-  commitErrorOf(error)?.catch(() => undefined);
-  return fatal(`${what}: ${COMMIT_FAILED}: ${error instanceof Error ? error.message : String(error)}`, error);
-}
-
-/** Whether work in this data directory failed because its disk is full. If so, handles both promises of the commit. */
-export function failedForRoom(dataDirectory: string, error: unknown): boolean {
-  if (!isOutOfRoom(error) && !isDiskFull(dataDirectory)) return false;
-  commitErrorOf(error)?.catch(ignore);
-  return true;
-}
-
-/**
- * Commits to an environment that is still being made, in the directory `path`, so that nothing depends on it
- * yet. Rejects with DataDirectoryError `unreadable`.
- */
-export async function commitNew(
-  environment: Pick<LmdbEnvironment, "commit">,
-  path: string,
-  operations: readonly RowOperation[],
-): Promise<void> {
-  try {
-    await environment.commit(operations);
-  } catch (error) {
-    // LMDB gives the reason later, in a second promise.
-    const cause: unknown = (await commitErrorOf(error)?.catch((reason: unknown) => reason)) ?? error;
-    throw unwritable(path, cause);
-  }
-}
-
-function commitErrorOf(error: unknown): Promise<unknown> | undefined {
-  const isOfCommit = error instanceof Error && "commitError" in error;
-  return isOfCommit && error.commitError instanceof Promise ? error.commitError : undefined;
 }

@@ -1,8 +1,9 @@
 import { closeSync, openSync } from "node:fs";
 import { join } from "node:path";
+import type { FirstRows } from "../disk.ts";
 import { DATA_FILE } from "../format/schema.ts";
 import { readTrees } from "./lmdb-check.ts";
-import { type FirstRows, readFirstPages } from "./lmdb-trees.ts";
+import { readFirstPages } from "./lmdb-trees.ts";
 
 /**
  * Brings the pages of a table's first rows into the system's cache, and returns their number. A state is mapped without

@@ -1,4 +1,5 @@
 import { keyText } from "../../kv/key-text.ts";
+import type { FirstRows, RowCheck } from "../disk.ts";
 import { type Page, readPages } from "./file-pages.ts";
 
 /**
@@ -74,9 +75,6 @@ function readNumber(view: DataView, offset: number): number {
 
 class TreeDamage extends Error {}
 
-/** Whether a row is as it was written. */
-export type RowCheck = (key: Uint8Array, value: Uint8Array) => boolean;
-
 /**
  * Says what is wrong with the pages of the trees, and of the tables in them. Undefined when nothing is. `isSound` gets
  * the rows of the tables, except for those whose values have pages of their own.
@@ -96,13 +94,6 @@ export function findTreeDamage(
     if (error instanceof TreeDamage) return error.message;
     throw error;
   }
-}
-
-/** The rows of a table below a key, as far as they lie in `pagesMax` pages. */
-export interface FirstRows {
-  readonly table: string;
-  readonly end: Uint8Array;
-  readonly pagesMax: number;
 }
 
 /** Reads the leaves and large values of these rows, and returns the number of their pages. Throws on damage. */

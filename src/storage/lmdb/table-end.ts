@@ -1,6 +1,6 @@
 import { compareBytes, EMPTY_BYTES } from "../../base/bytes.ts";
+import type { Environment } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
-import type { LmdbEnvironment } from "./lmdb-environment.ts";
 
 /**
  * Finds the rows that may be appended to a table, which halves the pages that large rows take. Every put into the
@@ -11,7 +11,7 @@ export class TableEnd {
   /** No key of the table is above it. */
   #highest: Uint8Array;
 
-  constructor(environment: Pick<LmdbEnvironment, "lastKey">, table: string) {
+  constructor(environment: Pick<Environment, "lastKey">, table: string) {
     this.#table = table;
     this.#highest = environment.lastKey(table) ?? EMPTY_BYTES;
   }

@@ -22,7 +22,7 @@ import { LOG_TABLES } from "../format/schema.ts";
 export const SECTOR_BYTES = 512;
 export const BLOCK_SECTORS = 8;
 export const RING_SECTORS = 8192;
-/** A blank journal is lap 0. */
+/** A blank journal is the lap before this position. */
 export const FIRST_POSITION = RING_SECTORS;
 
 const PLACE_OFFSET = 4;
@@ -51,10 +51,11 @@ const KEY_OFFSET = 10;
 const REMOVAL = 0;
 const TABLES: readonly string[] = LOG_TABLES;
 
-export interface JournalChecksums {
+export interface JournalFormat {
   readonly crypto: Pick<Crypto, "crc32">;
   /** Differs for each disk and each start, so that no other journal is mistaken for this one. */
   readonly salt: number;
+  readonly ringSectors: number;
 }
 
 export interface JournalContent {
@@ -85,13 +86,13 @@ function paddedSectors(length: number): number {
 
 /** Writes a commit at `position` to the start of `target`, and returns its sectors. All values must be sealed records. */
 export function encodeCommit(
-  checksums: JournalChecksums,
+  format: JournalFormat,
   position: number,
   operations: readonly RowOperation[],
   target: Uint8Array,
 ): number {
   let length = putList(operations, target);
-  putU32(target, 0, listChecksum(checksums, position, target));
+  putU32(target, 0, listChecksum(format, position, target));
   for (const { value } of operations) {
     if (value === undefined) continue;
     target.set(value, length);
@@ -105,19 +106,19 @@ export function encodeCommit(
     const from = index * BODY_BYTES;
     if (from < length) target.copyWithin(at + BODY_OFFSET, from, from + BODY_BYTES);
     const place = (index << 16) | count;
-    putU32(target, at, markOf(checksums.salt, position + index, place));
+    putU32(target, at, markOf(format.salt, position + index, place));
     putU32(target, at + PLACE_OFFSET, place);
   }
   return count;
 }
 
-/** Reads the commits from position `from` on. `ring` has RING_SECTORS sectors. The operations are in new memory. */
-export function decodeJournal(checksums: JournalChecksums, ring: Uint8Array, from: number): JournalContent {
-  const sectors = Array.from({ length: RING_SECTORS }, (_, index) =>
-    readSector(checksums.salt, ring, from + index),
+/** Reads the commits from position `from` on. The operations are in new memory. */
+export function decodeJournal(format: JournalFormat, ring: Uint8Array, from: number): JournalContent {
+  const sectors = Array.from({ length: format.ringSectors }, (_, index) =>
+    readSector(format, ring, from + index),
   );
   const operations: RowOperation[] = [];
-  for (let at = 0; at < RING_SECTORS; ) {
+  for (let at = 0; at < format.ringSectors; ) {
     const start = from + at;
     const firstBlock = sectors.slice(at, at + BLOCK_SECTORS);
     const count = firstBlock.find(isWritten)?.count ?? BLOCK_SECTORS;
@@ -126,7 +127,7 @@ export function decodeJournal(checksums: JournalChecksums, ring: Uint8Array, fro
       const isDamaged = sectors.slice(at).some((sector) => isWritten(sector) && sector.start !== start);
       return { operations, isDamaged };
     }
-    const rows = readRows(checksums, start, joinBodies(ring, start, count));
+    const rows = readRows(format, start, joinBodies(ring, start, count));
     if (rows === undefined) return { operations, isDamaged: true };
     operations.push(...rows);
     at += count;
@@ -139,29 +140,29 @@ function markOf(salt: number, position: number, place: number): number {
   return (Math.imul(salt + position, 0x9e37_79b1) + Math.imul(place, 0x85eb_ca6b)) >>> 0;
 }
 
-function readSector(salt: number, ring: Uint8Array, position: number): Sector {
-  const mark = getU32(ring, offsetOf(position));
-  const place = getU32(ring, offsetOf(position) + PLACE_OFFSET);
+function readSector({ salt, ringSectors }: JournalFormat, ring: Uint8Array, position: number): Sector {
+  const mark = getU32(ring, offsetOf(ring, position));
+  const place = getU32(ring, offsetOf(ring, position) + PLACE_OFFSET);
   const count = place & 0xffff;
   if (count === 0) return "damaged";
   if (mark === markOf(salt, position, place)) return { start: position - (place >>> 16), count };
-  return mark === markOf(salt, position - RING_SECTORS, place) ? "earlier" : "damaged";
+  return mark === markOf(salt, position - ringSectors, place) ? "earlier" : "damaged";
 }
 
 function isWritten(sector: Sector): sector is WrittenSector {
   return typeof sector === "object";
 }
 
-function offsetOf(position: number): number {
-  return (position % RING_SECTORS) * SECTOR_BYTES;
+function offsetOf(ring: Uint8Array, position: number): number {
+  return (position % (ring.length / SECTOR_BYTES)) * SECTOR_BYTES;
 }
 
 function joinBodies(ring: Uint8Array, start: number, count: number): Uint8Array {
-  const offsets = Array.from({ length: count }, (_, index) => offsetOf(start + index));
+  const offsets = Array.from({ length: count }, (_, index) => offsetOf(ring, start + index));
   return concatBytes(offsets.map((at) => ring.subarray(at + BODY_OFFSET, at + SECTOR_BYTES)));
 }
 
-function listChecksum({ crypto, salt }: JournalChecksums, position: number, commit: Uint8Array): number {
+function listChecksum({ crypto, salt }: JournalFormat, position: number, commit: Uint8Array): number {
   const list = commit.subarray(LIST_END_OFFSET, getU32(commit, LIST_END_OFFSET));
   return crypto.crc32(list, (salt + position) >>> 0);
 }
@@ -183,14 +184,9 @@ function putList(operations: readonly RowOperation[], target: Uint8Array): numbe
 }
 
 /** Undefined when the row list is damaged. The rows are views of `commit`. */
-function readRows(
-  checksums: JournalChecksums,
-  position: number,
-  commit: Uint8Array,
-): RowOperation[] | undefined {
+function readRows(format: JournalFormat, position: number, commit: Uint8Array): RowOperation[] | undefined {
   const listEnd = getU32(commit, LIST_END_OFFSET);
-  if (listEnd < LIST_OFFSET || getU32(commit, 0) !== listChecksum(checksums, position, commit))
-    return undefined;
+  if (listEnd < LIST_OFFSET || getU32(commit, 0) !== listChecksum(format, position, commit)) return undefined;
   const rows: RowOperation[] = [];
   let recordAt = listEnd;
   for (let at = LIST_OFFSET; at < listEnd; ) {

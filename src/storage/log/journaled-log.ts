@@ -1,26 +1,27 @@
-import type { Crypto, Fatal, Timer, Timers } from "../../base/seams.ts";
+import type { Timer } from "../../base/seams.ts";
+import { detached, type StorageDeps } from "../deps.ts";
+import type { Environment } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
+import { failStop } from "../lmdb/failed-commits.ts";
 import { commitOrFail } from "../lmdb/hang-guard.ts";
-import { failStop, type LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import { TableEnd } from "../lmdb/table-end.ts";
-import { COMMIT_SECTORS_MAX, type JournalFile } from "./journal-file.ts";
-import { commitSectors, FIRST_POSITION, RING_SECTORS, SECTOR_BYTES } from "./journal-layout.ts";
+import type { Sizes } from "../sizes.ts";
+import type { JournalFile } from "./journal-file.ts";
+import { commitSectors, FIRST_POSITION, SECTOR_BYTES } from "./journal-layout.ts";
 import { journalOperation, NO_JOURNAL } from "./journal-recovery.ts";
 import { RecentRows, type RowReader } from "./recent-rows.ts";
 
-/** A checkpoint begins when the journal has grown by this much. It then takes the main thread about a millisecond. */
-const CHECKPOINT_SECTORS = RING_SECTORS / 8;
+/** A checkpoint begins when this part of the ring is new. It then takes the main thread about a millisecond. */
+const CHECKPOINT_PART = 1 / 8;
 const CHECKPOINT_ROWS = 1024;
 /** A checkpoint also begins after this long, so that a node at rest has everything in LMDB. */
 const CHECKPOINT_MS = 250;
 
-export interface JournaledLogParts {
-  readonly environment: RowReader & Pick<LmdbEnvironment, "commit" | "lastKey" | "bytes" | "close">;
+export interface JournaledLogParts extends Omit<StorageDeps, "disk"> {
+  readonly environment: RowReader & Pick<Environment, "commit" | "lastKey" | "bytes" | "close">;
   /** It must be blank, and the environment must have a `journalOperation` for FIRST_POSITION. */
   readonly journal: Pick<JournalFile, "write" | "close">;
-  readonly crypto: Crypto;
-  readonly timers: Timers;
-  readonly fatal: Fatal;
+  readonly sizes: Sizes;
 }
 
 /**
@@ -57,10 +58,14 @@ export class JournaledLog {
   /** Makes one atomic commit at a time, through the journal if it has room. `done` runs when it is durable. */
   append(operations: readonly RowOperation[], done: () => void): void {
     const sectors = commitSectors(operations);
-    if (sectors > COMMIT_SECTORS_MAX || this.#end + sectors > this.#saved + RING_SECTORS) {
-      void this.checkpoint(operations).then(done);
+    const { sizes, onPath } = this.#parts;
+    const isLarge = sectors > sizes.commitSectorsMax;
+    if (isLarge || this.#end + sectors > this.#saved + sizes.ringSectors) {
+      onPath?.(isLarge ? "commit-too-large" : "journal-full");
+      void detached(this.#parts, this.checkpoint(operations).then(done));
       return;
     }
+    onPath?.("journal-commit");
     this.#parts.journal.write(this.#end, operations, (error) => {
       if (error !== undefined) failStop("log", this.#parts.fatal, error);
       this.#end += sectors;
@@ -93,7 +98,7 @@ export class JournaledLog {
     this.#timer = undefined;
     this.#checkpoints++;
     this.#lastCheckpoint = this.#lastCheckpoint.then(() => this.#save(operations));
-    return this.#lastCheckpoint;
+    return detached(this.#parts, this.#lastCheckpoint);
   }
 
   /** Bytes in use, without the journal's free part. */
@@ -115,11 +120,13 @@ export class JournaledLog {
   #planCheckpoint(): void {
     const { sectors, rows } = this.#gained;
     if (this.#checkpoints > 0 || sectors === 0) return;
-    if (sectors >= CHECKPOINT_SECTORS || rows >= CHECKPOINT_ROWS) void this.checkpoint();
+    if (sectors >= CHECKPOINT_PART * this.#parts.sizes.ringSectors || rows >= CHECKPOINT_ROWS)
+      void this.checkpoint();
     else this.#timer ??= this.#parts.timers.after(CHECKPOINT_MS, () => void this.checkpoint());
   }
 
   async #save(operations: readonly RowOperation[]): Promise<void> {
+    this.#parts.onPath?.("checkpoint");
     const end = this.#end;
     const rows = this.#recent.seal().concat(this.#garbage);
     if (end !== this.#saved) rows.push(journalOperation(this.#parts.crypto, end));

@@ -4,10 +4,17 @@ import { FieldReader, FieldWriter } from "../../base/layout.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { DataDirectoryError, REPLACE_NODE_ADVICE } from "../directory/data-directory-error.ts";
 import { FIRST_STATE } from "../directory/directory-contents.ts";
+import type { Disk, Environment } from "../disk.ts";
 import { decodeCount, decodeIdentity, decodePeer, encodeCount } from "../format/identity-record.ts";
 import { membershipOperation } from "../format/membership-record.ts";
-import type { RowOperation } from "../format/record.ts";
-import { isIntact, makeRecord, openRecord, RECORD_TYPE, type RecordType } from "../format/record.ts";
+import {
+  isIntact,
+  makeRecord,
+  openRecord,
+  RECORD_TYPE,
+  type RecordType,
+  type RowOperation,
+} from "../format/record.ts";
 import {
   FORMAT_KEY,
   FORMAT_VERSION,
@@ -24,12 +31,11 @@ import {
   START_COUNT_KEY,
   statePointerKey,
 } from "../format/schema.ts";
-import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
-import { LmdbEnvironment, STORAGE_OPTIONS } from "../lmdb/lmdb-environment.ts";
+import { STORAGE_OPTIONS } from "../lmdb/lmdb-environment.ts";
 import type { StateMark } from "../snapshot.ts";
 import type { Identity, PeerRecord } from "../storage.ts";
 import { Fingerprint } from "./fingerprint.ts";
-import { journalChecksums, NO_JOURNAL, recoverJournal } from "./journal-recovery.ts";
+import { journalFormat, NO_JOURNAL, recoverJournal } from "./journal-recovery.ts";
 import { type RecoveredGroup, recoverGroup } from "./log-recovery.ts";
 import { LogSummary } from "./log-summary.ts";
 import { RecentRows, type RowReader } from "./recent-rows.ts";
@@ -39,7 +45,7 @@ const EVERY_KEY = { start: Uint8Array.of(0), end: new Uint8Array(64).fill(0xff) 
 
 /** The verified content of `log/`. */
 export interface OpenedLog {
-  readonly environment: LmdbEnvironment;
+  readonly environment: Environment;
   /** The environment with the commits that only the journal has. */
   readonly rows: RecentRows;
   /** Why the latest commits may be lost. Only a log that is salvaged can have such a reason. */
@@ -56,6 +62,7 @@ export interface OpenedLog {
 export interface OpenLogOptions {
   readonly path: string;
   readonly crypto: Crypto;
+  readonly disk: Disk;
   /** `salvage` reads, and accepts a journal that has lost commits. */
   readonly mode: "write" | "read" | "salvage";
   readonly unsafeNoSync?: boolean;
@@ -63,13 +70,13 @@ export interface OpenLogOptions {
 
 /** Checks and opens the log environment. Throws DataDirectoryError `amnesia`, `damaged` or `newer_format`. */
 export async function openLogDirectory(options: OpenLogOptions): Promise<OpenedLog> {
-  const { path } = options;
+  const { path, disk } = options;
   const mode = options.mode === "write" ? "write" : "read";
-  checkLogFile(path);
-  let environment: LmdbEnvironment;
+  checkLogFile(path, disk);
+  let environment: Environment;
   try {
     const unsafe = options.unsafeNoSync === true ? { unsafeNoSync: true } : {};
-    environment = new LmdbEnvironment({ path, tables: LOG_TABLES, mode, ...unsafe });
+    environment = disk.openEnvironment({ path, tables: LOG_TABLES, mode, ...unsafe });
   } catch (error) {
     throw lost(path, "cannot be opened", error);
   }
@@ -82,9 +89,9 @@ export async function openLogDirectory(options: OpenLogOptions): Promise<OpenedL
 }
 
 /** Here even a missing file counts as a loss, because the directory was complete once. */
-function checkLogFile(path: string): void {
+function checkLogFile(path: string, disk: Disk): void {
   try {
-    checkLmdbFile(path);
+    disk.checkEnvironment(path);
   } catch (error) {
     if (error instanceof DataDirectoryError && error.code === "unreadable") throw error;
     throw lost(path, error instanceof Error ? error.message : "cannot be checked", error);
@@ -92,8 +99,8 @@ function checkLogFile(path: string): void {
 }
 
 function readLog(
-  environment: LmdbEnvironment,
-  { crypto, path, mode }: OpenLogOptions,
+  environment: Environment,
+  { crypto, disk, path, mode }: OpenLogOptions,
 ): Omit<OpenedLog, "environment"> {
   const rows = new RecentRows(environment);
   const body = (type: RecordType, key: Uint8Array): Uint8Array => {
@@ -111,8 +118,9 @@ function readLog(
       version < FORMAT_VERSION_JOURNAL ? NO_JOURNAL : decodeCount(body(RECORD_TYPE.journal, JOURNAL_KEY));
     const { operations, loss } = recoverJournal(
       environment.options,
-      journalChecksums(crypto, identity),
+      journalFormat(crypto, identity, disk.sizes),
       position,
+      disk,
     );
     if (loss !== undefined && mode !== "salvage") throw lost(path, loss);
     rows.add(operations);

@@ -1,8 +1,8 @@
 import { assert } from "../../base/assert.ts";
 import { compareBytes, EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import { firstAtLeast } from "../../base/lists.ts";
+import type { RangeBounds, Row } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
-import type { RangeBounds, Row } from "../lmdb/lmdb-environment.ts";
 
 /** The reads of an environment. Callers must not change the bytes, and must consume ranges within the turn. */
 export interface RowReader {

@@ -20,6 +20,7 @@ import type { LogEntry } from "../../paxos/log/log-reader.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
 import type { FoundingIdentity } from "../format/identity-record.ts";
 import { LogSummary } from "../log/log-summary.ts";
+import { SIZES } from "../sizes.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
 import { ReplacedRecords } from "../state/replaced-records.ts";
 import { TrimAllowance } from "../state/trim-allowance.ts";
@@ -199,7 +200,7 @@ export class MemoryState {
 
   /** Removes some of the compacted changes, and the tombstones that belong to them. */
   #trim(added: readonly Row[], compacted: number): Omit<Trimmed, "replaced"> {
-    const allowance = new TrimAllowance();
+    const allowance = new TrimAllowance(SIZES.trimRowsMin);
     for (const row of added)
       if (row.table === "events") allowance.add(row.encoded?.length ?? eventRowBytes(row.events));
     const tombstones: string[] = [];

@@ -12,6 +12,7 @@ import type { RowOperation } from "../format/record.ts";
 import { eventKey, type RowTable, userKey } from "../format/schema.ts";
 import { type CutChunks, cutChunks, type StoredRow, type StreamParts } from "../format/snapshot-chunks.ts";
 import { stateOperation } from "../format/state-operation.ts";
+import { SIZES } from "../sizes.ts";
 import type { StateMark } from "../snapshot.ts";
 import {
   type SnapshotWriter,
@@ -139,7 +140,7 @@ export class MemoryGroupState implements StateStorage, WalkedState {
   }
 
   walk({ table, after }: WalkStart, done: (step: WalkStep) => void): void {
-    done(walkStep(this.#storedRows(table, after)));
+    done(walkStep(this.#storedRows(table, after), SIZES.turnRows));
   }
 
   cut(parts: StreamParts, done: (cut: CutChunks) => void): void {

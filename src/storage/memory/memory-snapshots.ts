@@ -5,6 +5,7 @@ import type { Crypto, Timers } from "../../base/seams.ts";
 import { ROW_TABLES } from "../format/schema.ts";
 import { openChunk } from "../format/snapshot-chunks.ts";
 import { manifestOf } from "../format/snapshot-manifest.ts";
+import { SIZES } from "../sizes.ts";
 import type { SnapshotManifest, SnapshotReceiver, SnapshotStorage } from "../snapshot.ts";
 import { type ReceivedChunks, ReceivedSnapshot, type UnusedState } from "../snapshots/received-snapshot.ts";
 import { SnapshotWriter, type WalkedState } from "../snapshots/snapshot-writer.ts";
@@ -74,6 +75,7 @@ export class MemorySnapshots implements SnapshotStorage {
       crypto,
       timers,
       clusterId: disk.identity.clusterId,
+      chunkBytes: SIZES.chunkBytes,
       state: this.#parts.state(),
       sink: {
         write: (sealed, written) => {

@@ -6,6 +6,7 @@ import type { LogEntry, LogReader, RecoveredLog } from "../../paxos/log/log-read
 import { checkDataDirectory } from "../directory/directory-contents.ts";
 import { joinEntry } from "../format/entry-rows.ts";
 import { entryKey, LOG_DIRECTORY } from "../format/schema.ts";
+import { SYSTEM_DISK } from "../lmdb/system-disk.ts";
 import { type OpenedLog, openLogDirectory, stateNumberOf } from "../log/log-directory.ts";
 import { recoveredLog } from "../log/log-group.ts";
 import { scanSlots } from "../log/log-recovery.ts";
@@ -43,7 +44,7 @@ export async function readLogOffline(
 ): Promise<OfflineLog> {
   const path = resolve(directory);
   checkDataDirectory(path, mode === "salvage" ? "read" : "start");
-  const log = await openLogDirectory({ path: join(path, LOG_DIRECTORY), crypto, mode });
+  const log = await openLogDirectory({ path: join(path, LOG_DIRECTORY), crypto, disk: SYSTEM_DISK, mode });
   const others = [...log.groups.keys()].filter((group) => group !== GROUP_ZERO);
   return {
     ...groupLog(log, GROUP_ZERO, crypto),

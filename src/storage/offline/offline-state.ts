@@ -1,8 +1,8 @@
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
-import { fenceOf } from "../directory/directory-contents.ts";
+import { fenceOf, readReason } from "../directory/directory-contents.ts";
 import { openRecord, RECORD_TYPE } from "../format/record.ts";
 import {
   groupKey,
@@ -47,8 +47,8 @@ export async function readStateOffline(
   try {
     const fence = fenceOf(resolve(dataDirectory));
     if (fence !== undefined) throw new Error(`fenced: ${fence}`);
-    const condemned = join(path, CONDEMNED_FILE);
-    if (existsSync(condemned)) throw new Error(readFileSync(condemned, "utf8").trim());
+    const condemned = readReason(path, CONDEMNED_FILE);
+    if (condemned !== undefined) throw new Error(condemned);
     checkLmdbFile(path);
     const environment = new LmdbEnvironment({ path, tables: STATE_TABLES, mode: "read" });
     try {

@@ -1,13 +1,11 @@
-import { mkdirSync, readdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { equalBytes } from "../../base/bytes.ts";
 import type { Slot } from "../../base/ids.ts";
 import { LayoutError } from "../../base/layout.ts";
-import type { GroupDeps } from "../deps.ts";
+import { detached, type GroupDeps } from "../deps.ts";
 import { DataDirectoryError } from "../directory/data-directory-error.ts";
-import { removeInBackground, syncInBackground } from "../directory/files.ts";
-import type { RowOperation } from "../format/record.ts";
-import { makeRecord, openRecord, RECORD_TYPE } from "../format/record.ts";
+import type { Disk, Environment } from "../disk.ts";
+import { makeRecord, openRecord, RECORD_TYPE, type RowOperation } from "../format/record.ts";
 import {
   MANIFEST_KEY,
   readSlot,
@@ -18,8 +16,7 @@ import {
 } from "../format/schema.ts";
 import { chunkKey, openChunk } from "../format/snapshot-chunks.ts";
 import { decodeManifest } from "../format/snapshot-manifest.ts";
-import { checkLmdbFile, lacksKey } from "../lmdb/lmdb-check.ts";
-import { createEnvironment, failedForRoom, failStop, LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
+import { failedForRoom, failStop } from "../lmdb/failed-commits.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
 
 const EVERY_CHUNK = { start: chunkKey(0), end: chunkKey(2 ** 32) };
@@ -35,15 +32,15 @@ export class SnapshotDirectory {
   readonly number: number;
   readonly #path: string;
   readonly #deps: GroupDeps;
-  readonly #opening: Promise<LmdbEnvironment>;
-  #environment: LmdbEnvironment | undefined;
+  readonly #opening: Promise<Environment>;
+  #environment: Environment | undefined;
   /** The commit that was begun last. */
   #committed: Promise<unknown>;
   #isClosed = false;
   /** Called when a commit finds the disk full. The snapshot can then only be removed. */
   onFull: (() => void) | undefined;
 
-  private constructor(path: string, number: number, deps: GroupDeps, opening: Promise<LmdbEnvironment>) {
+  private constructor(path: string, number: number, deps: GroupDeps, opening: Promise<Environment>) {
     this.number = number;
     this.#path = path;
     this.#deps = deps;
@@ -54,14 +51,15 @@ export class SnapshotDirectory {
       },
       (error: unknown) => this.#onFailed(error),
     );
+    void detached(deps, this.#committed);
   }
 
   /** Makes an empty snapshot. It is not on disk before the first commit. */
   static create(dataDirectory: string, number: number, deps: GroupDeps): SnapshotDirectory {
     const path = join(dataDirectory, snapshotDirectoryName(number));
-    const create = async (): Promise<LmdbEnvironment> => {
-      mkdirSync(path, { mode: 0o700 });
-      return createEnvironment(path, SNAPSHOT_TABLES);
+    const create = async (): Promise<Environment> => {
+      deps.disk.makeDirectory(path);
+      return deps.disk.createEnvironment(path, SNAPSHOT_TABLES);
     };
     return new SnapshotDirectory(path, number, deps, create());
   }
@@ -69,8 +67,8 @@ export class SnapshotDirectory {
   /** Throws when the environment is not sound. */
   static async open(dataDirectory: string, number: number, deps: GroupDeps): Promise<SnapshotDirectory> {
     const path = join(dataDirectory, snapshotDirectoryName(number));
-    checkLmdbFile(path);
-    const environment = new LmdbEnvironment({ path, tables: SNAPSHOT_TABLES, mode: "write" });
+    deps.disk.checkEnvironment(path);
+    const environment = deps.disk.openEnvironment({ path, tables: SNAPSHOT_TABLES, mode: "write" });
     const directory = new SnapshotDirectory(path, number, deps, Promise.resolve(environment));
     await directory.#opening;
     return directory;
@@ -124,6 +122,7 @@ export class SnapshotDirectory {
         this.#onFailed(error);
       },
     );
+    void detached(this.#deps, this.#committed);
   }
 
   /**
@@ -139,6 +138,7 @@ export class SnapshotDirectory {
         },
         (error: unknown) => this.#onFailed(error),
       );
+      void detached(this.#deps, this.#committed);
     });
   }
 
@@ -152,20 +152,20 @@ export class SnapshotDirectory {
   }
 
   #onFailed(error: unknown): void {
-    const { dataDirectory, fatal } = this.#deps;
-    if (!failedForRoom(dataDirectory, error)) failStop("snapshot", fatal, error);
+    const { dataDirectory, disk, fatal } = this.#deps;
+    if (!failedForRoom(disk.isFull(dataDirectory), error)) failStop("snapshot", fatal, error);
     if (!this.#isClosed) this.onFull?.();
   }
 
   async #syncNames(): Promise<void> {
-    await syncInBackground(this.#path);
-    await syncInBackground(dirname(this.#path));
+    await this.#deps.disk.syncInBackground(this.#path);
+    await this.#deps.disk.syncInBackground(dirname(this.#path));
   }
 
   /** Closes and deletes the snapshot in the background. */
   async remove(): Promise<void> {
     await this.close();
-    await removeInBackground(this.#path);
+    await this.#deps.disk.removeInBackground(this.#path);
   }
 }
 
@@ -194,7 +194,7 @@ export async function openSnapshots(
 ): Promise<FoundSnapshots> {
   let latest: SnapshotDirectory | undefined;
   let receiving: SnapshotDirectory | undefined;
-  const numbers = snapshotNumbers(dataDirectory);
+  const numbers = snapshotNumbers(dataDirectory, deps.disk);
   for (const number of numbers) {
     const found = await openSound(dataDirectory, number, deps);
     if (found === undefined) continue;
@@ -213,17 +213,17 @@ export async function openSnapshots(
 }
 
 /** Removes the snapshots that were being written or received. Works on a full disk. */
-export function removeUnfinishedSnapshots(dataDirectory: string): void {
-  for (const number of snapshotNumbers(dataDirectory)) {
+export function removeUnfinishedSnapshots(dataDirectory: string, disk: Disk): void {
+  for (const number of snapshotNumbers(dataDirectory, disk)) {
     const path = join(dataDirectory, snapshotDirectoryName(number));
-    if (lacksKey(path, "meta", MANIFEST_KEY)) rmSync(path, { recursive: true, force: true });
+    if (disk.lacksKey(path, "meta", MANIFEST_KEY)) disk.remove(path);
   }
 }
 
 /** Ascending. A later snapshot has a higher watermark. */
-function snapshotNumbers(dataDirectory: string): number[] {
+function snapshotNumbers(dataDirectory: string, disk: Disk): number[] {
   const numbers: number[] = [];
-  for (const name of readdirSync(dataDirectory)) {
+  for (const name of disk.list(dataDirectory)) {
     const number = SNAPSHOT_DIRECTORY_PATTERN.exec(name)?.[1];
     if (number !== undefined) numbers.push(Number(number));
   }
@@ -240,7 +240,7 @@ async function openSound(
   } catch (error) {
     // A read error may be temporary, so only a damaged snapshot is removed.
     if (error instanceof DataDirectoryError && error.code === "unreadable") throw error;
-    rmSync(join(dataDirectory, snapshotDirectoryName(number)), { recursive: true, force: true });
+    deps.disk.remove(join(dataDirectory, snapshotDirectoryName(number)));
     return undefined;
   }
 }

@@ -4,7 +4,6 @@ import type { Crypto, Timers } from "../../base/seams.ts";
 import type { RowOperation } from "../format/record.ts";
 import { ADDED_TABLE, ROW_TABLES, type RowTable } from "../format/schema.ts";
 import {
-  CHUNK_BYTES,
   type CutChunks,
   type SealedChunk,
   STREAM_START,
@@ -37,9 +36,9 @@ export interface WalkStep {
   readonly last: Uint8Array | undefined;
 }
 
-/** Takes as many rows as `turns` turns may process, and closes the generator. */
-export function walkStep(rows: Generator<StoredRow>, turns = 1): WalkStep {
-  const { taken, hasEnded } = takeForTurn(rows, turns);
+/** Takes up to `rowsMax` rows, and closes the generator. */
+export function walkStep(rows: Generator<StoredRow>, rowsMax: number): WalkStep {
+  const { taken, hasEnded } = takeForTurn(rows, rowsMax);
   rows.return(undefined);
   const last = hasEnded ? undefined : taken.at(-1)?.key;
   return { stream: streamOf(taken), last: last && copyBytes(last) };
@@ -64,6 +63,7 @@ export interface SnapshotWriterParts {
   readonly crypto: Crypto;
   readonly timers: Pick<Timers, "soon">;
   readonly clusterId: Uint8Array;
+  readonly chunkBytes: number;
   readonly state: WalkedState;
   readonly sink: ChunkSink;
   /** Called when all chunks are on disk. */
@@ -173,7 +173,7 @@ export class SnapshotWriter {
   #endTurn(): void {
     if (this.#mayFlush()) this.#releaseFlush();
     this.#write();
-    if (this.#position.kind === "walking" && this.#uncutBytes < CHUNKS_WAITING_MAX * CHUNK_BYTES)
+    if (this.#position.kind === "walking" && this.#uncutBytes < CHUNKS_WAITING_MAX * this.#parts.chunkBytes)
       this.#continue();
   }
 
@@ -225,12 +225,12 @@ export class SnapshotWriter {
     const position = this.#position;
     const isEnd = position.kind === "ended";
     if (isEnd && this.#uncutBytes === 0) return this.#end(position.mark);
-    if (!isEnd && this.#uncutBytes < CHUNK_BYTES) return;
+    if (!isEnd && this.#uncutBytes < this.#parts.chunkBytes) return;
     this.#isSinkBusy = true;
-    this.#uncutBytes = isEnd ? 0 : this.#uncutBytes % CHUNK_BYTES;
-    const { state, sink } = this.#parts;
+    this.#uncutBytes = isEnd ? 0 : this.#uncutBytes % this.#parts.chunkBytes;
+    const { state, sink, chunkBytes } = this.#parts;
     state.cut(
-      { progress: this.#progress, streams: this.#streams.splice(0), isEnd },
+      { progress: this.#progress, streams: this.#streams.splice(0), isEnd, chunkBytes },
       ({ progress, sealed }) => {
         this.#progress = progress;
         if (!this.#isDropped) sink.write(sealed, () => this.#onWritten());

@@ -4,11 +4,11 @@ import type { Crypto } from "../../base/seams.ts";
 import { placedEvents, ROW_HEADER_BYTES } from "../../kv/history/event-layout.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import type { ChangePlace } from "../../kv/memtable/packed-rows.ts";
+import type { RangeBounds, Row } from "../disk.ts";
 import { addChecksum } from "../format/record.ts";
 import { encodeReference } from "../format/reference-rows.ts";
 import { decodeKeyRecord, encodeKeyRecord } from "../format/row-bodies.ts";
 import { eventKey, readChunk, readRevision, readUserKey } from "../format/schema.ts";
-import type { RangeBounds, Row } from "../lmdb/lmdb-environment.ts";
 import { ALL_ROWS } from "./pinned-state.ts";
 import { isReferred } from "./value-references.ts";
 

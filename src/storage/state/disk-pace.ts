@@ -1,3 +1,5 @@
+import type { Sizes } from "../sizes.ts";
+
 /** A commit of the log waits about this long behind a piece of a slice. */
 const PIECE_MS = 20;
 /**
@@ -5,10 +7,6 @@ const PIECE_MS = 20;
  * meanwhile.
  */
 export const REST_MS = 30;
-/** What a common cloud disk writes in PIECE_MS. A commit has some ten pages of its own, so fewer would waste the disk. */
-export const PIECE_PAGES_MIN = 64;
-/** On a fast disk, pieces four times as large make the slowest puts a third slower, and save no processor time. */
-export const PIECE_PAGES_MAX = 512;
 /** A state that falls behind writes larger pieces, with which a disk gets more done. */
 const HURRY = 4;
 
@@ -17,9 +15,15 @@ const HURRY = 4;
  * disk seems fast while the pages lie side by side, or until it has used up a burst.
  */
 export class DiskPace {
-  #pages = PIECE_PAGES_MIN;
+  readonly #sizes: Sizes;
+  #pages: number;
   /** What the slowest piece of this slice would have written in PIECE_MS. */
   #slowest: number | undefined;
+
+  constructor(sizes: Sizes) {
+    this.#sizes = sizes;
+    this.#pages = sizes.piecePagesMin;
+  }
 
   pages(isBehind: boolean): number {
     return this.#pages * (isBehind ? HURRY : 1);
@@ -28,8 +32,8 @@ export class DiskPace {
   onPiece(pages: number, tookMs: number): void {
     // A small commit spends most of its time on syncs, so it says little about the disk's throughput.
     if (pages < this.#pages / 2) return;
-    this.#slowest = Math.min(this.#slowest ?? PIECE_PAGES_MAX, (pages * PIECE_MS) / tookMs);
-    this.#pages = Math.max(PIECE_PAGES_MIN, Math.min(this.#pages, this.#slowest));
+    this.#slowest = Math.min(this.#slowest ?? this.#sizes.piecePagesMax, (pages * PIECE_MS) / tookMs);
+    this.#pages = Math.max(this.#sizes.piecePagesMin, Math.min(this.#pages, this.#slowest));
   }
 
   onSliceEnd(): void {

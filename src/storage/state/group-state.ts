@@ -1,14 +1,14 @@
 import { assert } from "../../base/assert.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import { KEY_BYTES_MAX, SLICE_ROWS_MAX } from "../../base/limits.ts";
-import type { Crypto, Fatal, Timers } from "../../base/seams.ts";
 import { NO_CHANGES } from "../../kv/memtable/packed-rows.ts";
 import { releaseBlocks } from "../../kv/memtable/spare-blocks.ts";
-import { freeBytes } from "../directory/files.ts";
+import { detached, type GroupDeps } from "../deps.ts";
+import { type Environment, PAGE_BYTES } from "../disk.ts";
 import { ROW_TABLES, userKey } from "../format/schema.ts";
 import { type CutChunks, cutChunks, type StreamParts } from "../format/snapshot-chunks.ts";
+import { failStop } from "../lmdb/failed-commits.ts";
 import type { HangGuard } from "../lmdb/hang-guard.ts";
-import { failStop, type LmdbEnvironment, PAGE_BYTES } from "../lmdb/lmdb-environment.ts";
 import type { StateMark } from "../snapshot.ts";
 import {
   type SnapshotWriter,
@@ -19,7 +19,7 @@ import {
 } from "../snapshots/snapshot-writer.ts";
 import type { RecoveredState, Slice, StateRoom, StateStorage } from "../storage.ts";
 import { mapInTurns, type Turns } from "../turn-rows.ts";
-import { DiskPace, PIECE_PAGES_MIN, REST_MS } from "./disk-pace.ts";
+import { DiskPace, REST_MS } from "./disk-pace.ts";
 import { trimsMoreThan } from "./history-trim.ts";
 import type { LazyThread, StateThread } from "./lazy-thread.ts";
 import { packSlice, withOwnBlocks } from "./packed-slice.ts";
@@ -29,21 +29,16 @@ import { QUEUES } from "./slice-pieces.ts";
 import { type FlushEnd, StateDamage } from "./state-jobs.ts";
 import { StateScrub } from "./state-scrub.ts";
 
-export interface GroupStateParts {
-  readonly environment: LmdbEnvironment;
+export interface GroupStateParts
+  extends Pick<GroupDeps, "crypto" | "timers" | "fatal" | "disk" | "onDetached" | "onPath"> {
+  readonly environment: Environment;
   readonly thread: LazyThread;
   /** Whether the process has had to read from the disk lately. */
   readonly hasReadDisk?: (() => boolean) | undefined;
-  readonly crypto: Crypto;
-  readonly timers: Pick<Timers, "soon" | "after">;
   readonly guard: HangGuard;
-  readonly fatal: Fatal;
   /** Marks the whole state as damaged, so that the next start rebuilds it, and ends the process. */
   readonly damaged: OnDamage;
 }
-
-/** lmdb takes this many rows in about two milliseconds. More are work for the state's thread. */
-export const SMALL_ROWS_MAX = 2048;
 
 /** The part of the free space that the replaced records of one slice may take. */
 const COPIED_PART_MAX = 1 / 4;
@@ -55,7 +50,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   readonly recovered: RecoveredState;
   readonly scrub: StateScrub;
   readonly #parts: GroupStateParts;
-  readonly #pace = new DiskPace();
+  readonly #pace: DiskPace;
   /** As of the last whole slice. */
   #size: { readonly bytes: number; readonly rewrittenBytes: number };
   #isFlushing = false;
@@ -72,6 +67,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   constructor(parts: GroupStateParts, mark: StateMark) {
     super(parts, mark, parts.damaged);
     this.#parts = parts;
+    this.#pace = new DiskPace(parts.disk.sizes);
     this.#size = this.#measure();
     this.scrub = new StateScrub(this, parts.timers, parts.damaged);
     this.recovered = {
@@ -109,7 +105,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     // While all pages are in the cache, this would only look each key up twice.
     if (hasReadDisk?.() !== true) return;
     const valid = keys().filter(({ length }) => length <= KEY_BYTES_MAX);
-    environment.prefetch(
+    environment.prefetch?.(
       "keys",
       valid.map((key) => userKey(GROUP_ZERO, key)),
     );
@@ -126,6 +122,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     const { machine: meta, watermark, digest, stateHash, membership } = this.mark;
     this.#isTrimmed ||= !trimsMoreThan(this, meta.compacted, 0);
     if (this.#isTrimmed) return false;
+    this.#parts.onPath?.("trim-between-slices");
     const nothing = { from: watermark, watermark, rows: [], changes: NO_CHANGES };
     this.#write({ ...nothing, meta, digest, stateHash, membership }, done, () => false);
     return true;
@@ -142,40 +139,46 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
       );
     if (opening === undefined) begin();
     // The start of a thread is work for the processor, so the guard does not count it.
-    else void opening.then(begin);
+    else void detached(this.#parts, opening.then(begin));
   }
 
   walk(start: WalkStart, done: (step: WalkStep) => void): void {
     const { machine, counts } = this.mark;
-    const { thread } = this.#parts;
-    const opening = thread.open(machine.keyCount + counts.eventRows > SMALL_ROWS_MAX);
-    const walkHere = (): WalkStep => walkStep(this.snapshotRows(start));
+    const { thread, disk, onPath } = this.#parts;
+    const opening = thread.open(machine.keyCount + counts.eventRows > disk.sizes.smallRowsMax);
+    const walkHere = (): WalkStep => walkStep(this.snapshotRows(start), disk.sizes.turnRows);
     if (opening === undefined) return done(walkHere());
+    onPath?.("walk-in-thread");
     // The thread reads the latest commit, so readers must see that too. The writer holds the next one back meanwhile.
     const stepping = Promise.all([opening, this.#committed]).then(
       ([opened]) =>
         opened && this.#guarded(opened.run("walk", { mark: this.mark, start }).catch(() => undefined)),
     );
     // A failed step is repeated in the main thread, because a failure of the worker has harmed nothing.
-    this.walked = stepping.then((step) => done(step ?? walkHere()));
+    this.walked = detached(
+      this.#parts,
+      stepping.then((step) => done(step ?? walkHere())),
+    );
   }
 
   cut(parts: StreamParts, done: (cut: CutChunks) => void): void {
     const { thread, crypto } = this.#parts;
     if (thread.opened === undefined) done(cutChunks(crypto, parts));
-    else void this.#guarded(thread.opened.run("cut", parts, parts.streams)).then(done);
+    else void detached(this.#parts, this.#guarded(thread.opened.run("cut", parts, parts.streams)).then(done));
   }
 
   /** Whether the slice is work for the state's thread: it has many rows, or it may need more than one piece. */
   #isLarge({ rows, changes, meta }: Slice): boolean {
+    const { piecePagesMin, smallRowsMax } = this.#parts.disk.sizes;
     const scattered = changes.keys.length + rows.filter(({ table }) => !QUEUES.has(table)).length;
-    const spare = PIECE_PAGES_MIN - scattered - bytesOf(changes.blocks) / PAGE_BYTES;
-    return rows.length > SMALL_ROWS_MAX || spare < 0 || trimsMoreThan(this, meta.compacted, spare);
+    const spare = piecePagesMin - scattered - bytesOf(changes.blocks) / PAGE_BYTES;
+    return rows.length > smallRowsMax || spare < 0 || trimsMoreThan(this, meta.compacted, spare);
   }
 
   *#flushHere(slice: Slice, done: () => void): Turns<void> {
-    const { environment, crypto } = this.#parts;
-    const commit = new SliceCommit(this, yield* packSlice(slice), crypto);
+    const { environment, crypto, disk, onPath } = this.#parts;
+    onPath?.("small-slice");
+    const commit = new SliceCommit(this, yield* packSlice(slice), crypto, disk.sizes);
     while (commit.trim()) yield;
     const operations = (yield* mapInTurns(commit.operations(this.#roomForCopies()), (taken) => taken)).flat();
     this.#whenRedone(() =>
@@ -208,6 +211,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     for (;;) {
       const job = { pagesMax: this.#pace.pages(isBehind()) };
       const { pages, tookMs, part, end } = await this.#guarded(thread.run("piece", job));
+      this.#parts.onPath?.(end === undefined ? "piece" : "last-piece");
       this.#pace.onPiece(pages, tookMs);
       if (end !== undefined) {
         this.#pace.onSliceEnd();
@@ -221,6 +225,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   }
 
   #onCommitted(mark: StateMark, done: () => void): void {
+    if (this.writer?.passed !== undefined) this.#parts.onPath?.("slice-behind-walk");
     this.advance(mark);
     this.#size = this.#measure();
     this.#flushedPart = 0;
@@ -231,7 +236,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
 
   /** A replaced record is on the disk twice until its slice ends. The slice's own rows and the log need room too. */
   #roomForCopies(): number {
-    return (freeBytes(this.#parts.environment.options.path) + this.room.spareBytes) * COPIED_PART_MAX;
+    const { disk, environment } = this.#parts;
+    return (disk.freeBytes(environment.options.path) + this.room.spareBytes) * COPIED_PART_MAX;
   }
 
   #measure() {
@@ -246,7 +252,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
 
   #whenRedone(commit: () => Promise<void>): void {
     const begin = (): void => {
-      this.#committed = commit();
+      this.#committed = detached(this.#parts, commit());
     };
     if (this.writer === undefined) begin();
     else this.writer.whenRedone(begin);

@@ -4,11 +4,11 @@ import type { ChangeRecord } from "../../kv/history/change-record.ts";
 import { eventCount, placedEvents } from "../../kv/history/event-layout.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { ChangePlace } from "../../kv/memtable/packed-rows.ts";
+import type { FirstRows, RangeBounds } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
 import { eventKey, readChunk, readRevision, readUserKey, userKey } from "../format/schema.ts";
 import { unsealedOperation } from "../format/state-operation.ts";
-import type { RangeBounds } from "../lmdb/lmdb-environment.ts";
-import type { FirstRows } from "../lmdb/lmdb-trees.ts";
+import type { Sizes } from "../sizes.ts";
 import type { ChangeCounts } from "../snapshot.ts";
 import { type PinnedState, rowsAfter } from "./pinned-state.ts";
 import type { ReplacedRecords } from "./replaced-records.ts";
@@ -38,7 +38,7 @@ export interface TrimmingSlice {
 export class HistoryTrim {
   readonly #stored: PinnedState;
   readonly #slice: TrimmingSlice;
-  readonly #allowance = new TrimAllowance();
+  readonly #allowance: TrimAllowance;
   /** Unsealed. These come before the slice's own rows, because the slice may write the same keys again. */
   readonly operations: RowOperation[] = [];
   /** Keys of the removed tombstones, as text. */
@@ -50,10 +50,11 @@ export class HistoryTrim {
   #eventRows: number;
   #tombstones: number;
 
-  constructor(stored: PinnedState, slice: TrimmingSlice) {
+  constructor(stored: PinnedState, slice: TrimmingSlice, { trimRowsMin }: Sizes) {
     const { machine, counts } = stored.mark;
     this.#stored = stored;
     this.#slice = slice;
+    this.#allowance = new TrimAllowance(trimRowsMin);
     for (const bytes of slice.changeBytes) this.#allowance.add(bytes);
     this.#revision = machine.revision;
     this.#eventRows = counts.eventRows;

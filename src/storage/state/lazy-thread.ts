@@ -1,4 +1,4 @@
-import type { EnvironmentOptions } from "../lmdb/lmdb-environment.ts";
+import type { EnvironmentOptions } from "../disk.ts";
 import type { JobKind, StateJobs } from "./state-jobs.ts";
 
 /** Another thread that has the same environment open, and runs `STATE_JOBS` one at a time. */

@@ -1,17 +1,11 @@
-import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import type { GroupDeps } from "../deps.ts";
-import { removeInBackground, syncInBackground } from "../directory/files.ts";
+import { detached, type GroupDeps } from "../deps.ts";
+import type { Environment } from "../disk.ts";
 import { makeRecord, RECORD_TYPE } from "../format/record.ts";
 import { IDENTITY_KEY, STATE_TABLES, stateDirectoryName } from "../format/schema.ts";
-import { CHUNK_BYTES, type StreamProgress } from "../format/snapshot-chunks.ts";
+import type { StreamProgress } from "../format/snapshot-chunks.ts";
 import { encodeStateMark, rowCounts } from "../format/state-mark.ts";
-import {
-  createEnvironment,
-  failedForRoom,
-  failStop,
-  type LmdbEnvironment,
-} from "../lmdb/lmdb-environment.ts";
+import { failedForRoom, failStop } from "../lmdb/failed-commits.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
 import type { BuildStep, NewState } from "../snapshots/state-build.ts";
 import { BUILD_PASSES, writeChunks } from "./built-rows.ts";
@@ -27,7 +21,7 @@ export class NewStateDirectory implements NewState {
   readonly number: number;
   readonly path: string;
   readonly #deps: GroupDeps;
-  readonly #opening: Promise<LmdbEnvironment>;
+  readonly #opening: Promise<Environment>;
   #thread: LazyThread | undefined;
   #committed: Promise<unknown>;
   #isRemoved = false;
@@ -40,7 +34,10 @@ export class NewStateDirectory implements NewState {
     this.path = join(deps.dataDirectory, stateDirectoryName(number));
     this.#deps = deps;
     this.#opening = this.#create();
-    this.#committed = this.#opening.catch((error: unknown) => this.#onFailed(error));
+    this.#committed = detached(
+      deps,
+      this.#opening.catch((error: unknown) => this.#onFailed(error)),
+    );
   }
 
   stepChunks(): number {
@@ -48,10 +45,13 @@ export class NewStateDirectory implements NewState {
   }
 
   write(step: BuildStep, done: (progress: StreamProgress | undefined) => void): void {
-    const { crypto, openStateThread } = this.#deps;
+    const { crypto, disk, openStateThread, onPath } = this.#deps;
     this.#commit(async (environment) => {
       this.#thread ??= new LazyThread(environment.options, openStateThread);
-      const thread = await this.#thread.open(step.chunks.some(({ length }) => length >= CHUNK_BYTES));
+      const thread = await this.#thread.open(
+        step.chunks.some(({ length }) => length >= disk.sizes.chunkBytes),
+      );
+      if (thread !== undefined) onPath?.("build-in-thread");
       return (
         thread?.run("build", step, step.chunks) ??
         writeChunks({ crypto, environment }, step, (operations) => environment.commit(operations))
@@ -73,10 +73,11 @@ export class NewStateDirectory implements NewState {
         await environment.commit(operations);
       },
       () => {
-        this.#syncNames().then(
+        const checked = this.#syncNames().then(
           () => this.#check(manifest, done),
           (error: unknown) => this.#onFailed(error),
         );
+        void detached(this.#deps, checked);
       },
     );
   }
@@ -87,23 +88,23 @@ export class NewStateDirectory implements NewState {
     const environment = await this.#opening.catch(() => undefined);
     await this.#thread?.close();
     await environment?.close();
-    await removeInBackground(this.path);
+    await this.#deps.disk.removeInBackground(this.path);
   }
 
   /** Gives the environment to the caller, who owns it from now on. */
-  async take(): Promise<LmdbEnvironment> {
+  async take(): Promise<Environment> {
     await this.#committed;
     return this.#opening;
   }
 
-  async #create(): Promise<LmdbEnvironment> {
-    await removeInBackground(this.path);
-    mkdirSync(this.path, { mode: 0o700 });
-    return createEnvironment(this.path, STATE_TABLES);
+  async #create(): Promise<Environment> {
+    await this.#deps.disk.removeInBackground(this.path);
+    this.#deps.disk.makeDirectory(this.path);
+    return this.#deps.disk.createEnvironment(this.path, STATE_TABLES);
   }
 
   #commit<Result>(
-    commit: (environment: LmdbEnvironment) => Promise<Result>,
+    commit: (environment: Environment) => Promise<Result>,
     done: (result: Result) => void,
   ): void {
     const { guard } = this.#deps;
@@ -119,18 +120,20 @@ export class NewStateDirectory implements NewState {
         this.#onFailed(error);
       },
     );
+    void detached(this.#deps, this.#committed);
   }
 
   #onFailed(error: unknown): void {
-    const { dataDirectory, fatal } = this.#deps;
-    if (this.onFull === undefined || !failedForRoom(dataDirectory, error)) failStop("state", fatal, error);
+    const { dataDirectory, disk, fatal } = this.#deps;
+    if (this.onFull === undefined || !failedForRoom(disk.isFull(dataDirectory), error))
+      failStop("state", fatal, error);
     if (!this.#isRemoved) this.onFull();
   }
 
   /** Syncs the names of the files, and of the directory. */
   async #syncNames(): Promise<void> {
-    await syncInBackground(this.path);
-    await syncInBackground(this.#deps.dataDirectory);
+    await this.#deps.disk.syncInBackground(this.path);
+    await this.#deps.disk.syncInBackground(this.#deps.dataDirectory);
   }
 
   async #check(manifest: SnapshotManifest, done: (isSound: boolean) => void): Promise<void> {

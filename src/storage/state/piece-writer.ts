@@ -1,8 +1,8 @@
 import { newCopy } from "../../base/new-bytes.ts";
 import type { Clock } from "../../base/seams.ts";
 import { keyText } from "../../kv/key-text.ts";
+import { PAGE_BYTES } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
-import { PAGE_BYTES } from "../lmdb/lmdb-environment.ts";
 import type { StateFiles } from "./pinned-state.ts";
 import { type Piece, SlicePieces } from "./slice-pieces.ts";
 import { undoOperations, undoRemovals } from "./undo-rows.ts";

@@ -8,6 +8,7 @@ import { decodeEvents } from "../../kv/history/event-layout.ts";
 import type { KeyHead, KeyRecord, ListedHead } from "../../kv/key-record.ts";
 import type { ExecutedRecord } from "../../kv/slot-effects.ts";
 import type { AppliedState, EventRow, Expiry, Lease } from "../../kv/state.ts";
+import { type Environment, PAGE_BYTES, type RangeBounds, type ReadTransaction, type Row } from "../disk.ts";
 import { isIntact, openRecord, RECORD_TYPE, type RecordType } from "../format/record.ts";
 import { isReference } from "../format/reference-rows.ts";
 import { decodeExpiry, decodeLease, decodePrincipal, decodeTombstone } from "../format/row-bodies.ts";
@@ -25,13 +26,6 @@ import {
 } from "../format/schema.ts";
 import type { StoredRow } from "../format/snapshot-chunks.ts";
 import { isSoundRow } from "../format/stored-row.ts";
-import {
-  type LmdbEnvironment,
-  PAGE_BYTES,
-  type RangeBounds,
-  type ReadTransaction,
-  type Row,
-} from "../lmdb/lmdb-environment.ts";
 import type { StateMark } from "../snapshot.ts";
 import type { WalkStart } from "../snapshots/snapshot-writer.ts";
 import { ValueReferences } from "./value-references.ts";
@@ -45,7 +39,7 @@ export const ALL_ROWS: RangeBounds = {
 
 /** The environment of a state, and what verifies its records. */
 export interface StateFiles {
-  readonly environment: LmdbEnvironment;
+  readonly environment: Environment;
   readonly crypto: Crypto;
 }
 
@@ -66,7 +60,7 @@ interface Gap {
  */
 export class PinnedState implements AppliedState {
   readonly references: ValueReferences;
-  readonly #environment: LmdbEnvironment;
+  readonly #environment: Environment;
   readonly #crypto: Crypto;
   readonly #damaged: OnDamage;
   /** The gap of each table's last miss. New keys often follow each other, and then need no further check. */

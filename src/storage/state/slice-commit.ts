@@ -2,14 +2,13 @@ import { GROUP_ZERO } from "../../base/ids.ts";
 import { firstAtLeast } from "../../base/lists.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { eventRowsInPlace, packedKeyRows } from "../../kv/memtable/packed-rows.ts";
-import type { RowOperation } from "../format/record.ts";
-import { makeRecord, RECORD_TYPE } from "../format/record.ts";
+import { type FirstRows, PAGE_BYTES } from "../disk.ts";
+import { makeRecord, RECORD_TYPE, type RowOperation } from "../format/record.ts";
 import { userKey } from "../format/schema.ts";
 import { splitRows } from "../format/snapshot-chunks.ts";
 import { encodeStateMark } from "../format/state-mark.ts";
 import { stateOperation, unsealedOperation, withChecksum } from "../format/state-operation.ts";
-import { PAGE_BYTES } from "../lmdb/lmdb-environment.ts";
-import type { FirstRows } from "../lmdb/lmdb-trees.ts";
+import type { Sizes } from "../sizes.ts";
 import type { StateMark } from "../snapshot.ts";
 import { HistoryTrim } from "./history-trim.ts";
 import type { PackedSlice } from "./packed-slice.ts";
@@ -30,7 +29,7 @@ export class SliceCommit {
   readonly #replacedRows: RowOperation[] = [];
 
   /** `before` must stay as it is for as long as the operations are used, because they read large records from it. */
-  constructor(before: PinnedState, slice: PackedSlice, crypto: Crypto) {
+  constructor(before: PinnedState, slice: PackedSlice, crypto: Crypto, sizes: Sizes) {
     const { compacted } = slice.mark.machine;
     this.#before = before;
     this.#slice = slice;
@@ -40,7 +39,7 @@ export class SliceCommit {
     const changeBytes = lengths.slice(firstAtLeast(revisions, compacted + 1, Number));
     for (const { table, value } of this.#rows) if (table === "events") changeBytes.push(value?.length ?? 0);
     this.#replaced = new ReplacedRecords(before, slice.changes, slice.mark.machine);
-    this.#trim = new HistoryTrim(before, { compacted, changeBytes, replaced: this.#replaced });
+    this.#trim = new HistoryTrim(before, { compacted, changeBytes, replaced: this.#replaced }, sizes);
   }
 
   /** The state's mark after the commit. It is known once `operations` has ended. */

@@ -1,7 +1,7 @@
 import { compareBytes } from "../../base/bytes.ts";
 import { append } from "../../base/lists.ts";
+import { type Environment, PAGE_BYTES } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
-import { type LmdbEnvironment, PAGE_BYTES } from "../lmdb/lmdb-environment.ts";
 
 /** These tables are queues: rows are added at the end and removed at the beginning, so neighbours share their pages. */
 export const QUEUES: ReadonlySet<string> = new Set(["events", "executed"]);
@@ -64,7 +64,7 @@ export class SlicePieces {
   readonly #last: RowOperation[] = [];
   #takenPages = 0;
 
-  constructor(operations: Iterable<RowOperation>, environment: Pick<LmdbEnvironment, "tableBytes">) {
+  constructor(operations: Iterable<RowOperation>, environment: Pick<Environment, "tableBytes">) {
     const byTable = new Map<string, RowOperation[]>();
     for (const operation of operations) {
       const { table, value } = operation;

@@ -1,9 +1,9 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { equalBytes } from "../../base/bytes.ts";
 import type { RecoveredLog } from "../../paxos/log/log-reader.ts";
 import type { GroupDeps } from "../deps.ts";
-import { removeInBackground, syncInBackground } from "../directory/files.ts";
+import { readReason } from "../directory/directory-contents.ts";
+import type { Environment } from "../disk.ts";
 import { isIntact, makeRecord, openRecord, RECORD_TYPE } from "../format/record.ts";
 import {
   DATA_FILE,
@@ -13,9 +13,8 @@ import {
   stateDirectoryName,
 } from "../format/schema.ts";
 import { decodeStateMark, encodeStateMark, rowCounts } from "../format/state-mark.ts";
+import { commitNew } from "../lmdb/failed-commits.ts";
 import { commitOrFail, HangGuard } from "../lmdb/hang-guard.ts";
-import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
-import { commitNew, createEnvironment, LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import type { StateMark } from "../snapshot.ts";
 import { SnapshotFileError } from "../snapshots/snapshot-file.ts";
 import type { FoundingState } from "./founding-state.ts";
@@ -31,13 +30,13 @@ export const CONDEMNED_FILE = "condemned";
 export class StateDirectory {
   readonly number: number;
   readonly state: GroupState;
-  readonly #environment: LmdbEnvironment;
+  readonly #environment: Environment;
   readonly #guard: HangGuard;
   readonly #stateParts: GroupStateParts;
 
   readonly #path: string;
 
-  private constructor(number: number, deps: GroupDeps, environment: LmdbEnvironment, mark: StateMark) {
+  private constructor(number: number, deps: GroupDeps, environment: Environment, mark: StateMark) {
     const path = statePath(deps, number);
     this.number = number;
     this.#path = path;
@@ -45,17 +44,16 @@ export class StateDirectory {
 
     this.#guard = new HangGuard(deps.timers, deps.fatal, "state");
     const damaged: OnDamage = (reason, cause) => {
-      writeFileSync(join(path, CONDEMNED_FILE), `${reason}\n`, { flush: true });
+      deps.disk.overwrite(join(path, CONDEMNED_FILE), [new TextEncoder().encode(`${reason}\n`)]);
+      deps.disk.sync(join(path, CONDEMNED_FILE));
       return deps.fatal(`state: ${reason}: it will be rebuilt at the next start`, cause);
     };
     this.#stateParts = {
+      ...deps,
       environment,
       thread: new LazyThread(environment.options, deps.openStateThread),
       hasReadDisk: deps.watchDiskReads?.(),
-      crypto: deps.crypto,
-      timers: deps.timers,
       guard: this.#guard,
-      fatal: deps.fatal,
       damaged,
     };
     this.state = new GroupState(this.#stateParts, mark);
@@ -67,20 +65,21 @@ export class StateDirectory {
    */
   static async open(number: number, deps: GroupDeps, log: RecoveredLog): Promise<StateDirectory> {
     const path = statePath(deps, number);
-    const condemned = join(path, CONDEMNED_FILE);
-    if (existsSync(condemned)) {
-      throw new Error(`it was found damaged before: ${readFileSync(condemned, "utf8").trim()}`);
-    }
-    if (!existsSync(join(path, DATA_FILE))) throw new Error(`${join(path, DATA_FILE)} is missing`);
-    checkLmdbFile(path, (key, value) => isIntact(deps.crypto, key, value));
+    const { disk } = deps;
+    const condemned = readReason(path, CONDEMNED_FILE, disk);
+    if (condemned !== undefined) throw new Error(`it was found damaged before: ${condemned}`);
+    if (!disk.exists(join(path, DATA_FILE))) throw new Error(`${join(path, DATA_FILE)} is missing`);
+    disk.checkEnvironment(path, (key, value) => isIntact(deps.crypto, key, value));
     // After a crash of the process the last commit may be only in the page cache, and the log is truncated behind it.
-    if (deps.unsafeNoSync !== true) await syncInBackground(join(path, DATA_FILE));
+    if (deps.unsafeNoSync !== true) await disk.syncInBackground(join(path, DATA_FILE));
     const unsafe = deps.unsafeNoSync === true ? { unsafeNoSync: true } : {};
-    const environment = new LmdbEnvironment({ path, tables: STATE_TABLES, mode: "write", ...unsafe });
+    const environment = disk.openEnvironment({ path, tables: STATE_TABLES, mode: "write", ...unsafe });
     try {
       const mark = readMark(environment, deps);
-      for (const operations of rollBack(environment, deps.crypto))
+      for (const operations of rollBack(environment, deps.crypto, disk.sizes.turnRows)) {
+        deps.onPath?.("rollback");
         await commitOrFail({ environment }, deps, operations, "state");
+      }
       checkState(environment, mark, log);
       return new StateDirectory(number, deps, environment, mark);
     } catch (error) {
@@ -90,7 +89,7 @@ export class StateDirectory {
   }
 
   /** Takes over the environment of a state that was built here from a snapshot and verified. */
-  static adopt(number: number, deps: GroupDeps, environment: LmdbEnvironment): StateDirectory {
+  static adopt(number: number, deps: GroupDeps, environment: Environment): StateDirectory {
     return new StateDirectory(number, deps, environment, readMark(environment, deps));
   }
 
@@ -105,7 +104,7 @@ export class StateDirectory {
   /** Closes and deletes the state in the background. */
   async remove(): Promise<void> {
     await this.close();
-    await removeInBackground(this.#path);
+    await this.#stateParts.disk.removeInBackground(this.#path);
   }
 }
 
@@ -114,7 +113,7 @@ function statePath({ dataDirectory }: GroupDeps, number: number): string {
 }
 
 /** The state's mark. Throws when it is lost, or belongs to another node. */
-function readMark(environment: LmdbEnvironment, deps: GroupDeps): StateMark {
+function readMark(environment: Environment, deps: GroupDeps): StateMark {
   const { crypto } = deps;
   // Checks every row, because an undo row would go unnoticed if its key were damaged.
   for (const { key, value } of environment.range("meta", {}))
@@ -130,7 +129,7 @@ function readMark(environment: LmdbEnvironment, deps: GroupDeps): StateMark {
 }
 
 /** Throws when the state cannot be trusted. */
-function checkState(environment: LmdbEnvironment, meta: StateMark, log: RecoveredLog): void {
+function checkState(environment: Environment, meta: StateMark, log: RecoveredLog): void {
   if (meta.watermark < log.firstKept || meta.watermark > log.learned) {
     throw new Error(
       `its watermark ${meta.watermark} is outside of the log's ${log.firstKept} to ${log.learned}`,
@@ -156,13 +155,13 @@ function checkState(environment: LmdbEnvironment, meta: StateMark, log: Recovere
 export async function createStateDirectory(
   dataDirectory: string,
   number: number,
-  { crypto, identity }: Pick<GroupDeps, "crypto" | "identity">,
+  { crypto, disk, identity }: Pick<GroupDeps, "crypto" | "disk" | "identity">,
   founding: FoundingState,
 ): Promise<void> {
   const path = join(dataDirectory, stateDirectoryName(number));
-  rmSync(path, { recursive: true, force: true });
-  mkdirSync(path, { mode: 0o700 });
-  const environment = await createEnvironment(path, STATE_TABLES);
+  disk.remove(path);
+  disk.makeDirectory(path);
+  const environment = await disk.createEnvironment(path, STATE_TABLES);
   try {
     for await (const rows of founding.rows()) await commitNew(environment, path, rows);
     const wrong = miscounted(environment, founding.mark);
@@ -176,10 +175,10 @@ export async function createStateDirectory(
   } finally {
     await environment.close();
   }
-  for (const made of [join(path, DATA_FILE), path, dataDirectory]) await syncInBackground(made);
+  for (const made of [join(path, DATA_FILE), path, dataDirectory]) await disk.syncInBackground(made);
 }
 
-function miscounted(environment: LmdbEnvironment, { machine }: StateMark): SnapshotFileError | undefined {
+function miscounted(environment: Environment, { machine }: StateMark): SnapshotFileError | undefined {
   for (const [table, expected] of [
     ["keys", machine.keyCount],
     ["leases", machine.leaseCount],
@@ -195,14 +194,9 @@ function miscounted(environment: LmdbEnvironment, { machine }: StateMark): Snaps
 }
 
 /** Removes the state directories that the log's pointer does not name. */
-export function removeOtherStates(dataDirectory: string, number: number): void {
-  for (const name of readdirSync(dataDirectory)) {
+export function removeOtherStates({ dataDirectory, disk }: GroupDeps, number: number): void {
+  for (const name of disk.list(dataDirectory)) {
     if (!STATE_DIRECTORY_PATTERN.test(name) || name === stateDirectoryName(number)) continue;
-    rmSync(join(dataDirectory, name), { recursive: true, force: true });
+    disk.remove(join(dataDirectory, name));
   }
-}
-
-/** Deletes, in the background, a state that could not be opened and that another has replaced. */
-export function removeUnusableState(dataDirectory: string, number: number): Promise<void> {
-  return removeInBackground(join(dataDirectory, stateDirectoryName(number)));
 }

@@ -7,7 +7,7 @@ import {
   type StreamParts,
   type StreamProgress,
 } from "../format/snapshot-chunks.ts";
-import { readAhead } from "../lmdb/lmdb-read-ahead.ts";
+import type { Sizes } from "../sizes.ts";
 import type { StateMark } from "../snapshot.ts";
 import {
   redoStream,
@@ -71,6 +71,7 @@ export type JobKind = keyof StateJobs;
 
 /** What a thread keeps for one state. */
 export interface JobFiles extends StateFiles {
+  readonly sizes: Sizes;
   readonly clock: Pick<Clock, "nowMs">;
   /** Whether the process has had to read from the disk since the last call. */
   hasReadDisk(): boolean;
@@ -97,10 +98,10 @@ type Job<Kind extends JobKind> = (
 export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
   async flush(files, input) {
     const state = pinLatest(files, input.before);
-    const commit = new SliceCommit(state, input.slice, files.crypto);
+    const commit = new SliceCommit(state, input.slice, files.crypto, files.sizes);
     // While all pages are in the cache, reading ahead would only copy them.
     if (input.slice.mark.machine.compacted > 0 && files.hasReadDisk())
-      readAhead(files.environment.options.path, commit.trimmed);
+      files.environment.readAhead?.(commit.trimmed);
     while (commit.trim());
     const writer = new PieceWriter(files, files.clock, commit.operations(input.roomBytes));
     files.flushing = { ...input, state, commit, writer };
@@ -123,7 +124,8 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
     };
   },
   async walk(files, { mark, start }) {
-    const output = withLatest(files, mark, (state) => walkStep(state.snapshotRows(start), THREAD_TURNS));
+    const rowsMax = THREAD_TURNS * files.sizes.turnRows;
+    const output = withLatest(files, mark, (state) => walkStep(state.snapshotRows(start), rowsMax));
     return { output, moved: [output.stream] };
   },
   async cut({ crypto }, parts) {

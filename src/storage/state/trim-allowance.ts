@@ -1,14 +1,17 @@
-/** A slice may remove this much even if it adds nothing. */
-const ROWS_MIN = 1024;
-const BYTES_MIN = 4 * 1024 * 1024;
+import { PAGE_BYTES } from "../disk.ts";
 
 /**
  * How many rows of compacted changes a slice may remove: about twice what it adds, so that a backlog shrinks and no
  * slice is slow.
  */
 export class TrimAllowance {
-  #rows = ROWS_MIN;
-  #bytes = BYTES_MIN;
+  #rows: number;
+  #bytes: number;
+
+  constructor(rowsMin: number) {
+    this.#rows = rowsMin;
+    this.#bytes = rowsMin * PAGE_BYTES;
+  }
 
   /** Call for each row of changes that the slice adds. */
   add(bytes: number): void {

@@ -1,12 +1,18 @@
 import { concatBytes, equalBytes } from "../../base/bytes.ts";
 import { LOG_ROW_BYTES_MAX } from "../../base/limits.ts";
 import type { Crypto } from "../../base/seams.ts";
-import type { RowOperation } from "../format/record.ts";
-import { makeRecord, openRecord, RECORD_HEADER_BYTES, RECORD_TYPE } from "../format/record.ts";
+import type { Environment } from "../disk.ts";
+import {
+  makeRecord,
+  openRecord,
+  RECORD_HEADER_BYTES,
+  RECORD_TYPE,
+  type RowOperation,
+} from "../format/record.ts";
 import { UNDO_KEYS, undoKey } from "../format/schema.ts";
 import { RowJoiner, type StoredRow, streamOf } from "../format/snapshot-chunks.ts";
-import type { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import { RecentRows, type RowReader } from "../log/recent-rows.ts";
+import { SIZES } from "../sizes.ts";
 import { takeForTurn } from "../turn-rows.ts";
 
 // Each piece of a slice, except the last, stores the rows that it replaces: as a stream of `streamOf`, cut into undo rows.
@@ -41,23 +47,28 @@ export function undoRemovals(count: number): RowOperation[] {
  * The commits that take an unfinished slice back; none for a whole state. After a crash among them the next start finds
  * the same undo rows. Throws when those are damaged.
  */
-export function* rollBack(environment: LmdbEnvironment, crypto: Crypto): Generator<readonly RowOperation[]> {
+export function* rollBack(
+  environment: Environment,
+  crypto: Crypto,
+  rowsMax = SIZES.turnRows,
+): Generator<readonly RowOperation[]> {
   const { rows, count } = readUndo(environment, crypto);
   // In small commits, so that a slow disk does not count as hung.
   const rest = rows.values();
-  for (let { taken } = takeForTurn(rest); taken.length > 0; { taken } = takeForTurn(rest)) yield taken;
+  const next = () => takeForTurn(rest, rowsMax).taken;
+  for (let taken = next(); taken.length > 0; taken = next()) yield taken;
   if (count > 0) yield undoRemovals(count);
 }
 
 /** Reads a state as it will be after `rollBack`, and writes nothing. */
-export function asRolledBack(environment: LmdbEnvironment, crypto: Crypto): RowReader {
+export function asRolledBack(environment: Environment, crypto: Crypto): RowReader {
   const rows = new RecentRows(environment);
   rows.add(readUndo(environment, crypto).rows);
   return rows;
 }
 
 /** The rows to restore, and the number of undo rows. The oldest comes last, because two pieces may write the same row. */
-function readUndo(environment: LmdbEnvironment, crypto: Crypto): { rows: StoredRow[]; count: number } {
+function readUndo(environment: Environment, crypto: Crypto): { rows: StoredRow[]; count: number } {
   const bodies = Array.from(environment.range("meta", UNDO_KEYS), ({ key, value }, index) => {
     const body = equalBytes(key, undoKey(index))
       ? openRecord(crypto, RECORD_TYPE.undo, key, value)

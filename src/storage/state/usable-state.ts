@@ -32,7 +32,7 @@ export async function openUsableState(
 ): Promise<StateDirectory | undefined> {
   const { dataDirectory: path, log } = deps;
   const { group, log: recovered, stateNumber } = source;
-  removeOtherStates(path, stateNumber);
+  removeOtherStates(deps, stateNumber);
 
   try {
     return await StateDirectory.open(stateNumber, deps, recovered);
@@ -46,7 +46,7 @@ export async function openUsableState(
     }
     deps.onStateLost?.(reason, "rebuilt");
     await commitOrFail(log, deps, [pointerOperation(deps.crypto, group, number)]);
-    removeOtherStates(path, number);
+    removeOtherStates(deps, number);
     return StateDirectory.open(number, deps, recovered);
   }
 }
@@ -63,11 +63,13 @@ async function makeState(
   const isWhole = (from: Slot): boolean =>
     log.firstKept <= from && from <= log.learned && log.damaged.every((at) => at < from || at >= log.learned);
   if (isWhole(slot(1))) {
+    deps.onPath?.("state-from-log");
     await createStateDirectory(deps.dataDirectory, number, deps, emptyState(genesis));
     return true;
   }
   const manifest = latest?.manifest("whole");
   if (latest === undefined || manifest === undefined || !isWhole(manifest.watermark)) return false;
+  deps.onPath?.("state-from-snapshot");
   const state = new NewStateDirectory(number, deps);
   const readChunk = (index: number): Uint8Array | undefined => latest.chunk(index);
   const isSound = await new Promise<boolean>((resolve) => {

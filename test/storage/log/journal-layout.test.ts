@@ -111,7 +111,7 @@ t.test("an older record of the same row in the same place is not sound", async (
 
 t.test("the journal of another start, or of another lap, is damage", async (t) => {
   const ring = ringWith(NEAR_END, SMALL);
-  t.ok(decodeJournal({ crypto, salt: CHECKSUMS.salt + 1 }, ring.bytes, NEAR_END).isDamaged);
+  t.ok(decodeJournal({ ...CHECKSUMS, salt: CHECKSUMS.salt + 1 }, ring.bytes, NEAR_END).isDamaged);
   t.ok(ring.read(NEAR_END - RING_SECTORS).isDamaged);
   t.ok(ring.read(NEAR_END + 2 * RING_SECTORS).isDamaged);
 });

@@ -5,13 +5,13 @@ import { present } from "../../../src/base/assert.ts";
 import { STORAGE_HANG_MS } from "../../../src/base/limits.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { decodeCount } from "../../../src/storage/format/identity-record.ts";
-import type { RowOperation } from "../../../src/storage/format/record.ts";
-import { checksumOf, RECORD_HEADER_BYTES } from "../../../src/storage/format/record.ts";
+import { checksumOf, RECORD_HEADER_BYTES, type RowOperation } from "../../../src/storage/format/record.ts";
 import { JOURNAL_KEY } from "../../../src/storage/format/schema.ts";
 import { FIRST_POSITION, RING_SECTORS } from "../../../src/storage/log/journal-layout.ts";
 import { journalOperation } from "../../../src/storage/log/journal-recovery.ts";
 import { JournaledLog } from "../../../src/storage/log/journaled-log.ts";
 import { RecentRows, type RowReader } from "../../../src/storage/log/recent-rows.ts";
+import { SIZES } from "../../../src/storage/sizes.ts";
 import { crypto, fatal, stillTimers } from "../../contract/storage-fixture.ts";
 import { MapRows } from "../map-rows.ts";
 import { MemoryRing, rowOf } from "../memory-ring.ts";
@@ -48,6 +48,7 @@ class Rig {
     this.log = new JournaledLog({
       crypto,
       fatal,
+      sizes: SIZES,
       environment: Object.assign(this.stored, {
         commit: (operations: Iterable<RowOperation>) =>
           new Promise((resolve, reject) => {

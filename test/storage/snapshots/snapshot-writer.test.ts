@@ -1,6 +1,7 @@
 import t from "tap";
 import { EMPTY_BYTES } from "../../../src/base/bytes.ts";
 import { cutChunks } from "../../../src/storage/format/snapshot-chunks.ts";
+import { SIZES } from "../../../src/storage/sizes.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot-writer.ts";
 import { emptyState } from "../../../src/storage/state/founding-state.ts";
 import { crypto, IDENTITY, stillTimers } from "../../contract/storage-fixture.ts";
@@ -14,6 +15,7 @@ t.test("a walk overtakes flushes that leave no gap, and that each add more than 
   let flushing = Promise.resolve();
   const ended = new Promise((onEnd) => {
     const writer = new SnapshotWriter({
+      chunkBytes: SIZES.chunkBytes,
       crypto,
       timers: stillTimers,
       clusterId: IDENTITY.clusterId,

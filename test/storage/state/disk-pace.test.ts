@@ -1,5 +1,6 @@
 import t from "tap";
-import { DiskPace, PIECE_PAGES_MAX, PIECE_PAGES_MIN } from "../../../src/storage/state/disk-pace.ts";
+import { SIZES } from "../../../src/storage/sizes.ts";
+import { DiskPace } from "../../../src/storage/state/disk-pace.ts";
 
 /** Writes one slice, each piece at the given pages per millisecond, and returns the sizes of its pieces. */
 function writeSlice(pace: DiskPace, ...speeds: number[]): number[] {
@@ -13,21 +14,21 @@ function writeSlice(pace: DiskPace, ...speeds: number[]): number[] {
 }
 
 function learned(speed: number): DiskPace {
-  const pace = new DiskPace();
+  const pace = new DiskPace(SIZES);
   for (let slice = 0; slice < 10; slice++) writeSlice(pace, speed);
   return pace;
 }
 
 t.test("pieces begin small, and double with each slice that a fast disk takes", async (t) => {
-  const pace = new DiskPace();
+  const pace = new DiskPace(SIZES);
   t.same(writeSlice(pace, 500, 500, 500), [64, 64, 64]);
   t.same(writeSlice(pace, 500, 500), [128, 128]);
-  t.equal(learned(Number.POSITIVE_INFINITY).pages(false), PIECE_PAGES_MAX);
+  t.equal(learned(Number.POSITIVE_INFINITY).pages(false), SIZES.piecePagesMax);
 });
 
 t.test("pieces settle at what the disk writes in 20 ms, and never get tiny", async (t) => {
   t.equal(learned(10).pages(false), 200);
-  t.equal(learned(0.3).pages(false), PIECE_PAGES_MIN);
+  t.equal(learned(0.3).pages(false), SIZES.piecePagesMin);
 });
 
 t.test(
@@ -50,5 +51,5 @@ t.test("a small commit says nothing about the disk", async (t) => {
 
 t.test("a state that is behind writes four times larger pieces", async (t) => {
   t.equal(learned(10).pages(true), 800);
-  t.equal(learned(500).pages(true), 4 * PIECE_PAGES_MAX);
+  t.equal(learned(500).pages(true), 4 * SIZES.piecePagesMax);
 });

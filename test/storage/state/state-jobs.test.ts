@@ -13,15 +13,16 @@ import { eventKey, STATE_TABLES } from "../../../src/storage/format/schema.ts";
 import { streamOf } from "../../../src/storage/format/snapshot-chunks.ts";
 import { checkLmdbFile } from "../../../src/storage/lmdb/lmdb-check.ts";
 import { LmdbEnvironment } from "../../../src/storage/lmdb/lmdb-environment.ts";
+import { SIZES } from "../../../src/storage/sizes.ts";
 import { REST_MS } from "../../../src/storage/state/disk-pace.ts";
-import { type GroupState, SMALL_ROWS_MAX } from "../../../src/storage/state/group-state.ts";
+import type { GroupState } from "../../../src/storage/state/group-state.ts";
 import { installFrom, snapshotOf } from "../../contract/snapshot-contract.ts";
 import { crypto, deps, keyRow, pattern, record, sliceOf } from "../../contract/storage-fixture.ts";
 import { del, text } from "../../kv/test-state.ts";
 import { afterEachPiece, contentOf, newStorage, put, setUp, threadDeps } from "../disk-machine.ts";
 import { initialised, scratch } from "../scratch.ts";
 
-const large = (seed = 0) => Array.from({ length: SMALL_ROWS_MAX + 1 }, (_, key) => put(key, 100, seed));
+const large = (seed = 0) => Array.from({ length: SIZES.smallRowsMax + 1 }, (_, key) => put(key, 100, seed));
 
 t.test(
   "the thread trims and commits the large slices, and a reader sees no slice before its end",

@@ -1,0 +1,152 @@
+import type { RowOperation } from "./format/record.ts";
+import type { Sizes } from "./sizes.ts";
+
+// The seam below the storage. `lmdb/system-disk.ts` is the real version, and the lab has a simulated one.
+
+export const PAGE_BYTES = 4096;
+
+/**
+ * Files and directories. A power cut may undo any write until its file is synced, and any new, changed or removed name
+ * until its directory is. Failures are the errors of `node:fs`.
+ */
+export interface Files {
+  exists(path: string): boolean;
+  isDirectory(path: string): boolean;
+  /** The names in a directory. */
+  list(path: string): string[];
+  /** Its parent must exist. */
+  makeDirectory(path: string): void;
+  rename(from: string, to: string): void;
+  /** Deletes a file, or a directory with its content. Succeeds when there is none. */
+  remove(path: string): void;
+  removeInBackground(path: string): Promise<void>;
+  /** Makes a file's content, or a directory's names, durable. */
+  sync(path: string): void;
+  syncInBackground(path: string): Promise<void>;
+  read(path: string): Uint8Array;
+  /** Writes the blocks from the start of the file on, and makes the file if it is missing. Old bytes need no new room. */
+  overwrite(path: string, blocks: Iterable<Uint8Array>): void;
+  /** Opens an existing file. */
+  openSectors(path: string, options: Pick<EnvironmentOptions, "unsafeNoSync">): SectorFile;
+  freeBytes(path: string): number;
+  /** Whether the disk of this directory refuses even a small file. */
+  isFull(path: string): boolean;
+}
+
+/** A file that is overwritten in place. A power cut leaves each sector of a write either old or new. */
+export interface SectorFile {
+  /** `done` runs when the bytes are durable, or the write has failed. They must not change until then. */
+  write(bytes: Uint8Array, offset: number, done: (error?: Error) => void): void;
+  close(): void;
+}
+
+export interface EnvironmentOptions {
+  /** The directory of the environment. */
+  readonly path: string;
+  readonly tables: readonly string[];
+  /** `create` only for a new environment: a missing file must never become an empty database. */
+  readonly mode: "create" | "write" | "read";
+  /** Leaves out every sync. Only for data that nothing relies on yet, and for tests that show what would be lost. */
+  readonly unsafeNoSync?: boolean;
+}
+
+export interface Row {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+}
+
+export interface RangeBounds {
+  readonly start: Uint8Array;
+  /** Exclusive. */
+  readonly end: Uint8Array;
+}
+
+export interface TableBytes {
+  readonly branches: number;
+  /** Of the pages that hold the rows, or lead to the large ones. */
+  readonly leaves: number;
+  /** Of the rows that have pages of their own. */
+  readonly large: number;
+}
+
+/** The rows of a table below a key, as far as they lie in `pagesMax` pages. */
+export interface FirstRows {
+  readonly table: string;
+  readonly end: Uint8Array;
+  readonly pagesMax: number;
+}
+
+/** Whether a row is as it was written. */
+export type RowCheck = (key: Uint8Array, value: Uint8Array) => boolean;
+
+/** An environment as of one commit. */
+export interface ReadTransaction {
+  done(): void;
+}
+
+/**
+ * Tables of rows in the order of their keys, with atomic commits. It has no checksums: a read may return damaged rows,
+ * miss sound ones, or throw. A read without a transaction sees the latest commit, perhaps before that is durable.
+ */
+export interface Environment {
+  readonly options: EnvironmentOptions;
+  /** The value, in new memory. */
+  get(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined;
+  /** Like `get`, but the next read of any environment overwrites the memory. */
+  peek(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined;
+  /** Rows in [start, end), ascending, each in new memory. Consume them within the turn. */
+  range(table: string, bounds: Partial<RangeBounds>, transaction?: ReadTransaction): Generator<Row>;
+  /** The same for their keys. */
+  keys(table: string, bounds: RangeBounds): Generator<Uint8Array>;
+  /** The row of `key`, or else the one before the place at which the search for it ends. */
+  rowUpTo(table: string, key: Uint8Array, transaction: ReadTransaction): Row | undefined;
+  /** The highest key of the table; undefined when it is empty. */
+  lastKey(table: string): Uint8Array | undefined;
+  /** Number of rows in [start, end), counted by walking them. */
+  count(table: string, bounds: Partial<RangeBounds>, transaction?: ReadTransaction): number;
+  /** Number of rows in the table, without a walk. */
+  rows(table: string): number;
+  /**
+   * Begins a transaction at the latest commit, by reading any one row. The pages that later commits free cannot be
+   * reused until `unpin` or `close` ends it.
+   */
+  pin(table: string, key: Uint8Array): ReadTransaction;
+  unpin(transaction: ReadTransaction): void;
+  /** Starts one atomic commit. Resolves when it is durable. After a rejection the environment must not be used. */
+  commit(operations: Iterable<RowOperation>): Promise<unknown>;
+  /** Like `commit`, but blocks the thread until the commit is durable, and throws when it fails. */
+  commitNow(operations: Iterable<RowOperation>): void;
+  /** A hint that the caller will read these rows in this order. */
+  prefetch?(table: string, keys: readonly Uint8Array[]): void;
+  /** A hint of the same for the first rows of a table. It blocks the thread, and nothing may commit meanwhile. */
+  readAhead?(rows: FirstRows): void;
+  /** The bytes of a table's pages, by their kind. */
+  tableBytes(table: string): TableBytes;
+  /** Bytes of the pages in use by the tables. */
+  bytes(): number;
+  /** Bytes of the file, which never shrinks. */
+  fileBytes(): number;
+  close(): Promise<void>;
+}
+
+export interface Lock {
+  release(): Promise<void>;
+}
+
+/** Everything that lies below the storage. */
+export interface Disk extends Files {
+  readonly sizes: Sizes;
+  /** Keeps other processes out. Only a `written` lock names its holder in a file. Rejects with DataDirectoryError. */
+  lock(directory: string, kind: "written" | "unwritten"): Promise<Lock>;
+  /** Makes an environment with empty tables, and opens it. Its content is on disk with the first commit. */
+  createEnvironment(path: string, tables: readonly string[]): Promise<Environment>;
+  /**
+   * Call before opening an environment, because a damaged one may end the process. `isSound` gets the rows that have no
+   * pages of their own. Throws DataDirectoryError `missing`, `unreadable` or `damaged`.
+   */
+  checkEnvironment(path: string, isSound?: RowCheck): void;
+  /** Throws when the environment or one of its tables cannot be opened. */
+  openEnvironment(options: EnvironmentOptions): Environment;
+  /** Whether a small table of a closed environment surely lacks a key. Works on a full disk. */
+  lacksKey(path: string, table: string, key: Uint8Array): boolean;
+}

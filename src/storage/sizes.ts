@@ -1,0 +1,24 @@
+import { CHUNK_BYTES } from "./format/snapshot-chunks.ts";
+import { RING_SECTORS } from "./log/journal-layout.ts";
+
+/** The sizes that decide which path the storage takes. The lab scales them down, so that a short run takes every path. */
+export const SIZES = {
+  /** A divisor of RING_SECTORS. It must not change while a journal has commits. */
+  ringSectors: RING_SECTORS,
+  /** For a larger commit, LMDB's second sync costs less than writing the rows twice. */
+  commitSectorsMax: 256,
+  /** What a common cloud disk writes in 20 ms. A commit has some ten pages of its own, so fewer would waste the disk. */
+  piecePagesMin: 64,
+  /** On a fast disk, pieces four times as large make the slowest puts a third slower, and save no processor time. */
+  piecePagesMax: 512,
+  /** lmdb takes this many rows in about two milliseconds. More are work for the state's thread. */
+  smallRowsMax: 2048,
+  /** Encoding or hashing this many rows, or as many KiB, takes about a millisecond. */
+  turnRows: 256,
+  /** A slice may remove this many rows of compacted changes, or as many pages, even if it adds nothing. */
+  trimRowsMin: 1024,
+  /** Of the chunks that this node writes. At most CHUNK_BYTES. */
+  chunkBytes: CHUNK_BYTES,
+};
+
+export type Sizes = Readonly<typeof SIZES>;
