@@ -253,6 +253,16 @@ t.test("watches share one poll, which ends with them, and their number is limite
   t.equal(counts.open, 0);
 });
 
+t.test("watches of ascending keys seldom restart the poll, and get only their own keys", async (t) => {
+  const { client } = await sharedDoor(t);
+  const { open, counts } = localService(t, client);
+  const stream = open();
+  for (let key = 100; key < 150; key++) await stream.create({ key: bytesOf(`a/${key}`) });
+  t.ok(counts.polls < 25, `${counts.polls} polls`);
+  for (const key of ["a/150", "a/149"]) await client.put(key, "v");
+  t.same(eventTexts(await stream.next()), ["PUT a/149=v"]);
+});
+
 t.test(
   "a slow watcher holds nobody up, and later gets its events from the history, if that has them",
   async (t) => {

@@ -17,7 +17,7 @@ export interface FeedListener {
   onBroken(feed: Feed): Promise<void>;
 }
 
-/** One poll of the node that serves many cursors. It covers the range from their first key to their last one. */
+/** One poll of the node that serves many cursors. It covers one range with all of their keys. */
 export class Feed {
   readonly cursors = new Set<Cursor>();
   scope: Scope;

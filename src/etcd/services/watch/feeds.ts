@@ -1,5 +1,5 @@
 import { present } from "../../../base/assert.ts";
-import { compareBytes } from "../../../base/bytes.ts";
+import { compareBytes, EMPTY_BYTES, prefixEnd } from "../../../base/bytes.ts";
 import { failure, KvdError } from "../../../base/errors.ts";
 import { shownKey } from "../../../kv/key-text.ts";
 import { overlapsPrefix } from "../../../kv/shards/location.ts";
@@ -39,7 +39,10 @@ export class Feeds implements FeedListener {
       new Feed(this.#door, this, cursor.scope, revision);
     this.#feeds.add(feed);
     this.#feedOf.set(cursor, feed);
-    feed.add(cursor, hullOf(feed.scope, cursor.scope));
+    const hull = hullOf(feed.scope, cursor.scope);
+    // Each widening restarts the poll, so the feed takes more than it needs.
+    const wide = wholePrefixOf(hull);
+    feed.add(cursor, this.#shardedIn(wide) === undefined ? wide : hull);
     cursor.onDue();
   }
 
@@ -99,4 +102,15 @@ function hullOf(left: Scope, right: Scope): Scope {
     end: left.end && right.end && (compareBytes(left.end, right.end) >= 0 ? left.end : right.end),
     previous: left.previous || right.previous,
   };
+}
+
+/** All keys with the longest prefix that the keys of `scope` share. */
+function wholePrefixOf(scope: Scope): Scope {
+  for (let length = scope.start.length; length > 0; length--) {
+    const start = scope.start.subarray(0, length);
+    const end = prefixEnd(start);
+    if (end === undefined || (scope.end !== undefined && compareBytes(scope.end, end) <= 0))
+      return { ...scope, start, end };
+  }
+  return { ...scope, start: EMPTY_BYTES, end: undefined };
 }
