@@ -50,7 +50,8 @@ const BY_NAME = new Map(METHODS.map((method) => [`${method.service}.${method.nam
 export class GrpcClient {
   readonly #url: string;
   readonly #tls: Pick<ConnectionOptions, "ca" | "cert" | "key">;
-  #session: ClientHttp2Session | undefined;
+  /** New calls use the last one. The others end with their calls. */
+  readonly #sessions = new Set<ClientHttp2Session>();
   #token: string | undefined;
 
   /** `url` is `http://HOST:PORT` or `https://HOST:PORT`. */
@@ -116,18 +117,18 @@ export class GrpcClient {
 
   /** Ends all open calls. */
   close(): void {
-    this.#session?.destroy();
+    for (const session of this.#sessions) session.destroy();
   }
 
   #connected(): ClientHttp2Session {
-    if (this.#session !== undefined && !this.#session.closed && !this.#session.destroyed)
-      return this.#session;
+    for (const session of this.#sessions) if (!session.closed && !session.destroyed) return session;
     const settings = { initialWindowSize: WINDOW_BYTES };
     const session = connect(this.#url, { ...this.#tls, settings, maxSessionMemory: 1024 });
     // Each open call reports the error itself.
     session.on("error", () => {});
     session.once("connect", () => session.destroyed || session.setLocalWindowSize(4 * WINDOW_BYTES));
-    this.#session = session;
+    session.once("close", () => this.#sessions.delete(session));
+    this.#sessions.add(session);
     return session;
   }
 }
@@ -174,6 +175,9 @@ class Responses {
     } catch (error) {
       if (error instanceof EtcdError) throw error;
     } finally {
+      // The rest of the response may be on its way. Node 24 silently gives up a connection after 1,000 frames for streams
+      // that were reset, so later calls get a new one.
+      if (frames.heldBytes > 0) this.#stream.session?.close();
       this.abandon(new EtcdError("Unavailable", `no answer from ${this.#url}: ${this.#loss}`));
     }
     if (this.#status instanceof EtcdError) throw this.#status;

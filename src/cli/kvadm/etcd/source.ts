@@ -85,8 +85,6 @@ export class EtcdSource {
         await login;
         return await client.call(name, request, this.#options);
       } catch (error) {
-        // On Node 24, a connection on which a large page was abandoned answers no further call.
-        if (error instanceof EtcdError && error.code === "ResourceExhausted") client.close();
         const mayPass = isUnanswered(error) || isEtcdError(error, "invalidAuthToken");
         if (!mayPass || attempts === 2 * this.#clients.length) throw error;
         if (this.#logins.get(client) === login) this.#logins.delete(client);
