@@ -5,7 +5,14 @@ import type { Call, Services } from "../protocol/service.ts";
 import type { Callers } from "./callers.ts";
 import type { Exchange } from "./exchange.ts";
 import type { FirstRevision } from "./first-revision.ts";
-import { CALLS_MAX, MESSAGE_BYTES_MAX, OPEN_MESSAGE_BYTES_MAX } from "./limits.ts";
+import {
+  CALLS_MAX,
+  CROWDED_SHARE,
+  HELD_BYTES_MAX,
+  MESSAGE_BYTES_MAX,
+  OPEN_MESSAGE_BYTES_MAX,
+  STRANGER_CALLS_MAX,
+} from "./limits.ts";
 import type { LocalNode } from "./local-node.ts";
 import { type CallContext, deadlineExceeded, OpenCall } from "./open-call.ts";
 import { unimplemented } from "./unimplemented.ts";
@@ -32,6 +39,8 @@ export class Calls {
   readonly #options: CallsOptions;
   readonly #context: CallContext;
   readonly #open = new Set<OpenCall>();
+  /** The open calls that have shown no principal, oldest first. */
+  readonly #strangers = new Set<OpenCall>();
   readonly #begun = new Map<string, number>();
   readonly #failed = new Map<string, number>();
   #isStopping = false;
@@ -61,6 +70,7 @@ export class Calls {
     this.#open.add(call);
     exchange.output.on("close", () => {
       this.#open.delete(call);
+      this.#strangers.delete(call);
       call.onClose();
     });
     void this.#run(call);
@@ -70,12 +80,14 @@ export class Calls {
   sweep(): void {
     const { clock, node } = this.#options;
     const [nowMs, isLeaderless] = [clock.nowMs(), node.isLeaderless];
+    const isCrowded =
+      Math.max(this.#open.size / CALLS_MAX, this.#context.heldBytes / HELD_BYTES_MAX) > CROWDED_SHARE;
     for (const call of this.#open) {
       // A unary call may have made its change, and "no leader" would deny that.
       const { needsLeader, method } = call.exchange;
       if (isLeaderless && needsLeader)
         this.#fail(call, etcdError(method.streams === "none" ? "timeout" : "noLeader"));
-      call.expire(nowMs);
+      call.expire(nowMs, isCrowded);
     }
   }
 
@@ -93,7 +105,8 @@ export class Calls {
     try {
       const handler = this.#handlerOf(exchange);
       const isOpen = OPEN_METHODS.has(method.name);
-      if (!isOpen)
+      if (isOpen) this.#addStranger(call);
+      else
         call.caller =
           callers.known(peer, token) ?? (await callers.admit(peer, token, STATUS_METHODS.has(method.name)));
       if (!firstRevision.isSpent) await firstRevision.spend();
@@ -104,7 +117,16 @@ export class Calls {
       else await this.#stream(call, handler(requests, call) as AsyncIterable<Fields>);
     } catch (error) {
       if (!call.isOver) this.#fail(call, this.#explained(error, call));
+      if (call.caller === callers.stranger) this.#addStranger(call);
     }
+  }
+
+  #addStranger(call: OpenCall): void {
+    if (!this.#options.callers.needsPrincipal || !this.#open.has(call)) return;
+    const [oldest = call] = this.#strangers.add(call);
+    if (this.#strangers.size <= STRANGER_CALLS_MAX) return;
+    this.#strangers.delete(oldest);
+    oldest.exchange.destroy();
   }
 
   /** Throws if the door must refuse the call for a reason that does not depend on the caller. */

@@ -40,13 +40,13 @@ export class DoorServer {
   #ticking: Timer | undefined;
 
   constructor(door: Door, options: DoorOptions) {
-    const { clock, timers, client } = door;
+    const { clock, client } = door;
     const node = new LocalNode(options.askNode, clock);
     const firstRevision = new FirstRevision(client, node);
     const callers = new Callers(door, node, options);
     const services = openServices(door, node, callers);
     const calls = new Calls({ services, callers, node, firstRevision, clock, onFault: options.onFault });
-    this.#listener = new Listener(options.tls, timers, {
+    this.#listener = new Listener(options.tls, door, {
       calls,
       illness: (isLocal) => this.#illness(isLocal),
     });
@@ -89,6 +89,7 @@ export class DoorServer {
     // If this fails, the next tick tries again, and each call reports the reason.
     if (!this.#firstRevision.isSpent) this.#firstRevision.spend().catch(() => undefined);
     this.#calls.sweep();
+    this.#listener.sweep();
   }
 
   async #illness(isLocal: boolean): Promise<string | undefined> {

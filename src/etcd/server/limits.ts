@@ -8,6 +8,8 @@ export const PARTS_MAX = 20_000;
 export const CONNECTIONS_MAX = 8192;
 /** Open calls of all connections together. One stream can carry any number of watches. */
 export const CALLS_MAX = 16_384;
+/** Open calls without a principal. Each further one displaces the oldest, so strangers cannot keep others out. */
+export const STRANGER_CALLS_MAX = 1024;
 /** The requests that are being received, and the responses that are being built or have not been read yet. */
 export const HELD_BYTES_MAX = 512 * 2 ** 20;
 
@@ -15,8 +17,10 @@ export const HELD_BYTES_MAX = 512 * 2 ** 20;
 export const OPENING_MS = 10_000;
 /** How long a caller may take to send a request that it has begun, or to read a response. */
 export const STALL_MS = 60_000;
-/** How long a call that was refused may go on sending. Then its place is free again. */
-export const REFUSED_MS = 2_000;
+/** The same for a call that was refused, and for all calls while the door is crowded. */
+export const SHORT_STALL_MS = 2_000;
+/** The door is crowded while its calls use more than this share of `CALLS_MAX` or of `HELD_BYTES_MAX`. */
+export const CROWDED_SHARE = 0.75;
 /** How long a request to the store may take. etcd gives up after the same time. */
 export const REQUEST_MS = 7_000;
 /** How long the node may lack a leader before calls that ask for one end. An election takes far less. */

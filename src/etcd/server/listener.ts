@@ -3,9 +3,10 @@ import { createServer as createHttpServer, type Server as HttpServer } from "nod
 import { createServer as createHttp2Server, type ServerHttp2Session, type ServerOptions } from "node:http2";
 import { createServer, type Socket } from "node:net";
 import { createServer as createTlsServer, TLSSocket, type Server as TlsServer } from "node:tls";
-import type { Address, Timers } from "../../base/seams.ts";
+import type { Address, Clock, Timers } from "../../base/seams.ts";
 import { refuseConnection } from "../../gateway/access/connection-refusal.ts";
 import { clientSubjectOf, type TlsPair } from "../../gateway/server.ts";
+import type { Door } from "../protocol/service.ts";
 import type { Peer } from "./callers.ts";
 import { serveGrpc } from "./grpc.ts";
 import { openHttp2 } from "./http2-opening.ts";
@@ -24,7 +25,8 @@ const HTTP2_OPTIONS: ServerOptions & { streamResetBurst: number; streamResetRate
   // The door's own limits come first, because they refuse with an error that etcd's clients know.
   maxSessionMemory: (2 * HELD_BYTES_MAX) / 1e6,
   settings: { maxConcurrentStreams: 2 * CALLS_MAX, maxHeaderListSize: 16 * 1024 },
-  // Go's clients reset each call that they give up. Node's default closes a connection at 33 resets a second.
+  // Go's clients reset each call that they give up. Node 20 lacks these options: after 1,000 quick resets it tells the
+  // client to open another connection, and the calls that are under way go on.
   streamResetBurst: 2 * CALLS_MAX,
   streamResetRate: 1_000,
 };
@@ -32,16 +34,20 @@ const HTTP2_OPTIONS: ServerOptions & { streamResetBurst: number; streamResetRate
 /** The door's port. It tells gRPC from JSON by ALPN under TLS, and otherwise by the first bytes. */
 export class Listener {
   readonly #options: JsonOptions;
+  readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #port = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS });
   readonly #tls: TlsServer | undefined;
   readonly #http: HttpServer;
   readonly #sockets = new Set<Socket>();
   readonly #sessions = new Set<ServerHttp2Session>();
+  /** When the client certificate of each connection expires. */
+  readonly #expiries = new Map<Socket, number>();
   #dropped = 0;
 
-  constructor(tls: TlsPair | undefined, timers: Timers, options: JsonOptions) {
+  constructor(tls: TlsPair | undefined, { clock, timers }: Omit<Door, "client">, options: JsonOptions) {
     this.#options = options;
+    this.#clock = clock;
     this.#timers = timers;
     this.#port.maxConnections = CONNECTIONS_MAX;
     this.#port.on("connection", (socket) => this.#accept(socket)).on("drop", () => this.#dropped++);
@@ -68,6 +74,12 @@ export class Listener {
   /** Later connections get this certificate. */
   renewTls(pair: TlsPair): void {
     this.#tls?.setSecureContext(pair);
+  }
+
+  /** Closes the connections whose certificates have expired, so that their clients come back with new ones. */
+  sweep(): void {
+    const wallMs = this.#clock.wallMs();
+    for (const [socket, expiryMs] of this.#expiries) if (expiryMs < wallMs) socket.destroy();
   }
 
   /** Takes no more connections, and tells the callers to go elsewhere. Calls that are under way go on. */
@@ -121,6 +133,13 @@ export class Listener {
     server.on("tlsClientError", (_error, socket) => socket.destroy());
     return server.on("secureConnection", (socket) => {
       socket.on("error", () => socket.destroy());
+      if (socket.authorized) {
+        const expiryMs = Date.parse(socket.getPeerCertificate().valid_to);
+        // TLS does not check the certificate of a resumed session again.
+        if (expiryMs < this.#clock.wallMs()) return void socket.destroy();
+        this.#expiries.set(socket, expiryMs);
+        socket.once("close", () => this.#expiries.delete(socket));
+      }
       if (socket.alpnProtocol === "h2") this.#serveHttp2(socket);
       else this.#http.emit("connection", socket);
     });

@@ -7,7 +7,7 @@ import type { ResponseHeader } from "../protocol/messages.generated.ts";
 import type { Call } from "../protocol/service.ts";
 import type { Caller } from "./callers.ts";
 import type { Exchange, RequestReader } from "./exchange.ts";
-import { HELD_BYTES_MAX, REFUSED_MS, REQUEST_MS, STALL_MS } from "./limits.ts";
+import { HELD_BYTES_MAX, REQUEST_MS, SHORT_STALL_MS, STALL_MS } from "./limits.ts";
 import type { LocalNode } from "./local-node.ts";
 
 /** What the calls of one door share. */
@@ -158,11 +158,12 @@ export class OpenCall implements Call {
   }
 
   /** Ends the call if it has waited too long for anything. */
-  expire(nowMs: number): void {
-    if (nowMs - (this.#sendingMs ?? nowMs) > (this.#hasResponded ? STALL_MS : REFUSED_MS))
+  expire(nowMs: number, isCrowded: boolean): void {
+    const stallMs = isCrowded ? SHORT_STALL_MS : STALL_MS;
+    if (nowMs - (this.#sendingMs ?? nowMs) > (this.#hasResponded ? stallMs : SHORT_STALL_MS))
       this.exchange.destroy();
     else if (nowMs >= (this.deadlineMs ?? Number.POSITIVE_INFINITY)) this.end(deadlineExceeded());
-    else if (nowMs - (this.#receivingMs ?? nowMs) > STALL_MS) this.end(incomplete());
+    else if (nowMs - (this.#receivingMs ?? nowMs) > stallMs) this.end(incomplete());
   }
 
   /** The exchange is over. */

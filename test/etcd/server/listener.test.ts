@@ -3,9 +3,11 @@ import { EventEmitter, once } from "node:events";
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { connect, type OutgoingHttpHeaders } from "node:http2";
 import { connect as connectTcp } from "node:net";
+import { setImmediate } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
 import t, { type Test } from "tap";
 import type { Timers } from "../../../src/base/seams.ts";
+import { Authority } from "../../../src/cli/kvadm/secrets/authority.ts";
 import type { Client } from "../../../src/client/client.ts";
 import { freePorts } from "../../../src/dev/ports.ts";
 import { encodeFrame, PREFIX_BYTES } from "../../../src/etcd/protocol/codec.ts";
@@ -23,21 +25,25 @@ import {
   LEADERLESS_MS,
   MESSAGE_BYTES_MAX,
   OPENING_MS,
-  REFUSED_MS,
+  SHORT_STALL_MS,
   STALL_MS,
+  STRANGER_CALLS_MAX,
 } from "../../../src/etcd/server/limits.ts";
 import { Listener } from "../../../src/etcd/server/listener.ts";
 import { LocalNode, type NodeView } from "../../../src/etcd/server/local-node.ts";
+import type { TlsPair } from "../../../src/gateway/server.ts";
 import { SystemTimers } from "../../../src/io/system-timers.ts";
 import { until } from "../../until.ts";
 
+const DAY_MS = 86_400_000;
 const PUT = "/etcdserverpb.KV/Put";
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();
 
-async function openDoor(t: Test) {
+async function openDoor(t: Test, { hasKeys = false, tls = undefined as TlsPair | undefined } = {}) {
   const world = { nowMs: 0, hasLeader: true, sent: 0, calls: [] as Call[], faults: [] as unknown[] };
   const services: Services = {
     KV: {
+      Range: async ({ limit }) => ({ kvs: [{ value: new Uint8Array(limit * 2 ** 20) }] }),
       Put: async ({ key, value, lease }, call) => {
         world.calls.push(call);
         if (text(key) === "wait") await once(call.signal, "abort");
@@ -46,6 +52,7 @@ async function openDoor(t: Test) {
         return { header: call.header(7), prevKv: { key, value, lease } };
       },
     },
+    Cluster: { MemberList: async () => ({}) },
     Watch: {
       async *Watch(requests, call) {
         world.calls.push(call);
@@ -58,7 +65,7 @@ async function openDoor(t: Test) {
       },
     },
   };
-  const clock = { nowMs: () => world.nowMs, wallMs: () => 0 };
+  const clock = { nowMs: () => world.nowMs, wallMs: () => Date.now() + world.nowMs };
   const pending = new Set<{ delayMs: number; action: () => void }>();
   const timers: Timers = Object.assign(new SystemTimers(), {
     after(delayMs: number, action: () => void) {
@@ -74,16 +81,17 @@ async function openDoor(t: Test) {
   );
   await node.look();
   const address = { host: "127.0.0.1", port: (await freePorts(1, "tcp"))[0]! };
-  const client = {} as Client;
+  const client = { limitedTo: () => ({}) } as unknown as Client;
+  const callers = new Callers({ client, clock, timers }, node, { address, hasKeys });
   const calls = new Calls({
     services,
-    callers: new Callers({ client, clock, timers }, node, { address, hasKeys: false }),
+    callers,
     node,
     firstRevision: new FirstRevision(client, node),
     clock,
     onFault: (error) => world.faults.push(error),
   });
-  const listener = new Listener(undefined, timers, { calls, illness: async () => undefined });
+  const listener = new Listener(tls, { clock, timers }, { calls, illness: async () => undefined });
   await listener.listen(address);
   const url = `http://${address.host}:${address.port}`;
   const etcd = new GrpcClient(url);
@@ -92,10 +100,11 @@ async function openDoor(t: Test) {
     etcd.close();
     session.destroy();
     listener.close();
+    callers.close();
   });
   const figure = (name: string) => new Map([...calls.figures, ...listener.figures]).get(`etcd_${name}`);
   return {
-    ...{ world, node, calls, etcd, session, address, url, figure, pending },
+    ...{ world, node, calls, listener, etcd, session, address, url, figure, pending },
     /** Sends bytes as they are, and leaves the stream open unless `isWhole`. Resolves to `CODE MESSAGE`. */
     raw: (bytes: Uint8Array, headers: OutgoingHttpHeaders = {}, isWhole = false): Promise<string> => {
       const stream = session.request({
@@ -192,6 +201,17 @@ t.test("bad gRPC is refused without waiting for the rest, and the connection goe
   await isIdle();
 });
 
+t.test("a client goes on after requests and responses that were too large", async (t) => {
+  const { etcd, isIdle } = await openDoor(t);
+  const [tooLarge, options] = [{ code: "ResourceExhausted" }, { timeoutMs: 30_000 }];
+  for (let round = 0; round < 6; round++) {
+    await t.rejects(etcd.call("KV.Put", { value: Buffer.alloc(2 * MESSAGE_BYTES_MAX) }, options), tooLarge);
+    await t.rejects(etcd.call("KV.Range", { limit: 5 }, { ...options, responseBytesMax: 1000 }), tooLarge);
+  }
+  await t.resolves(etcd.call("KV.Range", { limit: 1 }, options));
+  await isIdle();
+});
+
 t.test("bad JSON is refused, and so is a request of a web page", async (t) => {
   const { post, isIdle, world } = await openDoor(t);
   for (const [path, body, expected] of [
@@ -283,7 +303,7 @@ t.test("a refused call whose caller never ends it soon frees its place", async (
     { "grpc-status": "12" },
   );
   t.equal(calls.count, 1);
-  world.nowMs = REFUSED_MS + 1;
+  world.nowMs = SHORT_STALL_MS + 1;
   calls.sweep();
   await isIdle();
 });
@@ -330,12 +350,66 @@ t.test("calls are refused while the door's memory or its number of calls is used
   await t.resolves(etcd.call("KV.Put", {}));
 });
 
+t.test("a crowded door soon drops the calls that stall, and keeps the others", async (t) => {
+  const { etcd, world, calls, figure } = await openDoor(t);
+  etcd.stream("Watch.Watch");
+  const idle = await until("the idle stream", async () => world.calls[0]);
+  etcd.stream("Watch.Watch").send({ createRequest: { key: Buffer.from("flood") } });
+  await until("the other stream waits", async () => figure("held_bytes")! > 2 ** 20);
+  world.nowMs += SHORT_STALL_MS + 1;
+  calls.sweep();
+  await etcd.call("KV.Put", {});
+  t.equal(world.calls[1]?.signal.aborted, false, "it is patient while it has room");
+  idle.hold(0.8 * HELD_BYTES_MAX);
+  await until("the stalled stream is dropped", async () => {
+    world.nowMs += SHORT_STALL_MS / 2;
+    calls.sweep();
+    return world.calls[1]?.signal.aborted;
+  });
+  t.ok(world.nowMs < STALL_MS);
+  t.equal(idle.signal.aborted, false);
+});
+
+t.test("calls without a principal displace only each other", async (t) => {
+  const { calls, etcd } = await openDoor(t, { hasKeys: true });
+  for (const path of ["/etcdserverpb.Cluster/MemberList", PUT]) {
+    for (let count = 0; count < 2 * STRANGER_CALLS_MAX; count++) calls.serve(idleExchange(path));
+    await setImmediate();
+    t.equal(calls.count, STRANGER_CALLS_MAX);
+  }
+  await t.resolves(etcd.call("Cluster.MemberList", {}));
+});
+
 /** A call whose request never comes. A real stream would cost a hundred times as much. */
-function idleExchange(): Exchange {
+function idleExchange(path = PUT): Exchange {
   const events = new EventEmitter();
-  const method = METHODS.find(({ path }) => path === PUT);
-  return { method, input: events, output: events, reader: () => ({}) } as unknown as Exchange;
+  return {
+    ...{ method: METHODS.find((method) => method.path === path), peer: {}, input: events, output: events },
+    ...{ reader: () => ({}), end: () => undefined, destroy: () => events.emit("close") },
+  } as unknown as Exchange;
 }
+
+t.test("a connection ends when its client certificate expires", async (t) => {
+  const authority = await Authority.create();
+  const [ca, own] = [authority.trusted.join(""), await authority.forNode("n1", [])];
+  const { url, world, listener } = await openDoor(t, { tls: { ca, cert: own, key: own } });
+  const clientFor = async (days: number): Promise<GrpcClient> => {
+    const pem = await authority.forClient("app", "tag", days * DAY_MS);
+    const etcd = new GrpcClient(url.replace("http", "https"), { ca, cert: pem, key: pem });
+    t.teardown(() => etcd.close());
+    return etcd;
+  };
+  const [short, long] = [await clientFor(1), await clientFor(3)];
+  const end = short.stream("Watch.Watch")[Symbol.asyncIterator]().next();
+  await until("the first stream", async () => world.calls[0]);
+  long.stream("Watch.Watch");
+  const other = await until("the second stream", async () => world.calls[1]);
+  world.nowMs = 2 * DAY_MS;
+  listener.sweep();
+  await t.rejects(end, { code: "Unavailable" });
+  await t.rejects(short.call("KV.Put", {}), { code: "Unavailable" }, "even if TLS accepts it again");
+  t.equal(other.signal.aborted, false);
+});
 
 t.test("a URL as the authority does no harm, in the first request and in later ones", async (t) => {
   const { raw, url } = await openDoor(t);
