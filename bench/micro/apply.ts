@@ -32,6 +32,7 @@ class Applier {
       leases: () => [],
       expiries: () => [],
       principals: () => [],
+      audit: () => [],
     },
     CRYPTO,
   );

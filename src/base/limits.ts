@@ -48,6 +48,17 @@ export const LEASES_PAGE_MAX = 1000;
 export const PRINCIPALS_MAX = 1000;
 /** Names of authors that a group remembers. Half of it must exceed PRINCIPALS_MAX, or new numbers would push each other out. */
 export const AUTHORS_MAX = 4096;
+/** The range of the setting `audit`. A node holds the whole trail in memory: about 400 bytes for an entry, and its keys. */
+export const AUDIT_ENTRIES_MIN = 100;
+export const AUDIT_ENTRIES_DEFAULT = 10_000;
+export const AUDIT_ENTRIES_MAX = 50_000;
+/** The longest IPv6 address with its zone. */
+export const SOURCE_CHARACTERS_MAX = 64;
+/** Entries of the audit trail in one answer. */
+export const AUDIT_PAGE_MAX = 1000;
+/** Rows in a report of the load, and the parts of a prefix in it. */
+export const LOAD_ROWS_MAX = 1000;
+export const LOAD_DEPTH_MAX = 32;
 /** Length of the verifier that is stored instead of a principal's secret. */
 export const VERIFIER_BYTES = 32;
 /** The longest time for which the old secret may stay valid after a rotation. */

@@ -26,6 +26,19 @@ export const BYTES: Shape<Uint8Array> = {
   read: (reader) => reader.bytes(),
 };
 
+export const TEXT: Shape<string> = {
+  write: (writer, text) => void writer.text(text),
+  read: (reader) => reader.text(),
+};
+
+/** One of some names, stored as its index: append only. */
+export function oneOf<Name>(names: readonly Name[]): Shape<Name> {
+  return {
+    write: (writer, name) => void writer.u8(names.indexOf(name)),
+    read: (reader) => reader.choice(names),
+  };
+}
+
 /** Narrows a shape to the values that pass a check. `what` names them in the error. */
 export function checked<Value, Narrow extends Value = Value>(
   shape: Shape<Value>,

@@ -3,6 +3,7 @@ import { contextCommand } from "./kvadm/verbs/access/context.ts";
 import { keyCommand } from "./kvadm/verbs/access/key.ts";
 import { compactCommand } from "./kvadm/verbs/backup/compact.ts";
 import { snapshotCommand } from "./kvadm/verbs/backup/snapshot.ts";
+import { auditCommand } from "./kvadm/verbs/problems/audit.ts";
 import { bundleCommand } from "./kvadm/verbs/problems/bundle.ts";
 import { checkCommand } from "./kvadm/verbs/problems/check.ts";
 import { inspectCommand } from "./kvadm/verbs/problems/inspect.ts";
@@ -58,6 +59,7 @@ const TASKS = {
   "Back it up and free space": [snapshotCommand, compactCommand],
   "Find the cause of a problem": [
     doctorCommand,
+    auditCommand,
     checkCommand,
     traceCommand,
     logCommand,

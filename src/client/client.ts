@@ -25,7 +25,7 @@ import { modifyReply, timedModify } from "./arguments/timed-modify.ts";
 import type { TxnRequest } from "./arguments/txn.ts";
 import { txnOperation } from "./arguments/txn.ts";
 import type { CallOptions } from "./calls/call.ts";
-import { Caller } from "./calls/caller.ts";
+import { Caller, type Proxied } from "./calls/caller.ts";
 import type { Contact } from "./calls/directory.ts";
 import { Dispatcher } from "./calls/dispatcher.ts";
 import { expectBody } from "./calls/exchange.ts";
@@ -112,7 +112,8 @@ import { Watches } from "./watches/watches.ts";
 
 /** The rights of a restricted view, and the parts that it shares with its parent client. */
 interface Restriction {
-  readonly rights: Rights;
+  readonly rights: Rights | undefined;
+  readonly proxy?: Proxied;
   readonly dispatcher: Dispatcher;
   readonly writer: Writer;
 }
@@ -131,8 +132,8 @@ export class Client {
   readonly #clock: Clock;
   readonly #options: ClientOptions;
   readonly #system: ClientSystem;
-  /** Undefined for an unrestricted client. */
-  readonly #rights: Rights | undefined;
+  /** Undefined unless this is a view of another client. */
+  readonly #view: Restriction | undefined;
   readonly #lockRequests: LockRequests & ObserveRequests;
   readonly #locks: Locks;
   readonly #leases: Leases;
@@ -149,12 +150,19 @@ export class Client {
     this.#options = options;
     this.#system = system;
     this.#clock = system.clock;
-    this.#rights = limits?.rights;
+    this.#view = limits;
     this.#dispatcher = limits?.dispatcher ?? new Dispatcher(options.endpoints, system, options);
     this.#writer = limits?.writer ?? new Writer(system.random.bytes(16), this.#dispatcher.time, system.clock);
     const { clock } = system;
     const [dispatcher, writer] = [this.#dispatcher, this.#writer];
-    this.#caller = new Caller({ dispatcher, writer, clock, options, rights: limits?.rights });
+    this.#caller = new Caller({
+      dispatcher,
+      writer,
+      clock,
+      options,
+      rights: limits?.rights,
+      proxy: limits?.proxy,
+    });
     this.operator = new Operator(this.#caller, system.timers);
     this.shards = new Shards(this.#caller, dispatcher.directory, system);
     this.#ranges = new Ranges({ ...system, caller: this.#caller, dispatcher });
@@ -185,6 +193,19 @@ export class Client {
   limitedTo(rights: Rights): Client {
     const limits = { rights, dispatcher: this.#dispatcher, writer: this.#writer };
     return new Client(this.#options, this.#system, limits);
+  }
+
+  /**
+   * Like `limitedTo`, for kvd's own gateway and door. The node counts the view's requests for the principal of `rights`, and
+   * writes `source` into the audit trail. A view of a restricted view keeps that one's rights.
+   */
+  onBehalfOf({ rights, source }: Proxied & { readonly rights?: Rights | undefined }): Client {
+    const shared = { dispatcher: this.#dispatcher, writer: this.#writer };
+    return new Client(this.#options, this.#system, {
+      ...shared,
+      rights: this.#view?.rights ?? rights,
+      proxy: { source },
+    });
   }
 
   /** The members as last reported by a node; empty before the first reply. */
@@ -519,7 +540,7 @@ export class Client {
   close(): void {
     this.#leases.stopAll();
     this.#watches.failAll();
-    if (this.#rights === undefined) this.#dispatcher.close();
+    if (this.#view === undefined) this.#dispatcher.close();
   }
 
   #ask(target: Target, request: CallOptions["request"], options: RequestOptions): Promise<Reply> {

@@ -21,6 +21,7 @@ export type { Leadership } from "./locks/leadership.ts";
 export type { Lock } from "./locks/lock.ts";
 export type * from "./options.ts";
 export type * from "./replies.ts";
+export type { AuditEntry, AuditOptions, AuditPage, ClusterLoad, LoadOptions } from "./reports.ts";
 export type { Watch } from "./watches/watch.ts";
 
 /**

@@ -4,12 +4,20 @@ import type { MemberStep, MembersView } from "../wire/member-messages.ts";
 import type { HashAnswer, LogPage } from "../wire/reply-messages.ts";
 import type { ChangeKeysRequest, KeyChange, Request } from "../wire/request-messages.ts";
 import type { NodeStatus } from "../wire/status-messages.ts";
-import { type Names, refuseUnfit } from "./arguments/misuse.ts";
+import { type Names, refuseUnfit, wholeNumber } from "./arguments/misuse.ts";
 import { REQUEST_NAMES } from "./arguments/option-names.ts";
 import type { Caller } from "./calls/caller.ts";
 import { expectBody } from "./calls/exchange.ts";
 import { nodeAt } from "./calls/target.ts";
 import type { ChangeOptions, RequestOptions } from "./options.ts";
+import {
+  type AuditOptions,
+  type AuditPage,
+  auditPage,
+  type ClusterLoad,
+  clusterLoad,
+  type LoadOptions,
+} from "./reports.ts";
 import { type PulledSnapshot, pullSnapshot, type SnapshotOptions } from "./snapshot-pull.ts";
 
 const ANY_KEY = Uint8Array.of(0);
@@ -205,6 +213,24 @@ export class Operator {
   /** Sets the leader lease of the whole cluster, in ms; 0 turns it off. */
   async setLeaderLease(leaderLeaseMs: number, options: ChangeOptions = {}): Promise<void> {
     await this.#caller.change(() => ({ kind: "configure", leaderLeaseMs }), options);
+  }
+
+  /** Sets how many entries the audit trail keeps. A lower number drops entries at once. */
+  async setAuditLimit(entries: number, options: ChangeOptions = {}): Promise<void> {
+    await this.#caller.change(
+      () => ({ kind: "limit-audit", entries: wholeNumber(entries, "entries") }),
+      options,
+    );
+  }
+
+  /** One page of the audit trail. A node before 0.3.0 does not answer. */
+  audit(options: AuditOptions = {}): Promise<AuditPage> {
+    return auditPage(this.#caller, options);
+  }
+
+  /** Who makes the load of the cluster, or which keys get it. */
+  load(options: LoadOptions): Promise<ClusterLoad> {
+    return clusterLoad(this.#caller, options);
   }
 
   /** The membership according to the leader. */

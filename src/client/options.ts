@@ -256,6 +256,8 @@ export interface LeasesOptions extends ReadOptions {
   readonly from?: number;
   /** Leases per page, 1,000 at most and by default. */
   readonly limit?: number;
+  /** Also lists the names of their keys, 1,000 at most for the whole page. */
+  readonly keys?: boolean;
 }
 
 export interface CountOptions extends ReadOptions, IntervalOptions, AtOptions {

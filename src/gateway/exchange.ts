@@ -42,13 +42,26 @@ export async function exchange(found: Route, request: FastifyRequest, scope: Req
   const identity = idempotencyIdentity(input.headers["idempotency-key"], scope.principal.id, scope.crypto);
   const fence = fenceOf(route, input.headers["kvd-fence"]);
   if (fence !== undefined) refuseAccess(scope.principal, touchKey("read", fence.key));
-  const context = contextOf(input, scope, {
-    ...(identity === undefined ? {} : { identity }),
-    ...(fence === undefined ? {} : { fence }),
-  });
+  const context = contextOf(
+    input,
+    { ...scope, client: clientFor(route, request, scope) },
+    {
+      ...(identity === undefined ? {} : { identity }),
+      ...(fence === undefined ? {} : { fence }),
+    },
+  );
   return plan.act(context).catch((error: unknown) => {
     throw plan.conditional === true ? new ConditionalError(error) : error;
   });
+}
+
+/** No header counts as the source, because any caller can write one. */
+function clientFor(
+  { access }: Route,
+  { ip }: FastifyRequest,
+  { client, principal: { rights } }: RequestScope,
+): Client {
+  return rights === undefined && access !== "write" ? client : client.onBehalfOf({ rights, source: ip });
 }
 
 /** Marks the error of a request whose condition came by a header. */
@@ -100,7 +113,7 @@ function contextOf(input: Input, scope: RequestScope, change: FencedOptions): Co
   scope.stopping.addEventListener("abort", end, { signal: gone.signal });
   principal.whenRevoked(end, gone.signal);
   return {
-    client: principal.rights === undefined ? scope.client : scope.client.limitedTo(principal.rights),
+    client: scope.client,
     rights: principal.rights,
     timers: scope.timers,
     timing,

@@ -8,8 +8,10 @@ import { ITEM_PATCH } from "./v1/item-patch.ts";
 import { ITEM_READ } from "./v1/item-reads.ts";
 import { ITEM_WRITES } from "./v1/item-writes.ts";
 import { LEASE_ROUTES } from "./v1/lease-routes.ts";
+import { LOCK_LIST } from "./v1/lock-list.ts";
 import { LOCK_ROUTES } from "./v1/lock-routes.ts";
 import { RANGE_ROUTES } from "./v1/range-routes.ts";
+import { REPORT_ROUTES } from "./v1/report-routes.ts";
 import { TXN_ROUTES } from "./v1/txn-routes.ts";
 import { WATCH_ROUTE } from "./v1/watch-routes.ts";
 
@@ -23,7 +25,9 @@ export function allRoutes(options: MetricsOptions): readonly Route[] {
     SIMPLE_MODIFY,
     ...ITEMS,
     ...LEASE_ROUTES,
+    LOCK_LIST,
     ...LOCK_ROUTES,
+    ...REPORT_ROUTES,
     WATCH_ROUTE,
     ...healthRoutes(options),
     metricsRoute(options),

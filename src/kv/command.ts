@@ -57,6 +57,8 @@ export interface Batch {
   readonly bindings?: Uint8Array;
   /** Every member understands bindings, so they count from this batch on. */
   readonly binds?: true;
+  /** For each command the address of its sender, if the audit trail needs it, and else empty. Absent if all are empty. */
+  readonly sources?: readonly string[];
 }
 
 export interface FastCommand extends FastPut {
@@ -151,6 +153,11 @@ function hasLargeBytes(part: unknown): boolean {
 /** Whether there may be more leases, or more keys that expire, after it. */
 export function addsExpiries(operation: Operation): boolean {
   return declarationOf(operation).addsExpiries(operation);
+}
+
+/** Whether the operation may leave an entry in the audit trail. */
+export function isAudited(operation: Operation): boolean {
+  return operation.kind !== "put" && declarationOf(operation).isAudited(operation);
 }
 
 /** Whether the operation can make the store grow. */

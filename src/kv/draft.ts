@@ -2,6 +2,7 @@ import { assert } from "../base/assert.ts";
 import { compareBytes, equalBytes } from "../base/bytes.ts";
 import { VALUE_BYTES_MAX, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../base/limits.ts";
 import type { Principals } from "./access/principals.ts";
+import type { AuditTrail } from "./audit/trail.ts";
 import type { Expiries } from "./expiries.ts";
 import { ANONYMOUS, type Author, type Authors } from "./history/authors.ts";
 import { arrivalNote, type ChangeRecord, touchNote } from "./history/change-record.ts";
@@ -57,6 +58,7 @@ export interface DraftStart {
   /** Changed along with the keys. */
   readonly authors: Authors;
   readonly expiries: Expiries;
+  readonly audit: AuditTrail;
   readonly principals: Principals;
   readonly ownedShards: OwnedShards;
   /** Merges encoded records of another group into the exactly-once table. False when they are malformed. */
@@ -78,6 +80,7 @@ export class Draft {
   /** All changes of the slot, in order. */
   readonly #events: ChangeRecord[] = [];
   readonly expiries: Expiries;
+  readonly audit: AuditTrail;
   readonly principals: Principals;
   readonly ownedShards: OwnedShards;
   readonly inheritResults: DraftStart["inheritResults"];
@@ -115,6 +118,7 @@ export class Draft {
     this.serial = start.serial;
     this.expiries = start.expiries;
     this.principals = start.principals;
+    this.audit = start.audit;
     this.ownedShards = start.ownedShards;
     this.inheritResults = start.inheritResults;
   }

@@ -7,8 +7,10 @@ import type { Crypto } from "../base/seams.ts";
 import { decodeShape } from "../base/shape.ts";
 import type { Principal } from "./access/principal.ts";
 import { Principals } from "./access/principals.ts";
-import type { Batch, Command, FastBatch } from "./command.ts";
-import { CLIENT_BYTES, changedKeysMax, invalidIdentityReason } from "./command.ts";
+import type { AuditNote } from "./audit/entry.ts";
+import { AuditTrail } from "./audit/trail.ts";
+import type { Batch, Command, FastBatch, Result } from "./command.ts";
+import { CLIENT_BYTES, changedKeysMax, declarationOf, invalidIdentityReason } from "./command.ts";
 import { Draft, type DraftReader, type DraftStart } from "./draft.ts";
 import { type Binding, decodeBindings } from "./exactly-once/bindings.ts";
 import type { Verdict } from "./exactly-once/exactly-once.ts";
@@ -34,6 +36,8 @@ export interface RecoveredMachine extends ExpiryRows {
   /** Ascending by slot. */
   executed(): Iterable<{ readonly slot: Slot; readonly records: readonly ExecutedRecord[] }>;
   principals(): Iterable<{ readonly id: string; readonly principal: Principal }>;
+  /** Ascending by id. */
+  audit(): Iterable<{ readonly id: number; readonly body: Uint8Array }>;
 }
 
 type MachineReader = DraftReader & Pick<ChangeReader, "eventRows">;
@@ -67,6 +71,8 @@ export class Machine {
   readonly #executed: ExactlyOnce;
   readonly #expiries: Expiries;
   readonly #principals: Principals;
+  readonly #audit: AuditTrail;
+  #notes: AuditNote[] = [];
   readonly #authors: Authors;
   #lastSlot: Slot | undefined;
   #timeMs: number;
@@ -93,6 +99,7 @@ export class Machine {
     this.#executed = new ExactlyOnce(recovered.executed());
     this.#expiries = new Expiries(recovered);
     this.#principals = new Principals(recovered.principals());
+    this.#audit = new AuditTrail(recovered.audit());
     this.#timeMs = recovered.meta.timeMs;
     this.#stampBallot = recovered.meta.stampBallot;
     this.#revision = recovered.meta.revision;
@@ -186,6 +193,16 @@ export class Machine {
     return this.#principals;
   }
 
+  /** The audit trail. It is empty outside of home. */
+  get audit(): Pick<AuditTrail, "newestFirst" | "limit" | "dropped"> {
+    return this.#audit;
+  }
+
+  /** What the last slot of another group has done that belongs into home's audit trail. */
+  get notes(): readonly AuditNote[] {
+    return this.#notes;
+  }
+
   /** The cluster time at which a key, lease or stored result is next due for removal; infinite if none is. */
   get dueMs(): number {
     return Math.min(this.#executed.dueMs, this.#expiries.first?.atMs ?? Number.POSITIVE_INFINITY);
@@ -208,6 +225,7 @@ export class Machine {
       authors: this.#authors,
       expiries: this.#expiries,
       principals: this.#principals,
+      audit: this.#audit,
       ownedShards: this.ownedShards,
       isUpgraded: this.#binds,
       // The first admin may write before the first batch creates it, so its name must not change then. The time is
@@ -221,8 +239,13 @@ export class Machine {
     const outcomes: CommandOutcome[] = [];
     const bindings = this.#bindingsOf(batch, batch.commands);
     const isUnbound = this.#binds && bindings.length === 0;
-    for (const command of batch.commands)
-      outcomes.push(isUnbound ? UNBOUND : this.#answer(slot, command, draft, bindings[outcomes.length]));
+    for (const command of batch.commands) {
+      const source = this.#binds ? batch.sources?.[outcomes.length] : undefined;
+      const outcome = isUnbound ? UNBOUND : this.#answer(slot, command, draft, bindings[outcomes.length]);
+      if (source && outcome.kind === "result" && !outcome.repeated)
+        this.#note(command, outcome.result, source, draft);
+      outcomes.push(outcome);
+    }
     this.#revision = draft.revision;
     this.#keyCount = draft.keyCount;
     this.#lastLeaseId = draft.lastLeaseId;
@@ -276,6 +299,7 @@ export class Machine {
     const isNext = this.#lastSlot === undefined || slot === this.#lastSlot + 1;
     assert(isNext, "I14: slots are applied in order, without a gap");
     this.#lastSlot = slot;
+    if (this.#notes.length > 0) this.#notes = [];
   }
 
   #stamp({ stampMs, wallMs, stampBallot, binds }: Batch | FastBatch): void {
@@ -328,6 +352,16 @@ export class Machine {
     return outcome;
   }
 
+  #note({ operation }: Command, result: Result, source: string, { author, wallMs }: Draft): void {
+    const { group } = this.ownedShards;
+    for (const act of declarationOf(operation).acts?.(operation, result) ?? []) {
+      const note = { ...act, who: author.kind === "principal" ? author.id : "", source, wallMs };
+      if (group === GROUP_ZERO) this.#audit.add(note);
+      else if (act.deleted) this.#notes.push({ ...note, deleted: { ...act.deleted, revision: 0 } });
+      else this.#notes.push({ ...note, detail: `${act.detail} in group ${group}` });
+    }
+  }
+
   #inherit(slot: Slot, bytes: Uint8Array): boolean {
     const records = decodeShape(EXECUTED_RECORDS, bytes);
     if (
@@ -352,6 +386,7 @@ export class Machine {
     }
     for (const row of this.#expiries.takeRows()) rows.push(row);
     for (const row of this.#principals.takeRows()) rows.push(row);
+    for (const row of this.#audit.takeRows()) rows.push(row);
     const authors = this.#authors.encoded;
     const meta: MachineMeta = {
       revision: this.#revision,

@@ -1,5 +1,6 @@
 import type { Failure } from "../base/errors.ts";
 import type { Slot } from "../base/ids.ts";
+import type { AuditRow } from "./audit/trail.ts";
 import type { Result } from "./command.ts";
 import type { FastChanges } from "./history/fast-puts.ts";
 import type { MachineMeta, StateRow } from "./state.ts";
@@ -28,6 +29,7 @@ export interface ExecutedRecord {
 /** The whole content of a row after its slot. It is no difference, so writing it twice does no harm. */
 export type Row =
   | StateRow
+  | AuditRow
   | {
       readonly table: "executed";
       readonly slot: Slot;

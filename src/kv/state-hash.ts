@@ -83,6 +83,10 @@ export class StateHash {
       case "principals":
         this.#text(row.id);
         return this.#principal(row.principal);
+      case "audit":
+        // The body has words for people, which another version may choose differently.
+        this.#double(row.id);
+        return this.#word(row.body === undefined ? 0 : 1);
       default:
         unreachable(row);
     }

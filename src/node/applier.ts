@@ -45,6 +45,7 @@ export class Applier {
       const outcomes = state.apply(value, settled?.kind === "mine" ? settled.proposed.batch : undefined);
       this.#noteState();
       this.#queries.onApplied();
+      if (state.machine.notes.length > 0) this.#context.auditNotes.addApplied(state.machine, state.applied);
       this.#snapshots.onApplied(value.bytes.length);
       compaction.note(state.machine);
       if (value.kind === "batch" && settled?.kind !== "mine") time.onApplied();

@@ -160,6 +160,7 @@ export class Loop {
     group.peerSender.spare.release();
     this.#groups.tick(nowMs);
     router.tick();
+    this.#context.auditNotes.send(router);
     this.change(members.upkeep.tick());
     principalsCopy.tick();
     this.#endTurn();

@@ -3,16 +3,19 @@ import type { ReplicaView } from "../paxos/effects.ts";
 import type { Identity } from "../storage/storage.ts";
 import type { LinkId, TransportService } from "../transport/service.ts";
 import type { LinkRights } from "./access/link-rights.ts";
+import type { LinkSources } from "./access/link-sources.ts";
 import type { NodeKeyring } from "./access/node-keyring.ts";
 import type { Refusals } from "./access/refusals.ts";
 import type { CommitQueue } from "./commit-queue.ts";
 import type { HomeRest } from "./groups/home-rest.ts";
 import type { Alarms } from "./health/alarms.ts";
 import type { Counters } from "./health/counters.ts";
+import type { Load } from "./health/load.ts";
 import type { Measures } from "./health/measures.ts";
 import type { Space } from "./health/space.ts";
 import type { Roster } from "./members/roster.ts";
 import type { NodeDeps, NodeOptions } from "./node-deps.ts";
+import type { AuditNotes } from "./requests/audit-notes.ts";
 
 /**
  * What all parts of a node share. A part takes this context, and the few neighbours that it works with as further
@@ -37,6 +40,9 @@ export interface NodeContext extends NodeDeps, MembersView {
   readonly alarms: Alarms;
   readonly space: Space;
   readonly measures: Measures;
+  readonly load: Load;
+  readonly sources: LinkSources;
+  readonly auditNotes: AuditNotes;
 }
 
 /** What the other parts use of `Members`. Its classes are not named here, since they take the context themselves. */

@@ -11,6 +11,7 @@ import type { NodeStatus } from "../wire/status-messages.ts";
 import { KnownPrincipals, PrincipalsCopy } from "./access/known-principals.ts";
 import { LinkLifetimes } from "./access/link-lifetimes.ts";
 import { LinkRights } from "./access/link-rights.ts";
+import { LinkSources } from "./access/link-sources.ts";
 import { NodeKeyring } from "./access/node-keyring.ts";
 import { Refusals } from "./access/refusals.ts";
 import { ClusterClock } from "./cluster-clock.ts";
@@ -21,6 +22,7 @@ import { Groups } from "./groups/groups.ts";
 import { HomeRest } from "./groups/home-rest.ts";
 import { Alarms } from "./health/alarms.ts";
 import { Counters } from "./health/counters.ts";
+import { Load } from "./health/load.ts";
 import { Measures } from "./health/measures.ts";
 import { Space } from "./health/space.ts";
 import { Status } from "./health/status.ts";
@@ -29,6 +31,7 @@ import { Members } from "./members/members.ts";
 import { ownMember, Roster } from "./members/roster.ts";
 import type { NodeContext } from "./node-context.ts";
 import type { NodeDeps, NodeOptions } from "./node-deps.ts";
+import { AuditNotes } from "./requests/audit-notes.ts";
 import { Relay } from "./requests/relay.ts";
 import { Router } from "./requests/router.ts";
 import { State } from "./state/state.ts";
@@ -80,12 +83,14 @@ export class KvdNode {
       transport,
       keyring,
       commits: new CommitQueue(clock),
+      auditNotes: new AuditNotes({ ...deps, ...health }, home),
       homeRest: new HomeRest(consensus.clock, roster, log),
     };
     const members = new Members(base, home);
     const { peers, disks, vouching, founding } = members;
     const rights = new LinkRights(transport, peers, principals, keyring);
-    const context: NodeContext = { ...base, peers, disks, vouching, founding, rights };
+    const sources = new LinkSources({ ...base, rights });
+    const context: NodeContext = { ...base, peers, disks, vouching, founding, rights, sources };
 
     const groups = new Groups(context, new Group(context, home), time);
     this.#context = context;
@@ -193,7 +198,8 @@ export class KvdNode {
       keyring,
       handler: {
         admit: (hello, _from, remote) => this.#members.handshakes.admit(hello, remote),
-        onUp: (link, body, _from, initiator) => {
+        onUp: (link, body, from, initiator) => {
+          this.#context.sources.onUp(link, from);
           this.#loop.wake();
           this.#lifetimes?.onUp(link, this.#context.clock.nowMs());
           this.#members.handshakes.onUp(link, body, initiator);
@@ -201,6 +207,7 @@ export class KvdNode {
         onPayload: (link, payload) => this.#loop.onPayload(link, payload),
         onSilence: (link, cause) => this.#members.handshakes.onSilence(link, cause),
         onDown: (link, reason, detail) => {
+          this.#context.sources.onDown(link);
           this.#members.handshakes.onDown(link, reason, detail);
           for (const { queries } of this.#groups.all) queries.onLinkDown(link);
         },
@@ -226,11 +233,18 @@ export class KvdNode {
 function openHealth(
   options: NodeOptions,
   deps: NodeDeps,
-): Pick<NodeContext, "counters" | "alarms" | "space" | "measures" | "refusals"> {
+): Pick<NodeContext, "counters" | "alarms" | "space" | "measures" | "load" | "refusals"> {
   const { clock, log, disk, storage } = deps;
   const counters = new Counters();
   const alarms = new Alarms(log);
   const space = new Space(options.space, clock, alarms, disk);
   const measures = new Measures(deps, space, storage.snapshots(GROUP_ZERO), options.settings ?? new Map());
-  return { counters, alarms, space, measures, refusals: new Refusals(clock, counters, log) };
+  return {
+    counters,
+    alarms,
+    space,
+    measures,
+    load: new Load(clock.nowMs()),
+    refusals: new Refusals(clock, counters, log),
+  };
 }

@@ -5,6 +5,7 @@ import { encodeReply } from "../wire/client-codec.ts";
 import type { Freshness, Reply, ReplyBody } from "../wire/reply-messages.ts";
 import type { LeaderHint } from "../wire/status-messages.ts";
 import { OWN_LINK } from "./access/link-rights.ts";
+import type { Meter } from "./health/load.ts";
 import type { NodeContext } from "./node-context.ts";
 import type { AnswerObserver } from "./node-recorder.ts";
 
@@ -16,6 +17,8 @@ export interface Origin {
   readonly timed?: { readonly kind: string; readonly sinceMs: number };
   /** Gets the answer of a request that the recorder has sampled, or that this node has made itself. */
   readonly onAnswer?: AnswerObserver | undefined;
+  /** Counts the bytes of the answer, if a client has sent the request to this node. */
+  readonly meter?: Meter | undefined;
 }
 
 /** The fields of every reply besides its body. The group keeps them up to date. */
@@ -61,6 +64,7 @@ export class Replies {
     this.#measure(origin, body);
     if (origin.link === OWN_LINK) return;
     const reply = encodeReply({ id: origin.id, body, applied, revision, leader, servedBy, freshness });
+    origin.meter?.addBytes(reply.length);
     transport.sendMessage(origin.link, reply);
   }
 
@@ -74,10 +78,11 @@ export class Replies {
   }
 
   /** False when the link has no room for it, or is gone. */
-  #isSent({ link, id }: Origin, body: ReplyBody, freshness?: Freshness): boolean {
+  #isSent({ link, id, meter }: Origin, body: ReplyBody, freshness?: Freshness): boolean {
     const { applied, revision, leader } = this.head;
     const { name: servedBy, transport } = this.#context;
     const payload = encodeReply({ id, body, applied, revision, leader, servedBy, freshness });
+    meter?.addBytes(payload.length);
     return transport.sendMessage(link, payload, undefined, body.kind === "chunk" ? "background" : "prompt");
   }
 

@@ -72,6 +72,8 @@ export interface RecoveredState extends ExpiryRows {
   /** The rows of the exactly-once table, ascending by slot. Consume them once, before the first flush. */
   executed(): Iterable<{ readonly slot: Slot; readonly records: readonly ExecutedRecord[] }>;
   principals(): Iterable<{ readonly id: string; readonly principal: Principal }>;
+  /** The rows of the audit trail, ascending by id. */
+  audit(): Iterable<{ readonly id: number; readonly body: Uint8Array }>;
 }
 
 /** Verifies the rows of a state that nothing else reads. It treats damage as a read does. */

@@ -35,6 +35,7 @@ export const MESSAGE_TYPE = {
   cancelRequest: 41,
   copyPageRequest: 42,
   atRequest: 43,
+  loadRequest: 44,
   floorRequest: 45,
   measureRequest: 46,
   standRequest: 47,
@@ -52,6 +53,7 @@ export const MESSAGE_TYPE = {
   stateHashRequest: 59,
   refetchRequest: 60,
   changeKeysRequest: 61,
+  auditRequest: 62,
   resultReply: 64,
   recordReply: 65,
   rangeReply: 66,
@@ -73,6 +75,7 @@ export const MESSAGE_TYPE = {
   logReply: 90,
   stateHashReply: 91,
   keysChangedReply: 92,
+  reportReply: 93,
   peerHello: 96,
   clientHello: 97,
   welcome: 98,
@@ -87,8 +90,8 @@ export function payloadKind(payload: Uint8Array): PayloadKind | undefined {
   if (type >= MESSAGE_TYPE.prepare && type <= MESSAGE_TYPE["read-index-reply"]) return "peer";
   if (type >= MESSAGE_TYPE["snapshot-ask"] && type <= MESSAGE_TYPE.chunk) return "snapshot";
   if (type === MESSAGE_TYPE.rest) return "rest";
-  if (type >= MESSAGE_TYPE.mutateRequest && type <= MESSAGE_TYPE.changeKeysRequest) return "request";
-  if (type >= MESSAGE_TYPE.resultReply && type <= MESSAGE_TYPE.keysChangedReply) return "reply";
+  if (type >= MESSAGE_TYPE.mutateRequest && type <= MESSAGE_TYPE.auditRequest) return "request";
+  if (type >= MESSAGE_TYPE.resultReply && type <= MESSAGE_TYPE.reportReply) return "reply";
   return undefined;
 }
 

@@ -153,6 +153,12 @@ export const REPLIES: { readonly [Kind in ReplyBody["kind"]]: Declaration<Answer
     (head, { content }) => ({ ...head, content }),
     ({ content }) => ({ kind: "shards", content: bytesField(content) }),
   ),
+  report: reply(
+    TYPE.reportReply,
+    kvd.ReportReply,
+    (head, { content }) => ({ ...head, content }),
+    ({ content }) => ({ kind: "report", content: bytesField(content) }),
+  ),
   "handed-over": reply(
     TYPE.handedOverReply,
     kvd.HandedOverReply,

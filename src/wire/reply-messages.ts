@@ -94,6 +94,8 @@ export type ReplyBody =
     }
   /** An encoded `ShardView` or `CopyPage`; empty if the client's map is current, or there is no page. */
   | { readonly kind: "shards"; readonly content: Uint8Array }
+  /** An encoded `AuditAnswer` or `LoadReport`. */
+  | { readonly kind: "report"; readonly content: Uint8Array }
   /** In the order in which they were made. To continue, send `next` as `from`, together with `skip`. */
   | {
       readonly kind: "events";

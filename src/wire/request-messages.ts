@@ -1,4 +1,6 @@
 import type { GroupId, Slot } from "../base/ids.ts";
+import type { LoadQuestion } from "../base/load-report.ts";
+import type { AuditQuestion } from "../kv/audit/page.ts";
 import type { UsageQuestion } from "../kv/history/usage.ts";
 import type { CopyCursor } from "../kv/shards/page.ts";
 import type { Scope } from "../kv/shards/shard.ts";
@@ -31,6 +33,8 @@ export interface Routing {
   readonly group?: GroupId;
   /** Restricts a range or a watch to these shards. The group answers `moved` unless it has all of them. */
   readonly scope?: Scope;
+  /** The principal for which a gateway or a door reads. It is used only to count the load. */
+  readonly reader?: string;
   /** A get or a range reads the store as of this wall-clock time, and a watch with `from: 0` starts after it. */
   readonly atMs?: number;
 }
@@ -56,6 +60,8 @@ type Question =
       readonly forwarded: boolean;
       /** The principal for which a member or a gateway sends the request. Absent: the request has all rights. */
       readonly principal?: string;
+      /** The address of the client for which they send it. */
+      readonly source?: string;
     }
   | {
       readonly kind: "get";
@@ -119,6 +125,20 @@ type Question =
       readonly id: number;
       readonly timeoutMs: number;
       readonly consistency: Consistency;
+    }
+  /** Asks home for a page of the audit trail. */
+  | {
+      readonly kind: "audit";
+      readonly id: number;
+      readonly timeoutMs: number;
+      readonly question: AuditQuestion;
+      readonly consistency: Consistency;
+    }
+  | {
+      readonly kind: "load";
+      readonly id: number;
+      readonly timeoutMs: number;
+      readonly question: LoadQuestion;
     }
   | { readonly kind: "status"; readonly id: number }
   | { readonly kind: "ping"; readonly id: number; readonly wantsVote?: true }

@@ -14,6 +14,7 @@ import {
   readChangeKeys,
   readPrincipals,
 } from "./clients/principal-fields.ts";
+import { auditBody, loadBody, readAudit, readLoad } from "./clients/report-codec.ts";
 import { copyPageBody, readCopyPageRequest, readMapRequest } from "./clients/shard-codec.ts";
 import { pingBody, readPing } from "./clients/status-fields.ts";
 import {
@@ -100,6 +101,8 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
     readPrincipals,
     adminRefusal,
   ),
+  audit: converted(TYPE.auditRequest, [kvd.ReportRequest, auditBody], readAudit, adminRefusal),
+  load: converted(TYPE.loadRequest, [kvd.ReportRequest, loadBody], readLoad, adminRefusal),
   measure: direct(TYPE.measureRequest, kvd.MeasureRequest, readIdOnly("measure"), adminRefusal),
   members: direct(TYPE.membersRequest, kvd.MembersRequest, readTimed("members"), adminRefusal),
   "change-members": converted(

@@ -367,6 +367,8 @@ export class FakeNode {
         return { kind: "handed-over", to: request.to };
       case "measure":
         return { kind: "pong" };
+      case "audit":
+      case "load":
       case "members":
       case "change-members":
         return refusal("unavailable", "not_applied", "there is nobody else");

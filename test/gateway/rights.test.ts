@@ -108,6 +108,9 @@ const LEASE_ROUTES = [
   "PUT /v1/leases/:id/keepalive",
 ];
 
+/** These name no keys. `test/e2e/audit.test.ts` checks who may use them. */
+const REPORT_ROUTES = ["GET /v1/audit", "GET /v1/load", "GET /v1/principals", "GET /v1/locks"];
+
 const JSON_TYPE = { "content-type": "application/json" };
 const MERGE_TYPE = { "content-type": "application/merge-patch+json" };
 
@@ -159,7 +162,7 @@ const GUARDED = ROUTES.filter(({ access }) => access !== "none");
 
 t.test("there is a request for each route that takes a principal, and for no other", async (t) => {
   const wanted = GUARDED.flatMap((route) => methodsOf(route).map((method) => `${method} ${route.path}`));
-  t.same([...Object.keys(REQUESTS), ...LEASE_ROUTES].sort(), wanted.sort());
+  t.same([...Object.keys(REQUESTS), ...LEASE_ROUTES, ...REPORT_ROUTES].sort(), wanted.sort());
 });
 
 t.test("every route is held to role and prefix, for every role", async (t) => {

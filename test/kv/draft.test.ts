@@ -3,6 +3,7 @@ import fc from "fast-check";
 import t from "tap";
 import { GROUP_ZERO } from "../../src/base/ids.ts";
 import { Principals } from "../../src/kv/access/principals.ts";
+import { AuditTrail } from "../../src/kv/audit/trail.ts";
 import { Draft } from "../../src/kv/draft.ts";
 import { Expiries } from "../../src/kv/expiries.ts";
 import { Authors } from "../../src/kv/history/authors.ts";
@@ -46,6 +47,7 @@ function draftOver(keys: Readonly<Record<string, string>>) {
     authors: new Authors(),
     expiries: new Expiries(state.recovered()),
     principals: new Principals([]),
+    audit: new AuditTrail([]),
   });
   return { state, draft };
 }

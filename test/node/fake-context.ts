@@ -1,6 +1,7 @@
 import { GROUP_ZERO } from "../../src/base/ids.ts";
 import type { GroupContext } from "../../src/node/group-context.ts";
 import { Counters } from "../../src/node/health/counters.ts";
+import { Load } from "../../src/node/health/load.ts";
 import type { NodeContext } from "../../src/node/node-context.ts";
 
 type Context = NodeContext & GroupContext;
@@ -17,6 +18,9 @@ export function fakeContext(parts: Fake<Context>): Context {
     log: () => undefined,
     counters: new Counters(),
     measures: { answered: () => undefined },
+    sources: { of: () => "10.0.0.9", senderAt: () => ({ who: "", source: "10.0.0.9" }) },
+    auditNotes: { add: () => undefined },
+    load: new Load(0),
     founding: { reason: undefined },
     vouching: { mayVote: true },
   };

@@ -27,6 +27,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     rooms: [
       "access",
       "arguments",
+      "audit",
       "history",
       "exactly-once",
       "memtable",

@@ -1,9 +1,11 @@
 import fc from "fast-check";
 import type { Conflict, Failure } from "../../src/base/errors.ts";
 import type { Ballot, GroupId, NodeId, Slot } from "../../src/base/ids.ts";
+import { LOAD_GROUPINGS, LOAD_ORDERS } from "../../src/base/load-report.ts";
 import { ROLES } from "../../src/kv/access/principal.ts";
 import type { FieldTypes, StoredType } from "../../src/kv/arguments/fields.ts";
 import type { StepAnswer } from "../../src/kv/arguments/operation-parts.ts";
+import { AUDIT_KINDS } from "../../src/kv/audit/entry.ts";
 import type { RequestIdentity, Result } from "../../src/kv/command.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
 import { OPERATIONS } from "../../src/kv/operations/all.ts";
@@ -186,6 +188,33 @@ export const request: fc.Arbitrary<Request> = fc.oneof(
     limit: fc.integer({ min: 1, max: 2 ** 32 - 1 }),
     keysMax: fc.nat(),
     consistency,
+  }),
+  shape({
+    kind: fc.constant("audit" as const),
+    id: count,
+    timeoutMs: amount,
+    consistency: fc.constant(LINEARIZABLE),
+    question: shape({
+      sinceMs: fc.option(count, { nil: undefined }),
+      untilMs: fc.option(count, { nil: undefined }),
+      who: fc.option(name, { nil: undefined }),
+      what: fc.option(fc.constantFrom(...AUDIT_KINDS), { nil: undefined }),
+      prefix: fc.option(bytes({ minLength: 1, maxLength: 40 }), { nil: undefined }),
+      before: fc.option(count, { nil: undefined }),
+      limit: count,
+    }),
+  }),
+  shape({
+    kind: fc.constant("load" as const),
+    id: count,
+    timeoutMs: amount,
+    question: shape({
+      node: name,
+      by: fc.constantFrom(...LOAD_GROUPINGS),
+      depth: count,
+      sort: fc.constantFrom(...LOAD_ORDERS),
+      limit: count,
+    }),
   }),
   shape({ kind: fc.constant("floor" as const), id: count, timeoutMs: amount, consistency }),
   shape({ kind: fc.constant("principals" as const), id: count, timeoutMs: amount, consistency }),
@@ -428,6 +457,7 @@ const rangeItem: fc.Arbitrary<RangeItem> = fc.oneof(
 
 const body: fc.Arbitrary<ReplyBody> = fc.oneof(
   shape({ kind: fc.constant("result" as const), result }),
+  shape({ kind: fc.constant("report" as const), content: bytes({ maxLength: 40 }) }),
   shape({ kind: fc.constant("floor" as const), floor: count, compacted: count }),
   shape({ kind: fc.constant("record" as const), record: optionalRecord }),
   shape({ kind: fc.constant("record" as const), record, timeLeftMs: count }),

@@ -32,7 +32,7 @@ t.test("every reply comes back as it was sent", async (t) => {
     }),
     { numRuns: 800 },
   );
-  t.equal(seen.size, 19);
+  t.equal(seen.size, 20);
 });
 
 t.test("damaged requests and replies are refused, not thrown over", async (t) => {

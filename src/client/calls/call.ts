@@ -36,6 +36,8 @@ export interface CallOptions {
   readonly waitMs?: number;
   /** A retryable refusal that ends the call anyway, because it would outlast any time-out. */
   readonly lastingCode?: ErrorCode | undefined;
+  /** The principal for which a gateway or a door asks. */
+  readonly reader?: string | undefined;
   /** The request of one attempt; every attempt of a change carries the same command. */
   request(id: number, timeoutMs: number): Request;
   settle(reply: Reply): void;

@@ -1,6 +1,6 @@
 import { KvdError } from "../../base/errors.ts";
 import type { GroupId } from "../../base/ids.ts";
-import { DEADLINE_AHEAD_MS_MAX } from "../../base/limits.ts";
+import { DEADLINE_AHEAD_MS_MAX, SOURCE_CHARACTERS_MAX } from "../../base/limits.ts";
 import type { Clock } from "../../base/seams.ts";
 import { narrowed, type Rights, senderName } from "../../kv/access/rights.ts";
 import type { Operation, Result } from "../../kv/command.ts";
@@ -26,6 +26,12 @@ const REPEATABLE_MS_MAX = DEADLINE_AHEAD_MS_MAX - 60_000;
 /** Clocks drift, so an older sample of cluster time is refreshed before a deadline is computed from it. */
 const TIME_AGE_MS_MAX = 60_000;
 
+/** What a gateway or a door tells its node about a client, besides its principal. */
+export interface Proxied {
+  /** The client's IP address, for the audit trail. */
+  readonly source?: string | undefined;
+}
+
 export interface ClientSession {
   readonly dispatcher: Dispatcher;
   readonly writer: Writer;
@@ -33,6 +39,8 @@ export interface ClientSession {
   readonly options: ClientOptions;
   /** The rights that requests are restricted to; undefined: no restriction. */
   readonly rights: Rights | undefined;
+  /** Set for a view that acts for a client of a gateway or a door. */
+  readonly proxy?: Proxied | undefined;
   /** The group of all requests; by default each goes where its keys are. */
   readonly group?: GroupId;
 }
@@ -53,6 +61,8 @@ export class Caller {
       dispatcher,
       writer,
       principal: session.rights && senderName(session.rights).slice(0, NAME_CHARACTERS_MAX),
+      reader: session.proxy && session.rights?.id,
+      source: session.proxy?.source?.slice(0, SOURCE_CHARACTERS_MAX),
       timeoutMs: this.timeoutMs,
       refreshTime: () => this.#refreshTime(),
     };

@@ -225,12 +225,9 @@ export class Dispatcher implements LinksHandler {
     const id = this.#lastId;
     const remainingMs = Math.max(1, Math.ceil(call.options.giveUpMs - nowMs));
     const { group, options } = call;
-    const { target, waitMs = 0 } = options;
+    const { target, waitMs = 0, reader } = options;
     const { scope } = target;
-    const payload = routedPayload(
-      encodeRequest(options.request(id, remainingMs)),
-      scope === undefined ? { group } : { group, scope },
-    );
+    const payload = routedPayload(encodeRequest(options.request(id, remainingMs)), { group, scope, reader });
     if (!this.links.send(node, link, payload, nowMs)) {
       this.#backOff(call, node.fullUntilMs);
       return;

@@ -1,5 +1,5 @@
 import { type ErrorCode, type Failure, failure, KvdError } from "../../base/errors.ts";
-import type { Result } from "../../kv/command.ts";
+import { isAudited, type Result } from "../../kv/command.ts";
 import type { Reply, ReplyBody } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import { LINEARIZABLE, STALE } from "../../wire/request-messages.ts";
@@ -26,6 +26,9 @@ export interface ExchangeContext {
   readonly writer: Writer;
   /** The principal for which a restricted view writes. A node accepts this only from its own HTTP gateway. */
   readonly principal: string | undefined;
+  /** For a client of a gateway or a door: its principal, which the node counts reads for, and its address. */
+  readonly reader: string | undefined;
+  readonly source: string | undefined;
   /** The default time-out of a request. */
   readonly timeoutMs: number;
   /** Asks for cluster time, and resolves whether or not an answer comes. */
@@ -63,6 +66,11 @@ abstract class Exchange<Answer> implements CallOptions {
   abstract request(id: number, timeoutMs: number): Request;
   abstract settle(reply: Reply): void;
   abstract fail(final: Failure): void;
+
+  /** A write names its principal itself. */
+  get reader(): string | undefined {
+    return this.changes ? undefined : this.context.reader;
+  }
 
   /** Call once. */
   run(nowMs: number): Promise<Answer> {
@@ -180,7 +188,9 @@ export class Change extends Exchange<Result & Answered> {
   }
 
   request(id: number, timeoutMs: number): Request {
-    return this.context.writer.request(this.#mutation, id, timeoutMs, this.context.principal);
+    const { writer, principal, source } = this.context;
+    const request = writer.request(this.#mutation, id, timeoutMs, principal);
+    return source && isAudited(this.#mutation.operation) ? Object.assign(request, { source }) : request;
   }
 
   settle(reply: Reply): void {

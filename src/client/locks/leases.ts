@@ -87,6 +87,7 @@ export class Leases {
     return this.#page(options, {
       from: wholeNumber(options.from ?? 0, "from"),
       limit: options.limit ?? LEASES_PAGE_MAX,
+      keysMax: options.keys ? LEASES_PAGE_MAX : 0,
     });
   }
 

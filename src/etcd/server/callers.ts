@@ -106,7 +106,7 @@ export class Callers {
   #clientOf({ id, rights }: Principal): Client {
     const stored = this.#node.principals().get(id);
     if (rights === undefined || stored === undefined) return this.stranger.client;
-    const client = this.#clients.get(stored) ?? this.#client.limitedTo(rights);
+    const client = this.#clients.get(stored) ?? this.#client.onBehalfOf({ rights });
     this.#clients.set(stored, client);
     return client;
   }

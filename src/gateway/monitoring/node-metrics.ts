@@ -80,6 +80,11 @@ const FIGURES: readonly Figure[] = [
     value: counted("log_commits_slow"),
   },
   {
+    name: "kvd_audit_dropped_total",
+    help: "entries that the audit trail has dropped to stay within its limit",
+    value: ({ measures }) => measures?.figures.get("audit_dropped") ?? 0,
+  },
+  {
     name: "kvd_alarms",
     help: "active alarms; kvadm status lists them",
     value: ({ alarms }) => alarms.length,
@@ -169,6 +174,12 @@ const FAMILIES = [
     label: "code",
   },
   { prefix: "request_kind_", name: "kvd_requests_total", help: "requests over UDP, by kind", label: "kind" },
+  ...(["reads", "writes", "bytes"] as const).map((what) => ({
+    prefix: `principal_${what}_`,
+    name: `kvd_principal_${what}_total`,
+    help: `${what} of the clients of this node, by principal; all after the first 32 count as (others)`,
+    label: "principal",
+  })),
   { prefix: "", name: "kvd_events_total", help: "events of the node's life, by name", label: "event" },
 ] as const;
 

@@ -30,6 +30,7 @@ export class Generation {
   readonly #leases = new Map<number, Row>();
   readonly #expiries = new Map<string, Row>();
   readonly #principals = new Map<string, Row>();
+  readonly #audit = new Map<number, Row>();
   readonly #tombstones = new Map<string, TombstoneRow>();
   #watermark: Slot;
   #meta: MachineMeta | undefined;
@@ -58,7 +59,12 @@ export class Generation {
   /** Whether no further slot should go in. A slot is never cut, so a generation may be past its bounds. */
   get isFull(): boolean {
     const { keys, rows } = this.changes;
-    const others = this.#executed.size + this.#leases.size + this.#expiries.size + this.#principals.size;
+    const others =
+      this.#executed.size +
+      this.#leases.size +
+      this.#expiries.size +
+      this.#principals.size +
+      this.#audit.size;
     // Changes are appended to their table, which costs less than rows all over it, so they count apart.
     const isLong = keys.length + others > SLICE_ROWS_MAX || rows.revisions.length > SLICE_ROWS_MAX;
     return isLong || this.bytes > SLICE_BYTES_MAX;
@@ -77,7 +83,7 @@ export class Generation {
     const meta = this.#meta;
     assert(meta !== undefined, "I14: a slice holds at least one slot");
     const rows: Row[] = this.#executed.values().map(({ row }) => row);
-    for (const table of [this.#leases, this.#expiries, this.#principals])
+    for (const table of [this.#leases, this.#expiries, this.#principals, this.#audit])
       for (const row of table.values()) rows.push(row);
     this.#addTombstones(rows, meta.compacted);
 
@@ -109,6 +115,9 @@ export class Generation {
         return this.#set(this.#expiries, keyText(row.key), row);
       case "principals":
         return this.#set(this.#principals, row.id, row);
+      case "audit":
+        this.#bytes += row.body?.length ?? 0;
+        return this.#set(this.#audit, row.id, row);
       case "tombstones":
         return this.#set(this.#tombstones, keyText(row.key), { ...row, key: copyBytes(row.key) });
       default:

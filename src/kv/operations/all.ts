@@ -1,4 +1,5 @@
 import { advanceRevision } from "./advance-revision.ts";
+import { auditNote, limitAudit } from "./audit.ts";
 import { compact } from "./compact.ts";
 import { configure } from "./configure.ts";
 import { deleteKey } from "./delete.ts";
@@ -36,4 +37,6 @@ export const OPERATIONS = [
   repairMap,
   advanceRevision,
   raiseFloor,
+  auditNote,
+  limitAudit,
 ] as const;

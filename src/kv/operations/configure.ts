@@ -13,6 +13,9 @@ export const configure = operation({
   fields: { leaderLeaseMs: field("count", 1, "lease", invalidLeaseReason) },
   result: { leaderLeaseMs: count(25, "lease") },
   access: () => "admin",
+  acts: ({ leaderLeaseMs: ms }) => [
+    { what: "setting", detail: `set lease to ${ms === 0 ? "off" : `${ms}ms`}` },
+  ],
   apply({ leaderLeaseMs }, draft) {
     draft.leaderLeaseMs = leaderLeaseMs;
     return { kind: "result", result: { kind: "configure", revision: draft.revision, leaderLeaseMs } };

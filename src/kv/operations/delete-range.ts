@@ -3,6 +3,7 @@ import { RANGE_READ_BYTES_MAX, SLOT_KEYS_MAX } from "../../base/limits.ts";
 import { count, fence, field, flag } from "../arguments/fields.ts";
 import { badRequest, invalidRangeReason } from "../arguments/invalid-reasons.ts";
 import type { Extent } from "../arguments/operation-parts.ts";
+import { deletionActs } from "../audit/entry.ts";
 import { operation } from "./operation.ts";
 import { type RangeKeys, rangeKeys } from "./range-keys.ts";
 
@@ -25,6 +26,7 @@ export const deleteRange = operation({
   invalidReason: (operation) => invalidRangeReason(operation) ?? invalidExtentReason(operation.extent),
   access: ({ start, end }) => [{ access: "write", start, end }],
   changedKeysMax: ({ extent }) => extent.keys,
+  acts: (operation, { count, revision, more }) => deletionActs(operation, { count, revision, isOpen: more }),
   apply(operation, draft) {
     const { extent } = operation;
     const isExact = extent.kind === "exactly";

@@ -1,6 +1,7 @@
 import type { Failure } from "../../base/errors.ts";
 import type { Access } from "../access/key-access.ts";
 import type { Fields, StoredFields, ValuesOf } from "../arguments/fields.ts";
+import type { Act } from "../audit/entry.ts";
 import type { Draft } from "../draft.ts";
 
 /** A request's answer, or the reason why it changed nothing. */
@@ -29,6 +30,8 @@ export interface Declaration<Asked, Answer> extends Traits<Asked> {
   access(operation: Asked): Access;
   /** Executes the operation on the draft. A failure has changed nothing. */
   apply(operation: Asked, draft: Draft): OutcomeOf<Answer>;
+  /** What the audit trail keeps of it after it has succeeded. Most operations leave nothing there. */
+  acts?(operation: Asked, result: Answer): readonly Act[];
 }
 
 /** Properties that have a default in `DEFAULT_TRAITS`. */
@@ -47,9 +50,11 @@ interface Traits<Asked> {
   needsSpace(operation: Asked): boolean;
   /** Whether a member before 0.3.0 does not understand it. */
   needsUpgrade(operation: Asked): boolean;
+  /** Whether it may have acts, so that its batch needs its source. By default true if it declares `acts`. */
+  isAudited(operation: Asked): boolean;
 }
 
-const DEFAULT_TRAITS: Traits<unknown> = {
+const DEFAULT_TRAITS: Omit<Traits<unknown>, "isAudited"> = {
   invalidReason: () => undefined,
   changedKeysMax: () => 0,
   readKeysMax: () => 0,
@@ -72,7 +77,10 @@ type Answer<Kind, Result extends StoredFields> = {
 /** An operation as its file declares it: its types follow from its fields. */
 interface Declared<Kind, Required extends Fields, Optional extends Fields, Result extends StoredFields>
   extends Partial<Traits<Asked<Kind, Required, Optional>>>,
-    Pick<Declaration<Asked<Kind, Required, Optional>, Answer<Kind, Result>>, "type" | "access" | "apply"> {
+    Pick<
+      Declaration<Asked<Kind, Required, Optional>, Answer<Kind, Result>>,
+      "type" | "access" | "apply" | "acts"
+    > {
   readonly kind: Kind;
   readonly resultType?: number;
   readonly fields: Required;
@@ -97,6 +105,7 @@ export function operation<
   );
   return {
     ...DEFAULT_TRAITS,
+    isAudited: () => declared.acts !== undefined,
     ...declared,
     options,
     resultType,

@@ -4,6 +4,7 @@ import { KEY_BYTES_MAX, ROTATION_GRACE_MS_MAX, VERIFIER_BYTES } from "../../base
 import { type Field, field } from "../arguments/fields.ts";
 import { badRequest, tooLarge } from "../arguments/invalid-reasons.ts";
 import type { Draft } from "../draft.ts";
+import { shownKey } from "../key-text.ts";
 import { operation } from "./operation.ts";
 
 // These operations manage principals. They change no key, so they take no revision.
@@ -25,6 +26,9 @@ export const principalCreate = operation({
   result: {},
   access: () => "admin",
   needsSpace: () => true,
+  acts: ({ id, role, prefix }) => [
+    { what: "key", detail: `created ${id}, ${role}${prefix.length === 0 ? "" : ` for ${shownKey(prefix)}`}` },
+  ],
   apply({ id, role, prefix, verifier }, draft) {
     const { principals, revision, serial } = draft;
     if (principals.get(id) !== undefined) return { kind: "failure", failure: exists(id) };
@@ -53,6 +57,7 @@ export const principalRotate = operation({
   },
   result: {},
   access: () => "admin",
+  acts: ({ id }) => [{ what: "key", detail: `rotated the key of ${id}` }],
   apply({ id, verifier, graceMs }, { principals, revision, timeMs }) {
     const present = principals.get(id);
     if (present === undefined) return { kind: "failure", failure: notFound(id) };
@@ -70,6 +75,7 @@ export const principalRevoke = operation({
   fields: { id: principalId(1) },
   result: {},
   access: () => "admin",
+  acts: ({ id }) => [{ what: "key", detail: `revoked ${id}` }],
   apply({ id }, { principals, revision }) {
     if (principals.get(id) === undefined) return { kind: "failure", failure: notFound(id) };
     principals.set(id, undefined);

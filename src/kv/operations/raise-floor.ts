@@ -13,6 +13,10 @@ export const raiseFloor = operation({
   result: { floor: count(26, "floor"), previousFloor: count(27, "floor") },
   access: () => "all-keys",
   needsUpgrade: () => true,
+  acts: (_, { floor, previousFloor }) =>
+    floor > previousFloor
+      ? [{ what: "compact", detail: `hid the history below revision ${floor} from etcd's clients` }]
+      : [],
   apply(operation, draft) {
     const { revision, floor: previousFloor } = draft;
     if (operation.revision <= revision) draft.floor = Math.max(previousFloor, operation.revision);

@@ -5,9 +5,10 @@ import { SLOT_KEYS_MAX } from "../../base/limits.ts";
 import { decodeShape, encodeShape } from "../../base/shape.ts";
 import { count, field } from "../arguments/fields.ts";
 import { badRequest, invalidRangeReason } from "../arguments/invalid-reasons.ts";
+import { type Act, deletionActs } from "../audit/entry.ts";
 import type { Draft } from "../draft.ts";
 import { keyText, shownKey } from "../key-text.ts";
-import { changedMap, MAP_CHANGES, MAP_REPAIRS } from "../shards/map-change.ts";
+import { changedMap, MAP_CHANGES, MAP_REPAIRS, type MapChange } from "../shards/map-change.ts";
 import { MOVE_STEP, MoveSteps } from "../shards/move-step.ts";
 import { MOVE_PART } from "../shards/owned-shards.ts";
 import { PAGE_ROWS_MAX } from "../shards/page.ts";
@@ -25,6 +26,7 @@ export const changeMap = operation({
   fields: MAP_FIELDS,
   result: {},
   access: () => "admin",
+  acts: ({ changes }) => mapActs(changes),
   apply: (change, draft) =>
     applyChanges(change, MAP_CHANGES, draft) ?? {
       kind: "result",
@@ -42,12 +44,43 @@ export const repairMap = operation({
   fields: MAP_FIELDS,
   result: {},
   access: () => "admin",
+  acts: ({ changes }) => mapActs(changes),
   apply: (change, draft) =>
     applyChanges(change, MAP_REPAIRS, draft) ?? {
       kind: "result",
       result: { kind: "repair-map", revision: draft.revision },
     },
 });
+
+/** A plan may have hundreds of changes, and its entry names the first ones. */
+const NAMED_CHANGES_MAX = 8;
+
+function mapActs(bytes: Uint8Array): Act[] {
+  const changes = decodeShape(MAP_REPAIRS, bytes);
+  const texts = typeof changes === "string" ? [] : [...new Set(changes.map(changeText))];
+  const rest = texts.length > NAMED_CHANGES_MAX ? `; and ${texts.length - NAMED_CHANGES_MAX} more` : "";
+  return [{ what: "shard", detail: `${texts.slice(0, NAMED_CHANGES_MAX).join("; ")}${rest}` }];
+}
+
+function changeText(change: MapChange): string {
+  switch (change.kind) {
+    case "assign": {
+      const groups = [...new Set(change.targets)].sort((left, right) => left - right);
+      const noun = groups.length > 1 ? "groups" : "group";
+      return `assigned ${shownKey(change.prefix)} to ${noun} ${groups.join(", ")}`;
+    }
+    case "add-group":
+      return `added a group on the members ${change.members.join(", ")}`;
+    case "retire-group":
+      return `retired group ${change.id}`;
+    case "lose-group":
+      return `declared group ${change.id} lost`;
+    case "cancel-moves":
+      return "cancelled the moves";
+    default:
+      return change.kind;
+  }
+}
 
 /** Returns the refusal, if there is one. */
 function applyChanges(
@@ -115,6 +148,8 @@ export const deleteShards = operation({
   invalidReason: (operation) => invalidRangeReason(operation),
   access: ({ start, end }) => [{ access: "write", start, end }],
   changedKeysMax: ({ limit }) => Math.min(limit, SLOT_KEYS_MAX),
+  // The steps of other groups may follow.
+  acts: (operation, { count }) => deletionActs(operation, { count, revision: 0, isOpen: true }),
   apply(operation, draft) {
     const scope = decodeShape(SCOPE, operation.scope);
     if (typeof scope === "string") return refused(badRequest(`the shards are malformed: ${scope}`));

@@ -1,6 +1,7 @@
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
 import { fence, field, flag, owner } from "../arguments/fields.ts";
-import type { Choice, Lifetime, TxnStep } from "../arguments/operation-parts.ts";
+import type { Choice, Lifetime, StepAnswer, TxnStep } from "../arguments/operation-parts.ts";
+import { type Act, deletionActs } from "../audit/entry.ts";
 import { invalidTxnReason } from "./invalid-txn-reason.ts";
 import { operation } from "./operation.ts";
 import { runTxn } from "./txn-run.ts";
@@ -32,6 +33,8 @@ export const txn = operation({
   needsUpgrade: (operation) =>
     operation.compares.some((compare) => "range" in compare || compare.target === "lease") ||
     stepsOf(operation).some(({ kind }) => kind === "update" || kind === "range" || kind === "txn"),
+  isAudited: (operation) => stepsOf(operation).some(({ kind }) => kind === "delete-range"),
+  acts: (operation, result) => actsOf(operation, result, result.revision),
   apply(operation, draft) {
     const ran = runTxn(operation, draft);
     if ("code" in ran) return { kind: "failure", failure: ran };
@@ -39,6 +42,20 @@ export const txn = operation({
     return { kind: "result", result: { kind: "txn", revision: draft.revision, succeeded, answers } };
   },
 });
+
+/** The range deletes among the steps that ran. */
+function actsOf(
+  { steps, otherwise }: Choice,
+  { succeeded, answers }: Omit<Extract<StepAnswer, { kind: "txn" }>, "kind">,
+  revision: number,
+): Act[] {
+  return (succeeded ? steps : otherwise).flatMap((step, index) => {
+    const answer = answers[index];
+    if (step.kind === "txn" && answer?.kind === "txn") return actsOf(step, answer, revision);
+    if (step.kind !== "delete-range" || answer?.kind !== "delete-range") return [];
+    return deletionActs(step, { count: answer.count, revision, isOpen: false });
+  });
+}
 
 function lifetimeOf(step: TxnStep): Lifetime | undefined {
   return step.kind === "put" || step.kind === "update" ? step.lifetime : undefined;

@@ -118,6 +118,7 @@ export class Answers implements ClientListener {
       case "keys-changed":
       case "snapshot":
       case "chunk":
+      case "report":
       case "shards":
       case "members":
         return;

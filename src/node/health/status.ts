@@ -63,7 +63,16 @@ export class Status {
       isFounded: founding.reason === undefined,
       isSnapshotPaused: groups.home.snapshots.isPaused,
     });
-    const status = { ...this.of(group), measures, ...(doorUrl !== undefined && { doorUrl }) };
+    const plain = this.of(group);
+    const { limit, dropped } = groups.home.state.machine.audit;
+    const figures = new Map(measures.figures).set("audit_limit", limit).set("audit_dropped", dropped);
+    const counters = new Map([...plain.counters, ...this.#context.load.counters()]);
+    const status = {
+      ...plain,
+      counters,
+      measures: { ...measures, figures },
+      ...(doorUrl !== undefined && { doorUrl }),
+    };
     return groups.map.groups.length === 0 ? status : { ...status, groups: groups.statuses };
   }
 

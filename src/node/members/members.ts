@@ -18,7 +18,7 @@ export class Members {
   readonly upkeep: MembershipUpkeep;
   readonly handshakes: Handshakes;
 
-  constructor(context: Omit<NodeContext, keyof MembersView | "rights">, home: GroupCore) {
+  constructor(context: Omit<NodeContext, keyof MembersView | "rights" | "sources">, home: GroupCore) {
     const { clock, keys, lookup } = context;
     const pins = keys && new PinnedKeys(clock, keys.memberKeys);
     this.disks = new PeerDisks(context, () => home.state.machine.binds, pins);

@@ -126,7 +126,7 @@ export class Relay {
       // This node knows home's leader first hand. Of another group it knows only what the last answer said.
       const isReplaced =
         group === GROUP_ZERO
-          ? this.#groups.home.consensus.view.leader !== to
+          ? request.kind !== "load" && this.#groups.home.consensus.view.leader !== to
           : isSilent && (this.#leaders.get(group) ?? to) !== to;
       if (isSilent) this.#doubt(relayed, nowMs);
       if (nowMs < deadlineMs && !isReplaced && this.#context.peers.linkTo(to) === link) continue;

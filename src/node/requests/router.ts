@@ -1,5 +1,5 @@
 import { failure } from "../../base/errors.ts";
-import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
+import { GROUP_ZERO, type GroupId, NOBODY } from "../../base/ids.ts";
 import { encodeShape } from "../../base/shape.ts";
 import { narrowed, type Rights } from "../../kv/access/rights.ts";
 import { groupOf, type ShardGroup } from "../../kv/shards/map.ts";
@@ -7,6 +7,7 @@ import { movedAway } from "../../kv/shards/owned-shards.ts";
 import { COPY_PAGE } from "../../kv/shards/page.ts";
 import type { LinkId } from "../../transport/service.ts";
 import { decodeReply, decodeRequest } from "../../wire/client-codec.ts";
+import { LOAD_REPORT } from "../../wire/clients/report-codec.ts";
 import { decodeCommand } from "../../wire/commands/command-codec.ts";
 import type { ReplyBody } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
@@ -15,6 +16,7 @@ import { LastAdmin } from "../access/last-admin.ts";
 import { OWN_LINK } from "../access/link-rights.ts";
 import type { Group } from "../group.ts";
 import { type Groups, HOME_IS_AWAY } from "../groups/groups.ts";
+import { isDataRequest, type Meter } from "../health/load.ts";
 import type { Status } from "../health/status.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { AnswerObserver } from "../node-recorder.ts";
@@ -32,6 +34,8 @@ export interface Arrival {
   readonly link: LinkId;
   readonly rights: Rights | undefined;
   readonly nowMs: number;
+  /** The address of the client. Undefined if a member is at the other end, which has counted the requests itself. */
+  readonly client: string | undefined;
 }
 
 /** Requests whose latency is measured. The others wait on purpose. */
@@ -62,8 +66,8 @@ export class Router {
   }
 
   arrivalAt(link: LinkId): Arrival {
-    const { rights, clock } = this.#context;
-    return { link, rights: rights.of(link), nowMs: clock.nowMs() };
+    const { rights, clock, sources } = this.#context;
+    return { link, rights: rights.of(link), nowMs: clock.nowMs(), client: sources.of(link) };
   }
 
   onRequest(arrival: Arrival, payload: Uint8Array): void {
@@ -71,7 +75,7 @@ export class Router {
     const request = decodeRequest(payload);
     if (typeof request === "string") return counters.add("request_malformed");
     counters.addRequest(request.kind);
-    const origin = this.#originOf(arrival, request);
+    const origin = this.#originOf(arrival, request, this.#count(arrival, request, payload.length));
     const { rights } = arrival;
     const forbidden = rights && forbiddenRequest(rights, request);
     if (forbidden === undefined) this.#route(origin, request, rights);
@@ -127,6 +131,7 @@ export class Router {
         return group.queries.read(origin, request);
       case "floor":
       case "principals":
+      case "audit":
       case "copy-page":
         return group.queries.read(origin, request);
       case "leases":
@@ -135,6 +140,8 @@ export class Router {
         return group.queries.read(origin, { ...request, members: roster.members, rights });
       case "watch":
         return group.queries.watch(origin, request);
+      case "load":
+        return this.#tellLoad(origin, request);
       case "cancel":
         return group.queries.cancelWatch(origin);
       case "ping":
@@ -157,6 +164,16 @@ export class Router {
     if (refusal !== undefined) group.replies.refuse(origin, refusal);
     else if (!isLeading) this.#relay.send(origin, request, group.consensus.view.leader);
     return isLeading && refusal === undefined;
+  }
+
+  #tellLoad(origin: Origin, request: Extract<Request, { kind: "load" }>): void {
+    const { name: node, roster, load, clock } = this.#context;
+    const { question } = request;
+    if (question.node !== "" && question.node !== node)
+      return this.#relay.send(origin, request, roster.idNamed(question.node) ?? NOBODY);
+    const members = roster.members.map(({ name }) => name);
+    const content = encodeShape(LOAD_REPORT, { node, members, ...load.report(question, clock.nowMs()) });
+    this.#groups.home.replies.answer(origin, { kind: "report", content });
   }
 
   #pong(
@@ -189,13 +206,34 @@ export class Router {
     const isChecked = !forwarded || principal === undefined || group.id !== GROUP_ZERO;
     const rights = isChecked ? linkRights : known.named(principal);
     const sender = known.senderOf(linkRights, principal);
+    const source = this.#context.sources.of(origin.link, request.source);
     if (isLeading) {
       const permitted = this.#permitted(origin, request, rights);
       if (origin.link !== OWN_LINK) group.requests++;
-      if (permitted !== undefined && this.#keepsAdmin(group, origin, permitted))
-        group.writes.admit(origin, { bytes: permitted.bytes, command: permitted.command, principal: sender });
+      if (
+        permitted !== undefined &&
+        this.#keepsAdmin(group, origin, permitted) &&
+        this.#isNoForgery(group, origin, permitted, source)
+      )
+        group.writes.admit(origin, {
+          bytes: permitted.bytes,
+          command: permitted.command,
+          principal: sender,
+          source,
+        });
     } else if (this.#mayPass(origin, request, rights))
-      this.#relay.send(origin, { ...request, forwarded: true, principal: sender ?? "" }, leader);
+      this.#relay.send(
+        origin,
+        { ...request, forwarded: true, principal: sender ?? "", source: source ?? "" },
+        leader,
+      );
+  }
+
+  /** Refuses a note for the audit trail that a client has sent. */
+  #isNoForgery({ replies }: Group, origin: Origin, { command }: EncodedCommand, source?: string): boolean {
+    if (command.operation.kind !== "audit-note" || source === undefined) return true;
+    replies.refuse(origin, failure("forbidden", "not_applied", "only members write to the audit trail"));
+    return false;
   }
 
   /** Refuses the revocation of an encrypted cluster's last admin. */
@@ -226,7 +264,8 @@ export class Router {
     if (request.kind === "cancel") return this.#relay.cancel(origin);
     if (request.kind !== "mutate") return this.#relay.send(origin, request);
     const principal = this.#context.rights.senderOf(rights, request.principal) ?? "";
-    if (this.#mayPass(origin, request, rights)) this.#relay.send(origin, { ...request, principal });
+    const source = this.#context.sources.of(origin.link, request.source) ?? "";
+    if (this.#mayPass(origin, request, rights)) this.#relay.send(origin, { ...request, principal, source });
   }
 
   /** Without limits to its rights, a command that goes on to another node need not be decoded here. */
@@ -260,12 +299,22 @@ export class Router {
     return allowed === operation ? { bytes, command } : encodedCommand(identity, allowed);
   }
 
+  /** Counts a client's request as load. Only a link with all rights may name another principal. */
+  #count({ rights, client, nowMs }: Arrival, request: Request, bytes: number): Meter | undefined {
+    if (client === undefined || !isDataRequest(request)) return undefined;
+    const { keyring, load } = this.#context;
+    const named = keyring && (request.kind === "mutate" ? request.principal : request.reader);
+    const meter = load.add(request, rights?.id ?? named?.split(".")[0] ?? "", client, nowMs);
+    meter.addBytes(bytes);
+    return meter;
+  }
+
   /** The latency of a forwarded request is measured at the node that the client asked. */
-  #originOf({ link, nowMs }: Arrival, request: Request): Origin {
+  #originOf({ link, nowMs }: Arrival, request: Request, meter: Meter | undefined): Origin {
     const { id, kind } = request;
     const isForwarded = kind === "mutate" && request.forwarded;
-    if (isForwarded || !TIMED.has(kind)) return { link, id };
+    if (isForwarded || !TIMED.has(kind)) return { link, id, meter };
     const onAnswer = this.#context.recorder?.onRequest(request.group ?? GROUP_ZERO, link, request);
-    return { link, id, timed: { kind, sinceMs: nowMs }, onAnswer };
+    return { link, id, timed: { kind, sinceMs: nowMs }, onAnswer, meter };
   }
 }

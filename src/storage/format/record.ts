@@ -43,6 +43,7 @@ export const RECORD_TYPE = {
   journal: 21,
   undo: 22,
   keyReference: 23,
+  audit: 24,
 } as const;
 
 export type RecordType = (typeof RECORD_TYPE)[keyof typeof RECORD_TYPE];

@@ -6,7 +6,7 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../base/layout.ts";
  * Raise this with any change of tables, keys or record bodies. A directory with a higher version is refused.
  * Version 13 added public keys of members, 14 groups and shards, 15 references to large values, 16 the journal,
  * 17 undo rows, 18 references to small values, and 19 request ids that belong to a principal, serials of
- * principals, witnesses in the records of peers, optional fields of a change, the table `replaced`, the floor in the
+ * principals, witnesses in the records of peers, optional fields of a change, the tables `replaced` and `audit`, the floor in the
  * mark of a state, and stored answers of ranges and nested transactions. Older records are read as they are.
  */
 export const FORMAT_VERSION = 19;
@@ -34,14 +34,16 @@ export const ROW_TABLES = [
   "events",
   "tombstones",
   "replaced",
+  "audit",
 ] as const;
 export type RowTable = (typeof ROW_TABLES)[number];
 export const STATE_TABLES = ["meta", ...ROW_TABLES] as const;
 /**
- * The table that format 19 added. It has the same rows as `keys`, without references, and no mark counts them. An older
- * state gets it when it is opened for writing. Version 0.2.0 refuses a snapshot with such rows.
+ * The tables that format 19 added. `replaced` has the same rows as `keys`, without references. A row of `audit` has an
+ * entry of the audit trail under its id, or the trail's setting under 0. No mark counts these rows. An older state gets the
+ * tables when it is opened for writing. Version 0.2.0 refuses a snapshot with such rows.
  */
-export const ADDED_TABLE = "replaced" satisfies RowTable;
+export const ADDED_TABLES: ReadonlySet<string> = new Set<RowTable>(["replaced", "audit"]);
 export const SNAPSHOT_TABLES = ["meta", "chunks"] as const;
 
 /** Keys of the log's `meta` table. */

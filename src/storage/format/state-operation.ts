@@ -1,5 +1,5 @@
 import { unreachable } from "../../base/assert.ts";
-import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
+import { GROUP_ZERO, type GroupId, type Slot } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { encodeExecuted } from "../../kv/exactly-once/executed-layout.ts";
 import { encodeEvents } from "../../kv/history/event-layout.ts";
@@ -62,13 +62,14 @@ export function unsealedOperation(group: GroupId, row: Row | ReplacedRow): RowOp
     case "expiries":
     case "principals":
     case "tombstones":
+    case "audit":
       return rareOperation(group, row);
     default:
       return unreachable(row);
   }
 }
 
-type RareRow = Extract<Row, { table: "leases" | "expiries" | "principals" | "tombstones" }>;
+type RareRow = Extract<Row, { table: "leases" | "expiries" | "principals" | "tombstones" | "audit" }>;
 
 function rareOperation(group: GroupId, row: RareRow): RowOperation {
   const operation = (type: RecordType, key: Uint8Array, body: Uint8Array | undefined): RowOperation => ({
@@ -89,6 +90,8 @@ function rareOperation(group: GroupId, row: RareRow): RowOperation {
       const body = row.revision === undefined ? undefined : encodeTombstone(row.revision);
       return operation(RECORD_TYPE.tombstone, userKey(group, row.key), body);
     }
+    case "audit":
+      return operation(RECORD_TYPE.audit, slotKey(group, row.id as Slot), row.body);
     default:
       return unreachable(row);
   }

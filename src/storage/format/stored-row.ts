@@ -33,6 +33,7 @@ const RECORD_TYPES: Readonly<Record<RowTable, RecordType>> = {
   events: RECORD_TYPE.events,
   tombstones: RECORD_TYPE.tombstone,
   replaced: RECORD_TYPE.key,
+  audit: RECORD_TYPE.audit,
 };
 
 /** Whether the row is a removal, or is what was written under its key. */
@@ -62,6 +63,8 @@ export function decodeStoredRow(crypto: Crypto, stored: StoredRow): Row | Replac
       return { table, id: readPrincipalId(key), principal: body && decodePrincipal(body) };
     case "tombstones":
       return { table, key: readUserKey(key), revision: body && decodeTombstone(body) };
+    case "audit":
+      return { table, id: readSlot(key), body };
     case "events":
       if (body === undefined) throw new LayoutError("a row of changes has no body");
       return { table, revision: readRevision(key), part: readChunk(key), events: decodeEvents(body) };

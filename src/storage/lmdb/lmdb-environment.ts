@@ -13,7 +13,7 @@ import {
   type TableBytes,
 } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
-import { ADDED_TABLE, GROUPS_DIRECTORY } from "../format/schema.ts";
+import { ADDED_TABLES, GROUPS_DIRECTORY } from "../format/schema.ts";
 import { readAhead } from "./lmdb-read-ahead.ts";
 import { groupMapBytes, mapBytes } from "./map-bytes.ts";
 
@@ -122,9 +122,8 @@ export class LmdbEnvironment implements Environment {
       ...noSync,
     });
     for (const name of options.tables) {
-      // No offline reader needs the added table, and an older state lacks it.
-      if (name === ADDED_TABLE && options.mode === "read") continue;
-      const create = { create: options.mode === "create" || name === ADDED_TABLE };
+      const isAdded = ADDED_TABLES.has(name);
+      const create = { create: options.mode === "create" || (isAdded && options.mode !== "read") };
       const table: Table | undefined = this.#root.openDB<Uint8Array, Uint8Array>({
         name,
         encoding: "binary",
@@ -132,6 +131,7 @@ export class LmdbEnvironment implements Environment {
         ...create,
         ...POOLED_VALUES,
       });
+      if (table === undefined && isAdded) continue;
       if (table === undefined) throw new Error(`table ${name} is missing in ${options.path}`);
       this.#tables.set(name, table);
     }
@@ -168,6 +168,8 @@ export class LmdbEnvironment implements Environment {
 
   *range(table: string, bounds: Partial<RangeBounds>, transaction?: ReadTransaction): Generator<Row> {
     const at = transaction === undefined ? {} : { transaction };
+    // An older state that is only read lacks the added tables.
+    if (ADDED_TABLES.has(table) && !this.#tables.has(table)) return;
     yield* this.#table(table).getRange({ ...bounds, ...at });
   }
 

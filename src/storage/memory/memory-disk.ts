@@ -144,6 +144,7 @@ export class MemoryState {
   /** By key. */
   readonly expiries: Map<string, Expiry>;
   readonly principals: Map<string, Principal>;
+  readonly audit: Map<number, Uint8Array>;
   /** Revisions by key. */
   readonly tombstones: Map<string, number>;
   /** By key. */
@@ -168,6 +169,7 @@ export class MemoryState {
     this.leases = new Map(from?.leases);
     this.expiries = new Map(from?.expiries);
     this.principals = new Map(from?.principals);
+    this.audit = new Map(from?.audit);
     this.tombstones = new Map(from?.tombstones);
     this.replaced = new Map(from?.replaced);
     this.events = from === undefined ? [] : [...from.events];
@@ -257,6 +259,8 @@ export class MemoryState {
         return setRow(this.expiries, keyText(row.key), row.expiry && { ...row.expiry });
       case "principals":
         return setRow(this.principals, row.id, row.principal && { ...row.principal });
+      case "audit":
+        return setRow(this.audit, row.id, row.body?.slice());
       case "tombstones":
         return setRow(this.tombstones, keyText(row.key), row.revision);
       case "events":

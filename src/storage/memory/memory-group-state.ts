@@ -63,6 +63,8 @@ export class MemoryGroupState implements StateStorage, WalkedState {
       leases: () => this.#leases(),
       expiries: () => this.#expiries(),
       principals: () => this.#principals(),
+      audit: () =>
+        [...this.#state.audit].map(([id, body]) => ({ id, body })).sort((left, right) => left.id - right.id),
     };
   }
 

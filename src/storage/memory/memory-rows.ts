@@ -31,6 +31,9 @@ export function* memoryRows(state: MemoryState, table: RowTable): Generator<Memo
       for (const [id, principal] of state.principals)
         yield { row: { table, id, principal }, record: principal };
       return;
+    case "audit":
+      for (const [id, body] of state.audit) yield { row: { table, id, body }, record: undefined };
+      return;
     case "events":
       for (const row of state.events) yield { row, record: row };
       return;

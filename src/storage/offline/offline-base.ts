@@ -2,14 +2,7 @@ import { join, resolve } from "node:path";
 import { concatBytes, equalBytes } from "../../base/bytes.ts";
 import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
-import {
-  ADDED_TABLE,
-  groupKey,
-  ROW_TABLES,
-  type RowTable,
-  SNAPSHOT_TABLES,
-  STATE_TABLES,
-} from "../format/schema.ts";
+import { groupKey, ROW_TABLES, type RowTable, SNAPSHOT_TABLES, STATE_TABLES } from "../format/schema.ts";
 import { ChunkChain, chunkKey, openChunk, RowJoiner, type StoredRow } from "../format/snapshot-chunks.ts";
 import { rowCounts } from "../format/state-mark.ts";
 import { isSoundRow } from "../format/stored-row.ts";
@@ -107,7 +100,7 @@ export function* stateRows(
 ): Generator<readonly StoredRow[], void, undefined> {
   const expected = rowCounts(mark);
   for (const table of ROW_TABLES) {
-    if (table === ADDED_TABLE) continue;
+    if (table === "replaced") continue;
     let count = 0;
     for (const page of tableRows(environment, table, crypto)) {
       count += page.length;

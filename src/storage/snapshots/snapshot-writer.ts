@@ -2,7 +2,7 @@ import { assert } from "../../base/assert.ts";
 import { compareBytes, copyBytes } from "../../base/bytes.ts";
 import type { Crypto, Timers } from "../../base/seams.ts";
 import type { RowOperation } from "../format/record.ts";
-import { ADDED_TABLE, ROW_TABLES, type RowTable } from "../format/schema.ts";
+import { ADDED_TABLES, ROW_TABLES, type RowTable } from "../format/schema.ts";
 import {
   type CutChunks,
   type SealedChunk,
@@ -204,8 +204,8 @@ export class SnapshotWriter {
     if (position.kind === "ended") return this.#endTurn();
     const table = ROW_TABLES[position.table];
     const { mark } = this.#parts.state;
-    // Until all members are upgraded, one that does not know the last table may have to install this snapshot.
-    if (table === undefined || (table === ADDED_TABLE && !mark.machine.binds)) {
+    // Until all members are upgraded, one that does not know the last tables may have to install this snapshot.
+    if (table === undefined || (ADDED_TABLES.has(table) && !mark.machine.binds)) {
       this.#position = { kind: "ended", mark };
       return this.#endTurn();
     }

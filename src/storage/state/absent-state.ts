@@ -26,6 +26,7 @@ export class AbsentState implements StateStorage {
       leases: () => [],
       expiries: () => [],
       principals: () => [],
+      audit: () => [],
     };
   }
 

@@ -42,7 +42,7 @@ export function emptyState(membership: Membership): FoundingState {
 }
 
 /**
- * A snapshot's keys, leases and principals. The state stands for slot 1, so that its log never looks like one
+ * A snapshot's keys, leases, principals and audit trail. The state stands for slot 1, so that its log never looks like one
  * that reaches back to the beginning. The chain digest begins with the snapshot's hash, so that members
  * restored from different snapshots are told apart. All keys are in home. Throws SnapshotFileError for the snapshot
  * of one group among several.

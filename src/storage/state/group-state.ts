@@ -80,6 +80,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
       leases: () => this.leases(),
       expiries: () => this.expiries(),
       principals: () => this.principals(),
+      audit: () => this.audit(),
     };
   }
 

@@ -208,6 +208,11 @@ export class PinnedState implements AppliedState {
     }
   }
 
+  *audit(): Generator<{ id: number; body: Uint8Array }> {
+    for (const { key, value } of this.#rows("audit", ALL_ROWS))
+      yield { id: readSlot(key), body: this.#open(RECORD_TYPE.audit, key, value) };
+  }
+
   /** The range of the rows whose user keys are in [start, end). */
   #within(start: Uint8Array, end: Uint8Array | undefined): RangeBounds {
     return {

@@ -1,9 +1,10 @@
 import type protobuf from "protobufjs/minimal.js";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { SOURCE_CHARACTERS_MAX } from "../../base/limits.ts";
 import { encodeShape } from "../../base/shape.ts";
 import { USAGE_QUESTION, USAGE_STEP } from "../../kv/history/usage.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
-import { amountField, bytesField, countField, malformed, positiveField } from "../fields.ts";
+import { amountField, bytesField, countField, malformed, positiveField, textField } from "../fields.ts";
 import type { AnswerOf, RangeItem } from "../reply-messages.ts";
 import type { Request, RequestOf } from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
@@ -23,6 +24,7 @@ export function readMutate(reader: protobuf.Reader): Request {
     timeoutMs: amountField(body.timeoutMs, "time-out"),
     command: body.command,
     forwarded: body.forwarded,
+    ...(body.source !== "" && { source: textField(body.source, SOURCE_CHARACTERS_MAX, "source") }),
   } as const;
   return body.principal === "" ? request : { ...request, principal: principalIdField(body.principal) };
 }

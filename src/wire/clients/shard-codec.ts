@@ -1,7 +1,7 @@
 import type protobuf from "protobufjs/minimal.js";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { GROUP_ZERO, type GroupId, type NodeId } from "../../base/ids.ts";
-import { decodeShape, encodeShape, listOf, type Shape, struct, WHOLE } from "../../base/shape.ts";
+import { decodeShape, encodeShape, listOf, type Shape, struct, TEXT, WHOLE } from "../../base/shape.ts";
 import { NODE_ID, SHARD_MAP, type ShardMap } from "../../kv/shards/map.ts";
 import { COPY_CURSOR } from "../../kv/shards/page.ts";
 import { SCOPE } from "../../kv/shards/shard.ts";
@@ -10,6 +10,7 @@ import { decodeBytes, encodePayload, MESSAGE_TYPE } from "../payload.ts";
 import { LINEARIZABLE, type Request, type RequestOf, type Routing } from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
 import type { LeaderHint } from "../status-messages.ts";
+import { principalIdField } from "./principal-fields.ts";
 
 // The requests of a cluster with several groups.
 
@@ -19,20 +20,23 @@ export interface ShardView {
   readonly nodes: readonly (LeaderHint & { readonly id: NodeId })[];
 }
 
-const NAME: Shape<string> = {
-  write: (writer, text) => void writer.text(text),
-  read: (reader) => reader.text(),
-};
-
 export const SHARD_VIEW = struct<ShardView>({
   map: SHARD_MAP,
-  nodes: listOf(struct({ id: NODE_ID, name: NAME, host: NAME, port: WHOLE })),
+  nodes: listOf(struct({ id: NODE_ID, name: TEXT, host: TEXT, port: WHOLE })),
 });
 
 /** Wraps the payload of a request. A request for all of home stays unwrapped, so that every version can read it. */
-export function routedPayload(request: Uint8Array, { group = GROUP_ZERO, scope }: Routing): Uint8Array {
-  if (group === GROUP_ZERO && scope === undefined) return request;
-  const body = { group, scope: scope === undefined ? EMPTY_BYTES : encodeShape(SCOPE, scope), request };
+export function routedPayload(
+  request: Uint8Array,
+  { group = GROUP_ZERO, scope, reader = "" }: { readonly [Name in keyof Routing]: Routing[Name] | undefined },
+): Uint8Array {
+  if (group === GROUP_ZERO && scope === undefined && reader === "") return request;
+  const body = {
+    group,
+    scope: scope === undefined ? EMPTY_BYTES : encodeShape(SCOPE, scope),
+    request,
+    reader,
+  };
   return encodePayload(MESSAGE_TYPE.groupRequest, kvd.GroupRequest, body);
 }
 
@@ -42,6 +46,7 @@ export function readRouted(reader: protobuf.Reader, read: (reader: protobuf.Read
   const request = decodeBytes(bytesField(body.request), read);
   if (typeof request === "string") return malformed(request);
   const group = body.group as GroupId;
+  if (body.reader !== "") Object.assign(request, { reader: principalIdField(body.reader) });
   if (body.scope.length === 0) return Object.assign(request, { group });
   if (request.kind !== "range" && request.kind !== "watch")
     return malformed("only ranges and watches take shards");

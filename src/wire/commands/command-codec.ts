@@ -39,11 +39,11 @@ function decodeAnyCommand(bytes: Uint8Array): Command | string {
 
 /** The value of a slot: stamps of cluster and wall time in ms, and the commands as their clients encoded them. */
 export function encodeBatch(
-  { stampMs, wallMs, stampBallot, bindings, binds }: Omit<Batch, "commands">,
+  { stampMs, wallMs, stampBallot, bindings, binds, sources = [] }: Omit<Batch, "commands">,
   commands: readonly Uint8Array[],
 ): Uint8Array {
   const body = { stampMs, wallMs, stampBallot, bindings: bindings ?? null, binds: binds ?? null };
-  return encodeBody(kvd.Batch, { ...body, commands: commands as Uint8Array[] });
+  return encodeBody(kvd.Batch, { ...body, commands: commands as Uint8Array[], sources: sources as string[] });
 }
 
 /**
@@ -65,6 +65,7 @@ function readBatch(reader: protobuf.Reader): Batch {
     commands: body.commands.map(commandField),
     ...(body.bindings.length > 0 && { bindings: body.bindings }),
     ...(body.binds && { binds: true }),
+    ...(body.sources.length > 0 && { sources: body.sources }),
   };
 }
 

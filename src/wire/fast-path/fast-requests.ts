@@ -11,8 +11,14 @@ import { FAST_WRITER } from "./fast-writer.ts";
 /** Numbers and wire types of the fields in kvd.proto. */
 const FIELD = { id: 9, timeoutMs: 17, level: 24, command: 34, key: 42 } as const;
 
+/** The payload, or undefined if the request needs the generated code. */
 export function writeFastRequest(request: Request): Uint8Array | undefined {
-  if (request.kind === "mutate" && !request.forwarded && request.principal === undefined)
+  if (
+    request.kind === "mutate" &&
+    !request.forwarded &&
+    request.principal === undefined &&
+    request.source === undefined
+  )
     return begin(MESSAGE_TYPE.mutateRequest, request, request.command.length)
       .bytes(FIELD.command, request.command)
       .finish();

@@ -211,6 +211,13 @@ t.test("every request of a revoked principal is refused", async (t) => {
   t.same(bench.done, []);
 });
 
+t.test("not even an admin may write a note into the audit trail", async (t) => {
+  const bench = new Bench();
+  bench.remote = { kind: "principal", id: "root", secret: VERIFIER };
+  t.equal(bench.change({ kind: "audit-note", notes: new Uint8Array(4) }), "forbidden");
+  t.equal(bench.admitted, undefined);
+});
+
 t.test("administrative requests need an admin without a prefix", async (t) => {
   const bench = new Bench();
   const kinds = new Set<string>();

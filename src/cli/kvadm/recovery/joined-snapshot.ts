@@ -59,7 +59,8 @@ export async function writeJoined(
       const isTaken = ({ table, key }: StoredRow): boolean =>
         table === "keys" || table === "expiries"
           ? takes(readUserKey(key))
-          : ownedShards.group === GROUP_ZERO && (table === "leases" || table === "principals");
+          : ownedShards.group === GROUP_ZERO &&
+            (table === "leases" || table === "principals" || table === "audit");
       for await (const rows of (await openSnapshotSource(crypto, filePieces(file))).rows()) {
         job.signal.throwIfAborted();
         job.onProgress(index / (others.length + 1), `joining the keys of ${groupName(ownedShards.group)}`);

@@ -94,6 +94,9 @@ function resultOf(store: ReferenceStore, operation: Operation): Result {
       store.compacted = Math.max(store.compacted, Math.min(operation.revision, revision));
       return { kind: "compact", revision, compacted: store.compacted };
     }
+    case "audit-note":
+    case "limit-audit":
+      return { kind: operation.kind, revision: store.revision };
     case "configure":
       store.leaderLeaseMs = operation.leaderLeaseMs;
       return { kind: "configure", revision: store.revision, leaderLeaseMs: store.leaderLeaseMs };
@@ -131,6 +134,8 @@ export function keysMaxOf(operation: Operation): number {
     case "advance-revision":
     case "raise-floor":
     case "configure":
+    case "audit-note":
+    case "limit-audit":
     case "principal-create":
     case "principal-rotate":
     case "principal-revoke":

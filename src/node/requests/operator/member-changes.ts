@@ -21,6 +21,8 @@ const OBSTACLE_MS_MAX = 2_000;
 interface Waiting {
   readonly origin: Origin;
   readonly request: ChangeMembersRequest;
+  /** For the audit trail. The link may be gone when the change begins. */
+  readonly sender: { readonly who: string; readonly source: string };
   readonly deadlineMs: number;
   /** Until then an obstacle that passes by itself is no reason to refuse. */
   readonly obstaclesUntilMs: number;
@@ -64,7 +66,8 @@ export class MemberChanges {
     const nowMs = this.#context.clock.nowMs();
     const deadlineMs = nowMs + request.timeoutMs;
     const obstaclesUntilMs = nowMs + Math.min(OBSTACLE_MS_MAX, request.timeoutMs / 2);
-    const waiting: Waiting = { origin, request, deadlineMs, obstaclesUntilMs, isBegun: false };
+    const sender = this.#context.sources.senderAt(origin.link);
+    const waiting: Waiting = { origin, request, sender, deadlineMs, obstaclesUntilMs, isBegun: false };
     if (!this.#settle(waiting, nowMs)) this.#waiting.push(waiting);
   }
 
@@ -140,6 +143,8 @@ export class MemberChanges {
     if (request.dryRun) return this.#viewOf(next);
     this.#group.step({ kind: "change", membership: next });
     waiting.isBegun = true;
+    const detail = `${stepText(request.step)} (epoch ${next.epoch})`;
+    this.#context.auditNotes.add({ ...waiting.sender, what: "member", detail });
     return undefined;
   }
 
@@ -191,6 +196,22 @@ export class MemberChanges {
 
   #refuse(origin: Origin, reason: Failure): void {
     this.#context.replies.refuse(origin, reason);
+  }
+}
+
+function stepText(step: MemberStep): string {
+  const at = "address" in step && step.address ? ` at ${step.address.host}:${step.address.port}` : "";
+  switch (step.kind) {
+    case "add":
+      return `added ${step.name}${at}${step.vote ? "" : " as a learner"}`;
+    case "promote":
+      return `promoted ${step.name}`;
+    case "remove":
+      return `removed ${step.name}`;
+    case "update":
+      return `updated ${step.name}${at}${step.key === undefined ? "" : " with a new key"}`;
+    default:
+      return unreachable(step);
   }
 }
 

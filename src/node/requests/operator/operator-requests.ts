@@ -1,6 +1,7 @@
 import { failure } from "../../../base/errors.ts";
 import { GROUP_ZERO, type Slot, slot } from "../../../base/ids.ts";
 import { KEY_BYTES } from "../../../base/seams.ts";
+import type { AuditKind } from "../../../kv/audit/entry.ts";
 import type { ChangeKeysRequest, Request } from "../../../wire/request-messages.ts";
 import type { Group } from "../../group.ts";
 import type { GroupContext } from "../../group-context.ts";
@@ -15,11 +16,20 @@ import { MemberChanges } from "./member-changes.ts";
 const MEASURING_PACKETS = 32;
 const NO_KEY = new Uint8Array(KEY_BYTES);
 
+const KEY_CHANGES = {
+  "new-pair": "made a new key pair",
+  "add-cluster-key": "added a cluster key",
+  "use-cluster-key": "switched to another cluster key",
+  "keep-cluster-key": "dropped the old cluster keys",
+};
+
 type DataKind =
   | "mutate"
   | "get"
   | "range"
   | "principals"
+  | "audit"
+  | "load"
   | "history"
   | "leases"
   | "floor"
@@ -127,7 +137,9 @@ export class OperatorRequests {
       return this.#refuse(origin, "this node has no keys, and takes no certificate: its links are plain");
     try {
       if (change.kind === "certificate") return this.#changeCertificate(origin, change.text);
-      this.#context.replies.answer(origin, { kind: "keys-changed", publicKey: keyring.change(change) });
+      const publicKey = keyring.change(change);
+      this.#note(origin, "key", `${KEY_CHANGES[change.kind]} at ${this.#context.name}`);
+      this.#context.replies.answer(origin, { kind: "keys-changed", publicKey });
     } catch (error) {
       // Only the errors of system calls name one. All others are faults of kvd.
       if (!(error instanceof Error && "syscall" in error)) throw error;
@@ -141,6 +153,7 @@ export class OperatorRequests {
     if (certificates === undefined) return this.#refuse(origin, "this node keeps no certificate");
     const refusal = text === "" ? undefined : certificates.install(text);
     if (refusal !== undefined) return this.#refuse(origin, refusal);
+    if (text !== "") this.#note(origin, "key", `installed a certificate at ${this.#context.name}`);
     replies.answer(origin, { kind: "keys-changed", publicKey: NO_KEY, certificates: certificates.read() });
   }
 
@@ -156,13 +169,24 @@ export class OperatorRequests {
   #serveSnapshot(origin: Origin, request: Extract<Request, { kind: "snapshot" | "chunk" }>): void {
     const { clock } = this.#context;
     const moment = { nowMs: clock.nowMs(), timeMs: this.#group.time.timeMs };
-    this.#context.replies.answer(origin, this.#group.snapshots.savers.answer(origin.link, request, moment));
+    const body = this.#group.snapshots.savers.answer(origin.link, request, moment);
+    if (body.kind === "snapshot" && body.offered !== undefined) {
+      const { id, context } = this.#group;
+      const revision = context.snapshotStorage.latest?.machine.revision;
+      const part = id === GROUP_ZERO ? "" : ` of group ${id}`;
+      this.#note(origin, "snapshot", `fetched revision ${revision}${part} from ${context.name}`);
+    }
+    this.#context.replies.answer(origin, body);
   }
 
   #serveRecording(origin: Origin, page: number): void {
     const { recorder } = this.#context;
     if (recorder === undefined) return this.#refuse(origin, "its recorder is turned off");
     this.#context.replies.answer(origin, { kind: "chunk", content: recorder.page(page) });
+  }
+
+  #note({ link }: Origin, what: AuditKind, detail: string): void {
+    this.#context.auditNotes.add({ ...this.#context.sources.senderAt(link), what, detail });
   }
 
   #refuse(origin: Origin, message: string): void {

@@ -12,6 +12,7 @@ import {
   invalidKeyReason,
   invalidRangeReason,
 } from "../../../kv/arguments/invalid-reasons.ts";
+import { AUDIT_ANSWER, auditPage } from "../../../kv/audit/page.ts";
 import { keyText } from "../../../kv/key-text.ts";
 import type { Machine } from "../../../kv/machine.ts";
 import { readRange } from "../../../kv/read-range.ts";
@@ -29,7 +30,7 @@ export interface ReadSource {
   readonly state: AppliedState;
   /** The store's revision. */
   readonly revision: number;
-  readonly machine: SourceState["machine"] & Pick<Machine, "floor" | "compacted" | "principals">;
+  readonly machine: SourceState["machine"] & Pick<Machine, "floor" | "compacted" | "principals" | "audit">;
   /** Cluster time. It is read only for what expires. */
   readonly time: { readonly timeMs: number };
 }
@@ -50,6 +51,7 @@ export function invalidReadReason(request: ReadRequest): Failure | undefined {
       return invalidRangeReason(request);
     case "floor":
     case "leases":
+    case "audit":
     case "principals":
     case "map":
     case "copy-page":
@@ -70,6 +72,11 @@ export function readAnswer(request: PresentRequest, source: ReadSource): ReplyBo
       return leasesAnswer(request, source);
     case "principals":
       return principalsAnswer(source);
+    case "audit":
+      return {
+        kind: "report",
+        content: encodeShape(AUDIT_ANSWER, auditPage(source.machine.audit, request.question)),
+      };
     case "map":
       return { kind: "shards", content: mapContent(request, source.machine.ownedShards.map) };
     case "copy-page": {

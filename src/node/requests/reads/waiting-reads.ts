@@ -7,7 +7,10 @@ import type { Request } from "../../../wire/request-messages.ts";
 import type { Origin } from "../../replies.ts";
 
 export type ReadRequest =
-  | Extract<Request, { kind: "get" | "range" | "floor" | "principals" | "watch" | "history" | "copy-page" }>
+  | Extract<
+      Request,
+      { kind: "get" | "range" | "floor" | "principals" | "audit" | "watch" | "history" | "copy-page" }
+    >
   | (Extract<Request, { kind: "map" }> & {
       readonly members: readonly Member[];
       readonly rights?: Rights | undefined;

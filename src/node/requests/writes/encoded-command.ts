@@ -9,6 +9,8 @@ export interface EncodedCommand {
   readonly command: Command;
   /** Who sent it; absent for a sender that needs no principal. */
   readonly principal?: string | undefined;
+  /** The address of its sender; absent for a command of a node. */
+  readonly source?: string | undefined;
 }
 
 /** Encodes a command that this node makes itself. */

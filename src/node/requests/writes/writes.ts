@@ -12,7 +12,7 @@ import {
 import type { Principal } from "../../../kv/access/principal.ts";
 import { badRequest, tooLarge } from "../../../kv/arguments/invalid-reasons.ts";
 import type { Batch, Command, Operation } from "../../../kv/command.ts";
-import { addsExpiries, invalidReason, needsSpace, needsUpgrade } from "../../../kv/command.ts";
+import { addsExpiries, invalidReason, isAudited, needsSpace, needsUpgrade } from "../../../kv/command.ts";
 import { encodeBindings } from "../../../kv/exactly-once/bindings.ts";
 import { encodeBatch } from "../../../wire/commands/command-codec.ts";
 import type { NodeKeys } from "../../access/node-keys.ts";
@@ -76,7 +76,7 @@ export class Writes {
   }
 
   /** Admits a command, or answers why not. */
-  admit(origin: Origin, { bytes, command, principal }: EncodedCommand): void {
+  admit(origin: Origin, { bytes, command, principal, source }: EncodedCommand): void {
     const { state, time, space, replies, disks } = this.#context;
     const { machine } = state;
     this.#turnTimeMs ??= time.timeMs;
@@ -92,7 +92,7 @@ export class Writes {
     });
     if (refusal !== undefined) return replies.refuse(origin, refusal);
     space.onAdmitted(bytes.length);
-    this.#proposals.enqueue({ origin, bytes, principal, command });
+    this.#proposals.enqueue({ origin, bytes, principal, source, command });
   }
 
   /** Proposes empty batches until the machine has passed this wall-clock time, or says why not. */
@@ -223,7 +223,14 @@ export class Writes {
       encoded.push(bytes);
     }
     const { stampMs, wallMs, stampBallot } = stamp;
-    const batch = { stampMs, wallMs, stampBallot, commands, ...this.#bindingsOf(admitted) };
+    const batch = {
+      stampMs,
+      wallMs,
+      stampBallot,
+      commands,
+      ...this.#bindingsOf(admitted),
+      ...sourcesOf(admitted),
+    };
     return { batch, origins, bytes: encodeBatch(batch, encoded) };
   }
 
@@ -246,6 +253,12 @@ export class Writes {
     const { state, disks } = this.#context;
     return !state.machine.binds && disks.areAllUpgraded;
   }
+}
+
+function sourcesOf(admitted: readonly Admitted[]): Pick<Batch, "sources"> {
+  const sourceOf = ({ source = "", command }: Admitted): string =>
+    isAudited(command.operation) ? source : "";
+  return admitted.some(sourceOf) ? { sources: admitted.map(sourceOf) } : {};
 }
 
 /** Makes an admin of the founder. A restored cluster may have one of that name, with a secret that is lost. */

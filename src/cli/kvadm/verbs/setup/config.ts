@@ -1,5 +1,5 @@
 import { durationMs } from "../../../../base/duration.ts";
-import { LEASE_MS_MAX, LEASE_MS_MIN } from "../../../../base/limits.ts";
+import { AUDIT_ENTRIES_MAX, AUDIT_ENTRIES_MIN, LEASE_MS_MAX, LEASE_MS_MIN } from "../../../../base/limits.ts";
 import { yesOrNo } from "../../../../base/yes-no.ts";
 import { leaderOf, surveyMembers, whyNoLeader } from "../../../shared/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
@@ -10,7 +10,7 @@ import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { showDuration } from "../../../shared/syntax/duration.ts";
 
-const SETTINGS = ["lease"] as const;
+const SETTINGS = ["lease", "audit"] as const;
 
 /** `kvadm config show|set`: cluster-wide settings, replicated through the log. */
 export const configCommand: Command = {
@@ -20,7 +20,8 @@ export const configCommand: Command = {
     { usage: "show", describe: "show all settings, as the leader reports them", run: show },
     {
       usage: "set <setting> <value>",
-      describe: "change a setting on all nodes; lease is the leader's lease: 150ms to 300ms, or off",
+      describe:
+        "change a setting on all nodes; lease is the leader's lease: 150ms to 300ms, or off; audit is how many entries the audit trail keeps",
       positionals: {
         setting: { type: "string", choices: SETTINGS, describe: "the setting's name" },
         value: { type: "string", describe: "its value" },
@@ -28,6 +29,7 @@ export const configCommand: Command = {
       examples: [
         ["$0 config set lease 250ms", "the leader serves linearizable reads without a quorum round trip"],
         ["$0 config set lease off", "the default"],
+        ["$0 config set audit 50000", "keep five times as many entries as by default"],
       ],
       run: set,
     },
@@ -41,23 +43,44 @@ async function show(run: Run): Promise<Result> {
     const message = whyNoLeader(members);
     throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "no_leader" });
   }
-  return settingsResult(run, status.leaderLeaseMs);
+  return settingsResult(run, {
+    leaseMs: status.leaderLeaseMs,
+    audit: status.measures?.figures.get("audit_limit"),
+  });
 }
 
 async function set(run: Run): Promise<Result> {
+  if (run.args.text("setting") === "audit") {
+    const audit = entriesOf(run.args.text("value"));
+    await withClient(run, (client) => client.operator.setAuditLimit(audit));
+    return settingsResult(run, { audit });
+  }
   const leaseMs = leaseOf(run.args.text("value"));
   await withClient(run, (client) => client.operator.setLeaderLease(leaseMs));
-  return settingsResult(run, leaseMs);
+  return settingsResult(run, { leaseMs });
 }
 
-function settingsResult(run: Run, leaseMs: number): Result {
-  const value = leaseMs === 0 ? "off" : showDuration(leaseMs);
+/** Shows the settings that are given. `-o value` prints only the first, as it did when there was only one. */
+function settingsResult(
+  run: Run,
+  { leaseMs, audit }: { leaseMs?: number; audit?: number | undefined },
+): Result {
+  const rows = [
+    ...(leaseMs === undefined ? [] : [["lease", leaseMs === 0 ? "off" : showDuration(leaseMs)]]),
+    ...(audit === undefined ? [] : [["audit", `${audit}`]]),
+  ];
   return {
     kind: "config",
-    json: { lease_ms: leaseMs },
-    text: tableText(run, ["SETTING", "VALUE"], [["lease", value]]),
-    value: `${value}\n`,
+    json: { lease_ms: leaseMs, audit },
+    text: tableText(run, ["SETTING", "VALUE"], rows),
+    value: `${rows[0]?.[1]}\n`,
   };
+}
+
+function entriesOf(text: string): number {
+  const [min, max] = [AUDIT_ENTRIES_MIN, AUDIT_ENTRIES_MAX];
+  if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
+  throw usageError(`audit: '${text}' is not a number of entries from ${min} to ${max}`);
 }
 
 function leaseOf(text: string): number {

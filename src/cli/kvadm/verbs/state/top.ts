@@ -1,4 +1,8 @@
 import { present } from "../../../../base/assert.ts";
+import { LOAD_DEPTH_MAX, LOAD_ROWS_MAX } from "../../../../base/limits.ts";
+import { LOAD_GROUPINGS, LOAD_ORDERS } from "../../../../base/load-report.ts";
+import type { LoadOptions } from "../../../../client/reports.ts";
+import { loadJson } from "../../../../gateway/v1/report-routes.ts";
 import { pause } from "../../../../io/system-timers.ts";
 import type { Activity, NodeActivity, Rates } from "../../../shared/monitor/activity.ts";
 import { surveyGroups } from "../../../shared/monitor/group-survey.ts";
@@ -7,10 +11,13 @@ import { surveyMembers } from "../../../shared/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { formatOf, printResult } from "../../../shared/program/output.ts";
+import { usageError } from "../../../shared/program/program-error.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { parseDuration } from "../../../shared/syntax/duration.ts";
+import { columnsOf } from "../../../shared/terminal/table.ts";
 import { ActivityView } from "../../live/activity-view.ts";
 import { canShowLive, showLive } from "../../live/live-view.ts";
+import { LoadView, loadText } from "../../live/load-view.ts";
 
 const PERIOD = "1s";
 const PERIOD_LIMITS_MS = { msMin: 100, msMax: 3_600_000 };
@@ -31,11 +38,21 @@ export const topCommand: Command = {
       type: "string",
       describe: "print this many tables and exit",
     },
+    by: {
+      type: "string",
+      choices: LOAD_GROUPINGS,
+      describe: "show who makes the load, or which keys get it",
+    },
+    depth: { type: "string", describe: "with --by prefix: a prefix ends at this / or : of its key [1]" },
+    sort: { type: "string", choices: LOAD_ORDERS, describe: "with --by: the order of the rows [requests]" },
+    limit: { type: "string", describe: "with --by: the most rows [20]" },
   },
   examples: [
     ["$0 top", "live: q quits, p pauses, s sorts, + and - change the period, ? shows help"],
     ["$0 top -n 1 --period 10s", "one table for the next ten seconds"],
     ["$0 top -o json --period 1m >> top.jsonl", "one JSON line every minute"],
+    ["$0 top --by principal", "live: who sends the most requests"],
+    ["$0 top --by prefix --depth 2 --sort bytes -o json", "once: the prefixes with the most traffic"],
   ],
   run: top,
 };
@@ -43,14 +60,15 @@ export const topCommand: Command = {
 function top(run: Run): Promise<ExitCode> {
   const periodMs = parseDuration(run.args.optionalText("period") ?? PERIOD, "--period", PERIOD_LIMITS_MS);
   const count = run.args.integer("count", 1, COUNT_MAX);
+  const wanted = loadOptionsOf(run);
+  if (wanted !== undefined) return topBy(run, wanted, periodMs, count);
   return withClient(run, async (client) => {
     const view = new ActivityView(
       () => surveyMembers(client, timeoutOf(run)),
       periodMs,
       (members) => surveyGroups(client, members),
     );
-    const isTable = formatOf(run, "table") !== "json" && !run.args.flag("quiet");
-    if (isTable && count === undefined && canShowLive(run.terminal)) return showLive(run.terminal, view);
+    if (isLive(run, count)) return showLive(run.terminal, view);
     await view.look();
     for (let shown = 0; shown < (count ?? Number.POSITIVE_INFINITY); shown++) {
       await pause(periodMs);
@@ -67,6 +85,48 @@ function top(run: Run): Promise<ExitCode> {
     }
     return EXIT_CODES.done;
   });
+}
+
+/** Undefined without `--by`. */
+function loadOptionsOf({ args }: Run): LoadOptions | undefined {
+  const by = LOAD_GROUPINGS.find((name) => name === args.optionalText("by"));
+  if (by !== "prefix" && args.has("depth")) throw usageError("--depth needs --by prefix");
+  if (by === undefined && (args.has("sort") || args.has("limit")))
+    throw usageError("--sort and --limit need --by");
+  return (
+    by && {
+      by,
+      depth: args.integer("depth", 1, LOAD_DEPTH_MAX),
+      sort: LOAD_ORDERS.find((name) => name === args.optionalText("sort")),
+      limit: args.integer("limit", 1, LOAD_ROWS_MAX),
+    }
+  );
+}
+
+/** The nodes know their last seconds, so the first table needs no wait. Outside a terminal it is the only one by default. */
+function topBy(
+  run: Run,
+  wanted: LoadOptions,
+  periodMs: number,
+  count: number | undefined,
+): Promise<ExitCode> {
+  return withClient(run, async ({ operator }) => {
+    if (isLive(run, count))
+      return showLive(run.terminal, new LoadView((options) => operator.load(options), wanted, periodMs));
+    for (let shown = 0; shown < (count ?? 1); shown++) {
+      if (shown > 0) await pause(periodMs);
+      const load = await operator.load(wanted);
+      const text = `${shown === 0 ? "" : "\n"}${loadText(load, wanted, columnsOf(run.terminal))}`;
+      printResult(run, { kind: "load", json: loadJson(wanted.by, load), text });
+      await run.terminal.flushed();
+    }
+    return EXIT_CODES.done;
+  });
+}
+
+function isLive(run: Run, count: number | undefined): boolean {
+  const isTable = formatOf(run, "table") !== "json" && !run.args.flag("quiet");
+  return isTable && count === undefined && canShowLive(run.terminal);
 }
 
 /** The cluster's activity as JSON. Unknown values are null. */

@@ -185,6 +185,8 @@ t.test("members that are restored of one snapshot are a new cluster with its key
   t.ok(first.revision > revision + 1_000_000, "its revision means nothing else in the old cluster");
   const restored = revision + 1_000_000;
   t.match(await client.floor(longTimeout), { floor: 5, compacted: restored });
+  const { entries } = await client.operator.audit({ ...longTimeout, what: "compact" });
+  t.match(entries, [{ detail: /below revision 5/ }], "the audit trail has come along");
   const { record } = await client.get("key-1", { ...longTimeout, revision: restored });
   t.equal(
     new TextDecoder().decode(record?.value),

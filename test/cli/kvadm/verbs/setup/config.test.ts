@@ -17,7 +17,10 @@ t.teardown(async () => {
 const kvadm = (...argv: string[]) => runAt(cluster, KVADM, argv, "60s");
 
 t.test("a setting holds until it is set again, after a restart, too", async (t) => {
-  t.match(await kvadm("config", "show"), { status: 0, stdout: /^SETTING +VALUE\nlease +off\n$/ });
+  t.match(await kvadm("config", "show"), {
+    status: 0,
+    stdout: /^SETTING +VALUE\nlease +off\naudit +10000\n$/,
+  });
   t.match(await kvadm("config", "set", "lease", "250ms"), { status: 0, stdout: /lease +250ms/ });
   const client = await openClient({ endpoints: cluster.addresses() });
   t.teardown(() => client.close());
@@ -26,9 +29,13 @@ t.test("a setting holds until it is set again, after a restart, too", async (t) 
     record: { modRevision: 1 },
     level: "linearizable",
   });
+  t.match(await kvadm("config", "set", "audit", "200"), { status: 0, stdout: /audit +200/ });
   await cluster.restart("n1");
   await cluster.waitForLeader();
-  t.match(await kvadm("config", "show", "-o", "json"), { stdout: /"kind":"config".*"lease_ms":250/ });
+  t.match(await kvadm("config", "show", "-o", "json"), {
+    stdout: /"kind":"config".*"lease_ms":250,"audit":200/,
+  });
+  t.match(await kvadm("audit"), { stdout: /set lease to 250ms\n.* set audit to 200 entries\n$/ });
   t.match(await kvadm("config", "set", "lease", "off", "-o", "value"), { status: 0, stdout: "off\n" });
   t.match(await kvadm("config", "show", "-o", "value"), { stdout: "off\n" });
 });
@@ -39,6 +46,7 @@ t.test("an invalid setting is refused with the valid ones", async (t) => {
       status: 2,
       stderr: /neither off nor 150ms to 300ms/,
     });
+  t.match(await kvadm("config", "set", "audit", "5"), { status: 2, stderr: /from 100 to 50000/ });
   t.match(await kvadm("config", "set", "leese", "off"), { status: 2 });
   t.match(await kvadm("config", "set", "lease"), { status: 2 });
 });

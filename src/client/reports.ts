@@ -1,0 +1,217 @@
+import { equalBytes, prefixEnd } from "../base/bytes.ts";
+import { failure, hasCode, KvdError } from "../base/errors.ts";
+import { AUDIT_PAGE_MAX, LOAD_ROWS_MAX } from "../base/limits.ts";
+import {
+  addUsage,
+  heavierFirst,
+  LOAD_GROUPINGS,
+  LOAD_ORDERS,
+  type LoadQuestion,
+  type LoadReport,
+  NO_USAGE,
+  type Usage,
+} from "../base/load-report.ts";
+import { decodeShape, type Shape } from "../base/shape.ts";
+import { AUDIT_KINDS, type AuditKind, type AuditEntry as StoredEntry } from "../kv/audit/entry.ts";
+import { AUDIT_ANSWER } from "../kv/audit/page.ts";
+import type { KeyInterval } from "../kv/key-record.ts";
+import { keyText, shownKey, textBytes } from "../kv/key-text.ts";
+import { LOAD_REPORT } from "../wire/clients/report-codec.ts";
+import type { Reply } from "../wire/reply-messages.ts";
+import { LINEARIZABLE, type Request } from "../wire/request-messages.ts";
+import { bytesOf } from "./arguments/key-bytes.ts";
+import { misuse, type Names, refuseUnfit } from "./arguments/misuse.ts";
+import { REQUEST_NAMES } from "./arguments/option-names.ts";
+import type { Caller } from "./calls/caller.ts";
+import { type AskOptions, expectBody } from "./calls/exchange.ts";
+import type { Bytes, RequestOptions } from "./options.ts";
+
+// The reports for admins: the audit trail, and who makes the load.
+
+/** Selects entries of the audit trail. */
+export interface AuditOptions extends RequestOptions {
+  readonly since?: Date | undefined;
+  readonly until?: Date | undefined;
+  /** A principal's id. */
+  readonly who?: string | undefined;
+  readonly what?: AuditKind | undefined;
+  /** Only range deletes that reach keys with this prefix. */
+  readonly prefix?: Bytes | undefined;
+  /** Only entries with a lower id. For the next page, pass the id of the last entry. */
+  readonly before?: number | undefined;
+  /** 100 by default; a page has at most 1,000. */
+  readonly limit?: number | undefined;
+}
+
+export interface AuditEntry {
+  readonly id: number;
+  readonly time: Date;
+  /** Undefined in a plain cluster, and for a sender with a node's own key. */
+  readonly who: string | undefined;
+  /** The sender's IP address. */
+  readonly source: string;
+  readonly what: AuditKind;
+  /** A phrase for people. */
+  readonly detail: string;
+  /** For a range delete. `revision` is that of its first step, and undefined under a sharded prefix. */
+  readonly deleted:
+    | (KeyInterval & { readonly count: number; readonly revision: number | undefined })
+    | undefined;
+  /** How many older entries of this principal and kind were dropped. Only the oldest one that is left has the number. */
+  readonly droppedBefore: number;
+}
+
+export interface AuditPage {
+  /** Newest first. */
+  readonly entries: readonly AuditEntry[];
+  /** Whether older entries match too. */
+  readonly more: boolean;
+  /** The most entries that the trail keeps, and how many it has dropped so far. */
+  readonly limit: number;
+  readonly dropped: number;
+}
+
+export interface LoadOptions extends RequestOptions {
+  readonly by: LoadQuestion["by"];
+  /** A prefix ends at this `/` or `:` of its key; 1 by default. */
+  readonly depth?: number | undefined;
+  /** By `requests`, the default, or by `bytes`. */
+  readonly sort?: LoadQuestion["sort"] | undefined;
+  /** The most rows; 20 by default, and at most 1,000. */
+  readonly limit?: number | undefined;
+}
+
+/** The load of the whole cluster within the last five to ten seconds. All figures are per second. */
+export interface ClusterLoad {
+  /** The heaviest first. A client without a principal is named by its address in brackets. */
+  readonly rows: LoadReport["rows"];
+  readonly total: Usage;
+  readonly isEstimate: boolean;
+  /** The members that gave no answer. Their load is missing. */
+  readonly silent: readonly string[];
+}
+
+const AUDIT: Names<AuditOptions> = {
+  ...REQUEST_NAMES,
+  since: true,
+  until: true,
+  who: true,
+  what: true,
+  prefix: true,
+  before: "count",
+  limit: "count",
+};
+const LOAD: Names<LoadOptions> = { ...REQUEST_NAMES, by: true, depth: "count", sort: true, limit: "count" };
+
+const REPLICA = { kind: "replica" } as const;
+/** A member that is down delays a report by this long. */
+const MEMBER_MS = 1_500;
+
+export async function auditPage(caller: Caller, options: AuditOptions): Promise<AuditPage> {
+  refuseUnfit("option", options, AUDIT);
+  const { since, until, who, what, prefix, before, limit = 100 } = options;
+  if (who !== undefined && typeof who !== "string") throw misuse("who must be the id of a principal");
+  const question = {
+    sinceMs: msOf(since, "since"),
+    untilMs: msOf(until, "until"),
+    who,
+    what: what === undefined ? undefined : chosen(what, AUDIT_KINDS, "what"),
+    prefix: prefix === undefined ? undefined : bytesOf(prefix),
+    before,
+    limit: Math.min(limit, AUDIT_PAGE_MAX),
+  };
+  const request = (id: number, timeoutMs: number): Request => {
+    return { kind: "audit", id, timeoutMs, question, consistency: LINEARIZABLE };
+  };
+  const answer = await report(caller.ask(REPLICA, request, options), AUDIT_ANSWER);
+  return { ...answer, entries: answer.entries.map(entryOf) };
+}
+
+function entryOf({ id, wallMs, who, source, what, detail, deleted, droppedBefore }: StoredEntry): AuditEntry {
+  const common = { id, time: new Date(wallMs), who: who || undefined, source, what, droppedBefore };
+  if (deleted === undefined) return { ...common, detail, deleted };
+  const { start, end, count, revision } = deleted;
+  return {
+    ...common,
+    detail: `${count} ${count === 1 ? "key" : "keys"} ${rangeText(deleted)}`,
+    deleted: { start, end, count, revision: revision || undefined },
+  };
+}
+
+function rangeText({ start, end }: KeyInterval): string {
+  if (end === undefined) return start.length === 0 ? "of the whole store" : `from ${shownKey(start)} on`;
+  const last = prefixEnd(start);
+  if (last !== undefined && equalBytes(last, end)) return `with the prefix ${shownKey(start)}`;
+  return `from ${shownKey(start)} up to ${shownKey(end)}`;
+}
+
+/** Any node passes a question on to the member that it names, so this also works for a client that reaches only one. */
+export async function clusterLoad(caller: Caller, options: LoadOptions): Promise<ClusterLoad> {
+  refuseUnfit("option", options, LOAD);
+  const { depth = 1, limit = 20 } = options;
+  const by = chosen(options.by, LOAD_GROUPINGS, "by");
+  const sort = chosen(options.sort ?? "requests", LOAD_ORDERS, "sort");
+  const ask = async (node: string, how: AskOptions): Promise<LoadReport> => {
+    // More rows than are wanted, because a row may be heavy only in the sum of all nodes.
+    const question = { node, by, depth, sort, limit: LOAD_ROWS_MAX };
+    const request = (id: number, timeoutMs: number): Request => ({ kind: "load", id, timeoutMs, question });
+    return report(caller.ask(REPLICA, request, how), LOAD_REPORT);
+  };
+  const first = await ask("", options);
+  const others = first.members.filter((name) => name !== first.node);
+  const answers = await Promise.allSettled(
+    others.map((name) => ask(name, { ...options, timeoutMs: MEMBER_MS, waitMs: MEMBER_MS })),
+  );
+  const reports = [
+    first,
+    ...answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value] : [])),
+  ];
+  const { rows, total } = summed(reports);
+  return {
+    rows: rows.sort(heavierFirst(sort)).slice(0, limit),
+    total,
+    isEstimate: reports.some(({ isEstimate }) => isEstimate),
+    silent: others.filter((name) => !reports.some(({ node }) => node === name)),
+  };
+}
+
+function summed(reports: readonly LoadReport[]): { rows: (Usage & { name: Uint8Array })[]; total: Usage } {
+  const byName = new Map<string, Usage>();
+  let total = NO_USAGE;
+  for (const report of reports) {
+    const perSecond = 1_000 / Math.max(1_000, report.spanMs);
+    total = addUsage(total, report.total, perSecond);
+    for (const row of report.rows) {
+      const name = keyText(row.name);
+      byName.set(name, addUsage(byName.get(name) ?? NO_USAGE, row, perSecond));
+    }
+  }
+  return { rows: [...byName].map(([name, usage]) => ({ name: textBytes(name), ...usage })), total };
+}
+
+async function report<Content extends object>(
+  asked: Promise<Reply>,
+  shape: Shape<Content>,
+): Promise<Content> {
+  const reply = await asked.catch((error: unknown) => {
+    if (!(error instanceof KvdError && hasCode(error, "timeout"))) throw error;
+    const message = `${error.failure.message}; nodes before kvd 0.3.0 ignore this request`;
+    throw new KvdError({ ...error.failure, message });
+  });
+  const content = decodeShape(shape, expectBody(reply, "report").content);
+  if (typeof content !== "string") return content;
+  throw new KvdError(
+    failure("bad_request", "not_applied", `${reply.servedBy} sent a malformed report: ${content}`),
+  );
+}
+
+function msOf(time: Date | undefined, name: string): number | undefined {
+  if (time === undefined) return undefined;
+  if (time instanceof Date && time.getTime() >= 0) return time.getTime();
+  throw misuse(`${name} must be a valid Date, from 1970 on`);
+}
+
+function chosen<Name extends string>(given: Name, names: readonly Name[], option: string): Name {
+  if (names.includes(given)) return given;
+  throw misuse(`${option} must be one of ${names.join(", ")}`);
+}

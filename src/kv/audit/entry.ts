@@ -1,0 +1,69 @@
+import { BOOLEAN, BYTES, listOf, oneOf, optional, struct, TEXT, WHOLE } from "../../base/shape.ts";
+import type { KeyInterval } from "../key-record.ts";
+
+/** A kind is stored as its index: append only. `key` is about principals, and the keys of nodes. */
+export const AUDIT_KINDS = [
+  "delete-range",
+  "compact",
+  "snapshot",
+  "member",
+  "key",
+  "setting",
+  "shard",
+] as const;
+export type AuditKind = (typeof AUDIT_KINDS)[number];
+
+/** The keys that one range delete has removed, in all of its steps. */
+export interface Deletion extends KeyInterval {
+  readonly count: number;
+  /** The revision of its first step. It is 0 under a sharded prefix, where each group has its own revisions. */
+  readonly revision: number;
+  /** Whether a further step may follow. */
+  readonly isOpen: boolean;
+}
+
+/** Something that belongs into the audit trail. */
+export interface Act {
+  readonly what: AuditKind;
+  /** A phrase for people, without any secret. Empty for a range delete. */
+  readonly detail: string;
+  readonly deleted?: Deletion | undefined;
+}
+
+/** An act, with who did it, from where and when. */
+export interface AuditNote extends Act {
+  /** The principal's id. Empty in a plain cluster, and for a sender with a node's own key. */
+  readonly who: string;
+  /** The sender's IP address. */
+  readonly source: string;
+  /** In ms since 1970. 0 stands for the time at which home files the note. */
+  readonly wallMs: number;
+}
+
+export interface AuditEntry extends AuditNote {
+  /** Counts the entries from 1. */
+  readonly id: number;
+  /** How many older entries of this principal and kind were dropped. Only the oldest one that is left has the number. */
+  readonly droppedBefore: number;
+}
+
+export const AUDIT_KIND = oneOf(AUDIT_KINDS);
+
+const NOTE_FIELDS = {
+  what: AUDIT_KIND,
+  who: TEXT,
+  source: TEXT,
+  wallMs: WHOLE,
+  detail: TEXT,
+  deleted: optional(
+    struct<Deletion>({ start: BYTES, end: optional(BYTES), count: WHOLE, revision: WHOLE, isOpen: BOOLEAN }),
+  ),
+};
+
+export const AUDIT_NOTES = listOf(struct<AuditNote>(NOTE_FIELDS));
+export const AUDIT_ENTRY = struct<AuditEntry>({ id: WHOLE, droppedBefore: WHOLE, ...NOTE_FIELDS });
+
+/** The act of one step of a range delete. A step that found no key has none. */
+export function deletionActs({ start, end }: KeyInterval, step: Omit<Deletion, keyof KeyInterval>): Act[] {
+  return step.count === 0 ? [] : [{ what: "delete-range", detail: "", deleted: { start, end, ...step } }];
+}

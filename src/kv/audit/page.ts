@@ -1,0 +1,68 @@
+import { compareBytes, prefixEnd } from "../../base/bytes.ts";
+import { AUDIT_PAGE_MAX } from "../../base/limits.ts";
+import { BOOLEAN, BYTES, listOf, optional, struct, TEXT, WHOLE } from "../../base/shape.ts";
+import type { KeyInterval } from "../key-record.ts";
+import { AUDIT_ENTRY, AUDIT_KIND, type AuditEntry, type AuditKind } from "./entry.ts";
+import type { AuditTrail } from "./trail.ts";
+
+/** Selects entries of the audit trail. A field that is undefined selects all. */
+export interface AuditQuestion {
+  /** In ms since 1970, both included. */
+  readonly sinceMs: number | undefined;
+  readonly untilMs: number | undefined;
+  readonly who: string | undefined;
+  readonly what: AuditKind | undefined;
+  /** Only range deletes that reach keys with this prefix. */
+  readonly prefix: Uint8Array | undefined;
+  /** Only entries with a lower id. */
+  readonly before: number | undefined;
+  readonly limit: number;
+}
+
+export interface AuditAnswer {
+  /** Newest first. */
+  readonly entries: readonly AuditEntry[];
+  /** Whether older entries match too. */
+  readonly more: boolean;
+  /** The most entries that the trail keeps, and how many it has dropped so far. */
+  readonly limit: number;
+  readonly dropped: number;
+}
+
+export const AUDIT_QUESTION = struct<AuditQuestion>({
+  sinceMs: optional(WHOLE),
+  untilMs: optional(WHOLE),
+  who: optional(TEXT),
+  what: optional(AUDIT_KIND),
+  prefix: optional(BYTES),
+  before: optional(WHOLE),
+  limit: WHOLE,
+});
+
+export const AUDIT_ANSWER = struct<AuditAnswer>({
+  entries: listOf(AUDIT_ENTRY),
+  more: BOOLEAN,
+  limit: WHOLE,
+  dropped: WHOLE,
+});
+
+export function auditPage(
+  trail: Pick<AuditTrail, "newestFirst" | "limit" | "dropped">,
+  question: AuditQuestion,
+): AuditAnswer {
+  const { sinceMs = 0, untilMs = Infinity, before = Infinity, who, what, prefix } = question;
+  const keys = prefix && { start: prefix, end: prefixEnd(prefix) };
+  const found = trail
+    .newestFirst()
+    .filter(({ id, wallMs }) => id < before && wallMs >= sinceMs && wallMs <= untilMs)
+    .filter((entry) => entry.who === (who ?? entry.who) && entry.what === (what ?? entry.what))
+    .filter(({ deleted }) => keys === undefined || (deleted !== undefined && overlap(deleted, keys)));
+  const entries = found.slice(0, Math.min(question.limit, AUDIT_PAGE_MAX));
+  return { entries, more: found.length > entries.length, limit: trail.limit, dropped: trail.dropped };
+}
+
+function overlap(left: KeyInterval, right: KeyInterval): boolean {
+  const isBelow = (key: Uint8Array, end: Uint8Array | undefined): boolean =>
+    end === undefined || compareBytes(key, end) < 0;
+  return isBelow(left.start, right.end) && isBelow(right.start, left.end);
+}

@@ -1,0 +1,167 @@
+import { broken, present } from "../../base/assert.ts";
+import { compareBytes, copyBytes, equalBytes } from "../../base/bytes.ts";
+import { AUDIT_ENTRIES_DEFAULT } from "../../base/limits.ts";
+import { decodeShape, encodeShape, type Shape, struct, WHOLE } from "../../base/shape.ts";
+import { AUDIT_ENTRY, type AuditEntry, type AuditNote, type Deletion } from "./entry.ts";
+
+/** An entry of the audit trail, or the trail's setting. Only this file knows the layout of the body. */
+export interface AuditRow {
+  readonly table: "audit";
+  readonly id: number;
+  readonly body: Uint8Array | undefined;
+}
+
+/** The row with this id holds the setting, if it was ever changed. */
+const SETTING_ID = 0;
+const SETTING = struct<{ limit: number }>({ limit: WHOLE });
+
+/** A note may continue or repeat an entry that is at most this old, and among this many last ones of its lane. */
+const RECENT_MS = 60_000;
+const RECENT_ENTRIES = 8;
+
+/** The audit trail of a cluster, in memory. */
+export class AuditTrail {
+  /** Ascending by id. */
+  readonly #entries = new Map<number, AuditEntry>();
+  /** The ids of one principal's entries of one kind, ascending. No lane is empty. */
+  readonly #lanes = new Map<string, number[]>();
+  readonly #changed = new Set<number>();
+  #limit = AUDIT_ENTRIES_DEFAULT;
+  #lastId = 0;
+
+  /** `recovered` ascends by id. */
+  constructor(recovered: Iterable<{ readonly id: number; readonly body: Uint8Array }>) {
+    for (const { id, body } of recovered) {
+      if (id === SETTING_ID) this.#limit = decoded(SETTING, body).limit;
+      else this.#append(decoded(AUDIT_ENTRY, body));
+    }
+  }
+
+  /** The most entries that it keeps. */
+  get limit(): number {
+    return this.#limit;
+  }
+
+  /** How many entries the limit has pushed out. */
+  get dropped(): number {
+    return this.#lastId - this.#entries.size;
+  }
+
+  newestFirst(): readonly AuditEntry[] {
+    return [...this.#entries.values()].reverse();
+  }
+
+  setLimit(limit: number): void {
+    this.#limit = limit;
+    this.#changed.add(SETTING_ID);
+    this.#trim();
+  }
+
+  /** The next step of a range delete joins the entry of the earlier steps. Keeps no reference to the note's arrays. */
+  add(note: AuditNote): void {
+    const { deleted } = note;
+    const earlier = deleted && this.#recent(note).find((entry) => isContinued(entry.deleted, deleted));
+    if (earlier?.deleted && deleted)
+      return this.#put({ ...earlier, deleted: joined(earlier.deleted, deleted) });
+    const id = this.#lastId + 1;
+    this.#append(owned({ ...note, id, droppedBefore: 0 }));
+    this.#changed.add(id);
+    this.#trim();
+  }
+
+  /** Whether a recent entry says the same. A request outside the log has no id by which a node could know its retry. */
+  isRepeat(note: AuditNote): boolean {
+    return note.deleted === undefined && this.#recent(note)[0]?.detail === note.detail;
+  }
+
+  /** The rows that were changed since they were taken last. */
+  takeRows(): AuditRow[] {
+    if (this.#changed.size === 0) return [];
+    const rows = [...this.#changed].map((id): AuditRow => ({ table: "audit", id, body: this.#bodyOf(id) }));
+    this.#changed.clear();
+    return rows;
+  }
+
+  #bodyOf(id: number): Uint8Array | undefined {
+    if (id === SETTING_ID) return encodeShape(SETTING, { limit: this.#limit });
+    const entry = this.#entries.get(id);
+    return entry && encodeShape(AUDIT_ENTRY, entry);
+  }
+
+  /** The last entries of the note's lane that came from the same address, newest first. */
+  #recent(note: AuditNote): readonly AuditEntry[] {
+    return (this.#lanes.get(laneOf(note)) ?? [])
+      .slice(-RECENT_ENTRIES)
+      .reverse()
+      .map((id) => this.#get(id))
+      .filter(({ source, wallMs }) => source === note.source && note.wallMs - wallMs <= RECENT_MS);
+  }
+
+  #append(entry: AuditEntry): void {
+    const lane = this.#lanes.get(laneOf(entry)) ?? [];
+    lane.push(entry.id);
+    this.#lanes.set(laneOf(entry), lane);
+    this.#entries.set(entry.id, entry);
+    this.#lastId = entry.id;
+  }
+
+  #put(entry: AuditEntry): void {
+    this.#entries.set(entry.id, owned(entry));
+    this.#changed.add(entry.id);
+  }
+
+  #get(id: number | undefined): AuditEntry {
+    return present(id === undefined ? undefined : this.#entries.get(id), "a lane names only kept entries");
+  }
+
+  /** The newest entry is never dropped, so the last id can be recovered from the rows. */
+  #trim(): void {
+    while (this.#entries.size > this.#limit) {
+      const lane = this.#longestLane();
+      const dropped = this.#get(lane.shift());
+      this.#entries.delete(dropped.id);
+      this.#changed.add(dropped.id);
+      if (lane.length === 0) this.#lanes.delete(laneOf(dropped));
+      else this.#put({ ...this.#get(lane[0]), droppedBefore: dropped.droppedBefore + 1 });
+    }
+  }
+
+  /** Among equals the one with the oldest entry, because the order of the map differs after a restart. */
+  #longestLane(): number[] {
+    let longest: number[] = [];
+    for (const lane of this.#lanes.values())
+      if ((lane.length - longest.length || (longest[0] ?? 0) - (lane[0] ?? 0)) > 0) longest = lane;
+    return longest;
+  }
+}
+
+function laneOf({ what, who }: AuditNote): string {
+  return `${what} ${who}`;
+}
+
+/** The steps of a range delete share its end. Under a sharded prefix their starts differ. */
+function isContinued(earlier: Deletion | undefined, { end }: Deletion): boolean {
+  if (earlier === undefined || !earlier.isOpen) return false;
+  return earlier.end === undefined || end === undefined ? earlier.end === end : equalBytes(earlier.end, end);
+}
+
+function joined(earlier: Deletion, step: Deletion): Deletion {
+  return {
+    ...step,
+    start: compareBytes(step.start, earlier.start) < 0 ? step.start : earlier.start,
+    count: earlier.count + step.count,
+    revision: step.revision === 0 ? 0 : earlier.revision,
+  };
+}
+
+/** The keys of a note are views of a whole batch. */
+function owned(entry: AuditEntry): AuditEntry {
+  if (entry.deleted === undefined) return { ...entry, deleted: undefined };
+  const { start, end } = entry.deleted;
+  return { ...entry, deleted: { ...entry.deleted, start: copyBytes(start), end: end && copyBytes(end) } };
+}
+
+function decoded<Value extends object>(shape: Shape<Value>, body: Uint8Array): Value {
+  const value = decodeShape(shape, copyBytes(body));
+  return typeof value === "string" ? broken(`a sound row of the audit trail decodes (${value})`) : value;
+}
