@@ -1,4 +1,5 @@
 import { delCommand } from "./kvcli/verbs/del.ts";
+import { duCommand } from "./kvcli/verbs/du.ts";
 import { exportCommand } from "./kvcli/verbs/export.ts";
 import { getCommand, mgetCommand } from "./kvcli/verbs/get.ts";
 import { historyCommand } from "./kvcli/verbs/history.ts";
@@ -23,7 +24,7 @@ import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
 import { processTerminal } from "./shared/terminal/terminal.ts";
 
 const TASKS = {
-  Read: [getCommand, mgetCommand, lsCommand, rangeCommand, countCommand, historyCommand],
+  Read: [getCommand, mgetCommand, lsCommand, rangeCommand, countCommand, duCommand, historyCommand],
   Write: [
     putCommand,
     delCommand,

@@ -67,6 +67,7 @@ import type {
   RequestOptions,
   RevisionAtOptions,
   RotatePrincipalOptions,
+  UsageOptions,
   WatchOptions,
   WriteOptions,
 } from "./options.ts";
@@ -74,6 +75,7 @@ import { countKeys } from "./ranges/count.ts";
 import { deleteInSteps } from "./ranges/delete-in-steps.ts";
 import { Ranges } from "./ranges/ranges.ts";
 import { SpreadDelete } from "./ranges/spread-delete.ts";
+import { measureUsage } from "./ranges/usage.ts";
 import type {
   Answered,
   ChangesPage,
@@ -102,6 +104,7 @@ import type {
   RevisionAtReply,
   RevokeReply,
   TxnReply,
+  UsageReply,
 } from "./replies.ts";
 import { Shards } from "./shards.ts";
 import { changesPage } from "./watches/changes.ts";
@@ -422,6 +425,14 @@ export class Client {
   /** Counts the keys of a range at one revision, without fetching them. */
   count(options: CountOptions = {}): Promise<CountReply> {
     return countKeys({ ...this.#system, caller: this.#caller, dispatcher: this.#dispatcher }, options);
+  }
+
+  /**
+   * The space that the keys below a prefix take, now and in the history, as a tree of folders. It fetches no values.
+   * It reads in steps, so it may see only some of the changes that are made meanwhile. `timeoutMs` applies to each step.
+   */
+  usage(options: UsageOptions = {}): Promise<UsageReply> {
+    return measureUsage({ ...this.#system, caller: this.#caller, dispatcher: this.#dispatcher }, options);
   }
 
   /** Iterates over all keys of a range. `limit` and `bytesMax` apply to each page. */

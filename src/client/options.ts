@@ -1,6 +1,7 @@
 import type { KvdError } from "../base/errors.ts";
 import type { Address } from "../base/seams.ts";
 import type { Role } from "../kv/access/principal.ts";
+import type { Usage } from "../kv/history/usage.ts";
 import type { RequestId } from "./arguments/request-id.ts";
 
 /** Keys and values; text is encoded as UTF-8. */
@@ -263,6 +264,19 @@ export interface LeasesOptions extends ReadOptions {
 export interface CountOptions extends ReadOptions, IntervalOptions, AtOptions {
   /** The number of keys after this revision; by default the current one. */
   readonly revision?: number;
+}
+
+export interface UsageOptions extends ReadOptions, Pick<IntervalOptions, "prefix"> {
+  /** The levels of folders below the prefix, at most 16; 2 by default. */
+  readonly depth?: number | undefined;
+  /** The byte that ends the name of a folder; `/` by default. */
+  readonly separator?: Bytes | undefined;
+  /** How many of each folder's largest entries to list, at most 1,000; 10 by default. */
+  readonly limit?: number | undefined;
+  /** Lists single keys as well as folders. */
+  readonly keys?: boolean;
+  /** Gets the sums so far after each step. They begin again at zero if the keys must be read a second time. */
+  readonly onProgress?: (sums: Usage) => void;
 }
 
 export interface RangeOptions extends ReadOptions, IntervalOptions, AtOptions {

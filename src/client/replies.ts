@@ -1,6 +1,7 @@
 import type { StepAnswer } from "../kv/arguments/operation-parts.ts";
 import type { Result } from "../kv/command.ts";
 import type { Author } from "../kv/history/authors.ts";
+import type { Usage } from "../kv/history/usage.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
 import type { LeaseItem, PrincipalItem, RangeItem } from "../wire/reply-messages.ts";
 import type { ReadLevel } from "./options.ts";
@@ -143,6 +144,16 @@ export interface RangePage extends Answered, FreshAnswer {
 export interface CountReply extends Answered, FreshAnswer {
   readonly count: number;
 }
+
+/** A folder or a key. Its sums include everything below it, also what `children` leaves out. */
+export interface UsageEntry extends Usage {
+  /** The whole prefix or key. */
+  readonly name: Uint8Array;
+  /** Largest first, by the bytes now and in the history together. */
+  readonly children: readonly UsageEntry[];
+}
+
+export interface UsageReply extends UsageEntry, Answered, FreshAnswer {}
 
 export interface LeasesPage extends Answered, FreshAnswer {
   /** Ascending by id, without the names of their keys. */

@@ -13,6 +13,7 @@ import { LOCK_ROUTES } from "./v1/lock-routes.ts";
 import { RANGE_ROUTES } from "./v1/range-routes.ts";
 import { REPORT_ROUTES } from "./v1/report-routes.ts";
 import { TXN_ROUTES } from "./v1/txn-routes.ts";
+import { USAGE_ROUTE } from "./v1/usage-route.ts";
 import { WATCH_ROUTE } from "./v1/watch-routes.ts";
 
 const ITEMS: readonly Route[] = [ITEM_READ, ...ITEM_WRITES, ITEM_PATCH, ...RANGE_ROUTES, ...TXN_ROUTES];
@@ -24,6 +25,7 @@ export function allRoutes(options: MetricsOptions): readonly Route[] {
     ...SIMPLE_WRITES,
     SIMPLE_MODIFY,
     ...ITEMS,
+    USAGE_ROUTE,
     ...LEASE_ROUTES,
     LOCK_LIST,
     ...LOCK_ROUTES,

@@ -86,6 +86,10 @@ await withCluster(async (cluster, client) => {
     );
     t.match(await client.range({ prefix: "u/", limit: 300 }), { more: false, items: { length: 300 } });
     t.equal((await kvcli("count")).stdout, "302\n");
+    t.match(JSON.parse((await kvcli("du", "--depth", "1", "-o", "json")).stdout), {
+      keys: 302,
+      children: { length: 1, 0: { name: "u/", keys: 300 } },
+    });
     t.match(await (await fetch(`${cluster.urls()[0]}/console/cluster`)).json(), {
       keys: 302,
       groups: { length: 4 },

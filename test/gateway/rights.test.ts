@@ -64,6 +64,7 @@ const REQUESTS: Readonly<Record<string, readonly Line[]>> = {
     (prefix) => [`GET /v1/watch?start=${prefix}&end=${prefix}z&from=1&prev&wait=100ms`],
   ],
   "DELETE /v1/kv/*": [(prefix) => [`DELETE /v1/kv/${prefix}k`]],
+  "GET /v1/usage": [(prefix) => [`GET /v1/usage?prefix=${prefix}&keys`]],
   "GET /v1/kv": [
     (prefix) => [`GET /v1/kv?prefix=${prefix}`],
     (prefix) => [`GET /v1/kv?start=${prefix}&end=${prefix}z`],

@@ -26,6 +26,7 @@ import type {
   RequestOptions,
   RevisionAtOptions,
   RotatePrincipalOptions,
+  UsageOptions,
   WatchOptions,
   WriteOptions,
 } from "../options.ts";
@@ -68,6 +69,15 @@ const RANGE: Names<RangeOptions> = {
   at: true,
 };
 const COUNT: Names<CountOptions> = { ...READ, ...INTERVAL, revision: true, at: true };
+const USAGE: Names<UsageOptions> = {
+  ...READ,
+  prefix: true,
+  depth: true,
+  separator: true,
+  limit: "count",
+  keys: "flag",
+  onProgress: "function",
+};
 const HISTORY: Names<HistoryOptions> = { ...READ, limit: true, before: true, at: true };
 const REVISION_AT: Names<RevisionAtOptions> = { ...REQUEST, ...INTERVAL, key: true };
 const LEASES: Names<LeasesOptions> = { ...READ, from: true, limit: "count", keys: "flag" };
@@ -131,6 +141,7 @@ export const READ_NAMES = {
   floor: READ,
   range: RANGE,
   count: COUNT,
+  usage: USAGE,
   history: HISTORY,
   revisionAt: REVISION_AT,
   leases: LEASES,

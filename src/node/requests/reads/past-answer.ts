@@ -12,6 +12,8 @@ import { PastChanges } from "../../../kv/history/past-changes.ts";
 import { PastCount } from "../../../kv/history/past-count.ts";
 import { PastRange } from "../../../kv/history/past-range.ts";
 import { PastRecord, type PastSource } from "../../../kv/history/past-record.ts";
+import type { UsageQuestion } from "../../../kv/history/usage.ts";
+import { UsageSum } from "../../../kv/history/usage-sum.ts";
 import type { WorkBudget } from "../../../kv/history/work-budget.ts";
 import { isInScope } from "../../../kv/shards/shard.ts";
 import type { AppliedState } from "../../../kv/state.ts";
@@ -52,6 +54,7 @@ export function pastAnswer(request: PastRequest, source: PastAnswerSource): Past
     case "get":
       return recordAnswer(request, source);
     case "range":
+      if (request.usage !== undefined) return usageAnswer(request, request.usage, source);
       return isCount(request) ? countAnswer(request, source) : rangeAnswer(request, source);
     case "history":
       return historyAnswer(request, source.events);
@@ -121,6 +124,21 @@ function countAnswer(request: CountRequest, source: PastAnswerSource): PastAnswe
       const { keys, nextKey } = found;
       const rest = nextKey === undefined ? { more: false } : { more: true, nextKey };
       return { kind: "range", items: [], counted: { keys, revision }, ...rest };
+    },
+  };
+}
+
+function usageAnswer(
+  { start, end, scope }: RangeRequest | CountRequest,
+  { cursor, ...folding }: UsageQuestion,
+  source: PastAnswerSource,
+): PastAnswer {
+  const owned = scope && { includes: (key: Uint8Array) => isInScope(key, scope) };
+  const sum = new UsageSum(source, { start, end, ...owned, ...folding }, cursor);
+  return {
+    run: (budget) => {
+      const usage = sum.run(budget);
+      return usage && { kind: "range", items: [], more: usage.next !== undefined, usage };
     },
   };
 }

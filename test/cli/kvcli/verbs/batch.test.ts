@@ -82,6 +82,25 @@ t.test("ranges are shown as tables, trees and lines of JSON", async (t) => {
   t.match(JSON.parse((await kvcli("latency", "--count", "3", "-o", "json")).stdout), { count: 3 });
 });
 
+t.test("du shows a tree, largest first, and the names stay text", async (t) => {
+  await client.putAll([
+    ["du/small/a", "1"],
+    ["du/\x1b[2J/deep/a", "x".repeat(2_000)],
+    ["du/key", "22"],
+  ]);
+  await client.delete("du/small/a");
+  t.same((await kvcli("du", "du/")).stdout.split("\n"), [
+    "KEYS  BYTES  OLD-VALUES  OLD-BYTES  PREFIX",
+    "   2   2.0K           1        11B  du/",
+    "   1   2.0K           0         0B    \\x1b[2J/",
+    "   1   2.0K           0         0B      deep/",
+    "   0     0B           1        11B    small/",
+    "   1     8B           0         0B    (the rest)",
+    "",
+  ]);
+  t.match(await kvcli("du", "--separator", "::"), { status: 2, stderr: /not one byte/ });
+});
+
 t.test("ranges are shown as they were, and exported so", async (t) => {
   const entries = ["a", "b", "c"].map((key, index) => [`past/${key}`, `${index + 1}`] as const);
   const { revision } = await client.putAll(entries);

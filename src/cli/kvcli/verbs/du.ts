@@ -1,0 +1,117 @@
+import { USAGE_DEPTH_MAX, USAGE_LIMIT_MAX } from "../../../base/limits.ts";
+import type { UsageEntry } from "../../../client/replies.ts";
+import { addUsage, NO_USAGE, type Usage } from "../../../kv/history/usage.ts";
+import { formatBytes } from "../../shared/monitor/status-table.ts";
+import type { Command, Run } from "../../shared/program/command.ts";
+import { usageError } from "../../shared/program/program-error.ts";
+import type { Json, Result } from "../../shared/program/result.ts";
+import { ownPrefix, withClient } from "../../shared/session/session.ts";
+import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
+import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import { ProgressLine } from "../../shared/terminal/progress-line.ts";
+import { READ_OPTIONS, readOptionsOf } from "../data/data-options.ts";
+
+const HEADER = ["KEYS", "BYTES", "OLD-VALUES", "OLD-BYTES"];
+
+/** A line of the tree. */
+interface Line {
+  readonly usage: Usage;
+  readonly name: string;
+}
+
+/** `kvcli du [PREFIX]`. */
+export const duCommand: Command = {
+  usage: "du [prefix]",
+  describe: "show the space of each folder, now and in the history",
+  positionals: {
+    prefix: { type: "string", describe: "only keys with this prefix; by default all that you may read" },
+  },
+  options: {
+    depth: { alias: "d", type: "string", describe: "levels of folders; 0 shows only the total [2]" },
+    separator: { type: "string", describe: "the character that ends a folder's name [/]" },
+    limit: { type: "string", describe: "how many of each folder's largest entries to show [10]" },
+    all: { alias: "a", type: "boolean", describe: "show single keys as well as folders" },
+    ...KEY_OPTIONS,
+    ...READ_OPTIONS,
+  },
+  examples: [
+    ["$0 du", "the largest folders; OLD counts the replaced and deleted values that the history keeps"],
+    ["$0 du app/ -a -d 1", "the largest keys and folders directly in app/"],
+    ["$0 du --separator : -o json", "for keys such as user:42:name, with exact bytes"],
+  ],
+  run: du,
+};
+
+async function du(run: Run): Promise<Result> {
+  const { args, terminal } = run;
+  const prefixText = args.optionalText("prefix");
+  const named = prefixText ? keyBoundOf(args, prefixText) : undefined;
+  const separatorText = args.optionalText("separator");
+  const separator = separatorText === undefined ? undefined : keyBoundOf(args, separatorText);
+  if (separator !== undefined && separator.length !== 1)
+    throw usageError(`--separator: '${showKey(separator)}' is not one byte; name a character such as / or :`);
+  const progress = new ProgressLine(terminal, () => performance.now());
+  const options = {
+    ...readOptionsOf(run),
+    depth: args.integer("depth", 0, USAGE_DEPTH_MAX),
+    limit: args.integer("limit", 1, USAGE_LIMIT_MAX),
+    separator,
+    keys: args.flag("all"),
+    onProgress: ({ keys, historyValues }: Usage) => {
+      if (!args.flag("quiet"))
+        progress.show(undefined, `${keys} keys and ${historyValues} old values so far`);
+    },
+  };
+  const root = await withClient(run, async (client) =>
+    client.usage({ ...options, prefix: named ?? (await ownPrefix(run, client)) }),
+  ).finally(() => progress.clear());
+  const lines = [{ usage: root, name: showKey(root.name) || "(all keys)" }, ...linesBelow(root, "  ")];
+  return { kind: "usage", json: entryJson(root), text: tableOf(lines) };
+}
+
+function linesBelow(parent: UsageEntry, indent: string): readonly Line[] {
+  const lines = parent.children.flatMap((child) => [
+    { usage: child, name: `${indent}${showKey(child.name.subarray(parent.name.length))}` },
+    ...linesBelow(child, `${indent}  `),
+  ]);
+  const listed = parent.children.reduce(addUsage, NO_USAGE);
+  const usage = {
+    keys: parent.keys - listed.keys,
+    bytes: parent.bytes - listed.bytes,
+    historyValues: parent.historyValues - listed.historyValues,
+    historyBytes: parent.historyBytes - listed.historyBytes,
+  };
+  const hasRest = lines.length > 0 && usage.keys + usage.historyValues > 0;
+  return hasRest ? [...lines, { usage, name: `${indent}(the rest)` }] : lines;
+}
+
+/** The names come last, so that a long one moves no figure. */
+function tableOf(lines: readonly Line[]): string {
+  const rows = lines.map(({ usage, name }) => ({
+    figures: [
+      `${usage.keys}`,
+      formatBytes(usage.bytes),
+      `${usage.historyValues}`,
+      formatBytes(usage.historyBytes),
+    ],
+    name,
+  }));
+  const widths = HEADER.map((title, column) =>
+    rows.reduce((width, { figures }) => Math.max(width, figures[column]?.length ?? 0), title.length),
+  );
+  const aligned = (figure: string, column: number): string => figure.padStart(widths[column] ?? 0);
+  return [{ figures: HEADER, name: "PREFIX" }, ...rows]
+    .map(({ figures, name }) => `${[...figures.map(aligned), name].join("  ")}\n`)
+    .join("");
+}
+
+function entryJson(entry: UsageEntry): Json {
+  return {
+    ...jsonBytes("name", entry.name),
+    keys: entry.keys,
+    bytes: entry.bytes,
+    history_values: entry.historyValues,
+    history_bytes: entry.historyBytes,
+    children: entry.children.map(entryJson),
+  };
+}

@@ -1,0 +1,103 @@
+import { addUsage, NO_USAGE, type Usage } from "../../kv/history/usage.ts";
+import { keyText, textBytes } from "../../kv/key-text.ts";
+import type { UsageEntry } from "../replies.ts";
+
+interface Branch {
+  /** The whole name, as `keyText` gives it. */
+  readonly name: string;
+  usage: Usage;
+  readonly children: Map<string, Branch>;
+  /** False if an earlier branch of this name may have been dropped, together with its part of the sum. */
+  isExact: boolean;
+}
+
+/**
+ * Adds up sums by folder in bounded memory. When it has too many branches, it drops the smaller ones of each folder.
+ * Their sums still count in their parents.
+ */
+export class UsageTree {
+  readonly #root: Branch;
+  readonly #separator: string;
+  readonly #branchesMax: number;
+  #branches = 0;
+  #state: "whole" | "thinned" | "fixed" = "whole";
+
+  constructor(prefix: Uint8Array, separator: number, branchesMax: number) {
+    this.#root = { name: keyText(prefix), usage: NO_USAGE, children: new Map(), isExact: true };
+    this.#separator = String.fromCharCode(separator);
+    this.#branchesMax = branchesMax;
+  }
+
+  get total(): Usage {
+    return this.#root.usage;
+  }
+
+  /** Adds a sum to its folder or key, and to all folders above that. */
+  add(name: Uint8Array, usage: Usage): void {
+    const text = keyText(name);
+    for (let branch: Branch | undefined = this.#root; branch !== undefined; ) {
+      branch.usage = addUsage(branch.usage, usage);
+      const { length }: string = branch.name;
+      if (length >= text.length) break;
+      branch = this.#child(branch, text.slice(0, text.indexOf(this.#separator, length) + 1 || text.length));
+    }
+    if (this.#branches > this.#branchesMax) this.#thin();
+  }
+
+  /** The tree with the `limit` largest entries of each folder. Undefined if the sum of one of them may be too low. */
+  largest(limit: number): UsageEntry | undefined {
+    let isExact = true;
+    const entryOf = (branch: Branch): UsageEntry => {
+      isExact &&= branch.isExact;
+      const children = largestOf(branch).slice(0, limit).map(entryOf);
+      return { name: textBytes(branch.name), ...branch.usage, children };
+    };
+    const root = entryOf(this.#root);
+    return isExact ? root : undefined;
+  }
+
+  /** Sets all sums to zero and keeps the branches for good, so that a second reading gives their exact sums. */
+  fix(): void {
+    const clear = (branch: Branch): void => {
+      branch.usage = NO_USAGE;
+      branch.isExact = true;
+      for (const child of branch.children.values()) clear(child);
+    };
+    clear(this.#root);
+    this.#state = "fixed";
+  }
+
+  #child(parent: Branch, name: string): Branch | undefined {
+    const known = parent.children.get(name);
+    if (known !== undefined || this.#state === "fixed") return known;
+    const child = { name, usage: NO_USAGE, children: new Map(), isExact: this.#state === "whole" };
+    parent.children.set(name, child);
+    this.#branches++;
+    return child;
+  }
+
+  /** Keeps half of the branches. They are ranked within their folder, so a small folder outlasts a large folder's tail. */
+  #thin(): void {
+    const ranked: { readonly parent: Branch; readonly name: string; readonly rank: number }[] = [];
+    const visit = (parent: Branch, parentRank: number): void => {
+      for (const [index, child] of largestOf(parent).entries()) {
+        const rank = Math.max(parentRank, index);
+        ranked.push({ parent, name: child.name, rank });
+        visit(child, rank);
+      }
+    };
+    visit(this.#root, 0);
+    ranked.sort((left, right) => left.rank - right.rank);
+    this.#branches = Math.floor(this.#branchesMax / 2);
+    for (const { parent, name } of ranked.slice(this.#branches)) parent.children.delete(name);
+    this.#state = "thinned";
+  }
+}
+
+/** The children that take any space, largest first. Equal ones come in the order of their names. */
+function largestOf({ children }: Branch): readonly Branch[] {
+  const size = ({ usage }: Branch): number => usage.bytes + usage.historyBytes;
+  return [...children.values()]
+    .filter((child) => size(child) > 0)
+    .sort((left, right) => size(right) - size(left) || (left.name < right.name ? -1 : 1));
+}

@@ -1,0 +1,109 @@
+import { present } from "../../base/assert.ts";
+import { failure, hasCode, KvdError } from "../../base/errors.ts";
+import { USAGE_DEPTH_MAX, USAGE_LIMIT_MAX } from "../../base/limits.ts";
+import type { Folding, UsageCursor } from "../../kv/history/usage.ts";
+import type { Request } from "../../wire/request-messages.ts";
+import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts";
+import { bytesOf, intervalOf } from "../arguments/key-bytes.ts";
+import { misuse, wholeNumber } from "../arguments/misuse.ts";
+import { READ_NAMES } from "../arguments/option-names.ts";
+import { expectBody } from "../calls/exchange.ts";
+import { pause } from "../calls/pause.ts";
+import { MOVED_RETRY_MS, type Share, sectionsOf, sharesOf } from "../calls/sections.ts";
+import type { UsageOptions } from "../options.ts";
+import type { Answered, FreshAnswer, UsageReply } from "../replies.ts";
+import { type RangeSource, together } from "./ranges.ts";
+import { UsageTree } from "./usage-tree.ts";
+
+const DEPTH = 2;
+const LIMIT = 10;
+/** This bounds the client's memory to about 10 MB, plus the names. */
+const BRANCHES_MAX = 20_000;
+/** A node before 0.3.0 ignores the question, and sends this page of keys instead. */
+const PAGE = { limit: 1, bytesMax: 1, keysOnly: true, counts: true } as const;
+
+interface Reading {
+  readonly source: RangeSource;
+  readonly options: UsageOptions;
+  readonly folding: Folding;
+  readonly tree: UsageTree;
+}
+
+/** Sums the space below a prefix by folder. It starts again when a shard moves meanwhile. */
+export async function measureUsage(source: RangeSource, options: UsageOptions): Promise<UsageReply> {
+  const { caller, clock, timers } = source;
+  consistencyOf(options, READ_NAMES.usage);
+  const { start: prefix } = intervalOf(options);
+  const folding = foldingOf(prefix, options);
+  const { limit = LIMIT } = options;
+  if (limit > USAGE_LIMIT_MAX) throw misuse(`limit is ${limit}; expected ${USAGE_LIMIT_MAX} at most`);
+  for (let movedSinceMs: number | undefined; ; ) {
+    try {
+      const tree = new UsageTree(prefix, folding.separator, BRANCHES_MAX);
+      return await readLargest({ source, options, folding, tree }, limit);
+    } catch (error) {
+      movedSinceMs ??= clock.nowMs();
+      const isLate = clock.nowMs() - movedSinceMs >= (options.timeoutMs ?? caller.timeoutMs);
+      if (!hasCode(error, "moved") || isLate) throw error;
+      await pause(timers, MOVED_RETRY_MS, options.signal);
+    }
+  }
+}
+
+function foldingOf(prefix: Uint8Array, options: UsageOptions): Folding {
+  const [separator, ...more] = bytesOf(options.separator ?? "/");
+  if (separator === undefined || more.length > 0)
+    throw misuse("the separator must be one byte, such as / or :");
+  const depth = wholeNumber(options.depth ?? DEPTH, "depth");
+  if (depth > USAGE_DEPTH_MAX) throw misuse(`depth is ${depth}; expected ${USAGE_DEPTH_MAX} at most`);
+  return { prefixBytes: prefix.length, separator, depth, listsKeys: options.keys ?? false };
+}
+
+async function readLargest(reading: Reading, limit: number): Promise<UsageReply> {
+  const { tree } = reading;
+  const answered = await readAll(reading);
+  const largest = tree.largest(limit);
+  if (largest !== undefined) return { ...largest, ...answered };
+  tree.fix();
+  const again = await readAll(reading);
+  return { ...present(tree.largest(limit), "a fixed tree is exact"), ...again };
+}
+
+/** Reads one group after another, so that a sum never keeps more than one node busy. */
+async function readAll(reading: Reading): Promise<Answered & FreshAnswer> {
+  const { map } = reading.source.dispatcher.directory.shards;
+  const shares = sectionsOf(map.prefixes, intervalOf(reading.options)).flatMap((one) => sharesOf(map, one));
+  const answers: (Answered & FreshAnswer)[] = [];
+  for (const share of shares) answers.push(await readShare(reading, share));
+  return answers.reduce(together);
+}
+
+async function readShare(
+  { source, options, folding, tree }: Reading,
+  { start, end, ...routing }: Share,
+): Promise<Answered & FreshAnswer> {
+  const consistency = consistencyOf(options, READ_NAMES.usage);
+  let answered: (Answered & FreshAnswer) | undefined;
+  for (let cursor: UsageCursor = { kind: "keys", from: start }; ; ) {
+    const question = { kind: "range", start, end, ...PAGE, usage: { ...folding, cursor } } as const;
+    const request = (id: number, timeoutMs: number): Request => ({
+      ...question,
+      id,
+      timeoutMs,
+      consistency: consistency(source.dispatcher.token),
+    });
+    const reply = await source.caller.ask({ ...readTarget(options), ...routing }, request, options);
+    const { usage } = expectBody(reply, "range");
+    if (usage === undefined) throw tooOld(reply.servedBy);
+    for (const sum of usage.sums) tree.add(sum.name, sum);
+    options.onProgress?.(tree.total);
+    answered = together(answered ?? answeredAs(reply, options), answeredAs(reply, options));
+    if (usage.next === undefined) return answered;
+    cursor = usage.next;
+  }
+}
+
+function tooOld(node: string): KvdError {
+  const message = `node ${node} cannot sum the space of keys, because it runs a version before kvd 0.3.0; upgrade all members, which kvadm status lists`;
+  return new KvdError(failure("bad_request", "not_applied", message));
+}

@@ -1,0 +1,139 @@
+import { compareBytes } from "../../base/bytes.ts";
+import type { KeyInterval } from "../key-record.ts";
+import { keyText, textBytes } from "../key-text.ts";
+import type { AppliedState } from "../state.ts";
+import type { ChangeRecord } from "./change-record.ts";
+import type { PastSource } from "./past-record.ts";
+import { addUsage, type Folding, NO_USAGE, type Usage, type UsageCursor, type UsageStep } from "./usage.ts";
+import type { WorkBudget } from "./work-budget.ts";
+
+/** A step ends after about this much work, so that its reply comes in time. A key costs one unit or more. */
+const STEP_WORK_MAX = 50_000;
+/** A step also ends when its reply has about this many bytes. */
+const STEP_BYTES_MAX = 256 * 1024;
+/** The bytes of one sum in a reply, without its name. */
+const SUM_BYTES = 36;
+/** A value costs one more unit of work for this many bytes, because its checksum is verified. */
+const BYTES_PER_WORK = 2048;
+
+type HistoryCursor = Extract<UsageCursor, { kind: "history" }>;
+
+export interface UsageQuery extends KeyInterval, Folding {
+  /** Which keys of the interval count; by default all. */
+  readonly includes?: (key: Uint8Array) => boolean;
+}
+
+/**
+ * Computes one step of the space that an interval takes, by folder, over several turns. It reads the history in the
+ * order of revisions, because following each key's own changes would cost a search for each of them.
+ */
+export class UsageSum {
+  readonly #source: PastSource<AppliedState>;
+  readonly #query: UsageQuery;
+  /** By the text of the name. */
+  readonly #sums = new Map<string, Usage>();
+  /** Undefined when all is read. */
+  #cursor: UsageCursor | undefined;
+  /** The changes that follow the cursor, last first. A revision is read whole, but may take several turns to sum. */
+  #pending: ChangeRecord[] = [];
+  #work = 0;
+  #replyBytes = 0;
+
+  constructor(source: PastSource<AppliedState>, query: UsageQuery, cursor: UsageCursor) {
+    this.#source = source;
+    this.#query = query;
+    this.#cursor = cursor;
+  }
+
+  /** Undefined when the budget ran out first. */
+  run(budget: WorkBudget): UsageStep | undefined {
+    if (this.#cursor?.kind === "keys") this.#cursor = this.#sumKeys(this.#cursor.from, budget);
+    if (this.#cursor?.kind === "history") this.#cursor = this.#sumHistory(this.#cursor, budget);
+    this.#work += budget.spent;
+    if (this.#cursor !== undefined && this.#work < STEP_WORK_MAX && !this.#isFull()) return undefined;
+    const sums = [...this.#sums].map(([name, usage]) => ({ name: textBytes(name), ...usage }));
+    return { sums, next: this.#cursor };
+  }
+
+  #isFull(): boolean {
+    return this.#replyBytes >= STEP_BYTES_MAX;
+  }
+
+  #sumKeys(from: Uint8Array, budget: WorkBudget): UsageCursor {
+    const { state, events } = this.#source;
+    const { start, end } = this.#query;
+    // The rights were checked for the interval, and the cursor comes from the client.
+    for (const [key, { value }] of state.range(compareBytes(from, start) < 0 ? start : from, end)) {
+      if (budget.isSpent || this.#isFull()) return { kind: "keys", from: key };
+      budget.spend(1 + value.length / BYTES_PER_WORK);
+      if (this.#includes(key)) this.#add(key, { ...NO_USAGE, keys: 1, bytes: key.length + value.length });
+    }
+    return { kind: "history", compacted: events.compacted, last: events.revision, revision: 0, skip: 0 };
+  }
+
+  #sumHistory(cursor: HistoryCursor, budget: WorkBudget): UsageCursor | undefined {
+    let { revision, skip } = cursor;
+    while (!budget.isSpent && !this.#isFull()) {
+      if (this.#pending.length === 0) this.#pending = this.#read({ ...cursor, revision, skip }, budget);
+      const change = this.#pending.pop();
+      if (change === undefined) return undefined;
+      skip = change.revision === revision ? skip + 1 : 1;
+      revision = change.revision;
+      if (this.#includes(change.key)) this.#sumChange(change, cursor.compacted, budget);
+    }
+    return { ...cursor, revision, skip };
+  }
+
+  /** The next whole revisions, last change first. Changes that were compacted meanwhile take no space any more. */
+  #read({ revision, skip, last }: HistoryCursor, budget: WorkBudget): ChangeRecord[] {
+    const { events } = this.#source;
+    const changes: ChangeRecord[] = [];
+    let skipped = 0;
+    for (const change of events.events(Math.max(revision, events.compacted + 1))) {
+      const isBetween = changes.length > 0 && changes.at(-1)?.revision !== change.revision;
+      if (change.revision > last || (isBetween && budget.isSpent)) break;
+      budget.spend(0.25 + (change.record?.value.length ?? 0) / BYTES_PER_WORK);
+      if (change.revision !== revision || ++skipped > skip) changes.push(change);
+    }
+    return changes.reverse();
+  }
+
+  #sumChange(change: ChangeRecord, compacted: number, budget: WorkBudget): void {
+    const { state, events } = this.#source;
+    const { key, record, revision, previousRevision } = change;
+    const addOld = ({ length }: Uint8Array): void =>
+      this.#add(key, { ...NO_USAGE, historyValues: 1, historyBytes: key.length + length });
+    budget.spend(1);
+    if (record !== undefined && state.head(key)?.modRevision !== revision) addOld(record.value);
+    // The history also keeps what a key's oldest change replaced, although the change that wrote it is gone.
+    const replaced = previousRevision <= compacted ? events.replacedBy(change, budget) : undefined;
+    if (typeof replaced !== "object") return;
+    budget.spend(replaced.value.length / BYTES_PER_WORK);
+    addOld(replaced.value);
+  }
+
+  #includes(key: Uint8Array): boolean {
+    const { start, end, includes } = this.#query;
+    const isInside = compareBytes(key, start) >= 0 && (end === undefined || compareBytes(key, end) < 0);
+    return isInside && (includes?.(key) ?? true);
+  }
+
+  #add(key: Uint8Array, usage: Usage): void {
+    const name = keyText(key.subarray(0, nameBytes(key, this.#query)));
+    const before = this.#sums.get(name);
+    if (before === undefined) this.#replyBytes += SUM_BYTES + name.length;
+    this.#sums.set(name, addUsage(before ?? NO_USAGE, usage));
+  }
+}
+
+/** The length of the name under which a key is summed. */
+function nameBytes(key: Uint8Array, { prefixBytes, separator, depth, listsKeys }: Folding): number {
+  let folderBytes = prefixBytes;
+  let levels = 0;
+  for (let at = prefixBytes; at < key.length && levels < depth; at++) {
+    if (key[at] !== separator) continue;
+    folderBytes = at + 1;
+    levels++;
+  }
+  return listsKeys && levels < depth ? key.length : folderBytes;
+}
