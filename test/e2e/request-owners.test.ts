@@ -45,6 +45,65 @@ async function checkSuccessor(t: Test, cluster: DevCluster, admin: Client): Prom
   t.same(await send(successor), once, "a new principal with the same id starts afresh");
 }
 
+/** Writes by HTTP as a principal, revokes it, and reads the past as its successor, which has another prefix. */
+async function checkAuthors(t: Test, cluster: DevCluster, admin: Client): Promise<void> {
+  const ask = (token: Token, path: string, init = {}): Promise<Response> =>
+    fetch(`${cluster.urls()[1]}/v1/${path}&timeout=60s`, {
+      ...init,
+      headers: { Authorization: `Bearer ${formatToken(token)}` },
+    });
+  const [first, successor] = [newToken("eve"), newToken("eve")];
+  const author = { kind: "principal", id: "eve" };
+  const endpoint = present(cluster.addresses()[1], "there is a second node");
+  const untilLearned = () => admin.principals({ endpoint, consistency: "sequential" });
+  await admin.createPrincipal("eve", { role: "read-write", verifier: verifierOf(first) });
+  await untilLearned();
+  for (const key of ["eve/a", "eve/b", "s/eve"])
+    t.equal((await ask(first, `kv/${key}?`, { method: "PUT", body: "old" })).status, 201);
+  await admin.revokePrincipal("eve");
+  await admin.createPrincipal("eve", { role: "read-only", prefix: "eve/", verifier: verifierOf(successor) });
+  await untilLearned();
+  t.same((await admin.history("s/eve").next()).value?.author, author, "also in another group");
+  const { changes } = (await (await ask(successor, "kv/eve/b/history?")).json()) as {
+    changes: [{ time: string }];
+  };
+  t.match(changes, [{ author }]);
+  const [{ time }] = changes;
+  // After this answer, no change can get that time any more.
+  await admin.revisionAt(new Date(time));
+  await admin.deleteRange({ prefix: "eve/" });
+  t.equal(await (await ask(successor, `kv/eve/b?raw&at=${time}`)).text(), "old");
+  t.match(await (await ask(successor, `kv?prefix=eve/&limit=1&at=${time}`)).json(), {
+    count: 1,
+    next: /at=/,
+  });
+  t.match(await (await ask(successor, `watch?key=eve/a&at=${time}`)).json(), {
+    events: [{ kind: "delete", author: { id: "admin" } }],
+  });
+  const statuses = [
+    "kv/eve/a?at=0s",
+    `kv/s/eve?at=${time}`,
+    "kv/eve/a?at=2020-01-01",
+    "kv/eve/a?at=soon",
+    `kv/eve/a?at=${time}&revision=1`,
+  ];
+  t.same(
+    await Promise.all(statuses.map(async (path) => (await ask(successor, path)).status)),
+    [404, 403, 410, 400, 400],
+  );
+  const reader = await openClient({
+    endpoints: [endpoint],
+    onlyEndpoints: true,
+    key: formatToken(successor),
+    timeoutMs: 60_000,
+  });
+  const refusal = await reader
+    .revisionAt(new Date(time), { key: "home/job" })
+    .catch((error: unknown) => error);
+  reader.close();
+  t.match(refusal, { failure: { code: "forbidden" } });
+}
+
 t.test(
   "a request id belongs to its principal, at every node and in every group",
   { timeout: 300_000 },
@@ -97,6 +156,7 @@ t.test(
         const other = await admin.put("buckeroo/k", "v", { identity }).catch((error: unknown) => error);
         t.match(other, { failure: { code: "sequence_reused" } });
         await checkSuccessor(t, cluster, admin);
+        await checkAuthors(t, cluster, admin);
       } finally {
         for (const client of clients) client.close();
         await cluster.down();
