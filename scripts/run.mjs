@@ -18,6 +18,10 @@ const PROGRAMS = {
       "a long catch-up, hostile datagrams, or many clients at once",
     ],
     "disk-faults": ["test/disk-faults/command.ts", "fills, damages and removes the storage of one node"],
+    "power-cut": [
+      "test/disk-faults/power-cut-command.ts",
+      "shuts the file system of a node down under load (as root)",
+    ],
     soak: ["test/endurance/soak-command.ts", "an hour of mixed load, during which no resource may grow"],
     rolling: ["test/endurance/rolling-command.ts", "restarts and upgrades one node at a time under load"],
     transfer: ["test/endurance/transfer-command.ts", "sends a large snapshot while both sides are killed"],

@@ -1,0 +1,169 @@
+import { execFileSync, spawnSync } from "node:child_process";
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import koffi from "koffi";
+import { type Client, openClient } from "../../src/client/open.ts";
+import { DevCluster } from "../../src/dev/cluster.ts";
+import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { CannotRunError, type Faults, inScratchDirectory, runCheck, whole } from "../long-check.ts";
+import { until } from "../until.ts";
+
+const USAGE = `npm run check -- power-cut [--cuts 20] [--seed S]
+
+A cluster of one node runs on ext4 on a loop device. Under writes, the file system is shut down without
+writing anything more. It is mounted again, the node starts, and every key must hold what was acknowledged last,
+or what was tried after that. Every fourth cut comes while the node starts. The check needs root.`;
+
+/** ioctl_xfs_goingdown(2), which ext4 has too. This mode drops all data and metadata that were not synced. */
+const FS_IOC_SHUTDOWN = 0x8004587d;
+const NO_LOG_FLUSH = 2;
+const WRITERS = 32;
+const KEYS_EACH = 300;
+/** The largest goes to LMDB directly, and the others through the journal. */
+const VALUE_BYTES = [...Array(60).fill(200), 30, 4096, 4096, 200_000];
+/** Long enough for slices and snapshots; the history is so short that it is trimmed meanwhile. */
+const LOAD_MS_MAX = 8000;
+const START_MS_MAX = 800;
+const START_ARGUMENTS = ["--history-age", "5s"];
+
+const ioctl = koffi.load(null).func("int ioctl(int, unsigned long, void *)");
+const run = (program: string, ...args: string[]) => execFileSync(program, args, { stdio: "pipe" });
+
+/** For each key, the values that it may hold; undefined stands for an absent key. */
+type Allowed = Map<string, (string | undefined)[]>;
+
+class Disk {
+  readonly path: string;
+  readonly #image: string;
+  #isMounted = false;
+
+  constructor(directory: string) {
+    this.path = join(directory, "disk");
+    this.#image = join(directory, "disk.img");
+    mkdirSync(this.path);
+    try {
+      run("mkfs.ext4", "-q", this.#image, "4G");
+      this.mount();
+    } catch (cause) {
+      throw new CannotRunError("this check needs root, mkfs.ext4 and a loop device", { cause });
+    }
+  }
+
+  mount(): void {
+    run("mount", "-o", "loop", this.#image, this.path);
+    this.#isMounted = true;
+  }
+
+  /** The threads of a killed node hold its files for a moment longer. */
+  async unmount(): Promise<void> {
+    if (this.#isMounted)
+      await until("the disk is unmounted", async () => spawnSync("umount", [this.path]).status === 0);
+    this.#isMounted = false;
+  }
+
+  /** Writes a file without a sync just before, to show that the cut loses such data. */
+  cut(): void {
+    writeFileSync(join(this.path, "unsynced"), "kept");
+    const descriptor = openSync(this.path, "r");
+    const status = ioctl(descriptor, FS_IOC_SHUTDOWN, Uint32Array.of(NO_LOG_FLUSH));
+    closeSync(descriptor);
+    if (status !== 0) throw new CannotRunError("this kernel cannot shut a file system down");
+  }
+
+  get hasLostUnsynced(): boolean {
+    const path = join(this.path, "unsynced");
+    return !existsSync(path) || readFileSync(path, "utf8") !== "kept";
+  }
+}
+
+/** Changes its own keys one after the other, until a request fails. Returns how many changes were acknowledged. */
+async function write(
+  client: Client,
+  writer: number,
+  random: SeededRandom,
+  allowed: Allowed,
+): Promise<number> {
+  for (let count = 0; ; count++) {
+    const key = `${random.below(KEYS_EACH)}/${writer}`;
+    const word = `${random.below(2 ** 30)} `;
+    const value = random.isLucky(0.1) ? undefined : word.padEnd(random.pick(VALUE_BYTES), word);
+    allowed.set(key, [...(allowed.get(key) ?? [undefined]), value]);
+    try {
+      await (value === undefined ? client.delete(key) : client.put(key, value));
+    } catch {
+      return count;
+    }
+    allowed.set(key, [value]);
+  }
+}
+
+/** From now on, each key must keep what it holds. */
+async function compare(client: Client, allowed: Allowed): Promise<Faults> {
+  const found = new Map<string, string>();
+  for await (const { key, record } of client.scan())
+    found.set(Buffer.from(key).toString(), Buffer.from(record.value).toString());
+  const faults = [];
+  for (const key of new Set([...allowed.keys(), ...found.keys()])) {
+    const value = found.get(key);
+    if (!allowed.get(key)?.includes(value)) faults.push(`${key} holds ${value?.slice(0, 20) ?? "nothing"}`);
+    allowed.set(key, [value]);
+  }
+  return faults;
+}
+
+async function cutPower(disk: Disk, cuts: number, random: SeededRandom): Promise<Faults> {
+  const cluster = await DevCluster.up({
+    dir: join(disk.path, "nodes"),
+    nodes: 1,
+    startArguments: START_ARGUMENTS,
+  });
+  const allowed: Allowed = new Map();
+  let lostUnsynced = 0;
+  const start = (): void => {
+    cluster.start("n1");
+    run("sync", join(cluster.dir, "dev.json"), cluster.dir);
+  };
+  const cut = async (): Promise<void> => {
+    disk.cut();
+    // The node may end by itself at any moment now.
+    await cluster.kill("n1").catch(() => undefined);
+    await disk.unmount();
+    disk.mount();
+    if (disk.hasLostUnsynced) lostUnsynced++;
+    start();
+  };
+  try {
+    run("sync", "-f", disk.path);
+    for (let round = 1; round <= cuts; round++) {
+      const client = await openClient(cluster.access);
+      const writers = Array.from({ length: WRITERS }, (_, writer) =>
+        write(client, writer, random.fork(), allowed),
+      );
+      await sleep(random.below(LOAD_MS_MAX));
+      // The client stays open until the node is gone, so that it hears every acknowledgement.
+      await cut().finally(() => client.close());
+      const changes = (await Promise.all(writers)).reduce((sum, count) => sum + count);
+      if (round % 4 === 0) await sleep(random.below(START_MS_MAX)).then(cut);
+      await cluster.waitForLeader();
+      const reader = await openClient(cluster.access);
+      const faults = await compare(reader, allowed).finally(() => reader.close());
+      console.log(`cut ${round}: ${changes} changes were acknowledged, ${allowed.size} keys compared`);
+      if (faults.length > 0) return faults;
+    }
+    return lostUnsynced > 0 ? [] : ["no cut has lost an unsynced file, so the cuts prove nothing"];
+  } finally {
+    await cluster.down();
+  }
+}
+
+await runCheck({ usage: USAGE, options: { cuts: whole(20), seed: whole(1, 0) } }, ({ cuts, seed }) =>
+  inScratchDirectory({ name: "power-cut" }, async (directory) => {
+    const disk = new Disk(directory);
+    try {
+      return await cutPower(disk, cuts, new SeededRandom(seed));
+    } finally {
+      await disk.unmount();
+    }
+  }),
+);
