@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { request } from "node:http";
+import { request as secureRequest } from "node:https";
 import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { runProgram } from "../../src/cli/shared/program/program.ts";
@@ -52,14 +53,20 @@ t.test("a range delete through HTTP or the door has its caller's name and addres
     async () => (await http(WEB, "GET", "/v1/kv?prefix=web/")).status === 200,
   );
   t.match(await http(WEB, "DELETE", "/v1/kv?prefix=web/a%1B[2J/&confirm=1"), { status: 200 });
-  await etcd.call("KV.DeleteRange", { key: Buffer.from("door/"), rangeEnd: Buffer.from("door0") });
+  await new Promise((resolve, reject) => {
+    const ca = readFileSync(cluster.certificateFiles!.authority);
+    const how = { method: "POST", headers: { authorization: ADMIN }, localAddress: CALLER, ca };
+    secureRequest(`${cluster.doorUrls()[follower]}/v3/kv/deleterange`, how, (got) => resolve(got.toArray()))
+      .on("error", reject)
+      .end(JSON.stringify({ key: btoa("door/"), range_end: btoa("door0") }));
+  });
   const requestDeleteRange = { key: Buffer.from("txn/"), rangeEnd: Buffer.from("txn0") };
   await etcd.call("KV.Txn", { success: [{ requestDeleteRange }] });
   const first = await json("/v1/audit?what=delete-range&since=1h&limit=2");
   t.match(first, {
     entries: [
       { start: "txn/", who: "admin" },
-      { start: "door/", source: "127.0.0.1" },
+      { start: "door/", source: CALLER },
     ],
     more: true,
   });

@@ -16,6 +16,8 @@ export interface Door {
 export interface Call {
   /** Limited to the caller's rights. All calls of a principal share it, so never close it. */
   readonly client: Client;
+  /** Like `client`, and tells the node the caller's address. It is for the requests that the audit trail may keep. */
+  readonly auditedClient: Client;
   /**
    * Aborts when the call ends for any reason: the caller left, its deadline passed, or it lost its rights. It is made at
    * the first use, which is costly, so a method that only waits for the store passes `options` instead.

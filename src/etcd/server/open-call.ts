@@ -18,6 +18,9 @@ export interface CallContext {
   heldBytes: number;
 }
 
+/** The last view that each connection has used, and the client that it is a view of. */
+const VIEWS = new WeakMap<Exchange["peer"], { readonly of: Client; readonly view: Client }>();
+
 const incomplete = (): EtcdError => invalid("the request is incomplete");
 
 /** A call from its first header until its last byte was read: its requests, its responses and the memory of both. */
@@ -46,6 +49,15 @@ export class OpenCall implements Call {
 
   get client(): Client {
     return this.caller.client;
+  }
+
+  get auditedClient(): Client {
+    const { client, exchange } = this;
+    const known = VIEWS.get(exchange.peer);
+    if (known?.of === client) return known.view;
+    const view = client.onBehalfOf({ source: exchange.peer.remoteAddress });
+    VIEWS.set(exchange.peer, { of: client, view });
+    return view;
   }
 
   get isOver(): boolean {

@@ -70,7 +70,10 @@ async function deleteRange(request: DeleteRangeRequest, call: Call): Promise<Spa
     const { revision, deleted } = await call.client.delete(request.key, call.options);
     return { header: call.header(revision), deleted: deleted ? 1 : 0 };
   }
-  const { revision, count } = await call.client.deleteRange({ ...call.options, ...boundsOf(interval) });
+  const { revision, count } = await call.auditedClient.deleteRange({
+    ...call.options,
+    ...boundsOf(interval),
+  });
   return { header: call.header(revision), deleted: count };
 }
 
@@ -84,7 +87,7 @@ async function alone(operation: RequestOp, call: Call) {
 async function compact({ revision: wanted }: CompactionRequest, call: Call): Promise<CompactionResponse> {
   if (wanted < 0) throw etcdError("compacted");
   if (!Number.isSafeInteger(wanted)) throw etcdError("futureRevision");
-  const { revision, previousFloor } = await call.client.raiseFloor(wanted, call.options);
+  const { revision, previousFloor } = await call.auditedClient.raiseFloor(wanted, call.options);
   if (wanted > revision) throw etcdError("futureRevision");
   if (previousFloor > 0 && wanted <= previousFloor) throw etcdError("compacted");
   return { header: call.header(revision) };

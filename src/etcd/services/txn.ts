@@ -33,7 +33,7 @@ async function checkRevisions(request: TxnRequest, wanted: readonly number[], ca
 async function run(request: StoreTxn, call: Call): Promise<Outcome & { readonly revision: number }> {
   // The store refuses such a transaction, and etcd answers it.
   if (namesNoKey(request)) return { ...emptyOutcome(request), revision: (await readable(call)).revision };
-  return call.client.txn(request, call.options).catch((error: unknown) => {
+  return call.auditedClient.txn(request, call.options).catch((error: unknown) => {
     throw hasCode(error, "condition_failed") ? etcdError("keyNotFound") : error;
   });
 }

@@ -6,8 +6,9 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../base/layout.ts";
  * Raise this with any change of tables, keys or record bodies. A directory with a higher version is refused.
  * Version 13 added public keys of members, 14 groups and shards, 15 references to large values, 16 the journal,
  * 17 undo rows, 18 references to small values, and 19 request ids that belong to a principal, serials of
- * principals, witnesses in the records of peers, optional fields of a change, the tables `replaced` and `audit`, the floor in the
- * mark of a state, and stored answers of ranges and nested transactions. Older records are read as they are.
+ * principals, witnesses in the records of peers, optional fields of a change, the tables `replaced` and `audit`,
+ * the floor in the mark of a state, and stored answers of ranges and nested transactions. Older records are read as
+ * they are.
  */
 export const FORMAT_VERSION = 19;
 /** From this version on the log has a row for its journal. */

@@ -53,6 +53,7 @@ export class SimulatedDoor {
   call(): Call {
     return {
       client: this.caller,
+      auditedClient: this.caller,
       signal: new AbortController().signal,
       deadlineMs: undefined,
       options: { timeoutMs: 7000 },

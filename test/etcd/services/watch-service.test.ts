@@ -51,6 +51,7 @@ function localService(t: Test, client: Client, limits: Partial<WatchLimits> = {}
     const header = (revision: number) => ({ revision, clusterId: 1n, memberId: 1n, raftTerm: 1 });
     const call: Call = {
       client,
+      auditedClient: client,
       signal: ending.signal,
       deadlineMs: undefined,
       options: { timeoutMs: 30_000 },
