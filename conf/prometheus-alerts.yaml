@@ -81,6 +81,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }}: the {{ $labels.of }}'s certificate expires soon, or has expired"
+      - alert: KvdBackupTooOld
+        # A node forgets the last backup when it restarts, so the rule looks back. It is silent where none was ever made.
+        expr: time() - max(max_over_time(kvd_backup_time_seconds{job="kvd"}[7d])) > 30 * 60
+        labels: { severity: warning }
+        annotations:
+          summary: "The last good backup is {{ $value | humanizeDuration }} old"
       - alert: KvdEtcdDoorEnds
         expr: increase(kvd_etcd_restarts_total{job="kvd"}[30m]) > 3
         labels: { severity: warning }

@@ -44,6 +44,7 @@ const PROGRAMS = {
     stages: ["bench/commands/stages.ts", "the processor time of a put, by stage"],
     idle: ["bench/commands/idle.ts", "the cost of idle nodes, and the time of `kvcli get`"],
     recorder: ["bench/commands/recorder.ts", "puts with the recorder and without it"],
+    backup: ["bench/commands/backup.ts", "puts with a backup that follows and without one"],
     groups: ["bench/commands/groups.ts", "the cost of many groups, idle and under load"],
     growth: ["bench/commands/growth.ts", "puts, memory and restart time as keys, nodes and clients grow"],
     micro: ["bench/micro.ts", "single parts of kvd, in one process"],

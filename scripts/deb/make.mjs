@@ -74,6 +74,9 @@ function putService() {
     put(`usr/lib/systemd/system/${unit}`, source(`systemd/${unit}`));
     put(`usr/lib/systemd/system/${unit}.d/back-off.conf`, source("systemd/back-off.conf"));
   }
+  for (const unit of ["kvd-backup.service", "kvd-backup.timer"])
+    put(`usr/lib/systemd/system/${unit}`, source(`systemd/${unit}`));
+  put("etc/default/kvd-backup", source("scripts/deb/default-backup"));
   put("usr/lib/sysusers.d/kvd.conf", source("systemd/kvd.sysusers"));
   put("usr/lib/tmpfiles.d/kvd.conf", source("systemd/kvd.tmpfiles"));
   put("usr/lib/kvd/first-start", source("scripts/deb/first-start"), 0o755);
@@ -177,7 +180,7 @@ function putControl() {
   const text = Object.entries(fields).map(([name, value]) => `${name}: ${value}\n`);
   const sum = (path) => createHash("md5").update(fs.readFileSync(path)).digest("hex");
   put("DEBIAN/control", text.join(""));
-  put("DEBIAN/conffiles", "/etc/default/kvd\n/etc/kvd/kvd.yaml\n");
+  put("DEBIAN/conffiles", "/etc/default/kvd\n/etc/default/kvd-backup\n/etc/kvd/kvd.yaml\n");
   put("DEBIAN/md5sums", files.map((path) => `${sum(path)}  ${relative(STAGE, path)}\n`).join(""));
   for (const script of ["postinst", "prerm", "postrm"])
     put(`DEBIAN/${script}`, source(`scripts/deb/${script}`), 0o755);

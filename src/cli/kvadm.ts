@@ -1,6 +1,7 @@
 import { certCommand } from "./kvadm/verbs/access/cert.ts";
 import { contextCommand } from "./kvadm/verbs/access/context.ts";
 import { keyCommand } from "./kvadm/verbs/access/key.ts";
+import { backupCommand } from "./kvadm/verbs/backup/backup.ts";
 import { compactCommand } from "./kvadm/verbs/backup/compact.ts";
 import { snapshotCommand } from "./kvadm/verbs/backup/snapshot.ts";
 import { auditCommand } from "./kvadm/verbs/problems/audit.ts";
@@ -56,7 +57,7 @@ const TASKS = {
     importEtcdCommand,
   ],
   "Control access": [keyCommand, certCommand, contextCommand],
-  "Back it up and free space": [snapshotCommand, compactCommand],
+  "Back it up and free space": [backupCommand, snapshotCommand, compactCommand],
   "Find the cause of a problem": [
     doctorCommand,
     auditCommand,

@@ -127,6 +127,13 @@ export class Operator {
     return page;
   }
 
+  /** Tells a node that a backup has all changes up to this time. The node reports it in its metrics. */
+  async reportBackup(address: Address, until: Date, options: RequestOptions = {}): Promise<void> {
+    refuseUnfit("option", options, REQUEST_NAMES);
+    const request = (id: number): Request => ({ kind: "backup", id, untilMs: until.getTime() });
+    expectBody(await this.#caller.ask(nodeAt(address), request, options), "pong");
+  }
+
   /** Makes a fenced node replace its state with another member's. */
   async refetch(address: Address, options: RequestOptions = {}): Promise<void> {
     const target = nodeAt(address);

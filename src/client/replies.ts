@@ -106,6 +106,8 @@ export interface PutChange extends ChangeAt {
   readonly kind: "put";
   /** The record after the change. */
   readonly record: KeyRecord;
+  /** The ms that the key, or its lease, had left at the put. Absent for a permanent key, and before the upgrade to 0.3.0. */
+  readonly timeLeftMs?: number;
 }
 
 /** The key was deleted or has expired. */

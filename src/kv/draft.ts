@@ -244,7 +244,7 @@ export class Draft {
     this.#note(key, hash, changed, record);
     const previousRevision = previous?.modRevision ?? this.#recall(key);
     if (previous === undefined) this.#keyCount++;
-    this.#addEvent({ key, revision, record, previousRevision });
+    this.#addEvent({ key, revision, record, previousRevision }, expiry);
     return record;
   }
 
@@ -307,12 +307,16 @@ export class Draft {
     this.#addEvent(arrivalNote(this.#takeRevision()));
   }
 
-  #addEvent(change: ChangeRecord): void {
+  #addEvent(change: ChangeRecord, expiry?: Expiry): void {
     const { wallMs } = this;
     if (wallMs === 0) return void this.#events.push(change);
     const { key, revision, record, previousRevision } = change;
     const author = this.#authors.numberOf(this.author);
-    this.#events.push({ key, revision, record, previousRevision, wallMs, author });
+    if (expiry === undefined)
+      return void this.#events.push({ key, revision, record, previousRevision, wallMs, author });
+    const { expiresMs = 0 } = (expiry.kind === "ttl" ? expiry : this.expiries.lease(expiry.leaseId)) ?? {};
+    const timeLeftMs = Math.max(0, Math.ceil(expiresMs - this.timeMs));
+    this.#events.push({ key, revision, record, previousRevision, wallMs, author, timeLeftMs });
   }
 
   #note(key: Uint8Array, hash: number, changed: ChangedKey | undefined, record: KeyRecord | undefined): void {

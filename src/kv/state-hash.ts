@@ -92,12 +92,13 @@ export class StateHash {
     }
   }
 
-  #event({ key, revision, previousRevision, record, wallMs, author }: ChangeRecord): void {
+  #event({ key, revision, previousRevision, record, wallMs, author, timeLeftMs }: ChangeRecord): void {
     this.#bytes(key);
     this.#double(revision);
     this.#double(previousRevision);
     if (wallMs !== undefined) this.#double(wallMs);
     if (author !== undefined) this.#double(author);
+    if (timeLeftMs !== undefined) this.#double(timeLeftMs);
     if (record === undefined) return this.#word(0);
     this.#bytes(record.value);
     this.#double(record.createRevision);

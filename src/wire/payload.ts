@@ -54,6 +54,7 @@ export const MESSAGE_TYPE = {
   refetchRequest: 60,
   changeKeysRequest: 61,
   auditRequest: 62,
+  backupRequest: 63,
   resultReply: 64,
   recordReply: 65,
   rangeReply: 66,
@@ -90,7 +91,7 @@ export function payloadKind(payload: Uint8Array): PayloadKind | undefined {
   if (type >= MESSAGE_TYPE.prepare && type <= MESSAGE_TYPE["read-index-reply"]) return "peer";
   if (type >= MESSAGE_TYPE["snapshot-ask"] && type <= MESSAGE_TYPE.chunk) return "snapshot";
   if (type === MESSAGE_TYPE.rest) return "rest";
-  if (type >= MESSAGE_TYPE.mutateRequest && type <= MESSAGE_TYPE.auditRequest) return "request";
+  if (type >= MESSAGE_TYPE.mutateRequest && type <= MESSAGE_TYPE.backupRequest) return "request";
   if (type >= MESSAGE_TYPE.resultReply && type <= MESSAGE_TYPE.reportReply) return "reply";
   return undefined;
 }

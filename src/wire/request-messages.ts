@@ -159,6 +159,8 @@ type Question =
   | { readonly kind: "age"; readonly id: number; readonly timeoutMs: number; readonly ageMs: number }
   | LogRequest
   /** Has a fenced node fetch a state from another member; answered with a pong. */
+  /** A backup has all changes up to this wall-clock time. */
+  | { readonly kind: "backup"; readonly id: number; readonly untilMs: number }
   | { readonly kind: "refetch"; readonly id: number; readonly timeoutMs: number }
   | ChangeKeysRequest
   /** Asks for the hash of the state at the watermark `at`; 0 means the applied watermark. */

@@ -18,6 +18,7 @@ import { auditBody, loadBody, readAudit, readLoad } from "./clients/report-codec
 import { copyPageBody, readCopyPageRequest, readMapRequest } from "./clients/shard-codec.ts";
 import { pingBody, readPing } from "./clients/status-fields.ts";
 import {
+  readBackupRequest,
   readChunkRequest,
   readLogRequest,
   readRecording,
@@ -117,6 +118,7 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
   age: direct(TYPE.ageRequest, kvd.AgeRequest, readAge, adminRefusal),
   log: direct(TYPE.logRequest, kvd.LogRequest, readLogRequest, adminRefusal),
   "state-hash": direct(TYPE.stateHashRequest, kvd.StateHashRequest, readStateHash, adminRefusal),
+  backup: direct(TYPE.backupRequest, kvd.BackupRequest, readBackupRequest, adminRefusal),
   refetch: direct(TYPE.refetchRequest, kvd.RefetchRequest, readTimed("refetch"), adminRefusal),
   "change-keys": converted(
     TYPE.changeKeysRequest,

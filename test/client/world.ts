@@ -385,6 +385,7 @@ export class FakeNode {
         const [zero, slots] = [0 as Slot, []];
         return { kind: "log", firstKept: zero, chosen: zero, end: zero, next: zero, slots };
       }
+      case "backup":
       case "refetch":
         return { kind: "pong" };
       case "change-keys":

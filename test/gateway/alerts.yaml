@@ -127,3 +127,17 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: kvd, instance: n2 }
             exp_annotations: { summary: "The etcd door of n2 keeps ending, or cannot start" }
+
+  - name: a backup may be half an hour old, and a restart of the nodes does not hide its age
+    interval: 1m
+    input_series:
+      - { series: 'kvd_backup_time_seconds{job="kvd",instance="n1"}', values: 0 0 120 stale }
+      - { series: 'kvd_backup_time_seconds{job="kvd",instance="n2"}', values: 0 stale }
+    alert_rule_test:
+      - alertname: KvdBackupTooOld
+        eval_time: 32m
+      - alertname: KvdBackupTooOld
+        eval_time: 42m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations: { summary: The last good backup is 40m 0s old }

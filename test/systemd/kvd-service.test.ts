@@ -45,6 +45,18 @@ t.test("systemd-analyze verify passes the units", { skip }, async (t) => {
   for (const unit of UNITS) t.strictSame(verify(textOf(unit)), { status: 0, complaints: [] }, unit);
 });
 
+t.test("systemd-analyze verify passes the backup's service and timer", { skip }, async (t) => {
+  const units = ["kvd-backup.service", "kvd-backup.timer"];
+  const texts = units.map((unit) => [unit, textOf(unit).replace("/usr/bin/kvadm", "/bin/true")]);
+  const folder = t.testdir(Object.fromEntries(texts));
+  const paths = units.map((unit) => join(folder, unit));
+  const { status, stderr } = spawnSync("systemd-analyze", ["verify", "--man=no", ...paths], {
+    encoding: "utf8",
+  });
+  t.equal(status, 0);
+  t.notMatch(stderr, "kvd-backup");
+});
+
 t.test("the unit for one of several nodes is the unit for one, but for its name", async (t) => {
   const settings = (text: string): readonly string[] =>
     text

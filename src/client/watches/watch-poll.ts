@@ -78,8 +78,10 @@ export function eventsOf(items: readonly EventItem[], next: number): readonly Wa
   });
 }
 
-export function changeOf({ key, revision, previousRevision, record, wallMs, author }: EventItem): KeyChange {
+export function changeOf(item: EventItem): KeyChange {
+  const { key, revision, previousRevision, record, wallMs, author, timeLeftMs } = item;
   const time = wallMs === undefined ? undefined : new Date(wallMs);
   if (record === undefined) return { kind: "delete", key, revision, previousRevision, time, author };
-  return { kind: "put", key, revision, previousRevision, time, author, record };
+  const put = { kind: "put", key, revision, previousRevision, time, author, record } as const;
+  return timeLeftMs === undefined ? put : { ...put, timeLeftMs };
 }

@@ -218,6 +218,7 @@ export function nodeMetrics(status: NodeStatus): Promise<string> {
     else new Gauge({ name, help, registers }).set(value(status));
   }
   addExpiries(registry, status);
+  addBackup(registry, status);
   addDoor(registry, status);
   addGroups(registry, status);
   addPeers(registry, status);
@@ -240,6 +241,15 @@ function addExpiries(registry: Registry, { measures }: NodeStatus): void {
     const ms = measures?.figures.get(figure);
     if (ms !== undefined) gauge.set({ of }, ms / 1000);
   }
+}
+
+/** A node that no backup has reported to since its start has no such series. */
+function addBackup(registry: Registry, { measures }: NodeStatus): void {
+  const help = "the last good backup has all changes up to this time, seconds since 1970";
+  const gauge = new Gauge({ name: "kvd_backup_time_seconds", help, registers: [registry] });
+  const ms = measures?.figures.get("backup_until_ms");
+  if (ms === undefined) gauge.remove();
+  else gauge.set(ms / 1000);
 }
 
 function addDoor(registry: Registry, { measures }: NodeStatus): void {

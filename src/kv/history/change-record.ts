@@ -16,6 +16,8 @@ export interface ChangeRecord {
   readonly wallMs?: number;
   /** The number that `Authors` has given. */
   readonly author?: number;
+  /** In a put of a key that expires: the ms that it, or its lease, had left. Absent before the upgrade. */
+  readonly timeLeftMs?: number;
 }
 
 /**

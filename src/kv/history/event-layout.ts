@@ -11,6 +11,7 @@ import type { FastChange, FastPut } from "./fast-puts.ts";
  *   change  flags, key, revision, previous revision
  *           for the flag TIMED: the wall-clock time in ms since 1970, 6 bytes
  *           for the flag AUTHORED: the number of its author, 6 bytes
+ *           for the flag EXPIRING: the time that the key had left, in ms, 6 bytes
  *           for the flag PUT: create revision, version, lease id, value
  *
  * Version 0.2.0 knows only the flag PUT, so a change has the others only once all members are upgraded.
@@ -19,6 +20,7 @@ import type { FastChange, FastPut } from "./fast-puts.ts";
 const PUT = 1;
 const TIMED = 2;
 const AUTHORED = 4;
+const EXPIRING = 8;
 const OPTIONAL_FIELD_BYTES = 6;
 /** The latest time that fits, in the year 10889. */
 export const WALL_MS_MAX = 2 ** 48 - 1;
@@ -61,11 +63,12 @@ export function writeRowHead(writer: FieldWriter, events: readonly ChangeRecord[
 }
 
 export function writeEvent(writer: FieldWriter, change: ChangeRecord): void {
-  const { key, revision, previousRevision, wallMs, author, record } = change;
+  const { key, revision, previousRevision, wallMs, author, timeLeftMs, record } = change;
   writer.u8(flagsOf(change)).bytes(key);
   writer.safeInteger(revision).safeInteger(previousRevision);
   if (wallMs !== undefined) writer.u48(wallMs);
   if (author !== undefined) writer.u48(author);
+  if (timeLeftMs !== undefined) writer.u48(timeLeftMs);
   if (record === undefined) return;
   writer.safeInteger(record.createRevision).safeInteger(record.version);
   writer.safeInteger(record.leaseId).bytes(record.value);
@@ -171,6 +174,7 @@ export function readEventRecord(reader: FieldReader): KeyRecord | undefined {
   return readRecord(reader.skip(REVISION_BYTES + optionalBytes(flags)), revision);
 }
 
+/** Reads a whole change. It has only the optional fields that its flags name. */
 export function readEvent(reader: FieldReader): ChangeRecord {
   const flags = reader.u8();
   const key = reader.bytes();
@@ -178,20 +182,29 @@ export function readEvent(reader: FieldReader): ChangeRecord {
   const previousRevision = reader.safeInteger();
   const wallMs = flags & TIMED ? reader.u48() : undefined;
   const author = flags & AUTHORED ? reader.u48() : undefined;
+  const timeLeftMs = flags & EXPIRING ? reader.u48() : undefined;
   const record = flags & PUT ? readRecord(reader, revision) : undefined;
   // Spreading would be slow, so the usual case is spelled out.
-  if (wallMs !== undefined && author !== undefined)
+  if (wallMs !== undefined && author !== undefined && timeLeftMs === undefined)
     return { key, revision, record, previousRevision, wallMs, author };
-  const change = { key, revision, record, previousRevision };
-  if (wallMs !== undefined) return { ...change, wallMs };
-  return author === undefined ? change : { ...change, author };
+  const change: { -readonly [Name in keyof ChangeRecord]: ChangeRecord[Name] } = {
+    key,
+    revision,
+    record,
+    previousRevision,
+  };
+  if (wallMs !== undefined) change.wallMs = wallMs;
+  if (author !== undefined) change.author = author;
+  if (timeLeftMs !== undefined) change.timeLeftMs = timeLeftMs;
+  return change;
 }
 
-function flagsOf({ record, wallMs, author }: ChangeRecord): number {
+function flagsOf({ record, wallMs, author, timeLeftMs }: ChangeRecord): number {
   return (
     (record === undefined ? 0 : PUT) |
     (wallMs === undefined ? 0 : TIMED) |
-    (author === undefined ? 0 : AUTHORED)
+    (author === undefined ? 0 : AUTHORED) |
+    (timeLeftMs === undefined ? 0 : EXPIRING)
   );
 }
 
@@ -200,7 +213,9 @@ function fastFlags(wallMs: number): number {
 }
 
 function optionalBytes(flags: number): number {
-  return (flags & TIMED ? OPTIONAL_FIELD_BYTES : 0) + (flags & AUTHORED ? OPTIONAL_FIELD_BYTES : 0);
+  return (
+    OPTIONAL_FIELD_BYTES * ((flags & TIMED ? 1 : 0) + (flags & AUTHORED ? 1 : 0) + (flags & EXPIRING ? 1 : 0))
+  );
 }
 
 function readRecord(reader: FieldReader, modRevision: number): KeyRecord {

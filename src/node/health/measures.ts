@@ -33,6 +33,7 @@ export class Measures {
   readonly #startMs: number;
   #leadersMs: number[] = [];
   #lastLeaderMs: number | undefined;
+  #backupUntilMs: number | undefined;
 
   constructor(
     deps: Host,
@@ -65,6 +66,11 @@ export class Measures {
     this.#leadersMs = [...this.#recentLeaders(nowMs), nowMs].slice(-LEADERS_MAX);
   }
 
+  /** A backup has all changes up to this wall-clock time. The node remembers it until it restarts. */
+  onBackup(untilMs: number): void {
+    this.#backupUntilMs = untilMs;
+  }
+
   /** The measurements for the status. */
   report(phase: Phase): NodeMeasures {
     const { clock } = this.#deps;
@@ -89,6 +95,7 @@ export class Measures {
       ["snapshot_slot", watermark],
       ["snapshot_bytes", bytes],
       ...(isSnapshotPaused ? [["snapshot_paused", 1] as const] : []),
+      ...(this.#backupUntilMs === undefined ? [] : [["backup_until_ms", this.#backupUntilMs] as const]),
       ...diskFigures(space),
       ...(machine?.() ?? []),
       ...(certificates?.figures() ?? []),

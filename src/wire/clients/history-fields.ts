@@ -104,10 +104,16 @@ function eventBody(event: EventItem): kvd.Event.$Properties {
   const { key, revision, record = null, previousRevision, previous = null, wallMs = null } = event;
   const author = event.author === undefined ? null : wordNumber(AUTHOR_KINDS, event.author.kind);
   const principal = event.author?.kind === "principal" ? event.author.id : null;
-  return { key, revision, previousRevision, record, previous, wallMs, author, principal };
+  const timeLeft = event.timeLeftMs === undefined ? null : event.timeLeftMs + 1;
+  return { key, revision, previousRevision, record, previous, wallMs, author, principal, timeLeft };
 }
 
 function eventField(body: kvd.Event.$Properties): EventItem {
+  const event = changeField(body);
+  return body.timeLeft ? { ...event, timeLeftMs: positiveField(body.timeLeft, "time left") - 1 } : event;
+}
+
+function changeField(body: kvd.Event.$Properties): EventItem {
   const key = bytesField(body.key);
   if (key.length === 0) malformed("an event without a key");
   const revision = positiveField(body.revision ?? 0, "revision");

@@ -125,6 +125,11 @@ export function readSnapshotRequest(reader: protobuf.Reader): Request {
   };
 }
 
+export function readBackupRequest(reader: protobuf.Reader): Request {
+  const body = kvd.BackupRequest.decode(reader);
+  return { kind: "backup", id: countField(body.id, "id"), untilMs: countField(body.untilMs, "time") };
+}
+
 export function snapshotBody(
   head: ReplyHead,
   { offered }: AnswerOf<"snapshot">,

@@ -6,10 +6,10 @@ import type { KeyValue } from "../../../etcd/protocol/messages.generated.ts";
 import { invalidKeyReason, invalidValueReason } from "../../../kv/arguments/invalid-reasons.ts";
 import type { RangeItem } from "../../../wire/reply-messages.ts";
 import { EXIT_CODES, exitCodeOf } from "../../shared/program/exit-codes.ts";
+import type { Job } from "../../shared/program/job.ts";
 import { ProgramError } from "../../shared/program/program-error.ts";
 import { showKey } from "../../shared/syntax/key-text.ts";
 import { shortened } from "../../shared/terminal/shortened.ts";
-import type { Job } from "../recovery/snapshot-job.ts";
 import type { EtcdSource } from "./source.ts";
 import { ImportTarget, MARKER } from "./target.ts";
 

@@ -6,11 +6,11 @@ import { SnapshotFileError } from "../../../storage/snapshots/snapshot-file.ts";
 import { WholeFile } from "../../shared/files/whole-file.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { type Job, withScratch } from "../../shared/program/job.ts";
 import { ProgramError } from "../../shared/program/program-error.ts";
 import { WrongDigestError, writeRecovered } from "./recovered-snapshot.ts";
 import type { Recovery } from "./recovery-lines.ts";
 import { lastWriteOf, type RecoveryPath, type RecoveryPlan } from "./recovery-plan.ts";
-import { type Job, withScratch } from "./snapshot-job.ts";
 import type { StoppedNode } from "./stopped-nodes.ts";
 
 const BACKUP_ADVICE = "restore the last backup with 'kvadm snapshot restore'";

@@ -17,9 +17,10 @@ import { openSnapshotSource } from "../../../storage/snapshots/snapshot-source.t
 import { filePieces } from "../../shared/files/text-file.ts";
 import { local } from "../../shared/files/whole-file.ts";
 import { groupName } from "../../shared/monitor/group-survey.ts";
+import type { Job } from "../../shared/program/job.ts";
 import { showKey } from "../../shared/syntax/key-text.ts";
 import { ShardCover } from "./shard-cover.ts";
-import { type Job, type Sink, writeSnapshot } from "./snapshot-job.ts";
+import { type Sink, writeSnapshot } from "./snapshot-job.ts";
 
 /** The snapshot of one group, in a temporary file. */
 export interface Part {

@@ -4,6 +4,7 @@ import { isInUse } from "../../../kv/shards/map.ts";
 import type { Scope } from "../../../kv/shards/shard.ts";
 import { groupName } from "../../shared/monitor/group-survey.ts";
 import type { Run } from "../../shared/program/command.ts";
+import type { Job } from "../../shared/program/job.ts";
 import type { Json } from "../../shared/program/result.ts";
 import { jsonBytes } from "../../shared/syntax/key-text.ts";
 import type { TitledLine } from "../diagnosis/state-lines.ts";
@@ -12,7 +13,6 @@ import { contradictionOf, writeBestPath } from "./best-path.ts";
 import { type Part, type Parts, partOf, partsOf } from "./joined-snapshot.ts";
 import { lossesOf, type Recovery } from "./recovery-lines.ts";
 import { planRecovery, type RecoveryPlan } from "./recovery-plan.ts";
-import type { Job } from "./snapshot-job.ts";
 import type { StoppedNode } from "./stopped-nodes.ts";
 
 /** A group besides home that has shards, by the map or by its own state. */

@@ -11,9 +11,10 @@ import type { FoundingState } from "../../../storage/state/founding-state.ts";
 import type { Identity, Storage } from "../../../storage/storage.ts";
 import type { WholeFile } from "../../shared/files/whole-file.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import type { Job } from "../../shared/program/job.ts";
 import { ProgramError } from "../../shared/program/program-error.ts";
 import type { RecoveryPath } from "./recovery-plan.ts";
-import { type Job, writeSnapshot } from "./snapshot-job.ts";
+import { writeSnapshot } from "./snapshot-job.ts";
 import type { StoppedNode } from "./stopped-nodes.ts";
 
 export interface RecoveryJob extends Job {

@@ -11,10 +11,11 @@ import type { AskedGroup } from "../../shared/monitor/group-survey.ts";
 import { leaderOf, type Surveyed } from "../../shared/monitor/survey.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import type { Job } from "../../shared/program/job.ts";
 import { print } from "../../shared/program/output.ts";
 import { ProgramError } from "../../shared/program/program-error.ts";
 import { endpointsOf, namedTimeoutOf, timeoutOf } from "../../shared/session/session.ts";
-import type { Job, SnapshotStream } from "./snapshot-job.ts";
+import type { SnapshotStream } from "./snapshot-job.ts";
 
 /** The default timeout of each request. A chunk may come from a busy disk. */
 const TIMEOUT_MS = 30_000;
@@ -27,16 +28,19 @@ export interface Fetching {
   readonly job: Job;
   /** An existing snapshot is reused if it has every change older than this. With 0 it must have all changes. */
   readonly maxAgeMs: number;
+  /** Fails if no quorum answers, instead of taking what one node has. */
+  readonly needsQuorum?: boolean;
 }
 
 /** Asks a member of a group for a snapshot. Home's comes from the endpoint, if exactly one is named. */
 export async function fetchSnapshot(
   group: AskedGroup,
-  { run, job, maxAgeMs }: Fetching,
+  fetching: Fetching,
 ): Promise<SnapshotStream & { readonly node: string }> {
+  const { run, job, maxAgeMs } = fetching;
   const named = group.id === GROUP_ZERO && run.args.has("endpoints") ? await endpointsOf(run) : [];
   const address = named.length === 1 && named[0] !== undefined ? named[0] : bestOf(group).address;
-  const least = await watermarkOf(run, group, address);
+  const least = await watermarkOf(fetching, group, address);
   job.onProgress(undefined, `a snapshot is being made by ${formatEndpoint(address)}`);
   const limits = { timeoutMs: namedTimeoutOf(run) ?? TIMEOUT_MS, signal: job.signal };
   const snapshot = await group.operator.snapshot(address, { least, maxAgeMs, ...limits });
@@ -44,13 +48,17 @@ export async function fetchSnapshot(
 }
 
 /** A slot above all acknowledged changes. If no quorum answers, it warns and takes what the node has applied. */
-async function watermarkOf(run: Run, { id, operator, members }: AskedGroup, address: Address): Promise<Slot> {
+async function watermarkOf(
+  { run, needsQuorum }: Fetching,
+  { id, operator, members }: AskedGroup,
+  address: Address,
+): Promise<Slot> {
   const limits = { timeoutMs: timeoutOf(run) };
   const reader = leaderOf(members)?.address ?? address;
   try {
     return await (id === GROUP_ZERO ? operator.watermark(limits) : operator.watermarkAt(reader, limits));
   } catch (error) {
-    if (!(error instanceof KvdError && error.failure.retryable)) throw error;
+    if (needsQuorum || !(error instanceof KvdError && error.failure.retryable)) throw error;
     const whose = id === GROUP_ZERO ? "" : ` of group ${id}`;
     print(run, {
       note: `kvadm: no quorum${whose} answers: saving one node's state, which may not be the latest\n`,

@@ -1,13 +1,16 @@
+import { showDuration } from "../syntax/duration.ts";
 import type { Answered, Finding } from "./findings.ts";
 
 /** The tolerated clock skew, beyond the measurement error. */
 const CLOCK_MS_MAX = 500;
 /** Changes of the leader within ten minutes. */
 const LEADERS_MAX = 4;
+/** As in the alert KvdBackupTooOld. */
+const BACKUP_AGE_MS_MAX = 30 * 60_000;
 
 /** Finds problems by comparing the members with each other. */
 export function clusterFindings(answered: readonly Answered[]): readonly Finding[] {
-  return [...clocks(answered), ...drift(answered), ...elections(answered)];
+  return [...clocks(answered), ...drift(answered), ...elections(answered), ...backups(answered)];
 }
 
 /** Compares each clock with the median, because this host's clock may be wrong too. */
@@ -71,6 +74,25 @@ function elections(answered: readonly Answered[]): readonly Finding[] {
       consequence: "each change stalls writes for about a second",
       remedy:
         "see the reason of stepped_down in journalctl -u kvd: packet loss or delay, a busy host, or a slow disk",
+    },
+  ];
+}
+
+/** Says nothing unless a member has heard of a backup since its start. */
+function backups(answered: readonly Answered[]): readonly Finding[] {
+  const ages = answered.flatMap(({ status: { measures } }) => {
+    const untilMs = measures?.figures.get("backup_until_ms");
+    return measures === undefined || untilMs === undefined ? [] : [measures.wallMs - untilMs];
+  });
+  if (ages.length === 0 || Math.min(...ages) <= BACKUP_AGE_MS_MAX) return [];
+  return [
+    {
+      severity: "warning",
+      subject: "cluster",
+      evidence: `the last good backup is ${showDuration(Math.min(...ages))} old`,
+      consequence:
+        "later changes cannot be restored, and the backup gets a gap once the history has dropped them",
+      remedy: "on the backup's host: journalctl -u kvd-backup; systemctl status kvd-backup.timer",
     },
   ];
 }

@@ -41,7 +41,7 @@ export const CLIENT_EXIT_TABLE = `CODE  MEANING                                 
 5     refused by the cluster: too large, no space, bad value, a
       revision that is compacted                                        after a fix
 7     a member is unhealthy: health, is-healthy, doctor, check; a
-      directory or file is damaged: inspect, recover, snapshot
+      directory or file is damaged: inspect, recover, snapshot, backup
 8     unsafe: it may cost the cluster its majority, or writes           no
 9     a local file, directory, socket or command                        after a fix
 10    the lock or leadership was lost; its command was ended

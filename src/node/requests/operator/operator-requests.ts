@@ -87,6 +87,9 @@ export class OperatorRequests {
           kind: "log",
           ...logPage(storage.logReader(group.id), consensus.view, request),
         });
+      case "backup":
+        this.#context.measures.onBackup(request.untilMs);
+        return replies.answer(origin, { kind: "pong" });
       case "refetch":
         if (group.snapshots.refetch()) return replies.answer(origin, { kind: "pong" });
         return this.#refuse(origin, "this node is not fenced");

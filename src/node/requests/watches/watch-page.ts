@@ -22,11 +22,14 @@ export function eventItem(
   previous: KeyRecord | undefined,
   authorOf: EventReader["authorOf"],
 ): EventItem {
-  const { key, revision, record, previousRevision, wallMs } = change;
+  const { key, revision, record, previousRevision, wallMs, timeLeftMs } = change;
   if (wallMs === undefined) return { key, revision, record, previousRevision, previous };
   const author = authorOf(change);
-  if (author === undefined) return { key, revision, record, previousRevision, previous, wallMs };
-  return { key, revision, record, previousRevision, previous, wallMs, author };
+  const item =
+    author === undefined
+      ? { key, revision, record, previousRevision, previous, wallMs }
+      : { key, revision, record, previousRevision, previous, wallMs, author };
+  return timeLeftMs === undefined ? item : { ...item, timeLeftMs };
 }
 
 /**

@@ -26,6 +26,14 @@ t.test("clocks are apart only when they surely are", async (t) => {
   ]);
 });
 
+t.test("the last backup that any member knows of may be half an hour old", async (t) => {
+  const backup = (minutes: number) => ({
+    measures: { wallMs: 1e12, figures: new Map([["backup_until_ms", 1e12 - minutes * 60_000]]) },
+  });
+  t.same(clusterFindings(surveyed([backup(90), backup(30), {}])), []);
+  t.match(clusterFindings(surveyed([backup(90), backup(31), {}])), [{ evidence: "backup is 31m old" }]);
+});
+
 t.test("a setting that differs is reported with each node's value", async (t) => {
   t.same(clusterFindings(surveyed([setting("tail.slots", "1"), setting("tail.slots", "1"), {}])), []);
   const members = surveyed([

@@ -1,21 +1,17 @@
 import { toHex } from "../../../../base/bytes.ts";
-import { GROUP_ZERO, type GroupId } from "../../../../base/ids.ts";
-import { OwnedShards } from "../../../../kv/shards/owned-shards.ts";
-import type { SnapshotManifest } from "../../../../storage/snapshot.ts";
 import { WholeFile } from "../../../shared/files/whole-file.ts";
 import { formatBytes } from "../../../shared/monitor/status-table.ts";
-import { surveyMembers } from "../../../shared/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { runJob } from "../../../shared/program/job.ts";
 import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { withClient } from "../../../shared/session/session.ts";
 import { parseDuration } from "../../../shared/syntax/duration.ts";
-import { fetchParts } from "../../recovery/fetched-parts.ts";
-import { writeJoined } from "../../recovery/joined-snapshot.ts";
-import { type Fetching, fetchSnapshot } from "../../recovery/snapshot-fetch.ts";
+import type { Fetching } from "../../recovery/snapshot-fetch.ts";
 import { snapshotProblem } from "../../recovery/snapshot-input.ts";
-import { runJob, type Sink, withScratch, writeSnapshot } from "../../recovery/snapshot-job.ts";
+import type { Sink } from "../../recovery/snapshot-job.ts";
+import { type Saved, saveWhole } from "../../recovery/whole-snapshot.ts";
 
 export const saveSnapshot: Command = {
   usage: "save <file>",
@@ -36,14 +32,6 @@ export const saveSnapshot: Command = {
   run: save,
 };
 
-interface Saved {
-  readonly manifest: SnapshotManifest;
-  /** The node that sent the snapshot of home. */
-  readonly node: string;
-  /** The other groups whose keys are in the snapshot. */
-  readonly groups: readonly GroupId[];
-}
-
 async function save(run: Run): Promise<Result> {
   const file = run.args.text("file");
   const maxAge = run.args.optionalText("max-age");
@@ -58,20 +46,10 @@ async function save(run: Run): Promise<Result> {
 }
 
 async function saveTo(file: string, fetching: Fetching): Promise<Saved> {
-  const { run, client, job } = fetching;
-  const members = await surveyMembers(client, timeoutOf(run));
+  const { run } = fetching;
   const sink = file === "-" ? standardOutput(run) : await WholeFile.create(file, run.args.flag("force"));
   try {
-    const home = await fetchSnapshot({ id: GROUP_ZERO, operator: client.operator, members }, fetching);
-    if (new OwnedShards(GROUP_ZERO, home.manifest.machine.sharding).isWhole) {
-      await writeSnapshot(home, sink, job);
-      return { ...home, groups: [] };
-    }
-    return await withScratch(file === "-" ? undefined : file, async (scratch) => {
-      const parts = await fetchParts(home, scratch, fetching);
-      const groups = [...new Set(parts.others.map(({ ownedShards }) => ownedShards.group))];
-      return { manifest: await writeJoined(parts, { scratch, sink }, job), node: home.node, groups };
-    });
+    return await saveWhole(sink, file === "-" ? undefined : file, fetching);
   } finally {
     await sink.abandon();
   }

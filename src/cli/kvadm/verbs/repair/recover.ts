@@ -6,6 +6,7 @@ import { formatBytes } from "../../../shared/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { ExitCode } from "../../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { runJob, withScratch } from "../../../shared/program/job.ts";
 import { printResult } from "../../../shared/program/output.ts";
 import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
 import type { Result } from "../../../shared/program/result.ts";
@@ -21,7 +22,6 @@ import {
 } from "../../recovery/recovered-groups.ts";
 import { type Recovery, recoveryFields, recoveryLines } from "../../recovery/recovery-lines.ts";
 import { hasMap, planRecovery, type RecoveryPlan } from "../../recovery/recovery-plan.ts";
-import { runJob, withScratch } from "../../recovery/snapshot-job.ts";
 import { openStoppedNodes, type StoppedNode } from "../../recovery/stopped-nodes.ts";
 import { showScope } from "../../shards/shard-text.ts";
 

@@ -1,10 +1,10 @@
 import { formatBytes } from "../../../shared/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { runJob } from "../../../shared/program/job.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import type { Imported } from "../../etcd/import.ts";
-import { runJob } from "../../recovery/snapshot-job.ts";
 
 /** For each request. A large page takes a busy etcd several seconds. */
 const TIMEOUT_MS = 30_000;

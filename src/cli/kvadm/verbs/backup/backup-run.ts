@@ -1,0 +1,115 @@
+import { KvdError } from "../../../../base/errors.ts";
+import { pause } from "../../../../io/system-timers.ts";
+import { BackupDirectory } from "../../../shared/backup/backup-directory.ts";
+import { refuseInvalidRecipients } from "../../../shared/backup/encryption.ts";
+import { formatBytes } from "../../../shared/monitor/status-table.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { runJob } from "../../../shared/program/job.ts";
+import { print, printResult } from "../../../shared/program/output.ts";
+import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { withClient } from "../../../shared/session/session.ts";
+import { parseDuration } from "../../../shared/syntax/duration.ts";
+import { BackupWriter } from "../../backup/backup-writer.ts";
+import { type BackupContext, type BackupSettings, type Round, Rounds } from "../../backup/rounds.ts";
+
+const TEN_YEARS = { msMax: 3650 * 24 * 3_600_000 };
+const PERIODS_MAX = 10_000;
+
+export const runBackup: Command = {
+  usage: "run",
+  describe: "save the changes since the last run; the first run, and one a day, saves a full copy",
+  options: {
+    to: { type: "string", describe: "the backup's directory; it is made if its parent exists" },
+    follow: { type: "boolean", describe: "keep running, and save the changes every few seconds" },
+    every: { type: "string", describe: "with --follow: the pause between two rounds [3s]" },
+    "encrypt-to": { type: "string", describe: "encrypt the files to these public keys of age: KEY[,KEY...]" },
+    "full-every": { type: "string", describe: "make a new full copy after this time [1d]" },
+    keep: { type: "string", describe: "keep every moment for this long [3d]" },
+    "keep-daily": { type: "string", describe: "keep a full copy of each of the last so many days [7]" },
+    "keep-weekly": { type: "string", describe: "keep a full copy of each of the last so many weeks [4]" },
+  },
+  examples: [
+    ["$0 backup run --to /srv/kvd-backup", "run it every few minutes, before the cluster's history ends"],
+    ["$0 backup run --to /srv/kvd-backup --follow", "stay seconds behind"],
+    ["$0 backup run --to /srv/kvd-backup --encrypt-to age1...", "the private key is needed only to restore"],
+  ],
+  run: backUp,
+};
+
+async function backUp(run: Run): Promise<Result> {
+  const { args } = run;
+  const path = args.optionalPath("to");
+  if (path === undefined) throw usageError("--to is missing: name the backup's directory");
+  if (args.has("every") && !args.flag("follow")) throw usageError("--every requires --follow");
+  const everyMs = parseDuration(args.optionalText("every") ?? "3s", "--every");
+  const settings = await settingsOf(run);
+  const writer = await BackupWriter.open(path);
+  try {
+    const directory = new BackupDirectory(path);
+    await writer.removeUnfinished(directory);
+    return await runJob(run, "what was saved before is whole", (job) =>
+      withClient(run, async (client) => {
+        // A line of progress would stay between the results of a run that follows.
+        const shown = args.flag("follow") ? { ...job, onProgress: () => undefined } : job;
+        const context = { run, client, job: shown, writer, settings };
+        const rounds = new Rounds(context, directory);
+        const first = resultOf(path, await rounds.next());
+        if (!args.flag("follow")) return first;
+        printResult(run, first);
+        return follow(rounds, everyMs, context);
+      }),
+    );
+  } finally {
+    writer.close();
+  }
+}
+
+async function settingsOf({ args }: Run): Promise<BackupSettings> {
+  const recipients = (args.optionalText("encrypt-to")?.split(",") ?? []).map((key) => key.trim()).sort();
+  await refuseInvalidRecipients(recipients);
+  return {
+    recipients,
+    fullEveryMs: parseDuration(args.optionalText("full-every") ?? "1d", "--full-every", TEN_YEARS),
+    keep: {
+      momentsMs: parseDuration(args.optionalText("keep") ?? "3d", "--keep", TEN_YEARS),
+      days: args.integer("keep-daily", 0, PERIODS_MAX) ?? 7,
+      weeks: args.integer("keep-weekly", 0, PERIODS_MAX) ?? 4,
+    },
+  };
+}
+
+/** Outlasts any outage of the cluster. It prints only full copies and outages, because rounds are many. */
+async function follow(rounds: Rounds, everyMs: number, { run, job, writer }: BackupContext): Promise<never> {
+  for (let isFailing = false; ; ) {
+    await pause(everyMs, job.signal);
+    try {
+      const round = await rounds.next();
+      if (round.full !== undefined || isFailing) printResult(run, resultOf(writer.path, round));
+      isFailing = false;
+    } catch (error) {
+      if (job.signal.aborted || !isOutage(error)) throw error;
+      if (!isFailing) print(run, { note: `kvadm: the backup waits for the cluster: ${error.message}\n` });
+      isFailing = true;
+    }
+  }
+}
+
+function isOutage(error: unknown): error is Error {
+  if (error instanceof KvdError) return error.failure.retryable;
+  return error instanceof ProgramError && error.exitCode === EXIT_CODES.notApplied;
+}
+
+function resultOf(directory: string, { full, last, changes }: Round): Result {
+  const until = new Date(last.until_ms).toISOString();
+  const copy = full && { keys: full.keys, bytes: full.bytes, reason: full.reason };
+  const copied =
+    full &&
+    `${directory}: a full copy of ${full.keys} keys, ${formatBytes(full.bytes)}, because ${full.reason}\n`;
+  return {
+    kind: "backup_run",
+    json: { directory, folder: last.folder, full_copy: copy ?? null, changes, until },
+    text: `${copied ?? ""}${directory}: ${changes} ${changes === 1 ? "change" : "changes"} saved; the backup reaches ${until}\n`,
+  };
+}

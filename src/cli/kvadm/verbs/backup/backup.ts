@@ -1,0 +1,195 @@
+import { BackupDamage, BackupDirectory } from "../../../shared/backup/backup-directory.ts";
+import { IDENTITY_OPTION, identitiesOf } from "../../../shared/backup/encryption.ts";
+import { endsOf, momentMsOf, type Span, showSpan, spansOf } from "../../../shared/backup/restore-plan.ts";
+import { restoredBackup } from "../../../shared/backup/restored.ts";
+import { refuseExisting, WholeFile } from "../../../shared/files/whole-file.ts";
+import { formatBytes } from "../../../shared/monitor/status-table.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { runJob, withScratch } from "../../../shared/program/job.ts";
+import { tableText } from "../../../shared/program/output.ts";
+import { usageError } from "../../../shared/program/program-error.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { printable } from "../../../shared/syntax/key-text.ts";
+import { AT_OPTION } from "../../../shared/syntax/moment-option.ts";
+import { Verification } from "../../backup/verification.ts";
+import { writeSnapshot } from "../../recovery/snapshot-job.ts";
+import { runBackup } from "./backup-run.ts";
+
+const DIRECTORY = {
+  directory: { type: "string", describe: "the directory of kvadm backup run --to" },
+} as const;
+
+const listBackup: Command = {
+  usage: "ls <directory>",
+  aliases: ["list"],
+  describe: "show the full copies, and the moments that can be restored; needs no key",
+  positionals: DIRECTORY,
+  examples: [["$0 backup ls /srv/kvd-backup", "reads only the first and last record of each folder"]],
+  run: list,
+};
+
+const verifyBackup: Command = {
+  usage: "verify <directory>",
+  describe:
+    "check every file, restore in TMPDIR, and compare what the changes lead to with the next full copy",
+  positionals: DIRECTORY,
+  options: {
+    ...IDENTITY_OPTION,
+    "hashes-only": {
+      type: "boolean",
+      describe: "only check that each file is there and has its hash; needs no key",
+    },
+  },
+  examples: [["$0 backup verify /srv/kvd-backup", "status 7 if a file is damaged or missing"]],
+  run: verify,
+};
+
+const restoreBackup: Command = {
+  usage: "restore <directory>",
+  describe:
+    "write the cluster's state at a moment as a snapshot, from which snapshot restore makes the nodes",
+  positionals: DIRECTORY,
+  options: {
+    ...AT_OPTION,
+    ...IDENTITY_OPTION,
+    out: { type: "string", describe: "the snapshot file to write" },
+    force: { type: "boolean", describe: "overwrite an existing file" },
+  },
+  examples: [
+    ["$0 backup restore /srv/kvd-backup --out kvd.snap", "the last moment that the backup has"],
+    ["$0 backup restore /srv/kvd-backup --at 14:05 --out kvd.snap", "as it was at that time"],
+  ],
+  run: restore,
+};
+
+/** `kvadm backup run|ls|verify|restore`. */
+export const backupCommand: Command = {
+  usage: "backup",
+  describe: "keep a backup from which any moment can be restored",
+  commands: [runBackup, listBackup, verifyBackup, restoreBackup],
+};
+
+async function list(run: Run): Promise<Result> {
+  const directory = BackupDirectory.existing(run.args.text("directory"));
+  const all = directory.folders.map((folder) => endsOf(directory, folder));
+  const damages = all.filter((ends) => ends instanceof BackupDamage);
+  const folders = all.flatMap((ends) => {
+    if (ends instanceof BackupDamage) return [];
+    const { full, last } = ends;
+    return {
+      folder: full.folder,
+      ...spanJson({ fromMs: full.until_ms, untilMs: last.until_ms }),
+      cluster_id: full.cluster_id,
+      keys: full.keys,
+      changes: last.folder_changes,
+      bytes: last.folder_bytes,
+      encrypted: full.recipients.length > 0,
+      reason: full.reason,
+    };
+  });
+  const rows = folders.map(({ folder, keys, changes, bytes, encrypted, reason = "" }) => {
+    return [folder, `${keys}`, `${changes}`, formatBytes(bytes), encrypted ? "yes" : "no", printable(reason)];
+  });
+  const spans = spansOf(directory);
+  return {
+    kind: "backup_list",
+    json: { folders, spans: spans.map(spanJson), damaged: damages.map(damageJson) },
+    text: [
+      tableText(run, ["FULL COPY", "KEYS", "CHANGES", "SIZE", "ENCRYPTED", "MADE BECAUSE"], rows),
+      "\n",
+      ...spans.map(spanLine),
+      ...damages.map((damage) => damageLine(damage)),
+    ],
+    status: damages.length > 0 ? EXIT_CODES.unhealthy : EXIT_CODES.done,
+  };
+}
+
+async function verify(run: Run): Promise<Result> {
+  const directory = BackupDirectory.existing(run.args.text("directory"));
+  const identities = await identitiesOf(run);
+  const restores = !run.args.flag("hashes-only");
+  const { damages, reachedMs, files, comparisons, restoredKeys } = await runJob(
+    run,
+    "nothing was changed",
+    (job) =>
+      withScratch(undefined, (scratch) =>
+        new Verification({ directory, identities, scratch, job }, restores).run(),
+      ),
+  );
+  const spans = damages.length > 0 ? [] : spansOf(directory);
+  const restored =
+    restoredKeys === undefined
+      ? "the last moment was not restored"
+      : `the last moment was restored with ${restoredKeys} keys`;
+  return {
+    kind: "backup_verify",
+    json: {
+      files,
+      comparisons,
+      restored_keys: restoredKeys ?? null,
+      spans: spans.map(spanJson),
+      damaged: damages.map(damageJson),
+    },
+    text: [
+      ...damages.map((damage) => damageLine(damage, reachedMs.get(damage))),
+      `${files} files are sound, ${comparisons} states were compared, and ${restored}\n`,
+      ...spans.map(spanLine),
+    ],
+    status: damages.length > 0 ? EXIT_CODES.unhealthy : EXIT_CODES.done,
+  };
+}
+
+async function restore(run: Run): Promise<Result> {
+  const file = run.args.optionalPath("out");
+  if (file === undefined) throw usageError("--out is missing: name the snapshot file to write");
+  const mayReplace = run.args.flag("force");
+  if (!mayReplace) refuseExisting(file);
+  const { at, manifest, revoked, lacking } = await runJob(run, "no snapshot was written", async (job) => {
+    const { state, plan } = await restoredBackup(run, {
+      path: run.args.text("directory"),
+      beside: file,
+      job,
+    });
+    try {
+      const snapshot = await state.snapshot(plan);
+      await writeSnapshot(snapshot, await WholeFile.create(file, mayReplace), job);
+      return { ...snapshot, at: new Date(momentMsOf(plan)).toISOString() };
+    } finally {
+      await state.close();
+    }
+  });
+  const keys = manifest.machine.keyCount;
+  return {
+    kind: "backup_restore",
+    json: { file, at, keys, revoked_principals: revoked, lacking_principals: lacking },
+    text: [
+      `${file}: ${keys} keys as of ${at}\n`,
+      revoked.length > 0
+        ? `left out, because their keys were revoked or rotated later: ${printable(revoked.join(", "))}\n`
+        : "",
+      lacking > 0
+        ? `principals whose last key is newer than the full copy: ${lacking}; create them again with kvadm key create\n`
+        : "",
+      `make each node of the new cluster from this file with: kvadm snapshot restore ${file} ...\n`,
+    ],
+  };
+}
+
+function spanJson({ fromMs, untilMs }: Span) {
+  return { from: new Date(fromMs).toISOString(), until: new Date(untilMs).toISOString() };
+}
+
+function spanLine(span: Span): string {
+  return `can restore ${showSpan(span)}\n`;
+}
+
+function damageJson({ file, flaw }: BackupDamage) {
+  return { file, flaw };
+}
+
+function damageLine({ file, flaw }: BackupDamage, reachedMs?: number): string {
+  const reach =
+    reachedMs === undefined ? "" : `; the files before it reach ${new Date(reachedMs).toISOString()}`;
+  return `${printable(`'${file}' ${flaw}`)}${reach}\n`;
+}

@@ -1,0 +1,403 @@
+import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import * as fs from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
+import t from "tap";
+import { present } from "../../../../../src/base/assert.ts";
+import { KVADM } from "../../../../../src/cli/kvadm.ts";
+import { BackupDirectory } from "../../../../../src/cli/shared/backup/backup-directory.ts";
+import { encodeRecord } from "../../../../../src/cli/shared/backup/backup-record.ts";
+import { encodeBlock } from "../../../../../src/cli/shared/backup/change-file.ts";
+import { openClient } from "../../../../../src/client/open.ts";
+import { DevCluster } from "../../../../../src/dev/cluster.ts";
+import { newToken, verifierOf } from "../../../../../src/io/principal-token.ts";
+import { SystemCrypto } from "../../../../../src/io/system-crypto.ts";
+import { decodeStoredRow } from "../../../../../src/storage/format/stored-row.ts";
+import { openSnapshotSource } from "../../../../../src/storage/snapshots/snapshot-source.ts";
+import { REPOSITORY } from "../../../../tidy/source-files.ts";
+import { until } from "../../../../until.ts";
+import { runAt } from "../../../run-at.ts";
+
+const HOUR_MS = 3_600_000;
+const root = fs.mkdtempSync(join(tmpdir(), "kvd-backup-test-"));
+const cluster = await DevCluster.up({ dir: join(root, "nodes"), nodes: 1 });
+const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
+t.teardown(async () => {
+  client.close();
+  await cluster.down();
+  fs.rmSync(root, { recursive: true, force: true });
+});
+await until("changes have a time", async () => {
+  await client.put("start", "");
+  for await (const { time } of client.history("start")) return time;
+  return undefined;
+});
+
+/** `@` stands for the test's directory. */
+const wordsOf = (line: string): string[] => line.split(" ").map((word) => word.replace("@", root));
+const backup = (line: string) => runAt(cluster, KVADM, ["backup", ...wordsOf(line)], "60s");
+const json = async (line: string) => JSON.parse((await backup(`${line} -o json`)).stdout);
+const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
+const filesIn = (name: string): string[] =>
+  (fs.readdirSync(join(root, name), { recursive: true }) as string[])
+    .filter((file) => file.includes("/"))
+    .sort();
+
+function copy(from: string, to: string): void {
+  fs.rmSync(join(root, to), { recursive: true, force: true });
+  fs.cpSync(join(root, from), join(root, to), { recursive: true });
+}
+
+/** A time after all changes so far, and before the next. */
+async function mark(): Promise<string> {
+  await sleep(2);
+  const time = new Date().toISOString();
+  await sleep(2);
+  return time;
+}
+
+/** What a cluster would have that is made from `kvadm backup restore` with these arguments. */
+async function restored(line: string) {
+  const result = await json(`restore ${line} --out @/out.snap --force`);
+  const crypto = new SystemCrypto();
+  const source = await openSnapshotSource(crypto, fs.createReadStream(join(root, "out.snap")));
+  const { machine } = source.manifest;
+  const keys: Record<string, string> = {};
+  const hoursLeft: Record<string, number> = {};
+  const principals: string[] = [];
+  const hours = (expiresMs: number): number => Math.round((expiresMs - machine.timeMs) / HOUR_MS);
+  for await (const page of source.rows()) {
+    for (const row of page.map((stored) => decodeStoredRow(crypto, stored))) {
+      if (row.table === "keys" && row.record) keys[text(row.key)] = text(row.record.value);
+      if (row.table === "expiries" && row.expiry?.kind === "ttl")
+        hoursLeft[text(row.key)] = hours(row.expiry.expiresMs);
+      if (row.table === "leases" && row.lease) hoursLeft[`lease ${row.id}`] = hours(row.lease.expiresMs);
+      if (row.table === "principals") principals.push(row.id);
+    }
+  }
+  return { result, machine, keys, hoursLeft, principals };
+}
+
+async function liveKeys(): Promise<Record<string, string>> {
+  const keys: Record<string, string> = {};
+  for await (const { key, record } of client.scan()) keys[text(key)] = text(record.value);
+  return keys;
+}
+
+t.test("every moment is restored, also across full copies, and files never change", async (t) => {
+  const moments: [string, Record<string, string>][] = [];
+  const written = new Map<string, Buffer>();
+  t.match(await json("run --to @/main"), { full_copy: { keys: 1, reason: "it is the first" } });
+  for (let round = 0; round < 3; round++) {
+    await client.putAll([
+      [`a/${round}`, "one"],
+      ["a/same", `${round}`],
+      ["large", `${round}`.repeat(300_000)],
+    ]);
+    moments.push([await mark(), await liveKeys()]);
+    await client.deleteRange({ prefix: "a/" });
+    moments.push([await mark(), await liveKeys()]);
+    const result = await json(`run --to @/main --full-every ${round === 1 ? "1ms" : "1d"}`);
+    t.same([result.changes, result.full_copy !== null], [5, round === 1]);
+    for (const file of filesIn("main"))
+      if (!written.has(file)) written.set(file, fs.readFileSync(join(root, "main", file)));
+  }
+  for (const [file, bytes] of written) t.ok(bytes.equals(fs.readFileSync(join(root, "main", file))), file);
+  const { revision } = await client.get("start");
+  for (const [time, keys] of moments) {
+    const state = await restored(`@/main --at ${time}`);
+    t.strictSame(state.keys, keys, time);
+    t.equal(state.machine.revision, revision, "no revision that a client has seen is used again");
+  }
+  t.match(await json("ls @/main"), { folders: [{ changes: 10 }, { changes: 5 }], spans: { length: 1 } });
+  t.match(await json("verify @/main"), {
+    files: 7,
+    comparisons: 8,
+    restored_keys: 2,
+    damaged: { length: 0 },
+  });
+  for (const time of ["1d", new Date(Date.now() + HOUR_MS).toISOString()])
+    t.match(await backup(`restore @/main --at ${time} --out @/none.snap`), {
+      status: 5,
+      stderr: /backup lacks .* nearest/,
+    });
+});
+
+t.test("the node's metrics tell how far the last backup reaches", async (t) => {
+  const { spans } = await json("ls @/main");
+  const metrics = await (await fetch(`${cluster.urls()[0]}/metrics`)).text();
+  t.equal(Number(/^kvd_backup_time_seconds (.*)/m.exec(metrics)?.[1]), Date.parse(spans[0].until) / 1000);
+});
+
+t.test("verify names each damaged or missing file, and a restore refuses it or says so", async (t) => {
+  const files = filesIn("main");
+  const whole = (await restored("@/main")).keys;
+  for (const file of files) {
+    for (const harm of ["damaged", "missing"]) {
+      copy("main", "harmed");
+      const path = join(root, "harmed", file);
+      const bytes = fs.statSync(path).size === 0 ? Buffer.alloc(1) : fs.readFileSync(path);
+      bytes[bytes.length >> 1] = (bytes[bytes.length >> 1] ?? 0) ^ 1;
+      if (harm === "missing") fs.rmSync(path);
+      else fs.writeFileSync(path, bytes);
+      const verified = await backup("verify @/harmed --hashes-only -o json");
+      t.same(
+        [verified.status, JSON.parse(verified.stdout).damaged],
+        [7, [{ file: path, flaw: `is ${harm}` }]],
+      );
+      if (!file.startsWith("000002") || file.endsWith(".snap")) continue;
+      t.match(await backup("restore @/harmed --out @/none.snap"), {
+        status: 7,
+        stderr: `${file}' is ${harm}`,
+      });
+    }
+  }
+  t.notOk(fs.existsSync(join(root, "none.snap")));
+  copy("main", "harmed");
+  fs.rmSync(
+    join(
+      root,
+      "harmed",
+      present(
+        files.findLast((file) => file.endsWith(".snap")),
+        "a full copy",
+      ),
+    ),
+  );
+  t.match(await backup("restore @/harmed --out @/out.snap --force"), {
+    stderr: /snap' is missing, so an earlier/,
+  });
+  t.strictSame((await restored("@/harmed")).keys, whole);
+  t.match(await backup("run --to @/harmed"), { status: 0, stderr: /has a gap, because .*snap' is missing/ });
+  copy("main", "harmed");
+  fs.rmSync(join(root, "harmed", files.at(-2) ?? ""));
+  const [, reached] = /files before it reach (\S+)/.exec((await backup("verify @/harmed")).stdout) ?? [];
+  t.match((await restored(`@/harmed --at ${reached}`)).result, { keys: 2 }, "the moment that verify offers");
+  copy("main", "harmed");
+  fs.rmSync(join(root, "harmed", files[0]?.split("/")[0] ?? ""), { recursive: true });
+  t.match(await backup("verify @/harmed"), { status: 7, stdout: /000001-\w+' is missing/ });
+});
+
+t.test("verify notices changes that are wrong although their hashes are right", async (t) => {
+  const forged = async (key: string) => {
+    copy("main", "forged");
+    const directory = new BackupDirectory(join(root, "forged"));
+    const record = directory.record(directory.folders[0]?.name ?? "", 3);
+    const put = {
+      value: Buffer.from("wrong"),
+      createRevision: 1,
+      version: 1,
+      leaseId: 0,
+      timeLeftMs: undefined,
+    };
+    const block = encodeBlock([{ key: Buffer.from(key), revision: 1, timeMs: 1, put }]);
+    fs.appendFileSync(directory.pathOf(record), block);
+    const sha256 = createHash("sha256")
+      .update(fs.readFileSync(directory.pathOf(record)))
+      .digest("hex");
+    fs.writeFileSync(
+      directory.pathOf(record).replace(".changes", ".json"),
+      encodeRecord({ ...record, sha256 }),
+    );
+    return backup("verify @/forged");
+  };
+  t.match(await forged("start"), {
+    status: 7,
+    stdout: /snap' differs from what the files of 000001-\w+ lead to/,
+  });
+  t.match(await forged("other"), { status: 7, stdout: /leads to 3 keys, but the cluster had 2/ });
+});
+
+/** Runs `act`, and calls `before` ahead of each of its calls that changes a file. */
+async function withFileCalls<Result>(
+  before: (name: string) => void,
+  act: () => Promise<Result>,
+): Promise<Result> {
+  const handle = await fs.promises.open(root);
+  await handle.close();
+  const calls = [
+    ...["mkdir", "open", "rename"].map((name) => [fs.promises, name]),
+    ...["writeFile", "sync"].map((name) => [Object.getPrototypeOf(handle), name]),
+    [fs.promises, "rm"],
+  ].map(([owner, name]) => ({ owner, name, original: owner[name] }));
+  for (const { owner, name, original } of calls) {
+    owner[name] = async function (this: unknown, ...args: unknown[]) {
+      before(name);
+      return original.apply(this, args);
+    };
+  }
+  syncBuiltinESMExports();
+  try {
+    return await act();
+  } finally {
+    for (const { owner, name, original } of calls) owner[name] = original;
+    syncBuiltinESMExports();
+  }
+}
+
+t.test("a run that is killed at any point leaves a whole backup, and the next one goes on", async (t) => {
+  const thinning = "--full-every 1ms --keep 1ms --keep-daily 1 --keep-weekly 0";
+  copy("main", "killed");
+  await backup("run --to @/killed --full-every 1ms");
+  const images: string[] = [];
+  let lastFiles = "";
+  const keepImage = (): void => {
+    const files = filesIn("killed")
+      .map((file) => `${file} ${fs.statSync(join(root, "killed", file)).size > 0}`)
+      .join();
+    if (files !== lastFiles) copy("killed", `image-${images.push(`image-${images.length}`) - 1}`);
+    lastFiles = files;
+  };
+  t.match(await withFileCalls(keepImage, () => backup(`run --to @/killed ${thinning}`)), { status: 0 });
+  t.ok(images.length > 20, `${images.length} states of the directory`);
+  t.match(
+    await json("ls @/killed"),
+    { folders: { length: 3 }, spans: { length: 2 } },
+    "one folder is gone, one is thinned",
+  );
+  for (const image of images) {
+    t.match(await backup(`verify @/${image} --hashes-only`), { status: 0 }, image);
+    t.match(await backup(`run --to @/${image}`), { status: 0, stderr: /^$/ }, image);
+    t.same(
+      filesIn(image).filter((file) => file.includes(".part")),
+      [],
+    );
+    t.match(await backup(`verify @/${image} --hashes-only`), { status: 0 }, image);
+  }
+});
+
+t.test("a run whose disk fills at any point fails, and leaves a whole backup", async (t) => {
+  for (let room = 0; ; room++) {
+    copy("main", "full");
+    let calls = 0;
+    const fill = (name: string): void => {
+      if (name === "writeFile" && calls++ >= room)
+        throw Object.assign(new Error("no space"), { code: "ENOSPC" });
+    };
+    const ended = await withFileCalls(fill, () => backup("run --to @/full --full-every 1ms"));
+    t.match(await backup("verify @/full --hashes-only"), { status: 0 });
+    t.same(
+      filesIn("full").filter((file) => file.includes(".part")),
+      [],
+    );
+    if (calls <= room) return void t.ok(room > 5 && ended.status === 0, `the run needs ${room} writes`);
+    t.match(ended, { status: 9, stderr: /cannot write .*ENOSPC/ });
+  }
+});
+
+t.test("a run that follows outlasts the node's restart, and keeps a second run out", async (t) => {
+  copy("main", "followed");
+  const words = wordsOf(`backup run --to @/followed --follow --every 50ms -E ${cluster.endpoints().join()}`);
+  const follower = spawn(process.execPath, [join(REPOSITORY, "bin", "kvadm"), ...words], { stdio: "pipe" });
+  t.teardown(() => void follower.kill("SIGKILL"));
+  await Promise.race([once(follower.stdout, "data"), once(follower, "exit")]);
+  t.match(await backup("run --to @/followed"), { status: 8, stderr: /another backup is running/ });
+  await cluster.restart("n1");
+  await client.put("followed", "");
+  await until("the put is saved", async () => (await json("ls @/followed")).folders[1].changes === 6);
+  follower.kill("SIGKILL");
+  await once(follower, "exit");
+  t.match(await backup("run --to @/followed"), { status: 0, stdout: /^\S+ 0 changes saved/ });
+  t.strictSame((await restored("@/followed")).keys, await liveKeys());
+});
+
+t.test("the directory of another cluster is refused", async (t) => {
+  copy("followed", "foreign");
+  const directory = new BackupDirectory(join(root, "foreign"));
+  const record = present(directory.newestRecord(t.error), "it has records");
+  fs.writeFileSync(
+    directory.pathOf(record).replace(".changes", ".json"),
+    encodeRecord({ ...record, cluster_id: "00" }),
+  );
+  const files = filesIn("foreign");
+  t.match(await backup("run --to @/foreign"), { status: 8, stderr: /another cluster/ });
+  t.same(filesIn("foreign"), files);
+});
+
+t.test("a restore has lifetimes and settings, and no key that was revoked later", async (t) => {
+  const create = (id: string) =>
+    client.createPrincipal(id, { role: "read-only", verifier: verifierOf(newToken(id)) });
+  for (const id of ["kept", "revoked", "rotated"]) await create(id);
+  await client.put("copied", "", { ttlMs: 2 * HOUR_MS });
+  await client.put("made-permanent", "", { ttlMs: HOUR_MS });
+  await backup("run --to @/rich");
+  const { leaseId } = await client.grantLease({ ttlMs: 5 * HOUR_MS });
+  await client.put("leased", "", { leaseId });
+  await client.put("changed", "", { ttlMs: 3 * HOUR_MS });
+  await client.put("made-permanent", "");
+  await client.operator.setLeaderLease(200);
+  const time = await mark();
+  await client.deleteRange({ start: "c", end: "m" });
+  await client.revokePrincipal("revoked");
+  t.match(await json("run --to @/rich"), { full_copy: null });
+  await client.rotatePrincipal("rotated", { verifier: verifierOf(newToken("rotated")) });
+  t.match(await json("run --to @/rich"), { full_copy: { reason: /new key/ } });
+  const state = await restored(`@/rich --at ${time}`);
+  t.strictSame(state.hoursLeft, { [`lease ${leaseId}`]: 5, changed: 3, copied: 2 });
+  t.strictSame([state.principals, state.machine.leaderLeaseMs], [["kept"], 200]);
+  t.match(state.result, { revoked_principals: ["revoked", "rotated"], lacking_principals: 1 });
+  t.strictSame((await restored("@/rich")).principals, ["kept", "rotated"]);
+  await client.operator.setLeaderLease(0);
+});
+
+t.test("a gap in the history is told, starts a full copy, and is not restored", async (t) => {
+  copy("rich", "gap");
+  await client.put("lost", "");
+  const time = await mark();
+  await client.compact((await client.put("lost", "found")).revision);
+  t.match(await backup("run --to @/gap"), {
+    status: 0,
+    stderr: /has a gap, because .* history/,
+    stdout: /a full copy/,
+  });
+  t.match(await json("ls @/gap"), { spans: { length: 2 } });
+  t.match(await backup(`restore @/gap --at ${time} --out @/none.snap`), {
+    status: 5,
+    stderr: /nearest .*, and /,
+  });
+  t.strictSame((await restored("@/gap")).keys, await liveKeys());
+});
+
+t.test(
+  "an encrypted backup is written with the public key, and read only with the private one",
+  async (t) => {
+    const identity = await generateX25519Identity();
+    fs.writeFileSync(join(root, "key"), `# a comment\n${identity}\n`);
+    fs.writeFileSync(join(root, "other-key"), await generateX25519Identity());
+    const run = `run --to @/secret --encrypt-to ${await identityToRecipient(identity)}`;
+    for (const key of ["secret/copied", "secret/changed"]) {
+      await client.put(key, "x".repeat(100_000));
+      t.match(await backup(run), { status: 0, stderr: /^$/ });
+    }
+    for (const file of filesIn("secret"))
+      t.notOk(fs.readFileSync(join(root, "secret", file)).includes("secret/"), file);
+    t.strictSame((await restored("@/secret --identity @/key")).keys, await liveKeys());
+    t.match(await backup("verify @/secret --identity @/key"), {
+      status: 0,
+      stdout: /last moment was restored/,
+    });
+    t.match(await backup("verify @/secret --hashes-only"), { status: 0, stdout: /was not restored/ });
+    t.match(await backup("verify @/secret"), { status: 2, stderr: /--identity/ });
+    t.match(await backup("verify @/secret --identity @/other-key"), {
+      status: 2,
+      stderr: /no key of --identity opens/,
+    });
+    t.match(await backup("run --to @/secret"), { status: 2, stderr: /is encrypted: pass --encrypt-to/ });
+    const mistaken = await backup(`run --to @/secret --encrypt-to ${identity}`);
+    t.same([mistaken.status, mistaken.stderr.includes(identity)], [2, false]);
+    const skip = spawnSync("age", ["--version"]).status === 0 ? false : "age is needed (Debian: age)";
+    await t.test("the program age opens the files", { skip }, async (t) => {
+      const file = present(
+        filesIn("secret").find((name) => name.endsWith(".snap.age")),
+        "a full copy",
+      );
+      execFileSync("age", wordsOf(`-d -i @/key -o @/opened.snap @/secret/${file}`));
+      t.match(await runAt(cluster, KVADM, wordsOf("snapshot verify @/opened.snap")), { status: 0 });
+    });
+  },
+);
