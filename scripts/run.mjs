@@ -26,6 +26,7 @@ const PROGRAMS = {
     rolling: ["test/endurance/rolling-command.ts", "restarts and upgrades one node at a time under load"],
     transfer: ["test/endurance/transfer-command.ts", "sends a large snapshot while both sides are killed"],
     reshard: ["test/endurance/reshard-command.ts", "moves a million keys between groups under load"],
+    undo: ["test/endurance/undo-command.ts", "deletes a million keys, and times their diff and restore"],
     mutants: ["test/mutants/command.ts", "breaks each rule on purpose, to see that a test notices"],
     fuzz: ["test/fuzz/command.ts", "gives damaged input to every decoder"],
     "etcd-compare": ["test/etcd/compare/command.ts", "gives etcd and the door the same random requests"],

@@ -1,4 +1,5 @@
 import { delCommand } from "./kvcli/verbs/del.ts";
+import { diffCommand } from "./kvcli/verbs/diff.ts";
 import { duCommand } from "./kvcli/verbs/du.ts";
 import { exportCommand } from "./kvcli/verbs/export.ts";
 import { getCommand, mgetCommand } from "./kvcli/verbs/get.ts";
@@ -11,6 +12,7 @@ import { appendCommand, casCommand, incrCommand, rmwCommand } from "./kvcli/verb
 import { latencyCommand, pingCommand } from "./kvcli/verbs/ping.ts";
 import { mputCommand, putCommand } from "./kvcli/verbs/put.ts";
 import { countCommand, rangeCommand } from "./kvcli/verbs/range.ts";
+import { restoreCommand } from "./kvcli/verbs/restore.ts";
 import { runShell, SHELL_OPTIONS } from "./kvcli/verbs/shell.ts";
 import { touchCommand, ttlCommand } from "./kvcli/verbs/ttl.ts";
 import { txnCommand } from "./kvcli/verbs/txn.ts";
@@ -24,7 +26,7 @@ import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
 import { processTerminal } from "./shared/terminal/terminal.ts";
 
 const TASKS = {
-  Read: [getCommand, mgetCommand, lsCommand, rangeCommand, countCommand, duCommand, historyCommand],
+  Read: [getCommand, mgetCommand, lsCommand, rangeCommand, countCommand, duCommand],
   Write: [
     putCommand,
     delCommand,
@@ -35,6 +37,7 @@ const TASKS = {
     rmwCommand,
     txnCommand,
   ],
+  "Look back and undo": [historyCommand, diffCommand, restoreCommand],
   "Follow and test keys": [watchCommand, waitCommand, assertCommand],
   "Let keys expire": [ttlCommand, touchCommand, leaseCommand],
   "Coordinate programs": [lockCommand, electCommand],

@@ -19,7 +19,7 @@ import {
   putAllOperation,
   putOperation,
 } from "./arguments/operations.ts";
-import { LOCK_NAMES, READ_NAMES, REQUEST_NAMES } from "./arguments/option-names.ts";
+import { LOCK_NAMES, PAST_NAMES, READ_NAMES, REQUEST_NAMES } from "./arguments/option-names.ts";
 import { atOf } from "./arguments/past.ts";
 import { modifyReply, timedModify } from "./arguments/timed-modify.ts";
 import type { TxnRequest } from "./arguments/txn.ts";
@@ -51,6 +51,7 @@ import type {
   CountOptions,
   CreatePrincipalOptions,
   DeleteRangeOptions,
+  DiffOptions,
   FencedOptions,
   GetOptions,
   GrantOptions,
@@ -65,12 +66,18 @@ import type {
   RangeOptions,
   ReadOptions,
   RequestOptions,
+  RestoreOptions,
   RevisionAtOptions,
+  Revisions,
+  RevisionsOptions,
   RotatePrincipalOptions,
   UsageOptions,
   WatchOptions,
   WriteOptions,
 } from "./options.ts";
+import { Diff } from "./past/diff.ts";
+import { Restore, type RestoreSource } from "./past/restore.ts";
+import { revisionsOf } from "./past/revisions.ts";
 import { countKeys } from "./ranges/count.ts";
 import { deleteInSteps } from "./ranges/delete-in-steps.ts";
 import { Ranges } from "./ranges/ranges.ts";
@@ -142,6 +149,7 @@ export class Client {
   readonly #leases: Leases;
   readonly #watches: Watches;
   readonly #ranges: Ranges;
+  readonly #past: RestoreSource;
   /** Administrative requests. */
   readonly operator: Operator;
   /** The map of shards. */
@@ -180,6 +188,7 @@ export class Client {
     const { timers } = system;
     const token = (): Slot => dispatcher.token;
     this.#leases = new Leases({ caller: this.#caller, token, rights: limits?.rights, clock, timers });
+    this.#past = { caller: this.#caller, dispatcher, shards: this.shards, leases: this.#leases };
     this.#lockRequests = lockRequests(this, {
       clock,
       timers,
@@ -494,6 +503,24 @@ export class Client {
         "history",
       );
     });
+  }
+
+  /** The revisions of the groups that have these keys, now or at a time. Unlike `revisionAt`, it takes any range. */
+  async revisions(options: RevisionsOptions = {}): Promise<Revisions> {
+    refuseUnfit("option", options, PAST_NAMES.revisions);
+    return revisionsOf(this.#past, options);
+  }
+
+  /** Compares a key or range at two times. Iterate over the result to get the differences; any number fits in memory. */
+  async diff(options: DiffOptions): Promise<Diff> {
+    refuseUnfit("option", options, PAST_NAMES.diff);
+    return Diff.of(this.#past, options);
+  }
+
+  /** Prepares to put a key or range back as it was. Nothing changes until you iterate over the result's `apply`. */
+  async restore(options: RestoreOptions): Promise<Restore> {
+    refuseUnfit("option", options, PAST_NAMES.restore);
+    return Restore.of(this.#past, options);
   }
 
   /** Checks that the given node, or any node, is alive. Needs no quorum. */

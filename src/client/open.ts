@@ -20,6 +20,8 @@ export type { HeldLease } from "./locks/held-lease.ts";
 export type { Leadership } from "./locks/leadership.ts";
 export type { Lock } from "./locks/lock.ts";
 export type * from "./options.ts";
+export type { Diff } from "./past/diff.ts";
+export type { Restore } from "./past/restore.ts";
 export type * from "./replies.ts";
 export type { AuditEntry, AuditOptions, AuditPage, ClusterLoad, LoadOptions } from "./reports.ts";
 export type { Watch } from "./watches/watch.ts";

@@ -2,6 +2,7 @@ import type { KvdError } from "../base/errors.ts";
 import type { Address } from "../base/seams.ts";
 import type { Role } from "../kv/access/principal.ts";
 import type { Usage } from "../kv/history/usage.ts";
+import type { RangeItem } from "../wire/reply-messages.ts";
 import type { RequestId } from "./arguments/request-id.ts";
 
 /** Keys and values; text is encoded as UTF-8. */
@@ -287,4 +288,52 @@ export interface RangeOptions extends ReadOptions, IntervalOptions, AtOptions {
   readonly keysOnly?: boolean;
   /** The keys and records as they were after this revision; by default as they are now. */
   readonly revision?: number;
+}
+
+/** One key or a range; all keys by default. */
+export interface KeysOptions extends IntervalOptions {
+  readonly key?: Bytes;
+}
+
+/** A revision; for keys in several groups of a sharded prefix, the revision of each group by its number. */
+export type Revisions = number | Readonly<Record<number, number>>;
+
+/** The state at a time, or after a revision. */
+export type PastPoint = Date | Revisions;
+
+/**
+ * A state that is kept elsewhere, such as a backup. Each call yields the same records, ascending by key. It must throw if
+ * it cannot reach its end, because a key that it leaves out counts as absent.
+ */
+export type RecordSource = () => AsyncIterable<RangeItem>;
+
+export interface RevisionsOptions extends RequestOptions, KeysOptions, AtOptions {}
+
+/** `timeoutMs` applies to each of the many requests. */
+export interface CompareOptions extends RequestOptions, KeysOptions {
+  /** The earlier state. */
+  readonly from: PastPoint | RecordSource;
+  /** Called now and then with the key that the walk has reached, even while it finds no differences. */
+  readonly onProgress?: (key: Uint8Array) => void;
+}
+
+export interface DiffOptions extends CompareOptions {
+  /** The later state; by default the current one. */
+  readonly to?: PastPoint;
+  /** Lets the records come without their values, which is faster. */
+  readonly keysOnly?: boolean;
+  /** Differences per page, 1,000 at most and by default. */
+  readonly limit?: number;
+}
+
+/** The keys must be named: the prefix "" is every key. */
+export interface RestoreOptions extends CompareOptions {
+  /** The `seen` of an earlier plan; by default the current state. A key that has changed since then is left. */
+  readonly seen?: Revisions;
+  /** Keeps the keys that were created since `from`, instead of deleting them. */
+  readonly keepNew?: boolean;
+  /** Only brings back deleted keys, and leaves all that exist. */
+  readonly ifAbsent?: boolean;
+  /** The time to live of the keys that are brought back. The history has none, so by default they never expire. */
+  readonly ttlMs?: number;
 }

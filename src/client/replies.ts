@@ -4,7 +4,7 @@ import type { Author } from "../kv/history/authors.ts";
 import type { Usage } from "../kv/history/usage.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
 import type { LeaseItem, PrincipalItem, RangeItem } from "../wire/reply-messages.ts";
-import type { ReadLevel } from "./options.ts";
+import type { ReadLevel, Revisions } from "./options.ts";
 
 /** How fresh an answer is. */
 export interface FreshAnswer {
@@ -45,6 +45,8 @@ export interface DeleteRangeReply extends Answered {
   readonly count: number;
   /** Whether the range held more than `limit` allowed. */
   readonly more: boolean;
+  /** The state just before the first key was deleted. Over several groups, it lacks those that the delete did not reach. */
+  readonly before: Revisions;
 }
 
 /** `touched` is false when there is no such key. */
@@ -134,6 +136,38 @@ export interface ChangesPage {
   /** The next page starts after this many changes of the revision `next`. */
   readonly skip: number;
 }
+
+/** A key whose value differs between two states. `revision`, `time` and `author` are those of its last change. */
+export interface Difference {
+  readonly kind: "created" | "changed" | "deleted";
+  readonly key: Uint8Array;
+  readonly before: KeyRecord | undefined;
+  readonly after: KeyRecord | undefined;
+  /** 0 if the history knows nothing of the key. */
+  readonly revision: number;
+  readonly time: Date | undefined;
+  readonly author: ChangeAuthor | undefined;
+  /** The remaining TTL of `before`, if a source of records gave one. */
+  readonly timeLeftMs?: number;
+}
+
+/** What a restore does with a key that differs. */
+export type RestoreStep = { readonly difference: Difference } & (
+  | { readonly action: "put" | "delete" }
+  | { readonly action: "leave"; readonly reason: LeaveReason }
+);
+
+export type LeaveReason =
+  /** The key has changed since the plan. */
+  | "changed"
+  /** `keepNew` or `ifAbsent` asks for it. */
+  | "kept"
+  /** The key's time to live has ended. */
+  | "expired"
+  /** The lease that the key had has ended. */
+  | "lease_ended"
+  /** The key has a lease now that it did not have then. */
+  | "leased";
 
 export interface RangePage extends Answered, FreshAnswer {
   /** Ascending by key; may be empty. */

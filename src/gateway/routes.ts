@@ -10,6 +10,7 @@ import { ITEM_WRITES } from "./v1/item-writes.ts";
 import { LEASE_ROUTES } from "./v1/lease-routes.ts";
 import { LOCK_LIST } from "./v1/lock-list.ts";
 import { LOCK_ROUTES } from "./v1/lock-routes.ts";
+import { PAST_ROUTES } from "./v1/past-routes.ts";
 import { RANGE_ROUTES } from "./v1/range-routes.ts";
 import { REPORT_ROUTES } from "./v1/report-routes.ts";
 import { TXN_ROUTES } from "./v1/txn-routes.ts";
@@ -26,6 +27,7 @@ export function allRoutes(options: MetricsOptions): readonly Route[] {
     SIMPLE_MODIFY,
     ...ITEMS,
     USAGE_ROUTE,
+    ...PAST_ROUTES,
     ...LEASE_ROUTES,
     LOCK_LIST,
     ...LOCK_ROUTES,

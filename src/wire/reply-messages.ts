@@ -105,8 +105,16 @@ export type ReplyBody =
       /** For a request with `atMs`: the time of the revision before `next`. */
       readonly wallMs?: number;
     }
-  /** Newest first. */
-  | { readonly kind: "history"; readonly events: readonly EventItem[]; readonly more: boolean }
+  /**
+   * A key's changes, newest first. For a range with `since`: the last change of each key that differs, ascending, with the
+   * record at `since` as its previous one. The next page of that starts at `nextKey`.
+   */
+  | {
+      readonly kind: "history";
+      readonly events: readonly EventItem[];
+      readonly more: boolean;
+      readonly nextKey?: Uint8Array;
+    }
   | { readonly kind: "status"; readonly status: NodeStatus }
   /** `prefix`: the key prefix to which the asking principal is confined, if any. */
   | { readonly kind: "pong"; readonly vote?: ReadVote; readonly prefix?: Uint8Array }

@@ -84,6 +84,11 @@ type Question =
       readonly keysOnly: boolean;
       /** Asks only for the number of keys. A node before 0.3.0 ignores this, and sends the page. */
       readonly counts?: true;
+      /**
+       * With `revision`: asks for the keys whose values differ from those after this revision, where 0 is the empty store.
+       * The answer is a `history`. A node before 0.3.0 ignores this, and sends the page.
+       */
+      readonly since?: number;
       /** With `counts`: asks for one step of a sum by folder, instead of one number. */
       readonly usage?: UsageQuestion;
       /** The interval as it was after this revision; by default as it is now. */

@@ -8,6 +8,7 @@ import {
   CLIENT_NAMES,
   DELETE_RANGE_NAMES,
   LOCK_NAMES,
+  PAST_NAMES,
   READ_NAMES,
 } from "../../src/client/arguments/option-names.ts";
 import { parseRequestId } from "../../src/client/arguments/request-id.ts";
@@ -44,8 +45,9 @@ for (const { heading, code } of examples()) {
 }
 
 t.test("the guide lists every option", async (t) => {
-  const names = [CLIENT_NAMES, DELETE_RANGE_NAMES, LOCK_NAMES, READ_NAMES, CHANGE_NAMES].flatMap((all) =>
-    Object.entries(all).flatMap(([name, rule]) => (typeof rule === "object" ? Object.keys(rule) : [name])),
+  const names = [CLIENT_NAMES, DELETE_RANGE_NAMES, LOCK_NAMES, PAST_NAMES, READ_NAMES, CHANGE_NAMES].flatMap(
+    (all) =>
+      Object.entries(all).flatMap(([name, rule]) => (typeof rule === "object" ? Object.keys(rule) : [name])),
   );
   const [, table = ""] = GUIDE.split("## All options");
   for (const name of new Set(names)) t.match(table, `\`${name}\``, name);

@@ -75,6 +75,15 @@ const REQUESTS: Readonly<Record<string, readonly Line[]>> = {
     (prefix) => [`DELETE /v1/kv?prefix=${prefix}&confirm=0`],
     (prefix) => [`DELETE /v1/kv?start=${prefix}&end=${prefix}z&confirm=0`],
   ],
+  "GET /v1/diff": [
+    (prefix) => [`GET /v1/diff?prefix=${prefix}&from=0`],
+    (prefix) => [`GET /v1/diff?key=${prefix}k&from=1&to=2`],
+  ],
+  "GET /v1/restore": [(prefix) => [`GET /v1/restore?prefix=${prefix}&from=1`]],
+  "POST /v1/restore": [
+    (prefix) => [`POST /v1/restore?prefix=${prefix}&from=0&seen=2`],
+    (prefix) => [`POST /v1/restore?key=${prefix}k&from=0&seen=2`],
+  ],
   ...lockRequests("/v1/locks"),
   ...lockRequests("/v1/elections"),
   "POST /v1/txn": [

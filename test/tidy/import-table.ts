@@ -91,7 +91,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     files: ["src/storage/storage.ts"],
   },
   client: {
-    rooms: ["arguments", "calls", "ranges", "watches", "locks"],
+    rooms: ["arguments", "calls", "ranges", "watches", "locks", "past"],
     folders: ["base", "kv", "transport", "wire"],
     exceptions: { "src/client/open.ts": { folders: ["io"] } },
   },
@@ -189,7 +189,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "gateway",
       "etcd",
     ],
-    files: ["src/console/reports.ts"],
+    files: ["src/console/reports.ts", "src/console/difference.ts"],
     outside: ["@peculiar/*", "age-encryption", "papaparse", "yargs", "yargs/*", "yaml", "zod", "node:*"],
     // The daemon and its tools must work without the lab.
     exceptions: {

@@ -6,9 +6,11 @@ import type {
   ChosenIdentity,
   ClaimOptions,
   ClientOptions,
+  CompareOptions,
   CountOptions,
   CreatePrincipalOptions,
   DeleteRangeOptions,
+  DiffOptions,
   FencedOptions,
   GetOptions,
   GrantOptions,
@@ -24,7 +26,9 @@ import type {
   RangeOptions,
   ReadOptions,
   RequestOptions,
+  RestoreOptions,
   RevisionAtOptions,
+  RevisionsOptions,
   RotatePrincipalOptions,
   UsageOptions,
   WatchOptions,
@@ -107,6 +111,24 @@ const CHANGES: Names<ChangesOptions> = {
   previous: "flag",
   waitMs: "wait",
 };
+const REVISIONS: Names<RevisionsOptions> = { ...REQUEST, ...INTERVAL, key: true, at: true };
+const COMPARE: Names<CompareOptions> = {
+  ...REQUEST,
+  ...INTERVAL,
+  key: true,
+  from: true,
+  onProgress: "function",
+};
+const DIFF: Names<DiffOptions> = { ...COMPARE, to: true, keysOnly: "flag", limit: "count" };
+const RESTORE: Names<RestoreOptions> = {
+  ...COMPARE,
+  seen: true,
+  keepNew: "flag",
+  ifAbsent: "flag",
+  ttlMs: "count",
+};
+export const PAST_NAMES = { revisions: REVISIONS, diff: DIFF, restore: RESTORE } as const;
+
 /** Options of `deleteRange`, whose steps are separate changes. */
 export const DELETE_RANGE_NAMES: Names<DeleteRangeOptions> = {
   ...FENCED,

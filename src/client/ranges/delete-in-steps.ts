@@ -8,7 +8,7 @@ import { misuse, refuseUnfit, wholeNumber } from "../arguments/misuse.ts";
 import { DELETE_RANGE_NAMES } from "../arguments/option-names.ts";
 import type { ChangeOptions, DeleteRangeOptions, RequestOptions } from "../options.ts";
 import type { Answered, DeleteRangeReply } from "../replies.ts";
-import type { SpreadDelete } from "./spread-delete.ts";
+import { revisionBefore, type SpreadDelete } from "./spread-delete.ts";
 
 type StepReply = Extract<Result, { kind: "delete-range" }> & Answered;
 
@@ -37,6 +37,7 @@ export async function deleteInSteps(
   const endMs = nowMs() + (options.timeoutMs ?? timeoutMs);
   const interval = intervalOf(options);
   let count = 0;
+  let before: number | undefined;
   for (;;) {
     const extent: Extent =
       expectedCount === undefined
@@ -66,10 +67,11 @@ export async function deleteInSteps(
       return { ...last, count: count + last.count };
     }
     count += reply.count;
+    before ??= revisionBefore(reply);
     const { revision, more, servedBy } = reply;
     if (!more || count >= limit || isNamed) {
       const answered = reply.repeated === undefined ? {} : { repeated: reply.repeated };
-      return { count, revision, more, servedBy, ...answered };
+      return { count, revision, more, before, servedBy, ...answered };
     }
   }
 }

@@ -33,6 +33,7 @@ export class SpreadDelete {
   readonly #deadline: Deadline;
   #last: Answered = { revision: 0, servedBy: "" };
   #isDoubtful = false;
+  readonly #before: Record<number, number> = {};
 
   constructor(source: SpreadDeleteSource, options: RequestOptions) {
     this.#source = source;
@@ -49,7 +50,13 @@ export class SpreadDelete {
         throw new KvdError(wrongCount(found.count, limit));
       await this.#delete({ start, end: found?.nextKey ?? end }, limit);
       const { revision, servedBy } = this.#last;
-      return { count: this.count, more: found?.nextKey !== undefined, revision, servedBy };
+      return {
+        count: this.count,
+        more: found?.nextKey !== undefined,
+        before: this.#before,
+        revision,
+        servedBy,
+      };
     } catch (error) {
       throw this.#isDoubtful && error instanceof KvdError
         ? new KvdError({ ...error.failure, outcome: "unknown" })
@@ -123,7 +130,13 @@ export class SpreadDelete {
       .change<typeof operation.kind>(() => operation, this.#deadline.request);
     this.#last = reply;
     this.count += reply.count;
+    this.#before[group] ??= revisionBefore(reply);
     if (reply.kind === "delete-shards") return reply.nextKey;
     return reply.more ? start : undefined;
   }
+}
+
+/** A step that deletes nothing takes no revision. */
+export function revisionBefore({ revision, count }: Answered & { readonly count: number }): number {
+  return count > 0 ? revision - 1 : revision;
 }

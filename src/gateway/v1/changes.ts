@@ -4,6 +4,12 @@ import { headOf, itemOf } from "../http/keys.ts";
 import { octetsField } from "../http/octets.ts";
 import { COUNT, object, octets, orNull, TEXT } from "../http/schemas.ts";
 
+/** When a change was made, and by whom. */
+export const STAMP = {
+  time: orNull({ ...TEXT, format: "date-time" }),
+  author: orNull(object({ kind: { enum: ["principal", "anonymous", "expiry", "lease"] }, "id?": TEXT })),
+};
+
 /** A change of a key, as history and watch report it. */
 export const CHANGE = object({
   kind: { enum: ["put", "delete"] },
@@ -11,8 +17,7 @@ export const CHANGE = object({
   ...octets("value"),
   revision: COUNT,
   previous_revision: COUNT,
-  time: orNull({ ...TEXT, format: "date-time" }),
-  author: orNull(object({ kind: { enum: ["principal", "anonymous", "expiry", "lease"] }, "id?": TEXT })),
+  ...STAMP,
   "create_revision?": COUNT,
   "version?": COUNT,
   "cursor?": TEXT,
@@ -22,12 +27,19 @@ export const CHANGE = object({
 export type Change = Exclude<WatchEvent, { readonly kind: "progress" }>;
 
 export function changeFields(change: KeyChange): Readonly<Record<string, unknown>> {
-  const { kind, key, revision, previousRevision, time, author = null } = change;
+  const { kind, key, revision, previousRevision } = change;
   const told = { kind, ...octetsField("key", key) };
-  const place = { revision, previous_revision: previousRevision, time: time?.toISOString() ?? null, author };
+  const place = { revision, previous_revision: previousRevision, ...stampFields(change) };
   if (change.kind === "delete") return { ...told, ...place };
   const { record } = change;
   return { ...told, ...octetsField("value", record.value), ...headOf(record), ...place };
+}
+
+export function stampFields({
+  time,
+  author,
+}: Pick<KeyChange, "time" | "author">): Readonly<Record<string, unknown>> {
+  return { time: time?.toISOString() ?? null, author: author ?? null };
 }
 
 /** Adds the record that was there before, if it was asked for. */

@@ -34,7 +34,7 @@ const PAGE_KEYS = 1_000;
 const PAGE_KEYS_MAX = 10_000;
 const PAGE_BYTES_MAX = 4 * 1024 * 1024;
 
-const INTERVAL: readonly Parameter[] = [
+export const INTERVAL: readonly Parameter[] = [
   { name: "prefix", kind: "bytes", describe: "only keys that begin with this; excludes start and end" },
   { name: "start", kind: "bytes", describe: "only keys from this one on" },
   { name: "end", kind: "bytes", describe: "only keys before this one" },

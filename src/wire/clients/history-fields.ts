@@ -83,11 +83,11 @@ export function readHistory(reader: protobuf.Reader): Request {
 }
 
 export function historyReplyBody(head: ReplyHead, body: AnswerOf<"history">): kvd.HistoryReply.$Properties {
-  return { ...head, more: body.more, events: body.events.map(eventBody) };
+  return { ...head, more: body.more, events: body.events.map(eventBody), nextKey: body.nextKey ?? null };
 }
 
-export function historyField({ events, more }: kvd.HistoryReply): AnswerOf<"history"> {
-  return { kind: "history", events: events.map(eventField), more };
+export function historyField({ events, more, nextKey }: kvd.HistoryReply): AnswerOf<"history"> {
+  return { kind: "history", events: events.map(eventField), more, ...(nextKey.length > 0 && { nextKey }) };
 }
 
 export function readAge(reader: protobuf.Reader): Request {

@@ -90,6 +90,8 @@ export function rangeBody(request: RequestOf<"range">): kvd.RangeRequest.$Proper
     keysOnly,
     revision,
     counts: request.counts ?? null,
+    compares: request.since === undefined ? null : true,
+    since: request.since ?? null,
     usage: request.usage === undefined ? null : encodeShape(USAGE_QUESTION, request.usage),
   };
   return { id, timeoutMs, ...page, ...consistencyBody(consistency) };
@@ -107,6 +109,7 @@ export function readRangeRequest(reader: protobuf.Reader): Request {
     bytesMax: positiveField(body.bytesMax, "limit in bytes"),
     keysOnly: body.keysOnly,
     ...(body.counts && { counts: true }),
+    ...(body.compares && { since: countField(body.since, "revision") }),
     ...(body.usage.length > 0 && { usage: shapeField(USAGE_QUESTION, body.usage) }),
     consistency: consistencyField(body),
     ...(body.revision === 0 ? {} : { revision: positiveField(body.revision, "revision") }),

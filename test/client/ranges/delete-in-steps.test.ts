@@ -42,7 +42,13 @@ const extents = ({ asked }: ReturnType<typeof store>) => asked.map(({ operation 
 
 t.test("a large range is deleted in steps of 10,000, within one time-out", async (t) => {
   const large = store(25_000);
-  t.same(await large.run({ prefix: "a" }), { count: 25_000, revision: 3, more: false, servedBy: "n1" });
+  t.same(await large.run({ prefix: "a" }), {
+    count: 25_000,
+    before: 0,
+    revision: 3,
+    more: false,
+    servedBy: "n1",
+  });
   t.same(
     extents(large),
     Array.from({ length: 3 }, () => ({ kind: "up-to", keys: 10_000 })),

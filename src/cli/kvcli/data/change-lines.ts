@@ -2,7 +2,7 @@ import type { ChangeAuthor, KeyChange, WatchEvent } from "../../../client/replie
 import type { KeyRecord } from "../../../kv/key-record.ts";
 import { textBytes } from "../../../kv/key-text.ts";
 import type { Run } from "../../shared/program/command.ts";
-import type { Result } from "../../shared/program/result.ts";
+import type { Json, Result } from "../../shared/program/result.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import { shortened } from "../../shared/terminal/shortened.ts";
 import { columnsOf } from "../../shared/terminal/table.ts";
@@ -29,8 +29,7 @@ export function changeResult(run: Run, change: KeyChange, previous?: KeyRecord, 
       ...jsonBytes("key", change.key),
       revision: change.revision,
       previous_revision: change.previousRevision,
-      time: change.time?.toISOString() ?? null,
-      author: change.author ?? null,
+      ...stampFields(change),
       ...(change.kind === "put" ? jsonRecord(change.record) : {}),
       ...(previous === undefined ? {} : { previous: jsonRecord(previous) }),
       ...(cursor === undefined ? {} : { cursor }),
@@ -38,6 +37,18 @@ export function changeResult(run: Run, change: KeyChange, previous?: KeyRecord, 
     text: () => `${changeLine(change, previous, columnsOf(run.terminal))}\n`,
     value: change.kind === "put" ? [change.record.value, "\n"] : "",
   };
+}
+
+/** When a change was made, and by whom. */
+type Stamp = Pick<KeyChange, "time" | "author">;
+
+export function stampFields({ time, author }: Stamp): Json {
+  return { time: time?.toISOString() ?? null, author: author ?? null };
+}
+
+export function stampWords({ time, author }: Stamp): readonly string[] {
+  const isNamed = author !== undefined && author.kind !== "anonymous";
+  return [...(time ? [`at=${time.toISOString()}`] : []), ...(isNamed ? [`by=${authorText(author)}`] : [])];
 }
 
 /** No id of a principal has brackets, so none can pass for an expiry. */
@@ -53,9 +64,7 @@ function changeLine(change: KeyChange, previous: KeyRecord | undefined, columns:
     parts.push(`version=${change.record.version}`);
     values.push(`value=${showKey(change.record.value)}`);
   }
-  const { time, author } = change;
-  if (time !== undefined) parts.push(`at=${time.toISOString()}`);
-  if (author !== undefined && author.kind !== "anonymous") parts.push(`by=${authorText(author)}`);
+  parts.push(...stampWords(change));
   if (previous !== undefined) values.push(`previous=${showKey(previous.value)}`);
   const room = Math.floor((columns - parts.join("  ").length) / values.length) - 2;
   return [...parts, ...values.map((value) => shortened(value, Math.max(VALUE_CHARACTERS_MIN, room)))].join(

@@ -24,6 +24,7 @@ import type { Json } from "../../shared/program/result.ts";
 import { parseDuration } from "../../shared/syntax/duration.ts";
 import { keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { refuseReplaced } from "../../shared/syntax/key-text.ts";
+import { AT_OPTION } from "../../shared/syntax/moment-option.ts";
 import { bytesOfWord } from "../../shared/syntax/word-bytes.ts";
 
 const LIMIT_MAX = 1_000_000_000;
@@ -47,6 +48,7 @@ export const READ_OPTIONS: Readonly<Record<string, Options>> = {
 /** For reads that support past revisions. */
 export const REVISION_OPTION: Readonly<Record<string, Options>> = {
   rev: { type: "string", describe: "read at this revision, if it is still retained" },
+  ...AT_OPTION,
 };
 
 export const LIMIT_OPTION: Readonly<Record<string, Options>> = {
@@ -126,12 +128,6 @@ export function readOptionsOf(run: Run): Omit<ReadOptions, "timeoutMs" | "signal
     ...(staleness === undefined ? {} : { maxStalenessMs: parseDuration(staleness, "--max-staleness") }),
     ...(minRevision === undefined ? {} : { minRevision }),
   };
-}
-
-/** The revision given by `--rev`, if any. */
-export function revisionOf(args: Arguments): { readonly revision?: number } {
-  const revision = args.integer("rev", 1, Number.MAX_SAFE_INTEGER);
-  return revision === undefined ? {} : { revision };
 }
 
 function levelOf(run: Run): ReadLevel {

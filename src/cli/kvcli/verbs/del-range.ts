@@ -2,23 +2,29 @@ import type { Options } from "yargs";
 import { SLOT_KEYS_MAX } from "../../../base/limits.ts";
 import { yesOrNo } from "../../../base/yes-no.ts";
 import type { Client } from "../../../client/client.ts";
-import type { DeleteRangeOptions, IntervalOptions } from "../../../client/options.ts";
+import type { DeleteRangeOptions, IntervalOptions, Revisions } from "../../../client/options.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { print } from "../../shared/program/output.ts";
 import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import { fencedOptionsOf } from "../data/data-options.ts";
+import { restoreCommandLine } from "../past/restore-command.ts";
 
 const LIMIT_MAX = 1_000_000_000;
 /** Options that apply only to a range. */
 export const RANGE_GUARDS = ["dry-run", "yes", "expect-count", "limit"] as const;
 
-export const RANGE_OPTIONS: Readonly<Record<string, Options>> = {
+export const INTERVAL_OPTIONS: Readonly<Record<string, Options>> = {
   prefix: { type: "string", describe: "all keys with this prefix; '' is every key" },
   range: { type: "string", nargs: 2, describe: "all keys from A up to, not including, B" },
+};
+
+export const RANGE_OPTIONS: Readonly<Record<string, Options>> = {
+  ...INTERVAL_OPTIONS,
   "dry-run": { type: "boolean", describe: "only show what would be deleted" },
   yes: { type: "boolean", alias: "y", describe: "delete the range without asking" },
   "expect-count": {
@@ -52,7 +58,8 @@ export async function deleteRange(run: Run): Promise<Result> {
   }
   return withClient(run, async (client) => {
     const confirmed = isGuarded ? options : await confirm(run, client, options);
-    const { count, revision, more } = await client.deleteRange(confirmed);
+    const { count, revision, more, before } = await client.deleteRange(confirmed);
+    if (count > 0) await tellUndo(run, client, before);
     return {
       kind: "del-range",
       json: { deleted: count, more, revision },
@@ -61,6 +68,16 @@ export async function deleteRange(run: Run): Promise<Result> {
       status: count > 0 ? EXIT_CODES.done : EXIT_CODES.negative,
     };
   });
+}
+
+/** Prints the command that brings the keys back. It goes to stderr, because scripts read stdout. */
+async function tellUndo(run: Run, client: Client, before: Revisions): Promise<void> {
+  const keys = intervalOf(run.args);
+  // The delete has succeeded, whatever becomes of this question about the groups that it did not reach.
+  const others = typeof before === "number" ? {} : await client.revisions(keys).catch(() => ({}));
+  const revisions =
+    typeof before === "number" || typeof others === "number" ? before : { ...others, ...before };
+  print(run, { note: `kvcli: to undo this: ${restoreCommandLine(run, keys, revisions, "--if-absent")}\n` });
 }
 
 function rangeOptionsOf(args: Arguments): DeleteRangeOptions {
@@ -82,7 +99,7 @@ function rangeOptionsOf(args: Arguments): DeleteRangeOptions {
   };
 }
 
-function intervalOf(args: Arguments): IntervalOptions {
+export function intervalOf(args: Arguments): IntervalOptions {
   const prefix = args.optionalText("prefix");
   const [start, end, ...others] = args.texts("range");
   if (prefix !== undefined && start !== undefined)

@@ -5,16 +5,10 @@ import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
-import {
-  PAGE_OPTIONS,
-  pageOf,
-  READ_OPTIONS,
-  REVISION_OPTION,
-  readOptionsOf,
-  revisionOf,
-} from "../data/data-options.ts";
+import { PAGE_OPTIONS, pageOf, READ_OPTIONS, REVISION_OPTION, readOptionsOf } from "../data/data-options.ts";
 import { lineOfEntry } from "../data/entry.ts";
 import { pagesUpTo } from "../data/pages-up-to.ts";
+import { pastOf, tellRevisionAt } from "../past/points.ts";
 
 /** `kvcli export [PREFIX]`: writes keys in the format of `kvcli import`. */
 export const exportCommand: Command = {
@@ -42,7 +36,8 @@ async function exportKeys(run: Run): Promise<ExitCode> {
     const { limit, ...interval } = args.optionalText("prefix")
       ? named
       : pageOf(args, await ownPrefix(run, client));
-    const options = { ...interval, ...readOptionsOf(run), ...revisionOf(run.args) };
+    const options = { ...interval, ...readOptionsOf(run), ...pastOf(run.args) };
+    await tellRevisionAt(run, client, options);
     for await (const { items } of pagesUpTo(client, options, limit)) {
       for (const item of items) terminal.out(`${lineOf(item)}\n`);
       count += items.length;
@@ -51,9 +46,9 @@ async function exportKeys(run: Run): Promise<ExitCode> {
     }
   });
   progress.clear();
-  const caveat = run.args.has("rev")
-    ? "; with --rev they have no time to live, so an import makes them permanent"
-    : "";
+  const past = ["rev", "at"].find((name) => args.has(name));
+  const caveat =
+    past === undefined ? "" : `; with --${past} they have no time to live, so an import makes them permanent`;
   if (!run.args.flag("quiet")) terminal.err(`kvcli: ${count} keys exported${caveat}\n`);
   return EXIT_CODES.done;
 }

@@ -15,9 +15,9 @@ import {
   READ_OPTIONS,
   REVISION_OPTION,
   readOptionsOf,
-  revisionOf,
 } from "../data/data-options.ts";
 import { jsonRecord, recordRow, recordsText, valueText } from "../data/record-text.ts";
+import { pastOf, tellRevisionAt } from "../past/points.ts";
 import { PREFIX_OPTION, printRange } from "./range.ts";
 
 /** `kvcli get KEY`: the value's exact bytes, and status 1 when there is none. */
@@ -31,6 +31,7 @@ export const getCommand: Command = {
     ["$0 get app/cfg -o json", "with revisions and version"],
     ["$0 get app/cfg --consistency stale --max-staleness 2s", "from any node, at most two seconds old"],
     ["$0 get app/cfg --rev 41", "as it was after revision 41"],
+    ["$0 get app/cfg --at 10m", "as it was ten minutes ago"],
     ["$0 get '\\x00id' -k escaped", "a key that is not text"],
   ],
   run: get,
@@ -46,8 +47,11 @@ async function get(run: Run): Promise<Result | ExitCode> {
     throw usageError("kvcli get <key>: the key argument is missing; see kvcli get --help");
   if (run.args.has("limit")) throw usageError("--limit requires --prefix");
   const key = keyOf(run.args, typed);
-  const options = { ...readOptionsOf(run), ...revisionOf(run.args) };
-  const reply = await withClient(run, (client) => client.get(key, options));
+  const options = { ...readOptionsOf(run), ...pastOf(run.args) };
+  const reply = await withClient(run, async (client) => {
+    await tellRevisionAt(run, client, { key, ...options });
+    return client.get(key, options);
+  });
   const { record } = reply;
   if (record === undefined) {
     const details = { ...jsonBytes("key", key), revision: reply.revision, ...jsonFreshness(reply) };

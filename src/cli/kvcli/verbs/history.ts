@@ -1,3 +1,9 @@
+import { hasCode } from "../../../base/errors.ts";
+import { MOMENT_FORMS } from "../../../base/moment.ts";
+import type { Client } from "../../../client/client.ts";
+import type { ReadOptions } from "../../../client/options.ts";
+import type { KeyChange } from "../../../client/replies.ts";
+import type { KeyRecord } from "../../../kv/key-record.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
@@ -8,6 +14,7 @@ import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import { changeResult } from "../data/change-lines.ts";
 import { keyOf, READ_OPTIONS, readOptionsOf } from "../data/data-options.ts";
+import { atOf, tellRevisionAt } from "../past/points.ts";
 
 const LIMIT_MAX = 1_000_000_000;
 
@@ -21,6 +28,7 @@ export const historyCommand: Command = {
     ...READ_OPTIONS,
     limit: { type: "string", describe: "at most this many changes" },
     before: { type: "string", describe: "only changes before this revision" },
+    at: { type: "string", describe: `only changes up to this time: ${MOMENT_FORMS}` },
   },
   examples: [
     ["$0 history app/cfg --limit 5", "the last five changes"],
@@ -39,15 +47,34 @@ async function history(run: Run): Promise<ExitCode> {
     ...readOptionsOf(run),
     ...(limit === undefined ? {} : { limit }),
     ...(before === undefined ? {} : { before }),
+    ...atOf(args, "before"),
   };
 
-  let count = 0;
+  let oldest: KeyChange | undefined;
   await withClient(run, async (client) => {
+    await tellRevisionAt(run, client, { key, ...options });
     for await (const change of client.history(key, options)) {
-      printResult(run, changeResult(run, change));
-      count++;
+      if (oldest !== undefined) printResult(run, changeResult(run, oldest));
+      oldest = change;
     }
+    if (oldest !== undefined)
+      printResult(run, changeResult(run, oldest, await deletedBy(oldest, client, readOptionsOf(run))));
   });
-  if (count > 0) return EXIT_CODES.done;
+  if (oldest !== undefined) return EXIT_CODES.done;
   throw notFound(`${showKey(key)}: no changes found`, jsonBytes("key", key));
+}
+
+/** The record that a delete has removed. No other line shows it if it is older than the history. */
+async function deletedBy(
+  change: KeyChange,
+  client: Client,
+  options: ReadOptions,
+): Promise<KeyRecord | undefined> {
+  if (change.kind !== "delete") return undefined;
+  try {
+    return (await client.get(change.key, { ...options, revision: change.revision - 1 })).record;
+  } catch (error) {
+    if (hasCode(error, "compacted")) return undefined;
+    throw error;
+  }
 }

@@ -7,17 +7,11 @@ import { usageError } from "../../shared/program/program-error.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
-import {
-  PAGE_OPTIONS,
-  pageOf,
-  READ_OPTIONS,
-  REVISION_OPTION,
-  readOptionsOf,
-  revisionOf,
-} from "../data/data-options.ts";
+import { PAGE_OPTIONS, pageOf, READ_OPTIONS, REVISION_OPTION, readOptionsOf } from "../data/data-options.ts";
 import { type ItemView, printItems } from "../data/item-lines.ts";
 import { pagesUpTo } from "../data/pages-up-to.ts";
 import { jsonMetadata } from "../data/record-text.ts";
+import { pastOf, tellRevisionAt } from "../past/points.ts";
 
 const SEPARATOR = "/";
 
@@ -58,7 +52,8 @@ async function ls(run: Run): Promise<ExitCode> {
     const { limit, ...interval } = args.optionalText("prefix")
       ? named
       : pageOf(args, await ownPrefix(run, client));
-    const options = { ...interval, ...readOptionsOf(run), ...revisionOf(run.args), keysOnly: !isLong };
+    const options = { ...interval, ...readOptionsOf(run), ...pastOf(run.args), keysOnly: !isLong };
+    await tellRevisionAt(run, client, options);
     return printItems(run, pagesUpTo(client, options, limit), viewOf(isLong, isTree));
   });
   const prefix = run.args.optionalText("prefix") ?? "";

@@ -7,17 +7,11 @@ import type { Result } from "../../shared/program/result.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { jsonBytes } from "../../shared/syntax/key-text.ts";
-import {
-  LIMIT_OPTION,
-  limitOf,
-  READ_OPTIONS,
-  REVISION_OPTION,
-  readOptionsOf,
-  revisionOf,
-} from "../data/data-options.ts";
+import { LIMIT_OPTION, limitOf, READ_OPTIONS, REVISION_OPTION, readOptionsOf } from "../data/data-options.ts";
 import { type ItemView, printItems } from "../data/item-lines.ts";
 import { pagesUpTo } from "../data/pages-up-to.ts";
 import { jsonRecord, RECORD_HEADER, recordRow } from "../data/record-text.ts";
+import { pastOf, tellRevisionAt } from "../past/points.ts";
 
 const VIEW: ItemView = {
   kinds: { all: "records", one: "record" },
@@ -70,8 +64,11 @@ async function range(run: Run): Promise<ExitCode> {
 /** Prints the keys of an interval with their values; status 1 when there are none. */
 export async function printRange(run: Run, interval: IntervalOptions): Promise<ExitCode> {
   const limit = limitOf(run.args);
-  const options = { ...interval, ...readOptionsOf(run), ...revisionOf(run.args) };
-  const count = await withClient(run, (client) => printItems(run, pagesUpTo(client, options, limit), VIEW));
+  const options = { ...interval, ...readOptionsOf(run), ...pastOf(run.args) };
+  const count = await withClient(run, async (client) => {
+    await tellRevisionAt(run, client, options);
+    return printItems(run, pagesUpTo(client, options, limit), VIEW);
+  });
   return count > 0 ? EXIT_CODES.done : EXIT_CODES.negative;
 }
 
@@ -95,7 +92,9 @@ async function count(run: Run): Promise<Result> {
   const named = prefixText ? keyBoundOf(run.args, prefixText) : undefined;
   const found = await withClient(run, async (client) => {
     const prefix = named ?? (await ownPrefix(run, client));
-    return (await client.count({ prefix, ...readOptionsOf(run), ...revisionOf(run.args) })).count;
+    const options = { prefix, ...readOptionsOf(run), ...pastOf(run.args) };
+    await tellRevisionAt(run, client, options);
+    return (await client.count(options)).count;
   });
   return { kind: "count", json: { count: found }, text: `${found}\n` };
 }

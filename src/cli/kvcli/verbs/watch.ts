@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import type { Stats } from "node:fs";
 import { type FileHandle, open, realpath, rename, rm, stat } from "node:fs/promises";
 import { KvdError } from "../../../base/errors.ts";
+import { MOMENT_FORMS } from "../../../base/moment.ts";
 import type { Timer } from "../../../base/seams.ts";
 import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import type { Client } from "../../../client/client.ts";
@@ -21,6 +22,7 @@ import { textOf } from "../../shared/syntax/word-bytes.ts";
 import type { Terminal } from "../../shared/terminal/terminal.ts";
 import { eventResult } from "../data/change-lines.ts";
 import { keyOf } from "../data/data-options.ts";
+import { atOf, tellRevisionAt } from "../past/points.ts";
 
 type RangeItem = Pick<RangePage["items"][number], "key" | "record">;
 
@@ -33,6 +35,7 @@ export const watchCommand: Command = {
     ...KEY_OPTIONS,
     prefix: { type: "string", describe: "all keys with this prefix; '' is every key" },
     from: { type: "string", describe: "begin with the changes of this revision [the next one]" },
+    at: { type: "string", describe: `begin with the changes after this time: ${MOMENT_FORMS}` },
     cursor: {
       type: "string",
       describe: "resume from this cursor, which -o json prints for a sharded prefix",
@@ -50,6 +53,7 @@ export const watchCommand: Command = {
   examples: [
     ["$0 watch app/cfg", "until Ctrl-C"],
     ["$0 watch --prefix app/ --from 42 -o json", "from revision 42 on, a JSON object on each line"],
+    ["$0 watch --prefix app/ --at 10m", "every change of the last ten minutes, and then the new ones"],
     ["$0 watch app/cfg --once && systemctl reload app", "wait for the next change"],
     ["$0 watch app/cfg --once --timeout 30s", "status 1 if nothing changes within 30 seconds"],
     ["$0 watch --prefix app/ --timeout 10m", "watch for ten minutes, then exit with status 0"],
@@ -70,6 +74,7 @@ async function watch(run: Run): Promise<ExitCode> {
   const options = watchOptionsOf(run);
   const until = (signal: AbortSignal): Promise<void> =>
     withClient(run, async (client) => {
+      await tellRevisionAt(run, client, options);
       void warnOfFutureStart(run, client, { options, signal });
       const watch = beginsNow(run.args)
         ? await watchAfterPresent(run, client, { options, signal })
@@ -108,6 +113,7 @@ function watchOptionsOf(run: Run): WatchOptions {
     ...(prefix === undefined ? {} : { prefix: keyBoundOf(args, prefix) }),
     ...(from === undefined ? {} : { from }),
     ...(cursor === undefined ? {} : { cursor }),
+    ...atOf(args, "from", "cursor", "now"),
     previous: args.flag("prev"),
     progress: args.flag("progress"),
     timeoutMs: timeoutOf(run),
@@ -122,7 +128,7 @@ export function warnOfOutage({ args, terminal }: Run, { message }: KvdError): vo
 
 /** `--write` needs the current value and cannot wait for the next change. */
 function beginsNow(args: Arguments): boolean {
-  return args.flag("now") || (args.has("write") && !args.has("from"));
+  return args.flag("now") || (args.has("write") && !args.has("from") && !args.has("at"));
 }
 
 interface Present {

@@ -58,7 +58,7 @@ function explainFailure(program: CommandTree, error: KvdError, argv: readonly st
   if (outcome === "not_applied" || requestId === undefined) return { exitCode, message, json };
   const doubt = `outcome unknown: ${message}`;
   if (!retryable) return { exitCode, message: `${doubt}; ${READ_AGAIN}`, json };
-  const again = [program.name, ...withRequestId(argv, requestId).map(quote)].join(" ");
+  const again = [program.name, ...withRequestId(argv, requestId).map(quoteWord)].join(" ");
   return { exitCode, message: `${doubt}; retry safely with: ${again}`, json };
 }
 
@@ -75,7 +75,8 @@ function withRequestId(argv: readonly string[], requestId: string): readonly str
   return kept;
 }
 
-function quote(word: string): string {
+/** One word of a command line that a message offers. */
+export function quoteWord(word: string): string {
   if (/\p{C}/u.test(word)) return quoteBytes(bytesOfWord(word));
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }

@@ -48,6 +48,7 @@ const EQUIVALENTS: Readonly<Record<string, Readonly<Record<string, string>>>> = 
     strlen: "kvcli ls -l KEY",
     subscribe: "kvcli watch KEY",
     top: "kvadm top",
+    undo: "kvcli restore --prefix PREFIX --at 10m",
     unlink: "kvcli del KEY",
     user: "kvadm key",
     write: "kvcli put KEY VALUE",

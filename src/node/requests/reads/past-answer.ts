@@ -10,6 +10,7 @@ import { badRequest } from "../../../kv/arguments/invalid-reasons.ts";
 import type { EventReader } from "../../../kv/history/change-record.ts";
 import { PastChanges } from "../../../kv/history/past-changes.ts";
 import { PastCount } from "../../../kv/history/past-count.ts";
+import { PastDifferences } from "../../../kv/history/past-differences.ts";
 import { PastRange } from "../../../kv/history/past-range.ts";
 import { PastRecord, type PastSource } from "../../../kv/history/past-record.ts";
 import type { UsageQuestion } from "../../../kv/history/usage.ts";
@@ -55,6 +56,8 @@ export function pastAnswer(request: PastRequest, source: PastAnswerSource): Past
       return recordAnswer(request, source);
     case "range":
       if (request.usage !== undefined) return usageAnswer(request, request.usage, source);
+      if (request.since !== undefined && !isCount(request))
+        return differencesAnswer(request, request.since, source);
       return isCount(request) ? countAnswer(request, source) : rangeAnswer(request, source);
     case "history":
       return historyAnswer(request, source.events);
@@ -96,6 +99,30 @@ function rangeAnswer(request: RangeRequest, source: PastAnswerSource): PastAnswe
 
 function inScope({ scope }: Routing): { readonly includes?: (key: Uint8Array) => boolean } {
   return scope === undefined ? {} : { includes: (key) => isInScope(key, scope) };
+}
+
+function differencesAnswer(request: RangeRequest, since: number, source: PastAnswerSource): PastAnswer {
+  const limit = Math.min(request.limit, EVENTS_PAGE_MAX);
+  const bytesMax = Math.min(request.bytesMax, EVENTS_PAGE_BYTES_MAX);
+  const { revision, consistency, scope } = request;
+  const { events } = source;
+  const within = scope && { includes: (key: Uint8Array) => isInScope(key, scope) };
+  const search = new PastDifferences(source, { ...request, ...within, since, limit, bytesMax });
+  return {
+    run: (budget) => {
+      const refused =
+        outsideReason(revision, events, consistency) ?? outsideReason(since || revision, events, consistency);
+      if (refused !== undefined) return failed(refused);
+      const found = search.run(budget);
+      if (found === undefined) return undefined;
+      if (found.kind === "forgotten") return failed(compacted(since || revision, found.since));
+      const { differences, nextKey } = found;
+      const items = differences.map(({ last, before }) =>
+        eventItem(last, before, (one) => events.authorOf(one)),
+      );
+      return { kind: "history", events: items, more: nextKey !== undefined, ...(nextKey && { nextKey }) };
+    },
+  };
 }
 
 function isCount(request: RangeRequest | CountRequest): request is CountRequest {

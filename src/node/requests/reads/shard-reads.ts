@@ -21,7 +21,14 @@ export function readRefusal(ownedShards: OwnedShards, request: ReadRequest): Fai
   const named = scope && locate([scope], interval);
   // Only the group's own prefixes can show that the keys have one tag.
   const location = named?.kind === "spread" ? named : locate(ownedShards.held, interval);
-  if (location.kind === "spread" && ("revision" in request || request.consistency.minRevision !== undefined))
+  // A client that compares revisions has asked each group for its own.
+  const since =
+    request.kind === "range" && request.since !== undefined ? request.since || request.revision : undefined;
+  if (
+    location.kind === "spread" &&
+    since === undefined &&
+    ("revision" in request || request.consistency.minRevision !== undefined)
+  )
     return crossShard(
       "a range that names a revision spans several tags (only braces fix the tag of a range)",
       location.prefix,
@@ -30,7 +37,11 @@ export function readRefusal(ownedShards: OwnedShards, request: ReadRequest): Fai
     scope !== undefined && location.kind === "spread"
       ? ownedShards.servesAll(scope)
       : location.kind !== "spread" && ownedShards.serves(interval.start);
-  return isServed ? undefined : movedAway(ownedShards);
+  if (!isServed) return movedAway(ownedShards);
+  if (since === undefined) return undefined;
+  // Before the arrival these keys changed in another group, at revisions that say nothing here.
+  const arrival = lastArrival(ownedShards, request) ?? 0;
+  return since < arrival ? compacted(since, arrival + 1) : undefined;
 }
 
 /** The changes as a read of the past sees them: those from before its keys came here count as compacted. */

@@ -1,4 +1,5 @@
 import { GROUP_ZERO } from "../../../../base/ids.ts";
+import { MOMENT_FORMS, momentOf } from "../../../../base/moment.ts";
 import type { Address } from "../../../../base/seams.ts";
 import type { Client } from "../../../../client/client.ts";
 import type { Operator } from "../../../../client/operator.ts";
@@ -20,7 +21,6 @@ import { printResult, tableText } from "../../../shared/program/output.ts";
 import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
-import { parseDuration } from "../../../shared/syntax/duration.ts";
 import { askNamedGroup } from "../../shards/group-option.ts";
 
 /** Applied slots take a few seconds to become durable, and a single node writes a snapshot first. */
@@ -28,6 +28,7 @@ const TIMEOUT_MS = 30_000;
 const POLL_MS = 100;
 /** Longer than an idle node waits before it deletes truncated slots. */
 const SWEPT_MS = 500;
+const AGE_MS_MAX = 24 * 3_600_000;
 const KEEP_MAX = 1_000_000_000;
 
 /** `kvadm compact`: discards the log retained for lagging members, or old key history. */
@@ -41,7 +42,7 @@ export const compactCommand: Command = {
     },
     history: {
       type: "string",
-      describe: "discard changes up to this revision, or older than an age such as 10m",
+      describe: "discard changes up to this revision, or up to a time such as 10m (ago) or 14:05",
     },
     group: { type: "string", describe: "in a sharded cluster: only this group [all; home for a revision]" },
     "dry-run": { type: "boolean", describe: "only show what would be discarded" },
@@ -89,8 +90,12 @@ type Past = { readonly revision: number } | { readonly ageMs: number };
 
 function pastOf(text: string): Past {
   if (/^\d{1,15}$/.test(text)) return { revision: Number(text) };
-  if (/^\d/.test(text)) return { ageMs: parseDuration(text, "--history") };
-  throw usageError(`--history: '${text}' is neither a revision nor an age such as 10m`);
+  const now = new Date();
+  const ageMs = now.getTime() - (momentOf(text, now) ?? now).getTime();
+  if (ageMs > 0 && ageMs <= AGE_MS_MAX) return { ageMs };
+  throw usageError(
+    `--history: '${text}' is neither a revision nor a time in the last 24 hours, such as ${MOMENT_FORMS}`,
+  );
 }
 
 async function forgetAll(run: Run, groups: readonly AskedGroup[], named: Past): Promise<void> {

@@ -1,0 +1,56 @@
+import { createHash } from "node:crypto";
+import type { Difference } from "../../../client/replies.ts";
+import { difference } from "../../../console/difference.ts";
+import type { KeyRecord } from "../../../kv/key-record.ts";
+import type { Json } from "../../shared/program/result.ts";
+import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import { textOf } from "../../shared/syntax/word-bytes.ts";
+import { shortened } from "../../shared/terminal/shortened.ts";
+import { stampFields, stampWords } from "../data/change-lines.ts";
+
+/** Unless all is asked for, the values of one key show this much. */
+const LINES_MAX = 40;
+const LINE_CHARACTERS_MAX = 200;
+const BINARY_BYTES_MAX = 48;
+const SIGNS = { same: " ", removed: "-", added: "+", skipped: "@" } as const;
+
+/** What has happened to a key, and the revision, time and author of its last change as far as they are known. */
+export function differenceLine(found: Difference): string {
+  const revision = found.revision === 0 ? [] : [`rev=${found.revision}`];
+  return [`${found.kind} ${showKey(found.key)}`, ...revision, ...stampWords(found)].join("  ");
+}
+
+export function differenceFields(found: Difference): Json {
+  return {
+    change: found.kind,
+    ...jsonBytes("key", found.key),
+    revision: found.revision,
+    ...stampFields(found),
+  };
+}
+
+/** The lines that differ between the two values, indented, with a few lines around them. */
+export function valueLines({ before, after }: Difference, isFull: boolean): string {
+  const isOpaque = !isFull && [before, after].some(isLargeBinary);
+  const lines = isOpaque
+    ? [...(before ? [`- ${digestOf(before)}`] : []), ...(after ? [`+ ${digestOf(after)}`] : [])]
+    : difference(before?.value, after?.value).flatMap(({ kind, text }) =>
+        text.split("\n").map((line) => `${SIGNS[kind]} ${line}`),
+      );
+  const shown = isFull
+    ? lines
+    : lines.slice(0, LINES_MAX).map((line) => shortened(line, LINE_CHARACTERS_MAX));
+  const isCut = lines.some((line, index) => line !== shown[index]);
+  return [...shown, ...(isCut ? ["@ cut short; --full shows all"] : [])]
+    .map((line) => `  ${line}\n`)
+    .join("");
+}
+
+function isLargeBinary(record: KeyRecord | undefined): boolean {
+  if (record === undefined || record.value.length <= BINARY_BYTES_MAX) return false;
+  return record.value.includes(0) || textOf(record.value) === undefined;
+}
+
+function digestOf({ value }: KeyRecord): string {
+  return `(${value.length} bytes, sha256 ${createHash("sha256").update(value).digest("hex").slice(0, 16)})`;
+}

@@ -1,0 +1,50 @@
+import type { Run } from "../../shared/program/command.ts";
+import { printResult } from "../../shared/program/output.ts";
+import type { Result } from "../../shared/program/result.ts";
+import { showKey } from "../../shared/syntax/key-text.ts";
+import { ProgressLine } from "../../shared/terminal/progress-line.ts";
+
+/** Prints the results of a long walk over keys as they come, with a line of progress below them. */
+export class KeyReport {
+  readonly #run: Run;
+  readonly #progress: ProgressLine;
+  #count = 0;
+  #total: number | undefined;
+
+  constructor(run: Run) {
+    this.#run = run;
+    this.#progress = new ProgressLine(run.terminal, () => performance.now());
+  }
+
+  /** The walk has reached this key. */
+  onProgress(key: Uint8Array): void {
+    if (this.#run.args.flag("quiet")) return;
+    const total = this.#total;
+    if (total === undefined)
+      this.#progress.show(undefined, `${this.#count} differences before ${showKey(key)}`);
+    else this.#progress.show(this.#count / total, `${this.#count} of ${total} keys`);
+  }
+
+  /** Prints the result of each item that has one. `total` is the number of items, if it is known. */
+  async each<Item>(
+    items: AsyncIterable<Item>,
+    resultOf: (item: Item) => Result | undefined,
+    total?: number,
+  ): Promise<void> {
+    this.#count = 0;
+    this.#total = total;
+    try {
+      for await (const item of items) {
+        this.#count++;
+        const result = resultOf(item);
+        if (result === undefined) continue;
+        if (this.#run.terminal.isOutputTty) this.#progress.clear();
+        printResult(this.#run, result);
+        // A slow reader slows the walk down instead of filling memory.
+        await this.#run.terminal.flushed();
+      }
+    } finally {
+      this.#progress.clear();
+    }
+  }
+}

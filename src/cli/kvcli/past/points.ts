@@ -1,0 +1,55 @@
+import { MOMENT_FORMS } from "../../../base/moment.ts";
+import type { Client } from "../../../client/client.ts";
+import type { KeysOptions, PastPoint, Revisions } from "../../../client/options.ts";
+import { formatRevisions, parsePoint } from "../../../client/past/revisions.ts";
+import type { Arguments, Run } from "../../shared/program/command.ts";
+import { print } from "../../shared/program/output.ts";
+import { usageError } from "../../shared/program/program-error.ts";
+import { momentOption } from "../../shared/syntax/moment-option.ts";
+
+/** The revision or time that an option names, if it is given. */
+export function pointOption(args: Arguments, name: string): PastPoint | undefined {
+  const text = args.optionalText(name);
+  if (text === undefined) return undefined;
+  const point = parsePoint(text, new Date());
+  if (point !== undefined) return point;
+  throw usageError(`--${name}: '${text}' is neither a revision nor a time such as ${MOMENT_FORMS}`);
+}
+
+/** The time of `--at`, which excludes the other options that are named. */
+export function atOf(args: Arguments, ...excluded: readonly string[]): { readonly at?: Date } {
+  const at = momentOption(args);
+  if (at === undefined) return {};
+  const other = excluded.find((name) => args.has(name));
+  if (other !== undefined) throw usageError(`--at and --${other} exclude each other; name one`);
+  return { at };
+}
+
+/** The revision of `--rev` or the time of `--at`, if one is given. */
+export function pastOf(args: Arguments): { readonly revision?: number; readonly at?: Date } {
+  const revision = args.integer("rev", 1, Number.MAX_SAFE_INTEGER);
+  return { ...atOf(args, "rev"), ...(revision !== undefined && { revision }) };
+}
+
+/** Says on stderr which revision the time of a read stands for, if it has a time. */
+export async function tellRevisionAt(
+  run: Run,
+  client: Client,
+  read: KeysOptions & { readonly at?: Date },
+): Promise<void> {
+  const { key, prefix, start, end, at } = read;
+  if (at === undefined || run.args.flag("quiet")) return;
+  const keys = {
+    ...(key && { key }),
+    ...(prefix && { prefix }),
+    ...(start && { start }),
+    ...(end && { end }),
+  };
+  tellRevision(run, at, await client.revisions({ ...keys, at }));
+}
+
+/** Says on stderr which revision a point stands for, if it is a time. */
+export function tellRevision(run: Run, point: unknown, revisions: Revisions | undefined): void {
+  if (point instanceof Date && revisions !== undefined)
+    print(run, { note: `kvcli: ${point.toISOString()} is revision ${formatRevisions(revisions)}\n` });
+}

@@ -1,0 +1,37 @@
+import { bytesOf } from "../../../client/arguments/key-bytes.ts";
+import type { KeysOptions, PastPoint } from "../../../client/options.ts";
+import { formatRevisions } from "../../../client/past/revisions.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { quoteWord } from "../../shared/program/error-report.ts";
+import { showKey } from "../../shared/syntax/key-text.ts";
+
+/** Without them the command might reach another cluster. */
+const CONNECTION_OPTIONS = ["endpoints", "key-file", "context"];
+
+/** The command line that puts these keys back as they were at `point`. It is safe to paste into a shell. */
+export function restoreCommandLine(
+  { args }: Run,
+  keys: KeysOptions,
+  point: PastPoint,
+  ...more: readonly string[]
+): string {
+  const { key, prefix, start, end } = keys;
+  // A word that begins with a dash would be taken for an option.
+  const shown = [key, prefix, start, end].flatMap((bytes) =>
+    bytes === undefined ? [] : showKey(bytesOf(bytes)).replace(/^-/, "\\x2d"),
+  );
+  const connection = CONNECTION_OPTIONS.flatMap((name) =>
+    args.has(name) ? [`--${name}`, args.text(name)] : [],
+  );
+  return [
+    ...["kvcli", "restore"],
+    ...(key === undefined ? [prefix === undefined ? "--range" : "--prefix"] : []),
+    ...shown,
+    ...(shown.some((word) => word.includes("\\")) ? ["-k", "escaped"] : []),
+    ...(point instanceof Date ? ["--at", point.toISOString()] : ["--rev", formatRevisions(point)]),
+    ...more,
+    ...connection,
+  ]
+    .map(quoteWord)
+    .join(" ");
+}

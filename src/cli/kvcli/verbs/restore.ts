@@ -1,0 +1,172 @@
+import { yesOrNo } from "../../../base/yes-no.ts";
+import type { KeysOptions, RestoreOptions } from "../../../client/options.ts";
+import type { Restore } from "../../../client/past/restore.ts";
+import { formatRevisions, parseRevisions } from "../../../client/past/revisions.ts";
+import type { LeaveReason, RestoreStep } from "../../../client/replies.ts";
+import type { Arguments, Command, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
+import { print, printResult } from "../../shared/program/output.ts";
+import { ProgramError, usageError } from "../../shared/program/program-error.ts";
+import type { Json, Result } from "../../shared/program/result.ts";
+import { withClient } from "../../shared/session/session.ts";
+import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
+import { showKey } from "../../shared/syntax/key-text.ts";
+import { AT_OPTION } from "../../shared/syntax/moment-option.ts";
+import { stampWords } from "../data/change-lines.ts";
+import { keyOf, newTtlOf } from "../data/data-options.ts";
+import { differenceFields } from "../past/difference-lines.ts";
+import { KeyReport } from "../past/key-report.ts";
+import { atOf, tellRevision } from "../past/points.ts";
+import { restoreCommandLine } from "../past/restore-command.ts";
+import { INTERVAL_OPTIONS, intervalOf, namesRange } from "./del-range.ts";
+
+/** The plan names this many keys for each action, unless it is a dry run. */
+const NAMED_KEYS_MAX = 10;
+/** A smaller restore is over before anyone can interrupt it. */
+const LONG_KEYS_MIN = 1_000;
+
+const REASONS: Readonly<Record<LeaveReason, string>> = {
+  changed: "it has changed since the plan",
+  kept: "it exists",
+  expired: "its time to live has ended",
+  lease_ended: "its lease has ended",
+  leased: "it belongs to a lease now",
+};
+
+/** `kvcli restore KEY` or `--prefix P`: shows a plan, asks, and writes. Status 1 if a key has changed in between. */
+export const restoreCommand: Command = {
+  usage: "restore [key]",
+  describe: "put keys back as they were at a time or revision, as new changes",
+  positionals: { key: { type: "string", describe: "the key" } },
+  options: {
+    ...KEY_OPTIONS,
+    ...INTERVAL_OPTIONS,
+    ...AT_OPTION,
+    rev: { type: "string", describe: "as of this revision" },
+    "keep-new": {
+      type: "boolean",
+      describe: "keep the keys that were created since; by default they are deleted",
+    },
+    "if-absent": { type: "boolean", describe: "only bring back deleted keys, and leave all that exist" },
+    ttl: { type: "string", describe: "the TTL of keys that are brought back; by default they never expire" },
+    "dry-run": { type: "boolean", describe: "only show the plan, with every key" },
+    yes: { type: "boolean", alias: "y", describe: "restore without asking" },
+  },
+  examples: [
+    ["$0 restore --prefix app/ --at 10m", "all of app/ as it was ten minutes ago; shows the plan and asks"],
+    ["$0 restore --prefix app/ --at 14:05 --if-absent", "undo a delete, and keep what was written since"],
+    ["$0 restore app/cfg --rev 41 --yes", "one key as it was after revision 41"],
+  ],
+  run: restore,
+};
+
+type Counts = Record<RestoreStep["action"], number>;
+
+async function restore(run: Run): Promise<Result | ExitCode> {
+  const { args } = run;
+  const keys = keysOf(args);
+  const from = sourceOf(run);
+  const report = new KeyReport(run);
+  const how = { keepNew: args.flag("keep-new"), ifAbsent: args.flag("if-absent"), ...newTtlOf(args) };
+  return withClient(run, async (client) => {
+    const job = await client.restore({ ...keys, from, ...how, onProgress: (key) => report.onProgress(key) });
+    tellRevision(run, from, job.from);
+    const planned = await showPlan(run, job, report);
+    const writes = planned.put + planned.delete;
+    if (args.flag("dry-run") || writes === 0) return EXIT_CODES.done;
+    await confirm(run);
+    // An age would mean a later time when the command is repeated.
+    if (from instanceof Date && job.from !== undefined && writes >= LONG_KEYS_MIN) {
+      const rev = `--rev ${formatRevisions(job.from)}`;
+      print(run, { note: `kvcli: if this is interrupted, repeat it with ${rev} in place of --at\n` });
+    }
+    const result = await apply(job, report, writes + planned.leave);
+    printResult(run, result);
+    print(run, { note: `kvcli: to undo this: ${restoreCommandLine(run, keys, job.seen)}\n` });
+    return result.status ?? EXIT_CODES.done;
+  });
+}
+
+function keysOf(args: Arguments): KeysOptions {
+  const key = args.optionalText("key");
+  if ((key !== undefined) === namesRange(args))
+    throw usageError("name either a key, or --prefix P, or --range A B; --prefix '' is every key");
+  return key === undefined ? intervalOf(args) : { key: keyOf(args, key) };
+}
+
+/** The state that the keys are to have again. */
+function sourceOf({ args }: Run): RestoreOptions["from"] {
+  const { at } = atOf(args, "rev");
+  if (at !== undefined) return at;
+  const text = args.optionalText("rev");
+  if (text === undefined) throw usageError("name the state to restore with --at TIME or --rev REVISION");
+  const revisions = parseRevisions(text);
+  if (revisions !== undefined) return revisions;
+  throw usageError(`--rev: '${text}' is not a revision; name a time with --at`);
+}
+
+async function showPlan(run: Run, job: Restore, report: KeyReport): Promise<Counts> {
+  const isDry = run.args.flag("dry-run");
+  const counts = { put: 0, delete: 0, leave: 0 };
+  await report.each(job.plan(), (step) =>
+    ++counts[step.action] <= NAMED_KEYS_MAX || isDry ? stepResult(step) : undefined,
+  );
+  const isCut = !isDry && Object.values(counts).some((count) => count > NAMED_KEYS_MAX);
+  const sums = `${counts.put} to put, ${counts.delete} to delete, ${counts.leave} to leave`;
+  printResult(run, {
+    kind: "restore-plan",
+    json: { ...revisionFields(job), ...counts, dry_run: isDry },
+    text: [
+      isCut ? "... and more; --dry-run lists every key\n" : "",
+      `${counts.put + counts.delete === 0 ? "nothing to restore" : "plan"}: ${sums}\n`,
+    ],
+    value: "",
+  });
+  return counts;
+}
+
+async function confirm({ args, terminal }: Run): Promise<void> {
+  if (args.flag("yes")) return;
+  if (terminal.isInteractive && yesOrNo(await terminal.ask("restore these keys? [y/N] ")) === true) return;
+  const advice = terminal.isInteractive ? "" : ": without a terminal, a restore needs --yes";
+  throw new ProgramError(`nothing was changed${advice}`, {
+    exitCode: EXIT_CODES.usage,
+    code: "not_confirmed",
+  });
+}
+
+async function apply(job: Restore, report: KeyReport, total: number): Promise<Result> {
+  const counts = { put: 0, delete: 0, leave: 0, changed: 0 };
+  const resultOf = (step: RestoreStep): Result | undefined => {
+    counts[step.action]++;
+    if (step.action !== "leave" || step.reason !== "changed") return undefined;
+    counts.changed++;
+    return stepResult(step);
+  };
+  await report.each(job.apply(), resultOf, total);
+  const changed = counts.changed === 0 ? "" : ` (${counts.changed} changed since the plan)`;
+  return {
+    kind: "restore",
+    json: { ...revisionFields(job), ...counts },
+    text: `restored: ${counts.put} put, ${counts.delete} deleted, ${counts.leave} left${changed}\n`,
+    value: `${counts.put + counts.delete}\n`,
+    status: counts.changed === 0 ? EXIT_CODES.done : EXIT_CODES.negative,
+  };
+}
+
+function stepResult(step: RestoreStep): Result {
+  const { action, difference } = step;
+  const reason = step.action === "leave" ? step.reason : undefined;
+  const why = (): string =>
+    reason === undefined ? [difference.kind, ...stampWords(difference)].join(" ") : REASONS[reason];
+  return {
+    kind: "restore-step",
+    json: () => ({ action, ...(reason && { reason }), ...differenceFields(difference) }),
+    text: () => `${action} ${showKey(difference.key)}  (${why()})\n`,
+    value: "",
+  };
+}
+
+function revisionFields({ from, seen }: Restore): Json {
+  return { from: from === undefined ? null : formatRevisions(from), seen: formatRevisions(seen) };
+}

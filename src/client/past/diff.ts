@@ -1,0 +1,191 @@
+import { compareBytes } from "../../base/bytes.ts";
+import { failure, KvdError } from "../../base/errors.ts";
+import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../base/limits.ts";
+import { haveSameValue } from "../../kv/history/past-differences.ts";
+import type { KeyInterval, KeyRecord } from "../../kv/key-record.ts";
+import { shownKey } from "../../kv/key-text.ts";
+import type { EventItem, RangeItem } from "../../wire/reply-messages.ts";
+import { LINEARIZABLE, type Request } from "../../wire/request-messages.ts";
+import { misuse } from "../arguments/misuse.ts";
+import { expectBody } from "../calls/exchange.ts";
+import type { Share } from "../calls/sections.ts";
+import type { DiffOptions, RecordSource, Revisions } from "../options.ts";
+import type { Difference } from "../replies.ts";
+import { watchedInterval } from "../watches/watches.ts";
+import {
+  formatRevisions,
+  type Layout,
+  layoutOf,
+  type PastSource,
+  requestOptionsOf,
+  revisionIn,
+  revisionsAt,
+  throwMoved,
+} from "./revisions.ts";
+
+interface Compared {
+  readonly interval: KeyInterval;
+  readonly layout: Layout;
+  readonly from: Revisions | RecordSource;
+  readonly to: Revisions;
+}
+
+/** The keys whose values differ between two fixed states, ascending. Each iteration gives the same differences. */
+export class Diff implements AsyncIterable<Difference> {
+  /** Undefined if the earlier state is a source of records. */
+  readonly from: Revisions | undefined;
+  readonly to: Revisions;
+  readonly #source: PastSource;
+  readonly #compared: Compared;
+  readonly #options: DiffOptions;
+
+  private constructor(source: PastSource, compared: Compared, options: DiffOptions) {
+    this.from = typeof compared.from === "function" ? undefined : compared.from;
+    this.to = compared.to;
+    this.#source = source;
+    this.#compared = compared;
+    this.#options = options;
+  }
+
+  /** Turns the times into revisions. It reads no keys yet. */
+  static async of(source: PastSource, options: DiffOptions): Promise<Diff> {
+    if (options.from === undefined) throw misuse("from is missing; pass a time or a revision");
+    const how = requestOptionsOf(options);
+    const interval = watchedInterval(options);
+    const layout = await layoutOf(source, interval, how);
+    const from =
+      typeof options.from === "function"
+        ? options.from
+        : await revisionsAt(source, layout, options.from, how);
+    const to = await revisionsAt(source, layout, options.to, how);
+    const isAhead = (first: Revisions): boolean =>
+      layout.flat().some(({ group }) => revisionIn(first, group) > revisionIn(to, group));
+    if (typeof from !== "function" && isAhead(from)) {
+      const last = options.to === undefined ? "the current revision" : "the end, which is revision";
+      throw misuse(`revision ${formatRevisions(from)} comes after ${last} ${formatRevisions(to)}`);
+    }
+    return new Diff(source, { interval, layout, from, to }, options);
+  }
+
+  [Symbol.asyncIterator](): AsyncGenerator<Difference, void, undefined> {
+    return this.differences(this.#options.keysOnly ?? false);
+  }
+
+  /** With `keysOnly` the records may lack their values. */
+  async *differences(keysOnly: boolean): AsyncGenerator<Difference, void, undefined> {
+    const { interval, from } = this.#compared;
+    if (typeof from === "function") return yield* against(inOrder(from(), interval), this.#changes(0, false));
+    for await (const change of this.#changes(from, keysOnly))
+      if (change.previous !== undefined || change.record !== undefined)
+        yield differenceOf(change.key, change.previous, change);
+  }
+
+  /** The last change of each key that differs, with its record at `since` as the previous one. */
+  async *#changes(since: Revisions, keysOnly: boolean): AsyncGenerator<EventItem, void, undefined> {
+    for (const shares of this.#compared.layout) {
+      const limit = Math.min(this.#options.limit ?? EVENTS_PAGE_MAX, EVENTS_PAGE_MAX);
+      const size = { limit, bytesMax: Math.ceil(EVENTS_PAGE_BYTES_MAX / shares.length), keysOnly };
+      yield* merged(shares.map((share) => this.#changesOf(share, revisionIn(since, share.group), size)));
+    }
+  }
+
+  async *#changesOf(
+    share: Share,
+    since: number,
+    size: { readonly limit: number; readonly bytesMax: number; readonly keysOnly: boolean },
+  ): AsyncGenerator<EventItem, void, undefined> {
+    const { start: first, end, ...routing } = share;
+    const revision = revisionIn(this.to, share.group);
+    const read = async (start: Uint8Array) => {
+      const request = (id: number, timeoutMs: number): Request => {
+        return {
+          kind: "range",
+          id,
+          timeoutMs,
+          start,
+          end,
+          since,
+          revision,
+          ...size,
+          consistency: LINEARIZABLE,
+        };
+      };
+      const how = requestOptionsOf(this.#options);
+      const reply = await this.#source.caller
+        .ask({ kind: "replica", ...routing }, request, how)
+        .catch(throwMoved);
+      if (reply.body.kind !== "range") return expectBody(reply, "history");
+      const message = `${reply.servedBy} runs a version before 0.3.0, which cannot compare revisions; finish the upgrade`;
+      throw new KvdError(failure("bad_request", "not_applied", message));
+    };
+    for (let next = revision === 0 ? undefined : read(first); next !== undefined; ) {
+      const { events, nextKey }: Awaited<typeof next> = await next;
+      // The node finds the next page while the caller takes this one. A caller that stops here never learns of its error.
+      next = nextKey && read(nextKey);
+      next?.catch(() => undefined);
+      yield* events;
+      if (nextKey !== undefined) this.#options.onProgress?.(nextKey);
+    }
+  }
+}
+
+/** Merges streams that are ascending by key. */
+async function* merged(
+  streams: readonly AsyncGenerator<EventItem, void>[],
+): AsyncGenerator<EventItem, void, undefined> {
+  const heads = await Promise.all(
+    streams.map(async (stream) => ({ stream, item: (await stream.next()).value })),
+  );
+  for (;;) {
+    const lowest = heads.reduce((low, head) =>
+      head.item && (!low.item || compareBytes(head.item.key, low.item.key) < 0) ? head : low,
+    );
+    if (!lowest.item) return;
+    yield lowest.item;
+    lowest.item = (await lowest.stream.next()).value;
+  }
+}
+
+/** The records of the interval. Throws for a key that is out of order, because a merge would take it for absent. */
+async function* inOrder(
+  records: AsyncIterable<RangeItem>,
+  { start, end }: KeyInterval,
+): AsyncGenerator<RangeItem, void> {
+  let previous: Uint8Array | undefined;
+  for await (const item of records) {
+    const { key } = item;
+    if (previous !== undefined && compareBytes(previous, key) >= 0)
+      throw misuse(`the source has ${shownKey(key)} after ${shownKey(previous)}; its keys must be ascending`);
+    previous = key;
+    if (compareBytes(start, key) <= 0 && (end === undefined || compareBytes(key, end) < 0)) yield item;
+  }
+}
+
+/** Compares records with the last changes of all keys. */
+async function* against(
+  records: AsyncIterable<RangeItem>,
+  changes: AsyncGenerator<EventItem, void>,
+): AsyncGenerator<Difference, void, undefined> {
+  let change = (await changes.next()).value;
+  for await (const { key, record, timeLeftMs } of records) {
+    for (; change && compareBytes(change.key, key) < 0; change = (await changes.next()).value)
+      if (change.record !== undefined) yield differenceOf(change.key, undefined, change);
+    const last = change && compareBytes(change.key, key) === 0 ? change : undefined;
+    if (!haveSameValue(record, last?.record))
+      yield { ...differenceOf(key, record, last), ...(timeLeftMs !== undefined && { timeLeftMs }) };
+    if (last !== undefined) change = (await changes.next()).value;
+  }
+  for (; change; change = (await changes.next()).value)
+    if (change.record !== undefined) yield differenceOf(change.key, undefined, change);
+}
+
+function differenceOf(
+  key: Uint8Array,
+  before: KeyRecord | undefined,
+  last: EventItem | undefined,
+): Difference {
+  const after = last?.record;
+  const kind = before === undefined ? "created" : after === undefined ? "deleted" : "changed";
+  const time = last?.wallMs === undefined ? undefined : new Date(last.wallMs);
+  return { kind, key, before, after, revision: last?.revision ?? 0, time, author: last?.author };
+}

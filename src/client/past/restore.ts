@@ -1,0 +1,192 @@
+import { hasCode, KvdError } from "../../base/errors.ts";
+import { TTL_MS_MIN, TXN_OPERATIONS_MAX } from "../../base/limits.ts";
+import { keyAccess } from "../../kv/access/key-access.ts";
+import { locateTogether } from "../../kv/shards/location.ts";
+import { misuse } from "../arguments/misuse.ts";
+import { type TxnDo, txnOperation } from "../arguments/txn.ts";
+import type { Leases } from "../locks/leases.ts";
+import type { RestoreOptions, Revisions } from "../options.ts";
+import type { Difference, LeaveReason, RestoreStep } from "../replies.ts";
+import { Diff } from "./diff.ts";
+import { type PastSource, requestOptionsOf } from "./revisions.ts";
+
+/** Each key takes a transaction of its own inside the request, a compare and a write. */
+const BATCH_KEYS_MAX = Math.floor(TXN_OPERATIONS_MAX / 3);
+/** The weight of a key is its bytes and this many more, so that one bound limits both memory and work. */
+const KEY_WEIGHT = 4 * 1024;
+const BATCH_WEIGHT_MAX = 2 * 1024 * 1024;
+const IN_FLIGHT_WEIGHT_MAX = 8 * 1024 * 1024;
+const IN_FLIGHT_BATCHES_MAX = 128;
+/** The leases whose state is remembered at a time. */
+const LEASES_MAX = 10_000;
+
+export interface RestoreSource extends PastSource {
+  readonly leases: Pick<Leases, "one">;
+}
+
+/** Steps for one request. All its writes are in one place, and their records had the same lease or none. */
+interface Batch {
+  readonly steps: RestoreStep[];
+  weight: number;
+}
+
+/** Puts keys back as they were, as new changes. It writes a key only if that is still as it was at `seen`. */
+export class Restore {
+  /** Undefined if the wanted state is a source of records. */
+  readonly from: Revisions | undefined;
+  /** The state that the plan is made for. A restore from these revisions undoes this one. */
+  readonly seen: Revisions;
+  readonly #source: RestoreSource;
+  readonly #diff: Diff;
+  readonly #options: RestoreOptions;
+  readonly #livingLeases = new Map<number, boolean>();
+
+  private constructor(source: RestoreSource, diff: Diff, options: RestoreOptions) {
+    this.from = diff.from;
+    this.seen = diff.to;
+    this.#source = source;
+    this.#diff = diff;
+    this.#options = options;
+  }
+
+  /** Fixes both states. It changes nothing yet. */
+  static async of(source: RestoreSource, options: RestoreOptions): Promise<Restore> {
+    const { seen, keepNew: _keepNew, ifAbsent: _ifAbsent, ttlMs: _ttlMs, ...compared } = options;
+    // An option that is undefined by accident must not change every key.
+    if ((options.key ?? options.prefix ?? options.start ?? options.end) === undefined)
+      throw misuse(
+        "no keys are given; pass a key, a prefix, a start or an end (the prefix '' matches every key)",
+      );
+    const diff = await Diff.of(source, { ...compared, ...(seen !== undefined && { to: seen }) });
+    return new Restore(source, diff, options);
+  }
+
+  /** What `apply` would do with each key that differs, ascending. The records may lack their values. */
+  plan(): AsyncGenerator<RestoreStep, void, undefined> {
+    return this.#steps(true);
+  }
+
+  /**
+   * Writes the keys, and yields what has become of each. It makes progress only while the caller iterates. After an error
+   * or an early end some keys may be written; a new restore from the same point does the rest.
+   */
+  async *apply(): AsyncGenerator<RestoreStep, void, undefined> {
+    const inFlight: { readonly weight: number; readonly done: Promise<readonly RestoreStep[]> }[] = [];
+    let weight = 0;
+    let sent = 0;
+    try {
+      for await (const batch of this.#batches()) {
+        const done = this.#write(batch.steps);
+        done.catch(() => undefined);
+        sent++;
+        inFlight.push({ weight: batch.weight, done });
+        weight += batch.weight;
+        while (weight > IN_FLIGHT_WEIGHT_MAX || inFlight.length >= IN_FLIGHT_BATCHES_MAX) {
+          const oldest = inFlight.shift();
+          weight -= oldest?.weight ?? 0;
+          yield* (await oldest?.done) ?? [];
+        }
+      }
+      for (const { done } of inFlight) yield* await done;
+    } catch (error) {
+      throw error instanceof KvdError ? unfinished(error, sent) : error;
+    } finally {
+      await Promise.allSettled(inFlight.map(({ done }) => done));
+    }
+  }
+
+  async *#steps(keysOnly: boolean): AsyncGenerator<RestoreStep, void, undefined> {
+    for await (const difference of this.#diff.differences(keysOnly)) {
+      const leaseId = difference.before?.leaseId ?? 0;
+      const reason =
+        reasonToLeave(difference, this.#options) ??
+        (leaseId === 0 || (await this.#lives(leaseId)) ? undefined : "lease_ended");
+      if (reason !== undefined) yield { action: "leave", reason, difference };
+      else yield { action: difference.before === undefined ? "delete" : "put", difference };
+    }
+  }
+
+  async #lives(leaseId: number): Promise<boolean> {
+    const lives =
+      this.#livingLeases.get(leaseId) ??
+      (await this.#source.leases.one(leaseId, requestOptionsOf(this.#options))).lease !== undefined;
+    if (this.#livingLeases.size >= LEASES_MAX) this.#livingLeases.clear();
+    this.#livingLeases.set(leaseId, lives);
+    return lives;
+  }
+
+  async *#batches(): AsyncGenerator<Batch, void, undefined> {
+    let batch: Batch = { steps: [], weight: 0 };
+    for await (const step of this.#steps(false)) {
+      const { key, before, after } = step.difference;
+      const weight = KEY_WEIGHT + key.length + (before?.value.length ?? 0) + (after?.value.length ?? 0);
+      const [first] = batch.steps;
+      const isFull = batch.steps.length === BATCH_KEYS_MAX || batch.weight + weight > BATCH_WEIGHT_MAX;
+      if (first !== undefined && (isFull || !this.#goTogether(first.difference, step.difference))) {
+        yield batch;
+        batch = { steps: [], weight: 0 };
+      }
+      batch.steps.push(step);
+      batch.weight += weight;
+    }
+    if (batch.steps.length > 0) yield batch;
+  }
+
+  /** The end of a lease fails the whole request that names it. */
+  #goTogether(first: Difference, other: Difference): boolean {
+    if ((first.before?.leaseId ?? 0) !== (other.before?.leaseId ?? 0)) return false;
+    const { prefixes } = this.#source.dispatcher.directory.shards.map;
+    if (prefixes.length === 0) return true;
+    return "kind" in locateTogether(prefixes, [keyAccess("write", first.key), keyAccess("write", other.key)]);
+  }
+
+  async #write(steps: readonly RestoreStep[]): Promise<readonly RestoreStep[]> {
+    const writes = steps.filter(({ action }) => action !== "leave").map(({ difference }) => difference);
+    if (writes.length === 0) return steps;
+    const request = { do: writes.map((difference) => guardedWrite(difference, this.#options)) };
+    const leave = (keys: readonly Difference[], reason: LeaveReason): readonly RestoreStep[] =>
+      steps.map((step) => (keys.includes(step.difference) ? { ...step, action: "leave", reason } : step));
+    try {
+      const how = requestOptionsOf(this.#options);
+      const { answers } = await this.#source.caller.change<"txn">(() => txnOperation(request), how);
+      const isWritten = answers.map((answer) => answer.kind === "txn" && answer.succeeded);
+      return leave(
+        writes.filter((_, index) => !isWritten[index]),
+        "changed",
+      );
+    } catch (error) {
+      if (!hasCode(error, "lease_not_found")) throw error;
+      return leave(writes, "lease_ended");
+    }
+  }
+}
+
+function reasonToLeave(
+  { before, after, author }: Difference,
+  options: RestoreOptions,
+): LeaveReason | undefined {
+  // Its TTL is not known, so the key would come back for ever.
+  if (after === undefined) return author?.kind === "expiry" ? "expired" : undefined;
+  if (options.ifAbsent || (options.keepNew && before === undefined)) return "kept";
+  // It may be a lock that is held now.
+  return after.leaseId !== 0 && after.leaseId !== before?.leaseId ? "leased" : undefined;
+}
+
+function guardedWrite({ key, before, after, timeLeftMs }: Difference, options: RestoreOptions): TxnDo {
+  const isAsSeen = [{ key, revision: after?.modRevision ?? 0 }];
+  if (before === undefined) return { txn: { if: isAsSeen, do: [{ delete: key }] } };
+  const ttlMs =
+    options.ttlMs ?? (timeLeftMs === undefined ? undefined : Math.max(TTL_MS_MIN, Math.ceil(timeLeftMs)));
+  const lifetime =
+    before.leaseId === 0
+      ? { keepTtl: true, ...(ttlMs !== undefined && { ttlMs }) }
+      : { leaseId: before.leaseId };
+  return { txn: { if: isAsSeen, do: [{ put: key, value: before.value, ...lifetime }] } };
+}
+
+/** Drops the request id, because only a new restore can continue. `sent` counts the batches, of which one may have failed. */
+function unfinished({ failure }: KvdError, sent: number): KvdError {
+  if (sent <= 1 && failure.outcome === "not_applied") return new KvdError(failure);
+  const message = `the restore may be incomplete: ${failure.message}; restore again from the same point to continue`;
+  return new KvdError({ ...failure, outcome: "unknown", message });
+}

@@ -1,0 +1,124 @@
+import { failure, hasCode, KvdError } from "../../base/errors.ts";
+import type { GroupId } from "../../base/ids.ts";
+import { momentOf } from "../../base/moment.ts";
+import type { KeyInterval } from "../../kv/key-record.ts";
+import { LINEARIZABLE, type Request } from "../../wire/request-messages.ts";
+import { misuse, objectOf, wholeNumber } from "../arguments/misuse.ts";
+import { wallMsOf } from "../arguments/past.ts";
+import type { Caller } from "../calls/caller.ts";
+import type { Dispatcher } from "../calls/dispatcher.ts";
+import { expectBody } from "../calls/exchange.ts";
+import { type Share, sectionsOf, sharesOf } from "../calls/sections.ts";
+import type { PastPoint, RequestOptions, Revisions, RevisionsOptions } from "../options.ts";
+import type { Shards } from "../shards.ts";
+import { watchedInterval } from "../watches/watches.ts";
+
+const SEVERAL_GROUPS =
+  "these keys lie in several groups of a sharded prefix, and each group counts its own revisions; name a time instead";
+const MOVED =
+  "some of these keys have moved to another group since then, and the past reaches back only to a key's last move";
+
+export interface PastSource {
+  readonly caller: Caller;
+  readonly dispatcher: Pick<Dispatcher, "directory">;
+  readonly shards: Pick<Shards, "view">;
+}
+
+/** The sections of an interval in the order of keys, each divided among its groups. */
+export type Layout = readonly (readonly Share[])[];
+
+export async function layoutOf(
+  source: PastSource,
+  interval: KeyInterval,
+  how: RequestOptions,
+): Promise<Layout> {
+  await source.shards.view(how);
+  const { map } = source.dispatcher.directory.shards;
+  return sectionsOf(map.prefixes, interval).map((section) => sharesOf(map, section));
+}
+
+export function requestOptionsOf({ timeoutMs, signal }: RequestOptions): RequestOptions {
+  return { ...(timeoutMs !== undefined && { timeoutMs }), ...(signal && { signal }) };
+}
+
+export async function revisionsOf(source: PastSource, options: RevisionsOptions): Promise<Revisions> {
+  const how = requestOptionsOf(options);
+  return revisionsAt(source, await layoutOf(source, watchedInterval(options), how), options.at, how);
+}
+
+/** The revisions of the groups at a point in the past, or now. */
+export async function revisionsAt(
+  { caller }: PastSource,
+  layout: Layout,
+  point: PastPoint | undefined,
+  how: RequestOptions,
+): Promise<Revisions> {
+  const shares = layout.flat();
+  const isOneGroup = new Set(shares.map(({ group }) => group)).size === 1;
+  if (typeof point === "number" && !isOneGroup)
+    throw new KvdError(failure("cross_shard", "not_applied", SEVERAL_GROUPS));
+  const entries = await Promise.all(
+    shares.map(async (share): Promise<readonly [GroupId, number]> => {
+      if (point === undefined || isTime(point)) return [share.group, await ask(caller, share, point, how)];
+      return [share.group, revisionIn(point, share.group)];
+    }),
+  );
+  return isOneGroup ? Math.max(...entries.map(([, revision]) => revision)) : Object.fromEntries(entries);
+}
+
+/** Avoids `instanceof`, which fails for a Date from another realm. */
+function isTime(point: PastPoint): point is Date {
+  return typeof point !== "number" && "getTime" in objectOf(point, "a point in the past that is no revision");
+}
+
+/** Asks where a watch would start. */
+async function ask(
+  caller: Caller,
+  share: Share,
+  time: Date | undefined,
+  how: RequestOptions,
+): Promise<number> {
+  const { start, end, ...routing } = share;
+  const poll = { start, end, from: 0, skip: 0, previous: false, waitMs: 0, limit: 1, bytesMax: 1 };
+  const at = time && { atMs: wallMsOf(time, "the time") };
+  const request = (id: number, timeoutMs: number): Request => {
+    return { kind: "watch", id, timeoutMs, ...poll, ...at, consistency: LINEARIZABLE };
+  };
+  const reply = await caller.ask({ kind: "replica", ...routing }, request, how).catch(throwMoved);
+  return expectBody(reply, "events").next - 1;
+}
+
+/** The revision of one group. */
+export function revisionIn(revisions: Revisions, group: GroupId): number {
+  if (typeof revisions === "number") return wholeNumber(revisions, "the revision");
+  const revision = revisions[group];
+  if (revision !== undefined) return wholeNumber(revision, `the revision of group ${group}`);
+  throw misuse(
+    `no revision is named for group ${group}, which has some of these keys now; name a time instead`,
+  );
+}
+
+/** To wait for a move is of no use here, because the next owner of a shard does not have its past. */
+export function throwMoved(error: unknown): never {
+  throw hasCode(error, "moved") ? new KvdError(failure("compacted", "not_applied", MOVED)) : error;
+}
+
+/** `41`, or `1=530,2=611` for the groups 1 and 2. */
+export function formatRevisions(revisions: Revisions): string {
+  if (typeof revisions === "number") return `${revisions}`;
+  return Object.entries(revisions)
+    .map(([group, revision]) => `${group}=${revision}`)
+    .join(",");
+}
+
+/** The inverse of `formatRevisions`; undefined for any other text. */
+export function parseRevisions(text: string): Revisions | undefined {
+  if (/^\d{1,16}$/.test(text)) return Number(text);
+  if (!/^\d{1,9}=\d{1,16}(?:,\d{1,9}=\d{1,16})*$/.test(text)) return undefined;
+  return Object.fromEntries(text.split(",").map((part) => part.split("=").map(Number)));
+}
+
+/** Revisions, or a time in one of the forms of `momentOf`; undefined for any other text. */
+export function parsePoint(text: string, now: Date): PastPoint | undefined {
+  return parseRevisions(text) ?? momentOf(text, now);
+}

@@ -1,0 +1,155 @@
+import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
+import type { KeyRecord } from "../key-record.ts";
+import type { RangeQuery } from "../read-range.ts";
+import type { ChangeReader, StateReader } from "../state.ts";
+import type { ChangeRecord } from "./change-record.ts";
+import { knownKeys } from "./known-keys.ts";
+import { NextChange } from "./next-change.ts";
+import { type FoundRecord, PastRecord, type PastSource } from "./past-record.ts";
+import type { WorkBudget } from "./work-budget.ts";
+
+/** A page ends after about this much work, so that its reply comes in time. An unchanged key costs one unit. */
+const PAGE_WORK_MAX = 50_000;
+/** Each value that is read costs one more unit for this many bytes, because its checksum is verified. */
+const BYTES_PER_WORK = 2048;
+/** The bytes of a difference in a reply without its key and values, roughly. */
+const DIFFERENCE_BYTES = 96;
+
+/** Both revisions are at least `compacted`, at each run. Only `since` may be 0, which stands for the empty store. */
+export interface DifferencesQuery extends Omit<RangeQuery, "scope"> {
+  readonly since: number;
+  readonly revision: number;
+  /** Which keys of the range are compared; by default all. */
+  readonly includes?: (key: Uint8Array) => boolean;
+}
+
+export interface KeyDifference {
+  /** The key's last change up to `revision`. If the history no longer has it, it lacks its time and author. */
+  readonly last: ChangeRecord;
+  /** The record at `since`. */
+  readonly before: KeyRecord | undefined;
+}
+
+export interface DifferencesPage {
+  readonly kind: "page";
+  /** Ascending by key. There may be none although more follow. */
+  readonly differences: readonly KeyDifference[];
+  /** Undefined at the end of the interval. */
+  readonly nextKey: Uint8Array | undefined;
+}
+
+type Source = PastSource<Pick<StateReader, "get"> & Pick<ChangeReader, "heads" | "tombstones">>;
+type Forgotten = Extract<FoundRecord, { kind: "forgotten" }>;
+
+/** The searches in the history of one key, which may take several turns. */
+interface Searches {
+  readonly later: NextChange;
+  readonly before: PastRecord;
+  readonly after: PastRecord;
+}
+
+/**
+ * Finds one page of the keys whose values differ between two revisions, over several turns. It reads no value of a key
+ * that has not changed. Compared with the empty store, the page also has the keys whose last change is a retained delete.
+ */
+export class PastDifferences {
+  readonly #source: Source;
+  readonly #query: DifferencesQuery;
+  readonly #differences: KeyDifference[] = [];
+  /** The keys below are done. */
+  #start: Uint8Array;
+  /** The searches for the key at `#start`, while they are under way. */
+  #searches: Searches | undefined;
+  #bytes = 0;
+  #work = 0;
+
+  constructor(source: Source, query: DifferencesQuery) {
+    this.#source = source;
+    this.#query = query;
+    this.#start = query.start;
+  }
+
+  /** Returns the page, or `forgotten` if one of its records is missing. Undefined when the budget ran out first. */
+  run(budget: WorkBudget): DifferencesPage | Forgotten | undefined {
+    const found = this.#walk(budget);
+    this.#work += budget.spent;
+    return found;
+  }
+
+  #walk(budget: WorkBudget): DifferencesPage | Forgotten | undefined {
+    const { state } = this.#source;
+    const { end, since, includes } = this.#query;
+    for (const [key, known] of knownKeys(state.heads(this.#start, end), state.tombstones(this.#start, end))) {
+      this.#start = key;
+      if (this.#searches === undefined && this.#isFull()) return this.#page(key);
+      if (budget.isSpent) return undefined;
+      const newest = typeof known === "number" ? known : known.modRevision;
+      if (newest > since && (includes?.(key) ?? true)) {
+        const outcome = this.#compare(key, newest, budget);
+        if (outcome !== "done") return outcome;
+        this.#searches = undefined;
+      }
+      budget.spend(1 + (typeof known === "number" ? 0 : (known.value?.length ?? 0) / BYTES_PER_WORK));
+    }
+    return this.#page(undefined);
+  }
+
+  #compare(key: Uint8Array, newest: number, budget: WorkBudget): "done" | Forgotten | undefined {
+    const { events } = this.#source;
+    const { since, revision } = this.#query;
+    this.#searches ??= {
+      later: new NextChange(events, key, revision),
+      before: new PastRecord(this.#source, key, since),
+      after: new PastRecord(this.#source, key, revision),
+    };
+    const later = newest > revision ? this.#searches.later.run(budget) : "none";
+    if (later === undefined) return undefined;
+    const lastRevision = later === "none" ? newest : later.previousRevision;
+    if (lastRevision <= since) return "done";
+    if (lastRevision <= events.compacted) {
+      const after = this.#searches.after.run(budget);
+      if (after?.kind !== "known") return after;
+      const last = { key, revision: lastRevision, record: after.record, previousRevision: 0 };
+      return after.record === undefined ? "done" : this.#add(last, undefined, budget);
+    }
+    const last = events.at(key, lastRevision, budget);
+    if (since === 0) return this.#add(last, undefined, budget);
+    if (last.previousRevision <= since) {
+      const replaced = events.replacedBy(last, budget);
+      return replaced === "forgotten"
+        ? { kind: replaced, since: lastRevision }
+        : this.#add(last, replaced, budget);
+    }
+    const before = this.#searches.before.run(budget);
+    return before?.kind === "known" ? this.#add(last, before.record, budget) : before;
+  }
+
+  #add(last: ChangeRecord, before: KeyRecord | undefined, budget: WorkBudget): "done" {
+    const { since, keysOnly } = this.#query;
+    const valueBytes = (before?.value.length ?? 0) + (last.record?.value.length ?? 0);
+    budget.spend(valueBytes / BYTES_PER_WORK);
+    if (since > 0 && haveSameValue(before, last.record)) return "done";
+    this.#bytes += DIFFERENCE_BYTES + last.key.length + (keysOnly ? 0 : valueBytes);
+    if (!keysOnly) this.#differences.push({ last, before });
+    else this.#differences.push({ last: { ...last, record: headOf(last.record) }, before: headOf(before) });
+    return "done";
+  }
+
+  #isFull(): boolean {
+    const { limit, bytesMax } = this.#query;
+    return this.#differences.length >= limit || this.#bytes >= bytesMax || this.#work >= PAGE_WORK_MAX;
+  }
+
+  #page(nextKey: Uint8Array | undefined): DifferencesPage {
+    return { kind: "page", differences: this.#differences, nextKey };
+  }
+}
+
+/** Two absent records count as the same. */
+export function haveSameValue(left: KeyRecord | undefined, right: KeyRecord | undefined): boolean {
+  return left === undefined || right === undefined ? left === right : equalBytes(left.value, right.value);
+}
+
+function headOf(record: KeyRecord | undefined): KeyRecord | undefined {
+  return record && { ...record, value: EMPTY_BYTES };
+}

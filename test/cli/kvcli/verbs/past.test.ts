@@ -1,0 +1,143 @@
+import { execFileSync } from "node:child_process";
+import t from "tap";
+import { present } from "../../../../src/base/assert.ts";
+import { KVCLI } from "../../../../src/cli/kvcli.ts";
+import { runProgram } from "../../../../src/cli/shared/program/program.ts";
+import { pause } from "../../../../src/io/system-timers.ts";
+import { sharedCluster } from "../../../e2e/shared-cluster.ts";
+import { withClient } from "../../../e2e/with-cluster.ts";
+import { FakeTerminal } from "../../fake-terminal.ts";
+import { runAt } from "../../run-at.ts";
+
+const cluster = await sharedCluster(1);
+const kvcli = (...argv: string[]) => runAt(cluster, KVCLI, argv, "30s");
+const withoutStamps = (text: string): string => text.replaceAll(/ +(?:rev|at)=[^\s)]+/g, "");
+
+/** Stores the values, and returns the revision and a time between them and the next change. */
+async function store(
+  values: Readonly<Record<string, string | Uint8Array>>,
+): Promise<readonly [string, string]> {
+  let revision = 0;
+  await withClient(cluster, async (client) => {
+    ({ revision } = await client.putAll(Object.entries(values), { timeoutMs: 30_000 }));
+  });
+  await pause(5);
+  const time = new Date().toISOString();
+  await pause(5);
+  return [`${revision}`, time];
+}
+
+t.test("every read takes --at, and says which revision that is", async (t) => {
+  const [revision, at] = await store({ "at/k": "old" });
+  await store({ "at/k": "new", "at/l": "new" });
+  for (const [line, stdout] of [
+    ["get at/k", /^old$/],
+    ["ls at/", /^at\/k\n$/],
+    ["count at/", /^1\n$/],
+    ["range --prefix at/ -o value", /^old\n$/],
+    ["export at/", /^{"key":"at\/k","value":"old"}\n$/],
+    ["history at/k -o value", /^old\n$/],
+    ["watch --prefix at/ --once -o value", /^new\nnew\n$/],
+  ] as const) {
+    const stderr = `kvcli: ${at} is revision ${revision}\n`;
+    t.match(await kvcli(...line.split(" "), "--at", at), { status: 0, stdout, stderr }, line);
+  }
+  t.match(await kvcli("get", "at/k", "--at", "noon"), { status: 2, stderr: /'noon' is not a time/ });
+  t.match(await kvcli("get", "at/k", "--at", at, "--rev", "1"), { status: 2, stderr: /exclude each other/ });
+});
+
+t.test("a diff shows lines of text, describes binary values, and lets no escape through", async (t) => {
+  const long = "line\n".repeat(100);
+  const [, from] = await store({ "d/bin": new Uint8Array(100), "d/json": '{"a":1,"b":2}', "d/long": long });
+  await kvcli("del", "d/long");
+  await store({ "d/bin": "text", "d/json": '{"a":1,"b":3}', "d/\x1b[2J": "\x1b[31m" });
+  const { stdout, stderr } = await kvcli("diff", "d/", "--from", from);
+  t.strictSame(withoutStamps(stdout).split("\n\n")[0]?.split("\n"), [
+    ...["created d/\\x1b[2J", "  + \\x1b[31m"],
+    ...[
+      "changed d/bin",
+      "  - (100 bytes, sha256 cd00e292c5970d3c)",
+      "  + (4 bytes, sha256 982d9e3eb996f559)",
+    ],
+    ...["changed d/json", "    {", '      "a": 1,', '  -   "b": 2', '  +   "b": 3', "    }"],
+    ...["deleted d/long", ...Array(40).fill("  - line"), "  @ cut short; --full shows all"],
+  ]);
+  t.match(stdout, /^2 +changed +\(anonymous\) +\d{4}-/m);
+  t.match(stderr, /to bring deleted keys back: kvcli restore --prefix d\/ --rev \d+ --if-absent\n/);
+  t.equal((await kvcli("diff", "d/long", "--from", from, "--full")).stdout.split("- line").length, 101);
+  const lines = (await kvcli("diff", "d/long", "--from", from, "-o", "json")).stdout.trim().split("\n");
+  t.match(
+    lines.map((line) => JSON.parse(line)),
+    [
+      {
+        kind: "difference",
+        change: "deleted",
+        key: "d/long",
+        time: String,
+        before: { value: long },
+        after: null,
+      },
+      { kind: "diff", count: 1, authors: [{ change: "deleted", keys: 1, author: { kind: "anonymous" } }] },
+    ],
+  );
+  t.match((await kvcli("diff", "d/", "--from", from, "--to", from)).stdout, /^0 keys differ/);
+});
+
+t.test("a restore shows its plan, and changes nothing without a yes", async (t) => {
+  const [revision] = await store({ "r/a": "old", "r/b": "old" });
+  await kvcli("del", "r/a");
+  await store({ "r/b": "new", "r/c": "new" });
+  const argv = ["restore", "--prefix", "r/", "--rev", revision];
+  const answered = async (answer: () => Promise<string>) => {
+    const terminal = new FakeTerminal({ KVD_ENDPOINTS: cluster.endpoints().join(","), KVD_TIMEOUT: "30s" });
+    Object.assign(terminal, { typed: "", ask: answer });
+    return { status: await runProgram(KVCLI, argv, terminal), stdout: withoutStamps(terminal.stdout) };
+  };
+  const plan =
+    "put r/a  (deleted)\nput r/b  (changed)\ndelete r/c  (created)\nplan: 2 to put, 1 to delete, 0 to leave\n";
+  t.strictSame(await answered(async () => "n"), { status: 2, stdout: plan });
+  t.match(await kvcli(...argv), {
+    status: 2,
+    stderr: /nothing was changed: without a terminal, a restore needs --yes/,
+  });
+  t.match(await kvcli(...argv, "--dry-run", "--yes"), { status: 0 });
+  const values = async () => (await kvcli("range", "--prefix", "r/", "-o", "value")).stdout;
+  t.equal(await values(), "new\nnew\n");
+
+  const left =
+    "leave r/b  (it has changed since the plan)\nrestored: 1 put, 1 deleted, 1 left (1 changed since the plan)\n";
+  t.strictSame(await answered(() => store({ "r/b": "later" }).then(() => "y")), {
+    status: 1,
+    stdout: plan + left,
+  });
+  t.equal(await values(), "old\nlater\n");
+  t.match(await kvcli("restore", "r/b", "--rev", revision, "-y"), {
+    status: 0,
+    stderr: /to undo this: kvcli restore r\/b --rev/,
+  });
+  t.match(await kvcli(...argv), { status: 0, stdout: /^nothing to restore/ });
+});
+
+t.test("a range delete prints a command that a shell can run to undo it", async (t) => {
+  for (const [key, ...range] of [
+    ["it's $HOME/k", "--prefix", "it's $HOME/"],
+    ["-\n\\k", "--prefix", "2d0a5c", "-k", "hex"],
+    ["m", "--range", "l", "n"],
+  ] as const) {
+    await store({ [key]: "old" });
+    const { stdout, stderr } = await kvcli("del", ...range, "--yes");
+    t.match(stdout, /^1 key deleted {2}rev=\d+\n$/);
+    const [, line = ""] = present(/^kvcli: to undo this: kvcli (.*)\n$/.exec(stderr) ?? undefined, stderr);
+    const words = execFileSync("sh", ["-c", `printf '%s\\n' ${line}`], { encoding: "utf8" })
+      .trimEnd()
+      .split("\n");
+    t.match(await kvcli(...words, "--yes"), { status: 0, stdout: /^restored: 1 put/m }, line);
+  }
+});
+
+t.test("the history of a deleted key shows its last value, however old that was", async (t) => {
+  const [revision] = await store({ gone: "old" });
+  await withClient(cluster, async (client) => void (await client.compact(Number(revision))));
+  await kvcli("del", "gone");
+  t.equal(withoutStamps((await kvcli("history", "gone")).stdout), "delete gone  previous=old\n");
+});

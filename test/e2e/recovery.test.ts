@@ -1,0 +1,143 @@
+import { createHash } from "node:crypto";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import t from "tap";
+import { present } from "../../src/base/assert.ts";
+import { KVADM } from "../../src/cli/kvadm.ts";
+import { KVCLI } from "../../src/cli/kvcli.ts";
+import { wordsOf } from "../../src/cli/shared/words/words.ts";
+import type { Client } from "../../src/client/client.ts";
+import { openClient } from "../../src/client/open.ts";
+import { DevCluster } from "../../src/dev/cluster.ts";
+import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.ts";
+import { pause } from "../../src/io/system-timers.ts";
+import { runAt } from "../cli/run-at.ts";
+import { statementsOf } from "../runbook/statements.ts";
+import { REPOSITORY } from "../tidy/source-files.ts";
+
+const PAGE = readFileSync(join(REPOSITORY, "docs/RECOVERY.md"), "utf8");
+const [FOLDERS, FOLDER_KEYS] = [20, 500];
+const PATIENT = { timeout: 300_000 };
+
+const directory = mkdtempSync(join(tmpdir(), "kvd-recovery-"));
+const cluster = await DevCluster.up({ dir: join(directory, "nodes"), isEncrypted: true });
+const admin = await openClient({ ...cluster.access, timeoutMs: 60_000 });
+t.teardown(async () => {
+  admin.close();
+  await cluster.down();
+  rmSync(directory, { recursive: true, force: true });
+});
+
+const ADMIN_KEY = present(cluster.keyFile, "the key of the admin");
+const DEPLOY_KEY = join(directory, "deploy.key");
+const token = newToken("deploy");
+writeFileSync(DEPLOY_KEY, formatToken(token), { mode: 0o600 });
+await admin.createPrincipal("deploy", { role: "read-write", verifier: verifierOf(token) });
+
+function type(line: string, keyFile = ADMIN_KEY) {
+  const [name, ...words] = wordsOf(line);
+  const key = words.includes("--key-file") ? [] : ["--key-file", keyFile];
+  return runAt(cluster, name === "kvadm" ? KVADM : KVCLI, [...words, ...key], "60s");
+}
+
+/** The commands in the blocks of one section of the page. */
+function commandsUnder(heading: string): readonly string[] {
+  const section = PAGE.split(/^## /m).find((text) => text.startsWith(heading)) ?? "";
+  return statementsOf(section).flatMap(({ kind, text }) => (kind === "block" ? text : []));
+}
+
+/** Fills a prefix with binary values, and lets the history forget how they came there. */
+async function fill(prefix: string): Promise<void> {
+  for (let folder = 0; folder < FOLDERS; folder++) {
+    const keys = Array.from({ length: FOLDER_KEYS }, (_, index) => `${prefix}${folder}/${index}`);
+    await admin.putAll(keys.map((key) => [key, createHash("sha256").update(key).digest()]));
+  }
+  const { map } = await admin.shards.view();
+  await admin.compact(Number.MAX_SAFE_INTEGER);
+  for (const { id } of map.groups) await admin.shards.operator(id).compact(Number.MAX_SAFE_INTEGER);
+}
+
+async function digestOf(client: Client, prefix: string): Promise<string> {
+  const hash = createHash("sha256");
+  for await (const { key, record } of client.scan({ prefix })) hash.update(key).update(record.value);
+  return hash.digest("hex");
+}
+
+/** A time between the changes so far and the next one. */
+async function moment(): Promise<string> {
+  await pause(5);
+  const time = new Date().toISOString();
+  await pause(5);
+  return time;
+}
+
+for (const prefix of ["app/", "users/"]) {
+  const isSharded = prefix === "users/";
+  t.test(
+    `an operator undoes the delete of 10,000 old${isSharded ? ", sharded" : ""} keys`,
+    PATIENT,
+    async (t) => {
+      if (isSharded) await admin.shards.spread(prefix, 2).then(() => admin.shards.settled());
+      await fill(prefix);
+      const digest = await digestOf(admin, prefix);
+      const before = await moment();
+      const deleted = await type(`kvcli del --prefix ${prefix} --yes`, DEPLOY_KEY);
+      t.match(deleted, { stdout: /^10000 keys deleted/ });
+      const follow = (line = "") =>
+        type(
+          line
+            .replace("app/cfg", "app/7/7")
+            .replace("app/", prefix)
+            .replace(/\b(?:30m|14:05)\b/, before),
+        );
+
+      const [summary, diff, history, watch, get, ...unknown] = commandsUnder("Who and when");
+      t.strictSame(unknown, [], "the test knows every command of the page");
+      const found = await follow(summary);
+      const [, first = ""] = /^10000 +deleted +deploy +(\S+)/m.exec(found.stdout) ?? [];
+      t.ok(first > before && first <= new Date().toISOString(), "who and when", found);
+      t.match(await follow(diff?.replace("app/", "app/7/7")), {
+        stdout: /^deleted \S+7\/7 .*by=deploy\n {2}- /,
+      });
+      t.match(await follow(history), { stdout: /^delete .*by=deploy {2}previous=./ });
+      t.match(await follow(`${watch} --once`.replace("app/", "app/7/7")), {
+        stdout: /^delete .*by=deploy\n/,
+      });
+      t.match(await follow(get), { status: 0 });
+
+      for (const { stderr } of [deleted, found]) {
+        const offered = await type(`${/kvcli restore .*/.exec(stderr)?.[0]} --dry-run -o json`);
+        t.match(offered.stdout.slice(-200), /"put":10000,"delete":0,"leave":0/, stderr);
+      }
+      const [restore, ...others] = commandsUnder("Undo");
+      t.match(await follow(`${restore} --yes`), {
+        status: 0,
+        stdout: /^restored: 10000 put, 0 deleted, 0 left$/m,
+      });
+      t.equal(await digestOf(admin, prefix), digest, "byte for byte");
+      for (const line of others)
+        t.match(await follow(line), { status: 0, stdout: /^nothing to restore/ }, line);
+    },
+  );
+}
+
+t.test("over shards, a revision is refused, and the past ends at a key's last move", PATIENT, async (t) => {
+  t.match(await type("kvcli diff users/ --from 1"), {
+    status: 5,
+    stderr: /each group counts its own revisions/,
+  });
+  await admin.putAll([["few/a", "old"]]);
+  const revision = await admin.revisions({ prefix: "few/" });
+  const before = await moment();
+  await admin.put("few/a", "new");
+  await admin.shards.spread("few/", 1).then(() => admin.shards.settled());
+  t.match(await type(`kvcli restore --prefix few/ --at ${before} --yes`), {
+    status: 5,
+    stderr: /moved to another group/,
+  });
+  t.match(await type(`kvcli restore --prefix few/ --rev ${revision} --yes`), {
+    status: 5,
+    stderr: /compacted/,
+  });
+});
