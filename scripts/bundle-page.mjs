@@ -6,7 +6,7 @@ import { build } from "rolldown";
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 const PAGES = {
   view: { packages: ["preact"], styles: ["page"] },
-  console: { packages: ["preact", "diff"], styles: ["page", "cluster", "keys"] },
+  console: { packages: ["preact", "diff"], styles: ["page", "cluster", "keys", "lists"] },
 };
 
 const read = (path) => readFileSync(path, "utf8");

@@ -1,87 +1,155 @@
-// Loads a real cluster for two minutes, kills its leader on the way, and writes docs/console.png. Given a directory, it
-// also writes every view there, wide and narrow, light and dark. Needs a build and Chromium.
+// Without an argument it writes docs/console.png. That takes two minutes, because the plots have to fill.
+// Given a directory, it writes every view there instead, wide and narrow, and does not wait for the plots. Names of
+// pictures after the directory choose among them. Needs a build and Chromium.
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { openClient } from "../build/src/client/open.js";
+import { DevCluster } from "../build/src/dev/cluster.js";
+import { formatToken, newToken, verifierOf } from "../build/src/io/principal-token.js";
 import { openBrowser } from "../build/test/e2e/browser.js";
-import { withCluster } from "../build/test/e2e/with-cluster.js";
+import { withDirectory } from "../build/test/e2e/with-cluster.js";
 
-const [gallery] = process.argv.slice(2);
+const [gallery, ...chosen] = process.argv.slice(2);
 const PICTURE = fileURLToPath(new URL("../docs/console.png", import.meta.url));
 const KEY = "config/checkout/limits";
+const WIDE = { width: 1440, height: 900 };
+const NARROW = { width: 390, height: 844 };
+const PRINCIPALS = { ops: ["admin", ""], deploy: ["read-write", ""], web: ["read-write", "services/"] };
 
-async function fill(client) {
-  for (const key of ["config/checkout/currency", "config/search/replicas", "flags/new-basket", "motd"])
-    await client.put(key, "on");
-  for (const [rate, regions] of [
-    [100, ["eu"]],
-    [250, ["eu"]],
-    [400, ["eu", "us"]],
-  ])
-    await client.put(KEY, JSON.stringify({ requests_per_second: rate, burst: 50, regions }));
+/** Creates the principals, and returns a token and a client for each. */
+async function admit(cluster) {
+  const admin = await openClient(cluster.access);
+  const admitted = {};
+  for (const [id, [role, prefix]] of Object.entries(PRINCIPALS)) {
+    const token = newToken(id);
+    await admin.createPrincipal(id, { role, prefix, verifier: verifierOf(token) });
+    for (const endpoint of cluster.addresses()) await admin.principals({ endpoint });
+    const key = formatToken(token);
+    admitted[id] = { key, client: await openClient({ endpoints: cluster.endpoints(), key }) };
+  }
+  admin.close();
+  return admitted;
 }
 
-async function load(client, signal) {
+/** Returns the revision before the accident. */
+async function fill({ ops: { client: ops }, deploy: { client: deploy } }) {
+  const limits = (rate, ...regions) => JSON.stringify({ requests_per_second: rate, burst: 50, regions });
+  const shops = Array.from({ length: 12 }, (_, index) => `config/shops/${index}`);
+  const keys = ["config/checkout/currency", "config/search/replicas", "flags/new-basket", "motd"];
+  await ops.putAll([...keys.map((key) => [key, "on"]), ...shops.map((key) => [key, limits(10, "eu")])]);
+  await ops.put("assets/logo.svg", "<svg/>".repeat(4_000));
+  const { revision } = await ops.put(KEY, limits(100, "eu"));
+  await ops.put(KEY, limits(250, "eu"));
+  await deploy.put(KEY, limits(400, "eu", "us"));
+  await deploy.put("config/checkout/vouchers", "off");
+  await deploy.deleteRange({ prefix: "config/shops/" });
+  await deploy.lock("jobs/nightly-report", { ttlMs: 300_000 });
+  await ops.campaign("scheduler", "db1.example:8080", { ttlMs: 60_000 });
+  return revision;
+}
+
+async function load({ web: { client: web }, deploy: { client: deploy } }, signal) {
   for (let turn = 0; !signal.aborted; turn++) {
     const length = Math.round(7 + 3 * Math.sin(turn / 45) + 2 * Math.sin(turn / 17));
     const keys = Array.from({ length }, (_, index) => `services/web-${(7 * turn + index) % 240}`);
     const value = JSON.stringify({ port: 8080, connections: turn % 97 });
     await Promise.allSettled([
       sleep(200),
-      ...keys.flatMap((key) => [client.put(key, value), client.get(key), client.get(KEY)]),
+      ...keys.flatMap((key) => [web.put(key, value), web.get(key), deploy.get(KEY)]),
     ]);
   }
 }
 
-async function shoot(page, name) {
-  for (const [width, height] of [
-    [390, 844],
-    [1440, 900],
-  ])
-    for (const colorScheme of ["light", "dark"]) {
-      await page.setViewportSize({ width, height });
+/** For each picture: its address, and the steps until it shows what it should. */
+function picturesOf(page, revision) {
+  const see = (selector) => page.locator(selector).first().waitFor();
+  const click = (selector) => page.locator(selector).first().click();
+  const edit = async () => {
+    await click("text=Edit");
+    await page.locator("textarea").fill('{"requests_per_second":400,"burst":80,"regions":["eu","us"]}');
+  };
+  const past = `past?at=config/&from=${revision}`;
+  return {
+    changes: ["changes", () => see(".changes .before")],
+    keys: [`keys?at=${KEY}`, () => see(".difference")],
+    editor: [`keys?at=${KEY}`, edit],
+    review: [`keys?at=${KEY}`, () => edit().then(() => click("text=Review"))],
+    moment: ["past", () => see(".example")],
+    past: [`${past}&all=yes`, () => click(".past .entry:has-text('limits')")],
+    restore: [past, () => click("text=Restore…").then(() => see(".steps li"))],
+    mistyped: ["past?from=yesterday", () => see("[role=alert]")],
+    space: ["space", () => see(".list")],
+    locks: ["locks", () => click("summary").then(() => see(".attached a"))],
+    load: ["load?by=key", () => see(".list")],
+    audit: ["audit", () => see(".list")],
+    principals: ["principals", () => see(".list")],
+    cluster: ["cluster", () => see(".plot")],
+  };
+}
+
+/** Each view is drawn once in each theme: light on a desk, and dark on a phone. */
+async function tour(page, url, { revision, startLoad }) {
+  mkdirSync(gallery, { recursive: true });
+  for (const [name, [address, prepare]] of Object.entries(picturesOf(page, revision))) {
+    // The load would push the first changes out of their view, and slow down the browser.
+    if (name === "space") startLoad();
+    if (chosen.length > 0 && !chosen.includes(name)) continue;
+    await page.goto(`${url}/#${address}`);
+    await prepare();
+    for (const [colorScheme, size] of Object.entries({ dark: NARROW, light: WIDE })) {
+      await page.setViewportSize(size);
       await page.emulateMedia({ colorScheme });
-      await sleep(300);
-      await page.screenshot({
-        path: join(gallery, `${name}-${width}-${colorScheme}.png`),
-        fullPage: name === "cluster",
-      });
+      const path = join(gallery, `${name}-${size.width}.png`);
+      await page.screenshot({ path, fullPage: name === "cluster" });
     }
+    await page.keyboard.press("Escape");
+  }
 }
 
-async function tour(page, url) {
-  await shoot(page, "cluster");
-  await page.goto(`${url}/#keys?at=${KEY}`);
-  await page.locator(".difference").waitFor();
-  await shoot(page, "keys");
-  await page.keyboard.press("e");
-  await page.locator("textarea").fill('{"requests_per_second":400,"burst":80,"regions":["eu","us"]}');
-  await shoot(page, "editor");
-  await page.getByRole("button", { name: "Review" }).click();
-  await shoot(page, "review");
-  await page.goto(`${url}/#changes`);
-  await page.locator(".changes li").nth(30).waitFor();
-  await page.keyboard.press("p");
-  await shoot(page, "changes");
+async function signIn(browser, url, key) {
+  const page = await browser.newPage({ viewport: WIDE, colorScheme: "dark" });
+  await page.goto(url);
+  await page.getByLabel("Token").fill(key);
+  await page.keyboard.press("Enter");
+  await page.locator(".members").waitFor();
+  return page;
 }
 
-await withCluster(async (cluster, client) => {
-  await fill(client);
-  const browser = await openBrowser();
-  const stop = new AbortController();
-  const loading = load(client, stop.signal);
-  try {
+async function shoot(cluster, admitted, { revision, startLoad }) {
+  const { key, client } = admitted.ops;
+  if (gallery === undefined) {
+    startLoad();
     await sleep(35_000);
     await cluster.kill(client.leader);
-    await sleep(95_000);
-    const { url } = cluster.list().find(({ id }) => id === client.leader);
-    const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, colorScheme: "dark" });
-    await page.goto(url);
-    await sleep(4_000);
+    await sleep(85_000);
+  }
+  await client.get(KEY);
+  const { url } = cluster.list().find(({ id }) => id === client.leader);
+  const browser = await openBrowser();
+  try {
+    const page = await signIn(browser, url, key);
+    if (gallery !== undefined) return await tour(page, url, { revision, startLoad });
+    // The members' rates need two polls.
+    await sleep(3_000);
     await page.screenshot({ path: PICTURE, fullPage: true });
-    if (gallery !== undefined) await tour(page, url);
+  } finally {
+    await browser.close();
+  }
+}
+
+await withDirectory(async (dir) => {
+  const cluster = await DevCluster.up({ dir, isEncrypted: true, hasDoors: gallery !== undefined });
+  const stop = new AbortController();
+  let admitted = {};
+  try {
+    admitted = await admit(cluster);
+    const revision = await fill(admitted);
+    await shoot(cluster, admitted, { revision, startLoad: () => void load(admitted, stop.signal) });
   } finally {
     stop.abort();
-    await Promise.all([loading, browser.close()]);
+    for (const { client } of Object.values(admitted)) client.close();
+    await cluster.down();
   }
 });

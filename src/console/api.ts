@@ -1,5 +1,36 @@
-import { concatBytes, equalBytes, prefixEnd, toHex } from "../base/bytes.ts";
-import { escaped, fromBase64, toBase64, unescaped } from "./bytes-text.ts";
+import { compareBytes, concatBytes, equalBytes, prefixEnd, toHex } from "../base/bytes.ts";
+import {
+  type Admitted,
+  type Audited,
+  auditRowOf,
+  bytesIn,
+  type Differing,
+  type Item,
+  type Leased,
+  type Listing,
+  type Locked,
+  leaseRowOf,
+  loadOf,
+  lockRowOf,
+  type Octets,
+  pastKeyOf,
+  principalRowOf,
+  restorationOf,
+  spaceOf,
+  stampOf,
+} from "./answers.ts";
+import { escaped, toBase64, unescaped } from "./bytes-text.ts";
+import type {
+  AuditRow,
+  LeaseRow,
+  Load,
+  LockRow,
+  PastKey,
+  PrincipalRow,
+  Restoration,
+  Space,
+  Stamp,
+} from "./listings.ts";
 import type { ClusterReport, HistoryReport, SessionReport } from "./reports.ts";
 
 const SLASH = 0x2f;
@@ -8,6 +39,7 @@ const SCAN_PAGE_KEYS = 1_000;
 /** How far back the stream of changes begins. */
 export const RECENT_REVISIONS = 200;
 const HISTORY_PAGE_CHANGES = 20;
+const LIST_PAGE_ROWS = 100;
 /** Longer than the five seconds after which the node reports a time-out itself. */
 const REQUEST_MS = 15_000;
 /** A node sends an event every five seconds, and ends the stream after ten without a leader. */
@@ -32,7 +64,7 @@ export interface Stored {
   readonly ttlMs: number | undefined;
 }
 
-export interface Change {
+export interface Change extends Stamp {
   readonly key: Uint8Array;
   readonly revision: number;
   /** Undefined for a deletion. */
@@ -44,8 +76,6 @@ export interface Watched {
   readonly changes: readonly (Change & { readonly previous: Uint8Array | undefined })[];
   /** Opaque. A watch that is given it continues after these changes. */
   readonly cursor: string | undefined;
-  /** The changes up to this revision happened before the watch began. */
-  readonly pastRevision?: number;
 }
 
 /** A write that applies only if the store still is as the viewer saw it. An empty `ttl` keeps the lifetime. */
@@ -59,6 +89,13 @@ export type Write =
     }
   | { readonly kind: "delete"; readonly key: Uint8Array; readonly seen: Stored }
   | { readonly kind: "delete-folder"; readonly key: Uint8Array; readonly keys: readonly Uint8Array[] };
+
+/** What a restore is asked to do. `from` is a time, or revisions. */
+export interface Restore {
+  readonly prefix: Uint8Array;
+  readonly from: Date | string;
+  readonly keepsNew: boolean;
+}
 
 /** An error as the HTTP interface reports it. */
 export interface Problem {
@@ -97,18 +134,6 @@ export function problemOf(error: unknown): Problem {
   return error instanceof ApiError ? error.problem : UNREACHABLE;
 }
 
-/** A record or a change, as docs/HTTP.md describes it. */
-interface Item extends Partial<Record<`${"key" | "value"}${"" | "_b64"}`, string>> {
-  readonly kind?: "put" | "delete";
-  readonly revision: number;
-  readonly create_revision: number;
-  readonly version: number;
-  readonly lease: number | null;
-  readonly ttl_ms?: number | null;
-  readonly previous?: Item | null;
-}
-
-type Listing<Name extends string> = Record<Name, readonly Item[]> & { readonly next: string | null };
 type Options = Pick<RequestInit, "method" | "body" | "signal"> & {
   readonly headers?: Record<string, string>;
 };
@@ -220,7 +245,7 @@ export class Api {
       try {
         for await (const watched of this.watch(prefix, `${after}`, signal)) {
           isBegun = true;
-          yield { ...watched, pastRevision: revision };
+          yield watched;
         }
         return;
       } catch (error) {
@@ -245,9 +270,82 @@ export class Api {
     } else await this.#json("/v1/txn", { method: "POST", headers, body: JSON.stringify(txnOf(write)) });
   }
 
-  async *#pages<Name extends string>(first: string, name: Name): Pages<Item> {
+  /** The keys below a prefix that differ from how they were, ascending; on request also those that do not. */
+  past(prefix: Uint8Array, from: Date | string, withUnchanged: boolean): Pages<PastKey> {
+    const path = pathOf("/v1/diff", { prefix, from, limit: LIST_PAGE_ROWS });
+    const differing = mapped(this.#pages<"differences", Differing>(path, "differences"), pastKeyOf);
+    if (!withUnchanged) return differing;
+    const then = pathOf("/v1/kv", {
+      prefix,
+      [from instanceof Date ? "at" : "revision"]: from,
+      limit: LIST_PAGE_ROWS,
+    });
+    const all = mapped(this.#pages(then, "items"), (item) =>
+      pastKeyOf({ ...item, kind: "unchanged", before: item, after: item }),
+    );
+    return merged(differing, all);
+  }
+
+  /** Changes nothing. A large folder takes long, so only `signal` ends the wait. */
+  async plan({ prefix, from, keepsNew }: Restore, signal: AbortSignal): Promise<Restoration> {
+    return restorationOf(
+      await this.#json(pathOf("/v1/restore", { prefix, from, keep_new: keepsNew }), { signal }),
+    );
+  }
+
+  /** Leaves alone every key that has changed after `seen`, so it can be repeated. */
+  async restore({ prefix, from, keepsNew }: Restore, seen: string): Promise<Restoration> {
+    const path = pathOf("/v1/restore", { prefix, from, keep_new: keepsNew, seen });
+    return restorationOf(await this.#json(path, { method: "POST", signal: null }));
+  }
+
+  /** The largest entries directly below a prefix. A large store takes long, so only `signal` ends the wait. */
+  async space(
+    wanted: { prefix: Uint8Array; separator: Uint8Array; keys: boolean },
+    signal: AbortSignal,
+  ): Promise<Space> {
+    return spaceOf(
+      await this.#json(pathOf("/v1/usage", { ...wanted, depth: 1, limit: LIST_PAGE_ROWS }), { signal }),
+    );
+  }
+
+  async load(by: string, sort: string): Promise<Load> {
+    return loadOf(await this.#json(pathOf("/v1/load", { by, sort })));
+  }
+
+  /** Newest first. */
+  audit(filter: {
+    who: string | undefined;
+    what: string | undefined;
+    since: Date | undefined;
+  }): Pages<AuditRow> {
+    return mapped(this.#pages<"entries", Audited>(pathOf("/v1/audit", filter), "entries"), auditRowOf);
+  }
+
+  async principals(): Promise<readonly PrincipalRow[]> {
+    const { principals } = await this.#json<Listing<"principals", Admitted>>("/v1/principals");
+    return principals.map(principalRowOf);
+  }
+
+  leases(): Pages<LeaseRow> {
+    const pages = this.#pages<"leases", Leased>(pathOf("/v1/leases", { limit: LIST_PAGE_ROWS }), "leases");
+    return mapped(pages, leaseRowOf);
+  }
+
+  /** The first thousand, of those that the viewer may read. */
+  async keysOfLease(id: number): Promise<readonly Uint8Array[]> {
+    const { keys } = await this.#json<{ keys: readonly (string | Octets<"key">)[] }>(`/v1/leases/${id}`);
+    return keys.map((key) => bytesIn(typeof key === "string" ? { key } : key, "key"));
+  }
+
+  async locks(): Promise<{ readonly locks: readonly LockRow[]; readonly more: boolean }> {
+    const { locks, more } = await this.#json<{ locks: readonly Locked[]; more: boolean }>("/v1/locks");
+    return { locks: locks.map(lockRowOf), more };
+  }
+
+  async *#pages<Name extends string, Row = Item>(first: string, name: Name): Pages<Row> {
     for (let path: string | null = first; path !== null; ) {
-      const listing: Listing<Name> = await this.#json(path);
+      const listing: Listing<Name, Row> = await this.#json(path);
       yield listing[name];
       path = listing.next;
     }
@@ -278,19 +376,39 @@ export function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {
 
 function pathOf(
   route: string,
-  parameters: Record<string, Uint8Array | number | boolean | undefined>,
+  parameters: Record<string, Uint8Array | Date | string | number | boolean | undefined>,
 ): string {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(parameters)) {
     if (value instanceof Uint8Array) query.set(`${name}_b64`, toBase64(value));
+    else if (value instanceof Date) query.set(name, value.toISOString());
     else if (value !== undefined) query.set(name, `${value}`);
   }
   return `${route}?${query}`;
 }
 
-function bytesIn(item: Item, name: "key" | "value"): Uint8Array {
-  const base64 = item[`${name}_b64`];
-  return base64 === undefined ? new TextEncoder().encode(item[name]) : fromBase64(base64);
+async function* mapped<From, To>(pages: Pages<From>, convert: (row: From) => To): Pages<To> {
+  for await (const page of pages) yield page.map(convert);
+}
+
+/** Merges two lists that ascend by key. A key of both lists gets the row of the first. */
+async function* merged(first: Pages<PastKey>, second: Pages<PastKey>): Pages<PastKey> {
+  const sides = [first, second].map((pages) => ({ pages, rows: [] as readonly PastKey[], isDone: false }));
+  while (sides.some(({ isDone }) => !isDone)) {
+    for (const side of sides)
+      while (side.rows.length === 0 && !side.isDone) {
+        const { done = false, value = [] } = await side.pages.next();
+        Object.assign(side, { rows: value, isDone: done });
+      }
+    // Rows beyond the shorter page have to wait for that list's next page.
+    const [horizon] = sides.flatMap(({ rows }) => rows.slice(-1).map(({ key }) => key)).sort(compareBytes);
+    const isDue = ({ key }: PastKey): boolean => horizon !== undefined && compareBytes(key, horizon) <= 0;
+    const due = new Map(
+      sides.toReversed().flatMap(({ rows }) => rows.filter(isDue).map((row) => [toHex(row.key), row])),
+    );
+    for (const side of sides) side.rows = side.rows.filter((row) => !isDue(row));
+    yield [...due.values()].sort((left, right) => compareBytes(left.key, right.key));
+  }
 }
 
 function entryOf(key: Uint8Array, prefix: Uint8Array): Entry {
@@ -300,7 +418,8 @@ function entryOf(key: Uint8Array, prefix: Uint8Array): Entry {
 
 function changeOf(item: Item): Change {
   const value = item.kind === "put" ? bytesIn(item, "value") : undefined;
-  return { key: bytesIn(item, "key"), revision: item.revision, value, isCreation: item.version === 1 };
+  const isCreation = item.version === 1;
+  return { ...stampOf(item), key: bytesIn(item, "key"), revision: item.revision, value, isCreation };
 }
 
 function txnOf(write: Exclude<Write, { kind: "delete-folder" }>): object {

@@ -2,6 +2,9 @@ const WHOLE = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 const SMALL = new Intl.NumberFormat("en", { maximumSignificantDigits: 2 });
 const SHORT = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
 const TIME = new Intl.DateTimeFormat("en", { timeStyle: "medium", hourCycle: "h23" });
+/** Canadian English writes dates as ISO 8601 does. */
+const DAY = new Intl.DateTimeFormat("en-CA", { dateStyle: "short" });
+const SIZE_UNITS = ["B", "KiB", "MiB", "GiB", "TiB"];
 
 /** `0.42 ms`, `13,300`, or a dash for an unknown value. */
 export function figure(value: number | null | undefined, unit = ""): string {
@@ -22,4 +25,23 @@ export function shortFigure(value: number): string {
 /** `14:03:59` in the viewer's time zone; by default now. */
 export function timeOfDay(wallMs?: number): string {
   return TIME.format(wallMs);
+}
+
+/** `14:03:59` for a moment of today, otherwise `2031-05-17 14:03:59`; in the viewer's time zone. */
+export function momentText(wallMs: number): string {
+  const day = DAY.format(wallMs);
+  return day === DAY.format() ? timeOfDay(wallMs) : `${day} ${timeOfDay(wallMs)}`;
+}
+
+/** `512 B`, `1.5 KiB`, `64 MiB`. */
+export function size(bytes: number): string {
+  const power = Math.min(SIZE_UNITS.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return figure(bytes / 1024 ** power, SIZE_UNITS[power]);
+}
+
+/** `45 s`, `12 min`, `3 h`, or a dash for an unknown time. */
+export function span(ms: number | undefined): string {
+  if (ms === undefined) return figure(ms);
+  if (ms < 120_000) return figure(ms / 1_000, "s");
+  return ms < 7_200_000 ? figure(ms / 60_000, "min") : figure(ms / 3_600_000, "h");
 }

@@ -5,6 +5,8 @@ export interface SessionReport {
   /** Undefined where no token is needed. */
   readonly principal: string | undefined;
   readonly mayWrite: boolean;
+  /** Whether the viewer may see the load, the audit trail and the principals. */
+  readonly isAdmin: boolean;
   /** The viewer may touch only keys with this prefix. */
   readonly prefixHex: string;
 }

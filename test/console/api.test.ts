@@ -122,7 +122,7 @@ t.test("the stream begins with the last changes that are retained", (t) =>
     for await (last of api.watchRecent(ROOT, stop.signal))
       if (last.changes.at(-1)?.revision === revision) break;
     stop.abort();
-    t.equal(last?.pastRevision, revision);
+    t.match(last?.changes.at(-1), { revision, timeMs: Number, author: { kind: "anonymous" } });
   }),
 );
 
@@ -137,6 +137,29 @@ t.test("a node shows the address of its member, not the one at which it reaches 
     t.strictSame(
       members.map(({ endpoint }) => endpoint),
       ["db1.example:7400", ...cluster.endpoints().slice(1)],
+    );
+  }),
+);
+
+t.test("a folder's past lists each key once, in order, across the pages of both of its lists", (t) =>
+  withApi(async (api, client) => {
+    const name = (index: number) => `p/${`${index}`.padStart(3, "0")}`;
+    const { revision } = await client.putAll(
+      Array.from({ length: 250 }, (_, index) => [name(index), "old"] as const),
+    );
+    await client.deleteRange({ start: name(30), end: name(160) });
+    await client.putAll([name(200), name(250)].map((key) => [key, "new"] as const));
+    const kindOf = (index: number) =>
+      ({ 200: "changed", 250: "created" })[index] ?? (index >= 30 && index < 160 ? "deleted" : "unchanged");
+    const expected = Array.from({ length: 251 }, (_, index) => `${name(index)} ${kindOf(index)}`);
+    const listed = async (withUnchanged: boolean) =>
+      (await all(api.past(unescaped("p/"), `${revision}`, withUnchanged)))
+        .flat()
+        .map(({ key, kind }) => `${escaped(key)} ${kind}`);
+    t.strictSame(await listed(true), expected);
+    t.strictSame(
+      await listed(false),
+      expected.filter((line) => !line.endsWith("unchanged")),
     );
   }),
 );

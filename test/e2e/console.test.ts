@@ -72,6 +72,11 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await see(".history ins", MARKUP);
   await isTidy("a key");
   t.equal(await page.locator("button", { hasText: /New key|Edit|Delete|Restore/ }).count(), 0);
+  await press("5");
+  await see(".facts", /Keys1Size/);
+  await page.goto(`${url}/#audit`);
+  await see(".hint", "Your token does not allow this");
+  t.equal(await page.locator("header a").last().innerText(), "Locks", "it has no tabs for an admin's views");
   const put =
     "fetch('v1/kv/app/a', { method: 'PUT', headers: { authorization: 'Bearer ' + sessionStorage.token } })";
   t.equal(await page.evaluate(`${put}.then(({ status }) => status)`), 403);
@@ -138,17 +143,54 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await page.getByLabel("Search keys").fill("R");
   await see("[aria-label=Matches]", /^secret$/);
 
+  // The past shows who deleted the keys, and a restore brings them back after its plan.
+  const { revision: deleted } = await client.get("app/colour");
+  await press("Tab", "4");
+  await page.getByLabel("Prefix").fill("app/");
+  await page.getByLabel("Time or revision").fill(`${deleted - 1}`);
+  await press("Enter");
+  await see(".past li", /^deletedapp\/<img.*by writer.*\d\d:\d\d:\d\d$/);
+  await isTidy("the past");
+  await click("Restore…");
+  await see("dialog li", /^put backapp\/<img/);
+  t.equal(await stored("app/colour"), undefined, "a plan writes nothing");
+  await client.put("app/colour", "later");
+  await click("Restore 2 keys");
+  await see("dialog li", /^leaveapp\/colour it changed/);
+  t.strictSame([await stored(`app/${MARKUP}`), await stored("app/colour")], [MARKUP, "later"]);
+  await press("Escape");
+  await page.locator("dialog").waitFor({ state: "detached" });
+
+  // An admin sees space, locks, load, the audit trail and principals.
+  await click("Sign out");
+  await signIn("boss", "admin", "");
+  const lock = await client.lock(MARKUP);
+  await page.goto(`${url}/#space?at=app/&keys=yes`);
+  for (const [key, table, text] of [
+    ["r", "Space", MARKUP],
+    ["6", "Locks", MARKUP],
+    ["8", "Audit trail", /writer.*delete-range.*restore them/],
+    ["9", "Principals", /^bossadminall keys/],
+  ] as const) {
+    await press(key);
+    await see(`[aria-label='${table}'] tr`, text);
+    await isTidy(table);
+  }
+  await lock.release();
+  await press("7");
+  await see(".facts", "Writes/s");
+
   // The stream misses nothing in a pause, and keeps a bounded number of rows.
-  await press("Tab", "3");
+  await press("3");
   await see(".pill", "Live");
-  await see(".changes li", /^earlier.*created.*secret/);
+  await see(".changes li", /\d\d:\d\d:\d\d.*created.*secret/);
   await press("p");
   await Promise.all(Array.from({ length: 210 }, (_, index) => client.put(`many/${index}`, "")));
   await client.put(MARKUP.repeat(9), MARKUP.repeat(9));
   const { revision } = await client.deleteRange({ prefix: "many/" });
   await press("p");
   await see("main", `${revision} changes, the last 200 shown`);
-  await see(".changes li", /deletedmany\/0and 209 more keys: many\/1, /);
+  await see(".changes li", /deletedby adminmany\/0and 209 more keys: many\/1, /);
   await see(".changes li", MARKUP);
   await isTidy("the changes");
 

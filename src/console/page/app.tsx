@@ -7,8 +7,14 @@ import { ChangesView } from "./changes-view.tsx";
 import { ClusterView } from "./cluster/cluster-view.tsx";
 import { moveInTree } from "./keyboard.ts";
 import { KeysView } from "./keys/keys-view.tsx";
+import { AuditView } from "./lists/audit-view.tsx";
+import { LoadView } from "./lists/load-view.tsx";
+import { LocksView } from "./lists/locks-view.tsx";
+import { PrincipalsView } from "./lists/principals-view.tsx";
+import { SpaceView } from "./lists/space-view.tsx";
 import { Notice } from "./notice.tsx";
-import { linkTo, type Place, usePlace, VIEWS } from "./place.ts";
+import { PastView } from "./past/past-view.tsx";
+import { ADMIN_VIEWS, linkTo, type Place, usePlace, VIEWS } from "./place.ts";
 import { type Polled, usePoll } from "./polling.ts";
 import { switchTheme } from "./theme.ts";
 import { useViewer } from "./viewer.ts";
@@ -18,6 +24,12 @@ const SHORTCUTS: Readonly<Record<Place["view"], Readonly<Record<string, string>>
   cluster: { p: "plots", "← →": "move in time" },
   keys: { "/": "search", "↑ ↓ ← →": "move", r: "reload", n: "new", e: "edit", d: "delete" },
   changes: { "/": "prefix", p: "pause" },
+  past: { "/": "prefix", r: "reload", u: "restore" },
+  space: { "/": "prefix", r: "reload", u: "up" },
+  locks: {},
+  load: {},
+  audit: { "/": "filter", r: "reload" },
+  principals: {},
 };
 
 interface Health {
@@ -28,7 +40,8 @@ interface Health {
 /** The frame around the views. It shows the cluster's health in all of them. */
 export function App(): VNode {
   const { api, node, version, root, signOut } = useViewer();
-  const { view, at } = usePlace();
+  const place = usePlace();
+  const { view } = place;
   const cluster = usePoll(() => api.cluster(), POLL_MS);
   const { value: report, problem } = cluster;
   const health = healthOf(cluster);
@@ -37,21 +50,20 @@ export function App(): VNode {
     document.title = `${health.text} · ${node} · kvd`;
     if (problem?.code === "unauthenticated") signOut(problem.detail);
   }, [health.text, problem]);
-  // These views do not depend on the report, and are not drawn again for each.
-  const keys = useMemo(() => <KeysView selected={at} />, [at]);
-  const changes = useMemo(() => <ChangesView key={escaped(at ?? root)} prefix={at ?? root} />, [at]);
+  // Only the cluster view depends on the report. The others are not drawn again for each.
+  const other = useMemo(() => otherView(place, root), [place]);
   return (
     <>
       <Header view={view} health={health} />
       <main class={problem === undefined ? "stack" : "stack stale"}>
         <Notice text={problem && `No update since ${answeredAt}: ${problem.detail}`} />
-        {{ cluster: report && <ClusterView report={report} />, keys, changes }[view]}
+        {other ?? (report && <ClusterView report={report} />)}
       </main>
       <footer class="muted">
         <span class="grow">
           kvd {version} at {node} · <a href="docs">HTTP interface</a>
         </span>
-        {Object.entries({ "1 2 3": "views", ...SHORTCUTS[view], t: "theme" }).map(([key, effect]) => (
+        {Object.entries({ "1–9": "views", ...SHORTCUTS[view], t: "theme" }).map(([key, effect]) => (
           <span key={key} class="wide-only">
             <kbd>{key}</kbd> {effect}
           </span>
@@ -61,15 +73,31 @@ export function App(): VNode {
   );
 }
 
+function otherView(place: Place, root: Uint8Array): VNode | undefined {
+  const { view, at } = place;
+  return {
+    cluster: undefined,
+    keys: <KeysView selected={at} />,
+    changes: <ChangesView key={escaped(at ?? root)} prefix={at ?? root} />,
+    past: <PastView place={place} />,
+    space: <SpaceView place={place} />,
+    locks: <LocksView />,
+    load: <LoadView place={place} />,
+    audit: <AuditView place={place} />,
+    principals: <PrincipalsView />,
+  }[view];
+}
+
 function Header({ view, health }: { readonly view: Place["view"]; readonly health: Health }): VNode {
-  const { node, principal, mayWrite, signOut } = useViewer();
+  const { node, principal, mayWrite, isAdmin, signOut } = useViewer();
+  const views = isAdmin ? VIEWS : VIEWS.slice(0, -ADMIN_VIEWS.length);
   return (
     <header>
       <span class="brand">
         kvd <span class="muted">{node}</span>
       </span>
       <nav aria-label="Views">
-        {VIEWS.map((name, index) => (
+        {views.map((name, index) => (
           <a
             key={name}
             href={linkTo(name)}

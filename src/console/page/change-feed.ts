@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type Problem, problemOf, type Watched } from "../api.ts";
 import { excerpt } from "../bytes-text.ts";
-import { timeOfDay } from "../figures.ts";
+import type { Stamp } from "../listings.ts";
 import { type Kind, kindOf } from "./change-kind.tsx";
 import { sleep } from "./polling.ts";
 import { useViewer } from "./viewer.ts";
@@ -14,14 +14,14 @@ const RETRY_MS = 1_000;
 const DRAW_MS = 200;
 
 /** One request: the change of its first key, and the other keys that it changed. */
-export interface Row {
+export interface Row extends Stamp {
   /** Counts the rows of this feed from 1. */
   readonly number: number;
-  /** Undefined if it happened before the feed began. */
-  readonly arrivedAt: string | undefined;
   readonly revision: number;
   readonly kind: Kind;
   readonly key: Uint8Array;
+  /** The longest prefix of all its keys. */
+  readonly shared: Uint8Array;
   readonly before: string | undefined;
   readonly after: string | undefined;
   readonly otherCount: number;
@@ -70,24 +70,25 @@ export function useFeed(prefix: Uint8Array, isPaused: boolean): Feed {
   return shown;
 }
 
-function extended(feed: Feed, { changes, cursor, pastRevision = 0 }: Watched): Feed {
+function extended(feed: Feed, { changes, cursor }: Watched): Feed {
   const rows = feed.rows.toReversed();
-  const now = timeOfDay();
   for (const change of changes) {
-    const { key, revision } = change;
+    const { key, revision, timeMs, author } = change;
     const kind = kindOf(change);
     const last = rows.at(-1);
     if (last?.revision === revision) {
       const others = last.otherCount < OTHERS_MAX ? [...last.others, key] : last.others;
       const both = last.kind === kind ? kind : "changed";
-      rows[rows.length - 1] = { ...last, kind: both, otherCount: last.otherCount + 1, others };
+      const differing = last.shared.findIndex((byte, index) => byte !== key[index]);
+      const shared = differing === -1 ? last.shared : last.shared.subarray(0, differing);
+      rows[rows.length - 1] = { ...last, kind: both, shared, otherCount: last.otherCount + 1, others };
       continue;
     }
     const [before, after] = [change.previous, change.value].map(
       (value) => value && excerpt(value, EXCERPT_BYTES),
     );
-    const [number, arrivedAt] = [(last?.number ?? 0) + 1, revision > pastRevision ? now : undefined];
-    rows.push({ number, arrivedAt, revision, kind, key, before, after, otherCount: 0, others: [] });
+    const first = { timeMs, author, revision, kind, key, shared: key, before, after };
+    rows.push({ ...first, number: (last?.number ?? 0) + 1, otherCount: 0, others: [] });
   }
   return { rows: rows.slice(-ROWS_MAX).reverse(), cursor };
 }

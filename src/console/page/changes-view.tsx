@@ -7,6 +7,7 @@ import { type Row, useFeed } from "./change-feed.ts";
 import { ChangeKind } from "./change-kind.tsx";
 import { Notice } from "./notice.tsx";
 import { linkTo } from "./place.ts";
+import { By, linkBefore, Moment } from "./stamp.tsx";
 
 /** The live stream of the changes below a prefix. */
 export function ChangesView({ prefix }: { readonly prefix: Uint8Array }): VNode {
@@ -81,12 +82,13 @@ function Stream({ prefix, isPaused }: { readonly prefix: Uint8Array; readonly is
 }
 
 function Line({ row }: { readonly row: Row }): VNode {
-  const { arrivedAt = "earlier", revision, kind, key, before, after, otherCount, others } = row;
+  const { timeMs, author, revision, kind, key, shared, before, after, otherCount, others } = row;
   return (
     <li>
-      <time class="muted">{arrivedAt}</time>
+      <Moment timeMs={timeMs} />
       <span class="muted">rev {revision}</span>
       <ChangeKind kind={kind} />
+      <By author={author} />
       <a href={linkTo("keys", key)}>{escaped(key)}</a>
       {otherCount > 0 ? (
         <span class="bar">
@@ -94,6 +96,11 @@ function Line({ row }: { readonly row: Row }): VNode {
             and {counted(otherCount, "more key")}: {others.map((other) => escaped(other)).join(", ")}
             {otherCount > others.length && ", …"}
           </span>
+          {timeMs !== undefined && (
+            <a class="before" href={linkBefore(shared, timeMs)}>
+              Before
+            </a>
+          )}
         </span>
       ) : (
         <span class="bar">

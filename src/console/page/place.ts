@@ -1,18 +1,25 @@
 import { useEffect, useState } from "preact/hooks";
 import { escaped, unescaped } from "../bytes-text.ts";
 
-export const VIEWS = ["cluster", "keys", "changes"] as const;
+/** The node shows these only to an admin. */
+export const ADMIN_VIEWS = ["load", "audit", "principals"] as const;
+export const VIEWS = ["cluster", "keys", "changes", "past", "space", "locks", ...ADMIN_VIEWS] as const;
 
 /** The content of the address: a view, and the key or the prefix that it is about. */
 export interface Place {
   readonly view: (typeof VIEWS)[number];
   readonly at: Uint8Array | undefined;
+  /** All parameters of the address that are not empty, `at` among them. */
+  readonly settings: Readonly<Record<string, string>>;
 }
 
-export function linkTo(view: Place["view"], at?: Uint8Array): string {
-  return at === undefined
-    ? `#${view}`
-    : `#${view}?at=${encodeURIComponent(escaped(at)).replaceAll("%2F", "/")}`;
+export function linkTo(view: Place["view"], at?: Uint8Array, settings: Place["settings"] = {}): string {
+  const query = Object.entries({ ...settings, ...(at && { at: escaped(at) }) })
+    .filter(([, value]) => value !== "")
+    .map(
+      ([name, value]) => `${name}=${encodeURIComponent(value).replaceAll("%2F", "/").replaceAll("%3A", ":")}`,
+    );
+  return query.length === 0 ? `#${view}` : `#${view}?${query.sort().join("&")}`;
 }
 
 export function usePlace(): Place {
@@ -28,6 +35,7 @@ export function usePlace(): Place {
 
 function currentPlace(): Place {
   const [name, query] = location.hash.slice(1).split("?");
-  const at = new URLSearchParams(query).get("at");
-  return { view: VIEWS.find((view) => view === name) ?? "cluster", at: at ? unescaped(at) : undefined };
+  const settings = Object.fromEntries([...new URLSearchParams(query)].filter(([, value]) => value !== ""));
+  const at = settings["at"] === undefined ? undefined : unescaped(settings["at"]);
+  return { view: VIEWS.find((view) => view === name) ?? "cluster", at, settings };
 }

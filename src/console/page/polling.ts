@@ -40,6 +40,26 @@ export function usePoll<Value>(
   return polled;
 }
 
+/** Loads once, and again when `trigger` changes. It cancels a request whose answer nobody would see. */
+export function useAnswer<Value>(
+  load: (signal: AbortSignal) => Promise<Value>,
+  trigger?: unknown,
+): Polled<Value> {
+  const [answer, setAnswer] = useState<Polled<Value> & { readonly trigger?: unknown }>({});
+  useEffect(() => {
+    const stop = new AbortController();
+    const show = (loaded: Polled<Value>): void => {
+      if (!stop.signal.aborted) setAnswer({ ...loaded, trigger });
+    };
+    load(stop.signal).then(
+      (value) => show({ value }),
+      (error) => show({ problem: problemOf(error) }),
+    );
+    return () => stop.abort();
+  }, [trigger]);
+  return answer.trigger === trigger ? answer : {};
+}
+
 async function untilVisible(): Promise<void> {
   if (document.hidden)
     await new Promise((resolve) => document.addEventListener("visibilitychange", resolve, { once: true }));

@@ -1,5 +1,6 @@
 import { EMPTY_BYTES, toHex } from "../../base/bytes.ts";
 import type { ClusterReport, HistoryReport, SessionReport } from "../../console/reports.ts";
+import { isUnrestricted } from "../../kv/access/rights.ts";
 import { bearerOf } from "../access/authenticator.ts";
 import type { AnswerBody, Context, Input, Route } from "../http/route.ts";
 import type { HealthOptions } from "./health-routes.ts";
@@ -57,6 +58,7 @@ export function consoleRoutes({ node, version }: HealthOptions, source: ConsoleS
       version,
       principal: rights?.id,
       mayWrite: rights?.role !== "read-only",
+      isAdmin: rights === undefined || isUnrestricted(rights),
       prefixHex: toHex(rights?.prefix ?? EMPTY_BYTES),
     })),
     report("/console/cluster", ({ rights }, { headers }) =>

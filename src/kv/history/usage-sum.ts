@@ -4,7 +4,7 @@ import { keyText, textBytes } from "../key-text.ts";
 import type { AppliedState } from "../state.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import type { PastSource } from "./past-record.ts";
-import { addUsage, type Folding, NO_USAGE, type Usage, type UsageCursor, type UsageStep } from "./usage.ts";
+import type { Folding, Usage, UsageCursor, UsageStep } from "./usage.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
 /** A step ends after about this much work, so that its reply comes in time. A key costs one unit or more. */
@@ -16,6 +16,7 @@ const SUM_BYTES = 36;
 /** A value costs one more unit of work for this many bytes, because its checksum is verified. */
 const BYTES_PER_WORK = 2048;
 
+type Sum = { readonly name: Uint8Array } & { -readonly [Figure in keyof Usage]: number };
 type HistoryCursor = Extract<UsageCursor, { kind: "history" }>;
 
 export interface UsageQuery extends KeyInterval, Folding {
@@ -31,7 +32,9 @@ export class UsageSum {
   readonly #source: PastSource<AppliedState>;
   readonly #query: UsageQuery;
   /** By the text of the name. */
-  readonly #sums = new Map<string, Usage>();
+  readonly #sums = new Map<string, Sum>();
+  /** Neighbouring keys mostly share a folder. */
+  #last: Sum | undefined;
   /** Undefined when all is read. */
   #cursor: UsageCursor | undefined;
   /** The changes that follow the cursor, last first. A revision is read whole, but may take several turns to sum. */
@@ -51,8 +54,7 @@ export class UsageSum {
     if (this.#cursor?.kind === "history") this.#cursor = this.#sumHistory(this.#cursor, budget);
     this.#work += budget.spent;
     if (this.#cursor !== undefined && this.#work < STEP_WORK_MAX && !this.#isFull()) return undefined;
-    const sums = [...this.#sums].map(([name, usage]) => ({ name: textBytes(name), ...usage }));
-    return { sums, next: this.#cursor };
+    return { sums: [...this.#sums.values()], next: this.#cursor };
   }
 
   #isFull(): boolean {
@@ -61,12 +63,15 @@ export class UsageSum {
 
   #sumKeys(from: Uint8Array, budget: WorkBudget): UsageCursor {
     const { state, events } = this.#source;
-    const { start, end } = this.#query;
+    const { start, end, includes } = this.#query;
     // The rights were checked for the interval, and the cursor comes from the client.
     for (const [key, { value }] of state.range(compareBytes(from, start) < 0 ? start : from, end)) {
       if (budget.isSpent || this.#isFull()) return { kind: "keys", from: key };
       budget.spend(1 + value.length / BYTES_PER_WORK);
-      if (this.#includes(key)) this.#add(key, { ...NO_USAGE, keys: 1, bytes: key.length + value.length });
+      if (!(includes?.(key) ?? true)) continue;
+      const sum = this.#sumOf(key);
+      sum.keys++;
+      sum.bytes += key.length + value.length;
     }
     return { kind: "history", compacted: events.compacted, last: events.revision, revision: 0, skip: 0 };
   }
@@ -101,15 +106,13 @@ export class UsageSum {
   #sumChange(change: ChangeRecord, compacted: number, budget: WorkBudget): void {
     const { state, events } = this.#source;
     const { key, record, revision, previousRevision } = change;
-    const addOld = ({ length }: Uint8Array): void =>
-      this.#add(key, { ...NO_USAGE, historyValues: 1, historyBytes: key.length + length });
     budget.spend(1);
-    if (record !== undefined && state.head(key)?.modRevision !== revision) addOld(record.value);
+    if (record !== undefined && state.head(key)?.modRevision !== revision) this.#addOld(key, record.value);
     // The history also keeps what a key's oldest change replaced, although the change that wrote it is gone.
     const replaced = previousRevision <= compacted ? events.replacedBy(change, budget) : undefined;
     if (typeof replaced !== "object") return;
     budget.spend(replaced.value.length / BYTES_PER_WORK);
-    addOld(replaced.value);
+    this.#addOld(key, replaced.value);
   }
 
   #includes(key: Uint8Array): boolean {
@@ -118,11 +121,23 @@ export class UsageSum {
     return isInside && (includes?.(key) ?? true);
   }
 
-  #add(key: Uint8Array, usage: Usage): void {
-    const name = keyText(key.subarray(0, nameBytes(key, this.#query)));
-    const before = this.#sums.get(name);
-    if (before === undefined) this.#replyBytes += SUM_BYTES + name.length;
-    this.#sums.set(name, addUsage(before ?? NO_USAGE, usage));
+  #addOld(key: Uint8Array, value: Uint8Array): void {
+    const sum = this.#sumOf(key);
+    sum.historyValues++;
+    sum.historyBytes += key.length + value.length;
+  }
+
+  #sumOf(key: Uint8Array): Sum {
+    const length = nameBytes(key, this.#query);
+    const last = this.#last;
+    if (last?.name.length === length && last.name.every((byte, at) => byte === key[at])) return last;
+    const text = keyText(key.subarray(0, length));
+    this.#last = this.#sums.get(text);
+    if (this.#last !== undefined) return this.#last;
+    this.#last = { name: textBytes(text), keys: 0, bytes: 0, historyValues: 0, historyBytes: 0 };
+    this.#sums.set(text, this.#last);
+    this.#replyBytes += SUM_BYTES + length;
+    return this.#last;
   }
 }
 

@@ -8,6 +8,7 @@ import { Facts } from "../facts.tsx";
 import { Notice } from "../notice.tsx";
 import { linkTo } from "../place.ts";
 import { usePoll } from "../polling.ts";
+import { By, Moment } from "../stamp.tsx";
 import { useViewer } from "../viewer.ts";
 import { EditingContext } from "./editing.ts";
 import { ListEnd, usePages } from "./paging.tsx";
@@ -97,7 +98,9 @@ function History({ name, seen }: Seen & { readonly name: Uint8Array }): VNode {
             >
               <span>{change.revision}</span>
               <ChangeKind kind={kindOf(change)} />
-              <span class="excerpt muted">{change.value && excerpt(change.value, EXCERPT_BYTES)}</span>
+              <span class="excerpt grow muted">{change.value && excerpt(change.value, EXCERPT_BYTES)}</span>
+              <By author={change.author} />
+              <Moment timeMs={change.timeMs} />
             </button>
             {change.revision === open && <Step change={change} earlier={changes[index + 1]} seen={seen} />}
           </li>

@@ -92,6 +92,11 @@ function Folder({ name, label, selected }: RowProps): VNode {
             Watch
           </a>
         )}
+        {isOpen && (
+          <a class="action" href={linkTo("past", name)} aria-label={`The past of ${escaped(name)}`}>
+            Past
+          </a>
+        )}
         {isOpen && begin && (
           <button
             type="button"

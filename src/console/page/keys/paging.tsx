@@ -8,8 +8,8 @@ const REQUESTS_MAX = 25;
 
 export interface Paged<Item> {
   /** Undefined until the first ones are loaded. */
-  readonly items?: readonly Item[];
-  readonly problem?: Problem;
+  readonly items?: readonly Item[] | undefined;
+  readonly problem?: Problem | undefined;
   /** Absent at the end of the list. */
   readonly more?: () => void;
 }
@@ -47,12 +47,15 @@ interface EndProps {
   readonly paged: Paged<unknown>;
   readonly empty: string;
   readonly more?: string;
+  readonly loading?: string;
 }
 
 /** The end of a list: a problem, a button for more, or the text for an empty list. */
-export function ListEnd({ paged, empty, more = "Show more" }: EndProps): VNode | null {
+export function ListEnd({ paged, empty, more = "Show more", loading = "Loading…" }: EndProps): VNode | null {
+  if (paged.problem?.code === "forbidden")
+    return <p class="hint">Your token does not allow this: {paged.problem.detail}</p>;
   if (paged.problem !== undefined) return <Notice text={paged.problem.detail} />;
-  if (paged.items === undefined) return <p class="hint">Loading…</p>;
+  if (paged.items === undefined) return <p class="hint">{loading}</p>;
   if (paged.more === undefined) return paged.items.length === 0 ? <p class="hint">{empty}</p> : null;
   return (
     <button type="button" class="entry more" onClick={paged.more}>

@@ -10,7 +10,7 @@ import type { Intent } from "./editing.ts";
 import { Editor } from "./editor.tsx";
 import { Review } from "./review.tsx";
 
-/** Leads from an intent to its review. The page has no other way to write. */
+/** Leads from an intent to its review. */
 export function WriteDialog({
   intent,
   onClose,

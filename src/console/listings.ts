@@ -1,0 +1,92 @@
+// The rows of the console's lists, as `Api` hands them out. Times are in ms since 1970.
+
+/** When a change was made, and by whom. Changes from before 0.3.0 have neither. */
+export interface Stamp {
+  readonly timeMs: number | undefined;
+  readonly author: Author | undefined;
+}
+
+export type Author =
+  | { readonly kind: "principal"; readonly id: string }
+  | { readonly kind: "expiry" | "lease" | "anonymous" };
+
+/** A key as it was at a moment of the past, and what has become of it. The stamp is that of its last change. */
+export interface PastKey extends Stamp {
+  readonly key: Uint8Array;
+  readonly kind: "created" | "changed" | "deleted" | "unchanged";
+  readonly before: Uint8Array | undefined;
+  readonly after: Uint8Array | undefined;
+}
+
+export type RestoreAction = "put" | "delete" | "leave";
+
+/** The plan of a restore, or its result: the number of keys for each action, and the first of them. */
+export interface Restoration extends Readonly<Record<RestoreAction, number>> {
+  /** The wanted revisions, and those of the store when the plan was made. Both are opaque. */
+  readonly from: string;
+  readonly seen: string;
+  readonly steps: readonly {
+    readonly key: Uint8Array;
+    readonly action: RestoreAction;
+    readonly reason: string | undefined;
+  }[];
+}
+
+/** The space of a folder or a key. The largest child comes first. */
+export interface Space {
+  readonly name: Uint8Array;
+  readonly keys: number;
+  readonly bytes: number;
+  readonly historyValues: number;
+  readonly historyBytes: number;
+  readonly children: readonly Space[];
+}
+
+export interface Rates {
+  readonly readsPerSecond: number;
+  readonly writesPerSecond: number;
+  readonly bytesPerSecond: number;
+}
+
+export interface Load {
+  readonly rows: readonly (Rates & { readonly name: Uint8Array })[];
+  readonly total: Rates;
+  readonly isEstimate: boolean;
+  /** The members whose part is missing, because they did not answer. */
+  readonly silent: readonly string[];
+}
+
+export interface AuditRow {
+  readonly id: number;
+  readonly timeMs: number;
+  readonly who: string | undefined;
+  readonly source: string;
+  readonly what: string;
+  readonly detail: string;
+  /** Only for the delete of a whole prefix. */
+  readonly prefix: Uint8Array | undefined;
+}
+
+export interface PrincipalRow {
+  readonly id: string;
+  readonly role: string;
+  readonly prefix: Uint8Array;
+  /** How long its former token stays valid. */
+  readonly graceLeftMs: number | undefined;
+}
+
+export interface LeaseRow {
+  readonly id: number;
+  readonly ttlMs: number;
+  readonly timeLeftMs: number;
+  readonly keyCount: number;
+}
+
+export interface LockRow {
+  readonly name: Uint8Array;
+  readonly value: Uint8Array;
+  readonly lease: number;
+  readonly fencingToken: number;
+  readonly waiting: number;
+  readonly timeLeftMs: number | undefined;
+}

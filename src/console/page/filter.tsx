@@ -1,0 +1,99 @@
+import type { ComponentChildren, VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { linkTo, type Place } from "./place.ts";
+
+/** A control whose value stands in the address under its name. */
+export type Field = { readonly name: string; readonly label: string } & (
+  | { readonly kind: "text"; readonly example?: string }
+  | { readonly kind: "flag" }
+  /** The labels by value. The empty value is the default. */
+  | { readonly kind: "choice"; readonly choices: Readonly<Record<string, string>> }
+);
+
+interface FilterProps {
+  readonly place: Place;
+  readonly fields: readonly Field[];
+  /** Makes the content. Its `key` changes whenever it should be loaded again. */
+  readonly children: (key: string) => ComponentChildren;
+}
+
+/** A form above a view. Enter puts its values into the address, or reloads the view if they are there already. */
+export function Filter({ place, fields, children }: FilterProps): VNode {
+  const [values, setValues] = useState(place.settings);
+  const [reloads, setReloads] = useState(0);
+  useEffect(() => setValues(place.settings), [place]);
+  const address = linkTo(place.view, undefined, place.settings);
+  const show = (wanted: Place["settings"]): void => {
+    const next = linkTo(place.view, undefined, wanted);
+    if (next === address) setReloads(reloads + 1);
+    else location.hash = next;
+  };
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    show(values);
+  };
+  return (
+    <>
+      <form class="filter" onSubmit={submit}>
+        {fields.map((field, index) => (
+          <Control
+            key={field.name}
+            field={field}
+            isFirst={index === 0}
+            value={values[field.name] ?? ""}
+            onValue={(value) =>
+              (field.kind === "text" ? setValues : show)({ ...values, [field.name]: value })
+            }
+          />
+        ))}
+        <button type="submit" aria-keyshortcuts="r">
+          {fields.some(({ kind }) => kind === "text") ? "Show" : "Reload"}
+        </button>
+      </form>
+      {children(`${address} ${reloads}`)}
+    </>
+  );
+}
+
+interface ControlProps {
+  readonly field: Field;
+  readonly isFirst: boolean;
+  readonly value: string;
+  readonly onValue: (value: string) => void;
+}
+
+function Control({ field, isFirst, value, onValue }: ControlProps): VNode {
+  if (field.kind === "flag")
+    return (
+      <label class="check">
+        <input type="checkbox" checked={value !== ""} onChange={() => onValue(value === "" ? "yes" : "")} />
+        {field.label}
+      </label>
+    );
+  if (field.kind === "choice")
+    return (
+      <label>
+        <span class="muted">{field.label}</span>
+        <select value={value} onChange={(event) => onValue(event.currentTarget.value)}>
+          {Object.entries(field.choices).map(([choice, label]) => (
+            <option key={choice} value={choice}>
+              {label}
+            </option>
+          ))}
+        </select>
+      </label>
+    );
+  return (
+    <label class="wide">
+      <span class="muted">{field.label}</span>
+      <input
+        type="text"
+        placeholder={field.example}
+        aria-keyshortcuts={isFirst ? "/" : undefined}
+        autocapitalize="off"
+        value={value}
+        onInput={(event) => onValue(event.currentTarget.value)}
+      />
+    </label>
+  );
+}

@@ -1,0 +1,69 @@
+import type { VNode } from "preact";
+import { MOMENT_FORMS, momentOf } from "../../../base/moment.ts";
+import { type Api, type Pages, refusal } from "../../api.ts";
+import type { AuditRow } from "../../listings.ts";
+import { type Field, Filter } from "../filter.tsx";
+import { usePages } from "../keys/paging.tsx";
+import type { Place } from "../place.ts";
+import { linkBefore, Moment } from "../stamp.tsx";
+import { useViewer } from "../viewer.ts";
+import { type Column, Table } from "./table.tsx";
+
+const ROWS = 100;
+const ACTIONS = ["delete-range", "compact", "snapshot", "member", "key", "setting", "shard"];
+const FIELDS: readonly Field[] = [
+  { kind: "text", name: "who", label: "Principal", example: "anyone" },
+  { kind: "text", name: "since", label: "Since", example: "10m or 14:05" },
+  {
+    kind: "choice",
+    name: "what",
+    label: "Action",
+    choices: { "": "any", ...Object.fromEntries(ACTIONS.map((action) => [action, action])) },
+  },
+];
+
+const COLUMNS: readonly Column<AuditRow>[] = [
+  { title: "Time", cell: ({ timeMs }) => <Moment timeMs={timeMs} /> },
+  { title: "Principal", cell: ({ who }) => who ?? "–" },
+  { title: "From", cell: ({ source }) => source },
+  {
+    title: "Action",
+    cell: ({ what }) => (
+      <span class={`pill ${what === "delete-range" ? "critical" : "neutral"}`}>{what}</span>
+    ),
+  },
+  {
+    title: "Detail",
+    kind: "wide",
+    cell: ({ detail, prefix, timeMs }) => (
+      <>
+        {detail} {prefix && <a href={linkBefore(prefix, timeMs)}>See or restore them</a>}
+      </>
+    ),
+  },
+];
+
+/** The audit trail, newest first, as `kvadm audit` shows it. */
+export function AuditView({ place }: { readonly place: Place }): VNode {
+  return (
+    <section class="card stack">
+      <Filter place={place} fields={FIELDS}>
+        {(key) => <Trail key={key} settings={place.settings} />}
+      </Filter>
+    </section>
+  );
+}
+
+function Trail({ settings }: Pick<Place, "settings">): VNode {
+  const { api } = useViewer();
+  const paged = usePages(() => entriesOf(api, settings), ROWS, undefined);
+  const empty = Object.keys(settings).length === 0 ? "The audit trail is empty." : "No entry matches.";
+  return <Table label="Audit trail" columns={COLUMNS} paged={paged} empty={empty} />;
+}
+
+async function* entriesOf(api: Api, { who, what, since: typed }: Place["settings"]): Pages<AuditRow> {
+  const since = typed === undefined ? undefined : momentOf(typed, new Date());
+  if (typed !== undefined && since === undefined)
+    throw refusal(`'${typed}' is not a time; write ${MOMENT_FORMS}`);
+  yield* api.audit({ who, what, since });
+}

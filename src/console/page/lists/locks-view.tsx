@@ -1,0 +1,94 @@
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import { escaped, excerpt } from "../../bytes-text.ts";
+import { counted, figure, span } from "../../figures.ts";
+import type { LeaseRow, LockRow } from "../../listings.ts";
+import { ListEnd, usePages } from "../keys/paging.tsx";
+import { linkTo } from "../place.ts";
+import { useAnswer, usePoll } from "../polling.ts";
+import { useViewer } from "../viewer.ts";
+import { type Column, Table } from "./table.tsx";
+
+const POLL_MS = 5_000;
+const LEASE_ROWS = 50;
+const EXCERPT_BYTES = 80;
+
+const LOCK_COLUMNS: readonly Column<LockRow>[] = [
+  {
+    title: "Name",
+    kind: "wide",
+    cell: ({ name, value }) => (
+      <code>
+        {escaped(name)} <span class="muted">{excerpt(value, EXCERPT_BYTES)}</span>
+      </code>
+    ),
+  },
+  { title: "Waiting", kind: "figure", cell: ({ waiting }) => figure(waiting) },
+  { title: "Token", kind: "figure", cell: ({ fencingToken }) => `${fencingToken}` },
+  { title: "Lease", kind: "figure", cell: ({ lease }) => `${lease}` },
+  { title: "Time left", kind: "figure", cell: ({ timeLeftMs }) => span(timeLeftMs) },
+];
+
+const LEASE_COLUMNS: readonly Column<LeaseRow>[] = [
+  { title: "Lease", cell: ({ id }) => `${id}` },
+  { title: "Keys", kind: "wide", cell: (lease) => <Attached key={lease.id} lease={lease} /> },
+  { title: "Lasts", kind: "figure", cell: ({ ttlMs }) => span(ttlMs) },
+  { title: "Time left", kind: "figure", cell: ({ timeLeftMs }) => span(timeLeftMs) },
+];
+
+/** The locks and elections with their holders, and the leases. Both follow their changes. */
+export function LocksView(): VNode {
+  const { api } = useViewer();
+  const polled = usePoll(() => api.locks(), POLL_MS);
+  const { value: held, problem } = polled;
+  const leases = usePages(() => api.leases(), LEASE_ROWS, polled);
+  return (
+    <>
+      <section class="card stack">
+        <h1>Locks and elections</h1>
+        <Table
+          label="Locks"
+          columns={LOCK_COLUMNS}
+          paged={{ items: held?.locks, problem }}
+          empty="No lock is held."
+        />
+        {held?.more && <p class="muted">There are more locks than one list can hold.</p>}
+      </section>
+      <section class="card stack">
+        <h1>Leases</h1>
+        <Table label="Leases" columns={LEASE_COLUMNS} paged={leases} empty="There are no leases." />
+      </section>
+    </>
+  );
+}
+
+function Attached({ lease }: { readonly lease: LeaseRow }): VNode {
+  const [isOpen, setOpen] = useState(false);
+  if (lease.keyCount === 0) return <span class="muted">no keys</span>;
+  return (
+    <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>{counted(lease.keyCount, "key")}</summary>
+      {isOpen && <Keys lease={lease} />}
+    </details>
+  );
+}
+
+function Keys({ lease: { id, keyCount } }: { readonly lease: LeaseRow }): VNode {
+  const { api } = useViewer();
+  const { value: keys, problem } = useAnswer(() => api.keysOfLease(id), keyCount);
+  return (
+    <>
+      <ul class="attached">
+        {keys?.map((key) => (
+          <li key={escaped(key)}>
+            <a href={linkTo("keys", key)}>{escaped(key)}</a>
+          </li>
+        ))}
+        {keys && keys.length < keyCount && (
+          <li class="muted">and {counted(keyCount - keys.length, "more key")}</li>
+        )}
+      </ul>
+      {keys === undefined && <ListEnd paged={{ problem }} empty="" />}
+    </>
+  );
+}

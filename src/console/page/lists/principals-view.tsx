@@ -1,0 +1,46 @@
+import type { VNode } from "preact";
+import { escaped } from "../../bytes-text.ts";
+import { span } from "../../figures.ts";
+import type { PrincipalRow } from "../../listings.ts";
+import { linkTo } from "../place.ts";
+import { usePoll } from "../polling.ts";
+import { useViewer } from "../viewer.ts";
+import { type Column, Table } from "./table.tsx";
+
+const POLL_MS = 5_000;
+const TONES: Readonly<Record<string, string>> = { admin: "warning", "read-write": "advice" };
+
+const COLUMNS: readonly Column<PrincipalRow>[] = [
+  { title: "Principal", cell: ({ id }) => <a href={linkTo("audit", undefined, { who: id })}>{id}</a> },
+  { title: "Role", cell: ({ role }) => <span class={`pill ${TONES[role] ?? "neutral"}`}>{role}</span> },
+  {
+    title: "Keys",
+    kind: "wide",
+    cell: ({ prefix }) =>
+      prefix.length === 0 ? (
+        <span class="muted">all keys</span>
+      ) : (
+        <a href={linkTo("space", prefix)}>
+          <code>{escaped(prefix)}</code>
+        </a>
+      ),
+  },
+  { title: "Old token valid for", kind: "figure", cell: ({ graceLeftMs }) => span(graceLeftMs) },
+];
+
+/** The principals and their rights, as `kvadm key ls` shows them. */
+export function PrincipalsView(): VNode {
+  const { api } = useViewer();
+  const { value: items, problem } = usePoll(() => api.principals(), POLL_MS);
+  return (
+    <section class="card stack">
+      <h1>Principals</h1>
+      <Table
+        label="Principals"
+        columns={COLUMNS}
+        paged={{ items, problem }}
+        empty="There are no principals. The command kvadm key create makes one."
+      />
+    </section>
+  );
+}

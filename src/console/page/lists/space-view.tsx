@@ -1,0 +1,116 @@
+import type { VNode } from "preact";
+import { escaped, unescaped } from "../../bytes-text.ts";
+import { figure, size } from "../../figures.ts";
+import type { Space } from "../../listings.ts";
+import { Facts } from "../facts.tsx";
+import { type Field, Filter } from "../filter.tsx";
+import { ListEnd } from "../keys/paging.tsx";
+import { linkTo, type Place } from "../place.ts";
+import { useAnswer } from "../polling.ts";
+import { useViewer } from "../viewer.ts";
+import { type Column, Legend, Share, Table } from "./table.tsx";
+
+const FIELDS: readonly Field[] = [
+  { kind: "text", name: "at", label: "Prefix", example: "all keys" },
+  {
+    kind: "choice",
+    name: "separator",
+    label: "Folders end in",
+    choices: { "": "/", ":": ":", ".": ".", "-": "-" },
+  },
+  { kind: "flag", name: "keys", label: "Single keys too" },
+];
+
+/** The largest folders below a prefix, as `kvcli du` shows them. */
+export function SpaceView({ place }: { readonly place: Place }): VNode {
+  return (
+    <section class="card stack">
+      <Filter place={place} fields={FIELDS}>
+        {(key) => <Folder key={key} place={place} />}
+      </Filter>
+    </section>
+  );
+}
+
+function Folder({ place }: { readonly place: Place }): VNode {
+  const { api, root } = useViewer();
+  const { at: prefix = root, settings } = place;
+  const separator = unescaped(settings["separator"] ?? "/");
+  const wanted = { prefix, separator, keys: settings["keys"] !== undefined };
+  const { value: space, problem } = useAnswer((signal) => api.space(wanted, signal));
+  if (space === undefined)
+    return <ListEnd paged={{ problem }} empty="" loading="Adding up the keys and their history…" />;
+  const total = space.bytes + space.historyBytes;
+  const linkOf = (name: Uint8Array): string =>
+    name.at(-1) === separator[0] ? linkTo("space", name, settings) : linkTo("keys", name);
+  const columns: readonly Column<Space>[] = [
+    {
+      title: "Name",
+      kind: "wide",
+      cell: ({ name, bytes, historyBytes }) => (
+        <span class="measured">
+          {name.length === 0 ? (
+            <span class="muted">the rest</span>
+          ) : (
+            <a href={linkOf(name)}>{escaped(name.subarray(prefix.length))}</a>
+          )}
+          <Share parts={[bytes / total, historyBytes / total]} />
+        </span>
+      ),
+    },
+    ...Object.entries(FIGURES).map(([title, cell]) => ({ title, kind: "figure", cell }) as const),
+  ];
+  const above = prefix.subarray(0, prefix.subarray(0, -1).lastIndexOf(separator[0] ?? 0) + 1);
+  return (
+    <>
+      <div class="bar">
+        <h1 class="grow">{prefix.length === 0 ? "All keys" : <span class="key">{escaped(prefix)}</span>}</h1>
+        {prefix.length > root.length && (
+          <a
+            href={linkTo("space", above.length < root.length ? root : above, settings)}
+            aria-keyshortcuts="u"
+          >
+            ↑ Up
+          </a>
+        )}
+      </div>
+      <div class="bar totals">
+        <Facts facts={Object.fromEntries(Object.entries(FIGURES).map(([title, of]) => [title, of(space)]))} />
+        {space.children.length > 0 && <Legend names={["now", "old values in the history"]} />}
+      </div>
+      <Table
+        label="Space"
+        columns={columns}
+        paged={{ items: rowsOf(space) }}
+        empty={
+          total === 0
+            ? "There are no keys here."
+            : "There are no folders here. Tick “Single keys too” to list the keys."
+        }
+      />
+    </>
+  );
+}
+
+const FIGURES: Readonly<Record<string, (space: Space) => string>> = {
+  Keys: ({ keys }) => figure(keys),
+  Size: ({ bytes }) => size(bytes),
+  "Old values": ({ historyValues }) => figure(historyValues),
+  "Old size": ({ historyBytes }) => size(historyBytes),
+};
+
+/** The children, and a row without a name for what they leave of the whole. */
+function rowsOf(space: Space): readonly Space[] {
+  const { children } = space;
+  const left = (name: "keys" | "bytes" | "historyValues" | "historyBytes"): number =>
+    children.reduce((sum, child) => sum - child[name], space[name]);
+  const rest = {
+    name: new Uint8Array(),
+    keys: left("keys"),
+    bytes: left("bytes"),
+    historyValues: left("historyValues"),
+    historyBytes: left("historyBytes"),
+    children: [],
+  };
+  return children.length > 0 && rest.keys + rest.historyValues > 0 ? [...children, rest] : children;
+}

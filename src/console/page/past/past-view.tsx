@@ -1,0 +1,135 @@
+import type { VNode } from "preact";
+import { useMemo, useState } from "preact/hooks";
+import { problemOf } from "../../api.ts";
+import { escaped, excerpt } from "../../bytes-text.ts";
+import { momentText } from "../../figures.ts";
+import type { PastKey } from "../../listings.ts";
+import { pastPoint } from "../../past-point.ts";
+import { ChangeKind } from "../change-kind.tsx";
+import { type Field, Filter } from "../filter.tsx";
+import { ListEnd, usePages } from "../keys/paging.tsx";
+import { Difference, Value } from "../keys/value.tsx";
+import { Notice } from "../notice.tsx";
+import { linkTo, type Place } from "../place.ts";
+import { By, Moment } from "../stamp.tsx";
+import { useViewer } from "../viewer.ts";
+import { RestoreDialog } from "./restore-dialog.tsx";
+
+const ROWS = 100;
+const EXCERPT_BYTES = 120;
+const AGES = ["1m", "10m", "1h"];
+const FIELDS: readonly Field[] = [
+  { kind: "text", name: "at", label: "Prefix", example: "all keys" },
+  { kind: "text", name: "from", label: "Time or revision", example: "10m, 14:05 or 41" },
+  { kind: "flag", name: "all", label: "Unchanged keys too" },
+];
+
+/** A folder at a moment of the past, compared with the present. */
+export function PastView({ place }: { readonly place: Place }): VNode {
+  const { root } = useViewer();
+  const { from, all } = place.settings;
+  return (
+    <section class="card stack">
+      <Filter place={place} fields={FIELDS}>
+        {(key) =>
+          from === undefined ? (
+            <p class="hint">
+              Name a moment to see what has changed since, and to put it back. For example:{" "}
+              {AGES.map((age) => (
+                <a key={age} class="example" href={linkTo("past", place.at, { from: age })}>
+                  {age} ago
+                </a>
+              ))}
+            </p>
+          ) : (
+            <Resolved key={key} prefix={place.at ?? root} typed={from} withUnchanged={all !== undefined} />
+          )
+        }
+      </Filter>
+    </section>
+  );
+}
+
+interface FolderProps {
+  readonly prefix: Uint8Array;
+  readonly withUnchanged: boolean;
+}
+
+/** Resolves an age once, so that the list and the restore mean the same moment. */
+function Resolved({ typed, ...folder }: FolderProps & { readonly typed: string }): VNode {
+  return useMemo(() => {
+    try {
+      return <Folder {...folder} from={pastPoint(typed, new Date())} />;
+    } catch (error) {
+      return <Notice text={problemOf(error).detail} />;
+    }
+  }, []);
+}
+
+function Folder({ prefix, from, withUnchanged }: FolderProps & { readonly from: Date | string }): VNode {
+  const { api, mayWrite } = useViewer();
+  const [isRestoring, setRestoring] = useState(false);
+  const [generation, setGeneration] = useState(0);
+  const paged = usePages(() => api.past(prefix, from, withUnchanged), ROWS, generation);
+  const moment = from instanceof Date ? momentText(from.getTime()) : `revision ${from}`;
+  const close = (): void => {
+    setRestoring(false);
+    setGeneration(generation + 1);
+  };
+  return (
+    <>
+      <div class="bar">
+        <h1 class="grow">
+          {prefix.length === 0 ? "All keys" : <span class="key">{escaped(prefix)}</span>}{" "}
+          <span class="muted">since {moment}</span>
+        </h1>
+        {mayWrite && paged.problem === undefined && Boolean(paged.items?.length) && (
+          <button type="button" class="primary" aria-keyshortcuts="u" onClick={() => setRestoring(true)}>
+            Restore…
+          </button>
+        )}
+      </div>
+      <ul class="past" aria-label="Keys">
+        {paged.items?.map((row) => (
+          <Row key={escaped(row.key)} row={row} />
+        ))}
+      </ul>
+      <ListEnd
+        paged={paged}
+        empty={
+          withUnchanged
+            ? "There were no keys here, and there are none now."
+            : "Nothing here differs from then."
+        }
+      />
+      {isRestoring && <RestoreDialog prefix={prefix} from={from} moment={moment} onClose={close} />}
+    </>
+  );
+}
+
+function Row({ row }: { readonly row: PastKey }): VNode {
+  const { key, kind, before, after, timeMs, author } = row;
+  const [isOpen, setOpen] = useState(false);
+  const value = before ?? after;
+  return (
+    <li>
+      <button type="button" class="entry" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        <ChangeKind kind={kind} />
+        <span class="name">{escaped(key)}</span>
+        <span class="excerpt grow muted">{value && excerpt(value, EXCERPT_BYTES)}</span>
+        <By author={author} />
+        {kind !== "unchanged" && <Moment timeMs={timeMs} />}
+      </button>
+      {isOpen && (
+        <div class="stack step">
+          {kind === "unchanged" && value ? (
+            <Value bytes={value} />
+          ) : (
+            <Difference before={before} after={after} />
+          )}
+          <a href={linkTo("keys", key)}>The history of this key</a>
+        </div>
+      )}
+    </li>
+  );
+}

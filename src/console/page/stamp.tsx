@@ -1,0 +1,28 @@
+import type { VNode } from "preact";
+import { momentText } from "../figures.ts";
+import type { Author } from "../listings.ts";
+import { linkTo } from "./place.ts";
+
+const CAUSES = { expiry: "expired", lease: "lease ended", anonymous: "" } as const;
+
+/** A moment in the viewer's time zone. The pointer reveals it exactly. */
+export function Moment({ timeMs }: { readonly timeMs: number | undefined }): VNode {
+  if (timeMs === undefined) return <span class="moment muted">–</span>;
+  const exact = new Date(timeMs).toISOString();
+  return (
+    <time class="moment muted" dateTime={exact} title={exact}>
+      {momentText(timeMs)}
+    </time>
+  );
+}
+
+/** Who made a change. It is empty in a cluster without principals. */
+export function By({ author }: { readonly author: Author | undefined }): VNode {
+  if (author?.kind === "principal") return <span class="author">by {author.id}</span>;
+  return <span class="author muted">{author && CAUSES[author.kind]}</span>;
+}
+
+/** The address of a folder as it was just before a change. A time also works where the folder has several groups. */
+export function linkBefore(prefix: Uint8Array, timeMs: number): string {
+  return linkTo("past", prefix, { from: new Date(timeMs - 1).toISOString() });
+}
