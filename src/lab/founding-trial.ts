@@ -1,7 +1,4 @@
 import type { Crypto } from "../base/seams.ts";
-import { SNAPSHOT_PERIOD } from "../node/state/snapshots/snapshot-maker.ts";
-import { LOG_TAIL } from "../paxos/log/log-tail.ts";
-import { MemoryDisk } from "../storage/memory/memory-disk.ts";
 import { OneFounding } from "./oracles/protocol/one-founding.ts";
 import { demand, Violation, violatedBy } from "./oracles/violation.ts";
 import { Trace } from "./trace.ts";
@@ -50,7 +47,6 @@ export class FoundingTrial {
   readonly #keeper: Member;
   #isKeeperAway = false;
   #wiped = 0;
-  #failure: unknown;
 
   constructor(options: FoundingTrialOptions) {
     this.#options = options;
@@ -90,9 +86,9 @@ export class FoundingTrial {
   #planTrouble(): void {
     const random = this.#random;
     const others = this.#members.filter((member) => member !== this.#keeper);
-    for (const member of this.#members) this.#at(random.below(TROUBLE_MS), () => member.kill());
+    for (const member of this.#members) this.#scheduler.after(random.below(TROUBLE_MS), () => member.kill());
     if (random.isLucky(MAJORITY_LOST_CHANCE)) {
-      this.#at(random.between(TROUBLE_MS / 5, TROUBLE_MS / 2), () => {
+      this.#scheduler.after(random.between(TROUBLE_MS / 5, TROUBLE_MS / 2), () => {
         this.#isKeeperAway = true;
         this.#keeper.kill();
         for (const member of others) this.#wipe(member);
@@ -101,32 +97,25 @@ export class FoundingTrial {
     }
     for (const member of others) {
       const untilMs = random.pick([START_MS_MAX, TROUBLE_MS]);
-      if (random.isLucky(WIPE_CHANCE)) this.#at(random.below(untilMs), () => this.#wipe(member));
+      if (random.isLucky(WIPE_CHANCE)) this.#scheduler.after(random.below(untilMs), () => this.#wipe(member));
     }
   }
 
   #wipe(member: Member): void {
     member.kill();
-    const { identity } = member.disk;
-    member.storage.replace(new MemoryDisk({ ...identity, incarnation: this.#random.bytes(16) }));
+    member.storage.wipe();
     this.#wiped++;
     this.#trace.add(member.name, "wiped-disk");
   }
 
   #startWithin(member: Member, ms: number): void {
-    this.#at(this.#random.below(ms), () => {
+    this.#scheduler.after(this.#random.below(ms), () => {
       if (!this.#isKeeperAway || member !== this.#keeper) member.start();
     });
   }
 
-  #at(ms: number, action: () => void): void {
-    this.#scheduler.after(ms, action);
-  }
-
-  async #runFor(ms: number): Promise<void> {
-    const { settle } = this.#options;
-    await this.#scheduler.run(this.#scheduler.nowMs + ms, settle, () => this.#failure !== undefined);
-    if (this.#failure !== undefined) throw this.#failure;
+  #runFor(ms: number): Promise<void> {
+    return this.#scheduler.run(this.#scheduler.nowMs + ms, this.#options.settle);
   }
 
   #makeMembers(count: number): readonly Member[] {
@@ -146,14 +135,7 @@ export class FoundingTrial {
           oracle: this.#foundings,
           random: random.fork(),
           openTransport: (options, deps) => new WholeMessageTransport(options, deps),
-          clockRate: 1,
-          keeping: { tail: LOG_TAIL, snapshotPeriod: SNAPSHOT_PERIOD },
           onDown: (member) => this.#startWithin(member, DOWN_MS_MAX),
-          onStep: () => undefined,
-          onCrash: () => undefined,
-          fail: (error) => {
-            this.#failure ??= error;
-          },
         }),
     );
   }

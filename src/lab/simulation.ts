@@ -7,6 +7,8 @@ import type { RunSize, SwarmPlan } from "./world/swarm-plan.ts";
 
 /** Expected alarm of a member whose state was damaged on purpose. */
 const STATE_LOST = /^the state is lost/;
+/** Expected alarms of a member whose disk was filled. */
+const NO_ROOM = /free on the disk|no room/;
 /**
  * Expected alarm: a hello that was under way while its sender was killed and started again looks like one
  * from a copied disk.
@@ -66,8 +68,7 @@ export interface SimulationResult {
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
   const world = new SwarmWorld(options);
   options.observer?.onBegin?.(world.members.map(({ name }) => name));
-  const thrown = await runPhases(world, options).catch((error: unknown) => error);
-  const failure = world.failure ?? thrown;
+  const failure = await runPhases(world, options).catch((error: unknown) => error);
   return resultOf(world, options, { failure, slots: world.slots.learned, answered: world.clients.answered });
 }
 
@@ -150,6 +151,7 @@ function judge(world: SwarmWorld, size: RunSize): void {
       (text) =>
         !STALE_HELLO.test(text) &&
         !isAboutReplaced(world, text) &&
+        !(member.storage.wasFilled && NO_ROOM.test(text)) &&
         !(member.storage.isStateDamaged && STATE_LOST.test(text)),
     );
     demand(alarm === undefined, "no alarm", () => `${member.name}: ${alarm}`);

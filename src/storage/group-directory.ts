@@ -96,9 +96,9 @@ export class GroupDirectory {
     assert(this.#state?.state.isFlushing !== true, "I19: nothing is flushed while a state is installed");
     return this.snapshots
       .built(number)
-      .take()
+      .files.take()
       .then((environment) => {
-        const state = StateDirectory.adopt(number, this.#deps, environment);
+        const state = StateDirectory.adopt(number, this.#deps, present(environment, "a built state is open"));
         return () => this.#replace(state);
       });
   }

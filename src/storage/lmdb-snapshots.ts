@@ -88,7 +88,7 @@ export class LmdbSnapshots implements SnapshotStorage {
       clusterId: log.identity.clusterId,
       chunkBytes: disk.sizes.chunkBytes,
       state,
-      sink: { write },
+      write,
       onEnd: (manifest) =>
         directory.commitWhole(manifest, () => {
           state.writer = undefined;
@@ -145,9 +145,7 @@ export class LmdbSnapshots implements SnapshotStorage {
 
   /** Gives up a snapshot that is being written, and keeps one that is being received. */
   async close(): Promise<void> {
-    const writing = this.#writing;
-    writing?.writer.drop();
-    if (writing !== undefined) this.#remove(writing.directory);
+    this.#dropWriting();
     this.#received?.stop();
     await Promise.all([...this.#directories].map((directory) => directory.close()));
     await Promise.all(this.#removals);
@@ -198,15 +196,9 @@ export class LmdbSnapshots implements SnapshotStorage {
   }
 
   #receiver(manifest: SnapshotManifest, directory: SnapshotDirectory): ReceivedSnapshot {
-    const { crypto, timers } = this.#deps;
-    const chunks = this.#chunks(manifest, directory);
-    return new ReceivedSnapshot(manifest, { crypto, timers, chunks, newState: () => this.#beginState() });
-  }
-
-  #chunks(manifest: SnapshotManifest, directory: SnapshotDirectory): ReceivedChunks {
     const wanted = directory.manifestOperation("wanted", manifest);
     directory.onFull = () => this.#dropReceived();
-    return {
+    const chunks: ReceivedChunks = {
       indexes: [...directory.indexes()],
       write: (chunks, done) => {
         if (this.#receivedRoom?.fits(bytesOf(chunks.map(({ chunk }) => chunk))) === false)
@@ -220,16 +212,16 @@ export class LmdbSnapshots implements SnapshotStorage {
       },
       remove: () => this.#remove(directory),
     };
+    return new ReceivedSnapshot(manifest, { ...this.#deps, chunks, newState: () => this.#beginState() });
   }
 
   #beginState(): UnusedState {
     this.#lastState++;
     const made = new NewStateDirectory(this.#lastState, this.#deps);
     this.#newState = made;
-    made.onFull = () => this.#dropReceived();
+    made.files.onFull = () => this.#dropReceived();
     return {
       number: made.number,
-      passes: made.passes,
       stepChunks: () => made.stepChunks(),
       write: (step, done) => {
         if (this.#receivedRoom?.fits(BUILT_FACTOR * bytesOf(step.chunks)) === false) this.#dropReceived();

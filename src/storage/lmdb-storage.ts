@@ -1,5 +1,5 @@
 import { assert, present } from "../base/assert.ts";
-import { GROUP_ZERO, type GroupId, type NodeId } from "../base/ids.ts";
+import { GROUP_ZERO, type GroupId } from "../base/ids.ts";
 import type { Timer } from "../base/seams.ts";
 import type { LogReader, RecoveredLog } from "../paxos/log/log-reader.ts";
 import type { Membership } from "../paxos/membership/membership.ts";
@@ -44,12 +44,10 @@ export interface LmdbStorageParts extends SharedParts {
 /** The `Storage` of a running node, over environments that are open and verified. */
 export class LmdbStorage implements Storage {
   readonly identity: Identity;
-  readonly #lock: Lock;
   readonly #log: JournaledLog;
   readonly #parts: LmdbStorageParts;
   /** Resolves when the last group was added or removed. */
   #regrouped: Promise<void> = Promise.resolve();
-  readonly #peers: Map<NodeId, PeerRecord>;
   readonly #groups = new Map<GroupId, LogGroup>();
   readonly #groupParts: LogGroupParts;
   readonly #guard: HangGuard;
@@ -64,11 +62,8 @@ export class LmdbStorage implements Storage {
   constructor(parts: LmdbStorageParts) {
     const { crypto, fatal, log } = parts;
     this.identity = parts.identity;
-    this.#lock = parts.lock;
     this.#log = new JournaledLog({ ...parts, environment: log.environment, sizes: parts.disk.sizes });
     this.#parts = parts;
-
-    this.#peers = log.peers;
     this.#groupParts = { log: this.#log.rows, crypto, fatal };
     this.#guard = new HangGuard(parts.timers, fatal, "log");
 
@@ -79,7 +74,7 @@ export class LmdbStorage implements Storage {
   }
 
   get peers(): readonly PeerRecord[] {
-    return [...this.#peers.values()];
+    return [...this.#parts.log.peers.values()];
   }
 
   get groups(): readonly GroupId[] {
@@ -171,7 +166,7 @@ export class LmdbStorage implements Storage {
     this.#guard.stop();
     this.#parts.guard.stop();
     await this.#log.close();
-    await this.#lock.release();
+    await this.#parts.lock.release();
   }
 
   #watchGarbage(): void {
@@ -201,7 +196,7 @@ export class LmdbStorage implements Storage {
   }
 
   #planPeer(peer: PeerRecord): RowOperation {
-    this.#peers.set(peer.node, peer);
+    this.#parts.log.peers.set(peer.node, peer);
     const { crypto } = this.#groupParts;
     return metaOperation(crypto, RECORD_TYPE.peer, peerKey(peer.node), encodePeer(peer));
   }

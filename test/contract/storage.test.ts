@@ -2,6 +2,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
+import { equalBytes } from "../../src/base/bytes.ts";
+import { Volume } from "../../src/lab/disk/volume.ts";
 import { initDataDirectory, openDataDirectory } from "../../src/storage/data-directory.ts";
 import {
   entryKey,
@@ -12,9 +14,8 @@ import {
 } from "../../src/storage/format/schema.ts";
 import { chunkKey } from "../../src/storage/format/snapshot-chunks.ts";
 import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
-import { MemoryDisk } from "../../src/storage/memory/memory-disk.ts";
-import { MemoryStorage } from "../../src/storage/memory/memory-storage.ts";
 import type { Storage } from "../../src/storage/storage.ts";
+import { IN_MEMORY, initialisedInMemory } from "../storage/memory-disk.ts";
 import { pastContract } from "./past-contract.ts";
 import { snapshotContract } from "./snapshot-contract.ts";
 import { storageContract } from "./storage-contract.ts";
@@ -73,19 +74,22 @@ t.test("lmdb", async (t) => {
   pastContract(t, make);
 });
 
-t.test("memory", async (t) => {
+t.test("simulated disk", async (t) => {
   const make: MakeStorage = async () => {
-    const disk = new MemoryDisk(IDENTITY);
+    const volume = new Volume();
+    const disk = await initialisedInMemory(IDENTITY, volume);
+    const flip = async (directory: string, table: string, key: Uint8Array): Promise<void> => {
+      for (const [path, file] of volume.root.environments()) {
+        const rows = path.includes(directory) ? file.latest?.table(table).rows : undefined;
+        const row = rows?.find((one) => equalBytes(one.key, key));
+        if (row !== undefined) file.flip(row, "value", 8 * row.value.length - 1);
+      }
+    };
     return {
-      open: async () =>
-        new MemoryStorage(disk, { ...deps, schedule: (_what, finish) => setImmediate(finish) }),
-      damage: async (group, slot) => disk.damage(group, slot),
-      damageKey: async (group, key) => {
-        const state = disk.state(group);
-        const record = state.get(key);
-        if (record !== undefined) state.damaged.add(record);
-      },
-      damageChunk: async (group, index) => disk.damageChunk(group, index),
+      open: () => openDataDirectory(IN_MEMORY, { ...deps, disk }),
+      damage: (group, slot) => flip("/log", "entries", entryKey(group, slot, 1)),
+      damageKey: (group, key) => flip("/state-", "keys", userKey(group, key)),
+      damageChunk: (_group, index) => flip("/snapshot-", "chunks", chunkKey(index)),
       dispose: async () => undefined,
     };
   };

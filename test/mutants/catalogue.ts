@@ -7,6 +7,7 @@ import type { Mutant } from "./mutant.ts";
 import { QUORUM_MUTANTS } from "./quorum-mutants.ts";
 import { SHARD_MUTANTS } from "./shard-mutants.ts";
 import { STATE_MUTANTS } from "./state-mutants.ts";
+import { STORAGE_MUTANTS } from "./storage-mutants.ts";
 
 /** All mutants, by area. Names are unique. */
 export const MUTANTS: readonly Mutant[] = [
@@ -15,6 +16,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...LOG_MUTANTS,
   ...LEADING_MUTANTS,
   ...STATE_MUTANTS,
+  ...STORAGE_MUTANTS,
   ...ANSWER_MUTANTS,
   ...LINK_MUTANTS,
   ...SHARD_MUTANTS,

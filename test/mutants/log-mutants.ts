@@ -7,9 +7,9 @@ import { Learner } from "../../src/paxos/log/learner.ts";
 import { Log } from "../../src/paxos/log/log.ts";
 import { Truncation } from "../../src/paxos/log/truncation.ts";
 import { Outbox } from "../../src/paxos/outbox.ts";
+import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import { JournalFile } from "../../src/storage/log/journal-file.ts";
 import { LogSummary } from "../../src/storage/log/log-summary.ts";
-import { MemoryStorage } from "../../src/storage/memory/memory-storage.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, silence } from "./override.ts";
 
@@ -22,7 +22,7 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     detectors: [SWARM],
     apply() {
       override(Learner.prototype, "contradicts", () => () => false);
-      override(MemoryStorage.prototype, "recoverLog", (recover) => (group) => ({
+      override(LmdbStorage.prototype, "recoverLog", (recover) => (group) => ({
         ...recover(group),
         digest: 0,
       }));
@@ -49,7 +49,7 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     invariants: [8],
     detectors: [SWARM],
     apply() {
-      override(MemoryStorage.prototype, "recoverLog", (recover) => (group) => ({
+      override(LmdbStorage.prototype, "recoverLog", (recover) => (group) => ({
         ...recover(group),
         accepted: [],
       }));

@@ -6,7 +6,9 @@ import { Configuration } from "../../src/paxos/membership/configuration.ts";
 import * as founding from "../../src/paxos/membership/founding.ts";
 import * as membershipStep from "../../src/paxos/membership/membership-step.ts";
 import type { QuorumSystem } from "../../src/paxos/membership/quorum.ts";
-import { MemoryStorage } from "../../src/storage/memory/memory-storage.ts";
+import { RECORD_TYPE } from "../../src/storage/format/record.ts";
+import * as journalRecovery from "../../src/storage/log/journal-recovery.ts";
+import * as logDirectory from "../../src/storage/log/log-directory.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, overrideGetter, silence } from "./override.ts";
 
@@ -61,15 +63,22 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "start-not-counted",
-    breaks: "a crash takes back the count of the last start",
+    breaks: "a start does not store its count",
     invariants: [34],
     detectors: [SWARM],
     apply() {
-      override(MemoryStorage.prototype, "crash", (crash) => (...args) => {
-        const disk = crash(...args);
-        disk.startCount--;
-        return disk;
-      });
+      override(
+        logDirectory,
+        "countOperation",
+        (operation) => (crypto, type, key, count) =>
+          operation(crypto, type, key, type === RECORD_TYPE.startCount ? Math.min(count, 1) : count),
+      );
+      // The journal is salted with the count, and would not be recognised.
+      override(
+        journalRecovery,
+        "journalFormat",
+        (format) => (crypto, identity, sizes) => format(crypto, { ...identity, startCount: 0 }, sizes),
+      );
     },
   },
   {

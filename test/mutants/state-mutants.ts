@@ -9,7 +9,7 @@ import { Machine } from "../../src/kv/machine.ts";
 import { Generation } from "../../src/kv/memtable/generation.ts";
 import * as condition from "../../src/kv/operations/condition.ts";
 import { Compaction } from "../../src/node/requests/writes/compaction.ts";
-import * as memoryRows from "../../src/storage/memory/memory-rows.ts";
+import { PinnedState } from "../../src/storage/state/pinned-state.ts";
 import { ReplacedRecords } from "../../src/storage/state/replaced-records.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
@@ -63,11 +63,11 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     detectors: [SWARM],
     apply() {
       override(
-        memoryRows,
-        "memoryRows",
+        PinnedState.prototype,
+        "snapshotRows",
         (rows) =>
-          function* (state, table) {
-            if (table !== "executed") yield* rows(state, table);
+          function* (start) {
+            if (start.table !== "executed") yield* rows(start);
           },
       );
     },

@@ -8,10 +8,11 @@ import { openUdpNetwork } from "../../src/io/udp-network.ts";
 import { unfragmentedBytes } from "../../src/io/unfragmented-bytes.ts";
 import { KvdNode } from "../../src/node/node.ts";
 import type { Membership } from "../../src/paxos/membership/membership.ts";
-import { MemoryDisk } from "../../src/storage/memory/memory-disk.ts";
-import { MemoryStorage } from "../../src/storage/memory/memory-storage.ts";
+import { openDataDirectory } from "../../src/storage/data-directory.ts";
+import type { Disk } from "../../src/storage/disk.ts";
 import { Endpoint } from "../../src/transport/endpoint.ts";
 import type { EndpointServices, LinkHandler } from "../../src/transport/service.ts";
+import { IN_MEMORY, initialisedInMemory } from "../storage/memory-disk.ts";
 import { Arrivals } from "./arrivals.ts";
 
 const ROOM = { freeBytes: 2 ** 40, totalBytes: 2 ** 41, logFileBytes: 0, stateFileBytes: 0 };
@@ -20,7 +21,7 @@ const CLUSTER_ID = new Uint8Array(32).fill(7);
 /** A node with its storage in memory, so that only the network is measured. */
 export class MemoryNode {
   readonly #address: Address;
-  readonly #disk: MemoryDisk;
+  readonly #disk: Promise<Disk>;
   #node: KvdNode | undefined;
   /** Since the last start. */
   arrivals = new Arrivals();
@@ -40,7 +41,12 @@ export class MemoryNode {
     };
     this.#address = addresses[index] as Address;
     const incarnation = new Uint8Array(16).fill(index + 1);
-    this.#disk = new MemoryDisk({ clusterId: CLUSTER_ID, node: nodeId(index + 1), incarnation, genesis });
+    this.#disk = initialisedInMemory({
+      clusterId: CLUSTER_ID,
+      node: nodeId(index + 1),
+      incarnation,
+      genesis,
+    });
   }
 
   get isLeader(): boolean {
@@ -70,11 +76,7 @@ export class MemoryNode {
         snapshotPeriod: { slots: 200, bytes: 2 ** 22 },
       },
       {
-        storage: new MemoryStorage(this.#disk, {
-          crypto,
-          timers,
-          schedule: (_what, finish) => setImmediate(finish),
-        }),
+        storage: await openDataDirectory(IN_MEMORY, { crypto, timers, fatal: end, disk: await this.#disk }),
         network,
         openTransport: (options, deps) => new Endpoint(options, { ...deps, handler: noting(deps, arrivals) }),
         clock: new SystemClock(),

@@ -1,8 +1,8 @@
-import { closeSync, openSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { PAGE_BYTES } from "../../src/storage/disk.ts";
 import { DATA_FILE } from "../../src/storage/format/schema.ts";
-import { readTrees } from "../../src/storage/lmdb/lmdb-check.ts";
+import { withTrees } from "../../src/storage/lmdb/lmdb-check.ts";
 import { readTreeRecord } from "../../src/storage/lmdb/lmdb-trees.ts";
 
 // `src/storage/lmdb/lmdb-trees.ts` names the offsets that are used here.
@@ -10,9 +10,7 @@ import { readTreeRecord } from "../../src/storage/lmdb/lmdb-trees.ts";
 /** Counts the pages of an environment that are free twice or free and in use, and those that are neither free nor in use. */
 export function pageCensus(directory: string): { claimedTwice: number; lost: number } {
   const path = join(directory, DATA_FILE);
-  const file = openSync(path, "r");
-  const { treeFile, trees } = readTrees(path, file);
-  closeSync(file);
+  const [treeFile, trees] = withTrees(directory, (...found) => found);
   const bytes = readFileSync(path);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const numberAt = (offset: number) => Number(view.getBigInt64(offset, true));

@@ -47,16 +47,15 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     outside: ["protobufjs", "protobufjs/*"],
   },
   storage: {
-    rooms: ["format", "directory", "lmdb", "log", "snapshots", "state", "offline", "memory"],
+    rooms: ["format", "directory", "lmdb", "log", "snapshots", "state", "offline"],
     folders: ["base", "paxos", "kv", "wire"],
     files: ["src/io/kernel/file-lock.ts"],
     outside: ["node:path"],
-    // The real side of the seam in `storage/disk.ts`, and the readers that only tools use.
+    // The real side of the seam in `storage/disk.ts`.
     exceptions: {
       "src/storage/directory/": { folders: [], outside: ["node:fs", "node:fs/promises", "node:net"] },
       "src/storage/lmdb/lmdb-environment.ts": { folders: [], outside: ["lmdb"] },
       "src/storage/lmdb/": { folders: [], outside: ["node:fs"] },
-      "src/storage/offline/": { folders: [], outside: ["node:fs"] },
     },
   },
   io: {

@@ -1,8 +1,6 @@
 import { present, unreachable } from "../../base/assert.ts";
 import { nodeId } from "../../base/ids.ts";
 import type { Address, Crypto } from "../../base/seams.ts";
-import { SNAPSHOT_PERIOD } from "../../node/state/snapshots/snapshot-maker.ts";
-import { LOG_TAIL } from "../../paxos/log/log-tail.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
 import { Endpoint } from "../../transport/endpoint.ts";
 import { ProtocolOracle } from "../oracles/protocol/protocol-oracle.ts";
@@ -54,7 +52,6 @@ export class LabWorld implements ChiWorld {
   #asked = 0;
   /** The name of the member that is being killed on purpose. */
   #victim: string | undefined;
-  #failure: unknown;
 
   constructor(options: LabWorldOptions) {
     this.#options = options;
@@ -151,15 +148,12 @@ export class LabWorld implements ChiWorld {
           oracle: this.#slots,
           random: this.#random.fork(),
           openTransport: (options, deps) => new Endpoint(options, deps),
-          clockRate: 1,
-          keeping: { tail: LOG_TAIL, snapshotPeriod: SNAPSHOT_PERIOD },
           onDown: () => this.#onDown(name),
           onCrash: () => this.#protocol.onDeath(index),
           onStep: (_, step) => {
             this.#options.observer?.onStep(this.#scheduler.nowMs, name, step);
             this.#protocol.onStep(index, step);
           },
-          fail: (error) => this.#fail(error),
         }),
       ]),
     );
@@ -172,7 +166,8 @@ export class LabWorld implements ChiWorld {
   }
 
   #onDown(name: string): void {
-    if (name !== this.#victim) this.#fail(new Violation("a node ends only when the script stops it", name));
+    if (name !== this.#victim)
+      this.#scheduler.fail(new Violation("a node ends only when the script stops it", name));
   }
 
   #member(name: string): Member {
@@ -188,7 +183,7 @@ export class LabWorld implements ChiWorld {
         .then((value) => {
           outcome = { value };
         })
-        .catch((error: unknown) => this.#fail(error))
+        .catch((error: unknown) => this.#scheduler.fail(error))
         .finally(() => caller.close());
     });
     await this.#run(2 * TIMEOUT_MS, () => outcome !== undefined);
@@ -209,10 +204,6 @@ export class LabWorld implements ChiWorld {
     });
   }
 
-  #fail(error: unknown): void {
-    this.#failure ??= error;
-  }
-
   #inspect(): void {
     for (const member of this.#members.values()) {
       const status = member.status();
@@ -225,8 +216,7 @@ export class LabWorld implements ChiWorld {
     try {
       const untilMs = this.#scheduler.nowMs + ms;
       const { settle } = this.#options;
-      await this.#scheduler.run(untilMs, settle, () => this.#failure !== undefined || isDone());
-      if (this.#failure !== undefined) throw this.#failure;
+      await this.#scheduler.run(untilMs, settle, isDone);
     } catch (thrown) {
       const what = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
       throw new Error([what, ...this.#trace.lines].join("\n"), { cause: thrown });

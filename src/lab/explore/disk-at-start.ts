@@ -1,6 +1,6 @@
 import { BALLOT_ZERO, type NodeId, nodeOf } from "../../base/ids.ts";
 import type { Write } from "../../paxos/effects.ts";
-import { MemoryLog } from "../../storage/memory/memory-disk.ts";
+import { LogImage } from "../oracles/log-image.ts";
 import type { Fact } from "./fact.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -8,8 +8,8 @@ import type { Scenario } from "./scenario.ts";
 export function diskAtStart(
   node: NodeId,
   scenario: Scenario,
-): { readonly disk: MemoryLog; readonly facts: readonly Fact[] } {
-  const disk = new MemoryLog();
+): { readonly disk: LogImage; readonly facts: readonly Fact[] } {
+  const disk = new LogImage();
   const image = scenario.start?.[node - 1];
   if (image === undefined) return { disk, facts: [] };
   const facts: Fact[] = image.promised.map((ballot) => ({ kind: "promised", ballot }));

@@ -10,7 +10,7 @@ import type { Effects, Input, ReplicaView } from "../../paxos/effects.ts";
 import type { LogEntry } from "../../paxos/log/log-reader.ts";
 import type { Message } from "../../paxos/messages.ts";
 import { equalValues } from "../../paxos/value.ts";
-import type { MemoryLog } from "../../storage/memory/memory-disk.ts";
+import type { LogImage } from "../oracles/log-image.ts";
 import { HigherPromiseCheck } from "../oracles/protocol/higher-promise.ts";
 import { demandRule } from "./broken-rule.ts";
 
@@ -23,7 +23,7 @@ export interface CheckedStep {
 
 /** The rules for a single member, whatever the others do. Each check throws a BrokenRule. */
 export class MemberRules {
-  readonly #disk: MemoryLog;
+  readonly #disk: LogImage;
   /** The unanswered reads of this process, each with its lowest correct index. */
   #reads = new Map<number, Slot>();
   #chosen: number;
@@ -36,7 +36,7 @@ export class MemberRules {
   readonly #overtaken: HigherPromiseCheck;
 
   /** `voters` returns the voters as the member knows them now. */
-  constructor(disk: MemoryLog, voters: () => readonly NodeId[]) {
+  constructor(disk: LogImage, voters: () => readonly NodeId[]) {
     this.#disk = disk;
     this.#overtaken = new HigherPromiseCheck(voters);
     this.#chosen = disk.summary.learned;

@@ -15,8 +15,10 @@ import type { RecoveredLog } from "../../paxos/log/log-reader.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
 import type { Message, PreVoteMessage, PromiseMessage } from "../../paxos/messages.ts";
 import type { Replica } from "../../paxos/replica.ts";
-import type { MemoryLog } from "../../storage/memory/memory-disk.ts";
+import { recoveredLog } from "../../storage/log/log-group.ts";
 import { MEMBERSHIP_CODEC } from "../../wire/members/membership-codec.ts";
+import type { LogImage } from "../oracles/log-image.ts";
+import { ascending } from "../oracles/state-rows.ts";
 import { demandRule } from "./broken-rule.ts";
 import type { OpenCore } from "./core.ts";
 import { diskAtStart } from "./disk-at-start.ts";
@@ -97,7 +99,7 @@ export class MemberRun {
   /** Called after each step of the replica, before its rules are checked. */
   onStep: StepObserver | undefined;
   readonly #context: SearchContext;
-  readonly #disk: MemoryLog;
+  readonly #disk: LogImage;
   readonly #rules: MemberRules;
   readonly #note: Note;
   #replica: Replica;
@@ -438,18 +440,8 @@ function constantRandom(life: number): Random {
   };
 }
 
-function recovered(disk: MemoryLog, genesis: Membership): RecoveredLog {
-  const { promised, acceptedMax, firstKept, learned, digest, end } = disk.summary;
-  const ascending = [...disk.entries.values()].sort((left, right) => left.slot - right.slot);
-  return {
-    promised,
-    acceptedMax,
-    firstKept,
-    learned,
-    digest,
-    end,
-    membership: disk.summary.membership ?? { since: slot(1), membership: genesis },
-    accepted: ascending.filter((entry) => entry.slot >= learned),
-    damaged: [...disk.damaged].sort((left, right) => left - right),
-  };
+function recovered({ summary, entries, damaged }: LogImage, genesis: Membership): RecoveredLog {
+  const accepted = ascending(entries).flatMap(([at, entry]) => (at >= summary.learned ? [entry] : []));
+  const membership = summary.membership ?? { since: slot(1), membership: genesis };
+  return recoveredLog({ summary, membership, accepted, damaged });
 }

@@ -13,10 +13,13 @@ import { ProtocolOracle, type ProtocolOracleOptions } from "./protocol/protocol-
 import { type Ended, Model } from "./reference/model.ts";
 import { type ClockReadings, StaleBounds } from "./stale-bounds.ts";
 import { checkState } from "./state-oracle.ts";
+import type { StateRows } from "./state-rows.ts";
 import { demand, Violation } from "./violation.ts";
 import { MachineWatches } from "./watch-log.ts";
 
 export interface ClusterOracleOptions extends Omit<ProtocolOracleOptions, "onChosen"> {
+  /** Reads a member's state from its disk. Undefined when it has none, or one that was damaged on purpose. */
+  readonly stateOf: (index: number) => StateRows | undefined;
   /** For each member, how far its monotonic clock moves in one ms. */
   readonly clockRates: readonly number[];
   /** True time, ms. */
@@ -83,7 +86,7 @@ export class ClusterOracle {
     this.#protocol.onStep(index, step);
     this.#leases.onStep(index, step);
     const { input, effects, view } = step;
-    if (input.kind === "state-durable") this.#checkState(index);
+    if (input.kind === "state-durable") this.checkState(index);
     if (input.kind === "propose") this.#onProposed(index, input.bytes);
     for (const notice of effects.notices) {
       if (notice.kind === "serving") this.#stamps.onServing(index, this.#model.metaAt(view.chosen).timeMs);
@@ -95,7 +98,6 @@ export class ClusterOracle {
   onDeath(index: number): void {
     this.#protocol.onDeath(index);
     this.#leases.onDeath(index);
-    this.#checkState(index);
     this.#stamps.onDeposed(index);
   }
 
@@ -146,11 +148,12 @@ export class ClusterOracle {
     this.#pace.onProposed(batch, nowMs);
   }
 
-  #checkState(index: number): void {
+  /** Call when a member has started. Each flush is checked anyway. */
+  checkState(index: number): void {
     const name = this.#nameOf(index);
-    const disk = this.#options.diskOf(index);
-    const state = disk.state(GROUP_ZERO);
-    const { learned } = disk.log(GROUP_ZERO).summary;
+    const state = this.#options.stateOf(index);
+    if (state === undefined) return;
+    const { learned } = this.#options.diskOf(index).log(GROUP_ZERO).summary;
     demand(
       state.watermark <= learned,
       "I14 no state is ahead of its log",
@@ -158,7 +161,7 @@ export class ClusterOracle {
         `${name} has its state at watermark ${state.watermark}, but its log is learned only up to ${learned}`,
     );
     checkState(name, state, this.#model, this.#verified);
-    checkEvents(name, state, this.#model, this.#verified);
+    checkEvents(name, state, this.#model);
   }
 
   #nameOf(index: number): string {

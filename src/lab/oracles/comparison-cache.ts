@@ -1,23 +1,10 @@
 import type { Execution } from "./reference/model.ts";
 
-/**
- * Caches successful comparisons of states on disk. Rows and the model's past are immutable, so each pair is compared
- * only once.
- */
+/** Remembers what the model leaves open in a state on disk, so that all members must agree on it. */
 export class ComparisonCache {
-  readonly #right = new WeakMap<object, object>();
   readonly #payloadHashes = new WeakMap<Execution, string | number>();
   /** Indexed by watermark. */
   readonly #kept = new Map<number, string>();
-
-  /** Whether this row object was already found equal to the model's `right`. */
-  has(content: object, right: object): boolean {
-    return this.#right.get(content) === right;
-  }
-
-  add(content: object, right: object): void {
-    this.#right.set(content, right);
-  }
 
   /** Returns false when another state has the request with another hash. */
   isHashOf(execution: Execution, payloadHash: string | number): boolean {

@@ -1,23 +1,16 @@
 import { keyText } from "../../kv/key-text.ts";
-import type { MemoryState } from "../../storage/memory/memory-disk.ts";
-import type { ComparisonCache } from "./comparison-cache.ts";
 import { equalRecords, type Model } from "./reference/model.ts";
+import type { StateRows } from "./state-rows.ts";
 import { demand } from "./violation.ts";
 
 const RULE = "I18 a state keeps every change that is not compacted";
 
 /** Checks the changes that a member has on disk, and the tombstones that lead to them, against the model. */
-export function checkEvents(name: string, state: MemoryState, model: Model, verified: ComparisonCache): void {
+export function checkEvents(name: string, state: StateRows, model: Model): void {
   const { watermark, meta, events } = state;
   let count = 0;
   let last = 0;
   for (const row of events) {
-    const firstRevision = row.events[0]?.revision ?? 0;
-    if (firstRevision > meta.compacted && firstRevision >= last && verified.has(row, model)) {
-      last = row.revision;
-      count += row.events.length;
-      continue;
-    }
     for (const { key, revision, record, previousRevision } of row.events) {
       demand(revision >= last, RULE, () => `${name} at ${watermark} has revision ${revision} after ${last}`);
       last = revision;
@@ -37,19 +30,18 @@ export function checkEvents(name: string, state: MemoryState, model: Model, veri
       RULE,
       () => `${name} at ${watermark}: a row of revision ${last} is labelled ${row.revision}`,
     );
-    if (firstRevision > meta.compacted) verified.add(row, model);
   }
   const expected = model.changeCount(meta.compacted, meta.revision);
   demand(count === expected, RULE, () => `${name} at ${watermark} has ${count} changes, not ${expected}`);
   checkTombstones(name, state, model);
 }
 
-function checkTombstones(name: string, { watermark, meta, tombstones }: MemoryState, model: Model): void {
+function checkTombstones(name: string, { watermark, meta, deleted }: StateRows, model: Model): void {
   for (const key of model.keys()) {
     const gone =
       model.recordAt(key, watermark) === undefined ? model.lastChangeAt(key, watermark) : undefined;
     if (gone === undefined || gone <= meta.compacted) continue;
-    const found = tombstones.get(key);
+    const found = deleted.get(key);
     demand(
       found === gone,
       RULE,

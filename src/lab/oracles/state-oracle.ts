@@ -3,11 +3,11 @@ import { toHex } from "../../base/bytes.ts";
 import { RESULT_BYTES_MAX } from "../../base/limits.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { ExecutedRecord } from "../../kv/slot-effects.ts";
-import type { MemoryState } from "../../storage/memory/memory-disk.ts";
 import type { ComparisonCache } from "./comparison-cache.ts";
 import { equalData } from "./equal-data.ts";
 import { type Execution, equalRecords, type Model } from "./reference/model.ts";
 import type { ReferenceOutcome } from "./reference/reference-refusal.ts";
+import type { StateRows } from "./state-rows.ts";
 import { valueBytesOf } from "./value-bytes.ts";
 import { demand } from "./violation.ts";
 
@@ -18,7 +18,7 @@ const RESULT_FIXED_BYTES = 64;
  * Compares a member's state on disk with the model at the same watermark: keys, leases, expiries and the exactly-once
  * table. That table must hold no wrong result, and every result that a client may still ask for (I18, I24, I25).
  */
-export function checkState(name: string, state: MemoryState, model: Model, verified: ComparisonCache): void {
+export function checkState(name: string, state: StateRows, model: Model, verified: ComparisonCache): void {
   const { watermark } = state;
   // The numbers of authors are checked by the names that replies show.
   const { authors: _, ...meta } = state.meta;
@@ -28,17 +28,12 @@ export function checkState(name: string, state: MemoryState, model: Model, verif
     "I18 a state matches its slots",
     () => `${name} at ${watermark}: ${JSON.stringify(meta)} instead of ${JSON.stringify(expected)}`,
   );
-  checkKeys(name, state, model, verified);
+  checkKeys(name, state, model);
   checkEnds(name, state, model);
   checkTable(name, state, model, verified);
 }
 
-function checkKeys(
-  name: string,
-  { keys, watermark }: MemoryState,
-  model: Model,
-  verified: ComparisonCache,
-): void {
+function checkKeys(name: string, { keys, watermark }: StateRows, model: Model): void {
   let expected = 0;
   for (const key of model.keys()) if (model.recordAt(key, watermark) !== undefined) expected++;
   demand(
@@ -48,7 +43,6 @@ function checkKeys(
   );
   for (const [key, record] of keys) {
     const right = model.recordAt(keyText(key), watermark);
-    if (right !== undefined && verified.has(record, right)) continue;
     demand(
       equalRecords(record, right),
       "I18 a state matches its slots",
@@ -56,16 +50,11 @@ function checkKeys(
         `${name} at ${watermark} has key ${keyText(key)} at revision ${record.modRevision}, version ` +
         `${record.version}, instead of ${right?.modRevision ?? "none"}, ${right?.version ?? "none"}`,
     );
-    if (right !== undefined) verified.add(record, right);
   }
 }
 
 /** Checks that leases, expiries and principals match the model. */
-function checkEnds(
-  name: string,
-  { leases, expiries, principals, watermark }: MemoryState,
-  model: Model,
-): void {
+function checkEnds(name: string, { leases, expiries, principals, watermark }: StateRows, model: Model): void {
   demand(
     equalMaps(leases, model.leasesAt(watermark)) &&
       equalMaps(expiries, model.endsAt(watermark)) &&
@@ -87,14 +76,13 @@ function textOf(map: ReadonlyMap<unknown, unknown>): string {
 
 function checkTable(
   name: string,
-  { executed, watermark }: MemoryState,
+  { executed, watermark }: StateRows,
   model: Model,
   verified: ComparisonCache,
 ): void {
   const { timeMs } = model.metaAt(watermark);
   for (const [slot, records] of executed) {
     const right = slot < watermark ? (model.executions.get(slot) ?? []) : [];
-    if (verified.has(records, right)) continue;
     demand(
       records.length === right.length &&
         records.every((record, at) => isRecordOf(record, right[at], verified)),
@@ -102,7 +90,6 @@ function checkTable(
       () =>
         `${name} at ${watermark}: the row of slot ${slot} differs from the model (${records.length} records; expected ${right.length})`,
     );
-    verified.add(records, right);
   }
   for (const [slot, row] of model.executions) {
     if (slot >= watermark) break;

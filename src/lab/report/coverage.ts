@@ -1,4 +1,5 @@
 import { OPERATION_KINDS, type Operation } from "../../kv/command.ts";
+import { STORAGE_PATHS } from "../../storage/deps.ts";
 import { ORDERS } from "../shards/random-operator.ts";
 import { REQUESTS } from "../shards/requests.ts";
 import { CRASH_POINTS } from "../world/crash-points.ts";
@@ -62,6 +63,7 @@ type Expected = readonly {
 const GROUPS: Expected = [
   { title: "faults", prefix: "fault:", names: FAULTS },
   { title: "rare situations", prefix: "situation:", names: SITUATIONS },
+  { title: "paths of the storage", prefix: "storage:", names: STORAGE_PATHS },
   { title: "crash points passed", prefix: "passed:", names: CRASH_POINTS },
   { title: "processes killed at", prefix: "killed:", names: CRASH_POINTS },
   { title: "messages between members", prefix: "message:", names: payloads("message:") },
@@ -88,6 +90,7 @@ const OF_SHARDS = [
 /** A run with shards leaves the other operations and the crash points to the ordinary runs. */
 const SHARD_GROUPS: Expected = [
   { title: "faults", prefix: "fault:", names: FAULTS.filter((fault) => !FINAL.has(fault)) },
+  { title: "paths of the storage", prefix: "storage:", names: STORAGE_PATHS },
   { title: "orders of the operator", prefix: "order:", names: ORDERS },
   {
     title: "steps of moves",

@@ -1,5 +1,4 @@
-import type { GroupId } from "../../base/ids.ts";
-import { GROUP_ZERO } from "../../base/ids.ts";
+import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
 import type { ClientSystem } from "../../client/calls/links.ts";
 import type { MovePart } from "../../kv/shards/owned-shards.ts";
 import type { Step } from "../../node/step.ts";
@@ -43,7 +42,6 @@ export class ShardedCluster {
   readonly #stateHashes = new Map<string, number>();
   #membership: Membership;
   #sockets = 0;
-  #failure: unknown;
 
   constructor(options: ShardedClusterOptions) {
     const { plan, random, crypto, observer, onDown = () => undefined } = options;
@@ -69,13 +67,11 @@ export class ShardedCluster {
     this.members = everybody.members.map((_, index) => {
       const member: Member = new Member(index, everybody, clusterId, {
         ...world,
-        oracle: { onLearned: () => undefined },
         random: random.fork(),
         openTransport,
-        clockRate: plan.clockRates[index] ?? 1,
-        onCrash: () => undefined,
+        clockRate: plan.clockRates[index],
+        sizes: plan.sizes,
         onStep: (_name, step) => this.#onStep(member, step),
-        fail: this.fail,
       });
       member.storage.pace = plan.pace;
       scheduler.after(random.below(300), () => member.start());
@@ -92,11 +88,6 @@ export class ShardedCluster {
   get present(): readonly Member[] {
     return this.members.filter(({ id }) => memberOf(this.#membership, id) !== undefined);
   }
-
-  /** Ends the run with an error that no event of the scheduler can throw. */
-  readonly fail = (error: unknown): void => {
-    this.#failure ??= error;
-  };
 
   /** A machine for clients. */
   newHost(name: string): Host {
@@ -133,12 +124,7 @@ export class ShardedCluster {
   async runFor(ms: number, isDone = (): boolean => false): Promise<void> {
     const { scheduler } = this;
     for (let leftMs = ms; leftMs > 0 && !isDone(); leftMs -= POLL_MS) {
-      await scheduler.run(
-        scheduler.nowMs + Math.min(leftMs, POLL_MS),
-        this.#options.settle,
-        () => this.#failure !== undefined,
-      );
-      if (this.#failure !== undefined) throw this.#failure;
+      await scheduler.run(scheduler.nowMs + Math.min(leftMs, POLL_MS), this.#options.settle);
       for (const member of this.members) this.#compareStates(member);
     }
   }

@@ -72,7 +72,7 @@ export class ShardProgram implements ClientProgram {
     const { cluster, isWatching } = this.#options;
     this.host.start(() => {
       this.#client = this.#newClient();
-      if (isWatching) this.#keepWatching().catch(cluster.fail);
+      if (isWatching) this.#keepWatching().catch(cluster.scheduler.fail);
     });
   }
 
@@ -86,12 +86,12 @@ export class ShardProgram implements ClientProgram {
   /** Begins some work, unless the process is down or paused. A refusal is only counted. */
   attempt(work: (client: Client) => Promise<unknown>): void {
     if (this.host.state !== "running") return;
-    const { trace, fail } = this.#options.cluster;
+    const { trace, scheduler } = this.#options.cluster;
     this.outstanding++;
     this.host.turn(() => {
       work(present(this.#client, "a running program has a client"))
         .catch((thrown) => trace.count(`failed:${asRefusal(thrown).failure.code}`))
-        .then(() => this.outstanding--, fail);
+        .then(() => this.outstanding--, scheduler.fail);
     });
   }
 

@@ -100,7 +100,7 @@ function confirmService({ programs, cluster }: ShardWorld): void {
       for (const family of FAMILIES) await program.requests.make(client, "incr", family);
       await program.requests.scan(client, "");
     };
-    program.attempt((client) => work(client).catch(cluster.fail));
+    program.attempt((client) => work(client).catch(cluster.scheduler.fail));
   }
 }
 
@@ -119,8 +119,8 @@ function laggards({ present, ledger }: ShardedCluster): readonly string[] {
 function leftovers({ present, ledger }: ShardedCluster): readonly string[] {
   const kept = ledger.map.groups.filter(({ isRetired }) => !isRetired).map(({ id }) => id);
   if (kept.length < ledger.map.groups.length) return ["the map has retired groups"];
-  return present.flatMap(({ name, disk }) =>
-    [...disk.groups.keys()].filter((id) => !kept.includes(id)).map((id) => `group ${id} at ${name}`),
+  return present.flatMap(({ name, storage }) =>
+    storage.groups.filter((id) => !kept.includes(id)).map((id) => `group ${id} at ${name}`),
   );
 }
 

@@ -58,6 +58,7 @@ export class ShardWorld {
       network,
       trace,
       members,
+      crypto: options.crypto,
       random: random.fork(),
       // The operator changes the members, because only a request is checked against the groups.
       plan: { ...plan, faults: plan.faults.filter((fault) => fault !== "change-members") },

@@ -1,7 +1,6 @@
-import { GROUP_ZERO, type Slot } from "../../base/ids.ts";
+import type { Slot } from "../../base/ids.ts";
 import { demand } from "../oracles/violation.ts";
 import { LEASE_TTL_MS, TTL_MS } from "../workload/drawn-change.ts";
-
 import { stateText } from "./state-text.ts";
 import type { SwarmWorld } from "./world.ts";
 
@@ -127,8 +126,9 @@ async function awaitConvergence(world: SwarmWorld): Promise<void> {
       .join("; "),
   );
   const texts = new Map<Slot, string>();
-  for (const { name, disk } of world.remaining) {
-    const state = disk.state(GROUP_ZERO);
+  for (const { name, storage } of world.remaining) {
+    const state = storage.readState();
+    if (state === undefined) continue;
     const text = stateText(state);
     const known = texts.get(state.watermark) ?? text;
     demand(

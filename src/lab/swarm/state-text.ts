@@ -1,14 +1,11 @@
 import { toHex } from "../../base/bytes.ts";
-import type { Member } from "../world/member.ts";
+import { ascending, type StateRows } from "../oracles/state-rows.ts";
 
 /** A state on disk as text. Equal states give equal texts. */
-export function stateText(state: ReturnType<Member["disk"]["state"]>): string {
+export function stateText(state: StateRows): string {
   const keys = state.keys.map(([key, record]) => [toHex(key), toHex(record.value), { ...record, value: 0 }]);
-  const executed = [...state.executed].sort(([left], [right]) => left - right);
-  const leases = [...state.leases].sort(([left], [right]) => left - right);
-  const expiries = [...state.expiries].sort(([left], [right]) => (left < right ? -1 : 1));
-  const principals = [...state.principals].sort(([left], [right]) => (left < right ? -1 : 1));
-  const all = [state.watermark, state.meta, keys, leases, expiries, principals, executed];
+  const tables = [state.leases, state.expiries, state.principals, state.executed, state.audit];
+  const all = [state.watermark, state.meta, keys, ...tables.map(ascending<string | number, unknown>)];
   return JSON.stringify(all, (_, value: unknown) => canonical(value));
 }
 

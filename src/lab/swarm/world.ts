@@ -85,7 +85,6 @@ export class SwarmWorld {
   readonly clients: Clients;
   readonly #nemesis: Nemesis;
   #healedMs = 0;
-  #failure: unknown;
 
   constructor(options: SwarmWorldOptions) {
     this.#options = options;
@@ -97,7 +96,7 @@ export class SwarmWorld {
     this.#network = new SimulatedNetwork(deps, plan.weather);
     this.#network.joinsPackets = plan.transport !== "whole-message";
     this.history = new History(() => this.scheduler.nowMs);
-    this.slots = new SlotOracle(options.crypto, () => this.members.map(({ storage }) => storage.lastOwn));
+    this.slots = new SlotOracle(options.crypto, () => this.members.map(({ disk }) => disk));
     const genesis = genesisOf(plan.members, plan.isOneHost, plan.learners);
     const everybody = withJoiners(genesis, plan.joiners, plan.isOneHost);
     this.deliveries = new Deliveries({
@@ -110,6 +109,7 @@ export class SwarmWorld {
     this.clients = this.#makeClients();
     this.#nemesis = new Nemesis({
       ...deps,
+      crypto: options.crypto,
       random: this.random.fork(),
       network: this.#network,
       plan,
@@ -133,11 +133,6 @@ export class SwarmWorld {
     return this.#healedMs;
   }
 
-  /** The first error that a member or a client reported. */
-  get failure(): unknown {
-    return this.#failure;
-  }
-
   begin(): void {
     for (const member of this.members) {
       this.scheduler.after(this.random.below(300), () => member.start());
@@ -155,8 +150,7 @@ export class SwarmWorld {
     const untilMs = this.scheduler.nowMs + ms;
     for (let atMs = this.scheduler.nowMs; atMs < untilMs && !isDone(); ) {
       atMs = Math.min(untilMs, atMs + POLL_MS);
-      await this.scheduler.run(atMs, this.#options.settle, () => this.#failure !== undefined);
-      if (this.#failure !== undefined) throw this.#failure;
+      await this.scheduler.run(atMs, this.#options.settle);
     }
   }
 
@@ -189,9 +183,11 @@ export class SwarmWorld {
         random: this.random.fork(),
         openTransport: this.deliveries.tap(transportOf(transport), address),
         keys: keys[index],
-        clockRate: this.plan.clockRates[index] ?? 1,
+        clockRate: this.plan.clockRates[index],
         keeping: keepingOf(this.plan),
         onDown: (down) => this.#nemesis.onDown(down),
+        sizes: this.plan.sizes,
+        onStart: () => this.cluster.checkState(index),
         onCrash: () => {
           this.cluster.onDeath(index);
           this.deliveries.onDeath(address);
@@ -203,7 +199,6 @@ export class SwarmWorld {
           this.cluster.onStep(index, step);
           if (step.effects.notices.some(({ kind }) => kind === "membership-settled")) this.#dismiss();
         },
-        fail: (error) => this.#fail(error),
       });
       member.storage.pace = this.plan.pace;
       return member;
@@ -228,7 +223,8 @@ export class SwarmWorld {
     return new ClusterOracle({
       genesis,
       names: this.members.map(({ name }) => name),
-      diskOf: (index) => present(this.members[index], `there is a member ${index}`).storage.lastOwn,
+      diskOf: (index) => present(this.members[index], `there is a member ${index}`).disk,
+      stateOf: (index) => this.members[index]?.storage.readState(),
       clockRates: this.plan.clockRates,
       trueMs: () => this.scheduler.nowMs,
       nowMs: () => this.scheduler.nowMs + this.#leaptMs(),
@@ -267,7 +263,7 @@ export class SwarmWorld {
       members: this.members.map(({ address }) => address),
       present: () => this.remaining.map(({ address }) => address),
       isOneHost,
-      fail: (error) => this.#fail(error),
+      fail: this.scheduler.fail,
     });
   }
 
@@ -329,10 +325,6 @@ export class SwarmWorld {
     this.scheduler.after(afterMs, () => {
       if (this.#healedMs === 0) action();
     });
-  }
-
-  #fail(error: unknown): void {
-    this.#failure ??= error;
   }
 
   #inspect(): void {

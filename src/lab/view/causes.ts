@@ -211,8 +211,8 @@ export class Causes {
       this.#memories.delete(entry.who);
       this.#memory(entry.who).started = entry;
     }
-    // `crash-kept`, `crash-lost` and `torn` are effects of a crash.
-    if (isFault(event) && !/^(?:crash-|torn)/.test(event.kind)) memory.fault = entry;
+    // A power cut is told after the end of its process.
+    if (isFault(event) && event.kind !== "power-cut") memory.fault = entry;
     return statusAfter(event) === "down" ? this.#cause(inTurnOf(entry, fault), "ended the process") : [];
   }
 

@@ -18,7 +18,7 @@ const STATUSES = new Map<string, NodeState["status"]>([
 
 /** The kinds of fault whose end is not recorded. */
 const MOMENTARY =
-  /^(?:killed:|crash-|damaged|disk-)|-disk$|^(?:torn|old-copy|fatal|stopping|retired|dropped|uncaptured)$/;
+  /^(?:killed:|damaged|disk-)|-disk$|^(?:power-cut|old-copy|fatal|stopping|retired|dropped|uncaptured)$/;
 
 /** The status of a process after an event; undefined when the event does not change it. */
 export function statusAfter({ kind }: EventLine): NodeState["status"] | undefined {

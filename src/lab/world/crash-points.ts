@@ -1,7 +1,7 @@
 import type { LogWrite } from "../../storage/storage.ts";
 
 /**
- * The parts that a commit may hold. A start count has a commit of its own; `slice` is a flush of the state;
+ * The parts that a commit may hold. `slice` is a flush of the state;
  * `snapshot` reaches from the first chunk of a snapshot to its manifest; `state-build` covers everything that
  * builds a received state.
  */
@@ -13,7 +13,6 @@ export const COMMIT_PARTS = [
   "truncate",
   "install",
   "peer",
-  "start-count",
   "slice",
   "snapshot",
   "received-chunk",
@@ -39,6 +38,12 @@ const MOMENTS = [
   "apply-after",
   "send-member",
   "send-client",
+  /** Readers see a commit of an environment, which a power cut can still undo. */
+  "commit-unsynced",
+  /** A piece of a slice is durable, and more are to come. */
+  "piece-committed",
+  /** The storage is being opened, and is about to change something on the disk. */
+  "start-recovering",
   /** The node has read its disk, but does not listen yet. */
   "start-recovered",
   /** It listens, but has not ticked yet. */

@@ -1,7 +1,9 @@
 import { unreachable } from "../../base/assert.ts";
 import { GROUP_ZERO, slot } from "../../base/ids.ts";
-import { MemoryDisk } from "../../storage/memory/memory-disk.ts";
+import type { Crypto } from "../../base/seams.ts";
+import { damageEntry, damageLog, damageState } from "./disk-damage.ts";
 import type { Member } from "./member.ts";
+import type { DiskCopy } from "./member-disk.ts";
 import type { WorldContext } from "./simulated-network.ts";
 import type { DiskFault, SwarmPlan } from "./swarm-plan.ts";
 
@@ -9,14 +11,19 @@ import type { DiskFault, SwarmPlan } from "./swarm-plan.ts";
 const STUCK_DISK_MS_MAX = 8000;
 /** Longer than any process waits for its disk. */
 const HANGING_DISK_MS = [18_000, 40_000] as const;
-/** How often the lab tries to exchange a disk until the cluster is in a state that allows it. */
+/** How often the lab tries a fault that ends a member, until the cluster is in a state that allows it. */
 const EXCHANGE_TRIES_MAX = 60;
 const EXCHANGE_RETRY_MS = 200;
 /** Longer than an election takes. */
 const LEADER_LOST_MS_MIN = 1500;
+/** What a full disk has left: nothing, a few pages, enough for a start, or less than the node's reserve. */
+const LEFT_BYTES = [0, 0, 30_000, 400_000, 100_000_000];
+/** About as many changes of the disk as a start makes. */
+const START_CHANGES = 16;
 
 export interface FaultContext extends WorldContext {
   readonly plan: SwarmPlan;
+  readonly crypto: Crypto;
   readonly members: readonly Member[];
 }
 
@@ -28,12 +35,16 @@ export class DiskNemesis {
   readonly #context: FaultContext;
   readonly #faulty: Member;
   #isHealing = false;
+  /** Whether a bit of the faulty member's log flips when its process ends. */
+  #flipsWhenDown = false;
   /** This member must stay up until it has told the faulty member that its disk has lost data. */
   #witness: Member | undefined;
 
   constructor(context: FaultContext) {
     this.#context = context;
     this.#faulty = context.random.pick(context.members);
+    if (context.plan.faults.includes("power-cut"))
+      for (const { storage } of context.members) storage.powerCutChance = 0.5;
   }
 
   /**
@@ -58,13 +69,22 @@ export class DiskNemesis {
       case "damage-state":
         return this.#damageState();
       case "torn-rows":
-        return this.#tear();
+        return this.#tear(someone);
+      case "power-cut":
+        return this.#cutPower(someone);
+      case "blackout":
+        this.#occurred(fault);
+        for (const member of this.#context.members) this.#cutPowerNow(member);
+        return;
+      case "flipped-bit":
+      case "misdirected-write":
+        return this.#tryFinal(() => this.#spoilLog(fault), 0);
       case "last-holder":
         return this.#isolateHolders();
       case "old-copy":
         return this.#keepCopy();
       case "wiped-disk":
-        return this.#tryToExchange(() => this.#wipe(), 0);
+        return this.#tryFinal(() => this.#wipe(), 0);
       default:
         return unreachable(fault);
     }
@@ -72,10 +92,15 @@ export class DiskNemesis {
 
   heal(): void {
     this.#isHealing = true;
+    this.#flipsWhenDown = false;
     for (const member of this.#context.members) member.storage.heal(this.#context.plan.pace);
   }
 
   onDown(member: Member): void {
+    if (member === this.#faulty && this.#flipsWhenDown) {
+      this.#flipsWhenDown = false;
+      damageLog(member.storage, this.#context.random);
+    }
     if (member.isLost && this.#witness !== undefined) this.#witness.isSpared = false;
   }
 
@@ -97,13 +122,14 @@ export class DiskNemesis {
   #failNext(member: Member): void {
     if (member.isSpared) return;
     this.#occurred("failing-write");
-    member.storage.failNext();
+    member.storage.note("disk-fails");
+    member.storage.next.add("failure");
   }
 
   #fill(member: Member): void {
     if (member.isSpared) return;
     this.#occurred("full-disk");
-    member.storage.fill();
+    member.storage.fill(this.#context.random.pick(LEFT_BYTES));
     this.#context.scheduler.after(this.#drawMs(), () => member.storage.heal(this.#context.plan.pace));
   }
 
@@ -118,14 +144,46 @@ export class DiskNemesis {
   #damageState(): void {
     if (this.#faulty.isLost) return;
     this.#occurred("damage-state");
-    this.#faulty.storage.damageState();
+    damageState(this.#faulty.storage, this.#context.random);
   }
 
-  #tear(): void {
-    if (!this.#mayLoseEntries) return;
+  #tear(member: Member): void {
     this.#occurred("torn-rows");
-    this.#faulty.storage.tearNext();
-    this.#faulty.arm("entry-submitted", this.#context.random.between(1, 5));
+    member.storage.next.add("power-cut");
+    member.arm("entry-submitted", this.#context.random.between(1, 5));
+  }
+
+  /** Cuts the power now, or ends the process where the disk holds half-done work. Half of those ends are power cuts. */
+  #cutPower(member: Member): void {
+    const { random } = this.#context;
+    this.#occurred("power-cut");
+    if (random.isLucky(0.3)) return this.#cutPowerNow(member);
+    member.arm(random.pick(["piece-committed", "commit-unsynced"]), random.between(1, 4));
+    this.#disturbRecovery(member);
+  }
+
+  #cutPowerNow(member: Member): void {
+    member.cutPower();
+    this.#disturbRecovery(member);
+  }
+
+  #disturbRecovery(member: Member): void {
+    const { random } = this.#context;
+    if (random.isLucky(0.6)) member.arm("start-recovering", random.between(1, START_CHANGES));
+  }
+
+  /** Harms the faulty member's log, and makes it start again before a checkpoint has mended that. */
+  #spoilLog(fault: "flipped-bit" | "misdirected-write"): boolean {
+    const { random } = this.#context;
+    const faulty = this.#faulty;
+    if (faulty.status() === undefined) return false;
+    this.#occurred(fault);
+    const endSoon = (): void => faulty.arm("entry-committed", random.pick([1, 1, 2]));
+    if (fault === "misdirected-write") faulty.storage.onMisdirected = endSoon;
+    else if (random.isLucky(0.2)) damageLog(faulty.storage, random);
+    else this.#flipsWhenDown = true;
+    if (fault === "flipped-bit") endSoon();
+    return true;
   }
 
   /** Damages a record of the log, while the member is up or down. The member does not verify a record twice. */
@@ -133,13 +191,13 @@ export class DiskNemesis {
     const { random } = this.#context;
     if (!this.#mayLoseEntries) return;
     if (random.isLucky(0.5)) this.#faulty.kill();
-    const group = this.#faulty.storage.someGroup();
+    const group = random.pick(this.#faulty.disk.groups);
     const { firstKept, end } = this.#faulty.disk.log(group).summary;
     if (end <= firstKept) return;
     // The last slots matter most: perhaps no member knows yet that they are chosen.
     this.#occurred("damage");
     const back = random.below(random.pick([1, 3, 50]));
-    this.#faulty.storage.damage(slot(Math.max(firstKept, end - 1 - back)), group);
+    damageEntry(this.#faulty.storage, group, slot(Math.max(firstKept, end - 1 - back)), this.#context);
   }
 
   /**
@@ -174,7 +232,7 @@ export class DiskNemesis {
     faulty.kill();
     const { learned, end } = faulty.disk.log(GROUP_ZERO).summary;
     const from = Math.max(learned, end - random.pick([1, 2, 64]));
-    for (let at = from; at < end; at++) faulty.damage(slot(at));
+    for (let at = from; at < end; at++) damageEntry(faulty.storage, GROUP_ZERO, slot(at), this.#context);
     scheduler.after(random.below(50), () => faulty.start());
     scheduler.after(LEADER_LOST_MS_MIN + this.#drawMs(), () => {
       trace.add("net", "healed");
@@ -184,9 +242,9 @@ export class DiskNemesis {
 
   /** Takes a copy of the faulty member's disk, and later puts it back. */
   #keepCopy(): void {
-    const copy = this.#faulty.disk.copy();
+    const copy = this.#faulty.storage.copy();
     this.#context.scheduler.after(200 + this.#drawMs(), () => {
-      this.#tryToExchange(() => this.#putBack(copy), 0);
+      this.#tryFinal(() => this.#putBack(copy), 0);
     });
   }
 
@@ -197,11 +255,11 @@ export class DiskNemesis {
     );
   }
 
-  #tryToExchange(exchange: () => boolean, tries: number): void {
+  #tryFinal(exchange: () => boolean, tries: number): void {
     const { scheduler } = this.#context;
     if (this.#isHealing || this.#faulty.isLost || this.#faulty.storage.isReplaced) return;
     if (tries === EXCHANGE_TRIES_MAX || (this.#isFounded && exchange())) return;
-    scheduler.after(EXCHANGE_RETRY_MS, () => this.#tryToExchange(exchange, tries + 1));
+    scheduler.after(EXCHANGE_RETRY_MS, () => this.#tryFinal(exchange, tries + 1));
   }
 
   /**
@@ -209,7 +267,7 @@ export class DiskNemesis {
    * a member that has received promises or votes which the copy lacks. The old copy could mislead any other member. So
    * this fault needs a witness, keeps it running, and lets the faulty member meet it first.
    */
-  #putBack(copy: MemoryDisk): boolean {
+  #putBack(copy: DiskCopy): boolean {
     const { members, trace, plan } = this.#context;
     const faulty = this.#faulty;
     const witness = members.find(
@@ -217,7 +275,7 @@ export class DiskNemesis {
         member !== faulty &&
         member.status() !== undefined &&
         !member.host.awaitsPromises &&
-        member.heardDisks.contradicts(faulty.id, copy.log(GROUP_ZERO)),
+        member.heardDisks.contradicts(faulty.id, copy.log),
     );
     if (witness === undefined) return false;
     this.#witness = witness;
@@ -236,13 +294,12 @@ export class DiskNemesis {
    * waits until all of them have.
    */
   #wipe(): boolean {
-    const { members, trace, random } = this.#context;
+    const { members, trace } = this.#context;
     const faulty = this.#faulty;
     const isKnown = members.every((member) => member === faulty || member.disk.peers.has(faulty.id));
     if (!isKnown) return false;
     faulty.kill();
-    const { identity } = faulty.disk;
-    faulty.storage.replace(new MemoryDisk({ ...identity, incarnation: random.bytes(16) }));
+    faulty.storage.wipe();
     this.#occurred("wiped-disk");
     trace.add(faulty.name, "wiped-disk");
     return true;

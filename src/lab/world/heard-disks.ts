@@ -1,6 +1,6 @@
 import type { NodeId } from "../../base/ids.ts";
 import type { Step } from "../../node/step.ts";
-import type { MemoryLog } from "../../storage/memory/memory-disk.ts";
+import type { LogImage } from "../oracles/log-image.ts";
 
 /** Messages that a member sends only once its promise of their ballot is on disk. */
 const PROMISING: ReadonlySet<string> = new Set(["promise", "accepted", "prepare", "accept", "heartbeat"]);
@@ -25,7 +25,7 @@ export class HeardDisks {
   }
 
   /** Whether the member has sent a promise or vote that this log does not hold. */
-  contradicts(member: NodeId, { summary }: MemoryLog): boolean {
+  contradicts(member: NodeId, { summary }: LogImage): boolean {
     const heard = this.#heard.get(member);
     return heard !== undefined && (heard.promised > summary.promised || heard.end > summary.end);
   }

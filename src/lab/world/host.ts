@@ -245,6 +245,7 @@ export class Host implements Clock, Timers {
       action();
     } catch (thrown) {
       if (!(thrown instanceof ProcessKilled)) throw thrown;
+      if (this.#state === "down") return;
       this.kill();
       this.#options.onKilled(thrown.message);
     }

@@ -1,243 +1,327 @@
 import { assert } from "../../base/assert.ts";
-import { GROUP_ZERO, type GroupId, type Slot } from "../../base/ids.ts";
-import type { Crypto, Random } from "../../base/seams.ts";
+import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
+import type { Crypto, DiskSpace } from "../../base/seams.ts";
+import { initDataDirectory, openDataDirectory } from "../../storage/data-directory.ts";
+import type { StorageDeps } from "../../storage/deps.ts";
 import { DataDirectoryError } from "../../storage/directory/data-directory-error.ts";
-import { HangGuard } from "../../storage/lmdb/hang-guard.ts";
-import type { MemoryDisk, StateRecord } from "../../storage/memory/memory-disk.ts";
-import { type Environment, MemoryStorage } from "../../storage/memory/memory-storage.ts";
+import { PAGE_BYTES } from "../../storage/disk.ts";
+import type { FoundingIdentity } from "../../storage/format/identity-record.ts";
+import { DATA_FILE, LOG_DIRECTORY } from "../../storage/format/schema.ts";
+import { groupsOnDisk } from "../../storage/group-directory.ts";
+import { SIZES, type Sizes } from "../../storage/sizes.ts";
+import { GroupState } from "../../storage/state/group-state.ts";
+import type { Storage } from "../../storage/storage.ts";
+import { type Drive, SimulatedDisk } from "../disk/simulated-disk.ts";
+import { simulatedThread } from "../disk/simulated-thread.ts";
+import { VOLUME_BYTES, Volume } from "../disk/volume.ts";
+import { DiskRecord } from "../oracles/disk-record.ts";
+import type { LogImage } from "../oracles/log-image.ts";
+import { StateRows } from "../oracles/state-rows.ts";
+import { demand, Violation } from "../oracles/violation.ts";
 import type { Trace } from "../trace.ts";
 import type { CrashPoint } from "./crash-points.ts";
 import { type Host, ProcessKilled } from "./host.ts";
+import type { Scheduler } from "./scheduler.ts";
 import type { SeededRandom } from "./seeded-random.ts";
 
-/** How long commits take, in ms. */
+/** How long the disk takes for a write or a sync, in ms. */
 export type DiskPace = readonly [min: number, max: number];
+
+export const DATA_DIRECTORY = "/data";
+/** A start blanks the whole journal, so even a world without scaled sizes has a short one. */
+const USUAL_SIZES: Sizes = { ...SIZES, ringSectors: 256, commitSectorsMax: 64 };
 
 export interface MemberDiskOptions {
   readonly host: Host;
+  readonly scheduler: Scheduler;
   readonly trace: Trace;
   readonly random: SeededRandom;
   readonly crypto: Crypto;
+  readonly sizes?: Sizes | undefined;
   /** Called at each crash point; throws when the process is to be killed there. */
   readonly pass: (point: CrashPoint) => void;
 }
 
-/** How far the present process has opened its disk. */
-type Session =
-  | { readonly kind: "closed" }
-  /** The start count is being written. */
-  | { readonly kind: "opening"; isRefused: boolean }
-  | {
-      readonly kind: "open";
-      readonly storage: MemoryStorage;
-      readonly guards: Readonly<Record<Environment, HangGuard>>;
-    };
+/** A copy of a disk, and the most that home's log holds there. */
+export interface DiskCopy {
+  readonly volume: Volume | undefined;
+  readonly log: LogImage;
+}
 
-/** One member's disk. It outlives the member's processes, takes its time, and can fail in every way. */
+/** One member's disk, with the real storage on it. It outlives the member's processes, and can fail in every way. */
 export class MemberDisk {
   readonly #options: MemberDiskOptions;
-  #image: MemoryDisk;
-  #session: Session = { kind: "closed" };
-  /** For each commit under way, the function that ends it. */
+  /** It stays as it is once the disk is replaced. */
+  readonly record: DiskRecord;
+  #identity: FoundingIdentity;
+  /** Undefined until the first start has made the data directory. */
+  volume: Volume | undefined;
+  /** That of the present process, once it is open. */
+  #storage: Storage | undefined;
+  #disk: SimulatedDisk | undefined;
+  /** For each write or sync under way, the function that ends it. */
   readonly #ends = new Set<() => void>();
-  #replaced: MemoryDisk | undefined;
-  #isFull = false;
-  #failsNext = false;
-  #tearsNext = false;
-  #isStateDamaged = false;
   pace: DiskPace = [0.05, 0.5];
+  /** The chance that the end of a process is a power cut. */
+  powerCutChance = 0;
+  /** What goes wrong at the next opportunity. */
+  readonly next = new Set<"power-cut" | "failure">();
+  /** If set, the next write to the journal lands in a wrong place, and calls this. */
+  onMisdirected: (() => void) | undefined;
+  isReplaced = false;
+  wasFilled = false;
+  /** Whether a state or a snapshot was damaged on purpose. A node whose log is truncated then needs another's snapshot. */
+  isStateDamaged = false;
+  /** How the log was damaged on purpose. Only damage outside of its entries may keep the node from starting. */
+  logDamage: "entries" | "anywhere" | undefined;
 
-  constructor(image: MemoryDisk, options: MemberDiskOptions) {
-    this.#image = image;
+  constructor(identity: FoundingIdentity, options: MemberDiskOptions) {
+    this.#identity = identity;
     this.#options = options;
+    this.record = new DiskRecord(identity);
   }
 
-  /** The content that is durable now. An open storage writes to this very object. */
-  get image(): MemoryDisk {
-    return this.#image;
+  /** The groups besides home that have a directory. */
+  get groups(): readonly GroupId[] {
+    return this.#disk === undefined ? [] : groupsOnDisk(DATA_DIRECTORY, this.#disk);
   }
 
-  /** Whether another image has taken the place of what the member had written. */
-  get isReplaced(): boolean {
-    return this.#replaced !== undefined;
+  /** What the node sees of the room on its disk. */
+  space(): DiskSpace {
+    const logFileBytes = this.volume?.find(`${DATA_DIRECTORY}/${LOG_DIRECTORY}/${DATA_FILE}`)?.bytes ?? 0;
+    const freeBytes = this.volume?.freeBytes ?? 0;
+    return { freeBytes, totalBytes: VOLUME_BYTES, logFileBytes, stateFileBytes: 0 };
   }
 
-  /**
-   * The content that the member itself has made durable: the image before a replacement, if there was one.
-   */
-  get lastOwn(): MemoryDisk {
-    return this.#replaced ?? this.#image;
+  /** Home's state as the present process reads it. Undefined when there is none, or reading it might meet damage. */
+  readState(): StateRows | undefined {
+    const state = this.#storage?.state(GROUP_ZERO);
+    const files = [...(this.volume?.root.environments() ?? [])];
+    const isDamaged = files.some(
+      ([path, file]) => file.isDamaged && path.startsWith(`${DATA_DIRECTORY}/state`),
+    );
+    return state instanceof GroupState && !isDamaged
+      ? StateRows.of(state, state.mark.watermark, state.mark.machine)
+      : undefined;
   }
 
-  /**
-   * Whether the state was damaged on purpose. A node whose log is truncated then needs a snapshot from
-   * another one.
-   */
-  get isStateDamaged(): boolean {
-    return this.#isStateDamaged;
-  }
-
-  /**
-   * Raises the start count, then passes the storage to `run` in a turn of its own, or the reason to `refuse`
-   * when the disk is not usable.
-   */
-  open(run: (storage: MemoryStorage) => void, refuse: (reason: string) => never): void {
-    const { host, pass } = this.#options;
-    const opening: Session = { kind: "opening", isRefused: false };
-    this.#session = opening;
-    pass("start-count-before");
-    const finish = (): void => {
-      const storage = this.#makeStorage(refuse);
-      const guard = (what: Environment): HangGuard =>
-        new HangGuard(host, (reason) => this.#end(reason), what);
-      const state = guard("state");
-      this.#session = { kind: "open", storage, guards: { log: guard("log"), state, snapshot: state } };
-      pass("start-count-committed");
-      pass("start-count-announced");
+  /** Opens the storage and passes it to `run`, or the reason to `refuse` when the disk is not usable any more. */
+  open(run: (storage: Storage) => void, refuse: (reason: string) => never): void {
+    const { host } = this.#options;
+    const deps = this.#depsOf(host.life);
+    const opened = this.#volume().then(async (volume) => {
+      const storage = await this.#openOn(volume, deps, refuse);
+      deps.drive.onChange();
+      if (!this.isReplaced) this.record.onOpened(host.name, storage, this.logDamage !== undefined);
+      this.#storage = storage;
       run(storage);
-    };
-    this.#schedule("log", finish, () => {
-      opening.isRefused = true;
     });
-    pass("start-count-submitted");
+    deps.onDetached(opened);
   }
 
-  /**
-   * Call when the process has died. A random subset of the pending commits survives. Returns whether the process had
-   * opened the disk.
-   */
+  /** Call when the process has died. Returns whether it had opened the storage. */
   crash(): boolean {
-    const { random } = this.#options;
-    const session = this.#session;
-    this.#session = { kind: "closed" };
+    const wasOpen = this.#storage !== undefined;
+    this.#storage = undefined;
     this.#ends.clear();
-    const tears = this.#tearsNext;
-    this.#tearsNext = false;
-    if (session.kind === "opening") this.#crashOpening(session.isRefused, random);
-    if (session.kind !== "open") return false;
-    this.#image = session.storage.crash(random, {
-      tears,
-      onFate: (what, isKept, torn) => {
-        this.#note(isKept ? "crash-kept" : "crash-lost", what);
-        if (torn.length > 0) this.#note("torn", `slots ${torn.join(" ")}`);
-      },
-    });
-    return true;
+    if (this.next.delete("power-cut") || this.#options.random.isLucky(this.powerCutChance)) this.cutPower();
+    return wasOpen;
   }
 
-  /** Puts another image on the disk. The process must be down. */
-  replace(image: MemoryDisk): void {
-    assert(this.#session.kind === "closed", "a disk is replaced only while it is closed");
-    assert(this.#replaced === undefined, "a disk is replaced once");
-    this.#replaced = this.#image;
-    this.#image = image;
+  /** Loses a random part of what is not synced. The process must be down. */
+  cutPower(): void {
+    this.note("power-cut");
+    this.volume?.root.cutPower(this.#options.random);
   }
 
-  /** Picks one of the groups on this disk. If there is only home, it draws no random number. */
-  someGroup(): GroupId {
-    const { groups } = this.#image;
-    return groups.size === 0 ? GROUP_ZERO : this.#options.random.pick([GROUP_ZERO, ...groups.keys()]);
+  copy(): DiskCopy {
+    return { volume: this.volume && new Volume(this.volume.root.copy()), log: this.record.logAtMost };
   }
 
-  /** The record of one of the log's slots fails its checks from now on. */
-  damage(at: Slot, group = GROUP_ZERO): void {
-    this.#note("damaged", `slot ${at}`);
-    this.#image.damage(group, at);
+  /** Puts a copy in the place of the disk. The process must be down. */
+  replace({ volume }: Pick<DiskCopy, "volume">): void {
+    assert(
+      this.#options.host.state === "down" && !this.isReplaced,
+      "a disk is replaced once, while it is closed",
+    );
+    this.isReplaced = true;
+    this.volume = volume;
   }
 
-  /** A row of the state, or its watermark, fails its checks from now on. */
-  damageState(): void {
-    const state = this.#image.state(this.someGroup());
-    const rows: StateRecord[] = [...state.keys.map(([, record]) => record), ...state.executed.values()];
-    const row = rows[this.#options.random.below(rows.length + 1)];
-    this.#isStateDamaged = true;
-    this.#note("damaged-state", row === undefined ? "its watermark" : "a row");
-    if (row === undefined) state.isCondemned = true;
-    else state.damaged.add(row);
+  /** Puts an empty disk in its place, on which the node is made anew. */
+  wipe(): void {
+    this.replace({ volume: undefined });
+    this.#identity = { ...this.#identity, incarnation: this.#options.random.bytes(16) };
   }
 
-  /** The next commit fails with an I/O error, though it may be on disk all the same. */
-  failNext(): void {
-    this.#note("disk-fails");
-    this.#failsNext = true;
+  /** Other programs take all but this much of the free space, until `heal`. */
+  fill(leftBytes: number): void {
+    this.note("disk-full", `${leftBytes} bytes left`);
+    this.wasFilled = true;
+    if (this.volume !== undefined) this.volume.capacityBytes = this.volume.root.bytes + leftBytes;
   }
 
-  /** At the next crash, some rows of a log commit under way are on the disk, but damaged. */
-  tearNext(): void {
-    this.#tearsNext = true;
-  }
-
-  /** Every commit is refused until `heal`. */
-  fill(): void {
-    this.#note("disk-full");
-    this.#isFull = true;
-  }
-
-  /** Ends every fault, and soon every commit under way. */
+  /** Ends every fault, and soon every write under way. */
   heal(pace: DiskPace): void {
     this.pace = pace;
-    this.#isFull = false;
-    this.#failsNext = false;
-    this.#tearsNext = false;
+    this.next.clear();
+    this.onMisdirected = undefined;
+    if (this.volume !== undefined) this.volume.capacityBytes = VOLUME_BYTES;
     for (const end of this.#ends) this.#options.host.deliver(this.#drawMs(), end);
   }
 
-  #makeStorage(refuse: (reason: string) => never): MemoryStorage {
+  note(kind: string, detail?: string): void {
+    this.#options.trace.add(this.#options.host.name, kind, detail);
+  }
+
+  /** `kvd init` takes no time and meets no fault. */
+  async #volume(): Promise<Volume> {
+    if (this.volume !== undefined) return this.volume;
+    const volume = new Volume();
+    const disk = new SimulatedDisk(volume, { sizes: SIZES, later: (end) => end(), wait: async () => {} });
+    await initDataDirectory(DATA_DIRECTORY, this.#identity, this.#options.crypto, { disk });
+    this.volume ??= volume;
+    return this.volume;
+  }
+
+  async #openOn(
+    volume: Volume,
+    { drive, ...deps }: ProcessDeps,
+    refuse: (reason: string) => never,
+  ): Promise<Storage> {
+    const { host: clock, crypto } = this.#options;
+    drive.onChange();
+    const disk = new SimulatedDisk(volume, drive);
+    this.#disk = disk;
+    const openStateThread = simulatedThread(disk, drive.wait, { crypto, clock });
+    // Even a start that is refused takes its time.
+    await drive.wait();
     try {
-      const { host: timers, crypto } = this.#options;
-      const schedule = this.#schedule.bind(this);
-      return new MemoryStorage(this.#image, {
-        schedule,
-        crypto,
-        timers,
-        fatal: (reason) => this.#end(reason),
-      });
+      return await openDataDirectory(DATA_DIRECTORY, { ...deps, disk, openStateThread });
     } catch (error) {
-      if (error instanceof DataDirectoryError) return refuse(error.message);
-      throw error;
+      drive.onChange();
+      if (!(error instanceof DataDirectoryError)) throw error;
+      const isTemporary = error.code === "unreadable" && (disk.hasFailed || this.wasFilled);
+      return isTemporary ? this.#end(error.message) : refuse(error.message);
     }
   }
 
-  #schedule(what: Environment, finish: () => void, refuse: () => void): void {
-    const failure = this.#drawFailure();
-    if (failure === "no space left") refuse();
-    const guard = this.#session.kind === "open" ? this.#session.guards[what] : undefined;
-    guard?.begin();
-    const end = (): void => {
-      if (!this.#ends.delete(end)) return;
-      guard?.end();
-      if (failure !== undefined) this.#end(`${what}: a commit failed: ${failure}`);
-      finish();
+  /**
+   * A killed process is not stopped by force, so its promises and `catch` clauses may run on. Everything that they can
+   * reach therefore throws again, or does nothing.
+   */
+  #depsOf(life: number): ProcessDeps {
+    const { host, trace, crypto, scheduler } = this.#options;
+    const alive = (): void => {
+      if (host.life !== life) throw new ProcessKilled("ended before");
     };
-    this.#ends.add(end);
-    this.#options.host.deliver(this.#drawMs(), end);
+    const noting = (action: () => void) => (): void => {
+      if (host.life !== life) return;
+      scheduler.notePromises();
+      action();
+    };
+    return {
+      crypto,
+      drive: this.#driveOf(alive, noting),
+      timers: {
+        after: (ms, action) => host.after(ms, noting(action)),
+        every: (ms, action) => host.every(ms, noting(action)),
+        soon: (action) => host.soon(noting(action)),
+      },
+      fatal: (reason, cause) => {
+        alive();
+        const isDamaged = this.isStateDamaged || this.logDamage !== undefined;
+        if (!isDamaged && this.#disk?.hasFailed !== true && !reason.endsWith("the disk hangs"))
+          scheduler.fail(
+            new Violation("I33 only a faulty disk ends a process", `${host.name}: ${reason}`, cause),
+          );
+        return this.#end(reason);
+      },
+      onStateLost: (reason, remedy) => {
+        alive();
+        demand(this.isStateDamaged, "I18 a crash damages no state", () => `${host.name}: ${reason}`);
+        this.note(`state-${remedy}`, reason);
+      },
+      onPath: (path) => {
+        trace.count(`storage:${path}`);
+        if (path === "piece") this.#pass("piece-committed");
+      },
+      onDetached: (work) => {
+        scheduler.notePromises();
+        work.catch((error: unknown) => {
+          if (!(error instanceof ProcessKilled)) scheduler.fail(error);
+          else if (host.life === life) this.#kill(error);
+        });
+      },
+    };
   }
 
-  #drawFailure(): "no space left" | "input/output error" | undefined {
-    if (this.#isFull) return "no space left";
-    if (!this.#failsNext) return undefined;
-    this.#failsNext = false;
-    return "input/output error";
+  #driveOf(alive: () => void, noting: (action: () => void) => () => void): Required<Drive> {
+    const { host, random, sizes = USUAL_SIZES } = this.#options;
+    const later = (finish: () => void): void => {
+      alive();
+      const end = (): void => {
+        if (this.#ends.delete(end)) finish();
+      };
+      this.#ends.add(end);
+      host.deliver(this.#drawMs(), end);
+    };
+    return {
+      sizes,
+      later,
+      wait: () => new Promise((resolve) => later(noting(resolve))),
+      onChange: () => {
+        alive();
+        if (this.#storage === undefined) this.#pass("start-recovering");
+      },
+      onUnsynced: () => this.#pass("commit-unsynced"),
+      failsNow: () => this.next.delete("failure"),
+      landingOf: (offset, offsetMax) => {
+        // The second write of a commit that passes the end of the ring could hide what became of the first.
+        if (offset === offsetMax || this.onMisdirected === undefined) return offset;
+        this.onMisdirected();
+        this.onMisdirected = undefined;
+        const landing = PAGE_BYTES * random.between(0, offsetMax / PAGE_BYTES);
+        this.note("disk-misdirects", `from ${offset} to ${landing}`);
+        this.logDamage = "anywhere";
+        return landing;
+      },
+    };
+  }
+
+  /** The storage may catch what is thrown here, so the process ends first. */
+  #pass(point: CrashPoint): void {
+    try {
+      this.#options.pass(point);
+    } catch (thrown) {
+      this.#kill(thrown);
+      throw thrown;
+    }
+  }
+
+  /** Ends the process at once, as the storage of a real process does, so that it sends nothing more. */
+  #end(reason: string): never {
+    this.note("disk-fatal", reason);
+    const killed = new ProcessKilled(reason);
+    this.#kill(killed);
+    throw killed;
+  }
+
+  #kill(thrown: unknown): void {
+    try {
+      this.#options.host.turn(() => {
+        throw thrown;
+      });
+    } catch (error) {
+      this.#options.scheduler.fail(error);
+    }
   }
 
   #drawMs(): number {
     const [min, max] = this.pace;
     return min + this.#options.random.fraction() * (max - min);
   }
-
-  #crashOpening(isRefused: boolean, random: Random): void {
-    const isKept = !isRefused && random.below(2) === 1;
-    if (isKept) this.#image.startCount++;
-    this.#note(isKept ? "crash-kept" : "crash-lost", "start count");
-  }
-
-  /** Ends the process at once, as the storage of a real process does, so that it sends nothing more. */
-  #end(reason: string): never {
-    this.#note("disk-fatal", reason);
-    throw new ProcessKilled(reason);
-  }
-
-  #note(kind: string, detail?: string): void {
-    this.#options.trace.add(this.#options.host.name, kind, detail);
-  }
 }
+
+type ProcessDeps = StorageDeps &
+  Required<Pick<StorageDeps, "onDetached">> & { readonly drive: Required<Drive> };

@@ -1,62 +1,63 @@
 import { AssertionError } from "../../base/assert.ts";
 import { copyBytes, EMPTY_BYTES } from "../../base/bytes.ts";
-import { type NodeId, nodeId, type Slot } from "../../base/ids.ts";
-import type { Address, Crypto, DiskSpace, Network } from "../../base/seams.ts";
+import { type NodeId, nodeId } from "../../base/ids.ts";
+import type { Address, Crypto, Network } from "../../base/seams.ts";
 import { isLoopback } from "../../client/calls/links.ts";
 import type { NodeKeys } from "../../node/access/node-keys.ts";
 import { KvdNode } from "../../node/node.ts";
 import type { NodeOptions } from "../../node/node-deps.ts";
 import type { NodeRecorder } from "../../node/node-recorder.ts";
+import { SNAPSHOT_PERIOD } from "../../node/state/snapshots/snapshot-maker.ts";
 import type { Step } from "../../node/step.ts";
+import { LOG_TAIL } from "../../paxos/log/log-tail.ts";
 import type { ChangeRefusal } from "../../paxos/membership/change-refusal.ts";
 import type { MemberRole, Membership, Member as PaxosMember } from "../../paxos/membership/membership.ts";
 import { memberOf } from "../../paxos/membership/membership-step.ts";
-import { MemoryDisk } from "../../storage/memory/memory-disk.ts";
-import type { MemoryStorage } from "../../storage/memory/memory-storage.ts";
-import type { Identity } from "../../storage/storage.ts";
+import type { Sizes } from "../../storage/sizes.ts";
+import type { Identity, Storage } from "../../storage/storage.ts";
 import type { TransportFactory } from "../../transport/service.ts";
 import type { NodeStatus } from "../../wire/status-messages.ts";
 import { LAB_WINDOW } from "../oracles/compaction.ts";
+import type { DiskRecord } from "../oracles/disk-record.ts";
 import type { SlotOracle } from "../oracles/protocol/slot-oracle.ts";
 import { Violation } from "../oracles/violation.ts";
 import { type CrashPoint, KILLED, PASSED } from "./crash-points.ts";
 import { HeardDisks } from "./heard-disks.ts";
 import { Host, ProcessKilled } from "./host.ts";
 import { MemberDisk } from "./member-disk.ts";
-import { ObservedStorage } from "./observed-storage.ts";
+import { observeStorage } from "./observed-storage.ts";
 import { isOfAcceptor, payloadName } from "./payload-names.ts";
 import { addressText, type WorldContext } from "./simulated-network.ts";
 import { watchedTransport } from "./watched-transport.ts";
-
-/** Always enough space. A full disk is simulated by failing commits, a nearly full one not at all. */
-const ROOMY: DiskSpace = { freeBytes: 2 ** 40, totalBytes: 2 ** 41, logFileBytes: 0, stateFileBytes: 0 };
 
 /** So short that encrypted links are made anew within a run. */
 const LINK_AGE_MS_MAX = 20_000;
 
 export interface MemberOptions extends WorldContext {
   readonly crypto: Crypto;
-  readonly oracle: Pick<SlotOracle, "onLearned">;
+  readonly oracle?: Pick<SlotOracle, "onLearned">;
   readonly openTransport: TransportFactory;
   /** Absent if links are plain. */
   readonly keys?: NodeKeys | undefined;
-  readonly clockRate: number;
+  /** 1 by default. */
+  readonly clockRate?: number | undefined;
   /** The first membership, when some members join later; by default all of them are in it. */
   readonly genesis?: Membership;
   /** How much of the log a node keeps for others, and how often it makes a snapshot. */
-  readonly keeping: Pick<NodeOptions, "tail" | "snapshotPeriod">;
+  readonly keeping?: Pick<NodeOptions, "tail" | "snapshotPeriod">;
+  readonly sizes?: Sizes;
+  /** Called when a process has opened its disk, before its node begins. */
+  readonly onStart?: () => void;
   /** Called when the process is gone, whatever ended it. */
   readonly onDown: (member: Member) => void;
   /**
    * Called after each step. Neither this nor `onCrash` is called once another image lies on the member's
    * disk.
    */
-  readonly onStep: (node: string, step: Step) => void;
+  readonly onStep?: (node: string, step: Step) => void;
   readonly openRecorder?: (identity: Identity) => NodeRecorder | undefined;
-  /** Called when a process that had opened its disk is gone, with what it left there. */
-  readonly onCrash: (node: string, disk: MemoryDisk) => void;
-  /** Called with an error that no event of the scheduler can throw. */
-  readonly fail: (error: unknown) => void;
+  /** Called when a process that had opened its disk is gone. */
+  readonly onCrash?: (node: string, disk: DiskRecord) => void;
 }
 
 /** One member of the simulated cluster: a machine, a disk, and an unmodified node that comes and goes. */
@@ -110,25 +111,19 @@ export class Member {
       name: own.name,
       scheduler: options.scheduler,
       random: options.random.fork(),
-      clockRate: options.clockRate,
+      clockRate: options.clockRate ?? 1,
       usesPromises: () => false,
       onKilled: (how) => this.#afterDeath(how),
     });
     this.storage = new MemberDisk(
-      new MemoryDisk({ clusterId, node: own.id, incarnation, genesis, ...joined }),
-      {
-        host: this.host,
-        trace: options.trace,
-        random: options.random,
-        crypto: options.crypto,
-        pass: (point) => this.#pass(point),
-      },
+      { clusterId, node: own.id, incarnation, genesis, ...joined },
+      { ...options, host: this.host, pass: (point) => this.#pass(point) },
     );
   }
 
-  /** The content of its disk that is durable now, whether the process is up or not. */
-  get disk(): MemoryDisk {
-    return this.storage.image;
+  /** What its own storage has made durable, whether the process is up or not. */
+  get disk(): DiskRecord {
+    return this.storage.record;
   }
 
   get isUp(): boolean {
@@ -189,6 +184,14 @@ export class Member {
     this.#afterDeath("killed");
   }
 
+  /** Cuts the power of its machine, also while the process is down. */
+  cutPower(): void {
+    if (this.isSpared) return;
+    if (!this.isUp) return this.storage.cutPower();
+    this.storage.next.add("power-cut");
+    this.kill();
+  }
+
   /** Kills this process, or a later one, when it passes `point` for the `countdown`-th time from now. */
   arm(point: CrashPoint, countdown: number): void {
     this.#armed.set(point, countdown);
@@ -220,7 +223,7 @@ export class Member {
         () => end("stopped"),
         (error) => {
           if (error instanceof ProcessKilled) end(error.message);
-          else if (this.host.life === life) this.#options.fail(error);
+          else if (this.host.life === life) this.#options.scheduler.fail(error);
         },
       );
     });
@@ -252,25 +255,22 @@ export class Member {
     this.kill();
   }
 
-  /** The record of one of its log's slots fails its checks from now on. */
-  damage(at: Slot): void {
-    this.storage.damage(at);
-  }
-
-  #boot(storage: MemoryStorage): void {
+  #boot(storage: Storage): void {
     const { random, crypto, trace, openTransport } = this.#options;
     trace.add(this.name, "started", `start ${storage.identity.startCount}`);
     const host = this.host;
+    this.#observe(storage);
+    if (!this.storage.isReplaced) this.#options.onStart?.();
     const node = new KvdNode(
       {
         version: "lab",
         history: LAB_WINDOW,
         linkAgeMsMax: LINK_AGE_MS_MAX,
         space: { reserveBytes: undefined, quotaBytes: undefined },
-        ...this.#options.keeping,
+        ...(this.#options.keeping ?? { tail: LOG_TAIL, snapshotPeriod: SNAPSHOT_PERIOD }),
       },
       {
-        storage: this.#observed(storage),
+        storage,
         network: this.#network(),
         openTransport: watchedTransport(trace.observed(this.name, openTransport), {
           onPayload: (payload) => trace.count(payloadName(payload) ?? "message:unknown"),
@@ -287,7 +287,7 @@ export class Member {
         },
         keys: this.#options.keys,
         isSameHost: isLoopback,
-        disk: () => ROOMY,
+        disk: () => this.storage.space(),
         onStep: (step) => this.#onStep(step),
         recorder: this.#options.openRecorder?.(storage.identity),
         retire: (_why, reason) => this.#retire(reason),
@@ -309,21 +309,29 @@ export class Member {
     return this.#options.network.open({ host, local, isAllowed, onSend: (to) => this.#onSend(to) });
   }
 
-  #observed(storage: MemoryStorage): ObservedStorage {
-    return new ObservedStorage(storage, {
+  #observe(storage: Storage): void {
+    observeStorage(storage, {
+      mayBeDamaged: () => this.storage.logDamage !== undefined,
+      record: this.storage.isReplaced ? undefined : this.disk,
       pass: (point) => {
         this.#passApplied();
         this.#pass(point);
       },
-      onLearned: (learning) => this.#options.oracle.onLearned({ node: this.name, ...learning }),
+      onLearned: (learning) => this.#options.oracle?.onLearned({ node: this.name, ...learning }),
     });
+    const close = storage.close.bind(storage);
+    storage.close = async () => {
+      this.#pass("stop-closing");
+      await close();
+      this.#pass("stop-closed");
+    };
   }
 
   #onStep(step: Step): void {
     this.#passApplied();
     // A member on an exchanged disk must end before any other member hears from it, so its steps prove
     // nothing.
-    if (!this.storage.isReplaced) this.#options.onStep(this.name, step);
+    if (!this.storage.isReplaced) this.#options.onStep?.(this.name, step);
     this.#heardDisks.hear(step);
     if (step.effects.chosen.length === 0) return;
     this.#pass("apply-before");
@@ -349,6 +357,7 @@ export class Member {
   }
 
   #pass(point: CrashPoint): void {
+    if (!this.isUp) throw new ProcessKilled("ended before");
     this.#options.trace.count(PASSED[point]);
     const countdown = this.isSpared ? undefined : this.#armed.get(point);
     if (countdown === undefined) return;
@@ -371,11 +380,14 @@ export class Member {
   }
 
   /**
-   * Stops the member permanently. This is expected only if its state was damaged on purpose, its log is too short to
-   * rebuild it, and it is the only member.
+   * Stops the member permanently. This is expected only if its log was damaged on purpose outside of its entries, or
+   * if it is the only member and cannot rebuild a state that was.
    */
   #onUnusable(reason: string): never {
-    if (!this.storage.isStateDamaged) throw new Violation("a disk can be opened", `${this.name}: ${reason}`);
+    const { logDamage, isStateDamaged } = this.storage;
+    const isExpected = logDamage === "anywhere" || (isStateDamaged && reason.startsWith("the state"));
+    if (!isExpected)
+      throw new Violation("a crash never keeps a node from starting", `${this.name}: ${reason}`);
     return this.#endForGood(reason);
   }
 
@@ -391,7 +403,7 @@ export class Member {
     this.#node = undefined;
     this.#isApplying = false;
     this.#heardDisks = new HeardDisks();
-    if (wasOpen && !this.storage.isReplaced) this.#options.onCrash(this.name, this.disk);
+    if (wasOpen && !this.storage.isReplaced) this.#options.onCrash?.(this.name, this.disk);
     this.#options.onDown(this);
   }
 }

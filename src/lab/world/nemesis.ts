@@ -15,7 +15,7 @@ import { FINAL, type Incident, isIncident } from "./swarm-plan.ts";
  * Points that a process passes often. It is killed at one of the first 20 passes of these, and at the first or second
  * pass of any other point.
  */
-const FREQUENT_POINT = /^(?:entry|learned|apply|send)/;
+const FREQUENT_POINT = /^(?:entry|learned|apply|send|commit|start-recovering)/;
 /**
  * Points that few runs reach. They are drawn more often, so that a process that gets there is killed there.
  */

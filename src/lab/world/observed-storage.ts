@@ -1,201 +1,158 @@
-import { GROUP_ZERO, type GroupId, type Slot } from "../../base/ids.ts";
+import { GROUP_ZERO, type Slot } from "../../base/ids.ts";
 import type { Write } from "../../paxos/effects.ts";
-import type { LogEntry, LogReader, RecoveredLog } from "../../paxos/log/log-reader.ts";
-import type { Membership } from "../../paxos/membership/membership.ts";
-import type { SnapshotStorage } from "../../storage/snapshot.ts";
-import type {
-  Identity,
-  LogWrite,
-  PeerRecord,
-  RecoveredState,
-  Slice,
-  StateStorage,
-  Storage,
-} from "../../storage/storage.ts";
+import type { LogEntry } from "../../paxos/log/log-reader.ts";
+import type { SnapshotReceiver } from "../../storage/snapshot.ts";
+import type { StateStorage, Storage } from "../../storage/storage.ts";
+import type { DiskRecord } from "../oracles/disk-record.ts";
 import type { Learning } from "../oracles/protocol/slot-oracle.ts";
+import { demand } from "../oracles/violation.ts";
 import { type CommitPart, type CommitPhase, type CrashPoint, POINTS, partsOf } from "./crash-points.ts";
-import { ObservedSnapshots } from "./observed-snapshots.ts";
 
 export interface StorageObserver {
   /** Called at each crash point; throws when the process is to be killed there. */
   readonly pass: (point: CrashPoint) => void;
   readonly onLearned: (learning: Omit<Learning, "node">) => void;
+  /** Whether the log was damaged on purpose. */
+  readonly mayBeDamaged: () => boolean;
+  /** Gets all that the storage reports as durable. */
+  readonly record: DiskRecord | undefined;
 }
 
-/** Wraps a node's storage so that its commits pass their crash points, and reports what the node learns. */
-export class ObservedStorage implements Storage {
-  readonly #storage: Storage;
-  readonly #observer: StorageObserver;
-  readonly #states = new Map<GroupId, StateStorage>();
-  readonly #snapshots = new Map<GroupId, SnapshotStorage>();
-  #learned: Slot;
-
-  constructor(storage: Storage, observer: StorageObserver) {
-    this.#storage = storage;
-    this.#observer = observer;
-    this.#learned = storage.recoverLog(GROUP_ZERO).learned;
-  }
-
-  get identity(): Identity {
-    return this.#storage.identity;
-  }
-
-  get peers(): readonly PeerRecord[] {
-    return this.#storage.peers;
-  }
-
-  get groups(): readonly GroupId[] {
-    return this.#storage.groups;
-  }
-
-  addGroup(group: GroupId, membership: Membership, done: () => void): void {
-    this.#storage.addGroup(group, membership, done);
-  }
-
-  removeGroup(group: GroupId, done: () => void): void {
-    this.#storage.removeGroup(group, done);
-  }
-
-  recoverLog(group: GroupId): RecoveredLog {
-    return this.#storage.recoverLog(group);
-  }
-
-  logReader(group: GroupId): LogReader {
-    return this.#storage.logReader(group);
-  }
-
-  writeLog(writes: readonly LogWrite[], done: () => void): void {
-    const parts = partsOf(writes);
-    this.#passAll(parts, "before");
-    this.#reportLearned(writes);
-    this.#storage.writeLog(writes, () => {
-      this.#passAll(parts, "committed");
-      if (parts.includes("install")) this.#states.clear();
-      done();
-      this.#passAll(parts, "announced");
-    });
-    this.#passAll(parts, "submitted");
-  }
-
-  state(group: GroupId): StateStorage {
-    const known = this.#states.get(group);
-    if (known !== undefined) return known;
-    const state = new ObservedState(this.#storage.state(group), this.#observer.pass);
-    this.#states.set(group, state);
+/** Makes the commits of this storage pass their crash points, and report to the observer. */
+export function observeStorage(storage: Storage, observer: StorageObserver): void {
+  const { pass, record } = observer;
+  observeLog(storage, observer);
+  wrap(
+    storage,
+    "addGroup",
+    (add) => (group, membership, done) =>
+      add(group, membership, () => {
+        record?.onAdded(group);
+        done();
+      }),
+  );
+  wrap(storage, "removeGroup", (remove) => (group, done) => {
+    record?.onRemoving(group);
+    remove(group, done);
+  });
+  const observed = new WeakSet<object>();
+  const isNew = (part: object): boolean => !observed.has(part) && observed.add(part).has(part);
+  wrap(storage, "state", (stateOf) => (group) => {
+    const state = stateOf(group);
+    if (isNew(state)) observeState(state, pass, group === GROUP_ZERO ? record : undefined);
     return state;
-  }
-
-  snapshots(group: GroupId): SnapshotStorage {
-    const known = this.#snapshots.get(group);
-    if (known !== undefined) return known;
-    const snapshots = new ObservedSnapshots(this.#storage.snapshots(group), this.#observer.pass);
-    this.#snapshots.set(group, snapshots);
+  });
+  wrap(storage, "snapshots", (snapshotsOf) => (group) => {
+    const snapshots = snapshotsOf(group);
+    if (!isNew(snapshots)) return snapshots;
+    wrap(
+      snapshots,
+      "write",
+      (write) => (done, room) => passing(pass, ["snapshot"], done, (passed) => write(passed, room)),
+    );
+    wrap(snapshots, "receive", (receive) => (manifest, room) => {
+      const receiver = receive(manifest, room);
+      if (isNew(receiver)) observeReceiver(receiver, pass);
+      return receiver;
+    });
     return snapshots;
-  }
-
-  logBytes(): number {
-    return this.#storage.logBytes();
-  }
-
-  async close(): Promise<void> {
-    this.#observer.pass("stop-closing");
-    await this.#storage.close();
-    this.#observer.pass("stop-closed");
-  }
-
-  #passAll(parts: readonly CommitPart[], phase: CommitPhase): void {
-    for (const part of parts) this.#observer.pass(POINTS[part][phase]);
-  }
-
-  /** This node has learned none of the snapshot's slots itself, but the digest covers them. */
-  #reportInstall({ watermark, digest }: Extract<Write, { kind: "install" }>): void {
-    this.#observer.onLearned({ from: watermark, watermark, digest, read: () => undefined });
-    if (watermark > this.#learned) this.#learned = watermark;
-  }
-
-  #reportLearned(writes: readonly LogWrite[]): void {
-    const written = new Map<Slot, LogEntry>();
-    const reader = this.#storage.logReader(GROUP_ZERO);
-    for (const part of writes) {
-      if (part.kind !== "group" || part.group !== GROUP_ZERO) continue;
-      for (const write of part.writes) {
-        if (write.kind === "entry") written.set(write.entry.slot, write.entry);
-        if (write.kind === "install") this.#reportInstall(write);
-        if (write.kind !== "learned") continue;
-        this.#observer.onLearned({
-          from: this.#learned,
-          watermark: write.watermark,
-          digest: write.digest,
-          read: (at) => written.get(at) ?? reader.read(at),
-        });
-        this.#learned = write.watermark;
-      }
-    }
-  }
+  });
 }
 
-class ObservedState implements StateStorage {
-  readonly isLost: boolean;
-  readonly fence: string | undefined;
-  readonly recovered: RecoveredState;
-  readonly #state: StateStorage;
-  readonly #pass: StorageObserver["pass"];
+function observeLog(storage: Storage, { pass, onLearned, mayBeDamaged, record }: StorageObserver): void {
+  let { learned } = storage.recoverLog(GROUP_ZERO);
+  const report = (writes: readonly Write[]): void => {
+    const written = new Map<Slot, LogEntry>();
+    const read = (at: Slot) => {
+      const entry = written.get(at) ?? storage.logReader(GROUP_ZERO).read(at);
+      demand(
+        typeof entry === "object" || mayBeDamaged(),
+        "I16 a durable entry can be read",
+        () => `slot ${at}`,
+      );
+      return entry;
+    };
+    for (const write of writes) {
+      if (write.kind === "entry") written.set(write.entry.slot, write.entry);
+      if (write.kind !== "learned" && write.kind !== "install") continue;
+      const { watermark, digest } = write;
+      // This node has learned none of a snapshot's slots itself, but the digest covers them.
+      onLearned({ from: write.kind === "install" ? watermark : learned, watermark, digest, read });
+      if (watermark > learned) learned = watermark;
+    }
+  };
+  wrap(
+    storage,
+    "writeLog",
+    (writeLog) => (writes, done) =>
+      passing(pass, partsOf(writes), done, (passed) => {
+        report(
+          writes.flatMap((part) => (part.kind === "group" && part.group === GROUP_ZERO ? part.writes : [])),
+        );
+        record?.onSubmitted(writes);
+        writeLog(writes, () => {
+          record?.onDurable();
+          passed();
+        });
+      }),
+  );
+}
 
-  constructor(state: StateStorage, pass: StorageObserver["pass"]) {
-    this.isLost = state.isLost;
-    this.fence = state.fence;
-    this.recovered = state.recovered;
-    this.#state = state;
-    this.#pass = pass;
-  }
+function observeState(
+  state: StateStorage,
+  pass: StorageObserver["pass"],
+  record: DiskRecord | undefined,
+): void {
+  if (record !== undefined && !state.isLost) record.stateWatermark = state.recovered.watermark;
+  wrap(
+    state,
+    "flush",
+    (flush) => (slice, done, isBehind) =>
+      passing(pass, ["slice"], done, (passed) => {
+        const onDurable = (): void => {
+          if (record !== undefined) record.stateWatermark = slice.watermark;
+          passed();
+        };
+        flush(slice, onDurable, isBehind);
+      }),
+  );
+}
 
-  get(key: Uint8Array): ReturnType<StateStorage["get"]> {
-    return this.#state.get(key);
-  }
+function observeReceiver(receiver: SnapshotReceiver, pass: StorageObserver["pass"]): void {
+  wrap(
+    receiver,
+    "add",
+    (add) => (index, chunk, done) =>
+      passing(pass, ["received-chunk"], done, (passed) => add(index, chunk, passed)),
+  );
+  wrap(receiver, "build", (build) => (done) => passing(pass, ["state-build"], done, build));
+}
 
-  head(key: Uint8Array): ReturnType<StateStorage["head"]> {
-    return this.#state.head(key);
-  }
+/** Replaces one method of an object. A wrapper around the object would hide each optional member that it forgets. */
+function wrap<Name extends string, Owner extends Record<Name, (...given: never[]) => unknown>>(
+  owner: Owner,
+  name: Name,
+  replace: (original: Owner[Name]) => Owner[Name],
+): void {
+  owner[name] = replace(owner[name].bind(owner) as Owner[Name]);
+}
 
-  range(start: Uint8Array, end: Uint8Array | undefined): ReturnType<StateStorage["range"]> {
-    return this.#state.range(start, end);
-  }
-
-  heads(start: Uint8Array, end: Uint8Array | undefined): ReturnType<StateStorage["heads"]> {
-    return this.#state.heads(start, end);
-  }
-
-  replaced(key: Uint8Array): ReturnType<StateStorage["replaced"]> {
-    return this.#state.replaced(key);
-  }
-
-  tombstone(key: Uint8Array): number | undefined {
-    return this.#state.tombstone(key);
-  }
-
-  tombstones(start: Uint8Array, end: Uint8Array | undefined): ReturnType<StateStorage["tombstones"]> {
-    return this.#state.tombstones(start, end);
-  }
-
-  eventRows(from: number): ReturnType<StateStorage["eventRows"]> {
-    return this.#state.eventRows(from);
-  }
-
-  flush(slice: Slice, done: () => void): void {
-    this.#pass("slice-before");
-    this.#state.flush(slice, () => {
-      this.#pass("slice-committed");
-      done();
-      this.#pass("slice-announced");
-    });
-    this.#pass("slice-submitted");
-  }
-
-  bytes(): number {
-    return this.#state.bytes();
-  }
-
-  snapshotBytesMax(): number {
-    return this.#state.snapshotBytesMax();
-  }
+/** Runs `submit`, and passes the crash points of the parts before it, after it, and around `done`. */
+function passing<Told extends readonly unknown[], Result>(
+  pass: StorageObserver["pass"],
+  parts: readonly CommitPart[],
+  done: (...told: Told) => void,
+  submit: (passed: (...told: Told) => void) => Result,
+): Result {
+  const passAll = (phase: CommitPhase): void => {
+    for (const part of parts) pass(POINTS[part][phase]);
+  };
+  passAll("before");
+  const result = submit((...told) => {
+    passAll("committed");
+    done(...told);
+    passAll("announced");
+  });
+  passAll("submitted");
+  return result;
 }

@@ -29,6 +29,12 @@ export class Scheduler {
   #order = 0;
   #executed = 0;
   #hasPromises = false;
+  #failure: unknown;
+
+  /** Ends the run with an error that no event can throw, such as that of a promise. The first one counts. */
+  readonly fail = (error: unknown): void => {
+    this.#failure ??= error;
+  };
 
   get nowMs(): number {
     return this.#nowMs;
@@ -63,8 +69,14 @@ export class Scheduler {
    * Executes everything due until `untilMs`, or until `isDone`. `settle` resolves once all pending promise callbacks
    * have run.
    */
-  async run(untilMs: number, settle: () => Promise<void>, isDone: () => boolean): Promise<void> {
-    while (!isDone()) {
+  async run(untilMs: number, settle: () => Promise<void>, isDone = (): boolean => false): Promise<void> {
+    for (;;) {
+      while (this.#hasPromises) {
+        this.#hasPromises = false;
+        await settle();
+      }
+      if (this.#failure !== undefined) throw this.#failure;
+      if (isDone()) break;
       const next = this.#take(untilMs);
       if (next === undefined) break;
       if (next.action === undefined) continue;
@@ -72,9 +84,6 @@ export class Scheduler {
       this.#nowMs = next.atMs;
       this.#executed++;
       next.action();
-      if (!this.#hasPromises) continue;
-      this.#hasPromises = false;
-      await settle();
     }
     if (!isDone()) this.#nowMs = Math.max(this.#nowMs, untilMs);
   }

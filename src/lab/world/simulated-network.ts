@@ -1,10 +1,10 @@
 import { concatBytes } from "../../base/bytes.ts";
+import { newBytes } from "../../base/new-bytes.ts";
 import type { Address, DatagramHandler, Network } from "../../base/seams.ts";
 import { JOINED_PACKET_BYTES_MAX } from "../../transport/packets/joined-packets.ts";
 import { DATAGRAM_BYTES_MAX } from "../../transport/packets/packet.ts";
 import { chargeOf } from "../../transport/path/path.ts";
 import type { Trace } from "../trace.ts";
-import { BytePool } from "./byte-pool.ts";
 import type { Host } from "./host.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SeededRandom } from "./seeded-random.ts";
@@ -65,7 +65,6 @@ export class SimulatedNetwork {
   readonly #scheduler: Scheduler;
   readonly #random: SeededRandom;
   readonly #trace: Trace;
-  readonly #memory = new BytePool();
   readonly #sockets = new Map<string, Socket>();
   /** Host names by address, whether a process listens there or not. */
   readonly #names = new Map<string, string>();
@@ -195,7 +194,7 @@ export class SimulatedNetwork {
   }
 
   #onTheWay(datagram: Uint8Array): Uint8Array {
-    const copy = this.#memory.take(datagram.length);
+    const copy = newBytes(datagram.length);
     copy.set(datagram);
     if (copy.length > 0 && this.#strikes("garble", this.weather.garbleChance)) {
       const at = this.#random.below(copy.length);

@@ -1,4 +1,5 @@
 import type { NodeOptions } from "../../node/node-deps.ts";
+import { SIZES, type Sizes } from "../../storage/sizes.ts";
 import { CHANGE_KINDS, COMMONNESS } from "../workload/drawn-change.ts";
 import type { Workload } from "../workload/workload.ts";
 import type { DiskPace } from "./member-disk.ts";
@@ -34,10 +35,14 @@ export const DISK_FAULTS = [
   "stuck-disk", // commits take seconds, but not long enough to be given up
   "hanging-disk", // commits take longer than any process waits for its disk
   "failing-write", // a commit fails
-  "full-disk", // every commit fails for a while
-  "damage", // a record of the log fails its checks
-  "damage-state", // a record of the state fails its checks
-  "torn-rows", // a crash leaves a part of a commit
+  "full-disk", // other programs take all or most of the room for a while
+  "damage", // a bit flips in an entry of the log
+  "damage-state", // a bit flips in a key or a value of a state or a snapshot
+  "flipped-bit", // a bit flips anywhere in the log or its journal
+  "misdirected-write", // a write to the journal lands in another place of it
+  "torn-rows", // the power fails while entries are being written
+  "power-cut", // a machine loses what it has not synced, perhaps again while it recovers
+  "blackout", // the power fails at all machines at once
   "last-holder", // a member of a bare quorum loses what only that quorum holds; the rest of it is cut off
   "old-copy", // a disk is put back as it was some time ago
   "wiped-disk", // an empty disk stands in a member's place
@@ -92,13 +97,19 @@ const NEED_THREE: ReadonlySet<Fault> = new Set<Fault>([
   "absence",
   "damage",
   "damage-state",
-  "torn-rows",
+  "flipped-bit",
+  "misdirected-write",
   "last-holder",
   "old-copy",
   "wiped-disk",
 ]);
-/** Faults that end a member for good. No other fault can hit that member afterwards, so most seeds have neither. */
-export const FINAL: ReadonlySet<Fault> = new Set<Fault>(["old-copy", "wiped-disk"]);
+/** Faults that may end a member for good. No other fault can hit that member afterwards, so most seeds have none. */
+export const FINAL: ReadonlySet<Fault> = new Set<Fault>([
+  "old-copy",
+  "wiped-disk",
+  "flipped-bit",
+  "misdirected-write",
+]);
 const FINAL_CHANCE = 0.3;
 /** The share of the seeds in which the members change. */
 const CHANGE_CHANCE = 0.25;
@@ -140,6 +151,7 @@ export interface SwarmPlan {
   readonly workload: Workload;
   readonly weather: NetworkConditions;
   readonly pace: DiskPace;
+  readonly sizes: Sizes;
   readonly faults: readonly Fault[];
   /** How often each incident is chosen, in relation to the others. */
   readonly weights: Readonly<Partial<Record<Incident, number>>>;
@@ -214,6 +226,7 @@ export function drawPlan(
       [1, 20],
       [5, 60],
     ]),
+    sizes: drawSizes(random),
     faults,
     weights: Object.fromEntries(drawn.filter(isIncident).map((fault) => [fault, random.pick([1, 1, 2, 5])])),
     faultEveryMs: random.pick([500, 1000, 2000, 4000]),
@@ -266,6 +279,22 @@ function drawFaults(
   if (members > 2 && !CLOCKS_WRONG.some((fault) => drawn.has(fault))) drawn.add("strand-leader");
   if (transport === "encrypted") drawn.add("new-port");
   return FAULTS.filter((fault) => drawn.has(fault));
+}
+
+/** So small that a run of a minute fills the journal, cuts its slices into pieces, and has snapshots of many chunks. */
+function drawSizes(random: SeededRandom): Sizes {
+  const ringSectors = random.pick([16, 32, 256, 1024]);
+  const piecePagesMin = random.pick([1, 1, 4, 64]);
+  return {
+    ringSectors,
+    commitSectorsMax: Math.min(ringSectors, random.pick([8, 32, 256])),
+    piecePagesMin,
+    piecePagesMax: 2 * piecePagesMin,
+    smallRowsMax: random.pick([16, SIZES.smallRowsMax]),
+    turnRows: random.pick([2, 16, SIZES.turnRows]),
+    trimRowsMin: random.pick([2, SIZES.trimRowsMin]),
+    chunkBytes: random.pick([8192, 32_768, SIZES.chunkBytes]),
+  };
 }
 
 function drawWorkload(random: SeededRandom, transport: SwarmPlan["transport"]): Workload {

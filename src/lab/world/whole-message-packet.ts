@@ -1,5 +1,5 @@
+import { newBytes } from "../../base/new-bytes.ts";
 import { readU32, writeU32 } from "../../transport/packets/octets.ts";
-import { BytePool } from "./byte-pool.ts";
 
 /** The kinds of datagram of the whole-message transport, as in their first byte. */
 export const PACKET_KIND = {
@@ -35,13 +35,11 @@ export interface WholeMessagePacket {
   readonly body: Uint8Array;
 }
 
-const memory = new BytePool();
-
 /** Encodes a packet into memory that nothing else is written to. */
 export function encodePacket(packet: WholeMessagePacket): Uint8Array {
   const { kind, receiver, number, floor, acks, body } = packet;
   const start = ACKS_START + ACK_BYTES * acks.length;
-  const datagram = memory.take(start + body.length);
+  const datagram = newBytes(start + body.length);
   datagram[OFFSET.kind] = kind;
   writeU32(datagram, OFFSET.receiver, receiver);
   writeU32(datagram, OFFSET.number, number);

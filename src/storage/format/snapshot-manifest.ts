@@ -38,15 +38,15 @@ export function decodeManifest(crypto: Pick<Crypto, "sha256">, bytes: Uint8Array
   return { ...mark, clusterId, chunks, bytes: total, chain, encoded, hash: crypto.sha256(encoded) };
 }
 
-/** Decodes the manifest that a peer sent. Undefined when it is malformed or of another cluster. */
+/** Undefined when the manifest is malformed, or not of the given cluster. */
 export function manifestOf(
   crypto: Pick<Crypto, "sha256">,
-  clusterId: Uint8Array,
+  clusterId: Uint8Array | undefined,
   encoded: Uint8Array,
 ): SnapshotManifest | undefined {
   try {
     const manifest = decodeManifest(crypto, encoded);
-    return equalBytes(manifest.clusterId, clusterId) ? manifest : undefined;
+    return equalBytes(manifest.clusterId, clusterId ?? manifest.clusterId) ? manifest : undefined;
   } catch (error) {
     if (error instanceof LayoutError) return undefined;
     throw error;

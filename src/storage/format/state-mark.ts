@@ -95,8 +95,8 @@ export function readStateMark(reader: FieldReader): StateMark {
   return { watermark, digest, stateHash, membership, machine: { ...machine, ...optional }, counts };
 }
 
-function readBallot(reader: FieldReader): Ballot {
+export function readBallot(reader: FieldReader): Ballot {
   const value = reader.safeInteger();
-  if (!isBallot(value)) throw new LayoutError("the stored ballot of the leader is invalid");
+  if (!isBallot(value)) throw new LayoutError(`${value} is not a valid ballot`);
   return value;
 }

@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { DataDirectoryError, fileSystemError, hasCode } from "../directory/data-directory-error.ts";
-import type { RowCheck } from "../disk.ts";
+import { PAGE_BYTES, type RowCheck } from "../disk.ts";
 import { DATA_FILE } from "../format/schema.ts";
 import { findTreeDamage, hasKey, readTreeRecord, type TreeFile, type TreeRecord } from "./lmdb-trees.ts";
 
@@ -23,7 +23,6 @@ const MAIN_TREE_OFFSET = 96;
 const LAST_PAGE_OFFSET = 144;
 const TRANSACTION_OFFSET = 152;
 const META_BYTES = 168;
-const PAGE_BYTES = 4096;
 
 interface LmdbMeta {
   readonly transaction: number;
@@ -38,12 +37,8 @@ interface LmdbMeta {
 export function checkLmdbFile(directory: string, isSound?: RowCheck): void {
   const path = join(directory, DATA_FILE);
   try {
-    const file = openSync(path, "r");
-    try {
-      checkFile(path, file, isSound);
-    } finally {
-      closeSync(file);
-    }
+    const why = withTrees(directory, (file, trees) => findTreeDamage(file, trees, isSound));
+    if (why !== undefined) throw damaged(path, why);
   } catch (error) {
     throw unreadable(path, error);
   }
@@ -51,15 +46,8 @@ export function checkLmdbFile(directory: string, isSound?: RowCheck): void {
 
 /** Whether a table of one page surely lacks a key. Reads the file without LMDB, which needs room on the disk to open it. */
 export function lacksKey(directory: string, table: string, key: Uint8Array): boolean {
-  const path = join(directory, DATA_FILE);
   try {
-    const file = openSync(path, "r");
-    try {
-      const { treeFile, trees } = readTrees(path, file);
-      return !hasKey(treeFile, trees[1], table, key);
-    } finally {
-      closeSync(file);
-    }
+    return withTrees(directory, (file, [, main]) => !hasKey(file, main, table, key));
   } catch {
     // Whoever opens the environment deals with a damaged or unreadable file.
     return false;
@@ -74,20 +62,22 @@ function unreadable(path: string, cause: unknown): unknown {
     : fileSystemError(path, cause);
 }
 
-function checkFile(path: string, file: number, isSound: RowCheck | undefined): void {
-  const { treeFile, trees } = readTrees(path, file);
-  const why = findTreeDamage(treeFile, trees, isSound);
-  if (why !== undefined) throw damaged(path, why);
-}
-
-/** The trees of the newer meta. Throws DataDirectoryError `damaged`, and the errors of the file system. */
-export function readTrees(path: string, file: number): { treeFile: TreeFile; trees: LmdbMeta["trees"] } {
-  const fileBytes = fstatSync(file).size;
-  if (fileBytes < 2 * PAGE_BYTES) throw damaged(path, `has ${fileBytes} bytes`);
-  const first = readMeta(path, file, 0);
-  const second = readMeta(path, file, 1);
-  const { transaction, lastPage, trees } = first.transaction >= second.transaction ? first : second;
-  return { treeFile: { file, fileBytes, transaction, lastPage, pageBytes: PAGE_BYTES }, trees };
+/** Gives `use` the trees of the newer meta. Throws DataDirectoryError `damaged`, and the errors of the file system. */
+export function withTrees<Result>(
+  directory: string,
+  use: (file: TreeFile, trees: LmdbMeta["trees"]) => Result,
+): Result {
+  const path = join(directory, DATA_FILE);
+  const file = openSync(path, "r");
+  try {
+    const fileBytes = fstatSync(file).size;
+    if (fileBytes < 2 * PAGE_BYTES) throw damaged(path, `has ${fileBytes} bytes`);
+    const [first, second] = [readMeta(path, file, 0), readMeta(path, file, 1)];
+    const { transaction, lastPage, trees } = first.transaction >= second.transaction ? first : second;
+    return use({ file, fileBytes, transaction, lastPage, pageBytes: PAGE_BYTES }, trees);
+  } finally {
+    closeSync(file);
+  }
 }
 
 function readMeta(path: string, file: number, page: number): LmdbMeta {

@@ -103,7 +103,6 @@ export class LmdbEnvironment implements Environment {
   constructor(options: EnvironmentOptions) {
     this.options = options;
     mapSize ??= mapBytes();
-    const noSync = options.unsafeNoSync === true ? { noSync: true } : {};
     this.#root = open<Uint8Array, Uint8Array>({
       path: options.path,
       noSubdir: false,
@@ -119,7 +118,7 @@ export class LmdbEnvironment implements Environment {
       // times as long. Scans of such pages take twice as long without it.
       ...(options.tables.includes("keys") && { noReadAhead: true }),
       readOnly: options.mode === "read",
-      ...noSync,
+      ...(options.unsafeNoSync === true && { noSync: true }),
     });
     for (const name of options.tables) {
       const isAdded = ADDED_TABLES.has(name);

@@ -1,8 +1,5 @@
-import { closeSync, openSync } from "node:fs";
-import { join } from "node:path";
 import type { FirstRows } from "../disk.ts";
-import { DATA_FILE } from "../format/schema.ts";
-import { readTrees } from "./lmdb-check.ts";
+import { withTrees } from "./lmdb-check.ts";
 import { readFirstPages } from "./lmdb-trees.ts";
 
 /**
@@ -11,16 +8,10 @@ import { readFirstPages } from "./lmdb-trees.ts";
  * have. Nothing may commit to the environment meanwhile.
  */
 export function readAhead(directory: string, rows: FirstRows): number {
-  const path = join(directory, DATA_FILE);
-  let file: number | undefined;
   try {
-    file = openSync(path, "r");
-    const { treeFile, trees } = readTrees(path, file);
-    return readFirstPages(treeFile, trees[1], rows);
+    return withTrees(directory, (file, [, main]) => readFirstPages(file, main, rows));
   } catch {
     // This only saves time. The reads that follow report whatever is wrong with the rows.
     return 0;
-  } finally {
-    if (file !== undefined) closeSync(file);
   }
 }

@@ -125,7 +125,7 @@ export function decodeJournal(format: JournalFormat, ring: Uint8Array, from: num
     if (sectors.slice(at, at + count).includes("earlier")) {
       // A commit begins only when the one before it is on disk, so a later one shows that the disk has lost a write.
       const isDamaged = sectors.slice(at).some((sector) => isWritten(sector) && sector.start !== start);
-      return { operations, isDamaged };
+      return { operations, isDamaged: isDamaged || hasStraySector(format, ring, start) };
     }
     const rows = readRows(format, start, joinBodies(ring, start, count));
     if (rows === undefined) return { operations, isDamaged: true };
@@ -147,6 +147,16 @@ function readSector({ salt, ringSectors }: JournalFormat, ring: Uint8Array, posi
   if (count === 0) return "damaged";
   if (mark === markOf(salt, position, place)) return { start: position - (place >>> 16), count };
   return mark === markOf(salt, position - ringSectors, place) ? "earlier" : "damaged";
+}
+
+/** Whether the disk has written a sector of the commit at `start` to another place. It may have reported success then. */
+function hasStraySector({ salt, ringSectors }: JournalFormat, ring: Uint8Array, start: number): boolean {
+  for (let at = 0; at < ringSectors * SECTOR_BYTES; at += SECTOR_BYTES) {
+    const place = getU32(ring, at + PLACE_OFFSET);
+    const position = start + (place >>> 16);
+    if (at !== offsetOf(ring, position) && getU32(ring, at) === markOf(salt, position, place)) return true;
+  }
+  return false;
 }
 
 function isWritten(sector: Sector): sector is WrittenSector {

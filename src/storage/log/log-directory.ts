@@ -70,13 +70,12 @@ export interface OpenLogOptions {
 
 /** Checks and opens the log environment. Throws DataDirectoryError `amnesia`, `damaged` or `newer_format`. */
 export async function openLogDirectory(options: OpenLogOptions): Promise<OpenedLog> {
-  const { path, disk } = options;
+  const { path, disk, unsafeNoSync = false } = options;
   const mode = options.mode === "write" ? "write" : "read";
   checkLogFile(path, disk);
   let environment: Environment;
   try {
-    const unsafe = options.unsafeNoSync === true ? { unsafeNoSync: true } : {};
-    environment = disk.openEnvironment({ path, tables: LOG_TABLES, mode, ...unsafe });
+    environment = disk.openEnvironment({ path, tables: LOG_TABLES, mode, unsafeNoSync });
   } catch (error) {
     throw lost(path, "cannot be opened", error);
   }

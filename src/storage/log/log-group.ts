@@ -239,7 +239,9 @@ export class LogGroup implements LogReader {
 }
 
 /** A group's log as its replica gets it at start. */
-export function recoveredLog(found: RecoveredGroup): RecoveredLog {
+export function recoveredLog(
+  found: Omit<RecoveredGroup, "fingerprint" | "held" | "garbageFrom">,
+): RecoveredLog {
   const { promised, acceptedMax, firstKept, learned, digest, end } = found.summary;
   const damaged = [...found.damaged].sort((left, right) => left - right);
   const { accepted, membership } = found;

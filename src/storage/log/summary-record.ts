@@ -1,5 +1,6 @@
-import { type Ballot, isBallot, isSlot, type Slot } from "../../base/ids.ts";
+import { isSlot, type Slot } from "../../base/ids.ts";
 import { FieldReader, FieldWriter, LayoutError } from "../../base/layout.ts";
+import { readBallot } from "../format/state-mark.ts";
 import { Fingerprint } from "./fingerprint.ts";
 import { LogSummary } from "./log-summary.ts";
 
@@ -42,12 +43,6 @@ export function decodeSummary(body: Uint8Array): SummaryRecord {
     throw new LayoutError("the marks of the summary are not in order");
   }
   return { summary, fingerprint };
-}
-
-function readBallot(reader: FieldReader): Ballot {
-  const ballot = reader.safeInteger();
-  if (!isBallot(ballot)) throw new LayoutError(`${ballot} is not a valid ballot`);
-  return ballot;
 }
 
 function readSlot(reader: FieldReader): Slot {

@@ -1,14 +1,13 @@
 import { join, resolve } from "node:path";
 import { present } from "../../base/assert.ts";
-import { GROUP_ZERO, type GroupId, offsetSlot } from "../../base/ids.ts";
-import type { Crypto } from "../../base/seams.ts";
+import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
+import type { Crypto, Fatal } from "../../base/seams.ts";
 import type { LogEntry, LogReader, RecoveredLog } from "../../paxos/log/log-reader.ts";
 import { checkDataDirectory } from "../directory/directory-contents.ts";
-import { joinEntry } from "../format/entry-rows.ts";
-import { entryKey, LOG_DIRECTORY } from "../format/schema.ts";
+import { LOG_DIRECTORY } from "../format/schema.ts";
 import { SYSTEM_DISK } from "../lmdb/system-disk.ts";
 import { type OpenedLog, openLogDirectory, stateNumberOf } from "../log/log-directory.ts";
-import { recoveredLog } from "../log/log-group.ts";
+import { LogGroup, recoveredLog } from "../log/log-group.ts";
 import { scanSlots } from "../log/log-recovery.ts";
 import type { Identity } from "../storage.ts";
 
@@ -56,6 +55,9 @@ export async function readLogOffline(
 function groupLog(log: OpenedLog, group: GroupId, crypto: Crypto): GroupLog {
   const found = present(log.groups.get(group), "the log has the group");
   const { firstKept, end } = found.summary;
+  const fatal: Fatal = (reason, cause) => {
+    throw new Error(reason, { cause });
+  };
   return {
     group,
     identity: log.identity,
@@ -67,18 +69,7 @@ function groupLog(log: OpenedLog, group: GroupId, crypto: Crypto): GroupLog {
         if (read !== undefined && slot < end) yield read.entry;
       }
     },
-    reader: {
-      read(at) {
-        if (at < firstKept || at >= end) return undefined;
-        if (found.damaged.has(at)) return "damaged";
-        const bounds = {
-          start: entryKey(group, at, 0),
-          end: entryKey(group, offsetSlot(at, 1), 0),
-        };
-        const rows = [...log.rows.range("entries", bounds)];
-        return rows.length === 0 ? undefined : (joinEntry(crypto, at, rows)?.entry ?? "damaged");
-      },
-    },
+    reader: new LogGroup({ log: log.rows, crypto, fatal }, group, found),
   };
 }
 

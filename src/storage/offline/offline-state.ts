@@ -1,25 +1,17 @@
-import { existsSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { fenceOf, readReason } from "../directory/directory-contents.ts";
-import { openRecord, RECORD_TYPE } from "../format/record.ts";
+import type { Environment } from "../disk.ts";
 import {
-  groupKey,
-  MANIFEST_KEY,
-  SNAPSHOT_DIRECTORY_PATTERN,
   SNAPSHOT_TABLES,
   STATE_TABLES,
+  snapshotDirectoryName,
   stateDirectoryName,
-  WANTED_KEY,
 } from "../format/schema.ts";
-import { chunkKey } from "../format/snapshot-chunks.ts";
-import { decodeManifest } from "../format/snapshot-manifest.ts";
-import { decodeStateMark } from "../format/state-mark.ts";
-import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
-import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
+import { SYSTEM_DISK } from "../lmdb/system-disk.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
-import { CONDEMNED_FILE } from "../state/state-directory.ts";
+import { EVERY_CHUNK, snapshotNumbers, storedManifest } from "../snapshots/snapshot-directory.ts";
+import { CONDEMNED_FILE, storedMark } from "../state/state-directory.ts";
 
 /** The state on a node's disk. The node may be stopped or running. */
 export type OfflineState =
@@ -49,17 +41,12 @@ export async function readStateOffline(
     if (fence !== undefined) throw new Error(`fenced: ${fence}`);
     const condemned = readReason(path, CONDEMNED_FILE);
     if (condemned !== undefined) throw new Error(condemned);
-    checkLmdbFile(path);
-    const environment = new LmdbEnvironment({ path, tables: STATE_TABLES, mode: "read" });
-    try {
-      const key = groupKey(GROUP_ZERO);
-      const record = environment.get("meta", key);
-      const body = record && openRecord(crypto, RECORD_TYPE.stateMeta, key, record);
-      if (body === undefined) throw new Error("its watermark is lost");
-      return { kind: "state", directory, mark: decodeStateMark(body), bytes: environment.bytes() };
-    } finally {
-      await environment.close();
-    }
+    return await whileOpen(path, STATE_TABLES, (environment) => ({
+      kind: "state",
+      directory,
+      mark: storedMark(environment, crypto),
+      bytes: environment.bytes(),
+    }));
   } catch (error) {
     return { kind: "unusable", directory, reason: error instanceof Error ? error.message : String(error) };
   }
@@ -70,42 +57,30 @@ export async function readSnapshotsOffline(
   dataDirectory: string,
   crypto: Crypto,
 ): Promise<readonly OfflineSnapshot[]> {
-  if (!existsSync(dataDirectory)) return [];
   const found: OfflineSnapshot[] = [];
-  const names = readdirSync(dataDirectory).filter((name) => SNAPSHOT_DIRECTORY_PATTERN.test(name));
-  names.sort((left, right) => left.localeCompare(right, "en", { numeric: true }));
-  for (const directory of names) {
-    const snapshot = await readSnapshot(join(resolve(dataDirectory), directory), directory, crypto);
-    if (snapshot !== undefined) found.push(snapshot);
+  for (const number of SYSTEM_DISK.exists(dataDirectory) ? snapshotNumbers(dataDirectory, SYSTEM_DISK) : []) {
+    const directory = snapshotDirectoryName(number);
+    // One that is still being written, is being removed, or is damaged is left out. A start would remove it.
+    await whileOpen(join(resolve(dataDirectory), directory), SNAPSHOT_TABLES, (environment) => {
+      const manifest =
+        storedManifest(environment, crypto, "whole") ?? storedManifest(environment, crypto, "wanted");
+      if (manifest !== undefined)
+        found.push({ directory, manifest, chunks: environment.count("chunks", EVERY_CHUNK) });
+    }).catch(() => undefined);
   }
   return found;
 }
 
-/**
- * Undefined when the snapshot is still being written, is being removed, or is damaged. A start would remove
- * it.
- */
-async function readSnapshot(
+async function whileOpen<Result>(
   path: string,
-  directory: string,
-  crypto: Crypto,
-): Promise<OfflineSnapshot | undefined> {
+  tables: readonly string[],
+  read: (environment: Environment) => Result,
+): Promise<Result> {
+  SYSTEM_DISK.checkEnvironment(path);
+  const environment = SYSTEM_DISK.openEnvironment({ path, tables, mode: "read" });
   try {
-    checkLmdbFile(path);
-    const environment = new LmdbEnvironment({ path, tables: SNAPSHOT_TABLES, mode: "read" });
-    try {
-      for (const key of [MANIFEST_KEY, WANTED_KEY]) {
-        const record = environment.get("meta", key);
-        const body = record && openRecord(crypto, RECORD_TYPE.snapshotManifest, key, record);
-        if (body === undefined) continue;
-        const chunks = environment.count("chunks", { start: chunkKey(0), end: chunkKey(2 ** 32) });
-        return { directory, manifest: decodeManifest(crypto, body), chunks };
-      }
-      return undefined;
-    } finally {
-      await environment.close();
-    }
-  } catch {
-    return undefined;
+    return read(environment);
+  } finally {
+    await environment.close();
   }
 }

@@ -38,7 +38,7 @@ type Stage =
   | { readonly kind: "installed" }
   | { readonly kind: "dropped" };
 
-/** Receives a snapshot into any kind of storage. */
+/** Collects the chunks of a snapshot, and has a state built from them. */
 export class ReceivedSnapshot implements SnapshotReceiver {
   readonly manifest: SnapshotManifest;
   readonly #parts: ReceivedSnapshotParts;

@@ -1,8 +1,8 @@
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { equalBytes } from "../../base/bytes.ts";
 import type { Slot } from "../../base/ids.ts";
-import { LayoutError } from "../../base/layout.ts";
-import { detached, type GroupDeps } from "../deps.ts";
+import type { Crypto } from "../../base/seams.ts";
+import type { GroupDeps } from "../deps.ts";
 import { DataDirectoryError } from "../directory/data-directory-error.ts";
 import type { Disk, Environment } from "../disk.ts";
 import { makeRecord, openRecord, RECORD_TYPE, type RowOperation } from "../format/record.ts";
@@ -15,11 +15,11 @@ import {
   WANTED_KEY,
 } from "../format/schema.ts";
 import { chunkKey, openChunk } from "../format/snapshot-chunks.ts";
-import { decodeManifest } from "../format/snapshot-manifest.ts";
-import { failedForRoom, failStop } from "../lmdb/failed-commits.ts";
+import { manifestOf } from "../format/snapshot-manifest.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
+import { SideEnvironment } from "./side-environment.ts";
 
-const EVERY_CHUNK = { start: chunkKey(0), end: chunkKey(2 ** 32) };
+export const EVERY_CHUNK = { start: chunkKey(0), end: chunkKey(2 ** 32) };
 
 /**
  * The row that holds the manifest: `whole` for a complete snapshot, `wanted` for one that is being received.
@@ -28,30 +28,12 @@ type ManifestRow = "whole" | "wanted";
 const MANIFEST_KEYS: Readonly<Record<ManifestRow, Uint8Array>> = { whole: MANIFEST_KEY, wanted: WANTED_KEY };
 
 /** The environment `snapshot-N`, with chunks and a manifest. */
-export class SnapshotDirectory {
-  readonly number: number;
-  readonly #path: string;
+export class SnapshotDirectory extends SideEnvironment {
   readonly #deps: GroupDeps;
-  readonly #opening: Promise<Environment>;
-  #environment: Environment | undefined;
-  /** The commit that was begun last. */
-  #committed: Promise<unknown>;
-  #isClosed = false;
-  /** Called when a commit finds the disk full. The snapshot can then only be removed. */
-  onFull: (() => void) | undefined;
 
-  private constructor(path: string, number: number, deps: GroupDeps, opening: Promise<Environment>) {
-    this.number = number;
-    this.#path = path;
+  private constructor(path: string, deps: GroupDeps, opening: Promise<Environment>) {
+    super(deps, "snapshot", path, opening);
     this.#deps = deps;
-    this.#opening = opening;
-    this.#committed = opening.then(
-      (environment) => {
-        this.#environment = environment;
-      },
-      (error: unknown) => this.#onFailed(error),
-    );
-    void detached(deps, this.#committed);
   }
 
   /** Makes an empty snapshot. It is not on disk before the first commit. */
@@ -61,31 +43,21 @@ export class SnapshotDirectory {
       deps.disk.makeDirectory(path);
       return deps.disk.createEnvironment(path, SNAPSHOT_TABLES);
     };
-    return new SnapshotDirectory(path, number, deps, create());
+    return new SnapshotDirectory(path, deps, create());
   }
 
   /** Throws when the environment is not sound. */
-  static async open(dataDirectory: string, number: number, deps: GroupDeps): Promise<SnapshotDirectory> {
+  static open(dataDirectory: string, number: number, deps: GroupDeps): SnapshotDirectory {
     const path = join(dataDirectory, snapshotDirectoryName(number));
     deps.disk.checkEnvironment(path);
     const environment = deps.disk.openEnvironment({ path, tables: SNAPSHOT_TABLES, mode: "write" });
-    const directory = new SnapshotDirectory(path, number, deps, Promise.resolve(environment));
-    await directory.#opening;
+    const directory = new SnapshotDirectory(path, deps, Promise.resolve(environment));
+    directory.opened = environment;
     return directory;
   }
 
-  /** Undefined when there is no such manifest, or it is not sound. */
   manifest(row: ManifestRow): SnapshotManifest | undefined {
-    const { crypto } = this.#deps;
-    const key = MANIFEST_KEYS[row];
-    const record = this.#environment?.get("meta", key);
-    const body = record && openRecord(crypto, RECORD_TYPE.snapshotManifest, key, record);
-    try {
-      return body && decodeManifest(crypto, body);
-    } catch (error) {
-      if (error instanceof LayoutError) return undefined;
-      throw error;
-    }
+    return this.opened && storedManifest(this.opened, this.#deps.crypto, row);
   }
 
   manifestOperation(row: ManifestRow, manifest: SnapshotManifest | undefined): RowOperation {
@@ -97,76 +69,37 @@ export class SnapshotDirectory {
 
   /** Indexes of the stored chunks. */
   *indexes(): Generator<number> {
-    if (this.#environment === undefined) return;
-    for (const key of this.#environment.keys("chunks", EVERY_CHUNK)) yield readSlot(key);
+    if (this.opened === undefined) return;
+    for (const key of this.opened.keys("chunks", EVERY_CHUNK)) yield readSlot(key);
   }
 
   /** The sealed chunk; undefined when it is missing or damaged. */
   chunk(index: number): Uint8Array | undefined {
-    const chunk = this.#environment?.get("chunks", chunkKey(index));
+    const chunk = this.opened?.get("chunks", chunkKey(index));
     return chunk && openChunk(this.#deps.crypto, index, chunk) && chunk;
   }
 
-  /** Makes one durable commit. `done` does not run once the snapshot is closed. */
+  /** Makes one durable commit. */
   commit(operations: readonly RowOperation[], done: () => void): void {
-    const { guard } = this.#deps;
-    guard.begin();
-    const committed = this.#opening.then((environment) => environment.commit(operations));
-    this.#committed = committed.then(
-      () => {
-        guard.end();
-        if (!this.#isClosed) done();
-      },
-      (error: unknown) => {
-        guard.end();
-        this.#onFailed(error);
-      },
-    );
-    void detached(this.#deps, this.#committed);
+    this.run((environment) => environment.commit(operations), done);
   }
 
-  /**
-   * Marks the snapshot as complete. When `done` runs, the names of its files and of its directory are on disk
-   * as well.
-   */
+  /** Marks the snapshot as complete. */
   commitWhole(manifest: SnapshotManifest, done: () => void): void {
     const rows = [this.manifestOperation("wanted", undefined), this.manifestOperation("whole", manifest)];
-    this.commit(rows, () => {
-      this.#committed = this.#syncNames().then(
-        () => {
-          if (!this.#isClosed) done();
-        },
-        (error: unknown) => this.#onFailed(error),
-      );
-      void detached(this.#deps, this.#committed);
-    });
+    this.finish((environment) => environment.commit(rows), done);
   }
+}
 
-  async close(): Promise<void> {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
-    await this.#committed;
-    const environment = this.#environment;
-    this.#environment = undefined;
-    await environment?.close();
-  }
-
-  #onFailed(error: unknown): void {
-    const { dataDirectory, disk, fatal } = this.#deps;
-    if (!failedForRoom(disk.isFull(dataDirectory), error)) failStop("snapshot", fatal, error);
-    if (!this.#isClosed) this.onFull?.();
-  }
-
-  async #syncNames(): Promise<void> {
-    await this.#deps.disk.syncInBackground(this.#path);
-    await this.#deps.disk.syncInBackground(dirname(this.#path));
-  }
-
-  /** Closes and deletes the snapshot in the background. */
-  async remove(): Promise<void> {
-    await this.close();
-    await this.#deps.disk.removeInBackground(this.#path);
-  }
+/** Undefined when there is no such manifest, or it is not sound. */
+export function storedManifest(
+  environment: Environment,
+  crypto: Crypto,
+  row: ManifestRow,
+): SnapshotManifest | undefined {
+  const record = environment.get("meta", MANIFEST_KEYS[row]);
+  const body = record && openRecord(crypto, RECORD_TYPE.snapshotManifest, MANIFEST_KEYS[row], record);
+  return body && manifestOf(crypto, undefined, body);
 }
 
 /** The useful snapshots of a data directory. */
@@ -196,7 +129,7 @@ export async function openSnapshots(
   let receiving: SnapshotDirectory | undefined;
   const numbers = snapshotNumbers(dataDirectory, deps.disk);
   for (const number of numbers) {
-    const found = await openSound(dataDirectory, number, deps);
+    const found = openSound(dataDirectory, number, deps);
     if (found === undefined) continue;
     const manifests = { whole: found.manifest("whole"), wanted: found.manifest("wanted") };
     const manifest = manifests.whole ?? manifests.wanted;
@@ -221,7 +154,7 @@ export function removeUnfinishedSnapshots(dataDirectory: string, disk: Disk): vo
 }
 
 /** Ascending. A later snapshot has a higher watermark. */
-function snapshotNumbers(dataDirectory: string, disk: Disk): number[] {
+export function snapshotNumbers(dataDirectory: string, disk: Disk): number[] {
   const numbers: number[] = [];
   for (const name of disk.list(dataDirectory)) {
     const number = SNAPSHOT_DIRECTORY_PATTERN.exec(name)?.[1];
@@ -230,13 +163,9 @@ function snapshotNumbers(dataDirectory: string, disk: Disk): number[] {
   return numbers.sort((left, right) => left - right);
 }
 
-async function openSound(
-  dataDirectory: string,
-  number: number,
-  deps: GroupDeps,
-): Promise<SnapshotDirectory | undefined> {
+function openSound(dataDirectory: string, number: number, deps: GroupDeps): SnapshotDirectory | undefined {
   try {
-    return await SnapshotDirectory.open(dataDirectory, number, deps);
+    return SnapshotDirectory.open(dataDirectory, number, deps);
   } catch (error) {
     // A read error may be temporary, so only a damaged snapshot is removed.
     if (error instanceof DataDirectoryError && error.code === "unreadable") throw error;

@@ -220,7 +220,7 @@ function lengthBytes(length: number): Uint8Array {
   return bytes;
 }
 
-function damaged(why: string): SnapshotFileError {
+export function damaged(why: string): SnapshotFileError {
   return new SnapshotFileError("damaged", `the snapshot is damaged: ${why}; use another copy`);
 }
 

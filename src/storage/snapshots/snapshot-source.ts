@@ -3,7 +3,7 @@ import type { Crypto } from "../../base/seams.ts";
 import { RowJoiner, type StoredRow } from "../format/snapshot-chunks.ts";
 import { isSoundRow } from "../format/stored-row.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
-import { SnapshotFileError, type SnapshotFileItem, SnapshotFileReader } from "./snapshot-file.ts";
+import { damaged, SnapshotFileError, type SnapshotFileItem, SnapshotFileReader } from "./snapshot-file.ts";
 
 /** A snapshot that is read from a file's bytes. They may come from anywhere, so everything is verified. */
 export interface SnapshotSource {
@@ -50,7 +50,7 @@ async function* rowsOf(
     if (item.kind !== "chunk") continue;
     const rows = attempt(() => joiner.add(item.content));
     const isSound = rows.every((row) => isSoundRow(crypto, row));
-    if (!isSound) throw unsound("a row fails its check");
+    if (!isSound) throw damaged("a row fails its check");
     yield rows;
   }
   attempt(() => joiner.end());
@@ -60,11 +60,7 @@ function attempt<Result>(join: () => Result): Result {
   try {
     return join();
   } catch (error) {
-    if (error instanceof LayoutError) throw unsound(error.message);
+    if (error instanceof LayoutError) throw damaged(error.message);
     throw error;
   }
-}
-
-function unsound(why: string): SnapshotFileError {
-  return new SnapshotFileError("damaged", `the snapshot is damaged: ${why}; use another copy`);
 }

@@ -53,19 +53,14 @@ export interface WalkedState {
   readonly mark: StateMark;
 }
 
-/** Takes the finished chunks. One call at a time. */
-export interface ChunkSink {
-  /** Makes one durable commit. `done` runs in a turn of its own. */
-  write(chunks: readonly SealedChunk[], done: () => void): void;
-}
-
 export interface SnapshotWriterParts {
   readonly crypto: Crypto;
   readonly timers: Pick<Timers, "soon">;
   readonly clusterId: Uint8Array;
   readonly chunkBytes: number;
   readonly state: WalkedState;
-  readonly sink: ChunkSink;
+  /** Makes one durable commit at a time. `done` runs in a turn of its own. */
+  readonly write: (chunks: readonly SealedChunk[], done: () => void) => void;
   /** Called when all chunks are on disk. */
   readonly onEnd: (manifest: SnapshotManifest) => void;
 }
@@ -100,7 +95,7 @@ export class SnapshotWriter {
   /** The bytes that the walk has to read before the next flush may begin. */
   #owedBytes = 0;
   #isStepping = false;
-  #isSinkBusy = false;
+  #isWriting = false;
   #isTurnDue = false;
   #isDropped = false;
 
@@ -221,25 +216,25 @@ export class SnapshotWriter {
   }
 
   #write(): void {
-    if (this.#isSinkBusy || this.#isDropped) return;
+    if (this.#isWriting || this.#isDropped) return;
     const position = this.#position;
     const isEnd = position.kind === "ended";
     if (isEnd && this.#uncutBytes === 0) return this.#end(position.mark);
     if (!isEnd && this.#uncutBytes < this.#parts.chunkBytes) return;
-    this.#isSinkBusy = true;
+    this.#isWriting = true;
     this.#uncutBytes = isEnd ? 0 : this.#uncutBytes % this.#parts.chunkBytes;
-    const { state, sink, chunkBytes } = this.#parts;
+    const { state, write, chunkBytes } = this.#parts;
     state.cut(
       { progress: this.#progress, streams: this.#streams.splice(0), isEnd, chunkBytes },
       ({ progress, sealed }) => {
         this.#progress = progress;
-        if (!this.#isDropped) sink.write(sealed, () => this.#onWritten());
+        if (!this.#isDropped) write(sealed, () => this.#onWritten());
       },
     );
   }
 
   #onWritten(): void {
-    this.#isSinkBusy = false;
+    this.#isWriting = false;
     if (this.#position.kind === "walking") this.#continue();
     this.#write();
   }

@@ -2,7 +2,7 @@ import { present } from "../../base/assert.ts";
 import { concatBytes, EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import { LayoutError } from "../../base/layout.ts";
 import type { Crypto, Timers } from "../../base/seams.ts";
-import type { RowTable } from "../format/schema.ts";
+import { ROW_TABLES, type RowTable } from "../format/schema.ts";
 import {
   ChunkChain,
   openChunk,
@@ -13,6 +13,9 @@ import {
 } from "../format/snapshot-chunks.ts";
 import { isSoundRow } from "../format/stored-row.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
+
+/** Keys come last, so that they can refer to changes from the start. LMDB would keep the pages of rows that shrink later. */
+const PASSES: readonly (readonly RowTable[])[] = [ROW_TABLES.filter((table) => table !== "keys"), ["keys"]];
 
 /** The next chunks of a snapshot. */
 export interface BuildStep {
@@ -48,8 +51,6 @@ export function joinChunks(
 
 /** The state that is being built. */
 export interface NewState {
-  /** The tables that each pass over the chunks writes. */
-  readonly passes: readonly (readonly RowTable[])[];
   /** The number of chunks that the next step should have. */
   stepChunks(): number;
   /** Writes the rows of `joinChunks`, and gives its progress to `done`, in a turn of its own. */
@@ -78,12 +79,11 @@ export interface StateBuildParts {
 export class StateBuild {
   readonly #parts: StateBuildParts;
   /** Those that have not ended. */
-  readonly #passes: (readonly RowTable[])[];
+  readonly #passes = [...PASSES];
   #isDropped = false;
 
   constructor(parts: StateBuildParts) {
     this.#parts = parts;
-    this.#passes = [...parts.state.passes];
     parts.timers.soon(() => this.#step(STREAM_START));
   }
 

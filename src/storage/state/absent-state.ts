@@ -15,13 +15,10 @@ export class AbsentState implements StateStorage {
   /** `fence` says why an existing state is not used. */
   constructor(genesis: Membership, fence?: string) {
     this.fence = fence;
-    const { watermark, machine, digest, stateHash, membership } = emptyState(genesis).mark;
+    const { mark } = emptyState(genesis);
     this.recovered = {
-      watermark,
-      meta: machine,
-      digest,
-      stateHash,
-      membership,
+      ...mark,
+      meta: mark.machine,
       executed: () => [],
       leases: () => [],
       expiries: () => [],

@@ -1,16 +1,10 @@
 import type { RowOperation } from "../format/record.ts";
-import { ROW_TABLES, type RowTable } from "../format/schema.ts";
+import { ROW_TABLES } from "../format/schema.ts";
 import type { StoredRow, StreamProgress } from "../format/snapshot-chunks.ts";
 import { TableEnd } from "../lmdb/table-end.ts";
 import { type BuildStep, joinChunks } from "../snapshots/state-build.ts";
 import { ChangeSearch } from "./change-search.ts";
 import { MARK_KEY, type StateFiles } from "./pinned-state.ts";
-
-/** Keys come last, so that they can refer to changes from the start. LMDB would keep the pages of rows that shrink later. */
-export const BUILD_PASSES: readonly (readonly RowTable[])[] = [
-  ROW_TABLES.filter((table) => table !== "keys"),
-  ["keys"],
-];
 
 /** Writes the rows of a snapshot's chunks into a new state. Undefined when a chunk is damaged. */
 export async function writeChunks(

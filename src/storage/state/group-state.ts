@@ -71,11 +71,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     this.#size = this.#measure();
     this.scrub = new StateScrub(this, parts.timers, parts.damaged);
     this.recovered = {
-      watermark: mark.watermark,
+      ...mark,
       meta: mark.machine,
-      digest: mark.digest,
-      stateHash: mark.stateHash,
-      membership: mark.membership,
       executed: () => this.executed(),
       leases: () => this.leases(),
       expiries: () => this.expiries(),

@@ -4,7 +4,7 @@ import type { ChangeRecord } from "../../kv/history/change-record.ts";
 import { eventCount, placedEvents } from "../../kv/history/event-layout.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { ChangePlace } from "../../kv/memtable/packed-rows.ts";
-import type { FirstRows, RangeBounds } from "../disk.ts";
+import { type FirstRows, PAGE_BYTES, type RangeBounds } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
 import { eventKey, readChunk, readRevision, readUserKey, userKey } from "../format/schema.ts";
 import { unsealedOperation } from "../format/state-operation.ts";
@@ -12,7 +12,6 @@ import type { Sizes } from "../sizes.ts";
 import type { ChangeCounts } from "../snapshot.ts";
 import { type PinnedState, rowsAfter } from "./pinned-state.ts";
 import type { ReplacedRecords } from "./replaced-records.ts";
-import { TrimAllowance } from "./trim-allowance.ts";
 import { isReferred } from "./value-references.ts";
 
 /** Reading much more in one turn would hold up everything else. */
@@ -38,7 +37,8 @@ export interface TrimmingSlice {
 export class HistoryTrim {
   readonly #stored: PinnedState;
   readonly #slice: TrimmingSlice;
-  readonly #allowance: TrimAllowance;
+  /** What the slice may still remove: about twice what it adds, so that a backlog shrinks and no slice is slow. */
+  readonly #allowance: { rows: number; bytes: number };
   /** Unsealed. These come before the slice's own rows, because the slice may write the same keys again. */
   readonly operations: RowOperation[] = [];
   /** Keys of the removed tombstones, as text. */
@@ -54,8 +54,10 @@ export class HistoryTrim {
     const { machine, counts } = stored.mark;
     this.#stored = stored;
     this.#slice = slice;
-    this.#allowance = new TrimAllowance(trimRowsMin);
-    for (const bytes of slice.changeBytes) this.#allowance.add(bytes);
+    this.#allowance = {
+      rows: trimRowsMin + 2 * slice.changeBytes.length,
+      bytes: slice.changeBytes.reduce((sum, bytes) => sum + 2 * bytes, trimRowsMin * PAGE_BYTES),
+    };
     this.#revision = machine.revision;
     this.#eventRows = counts.eventRows;
     this.#tombstones = counts.tombstones;
@@ -79,7 +81,7 @@ export class HistoryTrim {
     let rows = 0;
     let bytes = 0;
     for (const { key, body } of this.#stored.eventBodies(forgottenRows(this.#last, compacted))) {
-      if (this.#allowance.isSpent) return false;
+      if (this.#allowance.rows <= 0 || this.#allowance.bytes <= 0) return false;
       if (rows === ROWS_PER_STEP_MAX || bytes > BYTES_PER_STEP_MAX) return true;
       this.#take(key, body);
       rows++;
@@ -111,7 +113,8 @@ export class HistoryTrim {
 
   #take(key: Uint8Array, body: Uint8Array): void {
     this.#last = key;
-    this.#allowance.take(body.length);
+    this.#allowance.rows--;
+    this.#allowance.bytes -= body.length;
     this.operations.push({ table: "events", key, value: undefined });
     this.#eventRows--;
     const [revision, part] = [readRevision(key), readChunk(key)];

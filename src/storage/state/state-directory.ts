@@ -1,10 +1,11 @@
 import { join } from "node:path";
 import { equalBytes } from "../../base/bytes.ts";
+import type { Crypto } from "../../base/seams.ts";
 import type { RecoveredLog } from "../../paxos/log/log-reader.ts";
 import type { GroupDeps } from "../deps.ts";
 import { readReason } from "../directory/directory-contents.ts";
 import type { Environment } from "../disk.ts";
-import { isIntact, makeRecord, openRecord, RECORD_TYPE } from "../format/record.ts";
+import { isIntact, openRecord, RECORD_TYPE, type RowOperation } from "../format/record.ts";
 import {
   DATA_FILE,
   IDENTITY_KEY,
@@ -15,6 +16,7 @@ import {
 import { decodeStateMark, encodeStateMark, rowCounts } from "../format/state-mark.ts";
 import { commitNew } from "../lmdb/failed-commits.ts";
 import { commitOrFail, HangGuard } from "../lmdb/hang-guard.ts";
+import { metaOperation } from "../log/log-directory.ts";
 import type { StateMark } from "../snapshot.ts";
 import { SnapshotFileError } from "../snapshots/snapshot-file.ts";
 import type { FoundingState } from "./founding-state.ts";
@@ -30,33 +32,29 @@ export const CONDEMNED_FILE = "condemned";
 export class StateDirectory {
   readonly number: number;
   readonly state: GroupState;
-  readonly #environment: Environment;
-  readonly #guard: HangGuard;
-  readonly #stateParts: GroupStateParts;
-
-  readonly #path: string;
+  readonly #parts: GroupStateParts;
 
   private constructor(number: number, deps: GroupDeps, environment: Environment, mark: StateMark) {
-    const path = statePath(deps, number);
+    const { path } = environment.options;
     this.number = number;
-    this.#path = path;
-    this.#environment = environment;
-
-    this.#guard = new HangGuard(deps.timers, deps.fatal, "state");
     const damaged: OnDamage = (reason, cause) => {
-      deps.disk.overwrite(join(path, CONDEMNED_FILE), [new TextEncoder().encode(`${reason}\n`)]);
-      deps.disk.sync(join(path, CONDEMNED_FILE));
+      try {
+        deps.disk.overwrite(join(path, CONDEMNED_FILE), [new TextEncoder().encode(`${reason}\n`)]);
+        deps.disk.sync(join(path, CONDEMNED_FILE));
+      } catch {
+        // The disk may be full. The process must end anyway, and a later one finds the damage again.
+      }
       return deps.fatal(`state: ${reason}: it will be rebuilt at the next start`, cause);
     };
-    this.#stateParts = {
+    this.#parts = {
       ...deps,
       environment,
       thread: new LazyThread(environment.options, deps.openStateThread),
       hasReadDisk: deps.watchDiskReads?.(),
-      guard: this.#guard,
+      guard: new HangGuard(deps.timers, deps.fatal, "state"),
       damaged,
     };
-    this.state = new GroupState(this.#stateParts, mark);
+    this.state = new GroupState(this.#parts, mark);
   }
 
   /**
@@ -64,16 +62,15 @@ export class StateDirectory {
    * Rejects with an Error that says why it is not usable.
    */
   static async open(number: number, deps: GroupDeps, log: RecoveredLog): Promise<StateDirectory> {
-    const path = statePath(deps, number);
-    const { disk } = deps;
+    const path = join(deps.dataDirectory, stateDirectoryName(number));
+    const { disk, unsafeNoSync = false } = deps;
     const condemned = readReason(path, CONDEMNED_FILE, disk);
     if (condemned !== undefined) throw new Error(`it was found damaged before: ${condemned}`);
     if (!disk.exists(join(path, DATA_FILE))) throw new Error(`${join(path, DATA_FILE)} is missing`);
     disk.checkEnvironment(path, (key, value) => isIntact(deps.crypto, key, value));
     // After a crash of the process the last commit may be only in the page cache, and the log is truncated behind it.
-    if (deps.unsafeNoSync !== true) await disk.syncInBackground(join(path, DATA_FILE));
-    const unsafe = deps.unsafeNoSync === true ? { unsafeNoSync: true } : {};
-    const environment = disk.openEnvironment({ path, tables: STATE_TABLES, mode: "write", ...unsafe });
+    if (!unsafeNoSync) await disk.syncInBackground(join(path, DATA_FILE));
+    const environment = disk.openEnvironment({ path, tables: STATE_TABLES, mode: "write", unsafeNoSync });
     try {
       const mark = readMark(environment, deps);
       for (const operations of rollBack(environment, deps.crypto, disk.sizes.turnRows)) {
@@ -94,22 +91,18 @@ export class StateDirectory {
   }
 
   async close(): Promise<void> {
-    this.#guard.stop();
+    this.#parts.guard.stop();
     this.state.scrub.stop();
     await this.state.walked;
-    await this.#stateParts.thread.close();
-    await this.#environment.close();
+    await this.#parts.thread.close();
+    await this.#parts.environment.close();
   }
 
   /** Closes and deletes the state in the background. */
   async remove(): Promise<void> {
     await this.close();
-    await this.#stateParts.disk.removeInBackground(this.#path);
+    await this.#parts.disk.removeInBackground(this.#parts.environment.options.path);
   }
-}
-
-function statePath({ dataDirectory }: GroupDeps, number: number): string {
-  return join(dataDirectory, stateDirectoryName(number));
 }
 
 /** The state's mark. Throws when it is lost, or belongs to another node. */
@@ -122,6 +115,11 @@ function readMark(environment: Environment, deps: GroupDeps): StateMark {
   const identity = owner && openRecord(crypto, RECORD_TYPE.identity, IDENTITY_KEY, owner);
   if (identity === undefined || !equalBytes(identity, deps.identity))
     throw new Error("it does not belong to this node");
+  return storedMark(environment, crypto);
+}
+
+/** Throws when the mark is lost. */
+export function storedMark(environment: Environment, crypto: Crypto): StateMark {
   const record = environment.get("meta", MARK_KEY);
   const body = record && openRecord(crypto, RECORD_TYPE.stateMeta, MARK_KEY, record);
   if (body === undefined) throw new Error("its watermark is lost");
@@ -166,16 +164,22 @@ export async function createStateDirectory(
     for await (const rows of founding.rows()) await commitNew(environment, path, rows);
     const wrong = miscounted(environment, founding.mark);
     if (wrong !== undefined) throw wrong;
-    const mark = makeRecord(crypto, RECORD_TYPE.stateMeta, MARK_KEY, encodeStateMark(founding.mark));
-    const owner = makeRecord(crypto, RECORD_TYPE.identity, IDENTITY_KEY, identity);
-    await commitNew(environment, path, [
-      { table: "meta", key: MARK_KEY, value: mark },
-      { table: "meta", key: IDENTITY_KEY, value: owner },
-    ]);
+    await commitNew(environment, path, markOperations({ crypto, identity }, founding.mark));
   } finally {
     await environment.close();
   }
   for (const made of [join(path, DATA_FILE), path, dataDirectory]) await disk.syncInBackground(made);
+}
+
+/** The last rows of a new state. */
+export function markOperations(
+  { crypto, identity }: Pick<GroupDeps, "crypto" | "identity">,
+  mark: StateMark,
+): RowOperation[] {
+  return [
+    metaOperation(crypto, RECORD_TYPE.stateMeta, MARK_KEY, encodeStateMark(mark)),
+    metaOperation(crypto, RECORD_TYPE.identity, IDENTITY_KEY, identity),
+  ];
 }
 
 function miscounted(environment: Environment, { machine }: StateMark): SnapshotFileError | undefined {

@@ -124,9 +124,13 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
     };
   },
   async walk(files, { mark, start }) {
-    const rowsMax = THREAD_TURNS * files.sizes.turnRows;
-    const output = withLatest(files, mark, (state) => walkStep(state.snapshotRows(start), rowsMax));
-    return { output, moved: [output.stream] };
+    const state = pinLatest(files, mark);
+    try {
+      const output = walkStep(state.snapshotRows(start), THREAD_TURNS * files.sizes.turnRows);
+      return { output, moved: [output.stream] };
+    } finally {
+      state.release();
+    }
   },
   async cut({ crypto }, parts) {
     const output = cutChunks(crypto, parts);
@@ -145,13 +149,4 @@ function pinLatest(files: StateFiles, mark: StateMark): PinnedState {
   return new PinnedState(files, mark, (reason) => {
     throw new StateDamage(reason);
   });
-}
-
-function withLatest<Result>(files: StateFiles, mark: StateMark, use: (state: PinnedState) => Result): Result {
-  const state = pinLatest(files, mark);
-  try {
-    return use(state);
-  } finally {
-    state.release();
-  }
 }

@@ -75,7 +75,7 @@ async function makeState(
   const isSound = await new Promise<boolean>((resolve) => {
     new StateBuild({ ...deps, manifest, readChunk, state, onEnd: resolve });
   });
-  if (isSound) await (await state.take()).close();
+  if (isSound) await state.files.close();
   else await state.remove();
   return isSound;
 }

@@ -4,16 +4,6 @@ import { ComparisonCache } from "../../../src/lab/oracles/comparison-cache.ts";
 import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { apply } from "./commands.ts";
 
-t.test("a row is known only with the very thing that it was held against", async (t) => {
-  const verified = new ComparisonCache();
-  const [row, right] = [{ of: "disk" }, { of: "model" }];
-  t.notOk(verified.has(row, right));
-  verified.add(row, right);
-  t.ok(verified.has(row, right));
-  t.notOk(verified.has(row, { ...right }));
-  t.notOk(verified.has({ ...row }, right));
-});
-
 t.test("a request has the same payload hash on every member", async (t) => {
   const verified = new ComparisonCache();
   const model = new Model();

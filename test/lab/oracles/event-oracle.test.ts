@@ -1,12 +1,10 @@
 import t from "tap";
 import { slot } from "../../../src/base/ids.ts";
 import type { ChangeRecord } from "../../../src/kv/history/change-record.ts";
-import { NO_CHANGES } from "../../../src/kv/memtable/packed-rows.ts";
 import type { Row } from "../../../src/kv/slot-effects.ts";
-import { ComparisonCache } from "../../../src/lab/oracles/comparison-cache.ts";
 import { checkEvents } from "../../../src/lab/oracles/event-oracle.ts";
 import { Model } from "../../../src/lab/oracles/reference/model.ts";
-import { MemoryState } from "../../../src/storage/memory/memory-disk.ts";
+import { StateRows } from "../../../src/lab/oracles/state-rows.ts";
 import { apply } from "./commands.ts";
 
 const bytes = (words: string): Uint8Array => new TextEncoder().encode(words);
@@ -31,22 +29,12 @@ function world() {
     { table: "events", revision: 4, part: 0, events: second },
     { table: "events", revision: 5, part: 0, events: [changed("k", 5, 4)] },
   ];
-  const verified = new ComparisonCache();
   const check = (given: readonly Row[], compacted = 0): void => {
-    const state = new MemoryState();
+    const state = new StateRows();
     const meta = { ...model.metaAt(4), compacted };
-    const membership = { epoch: 1, members: [], nextNodeId: 1 };
-    state.apply({
-      from: slot(1),
-      digest: 0,
-      stateHash: 0,
-      changes: NO_CHANGES,
-      membership,
-      watermark: slot(4),
-      rows: given,
-      meta,
-    });
-    checkEvents("n1", state, model, verified);
+    for (const row of given) state.write(row);
+    Object.assign(state, { watermark: slot(4), meta });
+    checkEvents("n1", state, model);
   };
   return { rows, first, second, check };
 }

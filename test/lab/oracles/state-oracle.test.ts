@@ -1,12 +1,11 @@
 import t from "tap";
 import { slot } from "../../../src/base/ids.ts";
 import { keyText } from "../../../src/kv/key-text.ts";
-import { NO_CHANGES } from "../../../src/kv/memtable/packed-rows.ts";
 import type { ExecutedRecord, Row } from "../../../src/kv/slot-effects.ts";
 import { ComparisonCache } from "../../../src/lab/oracles/comparison-cache.ts";
 import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { checkState } from "../../../src/lab/oracles/state-oracle.ts";
-import { MemoryState } from "../../../src/storage/memory/memory-disk.ts";
+import { StateRows } from "../../../src/lab/oracles/state-rows.ts";
 import { apply } from "./commands.ts";
 
 /** A model after three slots, and the state that is right for it. */
@@ -43,18 +42,9 @@ function world(): {
   }
   const verified = new ComparisonCache();
   const check = (given: readonly Row[] = rows): void => {
-    const state = new MemoryState();
-    const membership = { epoch: 1, members: [], nextNodeId: 1 };
-    state.apply({
-      from: slot(1),
-      digest: 0,
-      stateHash: 0,
-      changes: NO_CHANGES,
-      membership,
-      watermark: slot(4),
-      rows: given,
-      meta: model.metaAt(4),
-    });
+    const state = new StateRows();
+    for (const row of given) state.write(row);
+    Object.assign(state, { watermark: slot(4), meta: model.metaAt(4) });
     checkState("n1", state, model, verified);
   };
   return { model, rows, check };

@@ -1,5 +1,5 @@
 import t from "tap";
-import { GROUP_ZERO, nodeId, slot } from "../../../src/base/ids.ts";
+import { nodeId, slot } from "../../../src/base/ids.ts";
 import { CRASH_POINTS, KILLED, PASSED, partsOf } from "../../../src/lab/world/crash-points.ts";
 import { entryWrite, group, learned, pattern, promise, truncate } from "../../contract/storage-fixture.ts";
 import { SmallWorld } from "./small-world.ts";
@@ -19,7 +19,7 @@ t.test("every point has one name, and counters of its own", async (t) => {
 });
 
 t.test(
-  "a quiet cluster that restarts passes all but the points of clients, changes of members, truncation and snapshots",
+  "a quiet cluster that restarts passes all but the points of clients, changes of members, truncation, pieces and snapshots",
   async (t) => {
     const world = new SmallWorld(3);
     world.start();
@@ -28,11 +28,11 @@ t.test(
     for (const member of world.members) member.stop();
     await world.run(6000);
     const unpassed = CRASH_POINTS.filter((point) => !world.trace.counts.has(PASSED[point]));
-    const others = /^(membership|truncate|install|snapshot|received-chunk|state-build)-|^send-client$/;
+    const others = /^(membership|truncate|install|snapshot|received-chunk|state-build|piece)-|^send-client$/;
     t.same(
       unpassed.filter((point) => !others.test(point)),
       [],
     );
-    t.ok(world.member(0).disk.state(GROUP_ZERO).watermark >= slot(1));
+    t.ok(world.member(0).disk.stateWatermark >= slot(1));
   },
 );

@@ -9,12 +9,17 @@ import { SmallWorld } from "./small-world.ts";
 /** The world, its nemesis, and the only member whose disk it spoils. */
 function faultyWorld(): { world: SmallWorld; nemesis: DiskNemesis; faulty: Member } {
   const world = new SmallWorld(3);
-  const { scheduler, network, trace, members } = world;
-  const plan = { ...drawPlan(new SeededRandom(1), 1000), faultMsMax: 300, pace: [0.1, 1] as const };
+  const { scheduler, network, trace, members, crypto } = world;
+  const plan = {
+    ...drawPlan(new SeededRandom(1), 1000),
+    faults: [],
+    faultMsMax: 300,
+    pace: [0.1, 1] as const,
+  };
   // The same draw that the nemesis makes.
   const faulty = new SeededRandom(5).pick(members);
   const random = new SeededRandom(5);
-  const nemesis = new DiskNemesis({ scheduler, network, trace, random, plan, members });
+  const nemesis = new DiskNemesis({ scheduler, network, trace, random, plan, members, crypto });
   world.onDown = (member) => nemesis.onDown(member);
   return { world, nemesis, faulty };
 }
@@ -45,15 +50,15 @@ for (const fault of ["old-copy", "wiped-disk"] as const satisfies readonly DiskF
   });
 }
 
-t.test("damage under a running member is found at its next start", async (t) => {
+t.test("a damaged entry is found at the next start", async (t) => {
   const { world, nemesis, faulty } = faultyWorld();
   world.start();
   await world.elect();
   await world.run(500);
-  while (faulty.isUp && faulty.disk.log(GROUP_ZERO).damaged.size === 0) nemesis.cause("damage", faulty);
-  t.equal(faulty.disk.log(GROUP_ZERO).damaged.size, 1);
-  await world.run(1000);
+  nemesis.cause("damage", faulty);
   faulty.kill();
+  await world.run(1000, () => faulty.status() !== undefined);
+  t.equal(faulty.disk.log(GROUP_ZERO).damaged.size, 1);
   await world.run(3000);
   t.equal(faulty.status()?.damaged, 0, "and healed by the others");
 });

@@ -1,6 +1,7 @@
 import t from "tap";
 import { GROUP_ZERO, slot } from "../../../src/base/ids.ts";
 import { STORAGE_HANG_MS } from "../../../src/base/limits.ts";
+import { damageEntry, damageState } from "../../../src/lab/world/disk-damage.ts";
 import { SmallWorld } from "./small-world.ts";
 
 const PACE = [0.1, 1] as const;
@@ -11,13 +12,13 @@ t.test("a full disk kills every start until there is room, and forgets nothing",
   const leader = await world.elect();
   const { startCount } = leader.disk;
   const { promised } = leader.disk.log(GROUP_ZERO).summary;
-  leader.storage.fill();
+  leader.storage.fill(0);
   leader.kill();
   await world.run(3000);
   t.equal(leader.disk.startCount, startCount, "no start got through");
   const deaths = world.details(leader.name, "disk-fatal");
   t.ok(deaths.length > 5, `${deaths.length} starts failed`);
-  t.match(deaths[0], /no space left/);
+  t.match(deaths[0], /its disk is full/);
   t.ok(
     world.members.some((member) => member.isServing),
     "the others go on",
@@ -32,17 +33,17 @@ t.test("a full disk kills every start until there is room, and forgets nothing",
 t.test("a failed commit ends the process, which recovers at the next start", async (t) => {
   const world = new SmallWorld(3);
   world.start();
-  await world.run(1);
-  world.member(0).storage.failNext();
+  await world.run(50);
+  world.member(0).storage.next.add("failure");
   await world.elect();
-  t.match(world.details("n1", "disk-fatal"), [/log: a commit failed: input\/output error/]);
+  t.match(world.details("n1", "disk-fatal"), [/log: a commit failed: EIO/]);
   t.equal(world.details("n1", "started").length, 2);
 });
 
 t.test("a commit that hangs ends the process at the limit of the real storage", async (t) => {
   const world = new SmallWorld(3);
   world.start();
-  await world.run(1);
+  await world.run(50);
   world.member(0).storage.pace = [60_000, 60_000];
   world.restarts = false;
   await world.run(3 * STORAGE_HANG_MS, () => !world.member(0).isUp);
@@ -51,69 +52,63 @@ t.test("a commit that hangs ends the process at the limit of the real storage", 
   t.ok(world.scheduler.nowMs < STORAGE_HANG_MS + 3000, `after ${world.scheduler.nowMs} ms`);
 });
 
-t.test("a torn commit leaves damaged entries, and never an empty slot", async (t) => {
-  const world = new SmallWorld(3);
-  world.start();
+t.test("a power cut at any step of a start loses nothing, and the next start succeeds", async (t) => {
+  const world = new SmallWorld(1);
   const member = world.member(0);
-  member.storage.tearNext();
-  member.arm("entry-submitted", 1);
-  world.restarts = false;
-  await world.run(10_000, () => world.details("n1", "torn").length > 0);
-  const { damaged, entries, summary } = member.disk.log(GROUP_ZERO);
-  t.same([...damaged], [1]);
-  t.same([...entries.keys()], []);
-  t.equal(summary.end, 2, "the summary still knows that there was an entry");
+  member.storage.powerCutChance = 1;
+  world.start();
+  await world.elect();
+  let steps = 0;
+  do {
+    member.arm("start-recovering", ++steps);
+    member.kill();
+    await world.elect();
+  } while (world.trace.counts.get("killed:start-recovering") === steps);
+  t.ok(steps > 8, `${steps} steps`);
 });
 
-t.test(
-  "a damaged row of the state ends the process that reads it, and is rebuilt from the log",
-  async (t) => {
-    const world = new SmallWorld(1);
-    world.start();
-    await world.elect();
-    // The first slice comes when what was applied is five seconds old.
-    await world.run(8000);
-    const member = world.member(0);
-    const { watermark } = member.disk.state(GROUP_ZERO);
-    member.storage.damageState();
-    t.equal(member.disk.state(GROUP_ZERO).isCondemned, true, "without rows it is the watermark");
-    member.kill();
-    await world.run(200);
-    t.ok(member.disk.state(GROUP_ZERO).watermark <= watermark);
-    t.notOk(member.disk.state(GROUP_ZERO).isCondemned);
-    await world.elect();
-  },
-);
+t.test("a damaged state is rebuilt from the log", async (t) => {
+  const world = new SmallWorld(1);
+  world.start();
+  await world.elect();
+  const member = world.member(0);
+  damageState(member.storage, world.random);
+  member.kill();
+  await world.elect();
+  t.equal(world.details("n1", "state-rebuilt").length, 1);
+  t.ok(member.storage.readState());
+});
 
-t.test("a state that is lost with a truncated log is fetched from another member", async (t) => {
+t.test("a state that is lost with a damaged log is fetched from another member", async (t) => {
   const world = new SmallWorld(3);
   world.start();
   const leader = await world.elect();
   await world.run(8000);
   const member = world.members.find((one) => one !== leader) ?? leader;
   member.kill();
-  member.disk.log(GROUP_ZERO).summary.onTruncate(slot(2));
-  member.disk.state(GROUP_ZERO).isCondemned = true;
-  await world.run(300);
+  damageEntry(member.storage, GROUP_ZERO, slot(1), world);
+  damageState(member.storage, world.random);
+  await world.run(300, () => member.status() !== undefined);
   t.match(member.status(), { applied: 1, revision: 0 }, "it is up, without a state");
   await world.run(10_000, () => member.status()?.applied === leader.status()?.applied);
-  t.equal(member.disk.state(GROUP_ZERO).isCondemned, false);
+  await world.run(100);
+  t.ok(member.storage.readState());
   t.match(member.status(), { applied: leader.status()?.applied, alarms: [] });
   t.match([...member.alarms], [/the state is lost.*fetches/]);
 });
 
-t.test("a single member cannot start with a lost state and a truncated log", async (t) => {
+t.test("a single member cannot start with a lost state and a damaged log", async (t) => {
   const world = new SmallWorld(1);
   world.start();
   await world.elect();
-  await world.run(500);
+  await world.run(8000);
   const member = world.member(0);
   member.kill();
-  member.storage.damageState();
-  member.disk.log(GROUP_ZERO).summary.onTruncate(slot(2));
+  damageEntry(member.storage, GROUP_ZERO, slot(1), world);
+  damageState(member.storage, world.random);
   await world.run(1000);
   t.ok(member.isLost);
-  t.match(world.details("n1", "retired"), [/the state is not usable/]);
+  t.match(world.details("n1", "retired"), [/the state in .* is not usable/]);
 });
 
 t.test("the disk's content is reported after a crash, unless the disk was replaced", async (t) => {
@@ -127,9 +122,7 @@ t.test("the disk's content is reported after a crash, unless the disk was replac
   t.equal(crash?.node, "n3");
   t.equal(crash?.disk, member.disk);
   t.ok((crash?.disk.log(GROUP_ZERO).summary.promised ?? 0) > 0);
-  const own = member.disk;
-  member.storage.replace(own.copy());
-  t.equal(member.storage.lastOwn, own);
+  member.storage.replace(member.storage.copy());
   await world.run(1000);
   member.kill();
   t.equal(world.crashes.length, 1);

@@ -1,6 +1,6 @@
 import t from "tap";
+import { present } from "../../../src/base/assert.ts";
 import { GROUP_ZERO } from "../../../src/base/ids.ts";
-import { Violation } from "../../../src/lab/oracles/violation.ts";
 import { withLearner, withVote } from "../../../src/paxos/membership/membership-step.ts";
 import { SmallWorld } from "./small-world.ts";
 
@@ -22,7 +22,7 @@ t.test("a point of the start waits for the next process", async (t) => {
   const world = new SmallWorld(1);
   world.start();
   await world.elect();
-  for (const point of ["start-count-announced", "start-recovered", "start-listening"] as const) {
+  for (const point of ["start-recovered", "start-listening"] as const) {
     const { startCount } = world.member(0).disk;
     world.member(0).arm(point, 1);
     world.member(0).kill();
@@ -58,17 +58,18 @@ t.test("a spared member is killed by nothing", async (t) => {
 
 t.test("a member whose old disk was restored retires when a peer notices", async (t) => {
   const world = new SmallWorld(3);
-  const early = world.member(0).disk.copy();
   world.start();
+  await world.run(50);
+  const copies = new Map(world.members.map((member) => [member, member.storage.copy()]));
   const leader = await world.elect();
   // A follower: it has promised and accepted.
   const member = world.members.find((one) => one !== leader) ?? leader;
-  t.ok(leader.heardDisks.contradicts(member.id, early.log(GROUP_ZERO)));
-  const copy = member.disk.copy();
-  t.notOk(leader.heardDisks.contradicts(member.id, copy.log(GROUP_ZERO)), "a new copy has forgotten nothing");
-  const { identity } = copy;
-  const old = early.copy();
-  Object.assign(old, { identity, startCount: copy.startCount });
+  const old = present(copies.get(member), "each member has a copy");
+  t.ok(leader.heardDisks.contradicts(member.id, old.log));
+  t.notOk(
+    leader.heardDisks.contradicts(member.id, member.storage.copy().log),
+    "a new copy has forgotten nothing",
+  );
   member.onlyPeer = leader.address;
   member.kill();
   member.storage.replace(old);
@@ -80,17 +81,15 @@ t.test("a member whose old disk was restored retires when a peer notices", async
 
 t.test("a member that loses data without a replaced disk is a violation", async (t) => {
   const world = new SmallWorld(3);
+  const member = world.member(0);
   world.start();
-  const leader = await world.elect();
-  const member = world.members.find((one) => one !== leader) ?? leader;
+  await world.run(50);
+  const { volume } = member.storage.copy();
+  await world.elect();
+  await world.run(100);
   member.kill();
-  const { log } = { log: member.disk.log(GROUP_ZERO) };
-  log.summary.promised = log.summary.acceptedMax;
-  log.summary.end = log.summary.firstKept;
-  log.summary.learned = log.summary.firstKept;
-  log.entries.clear();
-  member.disk.states.clear();
-  await t.rejects(world.run(2000), Violation);
+  member.storage.volume = volume;
+  await t.rejects(world.run(2000), /^I8 a start finds every durable commit/);
 });
 
 t.test("a node joins on request, gets a vote, and completes a quorum", async (t) => {

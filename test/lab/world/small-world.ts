@@ -1,13 +1,11 @@
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";
+import type { DiskRecord } from "../../../src/lab/oracles/disk-record.ts";
 import { SlotOracle } from "../../../src/lab/oracles/protocol/slot-oracle.ts";
 import { Trace, type TraceEvent } from "../../../src/lab/trace.ts";
 import { genesisOf, Member, withJoiners } from "../../../src/lab/world/member.ts";
 import { Scheduler } from "../../../src/lab/world/scheduler.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../../../src/lab/world/simulated-network.ts";
-import { SNAPSHOT_PERIOD } from "../../../src/node/state/snapshots/snapshot-maker.ts";
-import { LOG_TAIL } from "../../../src/paxos/log/log-tail.ts";
-import type { MemoryDisk } from "../../../src/storage/memory/memory-disk.ts";
 import { Endpoint } from "../../../src/transport/endpoint.ts";
 
 const settle = (): Promise<void> =>
@@ -18,27 +16,28 @@ const settle = (): Promise<void> =>
 /** Members on a reliable network, without clients. Only the test causes faults. */
 export class SmallWorld {
   readonly scheduler = new Scheduler();
+  readonly crypto = new SystemCrypto();
   readonly random = new SeededRandom(7);
   readonly events: TraceEvent[] = [];
   readonly trace: Trace;
   readonly network: SimulatedNetwork;
   readonly members: readonly Member[];
   /** The node and its disk after each crash, oldest first. */
-  readonly crashes: { readonly node: string; readonly disk: MemoryDisk }[] = [];
+  readonly crashes: { readonly node: string; readonly disk: DiskRecord }[] = [];
   /** Whether a member that went down comes back at once. */
   restarts = true;
   onDown: (member: Member) => void = () => undefined;
 
   /** `joiners` is the number of nodes besides the founders. */
   constructor(count: number, joiners = 0) {
-    const crypto = new SystemCrypto();
+    const { crypto } = this;
     this.trace = new Trace(crypto, () => this.scheduler.nowMs, {
       onEvent: (event) => this.events.push(event),
     });
     const { scheduler, random, trace } = this;
     this.network = new SimulatedNetwork({ scheduler, random: random.fork(), trace }, CALM);
     const genesis = genesisOf(count, false);
-    const oracle = new SlotOracle(crypto, () => this.members.map(({ storage }) => storage.lastOwn));
+    const oracle = new SlotOracle(crypto, () => this.members.map(({ disk }) => disk));
     const everybody = withJoiners(genesis, joiners, false);
     this.members = everybody.members.map(
       (_, index) =>
@@ -51,17 +50,11 @@ export class SmallWorld {
           oracle,
           random: random.fork(),
           openTransport: (options, deps) => new Endpoint(options, deps),
-          clockRate: 1,
-          keeping: { tail: LOG_TAIL, snapshotPeriod: SNAPSHOT_PERIOD },
           onDown: (member) => {
             this.onDown(member);
             if (this.restarts) scheduler.after(100, () => member.start());
           },
-          onStep: () => undefined,
           onCrash: (node, disk) => this.crashes.push({ node, disk }),
-          fail: (error) => {
-            throw error;
-          },
         }),
     );
   }

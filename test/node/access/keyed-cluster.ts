@@ -16,7 +16,6 @@ import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../../../src/lab/world/simulated-network.ts";
 import { KvdNode } from "../../../src/node/node.ts";
 import type { NodeOptions } from "../../../src/node/node-deps.ts";
-import { MemoryDisk } from "../../../src/storage/memory/memory-disk.ts";
 import { Endpoint } from "../../../src/transport/endpoint.ts";
 import type { Credentials } from "../../../src/transport/handshake/keyring.ts";
 
@@ -70,13 +69,14 @@ export class KeyedCluster {
     const founder = { id: admin.id, verifier: verifierOf(admin) };
     this.#hosts = members.map(({ id, name, address }, index) => {
       const host = this.#host(name);
-      const image = new MemoryDisk({ ...cluster, node: id, incarnation: this.#random.bytes(16) });
-      const disk = new MemberDisk(image, {
+      const identity = { ...cluster, node: id, incarnation: this.#random.bytes(16) };
+      const disk = new MemberDisk(identity, {
         host,
         trace: this.#trace,
         random: this.#random,
         crypto,
         pass: () => undefined,
+        scheduler: this.#scheduler,
       });
       const space = { reserveBytes: undefined, quotaBytes: undefined };
       const options = {

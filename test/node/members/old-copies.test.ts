@@ -1,6 +1,5 @@
 import t from "tap";
 import { present } from "../../../src/base/assert.ts";
-import { GROUP_ZERO } from "../../../src/base/ids.ts";
 import { settledPromises } from "../../../src/io/settled-promises.ts";
 import { awaitMoves } from "../../../src/lab/shards/recovery.ts";
 import type { Member } from "../../../src/lab/world/member.ts";
@@ -23,11 +22,10 @@ for (const [name, groups] of [
         cluster.members.find((member) => member.groups[groups]?.isLeading),
         "a node leads",
       );
-      const copy = leader.disk.copy();
+      const copy = leader.storage.copy();
       await ended(client.put("p/second", "2"));
       await cluster.runFor(300);
       for (const member of cluster.members) member.kill();
-      if (groups > 0) copy.logs.set(GROUP_ZERO, leader.disk.log(GROUP_ZERO));
       leader.storage.replace(copy);
       for (const member of cluster.members) member.start();
       await cluster.runFor(3_000);
@@ -66,7 +64,7 @@ for (const [name, isPaused, heldWrites] of [
     await ended(client.put("first", "1"));
     await elect(holder);
     lagging.kill();
-    const copy = copied.disk.copy();
+    const copy = copied.storage.copy();
     for (let at = 0; at < heldWrites; at++) await ended(client.put("precious", `${at}`));
     await cluster.runFor(200);
     if (isPaused) holder.host.pause();

@@ -115,3 +115,10 @@ t.test("the journal of another start, or of another lap, is damage", async (t) =
   t.ok(ring.read(NEAR_END - RING_SECTORS).isDamaged);
   t.ok(ring.read(NEAR_END + 2 * RING_SECTORS).isDamaged);
 });
+
+t.test("a last commit that the disk has written to another place counts as lost", async (t) => {
+  const ring = new MemoryRing();
+  const blockBytes = BLOCK_SECTORS * SECTOR_BYTES;
+  ring.bytes.set(ringWith(FIRST_POSITION, SMALL).bytes.subarray(0, blockBytes), 5 * blockBytes);
+  t.same(ring.read(FIRST_POSITION), { operations: [], isDamaged: true });
+});

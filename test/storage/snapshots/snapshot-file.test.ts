@@ -1,7 +1,6 @@
 import t from "tap";
 import { GROUP_ZERO } from "../../../src/base/ids.ts";
-import { MemoryDisk } from "../../../src/storage/memory/memory-disk.ts";
-import { MemoryStorage } from "../../../src/storage/memory/memory-storage.ts";
+import { openDataDirectory } from "../../../src/storage/data-directory.ts";
 import type { SnapshotManifest } from "../../../src/storage/snapshot.ts";
 import {
   SnapshotFileError,
@@ -16,19 +15,16 @@ import {
   crypto,
   deps,
   flush,
-  IDENTITY,
   keyRow,
   pattern,
   record,
   sliceOf,
 } from "../../contract/storage-fixture.ts";
+import { IN_MEMORY, initialisedInMemory } from "../memory-disk.ts";
 
 const KEYS = 2000;
 
-const storage = new MemoryStorage(new MemoryDisk(IDENTITY), {
-  ...deps,
-  schedule: (_what, finish) => setImmediate(finish),
-});
+const storage = await openDataDirectory(IN_MEMORY, { ...deps, disk: await initialisedInMemory() });
 const rows = Array.from({ length: KEYS }, (_, at) => keyRow(bytesOf(`key-${at}`), record(pattern(300, at))));
 await flush(storage.state(GROUP_ZERO), sliceOf(1, 9, rows, KEYS));
 const snapshots = storage.snapshots(GROUP_ZERO);

@@ -31,7 +31,7 @@ t.test("a walk overtakes flushes that leave no gap, and that each add more than 
             });
           }),
       },
-      sink: { write: (_, done) => setImmediate(done) },
+      write: (_, done) => setImmediate(done),
       onEnd,
     });
     const flush = () => {

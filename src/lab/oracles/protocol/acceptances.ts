@@ -105,11 +105,6 @@ export class Acceptances {
     return this.#slots.get(at)?.chosen?.value;
   }
 
-  /** The value that `ballot` proposes in `at`, as far as it is still known. */
-  proposedAt(at: Slot, ballot: Ballot): Value | undefined {
-    return this.#slots.get(at)?.proposals.get(ballot)?.value;
-  }
-
   /** Whether any proposal of this ballot was chosen. */
   hasChosen(ballot: Ballot): boolean {
     return this.#chosenBallots.has(ballot);

@@ -3,7 +3,7 @@ import type { Step } from "../../../node/step.ts";
 import type { Write } from "../../../paxos/effects.ts";
 import type { LogEntry } from "../../../paxos/log/log-reader.ts";
 import { NO_EFFECTS } from "../../../paxos/outbox.ts";
-import type { MemoryDisk } from "../../../storage/memory/memory-disk.ts";
+import type { DiskRecord } from "../disk-record.ts";
 import { demand } from "../violation.ts";
 import { Grants } from "./grants.ts";
 import { HigherPromiseCheck } from "./higher-promise.ts";
@@ -65,7 +65,7 @@ export class MemberTrack {
   /**
    * Called when the process is gone. Its memory is lost, and each pending write may or may not have reached the disk.
    */
-  onDeath(disk: MemoryDisk): void {
+  onDeath(disk: DiskRecord): void {
     this.isNew = true;
     this.overtaken.onDeath();
     this.held.clear();
@@ -80,7 +80,7 @@ export class MemberTrack {
   }
 
   /** Called at the first step of a process, with what its disk holds. */
-  onBirth(disk: MemoryDisk): void {
+  onBirth(disk: DiskRecord): void {
     const { summary, entries } = disk.log(GROUP_ZERO);
     this.isNew = false;
     this.grants = new Grants(this.name, disk.startCount > 1);

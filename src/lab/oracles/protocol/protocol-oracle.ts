@@ -14,7 +14,8 @@ import type { LogEntry } from "../../../paxos/log/log-reader.ts";
 import type { Membership } from "../../../paxos/membership/membership.ts";
 import type { Message } from "../../../paxos/messages.ts";
 import { equalValues, type Value } from "../../../paxos/value.ts";
-import type { MemoryDisk, MemoryLog } from "../../../storage/memory/memory-disk.ts";
+import type { DiskRecord } from "../disk-record.ts";
+import type { LogImage } from "../log-image.ts";
 import { demand } from "../violation.ts";
 import { Acceptances, type MemberSet, memberBit, type ProposalSeen } from "./acceptances.ts";
 import { GoverningHistory, votersOf } from "./governing-history.ts";
@@ -26,7 +27,7 @@ export interface ProtocolOracleOptions {
   readonly names: readonly string[];
   readonly genesis: Membership;
   /** Returns the member's disk as it is now. */
-  readonly diskOf: (index: number) => MemoryDisk;
+  readonly diskOf: (index: number) => DiskRecord;
   /** Called when a member is the first to learn a slot. The slots ascend without a gap. */
   readonly onChosen: (slot: Slot, value: Value, node: string) => void;
 }
@@ -104,16 +105,20 @@ export class ProtocolOracle {
     track.promised = view.promised;
   }
 
-  /** The member's process is gone, and `disk` is what it left. */
+  /** The member's process is gone. */
   onDeath(index: number): void {
     const track = this.#trackOf(index);
     const disk = this.#options.diskOf(index);
     track.onDeath(disk);
+    this.#checkImage(track, disk);
+    this.#forgetTruncated();
+  }
+
+  #checkImage(track: MemberTrack, disk: DiskRecord): void {
     const log = disk.log(GROUP_ZERO);
     track.statements.onImage(log);
-    // Writes that were under way when the process died may have reached the disk. From here on they count.
+    // Writes that were under way when the last process died may have reached the disk. From here on they count.
     for (const entry of log.entries.values()) this.#onHeld(track, entry, log);
-    this.#forgetTruncated();
   }
 
   #trackOf(index: number): MemberTrack {
@@ -122,8 +127,9 @@ export class ProtocolOracle {
     return track;
   }
 
-  #onBirth(track: MemberTrack, disk: MemoryDisk, { view }: Step): void {
+  #onBirth(track: MemberTrack, disk: DiskRecord, { view }: Step): void {
     track.onBirth(disk);
+    this.#checkImage(track, disk);
     demand(
       view.promised === track.promised,
       "I4 the promise never falls",
@@ -139,7 +145,7 @@ export class ProtocolOracle {
 
   #onReceived(track: MemberTrack, from: NodeId, message: Message): void {
     const sender = this.#trackOf(from - 1);
-    const log = (): MemoryLog => this.#options.diskOf(from - 1).log(GROUP_ZERO);
+    const log = (): LogImage => this.#options.diskOf(from - 1).log(GROUP_ZERO);
     if (message.kind === "promise") sender.statements.onPromise(message.ballot, log());
     else if (message.kind === "accepted") {
       sender.statements.onAccepted(message.ballot, message.slots, log());
@@ -149,7 +155,7 @@ export class ProtocolOracle {
     }
   }
 
-  #onSent(track: MemberTrack, sent: { disk: MemoryDisk; to: readonly NodeId[]; message: Message }): void {
+  #onSent(track: MemberTrack, sent: { disk: DiskRecord; to: readonly NodeId[]; message: Message }): void {
     const { message } = sent;
     switch (message.kind) {
       case "accept":
@@ -181,13 +187,13 @@ export class ProtocolOracle {
     for (const at of track.held.keys()) if (at < watermark) track.held.delete(at);
   }
 
-  #onWrite(track: MemberTrack, disk: MemoryDisk, write: Write): void {
+  #onWrite(track: MemberTrack, disk: DiskRecord, write: Write): void {
     // A leader that is the only voter sends no Accept: this write is its proposal.
     if (write.kind === "entry" && !write.entry.chosen && nodeOf(write.entry.ballot) === track.id) {
       this.#onProposed(track, write.entry);
     }
     if (write.kind !== "truncate") return;
-    const { watermark } = disk.state(GROUP_ZERO);
+    const watermark = disk.stateWatermark;
     demand(
       watermark >= write.below,
       "I17 truncation never passes the node's state",
@@ -302,8 +308,8 @@ export class ProtocolOracle {
     );
   }
 
-  /** Checks an entry on the disk of a process that is gone. */
-  #onHeld(track: MemberTrack, entry: LogEntry, log: MemoryLog): void {
+  /** Checks an entry on the disk of a process that begins or is gone. */
+  #onHeld(track: MemberTrack, entry: LogEntry, log: LogImage): void {
     if (entry.slot >= log.summary.learned) {
       if (!entry.chosen) this.#acceptances.onAccepted(track.id, entry.slot, entry.ballot);
       return;

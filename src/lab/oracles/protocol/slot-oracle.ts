@@ -4,8 +4,8 @@ import type { Crypto } from "../../../base/seams.ts";
 import { ChainDigest } from "../../../paxos/log/digest.ts";
 import type { LogEntry } from "../../../paxos/log/log-reader.ts";
 import { equalValues, type Value } from "../../../paxos/value.ts";
-import type { MemoryDisk } from "../../../storage/memory/memory-disk.ts";
 import type { NodeStatus } from "../../../wire/status-messages.ts";
+import type { DiskRecord } from "../disk-record.ts";
 import { demand } from "../violation.ts";
 import { GoverningHistory, votersOf } from "./governing-history.ts";
 
@@ -24,7 +24,7 @@ export interface Learning {
  */
 export class SlotOracle {
   readonly #digest: ChainDigest;
-  readonly #disks: () => readonly MemoryDisk[];
+  readonly #disks: () => readonly DiskRecord[];
   readonly #values: Value[] = [];
   /** The chain digest at each watermark. */
   readonly #digests = new Map<number, number>();
@@ -33,7 +33,7 @@ export class SlotOracle {
   readonly #stateHashes = new Map<number, { readonly name: string; readonly stateHash: number }>();
 
   /** `disks` returns the disk of every node, including those that are down. */
-  constructor(crypto: Pick<Crypto, "crc32">, disks: () => readonly MemoryDisk[]) {
+  constructor(crypto: Pick<Crypto, "crc32">, disks: () => readonly DiskRecord[]) {
     this.#digest = new ChainDigest(crypto);
     this.#disks = disks;
   }

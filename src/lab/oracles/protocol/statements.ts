@@ -1,5 +1,5 @@
-import { BALLOT_ZERO, type Ballot, formatBallot, type Slot, slot } from "../../../base/ids.ts";
-import type { MemoryLog } from "../../../storage/memory/memory-disk.ts";
+import { BALLOT_ZERO, type Ballot, formatBallot, type Slot } from "../../../base/ids.ts";
+import type { LogImage } from "../log-image.ts";
 import { demand } from "../violation.ts";
 
 /**
@@ -16,13 +16,13 @@ export class Statements {
   }
 
   /** Called when a Promise of this member has arrived; `log` is the member's disk at that moment. */
-  onPromise(ballot: Ballot, log: MemoryLog): void {
+  onPromise(ballot: Ballot, log: LogImage): void {
     if (ballot > this.#promised) this.#promised = ballot;
     this.#demandPromise(ballot, log);
   }
 
   /** Called when an Accepted of this member has arrived. */
-  onAccepted(ballot: Ballot, slots: readonly Slot[], log: MemoryLog): void {
+  onAccepted(ballot: Ballot, slots: readonly Slot[], log: LogImage): void {
     this.onPromise(ballot, log);
     for (const at of slots) {
       this.#demandAcceptance(at, ballot, log);
@@ -33,23 +33,15 @@ export class Statements {
   }
 
   /** Called with the member's disk after the end of its process. */
-  onImage(log: MemoryLog): void {
+  onImage(log: LogImage): void {
     this.#demandPromise(this.#promised, log);
     for (const [at, ballot] of this.#accepted) {
       this.#demandAcceptance(at, ballot, log);
       if (at < log.summary.learned) this.#accepted.delete(at);
     }
-    const { firstKept, learned } = log.summary;
-    for (let at = firstKept; at < learned; at = slot(at + 1)) {
-      demand(
-        log.entries.has(at) || log.damaged.has(at),
-        "I16 no hole in the log",
-        () => `${this.#name} has lost slot ${at} of [${firstKept}, ${learned})`,
-      );
-    }
   }
 
-  #demandPromise(ballot: Ballot, log: MemoryLog): void {
+  #demandPromise(ballot: Ballot, log: LogImage): void {
     demand(
       log.summary.promised >= ballot,
       "I8 promises and votes are on disk before they are sent",
@@ -58,7 +50,7 @@ export class Statements {
     );
   }
 
-  #demandAcceptance(at: Slot, ballot: Ballot, log: MemoryLog): void {
+  #demandAcceptance(at: Slot, ballot: Ballot, log: LogImage): void {
     if (at < log.summary.learned || log.damaged.has(at)) return;
     const held = log.entries.get(at);
     demand(

@@ -168,11 +168,6 @@ export class Model {
     return lastOf(this.#changes.get(key), (change) => change.revision <= revision);
   }
 
-  /** The key's first change above a revision. */
-  nextChangeOf(key: string, revision: number): Change | undefined {
-    return this.#changes.get(key)?.find((change) => change.revision > revision);
-  }
-
   /** The revision of the key's last change in the slots below `watermark`. */
   lastChangeAt(key: string, watermark: number): number | undefined {
     return lastOf(this.#changes.get(key), (change) => change.slot < watermark)?.revision;

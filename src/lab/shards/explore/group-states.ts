@@ -77,12 +77,7 @@ export class GroupStates {
 
   #stateOf(replica: LoneReplica, log: readonly Batch[]): GroupState {
     const { rows, machine } = replica;
-    const text = JSON.stringify([
-      machine.ownedShards.group,
-      stateText(rows),
-      rows.events,
-      [...rows.tombstones],
-    ]);
+    const text = JSON.stringify([machine.ownedShards.group, stateText(rows), rows.events, [...rows.deleted]]);
     const keys = rows.keys.map(([key, { value, modRevision, version }]) => {
       const end = rows.expiries.get(keyText(key));
       return `${keyText(key)}=${keyText(value)} r${modRevision} v${version}${end?.kind === "ttl" ? ` until ${end.expiresMs}` : ""}`;

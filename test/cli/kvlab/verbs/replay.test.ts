@@ -25,7 +25,7 @@ t.test("a stretch of a seed is shown in columns, and all of it goes to the file"
   );
   t.match({ status, stderr }, { status: 0, stderr: "" });
   const rows = stdout.trimEnd().split("\n");
-  t.match(rows[0], /^ +ms n1 +│n2 +│n3 +│n4 +│world$/);
+  t.match(rows[0], /^ +ms n1 +│n2 +│n3 +│world$/);
   t.ok(
     rows.some((row) => /^ +\d+\.\d{3} +│?.*■ started start 1/.test(row)),
     "what the lab did",

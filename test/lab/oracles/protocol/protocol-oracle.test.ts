@@ -9,12 +9,12 @@ import {
   type Slot,
   slot,
 } from "../../../../src/base/ids.ts";
+import { DiskRecord } from "../../../../src/lab/oracles/disk-record.ts";
 import { ProtocolOracle } from "../../../../src/lab/oracles/protocol/protocol-oracle.ts";
 import type { Effects, Input, ReplicaView, Write } from "../../../../src/paxos/effects.ts";
 import type { Message } from "../../../../src/paxos/messages.ts";
 import { NO_EFFECTS } from "../../../../src/paxos/outbox.ts";
 import { NOOP, type Value } from "../../../../src/paxos/value.ts";
-import { MemoryDisk } from "../../../../src/storage/memory/memory-disk.ts";
 import { membershipOf } from "../../../paxos/fixtures.ts";
 
 const [N1, N2, N3] = [nodeId(1), nodeId(2), nodeId(3)];
@@ -46,7 +46,7 @@ const GENESIS = membershipOf(3);
 class World {
   readonly disks = [N1, N2, N3].map(
     (node) =>
-      new MemoryDisk({
+      new DiskRecord({
         clusterId: new Uint8Array(32),
         node,
         incarnation: new Uint8Array(16),
@@ -57,7 +57,7 @@ class World {
   readonly #oracle = new ProtocolOracle({
     names: ["n1", "n2", "n3"],
     genesis: GENESIS,
-    diskOf: (index) => this.disks[index] as MemoryDisk,
+    diskOf: (index) => this.disks[index] as DiskRecord,
     onChosen: (at) => this.chosen.push(at),
   });
   readonly #views = this.disks.map(() => VIEW);
@@ -82,12 +82,12 @@ class World {
   /** The writes of one step, and then that they are on disk. */
   write(index: number, input: Input, writes: readonly Write[], view: Partial<ReplicaView> = {}): void {
     this.step(index, input, { writes }, view);
-    (this.disks[index] as MemoryDisk).log(GROUP_ZERO).apply(writes);
+    (this.disks[index] as DiskRecord).log(GROUP_ZERO).apply(writes);
     this.step(index, { kind: "durable", writeSequence: this.#sequence });
   }
 
   die(index: number): void {
-    (this.disks[index] as MemoryDisk).startCount++;
+    (this.disks[index] as DiskRecord).startCount++;
     this.#oracle.onDeath(index);
   }
 
@@ -223,7 +223,7 @@ t.test("a new leader gives what it asked of the one before, and no index of its 
 t.test("the log is truncated below what every state holds", async (t) => {
   const world = new World().choose();
   t.throws(() => world.step(0, TICK, { writes: [{ kind: "truncate", below: slot(2) }] }), /^I17/);
-  for (const disk of world.disks) disk.state(GROUP_ZERO).watermark = slot(2);
+  for (const disk of world.disks) disk.stateWatermark = slot(2);
   t.doesNotThrow(() => world.step(0, TICK, { writes: [{ kind: "truncate", below: slot(2) }] }));
 });
 
@@ -239,7 +239,7 @@ t.test("at most 64 slots are in flight, and a leader announces only learned ones
 t.test("the start count of a member rises", async (t) => {
   const world = new World();
   world.die(0);
-  (world.disks[0] as MemoryDisk).startCount--;
+  (world.disks[0] as DiskRecord).startCount--;
   t.throws(() => world.die(0), /^I34/);
 });
 

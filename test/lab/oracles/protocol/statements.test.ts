@@ -1,9 +1,9 @@
 import t from "tap";
 import { type Ballot, ballot, nodeId, type Slot, slot } from "../../../../src/base/ids.ts";
+import { LogImage } from "../../../../src/lab/oracles/log-image.ts";
 import { Statements } from "../../../../src/lab/oracles/protocol/statements.ts";
 import type { Write } from "../../../../src/paxos/effects.ts";
 import { NOOP } from "../../../../src/paxos/value.ts";
-import { MemoryLog } from "../../../../src/storage/memory/memory-disk.ts";
 
 const B1 = ballot(1, nodeId(1));
 const B2 = ballot(2, nodeId(2));
@@ -16,8 +16,8 @@ const entry = (at: Slot, at2: Ballot): Write => ({
 });
 const learned = (watermark: number): Write => ({ kind: "learned", watermark: slot(watermark), digest: 0 });
 
-function disk(...writes: readonly Write[]): MemoryLog {
-  const log = new MemoryLog();
+function disk(...writes: readonly Write[]): LogImage {
+  const log = new LogImage();
   log.apply(writes);
   return log;
 }
@@ -52,11 +52,4 @@ t.test("a learned, truncated or damaged slot need not be on disk at its ballot",
   damaged.damaged.add(S);
   t.doesNotThrow(() => statements.onImage(damaged));
   t.doesNotThrow(() => statements.onImage(disk(...sound, learned(2), { kind: "truncate", below: slot(2) })));
-});
-
-t.test("a hole below the learned watermark breaks I16", async (t) => {
-  const log = disk(promise(B1), entry(S, B1), learned(2));
-  t.doesNotThrow(() => new Statements("n1").onImage(log));
-  log.entries.delete(S);
-  t.throws(() => new Statements("n1").onImage(log), /^I16/);
 });

@@ -60,7 +60,6 @@ class StaleWorld {
           onDown: () => undefined,
           onCrash: () => undefined,
           onStep: () => undefined,
-          fail: (error) => this.complaints.push(String(error)),
         }),
     );
     const random = this.random.fork();

@@ -1,0 +1,26 @@
+import type { Disk } from "../../storage/disk.ts";
+import type { OpenStateThread, StateThread } from "../../storage/state/lazy-thread.ts";
+import { type JobFiles, STATE_JOBS } from "../../storage/state/state-jobs.ts";
+
+/** The state's thread of one process. Each job is one step, between two waits for the disk. */
+export function simulatedThread(
+  disk: Disk,
+  wait: () => Promise<void>,
+  parts: Pick<JobFiles, "crypto" | "clock">,
+): OpenStateThread {
+  let lastJob: Promise<unknown> = Promise.resolve();
+  const enqueue = <Output>(job: () => Promise<Output>): Promise<Output> => {
+    const answered = lastJob.then(wait).then(job).finally(wait);
+    lastJob = answered.catch(() => undefined);
+    return answered;
+  };
+  return (options) =>
+    enqueue(async (): Promise<StateThread> => {
+      const environment = disk.openEnvironment({ ...options, mode: "write" });
+      const files = { ...parts, environment, sizes: disk.sizes, hasReadDisk: () => false };
+      return {
+        run: (kind, input) => enqueue(async () => (await STATE_JOBS[kind](files, input)).output),
+        close: () => enqueue(() => environment.close()),
+      };
+    });
+}

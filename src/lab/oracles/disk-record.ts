@@ -1,0 +1,126 @@
+import { present } from "../../base/assert.ts";
+import type { NodeId } from "../../base/ids.ts";
+import { GROUP_ZERO, type GroupId, slot } from "../../base/ids.ts";
+import { equalValues } from "../../paxos/value.ts";
+import type { FoundingIdentity } from "../../storage/format/identity-record.ts";
+import type { LogWrite, Storage } from "../../storage/storage.ts";
+import { LogImage } from "./log-image.ts";
+import { demand } from "./violation.ts";
+
+const MARKS = ["promised", "acceptedMax", "firstKept", "learned", "digest", "end"] as const;
+
+/**
+ * What a member's storage has reported as durable. The other oracles take this for the disk, so each start has to find
+ * exactly this, with or without the commit that was under way.
+ */
+export class DiskRecord {
+  readonly identity: FoundingIdentity;
+  startCount = 0;
+  /** The members that it has met. */
+  readonly peers = new Set<NodeId>();
+  /** The watermark of home's state. */
+  stateWatermark = slot(1);
+  readonly #logs = new Map([[GROUP_ZERO, new LogImage()]]);
+  #pending: readonly LogWrite[] = [];
+
+  constructor(identity: FoundingIdentity) {
+    this.identity = identity;
+  }
+
+  log(group: GroupId): LogImage {
+    return present(this.#logs.get(group), "a group is added before it is used");
+  }
+
+  get groups(): readonly GroupId[] {
+    return [...this.#logs.keys()];
+  }
+
+  /** The most that home's log may hold. */
+  get logAtMost(): LogImage {
+    const log = new LogImage(this.log(GROUP_ZERO));
+    for (const write of this.#pending)
+      if (write.kind === "group" && write.group === GROUP_ZERO) log.apply(write.writes);
+    return log;
+  }
+
+  onAdded(group: GroupId): void {
+    this.#logs.set(group, new LogImage());
+  }
+
+  onRemoving(group: GroupId): void {
+    this.#logs.delete(group);
+  }
+
+  onSubmitted(writes: readonly LogWrite[]): void {
+    this.#pending = writes;
+  }
+
+  onDurable(): void {
+    for (const write of this.#pending) {
+      if (write.kind === "peer") this.peers.add(write.peer.node);
+      else this.log(write.group).apply(write.writes);
+    }
+    this.#pending = [];
+  }
+
+  /** Compares the storage of a new process with the record. `mayBeDamaged` says that its log was damaged on purpose. */
+  onOpened(name: string, storage: Storage, mayBeDamaged: boolean): void {
+    if (this.#differenceTo(storage) !== undefined) this.onDurable();
+    this.#pending = [];
+    const difference = this.#differenceTo(storage);
+    demand(difference === undefined, "I8 a start finds every durable commit", () => `${name} ${difference}`);
+    this.startCount = storage.identity.startCount;
+    for (const group of [GROUP_ZERO, ...storage.groups]) {
+      // A crash has cut short the addition or the removal of this group.
+      if (!this.#logs.has(group)) this.#logs.set(group, imageOf(storage, group));
+      const { damaged } = storage.recoverLog(group);
+      demand(
+        mayBeDamaged || damaged.length === 0,
+        "a crash damages nothing",
+        () => `${name} lacks slot ${damaged[0]}`,
+      );
+      this.log(group).damaged.clear();
+      for (const at of damaged) this.log(group).damaged.add(at);
+    }
+  }
+
+  #differenceTo(storage: Storage): string | undefined {
+    const peer = [...this.peers].find((id) => !storage.peers.some(({ node }) => node === id));
+    if (peer !== undefined) return `has forgotten member ${peer}`;
+    for (const [group, log] of this.#logs) {
+      if (group !== GROUP_ZERO && !storage.groups.includes(group)) return `has lost group ${group}`;
+      const difference = differenceOf(imageOf(storage, group), log);
+      if (difference !== undefined) return `has ${difference} in the log of group ${group}`;
+    }
+    return undefined;
+  }
+}
+
+function imageOf(storage: Storage, group: GroupId): LogImage {
+  const image = new LogImage();
+  const recovered = storage.recoverLog(group);
+  for (const mark of MARKS) Object.assign(image.summary, { [mark]: recovered[mark] });
+  if (recovered.membership.since > 1) image.summary.onMembership(recovered.membership);
+  for (let at = recovered.firstKept; at < recovered.end; at = slot(at + 1)) {
+    const entry = storage.logReader(group).read(at);
+    if (entry === "damaged") image.damaged.add(at);
+    else if (entry !== undefined) image.entries.set(at, entry);
+  }
+  return image;
+}
+
+function differenceOf(found: LogImage, written: LogImage): string | undefined {
+  const mark = MARKS.find((name) => found.summary[name] !== written.summary[name]);
+  if (mark !== undefined) return `${mark} ${found.summary[mark]} instead of ${written.summary[mark]}`;
+  if (found.summary.membership?.since !== written.summary.membership?.since) return "another membership";
+  for (let at = found.summary.firstKept; at < found.summary.end; at = slot(at + 1)) {
+    const [one, other] = [found.entries.get(at), written.entries.get(at)];
+    const isSame =
+      one && other
+        ? one.ballot === other.ballot && one.chosen === other.chosen && equalValues(one.value, other.value)
+        : one === other;
+    if (!isSame && !found.damaged.has(at))
+      return `${one === undefined ? "nothing" : "another entry"} in slot ${at}`;
+  }
+  return undefined;
+}

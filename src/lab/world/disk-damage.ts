@@ -1,0 +1,82 @@
+import { equalBytes } from "../../base/bytes.ts";
+import type { GroupId, Slot } from "../../base/ids.ts";
+import type { Crypto } from "../../base/seams.ts";
+import { PAGE_BYTES } from "../../storage/disk.ts";
+import { cutEntry, type EntryRow } from "../../storage/format/entry-rows.ts";
+import { RECORD_HEADER_BYTES } from "../../storage/format/record.ts";
+import { DATA_FILE, LOG_DIRECTORY } from "../../storage/format/schema.ts";
+import { JOURNAL_FILE } from "../../storage/log/journal-file.ts";
+import { EnvironmentFile, indexOf } from "../disk/environment-file.ts";
+import { PlainFile } from "../disk/volume.ts";
+import { DATA_DIRECTORY, type MemberDisk } from "./member-disk.ts";
+import type { SeededRandom } from "./seeded-random.ts";
+
+// Flips single bits on a member's disk, whether its process is up or not.
+
+const LOG = `${DATA_DIRECTORY}/${LOG_DIRECTORY}`;
+/** About where a small commit's first mark, its list of rows, its records and its block end. */
+const COMMIT_PARTS_BYTES = [8, 56, 56, 256, PAGE_BYTES];
+
+/** Damages one row of an entry, in LMDB and in the journal. The node must still start. */
+export function damageEntry(
+  disk: MemberDisk,
+  group: GroupId,
+  at: Slot,
+  { crypto, random }: { crypto: Crypto; random: SeededRandom },
+): void {
+  const entry = disk.record.log(group).entries.get(at);
+  const [file, journal] = logFiles(disk);
+  if (entry === undefined || file === undefined) return;
+  disk.note("damaged", `slot ${at}`);
+  disk.logDamage ??= "entries";
+  const rows: EntryRow[] = [];
+  cutEntry(crypto, group, entry, rows);
+  const { key, value } = random.pick(rows);
+  const stored = file.latest?.table("entries").rows ?? [];
+  const row = stored[indexOf(stored, key)];
+  if (row !== undefined && equalBytes(row.key, key))
+    file.flip(row, "value", random.below(8 * row.value.length));
+  if (journal === undefined) return;
+  // The header holds the record's checksum, so it occurs nowhere else. Its last byte is the record's type.
+  const found = Buffer.from(journal.cached.buffer).indexOf(value.subarray(0, RECORD_HEADER_BYTES));
+  if (found >= 0) journal.flip(8 * (found + RECORD_HEADER_BYTES - 1));
+}
+
+/** Damages the journal's last commit, or any row of the log. The node may refuse to start. */
+export function damageLog(disk: MemberDisk, random: SeededRandom): void {
+  const [file, journal] = logFiles(disk);
+  if (file === undefined || journal === undefined) return;
+  disk.logDamage = "anywhere";
+  if (random.isLucky(0.4)) return disk.note("damaged", flipRow(file, random));
+  const offset = journal.lastOffset + random.below(random.pick(COMMIT_PARTS_BYTES));
+  disk.note("damaged", `byte ${offset} of the journal`);
+  journal.flip(8 * offset + random.below(8));
+}
+
+/** Damages a row of any state or snapshot. */
+export function damageState(disk: MemberDisk, random: SeededRandom): void {
+  const files = [...(disk.volume?.root.environments() ?? [])].filter(([path]) => path !== LOG);
+  if (files.length === 0) return;
+  const [path, file] = random.pick(files);
+  disk.isStateDamaged = true;
+  disk.note("damaged-state", `${path}: ${flipRow(file, random)}`);
+}
+
+/** Returns where it has flipped a bit. */
+function flipRow(file: EnvironmentFile, random: SeededRandom): string {
+  const tables = [...(file.latest?.tables ?? [])].filter(([, { rows }]) => rows.length > 0);
+  if (tables.length === 0) return "nothing";
+  const [name, { rows }] = random.pick(tables);
+  const row = random.pick(rows);
+  const part = random.pick(["key", "value"] as const);
+  file.flip(row, part, random.below(8 * row[part].length));
+  return `a ${part} in ${name}`;
+}
+
+function logFiles({ volume }: MemberDisk): readonly [EnvironmentFile | undefined, PlainFile | undefined] {
+  const [file, journal] = [DATA_FILE, JOURNAL_FILE].map((name) => volume?.find(`${LOG}/${name}`));
+  return [
+    file instanceof EnvironmentFile ? file : undefined,
+    journal instanceof PlainFile && journal.bytes > 0 ? journal : undefined,
+  ];
+}

@@ -1,0 +1,84 @@
+import { dirname } from "node:path";
+import { detached, type GroupDeps } from "../deps.ts";
+import type { Environment } from "../disk.ts";
+import { failedForRoom, failStop } from "../lmdb/failed-commits.ts";
+
+/** The environment of a snapshot, or of a state that is being built. The node can do without it when the disk is full. */
+export class SideEnvironment {
+  readonly path: string;
+  readonly #deps: GroupDeps;
+  readonly #what: "snapshot" | "state";
+  readonly #opening: Promise<Environment>;
+  /** Resolves when the work that was begun last has ended. */
+  #ended: Promise<unknown> = Promise.resolve();
+  #isClosed = false;
+  /** Undefined until it is made, and once it is closed. */
+  opened: Environment | undefined;
+  /** Called when work finds the disk full; the environment can then only be removed. Without it, the process ends. */
+  onFull: (() => void) | undefined;
+
+  constructor(deps: GroupDeps, what: "snapshot" | "state", path: string, opening: Promise<Environment>) {
+    this.path = path;
+    this.#deps = deps;
+    this.#what = what;
+    this.#opening = opening;
+    this.#follow(
+      opening.then((environment) => {
+        this.opened = environment;
+      }),
+      () => undefined,
+    );
+  }
+
+  /** One at a time. `done` runs in a turn of its own, unless the environment is closed by then. */
+  run<Result>(work: (environment: Environment) => Promise<Result>, done: (result: Result) => void): void {
+    const { guard } = this.#deps;
+    guard.begin();
+    this.#follow(
+      this.#opening.then(work).finally(() => guard.end()),
+      done,
+    );
+  }
+
+  /** Like `run`, for the last commit. When `done` runs, the names of the files and of the directory are on disk as well. */
+  finish(work: (environment: Environment) => Promise<unknown>, done: () => void): void {
+    const syncNames = async (): Promise<void> => {
+      for (const path of [this.path, dirname(this.path)]) await this.#deps.disk.syncInBackground(path);
+    };
+    this.run(work, () => this.#follow(syncNames(), done));
+  }
+
+  /** Gives the environment to the caller, who owns it from now on. */
+  async take(): Promise<Environment | undefined> {
+    this.#isClosed = true;
+    await this.#ended;
+    const { opened } = this;
+    this.opened = undefined;
+    return opened;
+  }
+
+  async close(): Promise<void> {
+    await (await this.take())?.close();
+  }
+
+  /** Closes and deletes it in the background. */
+  async remove(): Promise<void> {
+    await this.close();
+    await this.#deps.disk.removeInBackground(this.path);
+  }
+
+  #follow<Result>(work: Promise<Result>, done: (result: Result) => void): void {
+    const { dataDirectory, disk, fatal } = this.#deps;
+    const ended = work.then(
+      (result) => {
+        if (!this.#isClosed) done(result);
+      },
+      (error: unknown) => {
+        if (this.onFull === undefined || !failedForRoom(disk.isFull(dataDirectory), error))
+          failStop(this.#what, fatal, error);
+        if (!this.#isClosed) this.onFull();
+      },
+    );
+    this.#ended = detached(this.#deps, ended);
+  }
+}

@@ -1,0 +1,129 @@
+import t, { type Test } from "tap";
+import type { Disk, Row } from "../../src/storage/disk.ts";
+import type { RowOperation } from "../../src/storage/format/record.ts";
+import { SYSTEM_DISK } from "../../src/storage/lmdb/system-disk.ts";
+import { memoryDisk } from "../storage/memory-disk.ts";
+import { scratch } from "../storage/scratch.ts";
+import { pattern } from "./storage-fixture.ts";
+
+const key = (number: number): Uint8Array => Uint8Array.of(number);
+const put = (number: number, bytes = 3): RowOperation => ({
+  table: "a",
+  key: key(number),
+  value: pattern(bytes, number),
+});
+const numbersOf = (rows: Iterable<Row>) => Array.from(rows, (row) => row.key[0]);
+
+/** What the storage relies on. `make` returns a disk, and a path on it that does not exist. */
+function diskContract(t: Test, make: (t: Test) => readonly [Disk, string]): void {
+  const filled = async (t: Test) => {
+    const [disk, path] = make(t);
+    disk.makeDirectory(path);
+    const environment = await disk.createEnvironment(path, ["a"]);
+    await environment.commit([put(6), put(2), put(4), put(8), { table: "a", key: key(8), value: undefined }]);
+    return { disk, path, environment };
+  };
+
+  t.test("names are made, listed, renamed and removed with all that is below them", async (t) => {
+    const [disk, path] = make(t);
+    t.throws(() => disk.list(path), { code: "ENOENT" });
+    t.throws(() => disk.makeDirectory(`${path}/a`), { code: "ENOENT" });
+    for (const one of [path, `${path}/a`]) disk.makeDirectory(one);
+    t.throws(() => disk.makeDirectory(path), { code: "EEXIST" });
+    disk.overwrite(`${path}/a/file`, [key(1)]);
+    disk.rename(`${path}/a`, `${path}/b`);
+    await disk.syncInBackground(path);
+    t.same(
+      [disk.list(path), disk.isDirectory(`${path}/b`), disk.isDirectory(`${path}/b/file`)],
+      [["b"], true, false],
+    );
+    await disk.removeInBackground(`${path}/b`);
+    disk.remove(`${path}/b`);
+    t.same([disk.list(path), disk.exists(`${path}/b/file`), disk.isFull(path)], [[], false, false]);
+  });
+
+  t.test("a file is overwritten in place, and a write ends in a later turn", async (t) => {
+    const [disk, path] = make(t);
+    disk.overwrite(path, [Uint8Array.of(1, 2), Uint8Array.of(3, 4)]);
+    disk.overwrite(path, [key(5)]);
+    const file = disk.openSectors(path, {});
+    const order: unknown[] = [];
+    await new Promise((resolve) => {
+      file.write(key(6), 2, (error) => resolve(order.push(error)));
+      order.push("begun");
+    });
+    file.close();
+    t.same(
+      [order, [...disk.read(path)]],
+      [
+        ["begun", undefined],
+        [5, 2, 6, 4],
+      ],
+    );
+  });
+
+  t.test(
+    "rows are read in the order of their keys, also after the environment is opened again",
+    async (t) => {
+      const { disk, path, environment: first } = await filled(t);
+      await first.close();
+      disk.checkEnvironment(path);
+      t.throws(() => disk.checkEnvironment(path, (one) => one[0] !== 4), { code: "damaged" });
+      t.throws(() => disk.checkEnvironment(`${path}/none`), { code: "missing" });
+      t.same([disk.lacksKey(path, "a", key(4)), disk.lacksKey(path, "a", key(5))], [false, true]);
+      const environment = disk.openEnvironment({ path, tables: ["a"], mode: "write" });
+      t.teardown(() => environment.close());
+      const bounds = { start: key(3), end: key(6) };
+      t.same(
+        [numbersOf(environment.range("a", {})), numbersOf(environment.range("a", bounds))],
+        [[2, 4, 6], [4]],
+      );
+      t.same(
+        [environment.rows("a"), environment.count("a", bounds), environment.lastKey("a")?.[0]],
+        [3, 1, 6],
+      );
+      const pinned = environment.pin("a", key(2));
+      t.same(
+        [1, 4, 5, 9].map((at) => environment.rowUpTo("a", key(at), pinned)?.key[0]),
+        [undefined, 4, 4, 6],
+      );
+    },
+  );
+
+  t.test("the next read overwrites what `peek` has returned, but not what `get` has", async (t) => {
+    const { environment } = await filled(t);
+    t.teardown(() => environment.close());
+    const [got, peeked] = [environment.get("a", key(2)), environment.peek("a", key(2))];
+    environment.peek("a", key(4));
+    t.same([[...(got ?? [])], [...(peeked ?? [])]], [[...pattern(3, 2)], [...pattern(3, 4)]]);
+  });
+
+  t.test("a reader sees no later commit, and keeps the file from reusing pages", async (t) => {
+    const { environment } = await filled(t);
+    t.teardown(() => environment.close());
+    const growth = (): number => {
+      const before = environment.fileBytes();
+      for (let count = 0; count < 20; count++) environment.commitNow([put(9, 40_000)]);
+      return environment.fileBytes() - before;
+    };
+    const pinned = environment.pin("a", key(2));
+    t.ok(growth() >= 20 * 40_000);
+    t.same(numbersOf(environment.range("a", {}, pinned)), [2, 4, 6]);
+    environment.unpin(pinned);
+    t.same(
+      [environment.tableBytes("a").large, numbersOf(environment.range("a", {}))],
+      [40_960, [2, 4, 6, 9]],
+    );
+    t.ok(growth() < 5 * 40_000);
+  });
+
+  t.test("a commit fails when a row that is appended is not the last", async (t) => {
+    const { environment } = await filled(t);
+    t.teardown(() => environment.close());
+    await environment.commit([{ ...put(7), isLast: true }]);
+    await t.rejects(environment.commit([{ ...put(5), isLast: true }]), /could not be appended/);
+  });
+}
+
+t.test("the machine's disk", async (t) => diskContract(t, (t) => [SYSTEM_DISK, scratch(t)]));
+t.test("the simulated disk", async (t) => diskContract(t, () => [memoryDisk(), "/data"]));

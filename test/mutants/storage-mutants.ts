@@ -1,0 +1,204 @@
+import { SimulatedDisk } from "../../src/lab/disk/simulated-disk.ts";
+import * as swarmPlan from "../../src/lab/world/swarm-plan.ts";
+import { JOURNAL_FILE } from "../../src/storage/log/journal-file.ts";
+import * as journalLayout from "../../src/storage/log/journal-layout.ts";
+import * as journalRecovery from "../../src/storage/log/journal-recovery.ts";
+import { JournaledLog } from "../../src/storage/log/journaled-log.ts";
+import { RecentRows } from "../../src/storage/log/recent-rows.ts";
+import * as snapshotWriter from "../../src/storage/snapshots/snapshot-writer.ts";
+import * as undoRows from "../../src/storage/state/undo-rows.ts";
+import * as valueReferences from "../../src/storage/state/value-references.ts";
+import { type Mutant, SWARM } from "./mutant.ts";
+import { during, override } from "./override.ts";
+
+/** Rules of the journal, of undo rows, and of references to values. */
+export const STORAGE_MUTANTS: readonly Mutant[] = [
+  {
+    name: "journal-not-synced",
+    breaks: "the journal is opened without O_DSYNC",
+    invariants: [8],
+    detectors: [SWARM],
+    apply() {
+      override(
+        SimulatedDisk.prototype,
+        "openSectors",
+        (open) => (path) => open(path, { unsafeNoSync: true }),
+      );
+    },
+  },
+  {
+    name: "journal-not-replayed",
+    breaks: "a start leaves out the commits that only the journal has",
+    invariants: [8],
+    detectors: [SWARM],
+    apply() {
+      override(journalRecovery, "recoverJournal", () => () => ({ operations: [], loss: undefined }));
+    },
+  },
+  {
+    name: "blank-journal-not-synced",
+    breaks: "a start records that the journal is in use before it is blank on the disk",
+    invariants: [],
+    detectors: [SWARM],
+    apply() {
+      override(
+        SimulatedDisk.prototype,
+        "sync",
+        (sync) => (path) => (path.endsWith(JOURNAL_FILE) ? undefined : sync(path)),
+      );
+    },
+  },
+  {
+    name: "checkpoint-keeps-its-position",
+    breaks: "a checkpoint does not record where the journal goes on",
+    invariants: [8],
+    detectors: [SWARM],
+    apply() {
+      override(
+        journalRecovery,
+        "journalOperation",
+        (operation) => (crypto, position) =>
+          operation(crypto, Math.min(position, journalLayout.FIRST_POSITION)),
+      );
+    },
+  },
+  {
+    name: "full-journal-overwritten",
+    breaks: "a commit overwrites sectors whose commits LMDB does not have yet",
+    invariants: [8],
+    detectors: [SWARM],
+    apply() {
+      const isAppending = during(JournaledLog.prototype, "append");
+      override(swarmPlan, "drawPlan", (draw) => (...given) => {
+        const plan = draw(...given);
+        const sizes = {
+          ...plan.sizes,
+          get ringSectors() {
+            return isAppending() ? Number.POSITIVE_INFINITY : plan.sizes.ringSectors;
+          },
+        };
+        return { ...plan, sizes };
+      });
+    },
+  },
+  {
+    name: "damaged-commit-dropped",
+    breaks: "a start takes a damaged or misdirected commit for one that a crash has cut short",
+    invariants: [8],
+    detectors: [SWARM],
+    apply() {
+      override(journalLayout, "decodeJournal", (decode) => (...given) => ({
+        ...decode(...given),
+        isDamaged: false,
+      }));
+    },
+  },
+  {
+    name: "recent-rows-dropped-early",
+    breaks: "readers lose the journal's rows when their checkpoint begins",
+    invariants: [16],
+    detectors: [SWARM],
+    apply() {
+      override(RecentRows.prototype, "seal", (seal, rows) => () => {
+        const sealed = seal();
+        rows.forgetSealed();
+        return sealed;
+      });
+    },
+  },
+  {
+    name: "pieces-without-undo-rows",
+    breaks: "a piece of a slice does not store the rows that it replaces",
+    invariants: [18],
+    detectors: [SWARM],
+    apply() {
+      override(undoRows, "undoOperations", () => () => []);
+    },
+  },
+  {
+    name: "undo-rows-kept",
+    breaks: "the last piece of a slice leaves the undo rows in place",
+    invariants: [18],
+    detectors: [SWARM],
+    apply() {
+      override(undoRows, "undoRemovals", () => () => []);
+    },
+  },
+  {
+    name: "half-slice-kept",
+    breaks: "a start removes the undo rows without restoring them",
+    invariants: [18],
+    detectors: [SWARM],
+    apply() {
+      override(
+        undoRows,
+        "rollBack",
+        (rollBack) =>
+          function* (...given) {
+            yield* [...rollBack(...given)].slice(-1);
+          },
+      );
+    },
+  },
+  {
+    name: "undo-rows-removed-first",
+    breaks: "a start removes the undo rows before it has restored them",
+    invariants: [18],
+    detectors: [SWARM],
+    apply() {
+      override(
+        undoRows,
+        "rollBack",
+        (rollBack) =>
+          function* (...given) {
+            yield* [...rollBack(...given)].reverse();
+          },
+      );
+    },
+  },
+  {
+    name: "trim-drops-a-referred-value",
+    breaks: "a trim removes a change without moving its value into the key's row",
+    invariants: [18],
+    detectors: [SWARM],
+    apply() {
+      override(valueReferences.ValueReferences.prototype, "refers", () => () => false);
+    },
+  },
+  {
+    name: "trim-restores-an-old-value",
+    breaks: "a trim moves a value into the row of a key that has changed since",
+    invariants: [18],
+    detectors: [SWARM],
+    apply() {
+      override(valueReferences.ValueReferences.prototype, "refers", () => () => true);
+    },
+  },
+  {
+    name: "reference-to-a-compacted-change",
+    breaks: "a key refers to a change that its slice does not write, because it is compacted already",
+    invariants: [18],
+    detectors: [SWARM],
+    apply() {
+      override(valueReferences, "keyOperation", (operation) => (row, rows) => operation(row, rows, 0));
+    },
+  },
+  {
+    name: "references-in-a-snapshot",
+    breaks: "a snapshot has references in place of whole records",
+    invariants: [18],
+    detectors: [SWARM],
+    apply() {
+      override(valueReferences.ValueReferences.prototype, "whole", () => (row) => row);
+    },
+  },
+  {
+    name: "flush-behind-the-walk-forgotten",
+    breaks: "a snapshot lacks what a flush writes to the rows that its walk has passed",
+    invariants: [18],
+    detectors: [SWARM],
+    apply() {
+      override(snapshotWriter, "redoStream", () => () => new Uint8Array(0));
+    },
+  },
+];
