@@ -1,6 +1,7 @@
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
+import { slot } from "../../src/base/ids.ts";
 import { openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { runToEnd } from "../../src/dev/programs.ts";
@@ -86,6 +87,15 @@ t.test(
       try {
         const { record } = await again.get("precious", LONG_TIMEOUT);
         t.equal(new TextDecoder().decode(record?.value), "value");
+        // The history by the clock begins with the first batch, so that batch must not wait for a write.
+        await until("the restored cluster has a batch", async () => {
+          const { slots } = await again.operator.log(
+            fresh.addresses()[0]!,
+            { from: slot(2), limit: 100 },
+            LONG_TIMEOUT,
+          );
+          return slots.some(({ kind }) => kind === "batch");
+        });
       } finally {
         again.close();
         await fresh.down();

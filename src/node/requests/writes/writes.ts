@@ -187,10 +187,11 @@ export class Writes {
 
   /** Whether an empty batch is needed: to move cluster time because something is to end, to finish an upgrade, or for a read. */
   #isEmptyBatchDue(): boolean {
-    const { clock, state, time, group } = this.#context;
+    const { clock, state, time } = this.#context;
     if (!this.#emptyBatches.isTime(clock.nowMs(), state.applied)) return false;
-    // Only home's log keeps members of earlier versions out, so it must not wait for a write.
-    if (group === GROUP_ZERO && this.#beginsToBind()) return true;
+    // Home's log keeps members of earlier versions out. And after an upgrade or a restore, a group can be read by the
+    // clock only from its first batch on. Neither must wait for a write.
+    if (this.#beginsToBind() || !state.machine.hasBegun) return true;
     if (this.#isTimeAwaited()) return true;
     const { ownedShards, timeMs: stampedMs, dueMs } = state.machine;
     if (ownedShards.map.groups.length > 0 && time.timeMs >= stampedMs + HOME_STAMP_MS) return true;
