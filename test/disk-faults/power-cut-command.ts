@@ -12,8 +12,9 @@ import { until } from "../until.ts";
 const USAGE = `npm run check -- power-cut [--cuts 20] [--seed S]
 
 A cluster of one node runs on ext4 on a loop device. Under writes, the file system is shut down without
-writing anything more. It is mounted again, the node starts, and every key must hold what was acknowledged last,
-or what was tried after that. Every fourth cut comes while the node starts. The check needs root.`;
+writing anything more. It is mounted again, the node starts, and every key must hold what was
+acknowledged last, or what was tried after that. Every fourth cut comes while the node starts.
+The check needs root.`;
 
 /** ioctl_xfs_goingdown(2), which ext4 has too. This mode drops all data and metadata that were not synced. */
 const FS_IOC_SHUTDOWN = 0x8004587d;
