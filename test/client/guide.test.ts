@@ -38,6 +38,7 @@ function compiled(code: string): Example {
 for (const { heading, code } of examples()) {
   t.test(`the example under "${heading}" does what it says`, async () => {
     const { world } = threeNodes();
+    world.isUpgraded = true;
     const client = world.client();
     await world.resolve(compiled(code)(client, () => world.client(), assert, KvdError, parseRequestId));
     client.close();

@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { present } from "../../src/base/assert.ts";
 import { copyBytes } from "../../src/base/bytes.ts";
 import type { Failure } from "../../src/base/errors.ts";
@@ -16,6 +17,7 @@ import { Client } from "../../src/client/client.ts";
 import type { ClientOptions } from "../../src/client/options.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import type { Command } from "../../src/kv/command.ts";
+import { encodeBindings } from "../../src/kv/exactly-once/bindings.ts";
 import { EventHistory } from "../../src/kv/history/event-history.ts";
 import { WorkBudget } from "../../src/kv/history/work-budget.ts";
 import { Machine } from "../../src/kv/machine.ts";
@@ -60,6 +62,8 @@ export class World implements Clock, Timers, Random {
   #slot = 1;
   timeMs = 1_000_000;
   leader: FakeNode | undefined;
+  /** Whether all members run 0.3.0, so that changes get a time and an author. */
+  isUpgraded = false;
   #nowMs = 0;
   #order = 0;
   #queue: Scheduled[] = [];
@@ -90,7 +94,10 @@ export class World implements Clock, Timers, Random {
   /** Applies a command in the next slot. */
   apply(command: Command): ReplyBody {
     const stampMs = this.timeMs + this.#nowMs;
-    const { effects, outcomes } = this.#machine.apply(this.#slot++ as Slot, batch(stampMs, command));
+    const bindings = encodeBindings([{ principal: "", hash: hash("sha256", command.payload) }]);
+    const upgrade = this.isUpgraded ? ({ binds: true, bindings, wallMs: stampMs } as const) : {};
+    const slot = this.#slot++ as Slot;
+    const { effects, outcomes } = this.#machine.apply(slot, { ...batch(stampMs, command), ...upgrade });
     this.state.add(effects);
     const [outcome] = outcomes;
     if (outcome === undefined) throw new Error("a command has an outcome");
