@@ -1,6 +1,6 @@
 import { assert } from "../../src/base/assert.ts";
 import type { Load } from "../load/load.ts";
-import type { Cost, Window } from "./window.ts";
+import { type Cost, rateOf, type Window } from "./window.ts";
 
 /** The medians of the windows of one load. */
 export interface Figures {
@@ -23,6 +23,8 @@ export interface Figures {
   readonly stolenCpus: number;
   /** Cores that nothing used, because all processes waited for each other or for the disk. */
   readonly idleCpus: number;
+  /** The share of the charged time that is for work after the window. */
+  readonly deferredShare: number;
   /** The sum of all windows. */
   readonly errors: number;
   readonly rounds: number;
@@ -44,7 +46,7 @@ export function figuresOf(windows: readonly Window[]): Figures {
   const over = (value: (window: Window) => number, among: readonly Window[] = served): number =>
     among.length === 0 ? Number.NaN : round(median(among.map(value)), 3);
   const perOp = (cost: keyof Cost): number => over((window) => window[cost] / window.ops);
-  const rates = windows.map(({ ops, secs }) => ops / secs);
+  const rates = windows.map(rateOf);
   const opsPerSecond = median(rates);
   return {
     opsPerSecond: Math.round(opsPerSecond),
@@ -62,6 +64,7 @@ export function figuresOf(windows: readonly Window[]): Figures {
     otherProgramCpus: over(({ otherProgramsCpuUs, secs }) => otherProgramsCpuUs / 1e6 / secs, windows),
     stolenCpus: over(stolenCpus, windows),
     idleCpus: over(({ idleCpuUs, secs }) => idleCpuUs / 1e6 / secs, windows),
+    deferredShare: over(({ deferredSecs = 0, secs }) => deferredSecs / (secs + deferredSecs), windows),
     errors: windows.reduce((sum, { errors }) => sum + errors, 0),
     rounds: windows.length,
     spread:

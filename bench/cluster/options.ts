@@ -8,6 +8,7 @@ import type { Schedule } from "./rounds.ts";
 export const OUTSTANDING_MAX = 65_536;
 export const CONNECTIONS_MAX = 1024;
 export const NODES_MAX = 9;
+const MTU = { min: 1280, max: 65_535 } as const;
 const RATE_MAX = 10_000_000;
 /** A warm-up ends by itself once the code is compiled. This bound lets it, unless the windows ask for a quick look. */
 const WARM_UP_SECONDS_MAX = 30;
@@ -47,6 +48,17 @@ export const DISK_OPTIONS = {
 export function diskWritesOf(options: InferredOptionTypes<typeof DISK_OPTIONS>): number | undefined {
   const writes = options["disk-writes"];
   return writes === undefined ? undefined : whole("disk-writes", writes, RATE_MAX);
+}
+
+export const NETWORK_OPTIONS = {
+  mtu: {
+    type: "number",
+    describe: "give each server a network namespace, with packets of at most this size, such as 1500",
+  },
+} as const;
+
+export function mtuOf({ mtu }: InferredOptionTypes<typeof NETWORK_OPTIONS>): number | undefined {
+  return mtu === undefined ? undefined : whole("mtu", mtu, MTU.max, MTU.min);
 }
 
 /** Each of these takes a list with commas. */

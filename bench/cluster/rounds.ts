@@ -1,13 +1,9 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { DEFAULT_LOAD, type Load } from "../load/load.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { type Cell, figuresOf, stolenCpus } from "./cell.ts";
-import { usageOf } from "./process-usage.ts";
-import { measureWindow, timingOf, type Window } from "./window.ts";
+import { charged, settle } from "./deferred-work.ts";
+import { measureWindow, rateOf, timingOf, type Window } from "./window.ts";
 
-const QUIET_MS = 100;
-const QUIET_CPU_US_MAX = 20_000;
-const QUIET_TRIES = 30;
 const STOLEN_CPUS_MAX = 0.05;
 const BUSY_SECONDS_MAX = 10;
 /** V8 and the JVM optimise a function fully only after five to seven thousand calls. */
@@ -21,6 +17,8 @@ export interface Schedule {
   readonly retries: number;
   /** Each op first runs unrecorded on each cluster for at most this long, for the compilers. */
   readonly warmUpSeconds: number;
+  /** Whether to wait after each window for work that a system has put off but not yet begun. */
+  readonly awaitsDeferredWork?: boolean;
 }
 
 export interface Trial {
@@ -34,20 +32,19 @@ export interface Trial {
  */
 export async function measureRounds(trials: readonly Trial[], schedule: Schedule): Promise<readonly Cell[]> {
   const cold = await warmUp(trials, schedule.warmUpSeconds);
+  if (schedule.awaitsDeferredWork)
+    for (const cluster of new Set(trials.map((trial) => trial.cluster))) await settle(cluster, true);
   const runs = trials.map((trial, index) => ({ ...trial, cell: index + 1, windows: [] as Window[] }));
   for (let round = 1; round <= schedule.rounds; round++) {
     for (const { cluster, load, cell, windows } of round % 2 === 1 ? runs : runs.toReversed()) {
       const window = await calmestOf(schedule.retries, async () => {
         const tried = await measureWindow(cluster, load, timingOf(schedule.seconds));
-        await settle(cluster);
-        return tried;
+        return charged(tried, await settle(cluster, schedule.awaitsDeferredWork));
       });
       windows.push(window);
       const pace = load.rate === 0 ? load.outstanding : `${load.rate}/s`;
-      const what = `cell ${cell} of ${runs.length}, ${cluster.system.name}, ${load.op} at ${pace}`;
-      console.error(
-        `round ${round} of ${schedule.rounds}: ${what}: ${Math.round(window.ops / window.secs)} ops/s`,
-      );
+      const what = `cell ${cell} of ${runs.length}, ${cluster.system.name}, ${load.op} of ${load.valueBytes} bytes at ${pace}`;
+      console.error(`round ${round} of ${schedule.rounds}: ${what}: ${Math.round(rateOf(window))} ops/s`);
     }
   }
   return runs.map(({ cluster: { system }, load, windows }) => ({
@@ -105,14 +102,4 @@ async function warmUpOp({ cluster, load }: Trial, seconds: number): Promise<bool
   if (requests < WARM_REQUESTS)
     console.error(`not fully warm after ${requests} of ${WARM_REQUESTS} single requests: raise --warm-up`);
   return requests >= WARM_REQUESTS;
-}
-
-/** Waits for the work that a cluster has deferred, which would otherwise slow the next cluster's window. */
-async function settle(cluster: Cluster): Promise<void> {
-  const cpuUs = (): number => usageOf([...cluster.pids(), cluster.generator.pid]).cpuUs;
-  for (let tries = 0; tries < QUIET_TRIES; tries++) {
-    const beforeUs = cpuUs();
-    await sleep(QUIET_MS);
-    if (cpuUs() - beforeUs <= QUIET_CPU_US_MAX) return;
-  }
 }

@@ -27,7 +27,15 @@ export interface Cost {
   readonly bytesWritten: number;
 }
 
-export interface Window extends LoadResult, Cost {}
+export interface Window extends LoadResult, Cost {
+  /** The time that the work after the window would have added to it. */
+  readonly deferredSecs?: number;
+}
+
+/** Operations per second, with the deferred work. */
+export function rateOf({ ops, secs, deferredSecs = 0 }: Window): number {
+  return ops / (secs + deferredSecs);
+}
 
 /** A window follows a warm-up of a quarter of its length. */
 export function timingOf(seconds: number): Timing {

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { VALUE_BYTES_MAX } from "../../src/base/limits.ts";
 import { type Cell, median, type Ratios, ratiosOf } from "../cluster/cell.ts";
 import { measureFloor } from "../cluster/floor.ts";
@@ -6,6 +7,8 @@ import {
   DISK_OPTIONS,
   diskWritesOf,
   LOAD_OPTIONS,
+  mtuOf,
+  NETWORK_OPTIONS,
   OUTSTANDING_MAX,
   SCHEDULE_OPTIONS,
   scheduleOf,
@@ -14,13 +17,15 @@ import { measureOutage } from "../cluster/outage.ts";
 import { measureRounds, type Trial } from "../cluster/rounds.ts";
 import { choices, commandLine, PlanError, runCommand, whole, wholes } from "../command-line.ts";
 import { KEYS_MAX } from "../load/keys.ts";
-import { DEFAULT_LOAD, keysFor, type Load, type Op } from "../load/load.ts";
+import { DEFAULT_LOAD, keysFor, type Load } from "../load/load.ts";
 import { cellTable, floorTable, warningsOf } from "../report/cell-tables.ts";
 import { Report } from "../report/report.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { limitDisks } from "../systems/disk-limit.ts";
+import { DOOR, startDoor } from "../systems/door.ts";
 import { ETCD } from "../systems/etcd.ts";
 import { startKvd } from "../systems/kvd.ts";
+import { enterNetwork } from "../systems/network.ts";
 import type { Peer } from "../systems/peer.ts";
 import { SKELETON, startSkeleton } from "../systems/skeleton.ts";
 import { ZOOKEEPER } from "../systems/zookeeper.ts";
@@ -34,14 +39,22 @@ const GET_WINDOW_PART = 1 / 4;
 const LEASED = "kvd with lease";
 const LEASE_MS = 250;
 const PARTS = [...OPS, "failover"];
+const LOAD_COLUMNS = { valueBytes: "value bytes", connections: "clients", outstanding: "outstanding" };
+
+type Shape = Pick<Load, "connections" | "outstanding">;
+
+/** One load on all systems. A peer has a cell for each number of connections that it tried. */
+interface Comparison {
+  readonly load: Load;
+  readonly cells: readonly Cell[];
+}
 
 await runCommand(async () => {
   const options = commandLine(
     "peers",
     "An encrypted kvd beside etcd and ZooKeeper, three servers each, in turns.",
   )
-    .options({ ...SCHEDULE_OPTIONS, ...DISK_OPTIONS })
-    // kvd writes its state at least every five seconds. A shorter window would miss that work, or get too much of it.
+    .options({ ...SCHEDULE_OPTIONS, ...DISK_OPTIONS, ...NETWORK_OPTIONS })
     .default({ seconds: 5, "warm-up": 50 })
     .option("only", { type: "string", default: PARTS.join(","), describe: "the parts to measure" })
     .option("peers", {
@@ -57,17 +70,28 @@ await runCommand(async () => {
     .option("value-bytes", {
       type: "string",
       default: String(DEFAULT_LOAD.valueBytes),
-      describe: "the size of a value, such as 64KiB",
+      describe: "value sizes, such as 256,64KiB",
     })
     .option("keys", { type: "number", describe: LOAD_OPTIONS.keys.describe })
     .option("connections", {
       type: "number",
       describe: "the number of clients of every system, each with its own socket",
     })
+    .option("clients", {
+      type: "string",
+      describe:
+        "instead of --connections and --outstanding: clients and the requests of each, such as 1x64,64x1",
+    })
+    .conflicts("clients", "connections")
     .option("peer-connections", {
       type: "string",
       default: "8",
-      describe: "without --connections: the numbers that each peer tries, of which its best counts",
+      describe: "without --clients or --connections: the numbers that each peer tries; its best counts",
+    })
+    .option("door", {
+      type: "boolean",
+      default: false,
+      describe: "also measure kvd through its etcd door, with TLS",
     })
     .option("skeleton", {
       type: "boolean",
@@ -82,26 +106,39 @@ await runCommand(async () => {
     .option("kills", { type: "number", default: 20, describe: "how often each system loses its leader" })
     .example("$0 --html peers.html", "everything, with plots")
     .example("$0 --only put --outstanding 64 --value-bytes 64KiB", "large values")
+    .example("$0 --mtu 1500 --only put,get --clients 64x1 --value-bytes 4KiB", "many clients on a network")
     .example("$0 --only put --keys 200000 --disk-writes 3000", "many keys on slow disks")
     .example("$0 --peers etcd --only failover", "the time without service")
     .parseSync();
   const [schedule, diskWrites] = [scheduleOf(options), diskWritesOf(options)];
   const parts = choices("only", options.only, PARTS);
-  const counts = wholes("outstanding", options.outstanding, OUTSTANDING_MAX);
-  const [valueBytes, ...further] = wholes("value-bytes", options.valueBytes, VALUE_BYTES_MAX);
-  if (valueBytes === undefined || further.length > 0) throw new PlanError("--value-bytes: name one size");
-  const load: Load = {
-    ...DEFAULT_LOAD,
-    valueBytes,
-    keys: whole("keys", options.keys ?? keysFor(valueBytes), KEYS_MAX),
-    connections: whole("connections", options.connections ?? 1, CONNECTIONS_MAX),
-  };
-  const connections =
-    options.connections === undefined
+  const connections = whole("connections", options.connections ?? 1, CONNECTIONS_MAX);
+  const shapes =
+    options.clients === undefined
+      ? wholes("outstanding", options.outstanding, OUTSTANDING_MAX).map((outstanding) => ({
+          connections,
+          outstanding,
+        }))
+      : shapesOf(options.clients);
+  const sizes = wholes("value-bytes", options.valueBytes, VALUE_BYTES_MAX);
+  // The sizes change fastest, because the generators keep their clients while their number stays the same.
+  const loads = shapes.flatMap((shape) =>
+    sizes.map((valueBytes): Load => {
+      const keys = whole("keys", options.keys ?? keysFor(valueBytes), KEYS_MAX);
+      return { ...DEFAULT_LOAD, ...shape, valueBytes, keys };
+    }),
+  );
+  const peerConnections =
+    (options.clients ?? options.connections) === undefined
       ? wholes("peer-connections", options.peerConnections, CONNECTIONS_MAX)
-      : [load.connections];
+      : undefined;
   const kills = whole("kills", options.kills, 1000);
+  if (options.skeleton && options.mtu !== undefined)
+    throw new PlanError("--skeleton runs only on loopback, without --mtu");
+  await enterNetwork(mtuOf(options));
   const peers = installed(choices("peers", options.peers, PEER_NAMES));
+  if (options.door && !peers.includes(ETCD))
+    throw new PlanError("--door needs etcd among the peers, for its client");
   const versions = await Promise.all(peers.map(async (peer) => `${peer.name} ${await peer.prepare()}`));
   const report = new Report(`kvd (encrypted) beside ${versions.join(" and ")} (plain)`, options);
   const starts = [() => startKvd(), ...peers.map((peer) => () => peer.start())];
@@ -110,23 +147,31 @@ await runCommand(async () => {
     const floor = await measureFloor();
     const clusters: Cluster[] = [];
     for (const start of starts) clusters.push(await start());
+    if (options.door) clusters.push(await startDoor({ isEncrypted: true }));
     if (options.skeleton) clusters.push(await startSkeleton());
     if (diskWrites !== undefined) for (const cluster of clusters) await limitDisks(cluster, diskWrites);
-    const cells: Cell[] = [];
+    const comparisons: Comparison[] = [];
     for (const op of ops) {
       const leased = op === "get" && options.lease ? [await startLeased()] : [];
-      const trials = counts.flatMap((outstanding) =>
-        trialsOf([...clusters, ...leased], { ...load, op, outstanding }, connections),
-      );
+      const planned = loads.map((load) => ({
+        load: { ...load, op },
+        trials: trialsOf([...clusters, ...leased], { ...load, op }, peerConnections),
+      }));
       const seconds = schedule.seconds * (op === "get" ? GET_WINDOW_PART : 1);
-      cells.unshift(...(await measureRounds(trials, { ...schedule, seconds })));
+      const trials = planned.flatMap((plan) => plan.trials);
+      const cells = [...(await measureRounds(trials, { ...schedule, seconds, awaitsDeferredWork: true }))];
+      comparisons.unshift(
+        ...planned.map((plan) => ({ load: plan.load, cells: cells.splice(0, plan.trials.length) })),
+      );
       for (const cluster of leased) await cluster.remove();
     }
     for (const cluster of clusters) await cluster.remove();
-    reportRatios(report, "kvd", cells, counts);
-    if (options.skeleton) reportRatios(report, SKELETON, cells, counts);
-    if (options.lease) reportRatios(report, LEASED, cells, counts);
-    const table = cellTable(cells, schedule, connections.length === 1 ? "connections" : undefined);
+    report.add(rateTable(comparisons, options.door));
+    report.add(ratioTable("kvd", comparisons, loads));
+    if (options.skeleton) report.add(ratioTable(SKELETON, comparisons, loads));
+    if (options.lease) report.add(ratioTable(LEASED, comparisons, loads));
+    const cells = comparisons.flatMap((comparison) => comparison.cells);
+    const table = cellTable(cells, schedule, peerConnections?.length === 1 ? "connections" : undefined);
     report.add({ ...table, notes: [...(table.notes ?? []), "The windows of gets are a quarter as long."] });
     report.add(floorTable(floor));
   }
@@ -148,49 +193,106 @@ function installed(names: readonly string[]): readonly Peer[] {
   return wanted.filter((peer) => !missing.includes(peer));
 }
 
+/** Parses a list such as `1x64,64x1`. */
+function shapesOf(list: string): readonly Shape[] {
+  return list.split(",").map((text) => {
+    const [, clients, each] = /^(\d+)x(\d+)$/.exec(text) ?? [];
+    if (clients === undefined)
+      throw new PlanError(`--clients: "${text}" is not CLIENTSxREQUESTS, such as 64x1`);
+    const connections = whole("clients", Number(clients), CONNECTIONS_MAX);
+    return { connections, outstanding: whole("clients", connections * Number(each), OUTSTANDING_MAX) };
+  });
+}
+
+/** Without `peerConnections`, the peers have as many clients as kvd. */
 function trialsOf(
   clusters: readonly Cluster[],
   load: Load,
-  peerConnections: readonly number[],
+  peerConnections?: readonly number[],
 ): readonly Trial[] {
-  const usable = [...new Set(peerConnections.map((count) => Math.min(count, load.outstanding)))];
+  const usable = peerConnections?.map((count) => Math.min(count, load.outstanding)) ?? [load.connections];
   return clusters.flatMap((cluster) =>
-    (PEER_NAMES.includes(cluster.system.name) ? usable : [load.connections]).map((connections) => ({
-      cluster,
-      load: { ...load, connections },
-    })),
+    ([...PEER_NAMES, DOOR].includes(cluster.system.name) ? [...new Set(usable)] : [load.connections]).map(
+      (connections) => ({ cluster, load: { ...load, connections } }),
+    ),
   );
 }
 
-function reportRatios(report: Report, name: string, cells: readonly Cell[], counts: readonly number[]): void {
-  const rows = counts.map((outstanding) => {
-    const ratios = (op: Op, rivals: readonly string[]): Ratios | undefined => {
-      const alike = cells.filter((cell) => cell.op === op && cell.outstanding === outstanding);
-      const own = alike.find(({ system }) => system === name);
-      return (
-        own &&
-        ratiosOf(
-          own,
-          alike.filter(({ system }) => rivals.includes(system)),
-        )
-      );
-    };
-    const put = ratios("put", PEER_NAMES);
+/** The cells of some systems in one comparison. */
+function cellsOf({ cells }: Comparison, systems: readonly string[]): readonly Cell[] {
+  return cells.filter(({ system }) => systems.includes(system));
+}
+
+/** Undefined if the system was not measured. */
+function ratiosIn(
+  comparison: Comparison | undefined,
+  system: string,
+  rivals = PEER_NAMES,
+): Ratios | undefined {
+  if (comparison === undefined) return undefined;
+  const [own] = cellsOf(comparison, [system]).toSorted(
+    (left, right) => right.opsPerSecond - left.opsPerSecond,
+  );
+  return own && ratiosOf(own, cellsOf(comparison, rivals));
+}
+
+function rateTable(comparisons: readonly Comparison[], hasDoor: boolean) {
+  const rows = comparisons.map((comparison) => {
+    const { op, valueBytes, connections, outstanding } = comparison.load;
+    const rateOf = (system: string): number =>
+      Math.max(...cellsOf(comparison, [system]).map(({ opsPerSecond }) => opsPerSecond));
     return {
-      outstanding,
-      puts: put?.opsPerSecond,
-      p50: put?.p50,
-      p99: put?.p99,
-      gets: ratios("get", PEER_NAMES)?.opsPerSecond,
-      serverCpu: put?.serverCpu,
-      serverCpuToEtcd: ratios("put", [ETCD.name])?.serverCpu,
+      ...{ op, valueBytes, connections, outstanding },
+      ...{
+        kvd: rateOf("kvd"),
+        door: rateOf(DOOR),
+        etcd: rateOf(ETCD.name),
+        zookeeper: rateOf(ZOOKEEPER.name),
+      },
+      ratio: ratiosIn(comparison, "kvd")?.opsPerSecond,
+      doorRatio: ratiosIn(comparison, DOOR, [ETCD.name])?.opsPerSecond,
     };
   });
-  report.add({
-    title: `Ratios of ${name} to the best peer in each cell`,
-    notes: warningsOf(cells),
+  return {
+    title: "Requests per second",
+    notes: warningsOf(comparisons.flatMap(({ cells }) => cells)),
     columns: {
-      outstanding: "outstanding",
+      op: "op",
+      ...LOAD_COLUMNS,
+      kvd: "kvd",
+      ...(hasDoor && { door: DOOR }),
+      etcd: "etcd",
+      zookeeper: "ZooKeeper",
+      ratio: "kvd to the best peer",
+      ...(hasDoor && { doorRatio: "door to etcd" }),
+    },
+    rows: rows.toSorted(
+      (left, right) => right.op.localeCompare(left.op) || left.valueBytes - right.valueBytes,
+    ),
+  };
+}
+
+function ratioTable(name: string, comparisons: readonly Comparison[], loads: readonly Load[]) {
+  const rows = loads.map((load) => {
+    const [put, get] = ["put", "get"].map((op) =>
+      comparisons.find((comparison) => isDeepStrictEqual(comparison.load, { ...load, op })),
+    );
+    const { valueBytes, connections, outstanding } = load;
+    const ratios = ratiosIn(put, name);
+    return {
+      ...{ valueBytes, connections, outstanding },
+      puts: ratios?.opsPerSecond,
+      p50: ratios?.p50,
+      p99: ratios?.p99,
+      gets: ratiosIn(get, name)?.opsPerSecond,
+      serverCpu: ratios?.serverCpu,
+      serverCpuToEtcd: ratiosIn(put, name, [ETCD.name])?.serverCpu,
+    };
+  });
+  return {
+    title: `Ratios of ${name} to the best peer in each cell`,
+    columns: {
+      ...LOAD_COLUMNS,
       puts: "puts/s",
       p50: "p50",
       p99: "p99",
@@ -199,7 +301,7 @@ function reportRatios(report: Report, name: string, cells: readonly Cell[], coun
       serverCpuToEtcd: "server CPU/put to etcd",
     },
     rows,
-  });
+  };
 }
 
 /** Each system gets a new cluster, because an empty server restarts quickly. */

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { type Figures, figuresOf } from "../cluster/cell.ts";
-import { LOAD_OPTIONS, loadsOf } from "../cluster/options.ts";
+import { LOAD_OPTIONS, loadsOf, mtuOf, NETWORK_OPTIONS } from "../cluster/options.ts";
 import { warmUp } from "../cluster/rounds.ts";
 import { measureWindow, timingOf } from "../cluster/window.ts";
 import { commandLine, positive, runCommand, whole } from "../command-line.ts";
@@ -12,6 +12,7 @@ import { Report } from "../report/report.ts";
 import { textOf } from "../report/table.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { startKvd } from "../systems/kvd.ts";
+import { enterNetwork } from "../systems/network.ts";
 import { isInstalled, removeAtExit } from "../systems/processes.ts";
 
 const ROLES = ["leader", "follower", "client"] as const;
@@ -31,7 +32,7 @@ await runCommand(async () => {
     "stages",
     "Where the processor time of a request goes in three encrypted nodes and their client.",
   )
-    .options(LOAD_OPTIONS)
+    .options({ ...LOAD_OPTIONS, ...NETWORK_OPTIONS })
     .hide("rate")
     .default({ ops: "put", outstanding: "1,256" })
     .describe("outstanding", "numbers of requests in flight")
@@ -47,6 +48,7 @@ await runCommand(async () => {
   const seconds = whole("seconds", options.seconds, SECONDS_MAX);
   const warmUpSeconds = positive("warm-up", options.warmUp);
   if (!isInstalled("perf")) throw new Error("profiles need perf: apt-get install linux-perf");
+  await enterNetwork(mtuOf(options));
   const report = new Report("kvd: processor time by stage", options);
   const program = join(import.meta.dirname, "../profile/unbundled-kvd.js");
   const cluster = await startKvd({ program, nodeFlags: PERF_NODE_FLAGS });

@@ -10,7 +10,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntToDoubleFunction;
@@ -47,9 +50,11 @@ public final class ZooKeeperGenerator {
     return Integer.parseInt(fields.get(name));
   }
 
+  /** Each value size has its own paths. */
   private String[] paths() {
+    String prefix = "/" + (10_000_000 + number("valueBytes"));
     return IntStream.range(0, number("keys"))
-        .mapToObj(index -> "/key" + (100_000_000_000L + index))
+        .mapToObj(index -> prefix + (10_000_000 + index))
         .toArray(String[]::new);
   }
 
@@ -70,6 +75,19 @@ public final class ZooKeeperGenerator {
     List<ZooKeeper> sessions = SESSIONS.computeIfAbsent(fields.get("leader"), leader -> new ArrayList<>());
     while (sessions.size() <= index) sessions.add(connect(fields.get("leader")));
     return sessions.get(index);
+  }
+
+  /** Idle sessions ping, which would cost later windows time. Each takes 100 ms to close, so all close at once. */
+  private void closeSpareSessions() throws Exception {
+    List<ZooKeeper> sessions = SESSIONS.get(fields.get("leader"));
+    List<Callable<Boolean>> closings = new ArrayList<>();
+    while (sessions.size() > number("connections")) {
+      ZooKeeper spare = sessions.remove(sessions.size() - 1);
+      closings.add(() -> spare.close(0));
+    }
+    ExecutorService threads = Executors.newCachedThreadPool();
+    threads.invokeAll(closings);
+    threads.shutdown();
   }
 
   private void fill() throws Exception {
@@ -128,6 +146,7 @@ public final class ZooKeeperGenerator {
     List<Lane> lanes = new ArrayList<>();
     for (int index = 0; index < number("outstanding"); index++)
       lanes.add(new Lane(leaderSession(index % number("connections")), paths));
+    closeSpareSessions();
     lanes.forEach(Lane::send);
     Thread.sleep(number("warmUpMs"));
     System.out.println("START");

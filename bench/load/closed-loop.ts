@@ -13,11 +13,11 @@ export async function runClosedLoop(loop: Loop, signal?: AbortSignal): Promise<L
   let phase: "warm-up" | "window" | "over" = "warm-up";
   let [ops, errors] = [0, 0];
   let firstError: unknown;
-  const ask = async (): Promise<void> => {
+  const ask = async (lane: number): Promise<void> => {
     let sentMs = clock.nowMs();
     while (phase !== "over") {
       try {
-        await request();
+        await request(lane);
         const nowMs = clock.nowMs();
         if (phase !== "warm-up") latencies.record(nowMs - sentMs);
         if (phase === "window") ops += 1;
@@ -31,7 +31,7 @@ export async function runClosedLoop(loop: Loop, signal?: AbortSignal): Promise<L
       }
     }
   };
-  const askers = Array.from({ length: loop.outstanding }, ask);
+  const askers = Array.from({ length: loop.outstanding }, (_, lane) => ask(lane));
   await sleep(loop.warmUpMs);
   loop.onStart();
   const startMs = clock.nowMs();

@@ -1,10 +1,13 @@
 // The load generator of etcd and of kvd's etcd door. systems/generator.ts describes its commands.
 // Windows call the gRPC stubs directly, which is cheaper than clientv3. The probe uses clientv3.
+// Arguments, only for TLS: the file of the authority's certificate, and that of the client's certificate and key.
 package main
 
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"log"
 	"math/rand"
@@ -22,6 +25,7 @@ import (
 	pb "go.etcd.io/etcd/etcdserver/etcdserverpb"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
 )
 
 // Reads of etcd 3.4 get slower with the largest batch written so far, so the fill writes gently.
@@ -44,13 +48,43 @@ func (c command) number(name string) int { return must(strconv.Atoi(c.Get(name))
 func (c command) sleep(name string) { time.Sleep(time.Duration(c.number(name)) * time.Millisecond) }
 
 func (c command) dial() *grpc.ClientConn {
-	return must(grpc.Dial(c.Get("leader"), grpc.WithInsecure(), grpc.WithBlock()))
+	return must(grpc.Dial(c.Get("leader"), security(), grpc.WithBlock()))
+}
+
+func security() grpc.DialOption {
+	if len(os.Args) == 1 {
+		return grpc.WithInsecure()
+	}
+	authorities := x509.NewCertPool()
+	authorities.AppendCertsFromPEM(must(os.ReadFile(os.Args[1])))
+	own := []tls.Certificate{must(tls.LoadX509KeyPair(os.Args[2], os.Args[2]))}
+	return grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{RootCAs: authorities, Certificates: own}))
+}
+
+// Connections stay open from one window to the next, because a thousand handshakes take seconds.
+var connections []*grpc.ClientConn
+
+func (c command) stubs() (stubs []pb.KVClient) {
+	count := c.number("connections")
+	for len(connections) > count || len(connections) > 0 && connections[0].Target() != c.Get("leader") {
+		connections[0].Close()
+		connections = connections[1:]
+	}
+	for len(connections) < count {
+		connections = append(connections, c.dial())
+	}
+	for _, connection := range connections {
+		stubs = append(stubs, pb.NewKVClient(connection))
+	}
+	return
 }
 
 func (c command) data() (keys [][]byte, value []byte) {
 	keys = make([][]byte, c.number("keys"))
+	// Each value size has its own keys.
+	size := strconv.FormatInt(int64(c.number("valueBytes")), 36)
 	for index := range keys {
-		keys[index] = []byte(fmt.Sprintf("key:%012d", index))
+		keys[index] = []byte(fmt.Sprintf("key:%04s%08d", size, index))
 	}
 	value = make([]byte, c.number("valueBytes"))
 	rand.Read(value)
@@ -80,12 +114,7 @@ func fill(c command) {
 
 func window(c command) {
 	keys, value := c.data()
-	stubs := make([]pb.KVClient, c.number("connections"))
-	for index := range stubs {
-		connection := c.dial()
-		defer connection.Close()
-		stubs[index] = pb.NewKVClient(connection)
-	}
+	stubs := c.stubs()
 	isPut := c.Get("op") == "put"
 	succeeds := func(stub pb.KVClient, key []byte) bool {
 		if isPut {

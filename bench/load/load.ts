@@ -17,7 +17,7 @@ export interface Load {
   readonly valueBytes: number;
   readonly keys: number;
   readonly distribution: Distribution;
-  /** Clients, each with its own socket. The requests take turns among them. */
+  /** Clients, each with its own socket. They have equal shares of the requests. */
   readonly connections: number;
   /** Open watches, each of one key. */
   readonly watchers: number;

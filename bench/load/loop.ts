@@ -8,8 +8,8 @@ const LATENCY_US_MAX = 120_000_000;
 export interface Loop extends Timing {
   readonly outstanding: number;
   readonly clock: Clock;
-  /** Sends one request, and rejects when it fails. */
-  readonly request: () => Promise<unknown>;
+  /** Sends one request, and rejects when it fails. A closed loop has one request in flight for each `lane`. */
+  readonly request: (lane?: number) => Promise<unknown>;
   /** Called when the measured window begins. */
   readonly onStart: () => void;
   /** Called when the window ends. Requests are still in flight then. */

@@ -5,6 +5,7 @@ import { SystemClock } from "../../src/io/system-clock.ts";
 import { runClosedLoop } from "./closed-loop.ts";
 import { indexDraw, keyAt, prefixFor } from "./keys.ts";
 import type { Load, LoadResult, Timing } from "./load.ts";
+import type { Loop } from "./loop.ts";
 import { runOpenLoop } from "./open-loop.ts";
 
 /** Values differ, so that no layer gains from a repetition. */
@@ -104,7 +105,7 @@ export class Workload {
 }
 
 /** Returns a function that sends one request of the load. A get rejects when its value cannot be right. */
-function requestOf(load: Load, clients: readonly Client[]): () => Promise<unknown> {
+function requestOf(load: Load, clients: readonly Client[]): Loop["request"] {
   const prefix = prefixFor(load.valueBytes);
   const draw = indexDraw(load.distribution, load.keys, Math.random);
   const values = Array.from({ length: VALUES }, () => randomBytes(load.valueBytes));
@@ -114,8 +115,10 @@ function requestOf(load: Load, clients: readonly Client[]): () => Promise<unknow
     if (record?.value.length !== load.valueBytes) throw new Error("a key that was written has no value");
   };
   let count = 0;
-  return () => {
-    const client = clients[count++ % clients.length] as Client;
+  const isPinned = clients.length <= load.outstanding;
+  return (lane) => {
+    count++;
+    const client = clients[(isPinned ? (lane ?? count) : count) % clients.length] as Client;
     const key = keyAt(prefix, draw());
     if (Math.random() < readShare) return client.get(key, options).then(check);
     return client.put(key, values[count % VALUES] as Buffer);

@@ -31,6 +31,7 @@ export const FIGURE_COLUMNS = {
   serverCpuUsPerOp: "server CPU us/op",
   clientCpuUsPerOp: "client CPU us/op",
   bytesWrittenPerOp: "bytes written/op",
+  deferredShare: "deferred",
   otherCpus: "other CPUs",
   otherProgramCpus: "other programs",
   stolenCpus: "hypervisor",

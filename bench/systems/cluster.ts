@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { childrenOf } from "../cluster/process-usage.ts";
 import type { Load } from "../load/load.ts";
 import { Generator } from "./generator.ts";
+import { onClientHost, onHost } from "./network.ts";
 import { type CommandLine, endChild, startChild } from "./processes.ts";
 
 const READY_MS = 120_000;
@@ -24,6 +25,8 @@ export interface System {
   readonly hasChildren?: boolean;
   /** Rejects while the server neither leads nor follows a leader. */
   isLeader(server: number): Promise<boolean>;
+  /** Whether a server has put off writes that it will do without a further request. */
+  hasDeferredWork?(): Promise<boolean>;
   close?(): void;
 }
 
@@ -37,7 +40,7 @@ export class Cluster<S extends System = System> {
 
   private constructor(system: S) {
     this.system = system;
-    this.generator = new Generator(system.generator, system.directory);
+    this.generator = new Generator(onClientHost(system.generator), system.directory);
   }
 
   /** Starts all servers, and returns when they have a leader. */
@@ -72,7 +75,7 @@ export class Cluster<S extends System = System> {
   }
 
   startServer(server: number): void {
-    const command = this.system.servers[server] as CommandLine;
+    const command = onHost(server, this.system.servers[server] as CommandLine);
     const log = openSync(this.#logOf(server), "a");
     this.#servers.set(
       server,

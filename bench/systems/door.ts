@@ -1,13 +1,20 @@
 import { freePorts } from "../../src/dev/ports.ts";
 import { Cluster } from "./cluster.ts";
-import { ETCD_GENERATOR, isEtcdLeader } from "./etcd.ts";
+import { ETCD_GENERATOR } from "./etcd.ts";
 import { prepareKvd } from "./kvd.ts";
+import { endpointsAt } from "./network.ts";
 import type { CommandLine } from "./processes.ts";
 
-/** Three plain nodes with their etcd doors open. It needs etcd's generator, so `ETCD.prepare` comes first. */
-export async function startDoor(): Promise<Cluster> {
-  const kvd = await prepareKvd({ name: "kvd's door", isEncrypted: false });
-  const endpoints = (await freePorts(kvd.servers.length, "tcp")).map((port) => `127.0.0.1:${port}`);
+export const DOOR = "kvd's door";
+
+/**
+ * Three nodes with their etcd doors open. It needs etcd's generator, so `ETCD.prepare` comes first. The doors of encrypted
+ * nodes have TLS, and the generator shows them the admin's certificate.
+ */
+export async function startDoor({ isEncrypted = false } = {}): Promise<Cluster> {
+  const kvd = await prepareKvd({ name: DOOR, isEncrypted });
+  const endpoints = endpointsAt(await freePorts(kvd.servers.length, "tcp"));
+  const files = kvd.certificateFiles;
   return Cluster.start({
     ...kvd,
     endpoints,
@@ -15,7 +22,6 @@ export async function startDoor(): Promise<Cluster> {
       (command, at): CommandLine => [...command, "--etcd-listen", endpoints[at] as string],
     ),
     hasChildren: true,
-    generator: [ETCD_GENERATOR],
-    isLeader: (server) => isEtcdLeader(endpoints[server] as string),
+    generator: [ETCD_GENERATOR, ...(files ? [files.authority, files.admin] : [])],
   });
 }

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { freePorts } from "../../src/dev/ports.ts";
 import { CACHE, REPOSITORY } from "./checkout.ts";
 import { Cluster } from "./cluster.ts";
+import { endpointsAt } from "./network.ts";
 import type { Peer } from "./peer.ts";
 import { type CommandLine, isInstalled, outputOf, scratchDirectory } from "./processes.ts";
 
@@ -25,9 +26,9 @@ export const ETCD: Peer = {
   },
 
   async start() {
-    const addresses = (await freePorts(6, "tcp")).map((port) => `127.0.0.1:${port}`);
-    const endpoints = addresses.slice(0, 3);
-    const peerUrls = addresses.slice(3).map((address) => `http://${address}`);
+    const ports = await freePorts(6, "tcp");
+    const endpoints = endpointsAt(ports.slice(0, 3));
+    const peerUrls = endpointsAt(ports.slice(3)).map((address) => `http://${address}`);
     return Cluster.start({
       name: this.name,
       directory: scratchDirectory(),
@@ -53,7 +54,7 @@ export const ETCD: Peer = {
 };
 
 /** Asks etcd's JSON gateway. Rejects while the member knows no leader. */
-export async function isEtcdLeader(endpoint: string): Promise<boolean> {
+async function isEtcdLeader(endpoint: string): Promise<boolean> {
   const request = { method: "POST", body: "{}", signal: AbortSignal.timeout(2000) };
   const response = await fetch(`http://${endpoint}/v3/maintenance/status`, request);
   const { leader, header } = (await response.json()) as { leader?: string; header: { member_id: string } };

@@ -1,9 +1,13 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Address } from "../../src/base/seams.ts";
+import { parseEndpoint } from "../../src/client/endpoint-text.ts";
 import type { Client } from "../../src/client/open.ts";
+import type { DevCluster } from "../../src/dev/cluster.ts";
+import { freePorts } from "../../src/dev/ports.ts";
 import { CLIENT_LIBRARY, REPOSITORY } from "./checkout.ts";
 import { Cluster, type System } from "./cluster.ts";
+import { endpointsAt } from "./network.ts";
 import { type CommandLine, scratchDirectory } from "./processes.ts";
 
 /**
@@ -33,6 +37,7 @@ export interface Kvd extends System {
   readonly addresses: readonly Address[];
   /** Undefined for a plain cluster. */
   readonly keyFile: string | undefined;
+  readonly certificateFiles: DevCluster["certificateFiles"];
   /** For requests beside the load. */
   readonly client: Client;
 }
@@ -46,14 +51,14 @@ export async function startKvd(options: KvdOptions = {}): Promise<Cluster<Kvd>> 
 export async function prepareKvd(options: KvdOptions): Promise<Kvd> {
   const { name = "kvd", checkout = REPOSITORY, nodes = 3, isEncrypted = true, nodeFlags = [] } = options;
   const urlOf = (path: string): string => pathToFileURL(join(checkout, path)).href;
-  const { DevCluster }: typeof import("../../src/dev/cluster.ts") = await import(
-    urlOf("build/src/dev/cluster.js")
-  );
+  const dev: typeof import("../../src/dev/cluster.ts") = await import(urlOf("build/src/dev/cluster.js"));
   const { openClient }: typeof import("../../src/client/open.ts") = await import(urlOf(CLIENT_LIBRARY));
   const directory = scratchDirectory();
   const names = Array.from({ length: nodes }, (_, index) => `n${index + 1}`);
-  const made = await DevCluster.create({ dir: directory, names, isEncrypted });
-  const [addresses, keyFile] = [made.addresses(), made.keyFile];
+  const endpoints = endpointsAt(await freePorts(nodes));
+  const made = await dev.DevCluster.create({ dir: directory, names, advertised: endpoints, isEncrypted });
+  const addresses = endpoints.map((endpoint) => parseEndpoint(endpoint) as Address);
+  const { keyFile, certificateFiles } = made;
   const access = { endpoints: addresses, ...(keyFile !== undefined && { keyFile }) };
   const client = await openClient(access);
   const node = (...args: string[]): CommandLine => [process.execPath, ...nodeFlags, ...args];
@@ -62,15 +67,24 @@ export async function prepareKvd(options: KvdOptions): Promise<Kvd> {
     directory,
     addresses,
     keyFile,
+    certificateFiles,
     client,
-    endpoints: made.endpoints(),
+    endpoints,
     servers: made
       .list()
-      .map(({ dir, endpoint, url }) =>
+      .map(({ dir, url }, server) =>
         node(
           ...(options.serverFlags ?? []),
           options.program ?? join(checkout, "bin/kvd"),
-          ...["start", "--data-dir", dir, "--listen", endpoint, "--http-listen", new URL(url).host],
+          ...[
+            "start",
+            "--data-dir",
+            dir,
+            "--listen",
+            endpoints[server] as string,
+            "--http-listen",
+            new URL(url).host,
+          ],
           ...["--security", keyFile === undefined ? "plain" : "encrypted"],
           ...(options.settings ?? []),
         ),
@@ -85,6 +99,10 @@ export async function prepareKvd(options: KvdOptions): Promise<Kvd> {
       const status = await client.status(addresses[server] as Address, { timeoutMs: 1000 });
       if (status.leader === undefined) throw new Error(`${status.name} knows no leader`);
       return status.role === "leader" && status.serving;
+    },
+    hasDeferredWork: async () => {
+      const statuses = await Promise.all(addresses.map((address) => client.status(address)));
+      return statuses.some(({ applied, stateDurable }) => stateDurable < applied);
     },
     close: () => client.close(),
   };

@@ -5,10 +5,10 @@ import { text } from "node:stream/consumers";
 import { freePorts } from "../../src/dev/ports.ts";
 import { CACHE, REPOSITORY } from "./checkout.ts";
 import { Cluster } from "./cluster.ts";
+import { endpointsAt, hostOf } from "./network.ts";
 import type { Peer } from "./peer.ts";
 import { type CommandLine, isInstalled, outputOf, scratchDirectory } from "./processes.ts";
 
-const HOST = "127.0.0.1";
 const JARS = ["zookeeper", "zookeeper-jute", "slf4j-api", "slf4j-nop"].map(
   (name) => `/usr/share/java/${name}.jar`,
 );
@@ -43,9 +43,10 @@ export const ZOOKEEPER: Peer = {
     const directory = scratchDirectory();
     const ports = await freePorts(9, "tcp");
     const clientPorts = ports.slice(0, 3);
-    const members = clientPorts.map(
-      (port, server) =>
-        `server.${server + 1}=${HOST}:${ports[3 + server]}:${ports[6 + server]};${HOST}:${port}`,
+    const endpoints = endpointsAt(clientPorts);
+    const members = endpoints.map(
+      (endpoint, server) =>
+        `server.${server + 1}=${hostOf(server)}:${ports[3 + server]}:${ports[6 + server]};${endpoint}`,
     );
     const servers = clientPorts.map((_, server): CommandLine => {
       const data = join(directory, `n${server}`);
@@ -58,10 +59,10 @@ export const ZOOKEEPER: Peer = {
       name: this.name,
       directory,
       servers,
-      endpoints: clientPorts.map((port) => `${HOST}:${port}`),
+      endpoints,
       generator: [...JAVA, "-XX:+UseSerialGC", "ZooKeeperGenerator"],
       isLeader: async (server) => {
-        const socket = connect({ host: HOST, port: clientPorts[server] as number, timeout: 2000 });
+        const socket = connect({ host: hostOf(server), port: clientPorts[server] as number, timeout: 2000 });
         socket.on("timeout", () => socket.destroy()).write("srvr");
         const mode = /^Mode: (\w+)/m.exec(await text(socket))?.[1];
         if (mode === undefined) throw new Error("the server does not serve yet");

@@ -1,5 +1,6 @@
 import t from "tap";
 import { type Cell, figuresOf, median, ratiosOf } from "../../bench/cluster/cell.ts";
+import { charged } from "../../bench/cluster/deferred-work.ts";
 import { calmestOf } from "../../bench/cluster/rounds.ts";
 import type { Window } from "../../bench/cluster/window.ts";
 import { DEFAULT_LOAD } from "../../bench/load/load.ts";
@@ -42,6 +43,12 @@ t.test("a median is the value in the middle, or half-way between the two there",
   t.throws(() => median([]), { name: "AssertionError" });
 });
 
+t.test("deferred work lowers a window's rate, and counts for its cost", async (t) => {
+  // The window's 2,000 operations took 70 ms of processor time. A quarter as much follows it.
+  const figures = figuresOf([charged(windowOf(1000), { cpuUs: 17_500, bytesWritten: 200_000 })]);
+  t.has(figures, { opsPerSecond: 800, deferredShare: 0.2, serverCpuUsPerOp: 38.75, bytesWrittenPerOp: 1000 });
+});
+
 t.test("a cell shows medians of its windows, costs per operation, and how far they lie apart", async (t) => {
   const cell = figuresOf([windowOf(1000), windowOf(4000), windowOf(2000)]);
   t.strictSame(cell, {
@@ -63,6 +70,7 @@ t.test("a cell shows medians of its windows, costs per operation, and how far th
     stolenCpus: 0,
     idleCpus: 0.25,
     watchEventsPerOp: 0,
+    deferredShare: 0,
   });
 });
 
