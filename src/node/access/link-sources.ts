@@ -22,6 +22,11 @@ export class LinkSources {
     this.#node = node;
   }
 
+  /** The links that are up. */
+  get count(): number {
+    return this.#addresses.size;
+  }
+
   onUp(link: LinkId, from: Address): void {
     this.#addresses.set(link, from);
   }

@@ -65,7 +65,10 @@ export class Status {
     });
     const plain = this.of(group);
     const { limit, dropped } = groups.home.state.machine.audit;
-    const figures = new Map(measures.figures).set("audit_limit", limit).set("audit_dropped", dropped);
+    const figures = new Map(measures.figures)
+      .set("audit_limit", limit)
+      .set("audit_dropped", dropped)
+      .set("links", this.#context.sources.count);
     const counters = new Map([...plain.counters, ...this.#context.load.counters()]);
     const status = {
       ...plain,
