@@ -392,8 +392,8 @@ export class ChangeDraw {
 /** The answer as the state machine gave it. */
 export function resultOf(
   { kind }: Operation,
-  reply: { readonly revision: number; readonly servedBy?: string; readonly repeated?: boolean },
+  reply: Readonly<{ revision: number; servedBy?: string; repeated?: boolean; before?: number }>,
 ): Result {
-  const { servedBy: _, repeated: __, ...result } = reply;
+  const { servedBy: _, repeated: __, before: ___, ...result } = reply;
   return { ...result, kind } as Result;
 }
