@@ -1,8 +1,10 @@
 import { yesOrNo } from "../../../base/yes-no.ts";
-import type { KeysOptions, RestoreOptions } from "../../../client/options.ts";
+import type { Client } from "../../../client/client.ts";
+import type { KeysOptions, PastPoint, RestoreOptions } from "../../../client/options.ts";
 import type { Restore } from "../../../client/past/restore.ts";
 import { formatRevisions, parseRevisions } from "../../../client/past/revisions.ts";
 import type { LeaveReason, RestoreStep } from "../../../client/replies.ts";
+import { IDENTITY_OPTION } from "../../shared/backup/encryption.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../shared/program/output.ts";
@@ -43,6 +45,11 @@ export const restoreCommand: Command = {
     ...INTERVAL_OPTIONS,
     ...AT_OPTION,
     rev: { type: "string", describe: "as of this revision" },
+    from: {
+      type: "string",
+      describe: "take the keys from this directory of kvadm backup run; without --at, from its last moment",
+    },
+    ...IDENTITY_OPTION,
     "keep-new": {
       type: "boolean",
       describe: "keep the keys that were created since; by default they are deleted",
@@ -56,35 +63,62 @@ export const restoreCommand: Command = {
     ["$0 restore --prefix app/ --at 10m", "all of app/ as it was ten minutes ago; shows the plan and asks"],
     ["$0 restore --prefix app/ --at 14:05 --if-absent", "undo a delete, and keep what was written since"],
     ["$0 restore app/cfg --rev 41 --yes", "one key as it was after revision 41"],
+    ["$0 restore --prefix app/ --from /srv/kvd --at 2d", "from a backup, when the history is too short"],
   ],
   run: restore,
 };
 
 type Counts = Record<RestoreStep["action"], number>;
 
-async function restore(run: Run): Promise<Result | ExitCode> {
+/** The state that the keys are to have again. */
+interface Wanted {
+  readonly from: RestoreOptions["from"];
+  /** The time of a backup's records. */
+  readonly moment?: Date;
+}
+
+async function restore(run: Run): Promise<ExitCode> {
   const { args } = run;
   const keys = keysOf(args);
-  const from = sourceOf(run);
+  const path = args.optionalPath("from");
+  if (path === undefined) {
+    const from = pointOf(args);
+    return withClient(run, (client) => restoreKeys(run, client, keys, { from }));
+  }
+  if (args.has("rev")) throw usageError("--from and --rev exclude each other; name a time with --at");
+  // Loaded on demand, because it brings LMDB.
+  const { withBackupRecords } = await import("../past/backup-records.ts");
+  return withClient(run, (client) =>
+    withBackupRecords(run, { client, keys, path }, (from, moment) =>
+      restoreKeys(run, client, keys, { from, moment }),
+    ),
+  );
+}
+
+async function restoreKeys(run: Run, client: Client, keys: KeysOptions, wanted: Wanted): Promise<ExitCode> {
+  const { args } = run;
+  const { from } = wanted;
   const report = new KeyReport(run);
   const how = { keepNew: args.flag("keep-new"), ifAbsent: args.flag("if-absent"), ...newTtlOf(args) };
-  return withClient(run, async (client) => {
-    const job = await client.restore({ ...keys, from, ...how, onProgress: (key) => report.onProgress(key) });
-    tellRevision(run, from, job.from);
-    const planned = await showPlan(run, job, report);
-    const writes = planned.put + planned.delete;
-    if (args.flag("dry-run") || writes === 0) return EXIT_CODES.done;
-    await confirm(run);
-    // An age would mean a later time when the command is repeated.
-    if (from instanceof Date && job.from !== undefined && writes >= LONG_KEYS_MIN) {
-      const rev = `--rev ${formatRevisions(job.from)}`;
-      print(run, { note: `kvcli: if this is interrupted, repeat it with ${rev} in place of --at\n` });
-    }
-    const result = await apply(job, report, writes + planned.leave);
-    printResult(run, result);
-    print(run, { note: `kvcli: to undo this: ${restoreCommandLine(run, keys, job.seen)}\n` });
-    return result.status ?? EXIT_CODES.done;
-  });
+  const job = await client.restore({ ...keys, from, ...how, onProgress: (key) => report.onProgress(key) });
+  tellRevision(run, from, job.from);
+  const planned = await showPlan(run, job, report);
+  const writes = planned.put + planned.delete;
+  if (args.flag("dry-run") || writes === 0) return EXIT_CODES.done;
+  await confirm(run);
+  const again = writes >= LONG_KEYS_MIN ? repeatOption(wanted, job) : undefined;
+  if (again !== undefined) print(run, { note: `kvcli: if this is interrupted, repeat it with ${again}\n` });
+  const result = await apply(job, report, writes + planned.leave);
+  printResult(run, result);
+  print(run, { note: `kvcli: to undo this: ${restoreCommandLine(run, keys, job.seen)}\n` });
+  return result.status ?? EXIT_CODES.done;
+}
+
+/** An age, or a backup's last moment, would mean a later time when the command is repeated. */
+function repeatOption({ from, moment }: Wanted, job: Restore): string | undefined {
+  if (moment !== undefined) return `--at ${moment.toISOString()}`;
+  if (!(from instanceof Date) || job.from === undefined) return undefined;
+  return `--rev ${formatRevisions(job.from)} in place of --at`;
 }
 
 function keysOf(args: Arguments): KeysOptions {
@@ -94,12 +128,13 @@ function keysOf(args: Arguments): KeysOptions {
   return key === undefined ? intervalOf(args) : { key: keyOf(args, key) };
 }
 
-/** The state that the keys are to have again. */
-function sourceOf({ args }: Run): RestoreOptions["from"] {
+function pointOf(args: Arguments): PastPoint {
+  if (args.has("identity")) throw usageError("--identity requires --from");
   const { at } = atOf(args, "rev");
   if (at !== undefined) return at;
   const text = args.optionalText("rev");
-  if (text === undefined) throw usageError("name the state to restore with --at TIME or --rev REVISION");
+  if (text === undefined)
+    throw usageError("name the state to restore with --at TIME, --rev REVISION or --from BACKUP");
   const revisions = parseRevisions(text);
   if (revisions !== undefined) return revisions;
   throw usageError(`--rev: '${text}' is not a revision; name a time with --at`);

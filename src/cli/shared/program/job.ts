@@ -43,7 +43,7 @@ export async function withScratch<T>(
   file: string | undefined,
   use: (path: string) => Promise<T>,
 ): Promise<T> {
-  const start = `${file ?? join(tmpdir(), "kvadm")}.scratch`;
+  const start = `${file ?? join(tmpdir(), "kvd")}.scratch`;
   const path = await local(start, () => mkdtemp(`${start}-`));
   const remove = (): void => rmSync(path, { recursive: true, force: true });
   // A failed commit ends the process at once.

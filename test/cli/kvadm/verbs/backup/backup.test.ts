@@ -10,8 +10,9 @@ import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import t from "tap";
 import { present } from "../../../../../src/base/assert.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
-import { BackupDirectory } from "../../../../../src/cli/shared/backup/backup-directory.ts";
-import { encodeRecord } from "../../../../../src/cli/shared/backup/backup-record.ts";
+import { KVCLI } from "../../../../../src/cli/kvcli.ts";
+import { BackupDirectory, recordName } from "../../../../../src/cli/shared/backup/backup-directory.ts";
+import { type BackupRecord, encodeRecord } from "../../../../../src/cli/shared/backup/backup-record.ts";
 import { encodeBlock } from "../../../../../src/cli/shared/backup/change-file.ts";
 import { openClient } from "../../../../../src/client/open.ts";
 import { DevCluster } from "../../../../../src/dev/cluster.ts";
@@ -41,6 +42,7 @@ await until("changes have a time", async () => {
 /** `@` stands for the test's directory. */
 const wordsOf = (line: string): string[] => line.split(" ").map((word) => word.replace("@", root));
 const backup = (line: string) => runAt(cluster, KVADM, ["backup", ...wordsOf(line)], "60s");
+const restoreKeys = (line: string) => runAt(cluster, KVCLI, ["restore", ...wordsOf(line)], "60s");
 const json = async (line: string) => JSON.parse((await backup(`${line} -o json`)).stdout);
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 const filesIn = (name: string): string[] =>
@@ -51,6 +53,18 @@ const filesIn = (name: string): string[] =>
 function copy(from: string, to: string): void {
   fs.rmSync(join(root, to), { recursive: true, force: true });
   fs.cpSync(join(root, from), join(root, to), { recursive: true });
+}
+
+/** Replaces a record of a backup's first folder by another valid one. */
+function forge(
+  name: string,
+  index: number,
+  change: (record: BackupRecord, file: string) => BackupRecord,
+): void {
+  const directory = new BackupDirectory(join(root, name));
+  const record = directory.record(directory.folders[0]?.name ?? "", index);
+  const forged = change(record, directory.pathOf(record));
+  fs.writeFileSync(join(directory.path, record.folder, recordName(index)), encodeRecord(forged));
 }
 
 /** A time after all changes so far, and before the next. */
@@ -345,8 +359,49 @@ t.test("a restore has lifetimes and settings, and no key that was revoked later"
   await client.operator.setLeaderLease(0);
 });
 
+t.test("kvcli restores a prefix or a key from a backup, with its lifetime", async (t) => {
+  const { leaseId } = await client.grantLease({ ttlMs: HOUR_MS });
+  await client.putAll(["p/copied", "p/wrong", "q"].map((key) => [key, "old"]));
+  await backup("run --to @/part");
+  await client.put("p/expiring", "old", { ttlMs: 2 * HOUR_MS });
+  await client.put("p/leased", "old", { leaseId });
+  const [time, before] = [await mark(), await liveKeys()];
+  await client.deleteRange({ prefix: "p/" });
+  await client.putAll(["p/new", "p/wrong", "q"].map((key) => [key, "new"]));
+  await backup("run --to @/part");
+  await client.compact(Number.MAX_SAFE_INTEGER);
+  const line = `--prefix p/ --from @/part --at ${time} --yes`;
+  copy("part", "harmed");
+  fs.appendFileSync(join(root, "harmed", filesIn("harmed").at(-2) ?? ""), "x");
+  t.match(await restoreKeys(line.replace("part", "harmed")), {
+    status: 7,
+    stdout: /^$/,
+    stderr: /is damaged/,
+  });
+
+  copy("part", "foreign");
+  forge("foreign", 0, (record) => ({ ...record, cluster_id: "00" }));
+  t.match(await restoreKeys(`p/leased --from @/foreign --at ${time} --yes`), {
+    stdout: /^leave p.leased {2}.its lease has ended/,
+    stderr: /of another cluster/,
+  });
+
+  t.match(await restoreKeys(line), {
+    status: 0,
+    stdout: /^restored: 4 put, 1 deleted, 0 left$/m,
+    stderr: `the backup has 4 of these keys at ${time}`,
+  });
+  t.strictSame(await liveKeys(), { ...before, q: "new" });
+  t.equal((await client.get("p/leased")).record?.leaseId, leaseId);
+  t.equal(Math.round(((await client.get("p/expiring")).timeLeftMs ?? 0) / HOUR_MS), 2);
+  t.match(await restoreKeys("p/wrong --from @/part --yes"), { stdout: /^restored: 1 put, 0 deleted/m });
+  t.equal((await liveKeys())["p/wrong"], "new", "without --at, the last moment");
+  t.match(await restoreKeys("q --from @/part --rev 1"), { status: 2, stderr: /exclude each other/ });
+  t.match(await restoreKeys("q --from @/nodes"), { status: 7, stderr: /has no backup/ });
+});
+
 t.test("a gap in the history is told, starts a full copy, and is not restored", async (t) => {
-  copy("rich", "gap");
+  await backup("run --to @/gap");
   await client.put("lost", "");
   const time = await mark();
   await client.compact((await client.put("lost", "found")).revision);
@@ -377,6 +432,10 @@ t.test(
     for (const file of filesIn("secret"))
       t.notOk(fs.readFileSync(join(root, "secret", file)).includes("secret/"), file);
     t.strictSame((await restored("@/secret --identity @/key")).keys, await liveKeys());
+    await client.delete("secret/changed");
+    t.match(await restoreKeys("--prefix secret/ --from @/secret --identity @/key --yes"), {
+      stdout: /^restored: 1 put/m,
+    });
     t.match(await backup("verify @/secret --identity @/key"), {
       status: 0,
       stdout: /last moment was restored/,
