@@ -7,6 +7,7 @@ import { type Mark, nextRevisionOf, type WatchPosition } from "../../../client/w
 import type { Position } from "../../shared/backup/backup-record.ts";
 import { encodeBlock, type SavedChange } from "../../shared/backup/change-file.ts";
 import type { Job } from "../../shared/program/job.ts";
+import { timeCorrection } from "./clocks.ts";
 
 const ALL_KEYS = { start: EMPTY_BYTES, end: undefined };
 const BLOCK_BYTES = 256 * 1024;
@@ -50,7 +51,7 @@ export function hasReached(position: Position, target: Position): boolean {
  */
 export async function copyChanges(
   client: Client,
-  { from, target }: { readonly from: Position; readonly target: Position },
+  { from, target, begunMs }: { readonly from: Position; readonly target: Position; readonly begunMs: number },
   write: (block: Uint8Array) => Promise<void>,
   { signal, onProgress }: Job,
 ): Promise<{ readonly to: Position; readonly count: number }> {
@@ -58,12 +59,13 @@ export async function copyChanges(
   const start = typeof from === "number" ? { from } : { cursor: from };
   const watch = client.watch({ ...start, progress: true, signal, onOutage: rethrow });
   const wanted = marksOf(target);
+  const corrected = timeCorrection(begunMs);
   let block: SavedChange[] = [];
   let [bytes, count, checkedAt] = [0, 0, 0];
   try {
     for await (const event of watch) {
       if (event.kind !== "progress") {
-        const change = savedChange(event);
+        const change = savedChange(event, corrected);
         block.push(change);
         count++;
         bytes += CHANGE_BYTES + change.key.length + (change.put?.value.length ?? 0);
@@ -90,16 +92,17 @@ export async function copyChanges(
   throw signal.reason;
 }
 
-function savedChange(change: KeyChange): SavedChange {
-  const { key, revision, time } = change;
+function savedChange(change: KeyChange, corrected: (timeMs: number) => number): SavedChange {
+  const { key, revision, time, author } = change;
   if (time === undefined) throw new HistoryGap("changes have no time until all members run 0.3.0 or later");
-  const timeMs = time.getTime();
-  if (change.kind === "delete") return { key, revision, timeMs, put: undefined };
+  const timeMs = corrected(time.getTime());
+  if (change.kind === "delete") return { key, revision, timeMs, author, put: undefined };
   const { value, createRevision, version, leaseId } = change.record;
   return {
     key,
     revision,
     timeMs,
+    author,
     put: { value, createRevision, version, leaseId, timeLeftMs: change.timeLeftMs },
   };
 }

@@ -26,6 +26,7 @@ import { timeoutOf } from "../../shared/session/session.ts";
 import { saveWhole } from "../recovery/whole-snapshot.ts";
 import type { BackupWriter } from "./backup-writer.ts";
 import { copyChanges, HistoryGap, hasReached, presentPosition, revisionBefore } from "./change-feed.ts";
+import { believedMs, CLOCK_ERROR_MS } from "./clocks.ts";
 import { type KeepRule, keptRecords } from "./thinning.ts";
 
 /** While nothing changes, a run that follows writes a record only this often. */
@@ -80,6 +81,8 @@ export class Rounds {
   #isFirstRound = true;
   /** The members that answered the last survey. */
   #answering: readonly Surveyed[] = [];
+  /** The cluster's wall clock at the last survey. */
+  #clockMs = 0;
 
   /** Throws if the run would add plain files to an encrypted backup. */
   constructor(context: BackupContext, directory: BackupDirectory) {
@@ -120,6 +123,8 @@ export class Rounds {
   #reasonForCopy(): string | undefined {
     if (typeof this.#chain === "string") return this.#chain;
     const { full, last } = this.#chain;
+    // The times within a folder never fall, so they would stay in the future.
+    if (last.until_ms - this.#clockMs > CLOCK_ERROR_MS) return "the cluster's clocks were set back";
     const ageMs = last.until_ms - full.until_ms;
     if (ageMs >= this.#context.settings.fullEveryMs) return "the last one is older than --full-every";
     if (last.folder_bytes - full.bytes > Math.max(CHANGES_BYTES_MIN, 2 * full.bytes))
@@ -139,7 +144,8 @@ export class Rounds {
       typeof this.#chain === "string" ? await presentPosition(client, job.signal) : this.#chain.last.to;
     const { folders } = new BackupDirectory(writer.path);
     const existing = folders.filter(({ files }) => files.size > 0);
-    const earlier = keptRecords(existing, settings.keep, before.until_ms);
+    // One clock that is far ahead must not make everything look old.
+    const earlier = keptRecords(existing, settings.keep, Math.min(before.until_ms, Date.now()));
     const folder = folderName((folders.at(-1)?.number ?? 0) + 1, before.until_ms);
     const place = { folder, index: 0, recipients: [...settings.recipients], bytesBefore: 0 };
     const full = await writer.addFolder(place, async (write) => {
@@ -166,7 +172,8 @@ export class Rounds {
     if (typeof this.#chain === "string") return 0;
     const { client, job, writer } = this.#context;
     const { full, last } = this.#chain;
-    const { facts, leader } = await this.#survey();
+    const { facts: surveyed, leader } = await this.#survey();
+    const facts = { ...surveyed, until_ms: Math.max(last.until_ms, surveyed.until_ms) };
     const { target, keys } = await this.#target(leader);
     const isIdle = hasReached(last.to, target) && facts.principals.join() === last.principals.join();
     if (isIdle && !needsRecord && facts.until_ms - last.until_ms < IDLE_MS) return 0;
@@ -174,7 +181,8 @@ export class Rounds {
     const place = { folder, index: last.index + 1, recipients, bytesBefore: last.folder_bytes };
     try {
       const record = await writer.addChanges(place, async (write) => {
-        const { to, count } = await copyChanges(client, { from: last.to, target }, write, job);
+        const wanted = { from: last.to, target, begunMs: facts.until_ms };
+        const { to, count } = await copyChanges(client, wanted, write, job);
         const revision = Math.max(last.revision, revisionBefore(to));
         const counted = to === target && keys !== undefined && { keys };
         return {
@@ -204,7 +212,6 @@ export class Rounds {
     return groups === undefined && revision + 1 >= target ? { target: revision + 1, keys } : { target };
   }
 
-  /** The time is the leader's, because its clock stamps the changes. */
   async #survey(): Promise<{ readonly facts: Facts; readonly leader: Surveyed }> {
     const { run, client, job, writer } = this.#context;
     // This request waits for an election to end.
@@ -221,10 +228,11 @@ export class Rounds {
       throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "foreign_cluster" });
     }
     const { principals } = await client.principals({ signal: job.signal });
-    const earliestMs = (typeof this.#chain === "string" ? this.#found : this.#chain.last)?.until_ms ?? 0;
+    const clocksMs = members.flatMap((member) => member.status?.measures?.wallMs ?? []);
+    this.#clockMs = believedMs(status.measures.wallMs, clocksMs);
     const facts = {
       cluster_id: clusterId,
-      until_ms: Math.max(earliestMs, Math.floor(status.measures.wallMs)),
+      until_ms: this.#clockMs,
       cluster_time_ms: Math.floor(status.timeMs),
       principals: principals.map(({ id, role, prefix, keyTag = "" }) =>
         principalTag(id, role, prefix, keyTag),

@@ -1,5 +1,6 @@
 import { FieldReader, FieldWriter, LayoutError } from "../../../base/layout.ts";
-import { BYTES, listOf, optional, struct, WHOLE } from "../../../base/shape.ts";
+import { BYTES, listOf, optional, struct, TEXT, variants, WHOLE } from "../../../base/shape.ts";
+import type { Author } from "../../../kv/history/authors.ts";
 import type { KeyRecord } from "../../../kv/key-record.ts";
 
 /** A change as a backup stores it. */
@@ -8,6 +9,8 @@ export interface SavedChange {
   readonly revision: number;
   /** The wall-clock time, ms since 1970. */
   readonly timeMs: number;
+  /** Undefined if the cluster had forgotten the name. */
+  readonly author: Author | undefined;
   /** Undefined for a delete. */
   readonly put: SavedPut | undefined;
 }
@@ -24,7 +27,16 @@ const PUT = struct<SavedPut>({
   timeLeftMs: optional(WHOLE),
   value: BYTES,
 });
-const BLOCK = listOf(struct<SavedChange>({ key: BYTES, revision: WHOLE, timeMs: WHOLE, put: optional(PUT) }));
+const AUTHOR = variants<Author>({ anonymous: {}, expiry: {}, lease: {}, principal: { id: TEXT } });
+const BLOCK = listOf(
+  struct<SavedChange>({
+    key: BYTES,
+    revision: WHOLE,
+    timeMs: WHOLE,
+    author: optional(AUTHOR),
+    put: optional(PUT),
+  }),
+);
 const LENGTH_BYTES = 4;
 
 /** A file of changes is a series of such blocks. */

@@ -5,7 +5,6 @@ import { setImmediate } from "node:timers/promises";
 import { present } from "../../../base/assert.ts";
 import { compareBytes, equalBytes } from "../../../base/bytes.ts";
 import { GROUP_ZERO } from "../../../base/ids.ts";
-import { LayoutError } from "../../../base/layout.ts";
 import { TTL_MS_MIN } from "../../../base/limits.ts";
 import { SystemCrypto } from "../../../io/system-crypto.ts";
 import { keyTagOf } from "../../../kv/access/certified.ts";
@@ -17,18 +16,12 @@ import { stateOperation } from "../../../storage/format/state-operation.ts";
 import { decodeStoredRow } from "../../../storage/format/stored-row.ts";
 import { JoinedRows } from "../../../storage/offline/offline-join.ts";
 import type { SnapshotManifest } from "../../../storage/snapshot.ts";
-import { SnapshotFileError } from "../../../storage/snapshots/snapshot-file.ts";
 import { openSnapshotSource } from "../../../storage/snapshots/snapshot-source.ts";
 import type { RangeItem } from "../../../wire/reply-messages.ts";
-import { filePieces } from "../files/text-file.ts";
 import { local } from "../files/whole-file.ts";
-import { EXIT_CODES } from "../program/exit-codes.ts";
-import type { Job } from "../program/job.ts";
-import { ProgramError } from "../program/program-error.ts";
-import { BackupDamage, type BackupDirectory } from "./backup-directory.ts";
 import { type BackupRecord, principalTag } from "./backup-record.ts";
 import { blocksIn, type SavedChange } from "./change-file.ts";
-import { decrypted } from "./encryption.ts";
+import { type Reading, withContent } from "./file-content.ts";
 import { momentMsOf, type RestorePlan } from "./restore-plan.ts";
 
 const crypto = new SystemCrypto();
@@ -39,13 +32,12 @@ const PAST_TABLES: ReadonlySet<StoredRow["table"]> = new Set([
   "tombstones",
   "replaced",
 ]);
+/** The backup does not know all leases that were granted after its full copy, so a restored cluster skips this many ids. */
+const SKIPPED_LEASE_IDS = 2 ** 32;
 
-export interface Replaying {
-  readonly directory: BackupDirectory;
-  readonly identities: readonly string[];
+export interface Replaying extends Reading {
   /** A temporary directory, which needs room for the keys. */
   readonly scratch: string;
-  readonly job: Job;
   /** Only these keys are kept; by default all. */
   readonly interval?: KeyInterval;
 }
@@ -86,7 +78,7 @@ export class ReplayedState {
     const nowMs = clusterTimeOf(momentMsOf(plan), changes.at(-1) ?? full);
     let state: ReplayedState | undefined;
     try {
-      const loaded = await reading(full, replaying, async (pieces) => {
+      const loaded = await withContent(full, replaying, async (pieces) => {
         const source = await openSnapshotSource(crypto, pieces);
         state = new ReplayedState(replaying, path, source.manifest, nowMs);
         await state.#load(source.rows());
@@ -110,7 +102,7 @@ export class ReplayedState {
 
   /** Applies a checked file's changes up to a moment. Each has the whole record, so one that the copy has does no harm. */
   apply(record: BackupRecord, atMs = Number.POSITIVE_INFINITY): Promise<void> {
-    return reading(record, this.#replaying, async (pieces) => {
+    return withContent(record, this.#replaying, async (pieces) => {
       for await (const block of blocksIn(pieces)) {
         const wanted = block.filter(({ key, timeMs }) => timeMs <= atMs && this.#wants(key));
         await this.#put(
@@ -159,6 +151,7 @@ export class ReplayedState {
       timeMs: this.#nowMs,
       wall: { sinceMs: lastMs, lastMs },
       leaseCount: this.#rows.count("leases"),
+      lastLeaseId: this.#base.machine.lastLeaseId + SKIPPED_LEASE_IDS,
       principalCount,
       leaderLeaseMs: (changes.at(-1) ?? full).leader_lease_ms,
     };
@@ -196,7 +189,7 @@ export class ReplayedState {
   }
 
   /** `putMs` is the cluster time of the change. */
-  #rowsOf({ key, revision, put }: SavedChange, putMs: number): readonly StateRow[] {
+  #rowsOf({ key, revision, author, put }: SavedChange, putMs: number): readonly StateRow[] {
     const record = put && { ...put, modRevision: revision };
     const rows = (expiry?: Expiry): StateRow[] => [
       { table: "keys", key, record },
@@ -206,9 +199,15 @@ export class ReplayedState {
     if (leaseId === 0) return rows(timeLeftMs === undefined ? undefined : this.#ttl(putMs, timeLeftMs));
     const leased = rows({ kind: "lease", leaseId });
     if (this.#copiedLeases.has(leaseId)) return leased;
-    // The grant of a lease is no change of a key, so only the puts tell of it.
+    // The grant of a lease is no change of a key, so only the puts tell of it. A principal with a prefix can use
+    // only a lease that it owns, and the others ignore the owner.
     const ttlMs = Math.max(TTL_MS_MIN, timeLeftMs ?? 0);
-    return [...leased, { table: "leases", id: leaseId, lease: { ttlMs, expiresMs: putMs + ttlMs } }];
+    const lease = {
+      ttlMs,
+      expiresMs: putMs + ttlMs,
+      ...(author?.kind === "principal" && { owner: author.id }),
+    };
+    return [...leased, { table: "leases", id: leaseId, lease }];
   }
 
   /** A key that has outlived its TTL was touched, which is no change. It gets the time again that it was last known to have. */
@@ -281,24 +280,4 @@ function decoded<Table extends StateRow["table"]>(page: readonly StoredRow[], ta
 /** Cluster time stops while a cluster is down, so each record says how far it is from the wall clock. */
 function clusterTimeOf(wallMs: number, record: BackupRecord): number {
   return wallMs - record.until_ms + record.cluster_time_ms;
-}
-
-async function reading<Result>(
-  record: BackupRecord,
-  { directory, identities }: Replaying,
-  use: (pieces: AsyncIterable<Uint8Array>) => Promise<Result>,
-): Promise<Result> {
-  const path = directory.pathOf(record);
-  try {
-    return await use(record.recipients.length > 0 ? decrypted(path, identities) : filePieces(path));
-  } catch (error) {
-    if (error instanceof SnapshotFileError && error.code === "other_format")
-      throw new ProgramError(`'${path}': ${error.message}`, {
-        exitCode: EXIT_CODES.unsafe,
-        code: error.code,
-        cause: error,
-      });
-    const isDamage = error instanceof SnapshotFileError || error instanceof LayoutError;
-    throw isDamage ? new BackupDamage(path, `is malformed (${error.message})`) : error;
-  }
 }

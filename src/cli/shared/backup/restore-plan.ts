@@ -7,7 +7,7 @@ import type { BackupRecord } from "./backup-record.ts";
 /** The files that make up the state of one moment. */
 export interface RestorePlan {
   readonly full: BackupRecord;
-  /** In order. They may begin before the end of the full copy, and go on beyond the moment. */
+  /** In order. They may begin before the end of the full copy, and go on beyond the moment. They lack the principals. */
   readonly changes: readonly BackupRecord[];
   /** Undefined: all changes count. */
   readonly atMs: number | undefined;
@@ -103,9 +103,12 @@ function changesAfter(
   for (const { name, count } of folders.slice(folders.findIndex(({ name }) => name === full.folder))) {
     for (let index = 0; index < count && !isReached(); index++) {
       const record = directory.record(name, index);
-      if (record.from === (changes.at(-1) ?? full).to) changes.push(...(index === 0 ? [] : [record]));
-      else if (index === 0) return undefined;
-      else throw brokenChain(directory, record);
+      if (record.from !== (changes.at(-1) ?? full).to) {
+        if (index === 0) return undefined;
+        throw brokenChain(directory, record);
+      }
+      // A day has some 30,000 records, and each may list 1,000 principals.
+      if (index > 0) changes.push({ ...record, principals: [] });
     }
   }
   return atMs === undefined || isReached() ? changes : undefined;

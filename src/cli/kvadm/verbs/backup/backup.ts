@@ -14,6 +14,7 @@ import { printable } from "../../../shared/syntax/key-text.ts";
 import { AT_OPTION } from "../../../shared/syntax/moment-option.ts";
 import { Verification } from "../../backup/verification.ts";
 import { writeSnapshot } from "../../recovery/snapshot-job.ts";
+import { backupChanges } from "./backup-changes.ts";
 import { runBackup } from "./backup-run.ts";
 
 const DIRECTORY = {
@@ -63,11 +64,11 @@ const restoreBackup: Command = {
   run: restore,
 };
 
-/** `kvadm backup run|ls|verify|restore`. */
+/** `kvadm backup run|ls|changes|verify|restore`. */
 export const backupCommand: Command = {
   usage: "backup",
   describe: "keep a backup from which any moment can be restored",
-  commands: [runBackup, listBackup, verifyBackup, restoreBackup],
+  commands: [runBackup, listBackup, backupChanges, verifyBackup, restoreBackup],
 };
 
 async function list(run: Run): Promise<Result> {

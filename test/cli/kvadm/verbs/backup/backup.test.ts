@@ -5,15 +5,17 @@ import * as fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import t from "tap";
 import { present } from "../../../../../src/base/assert.ts";
+import { copyChanges } from "../../../../../src/cli/kvadm/backup/change-feed.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { KVCLI } from "../../../../../src/cli/kvcli.ts";
 import { BackupDirectory, recordName } from "../../../../../src/cli/shared/backup/backup-directory.ts";
 import { type BackupRecord, encodeRecord } from "../../../../../src/cli/shared/backup/backup-record.ts";
-import { encodeBlock } from "../../../../../src/cli/shared/backup/change-file.ts";
+import { blocksIn, encodeBlock } from "../../../../../src/cli/shared/backup/change-file.ts";
 import { openClient } from "../../../../../src/client/open.ts";
 import { DevCluster } from "../../../../../src/dev/cluster.ts";
 import { newToken, verifierOf } from "../../../../../src/io/principal-token.ts";
@@ -142,6 +144,22 @@ t.test("every moment is restored, also across full copies, and files never chang
     });
 });
 
+t.test("the changes are counted by kind and author, within a prefix and a time", async (t) => {
+  const { authors } = await json("changes @/main --prefix a/");
+  const author = { kind: "anonymous" };
+  t.match(authors, {
+    length: 2,
+    0: { change: "put", count: 6, author },
+    1: { change: "delete", count: 6, author },
+  });
+  const { last } = authors[1];
+  t.match(await backup(`changes @/main --since ${last} --until ${last}`), {
+    stdout: new RegExp(
+      `^KEYS.*\\n2 +delete +.anonymous. +${last} +${last}\\n\\nthe backup has the changes of`,
+    ),
+  });
+});
+
 t.test("the node's metrics tell how far the last backup reaches", async (t) => {
   const { spans } = await json("ls @/main");
   const metrics = await (await fetch(`${cluster.urls()[0]}/metrics`)).text();
@@ -200,8 +218,6 @@ t.test("verify names each damaged or missing file, and a restore refuses it or s
 t.test("verify notices changes that are wrong although their hashes are right", async (t) => {
   const forged = async (key: string) => {
     copy("main", "forged");
-    const directory = new BackupDirectory(join(root, "forged"));
-    const record = directory.record(directory.folders[0]?.name ?? "", 3);
     const put = {
       value: Buffer.from("wrong"),
       createRevision: 1,
@@ -209,15 +225,11 @@ t.test("verify notices changes that are wrong although their hashes are right", 
       leaseId: 0,
       timeLeftMs: undefined,
     };
-    const block = encodeBlock([{ key: Buffer.from(key), revision: 1, timeMs: 1, put }]);
-    fs.appendFileSync(directory.pathOf(record), block);
-    const sha256 = createHash("sha256")
-      .update(fs.readFileSync(directory.pathOf(record)))
-      .digest("hex");
-    fs.writeFileSync(
-      directory.pathOf(record).replace(".changes", ".json"),
-      encodeRecord({ ...record, sha256 }),
-    );
+    const block = encodeBlock([{ key: Buffer.from(key), revision: 1, timeMs: 1, author: undefined, put }]);
+    forge("forged", 3, (record, file) => {
+      fs.appendFileSync(file, block);
+      return { ...record, sha256: createHash("sha256").update(fs.readFileSync(file)).digest("hex") };
+    });
     return backup("verify @/forged");
   };
   t.match(await forged("start"), {
@@ -354,6 +366,7 @@ t.test("a restore has lifetimes and settings, and no key that was revoked later"
   const state = await restored(`@/rich --at ${time}`);
   t.strictSame(state.hoursLeft, { [`lease ${leaseId}`]: 5, changed: 3, copied: 2 });
   t.strictSame([state.principals, state.machine.leaderLeaseMs], [["kept"], 200]);
+  t.ok(state.machine.lastLeaseId > leaseId, "the id of a lease is not given out again");
   t.match(state.result, { revoked_principals: ["revoked", "rotated"], lacking_principals: 1 });
   t.strictSame((await restored("@/rich")).principals, ["kept", "rotated"]);
   await client.operator.setLeaderLease(0);
@@ -398,6 +411,25 @@ t.test("kvcli restores a prefix or a key from a backup, with its lifetime", asyn
   t.equal((await liveKeys())["p/wrong"], "new", "without --at, the last moment");
   t.match(await restoreKeys("q --from @/part --rev 1"), { status: 2, stderr: /exclude each other/ });
   t.match(await restoreKeys("q --from @/nodes"), { status: 7, stderr: /has no backup/ });
+});
+
+t.test("once clocks that were ahead are set back, a new full copy has the right times", async (t) => {
+  await backup("run --to @/ahead");
+  forge("ahead", 1, (record) => ({ ...record, until_ms: record.until_ms + HOUR_MS }));
+  t.match(await json("run --to @/ahead"), { full_copy: { reason: /set back/ } });
+  await client.put("after-correction", "");
+  const time = await mark();
+  t.match(await json("run --to @/ahead"), { full_copy: null });
+  t.strictSame((await restored(`@/ahead --at ${time}`)).keys, await liveKeys());
+});
+
+t.test("a change whose time lies in the future gets that of its round", async (t) => {
+  const { revision } = await client.put("future", "");
+  const wanted = { from: revision, target: revision + 1, begunMs: Date.now() - HOUR_MS };
+  const job = { signal: new AbortController().signal, onProgress: () => undefined };
+  const blocks: Uint8Array[] = [];
+  await copyChanges(client, wanted, async (block) => void blocks.push(block), job);
+  t.match((await blocksIn(Readable.from(blocks)).next()).value, [{ revision, timeMs: wanted.begunMs }]);
 });
 
 t.test("a gap in the history is told, starts a full copy, and is not restored", async (t) => {
