@@ -29,6 +29,7 @@ t.teardown(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
+const BACKUP = join(directory, "backup");
 const ADMIN_KEY = present(cluster.keyFile, "the key of the admin");
 const DEPLOY_KEY = join(directory, "deploy.key");
 const token = newToken("deploy");
@@ -72,6 +73,9 @@ async function moment(): Promise<string> {
   return time;
 }
 
+/** For each prefix: its keys, and a time before their delete. */
+const lost = new Map<string, { readonly digest: string; readonly before: string }>();
+
 for (const prefix of ["app/", "users/"]) {
   const isSharded = prefix === "users/";
   t.test(
@@ -80,10 +84,17 @@ for (const prefix of ["app/", "users/"]) {
     async (t) => {
       if (isSharded) await admin.shards.spread(prefix, 2).then(() => admin.shards.settled());
       await fill(prefix);
+      const [backUp = ""] = commandsUnder("Backups").map((line) => line.replace("/srv/kvd", BACKUP));
+      t.match(await type(backUp), { status: 0, stdout: /a full copy/ });
+      await admin.putAll(
+        Array.from({ length: 100 }, (_, index) => [`${prefix}3/${index}`, "after the copy"]),
+      );
       const digest = await digestOf(admin, prefix);
       const before = await moment();
       const deleted = await type(`kvcli del --prefix ${prefix} --yes`, DEPLOY_KEY);
       t.match(deleted, { stdout: /^10000 keys deleted/ });
+      t.match(await type(backUp), { status: 0, stdout: /^\S+ 10100 changes saved/ });
+      lost.set(prefix, { digest, before });
       const follow = (line = "") =>
         type(
           line
@@ -140,4 +151,64 @@ t.test("over shards, a revision is refused, and the past ends at a key's last mo
     status: 5,
     stderr: /compacted/,
   });
+});
+
+/** Destroys all nodes, and makes new ones from a snapshot, as OPERATIONS.md says. Returns the new admin's key. */
+async function replaceNodes(snapshot: () => Promise<string>): Promise<string> {
+  const nodes = cluster.list();
+  await Promise.all(nodes.map(({ id }) => cluster.kill(id)));
+  for (const { dir } of nodes) rmSync(dir, { recursive: true });
+  const [file, out] = [await snapshot(), join(directory, "restored")];
+  const members = nodes.map(({ id, endpoint }) => `${id}=${endpoint}`);
+  for (const words of [
+    ["cluster", "new", ...members, "--out", out],
+    ...nodes.map(({ id, dir }) => [
+      "snapshot",
+      "restore",
+      file,
+      "--node-file",
+      `${out}/${id}.node`,
+      "--data-dir",
+      dir,
+    ]),
+  ]) {
+    const { status, stderr } = await runAt(cluster, KVADM, words);
+    if (status !== 0) throw new Error(stderr);
+  }
+  for (const { id } of nodes) cluster.start(id);
+  return join(out, "admin.key");
+}
+
+t.test("after all three disks are lost, the backup brings the keys back", PATIENT, async (t) => {
+  const [app, users] = [present(lost.get("app/"), "deleted"), present(lost.get("users/"), "deleted")];
+  const [run, ls, verify, changes, some, all, ...unknown] = commandsUnder("Backups");
+  t.strictSame(unknown, [], "the test knows every command of the page");
+  const file = join(directory, "kvd.snap");
+  const follow = (line = "", time = "", keyFile = ADMIN_KEY) =>
+    type(line.replace("/srv/kvd", BACKUP).replace("kvd.snap", file).replace("14:05", time), keyFile);
+
+  // Since the last run the keys were put back, and few/ has moved between two of its changes.
+  await admin.put("few/b", "after the move");
+  t.match(await follow(run), { status: 0, stdout: /^\S+ 10003 changes saved/ });
+  const keyFile = await replaceNodes(async () => {
+    t.match(await follow(ls), { status: 0, stdout: /can restore/ });
+    t.match(await follow(verify), { status: 0, stdout: /restored with 20002 keys/ });
+    const found = await follow(changes?.replace("app/", "users/"));
+    const [, first = ""] = /^10000 +delete +deploy +(\S+)/m.exec(found.stdout) ?? [];
+    t.ok(first > users.before, "who and when", found);
+    t.match(await follow(all, new Date(Date.parse(first) - 1).toISOString()), {
+      stdout: /: 20000 keys as of/,
+    });
+    return file;
+  });
+  const client = await openClient({ endpoints: cluster.addresses(), keyFile, timeoutMs: 60_000 });
+  t.teardown(() => client.close());
+  t.equal(await digestOf(client, "users/"), users.digest, "the sharded keys, byte for byte");
+  t.equal(await digestOf(client, "app/"), app.digest, "the others, byte for byte");
+
+  t.match(await type("kvcli del --prefix app/ --yes", DEPLOY_KEY), { status: 0 }, "access keys still work");
+  t.match(await follow(`${some} --yes`, app.before, keyFile), { status: 0, stdout: /^restored: 10000 put/m });
+  t.equal(await digestOf(client, "app/"), app.digest, "from the time before the cluster was sharded");
+  await type(`kvcli restore --prefix few/ --from ${BACKUP} --yes`, keyFile);
+  t.equal(Buffer.from((await client.get("few/b")).record?.value ?? []).toString(), "after the move");
 });
