@@ -1,5 +1,6 @@
 import type { Door, Service } from "../protocol/service.ts";
 import { Feeds } from "./watch/feeds.ts";
+import { checkedRequests } from "./watch/requests.ts";
 import { type WatchLimits, WatchStream } from "./watch/stream.ts";
 
 const LIMITS: WatchLimits = {
@@ -8,6 +9,7 @@ const LIMITS: WatchLimits = {
   doorWatchesMax: 100_000,
   // Only the delete of many large values gets near this.
   revisionBytesMax: 64 * 2 ** 20,
+  catchUpsMax: 4,
   // kubeadm gives etcd the same interval.
   progressMs: 5_000,
 };
@@ -16,6 +18,6 @@ export function watchService(door: Door, limits = LIMITS): Service<"Watch"> {
   const feeds = new Feeds(door);
   return {
     Watch: (requests, call) =>
-      new WatchStream(door, feeds, limits, call).run(requests[Symbol.asyncIterator]()),
+      new WatchStream(door, feeds, limits, call).run(checkedRequests(requests, call)),
   };
 }

@@ -41,13 +41,7 @@ export const LEFT_OUT: Reasons = [
 ];
 
 /** These run, but fail where the manual says that kvd differs. */
-export const DIFFERENCES: Reasons = [
-  ["chooses lease ids that kvd refuses", /^TestV3LeaseNegativeID$/],
-  [
-    "expects ten revisions of 1 MiB in one response; the door sends each by itself, so a slow watcher holds little",
-    /^TestWatchFragment/,
-  ],
-];
+export const DIFFERENCES: Reasons = [["chooses lease ids that kvd refuses", /^TestV3LeaseNegativeID$/]];
 
 /**
  * These tests need a new store, because they name revisions. A watch that reconnects would also get the deletes that

@@ -42,6 +42,7 @@ function localService(t: Test, client: Client, limits: Partial<WatchLimits> = {}
     streamWatchesMax: 1000,
     doorWatchesMax: 1000,
     revisionBytesMax: 2 ** 20,
+    catchUpsMax: 1,
     progressMs: 20,
     ...limits,
   });
@@ -202,6 +203,43 @@ t.test(
     );
   },
 );
+
+t.test(
+  "a watch gets large events of the past together, unless too many others are catching up",
+  async (t) => {
+    const { client } = await sharedDoor(t);
+    const { open } = localService(t, client);
+    const put = (key: string) => client.put(key, new Uint8Array(600_000));
+    const { revision: startRevision } = await put("a/1");
+    for (const key of ["a/2", "a/3"]) await put(key);
+    const firstCount = async (stream: ReturnType<typeof open>): Promise<number | undefined> => {
+      await stream.create({ ...under("a"), startRevision });
+      return (await stream.next()).events?.length;
+    };
+    const first = open();
+    t.equal(await firstCount(first), 3);
+    t.equal(await firstCount(open()), 1, "the first has not asked for more yet");
+    await first.create(under("b"));
+    t.equal(await firstCount(open()), 3);
+  },
+);
+
+t.test("requests that are sent at once are answered in their order", async (t) => {
+  const { etcd } = await sharedDoor(t);
+  const watcher = new Watcher(etcd);
+  const expected = [];
+  for (let watchId = 1; watchId <= 100; watchId++) {
+    // A start revision costs a second question to the node.
+    watcher.stream.send({ createRequest: { ...under("a"), watchId, startRevision: watchId % 2 && 2 ** 50 } });
+    watcher.stream.send({ cancelRequest: { watchId } });
+    expected.push(`${watchId} true false`, `${watchId} false true`);
+  }
+  const { responses } = await watcher.drain();
+  t.same(
+    responses.map(({ watchId, created, canceled }) => `${watchId} ${created} ${canceled}`),
+    expected,
+  );
+});
 
 t.test("a revision that the door cannot hold cancels the watch like a compaction", async (t) => {
   const { client } = await sharedDoor(t);

@@ -8,6 +8,8 @@ import { LAG_MS, readPage } from "./pages.ts";
 
 /** A batch ends with the revision that passes this size. Many clients take messages of 4 MiB at most. */
 const BATCH_BYTES = 2 ** 20;
+/** A catch-up takes no further batch once it has this much. etcd's ends after 1,000 revisions, whatever their size. */
+const [CATCH_UP_BYTES, CATCH_UP_CHANGES] = [16 * 2 ** 20, 500];
 
 /** Changes of whole revisions. With them, the cursor has all of its changes below `next`. */
 export interface Batch {
@@ -37,7 +39,11 @@ interface PastSource {
 }
 
 /** The same from the node's history, with the caller's rights. Rejects with a KvdError. */
-export async function pastBatch(cursor: Cursor, upTo: number, source: PastSource): Promise<Batch> {
+export async function pastBatch(
+  cursor: Pick<Cursor, "scope" | "next">,
+  upTo: number,
+  source: PastSource,
+): Promise<Batch> {
   const { call, timers, revisionBytesMax } = source;
   const { client, signal } = call;
   const { scope, next: from } = cursor;
@@ -54,6 +60,26 @@ export async function pastBatch(cursor: Cursor, upTo: number, source: PastSource
     if (bytes > revisionBytesMax) throw tooLarge(from, revisionBytesMax);
     if (page.changes.length === 0) await pause(timers, LAG_MS, signal);
     skip = page.skip;
+  }
+}
+
+/** Joins several batches, because etcd gives a watch that starts in the past its large events in one response. */
+export async function catchUpBatch(
+  { scope, next }: Cursor,
+  upTo: number,
+  source: PastSource,
+): Promise<Batch> {
+  const changes: Change[] = [];
+  let bytes = 0;
+  for (let from = next; ; ) {
+    const batch = await pastBatch({ scope, next: from }, upTo, source);
+    for (const change of batch.changes) {
+      changes.push(change);
+      bytes += changeBytes(change, scope.previous);
+    }
+    from = batch.next;
+    const isFull = bytes >= CATCH_UP_BYTES || changes.length >= CATCH_UP_CHANGES;
+    if (isFull || batch.changes.length === 0 || from > upTo) return { changes, next: from };
   }
 }
 

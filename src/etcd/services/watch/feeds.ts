@@ -12,6 +12,8 @@ import { asKvdError } from "./pages.ts";
 export class Feeds implements FeedListener {
   /** Each of these is called whenever a feed has advanced. */
   readonly waiters = new Set<() => void>();
+  /** The cursors that hold a large batch of the past. */
+  readonly catchUps = new Set<Cursor>();
   readonly #door: Door;
   readonly #feeds = new Set<Feed>();
   readonly #feedOf = new Map<Cursor, Feed>();

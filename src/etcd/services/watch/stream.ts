@@ -1,34 +1,29 @@
-import { copyBytes } from "../../../base/bytes.ts";
 import { KvdError } from "../../../base/errors.ts";
 import type { Timer } from "../../../base/seams.ts";
 import { pause } from "../../../client/calls/pause.ts";
 import { type EtcdError, etcdError, toEtcdError } from "../../protocol/errors.ts";
-import type {
-  Event,
-  WatchCreateRequest,
-  WatchRequest,
-  WatchResponse,
-} from "../../protocol/messages.generated.ts";
+import type { Event, WatchCreateRequest, WatchResponse } from "../../protocol/messages.generated.ts";
 import type { Sparse } from "../../protocol/schema.ts";
 import type { Call, Door } from "../../protocol/service.ts";
-import { boundsOf, intervalOf } from "../intervals.ts";
 import { keyValueOf } from "../key-value.ts";
-import { pastBatch, recentBatch } from "./batch.ts";
+import { catchUpBatch, pastBatch, recentBatch } from "./batch.ts";
 import { type Change, Cursor, changeBytes } from "./cursor.ts";
 import type { Feeds } from "./feeds.ts";
 import { asKvdError, RETRY_MS } from "./pages.ts";
+import type { CheckedRequest, Creation } from "./requests.ts";
 
 /** The id in a response that concerns no single watch. */
 const NO_WATCH = -1;
 /** A watch that asks for fragments gets no response above this size, unless one event is larger. */
 const FRAGMENT_BYTES_MAX = 1.5 * 2 ** 20;
-const FIRST_KEY = Uint8Array.of(0);
 
 export interface WatchLimits {
   readonly streamWatchesMax: number;
   readonly doorWatchesMax: number;
   /** A revision is sent whole, so the door has to hold it. A larger one cancels the watch. */
   readonly revisionBytesMax: number;
+  /** The watches of a door that may hold a large batch at the same time. The others get ordinary ones. */
+  readonly catchUpsMax: number;
   /** How often a quiet watch with `progress_notify` is told its revision. */
   readonly progressMs: number;
 }
@@ -40,13 +35,15 @@ interface Watch
   extends Pick<WatchCreateRequest, "filters" | "fragment" | "progressNotify" | "startRevision"> {
   readonly id: number;
   readonly cursor: Cursor;
+  /** The store's revision when the watch was created. */
+  readonly createdAt: number;
   /** Whether it got no event since the last round of progress notifications. */
   isQuiet: boolean;
 }
 
 /**
  * One call of Watch, with all of its watches. It does one thing at a time, and only when the caller has read the response
- * before. So it holds one request and one batch of events at most.
+ * before. So it holds one batch of events at most.
  */
 export class WatchStream {
   readonly #door: Door;
@@ -57,7 +54,7 @@ export class WatchStream {
   /** The watches that may have events to send, in the order of their turns. */
   readonly #due = new Set<Watch>();
   /** The request that has arrived, or the error with which the requests have ended. */
-  #arrived: { readonly request: WatchRequest } | { readonly error: unknown } | undefined;
+  #arrived: { readonly request: CheckedRequest } | { readonly error: unknown } | undefined;
   #nextId = 0;
   /** The highest revision in any response. */
   #revision = 0;
@@ -74,7 +71,7 @@ export class WatchStream {
   }
 
   /** Goes on after the last request, until the call ends. */
-  async *run(requests: AsyncIterator<WatchRequest>): Responses {
+  async *run(requests: AsyncIterator<CheckedRequest>): Responses {
     const { signal } = this.#call;
     signal.addEventListener("abort", () => this.#close());
     this.#receive(requests);
@@ -96,7 +93,7 @@ export class WatchStream {
     }
   }
 
-  #receive(requests: AsyncIterator<WatchRequest>): void {
+  #receive(requests: AsyncIterator<CheckedRequest>): void {
     this.#arrived = undefined;
     requests.next().then(
       (result) => {
@@ -110,51 +107,44 @@ export class WatchStream {
     );
   }
 
-  async *#answer({ createRequest, cancelRequest, progressRequest }: WatchRequest): Responses {
-    if (createRequest !== undefined) yield* this.#create(createRequest);
-    else if (progressRequest !== undefined) yield* this.#reportProgress();
-    else if (cancelRequest !== undefined) {
-      const watch = this.#watches.get(cancelRequest.watchId);
+  async *#answer(request: CheckedRequest): Responses {
+    if (request.kind === "create") yield* this.#create(request);
+    else if (request.kind === "progress") yield* this.#reportProgress();
+    else if (request.kind === "cancel") {
+      const watch = this.#watches.get(request.watchId);
       if (watch !== undefined) yield this.#cancel(watch, {});
     }
   }
 
-  async *#create(request: WatchCreateRequest): Responses {
-    const { client, signal } = this.#call;
-    // A request's bytes are views of all that arrived with it, which a watch must not keep alive.
-    const key = request.key.length === 0 ? FIRST_KEY : copyBytes(request.key);
-    const interval = intervalOf({ key, rangeEnd: copyBytes(request.rangeEnd) });
-    const scope = interval && { ...interval, previous: request.prevKv };
-    // As in etcd, a watch begins at the node's revision and needs no leader.
-    const local = { consistency: "sequential", signal } as const;
-    // The feed has every right. So one key is read with the caller's rights, which also finds a sharded range.
-    const [{ floor, compacted, revision }, trial] = await Promise.all([
-      client.floor(local),
-      scope && client.range({ ...boundsOf(scope), ...local, limit: 1, keysOnly: true }).catch(asKvdError),
-    ]);
-    if (trial instanceof KvdError && trial.failure.retryable) throw trial;
-    if (signal.aborted) return;
+  *#create(request: Creation): Generator<Response, void, undefined> {
+    const { scope, revision, oldest, filters, fragment, progressNotify, startRevision } = request;
     const header = this.#header(revision);
-    const cancelReason = trial instanceof KvdError ? reasonOf(toEtcdError(trial)) : this.#refusal(request);
-    if (scope === undefined || cancelReason !== undefined) {
-      const reason = scope === undefined ? "mvcc: watcher range is empty" : cancelReason;
-      return yield { header, watchId: NO_WATCH, created: true, canceled: true, cancelReason: reason };
-    }
-    const { fragment, progressNotify, startRevision } = request;
-    const filters = [...new Set(request.filters)];
+    const refused = { header, watchId: NO_WATCH, created: true, canceled: true };
+    if (scope === undefined) return yield { ...refused, cancelReason: "mvcc: watcher range is empty" };
+    if (scope instanceof KvdError) return yield { ...refused, cancelReason: reasonOf(toEtcdError(scope)) };
+    const cancelReason = this.#refusal(request);
+    if (cancelReason !== undefined) return yield { ...refused, cancelReason };
     const id = request.watchId === 0 ? this.#freeId() : request.watchId;
-    const oldest = Math.max(floor, compacted + 1);
     if (startRevision !== 0 && startRevision < oldest) {
       yield { header, watchId: id, created: true };
       return yield { header, watchId: id, canceled: true, compactRevision: oldest };
     }
     const cursor = new Cursor(scope, startRevision || revision + 1, () => this.#markDue(watch));
-    const watch = { id, cursor, filters, fragment, progressNotify, startRevision, isQuiet: true };
-    this.#open(watch, revision);
+    const watch = {
+      id,
+      cursor,
+      filters,
+      fragment,
+      progressNotify,
+      startRevision,
+      createdAt: revision,
+      isQuiet: true,
+    };
+    this.#open(watch);
     yield { header, watchId: id, created: true };
   }
 
-  #refusal({ watchId }: WatchCreateRequest): string | undefined {
+  #refusal({ watchId }: Creation): string | undefined {
     if (watchId !== 0 && this.#watches.has(watchId))
       return "mvcc: duplicate watch ID provided on the WatchStream";
     const { streamWatchesMax, doorWatchesMax } = this.#limits;
@@ -167,9 +157,9 @@ export class WatchStream {
     return this.#nextId++;
   }
 
-  #open(watch: Watch, revision: number): void {
+  #open(watch: Watch): void {
     this.#watches.set(watch.id, watch);
-    this.#feeds.add(watch.cursor, revision);
+    this.#feeds.add(watch.cursor, watch.createdAt);
     if (!watch.progressNotify) return;
     this.#progressTimer ??= this.#door.timers.every(this.#limits.progressMs, () => {
       this.#isProgressDue = true;
@@ -197,13 +187,26 @@ export class WatchStream {
     const feed = this.#feeds.of(cursor);
     const upTo = Math.min(limit, feed.revision);
     if (!cursor.isDue(upTo)) return;
+    const { catchUps } = this.#feeds;
+    if (cursor.next <= watch.createdAt && catchUps.size < this.#limits.catchUpsMax) catchUps.add(cursor);
+    try {
+      yield* this.#sendBatch(watch, upTo);
+    } finally {
+      catchUps.delete(cursor);
+    }
+  }
+
+  async *#sendBatch(watch: Watch, upTo: number): Responses {
+    const { cursor } = watch;
     const source = {
       call: this.#call,
       timers: this.#door.timers,
       revisionBytesMax: this.#limits.revisionBytesMax,
     };
+    const read = this.#feeds.catchUps.has(cursor) ? catchUpBatch : pastBatch;
     const batch =
-      recentBatch(cursor, feed, upTo) ?? (await pastBatch(cursor, upTo, source).catch(asKvdError));
+      recentBatch(cursor, this.#feeds.of(cursor), upTo) ??
+      (await read(cursor, upTo, source).catch(asKvdError));
     if (this.#call.signal.aborted) return;
     if (batch instanceof KvdError) {
       if (!batch.failure.retryable) return yield this.#cancel(watch, cancellationOf(batch));
