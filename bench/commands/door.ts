@@ -13,6 +13,8 @@ import { ETCD } from "../systems/etcd.ts";
 
 const PARTS = ["get", "list", "put", "watch"] as const;
 const PAGE_KEYS = 500;
+/** The door's lists get no faster after this many. */
+const WARM_LISTS = 6;
 
 /** One figure of both systems. */
 interface Row {
@@ -74,7 +76,7 @@ await runCommand(async () => {
       );
   };
   // Writes grow the memory of both systems, and slow the reads of etcd 3.4. So they come last.
-  if (parts.includes("watch")) rows.push(...(await watchMemory(clusters, watched)));
+  if (parts.includes("watch")) rows.push(...(await watchCost(clusters, watched)));
   if (parts.includes("get"))
     await measure("gets/s", { ...load, op: "get" }, { ...schedule, seconds: schedule.seconds / 2 });
   if (parts.includes("list")) rows.push(await listTime(clusters, load, schedule));
@@ -101,15 +103,18 @@ async function ask(cluster: Cluster, command: "list" | "watch" | "unwatch", load
   return cluster.generator.read();
 }
 
-async function watchMemory(clusters: readonly Cluster[], load: Load): Promise<readonly Row[]> {
+async function watchCost(clusters: readonly Cluster[], load: Load): Promise<readonly Row[]> {
   const totals: number[] = [];
   const growths: number[] = [];
+  const timesMs: number[] = [];
   for (const cluster of clusters) {
     console.error(`opening ${load.watchers} watches: ${cluster.system.name}`);
     const pids = cluster.pidsOf(await cluster.leader());
     const residentMiB = (): number => pids.reduce((sum, pid) => sum + memoryOf(pid).residentMiB, 0);
     const beforeMiB = residentMiB();
+    const startMs = performance.now();
     await ask(cluster, "watch", load);
+    timesMs.push(performance.now() - startMs);
     totals.push(residentMiB());
     growths.push(residentMiB() - beforeMiB);
     await ask(cluster, "unwatch", load);
@@ -117,18 +122,19 @@ async function watchMemory(clusters: readonly Cluster[], load: Load): Promise<re
   return [
     rowOf(`MiB of a server with ${load.watchers} watches`, totals),
     rowOf("MiB that the watches added", growths),
+    rowOf("ms to open the watches", timesMs),
   ];
 }
 
-async function listTime(clusters: readonly Cluster[], load: Load, { rounds }: Schedule): Promise<Row> {
+async function listTime(clusters: readonly Cluster[], load: Load, schedule: Schedule): Promise<Row> {
   const medians: number[] = [];
   for (const cluster of clusters) {
     console.error(`listing: ${cluster.system.name}`);
     await cluster.fill(load);
-    // The first list warms the compilers up.
-    await ask(cluster, "list", load);
+    for (let left = schedule.warmUpSeconds > 0 ? WARM_LISTS : 0; left > 0; left--)
+      await ask(cluster, "list", load);
     const timesMs: number[] = [];
-    while (timesMs.length < rounds) timesMs.push(Number(await ask(cluster, "list", load)));
+    while (timesMs.length < schedule.rounds) timesMs.push(Number(await ask(cluster, "list", load)));
     medians.push(median(timesMs));
   }
   return rowOf(`ms for ${load.keys} keys in pages of ${PAGE_KEYS}`, medians);
