@@ -35,6 +35,10 @@ export class LinkSources {
     this.#addresses.delete(link);
   }
 
+  isUp(link: LinkId): boolean {
+    return this.#addresses.has(link);
+  }
+
   /**
    * The IP address of the client behind a request; undefined if a node has made the request itself. `named` is the address
    * in the request. Only a member, a gateway or a door may name one.

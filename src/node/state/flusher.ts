@@ -58,6 +58,11 @@ export class Flusher {
     return slice;
   }
 
+  /** Ends the wait of the effects that are applied by now. */
+  hurry(): void {
+    this.#dirtySinceMs = Number.NEGATIVE_INFINITY;
+  }
+
   /** The slice up to this watermark is on disk. */
   flushed(watermark: Slot): void {
     this.#isFlushing = false;

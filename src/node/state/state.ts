@@ -214,6 +214,11 @@ export class State {
     disk.flush({ ...slice, ...marks.at(watermark), stateHash }, onFlushed, () => overlay.isPilingUp);
   }
 
+  /** Makes the next flush due, unless the state on disk has reached this watermark. */
+  hurryTo(watermark: Slot): void {
+    if (this.#durable < watermark) this.#loaded.flusher.hurry();
+  }
+
   /** Begins to remove forgotten changes that slices have left. A store that is full gets no slices, but needs their room. */
   trim(): void {
     const { disk, flusher } = this.#loaded;

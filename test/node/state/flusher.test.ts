@@ -43,6 +43,20 @@ t.test("effects wait a while, so that a row overwritten meanwhile is written onc
   t.equal(slices.length, 1);
 });
 
+t.test("a hurry ends the wait of the present effects, and not of later ones", async (t) => {
+  const { poll, slices, apply, flusher, finish } = harness();
+  apply(1);
+  flusher.hurry();
+  poll(0, slot(2));
+  finish();
+  apply(2);
+  poll(1, slot(3));
+  t.same(
+    slices.map(({ watermark }) => watermark),
+    [2],
+  );
+});
+
 function put(overlay: Overlay, revision: number, valueBytes: number): void {
   const record = {
     value: new Uint8Array(valueBytes),

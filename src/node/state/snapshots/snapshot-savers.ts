@@ -43,7 +43,8 @@ export class SnapshotSavers {
 
   /** Whether an operator is saving the snapshot, which must not be replaced meanwhile. */
   isSaving(nowMs: number): boolean {
-    for (const [link, askedMs] of this.#asked) if (nowMs - askedMs >= SAVING_MS) this.#asked.delete(link);
+    for (const [link, askedMs] of this.#asked)
+      if (nowMs - askedMs >= SAVING_MS || !this.#context.sources.isUp(link)) this.#asked.delete(link);
     return this.#asked.size > 0;
   }
 
@@ -70,6 +71,7 @@ export class SnapshotSavers {
       return { kind: "failure", failure: failure("no_space", "not_applied", message) };
     }
     this.#maker.want(least);
+    state.hurryTo(least);
     return { kind: "snapshot", offered: undefined };
   }
 

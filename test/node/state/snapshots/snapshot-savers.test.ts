@@ -16,9 +16,12 @@ function setUp(hasRoom = true) {
   const want = (least: number): void => {
     wanted.push(least);
   };
+  const hurried: number[] = [];
+  const links = new Set([ANNA, BORIS]);
   const savers = new SnapshotSavers(
     fakeContext({
-      state: { isLost: false },
+      state: { isLost: false, hurryTo: (least: number) => void hurried.push(least) },
+      sources: { isUp: (link: LinkId) => links.has(link) },
       consensus: { view: { chosen: at(100) } },
       snapshotStorage: snapshots,
     }),
@@ -30,13 +33,13 @@ function setUp(hasRoom = true) {
     const request = { kind: "chunk", id: 1, timeoutMs: 1, hash: hash ?? new Uint8Array(32), index } as const;
     return savers.answer(link, request, { ...NOW, nowMs });
   };
-  return { snapshots, savers, wanted, ask, chunk };
+  return { snapshots, savers, wanted, hurried, links, ask, chunk };
 }
 
 t.test("a snapshot is reused only if it is recent enough", async (t) => {
-  const { snapshots, ask, wanted } = setUp();
+  const { snapshots, ask, wanted, hurried } = setUp();
   t.same(ask(40), { kind: "snapshot", offered: undefined });
-  t.same(wanted, [40]);
+  t.same([wanted, hurried], [[40], [40]]);
   const manifest = manifestAt(39);
   snapshots.latest = manifest;
   t.same(ask(40), { kind: "snapshot", offered: undefined });
@@ -64,6 +67,14 @@ t.test("a snapshot stays while it is saved, and not for a saver that vanished", 
   t.same(chunk(ANNA, 0, 20_000), { kind: "chunk", content: chunkOf(manifest, 0) });
   t.ok(savers.isSaving(49_999));
   t.notOk(savers.isSaving(50_000));
+});
+
+t.test("a saver whose link has ended does not hold up the next snapshot", async (t) => {
+  const { snapshots, savers, links, ask } = setUp();
+  snapshots.latest = manifestAt(50);
+  ask(10);
+  links.delete(ANNA);
+  t.notOk(savers.isSaving(1));
 });
 
 t.test("fetching the last chunk releases the snapshot, and other savers continue", async (t) => {
