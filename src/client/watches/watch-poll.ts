@@ -74,7 +74,8 @@ export function eventsOf(items: readonly EventItem[], next: number): readonly Wa
   if (items.length === 0) return [{ kind: "progress", revision: next - 1 }];
   return items.map((item, index) => {
     const endsRevision = (items[index + 1]?.revision ?? next) > item.revision;
-    return { ...changeOf(item), previous: item.previous, endsRevision };
+    // A spread would give each event a hidden class of its own, which slows down everyone who reads it.
+    return Object.assign(changeOf(item), { previous: item.previous, endsRevision });
   });
 }
 
