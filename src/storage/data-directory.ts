@@ -174,18 +174,9 @@ function syncParents(path: string, firstMade: string | undefined, disk: Disk): v
  * Takes the directory's lock, verifies every row of the log, rebuilds the state if it has to and can, and
  * raises the start count on disk. Rejects with DataDirectoryError. Never replaces a lost file with an empty one.
  */
-export function openDataDirectory(directory: string, deps: StorageDeps): Promise<Storage> {
-  return openStorage(directory, deps, {});
-}
-
-/** `openDataDirectory` with an unsafe option, by which tests show that they would notice a missing sync. */
-export async function openStorage(
-  directory: string,
-  given: StorageDeps,
-  options: { readonly unsafeNoSync?: boolean },
-): Promise<Storage> {
+export async function openDataDirectory(directory: string, given: StorageDeps): Promise<Storage> {
   const path = resolve(directory);
-  const { disk = SYSTEM_DISK } = given;
+  const { crypto, disk = SYSTEM_DISK } = given;
   const deps = { ...given, disk, fatal: namingFullDisk(path, disk, given.fatal) };
   checkDataDirectory(path, "start", disk);
   const lock = await freeRoom(path, disk)
@@ -196,18 +187,12 @@ export async function openStorage(
   try {
     // LMDB maps its lock file, and on a full disk a write to such a page ends the process by a signal.
     if (disk.isFull(path)) throw diskFull(path, undefined);
-    const log = await openLogDirectory({
-      path: join(path, LOG_DIRECTORY),
-      crypto: deps.crypto,
-      disk,
-      mode: "write",
-      ...options,
-    });
+    const log = await openLogDirectory({ path: join(path, LOG_DIRECTORY), crypto, disk, mode: "write" });
     const snapshotGuard = new HangGuard(deps.timers, deps.fatal, "snapshot");
     const directories = new Map<GroupId, GroupDirectory>();
     try {
       await saveJournal(log, deps);
-      const shared = { ...deps, ...options, log, guard: snapshotGuard, root: path };
+      const shared = { ...deps, log, guard: snapshotGuard, root: path };
       removeOtherGroups(path, [...log.groups.keys()], disk);
       for (const [group, found] of log.groups)
         directories.set(

@@ -68,5 +68,4 @@ export interface GroupDeps extends StorageDeps {
   readonly log: OpenedLog;
   /** Watches the commits of snapshots, and of states that are built from them. */
   readonly guard: HangGuard;
-  readonly unsafeNoSync?: boolean;
 }

@@ -1,13 +1,13 @@
 import { assert, present } from "../base/assert.ts";
 import { equalBytes } from "../base/bytes.ts";
 import { detached, type GroupDeps } from "./deps.ts";
-import { chunkKey, type SealedChunk } from "./format/snapshot-chunks.ts";
 import { manifestOf } from "./format/snapshot-manifest.ts";
 import { failStop } from "./lmdb/failed-commits.ts";
 import type { SnapshotManifest, SnapshotReceiver, SnapshotRoom, SnapshotStorage } from "./snapshot.ts";
-import { type ReceivedChunks, ReceivedSnapshot, type UnusedState } from "./snapshots/received-snapshot.ts";
+import { ReceivedSnapshot } from "./snapshots/received-snapshot.ts";
 import { type FoundSnapshots, SnapshotDirectory } from "./snapshots/snapshot-directory.ts";
 import { SnapshotWriter } from "./snapshots/snapshot-writer.ts";
+import type { NewState } from "./snapshots/state-build.ts";
 import type { GroupState } from "./state/group-state.ts";
 import { NewStateDirectory } from "./state/new-state-directory.ts";
 
@@ -15,9 +15,6 @@ interface Whole {
   readonly directory: SnapshotDirectory;
   readonly manifest: SnapshotManifest;
 }
-
-/** A state's pages take up to twice the size of its rows. */
-const BUILT_FACTOR = 2;
 
 /** The snapshots of one group, in the environments `snapshot-N`. */
 export class LmdbSnapshots implements SnapshotStorage {
@@ -27,7 +24,17 @@ export class LmdbSnapshots implements SnapshotStorage {
   #whole: Whole | undefined;
   #writing: { readonly directory: SnapshotDirectory; readonly writer: SnapshotWriter } | undefined;
   #received: ReceivedSnapshot | undefined;
-  #receivedRoom: SnapshotRoom | undefined;
+  /** What the last caller of `receive` has given. */
+  #givenRoom: SnapshotRoom | undefined;
+  /** For the snapshot that is being received, and the state that is built from it. */
+  readonly #receivedRoom: SnapshotRoom = {
+    fits: (bytes) => this.#givenRoom?.fits(bytes) !== false,
+    onDropped: () => {
+      this.#deps.onPath?.("snapshot-without-room");
+      this.#received?.abandon();
+      this.#givenRoom?.onDropped();
+    },
+  };
   #newState: NewStateDirectory | undefined;
   #lastNumber: number;
   #lastState: number;
@@ -67,20 +74,14 @@ export class LmdbSnapshots implements SnapshotStorage {
     const state = this.#state();
     const directory = this.#create();
     this.writtenBytes = 0;
-    const drop = (): void => {
-      state.writer = undefined;
-      this.#deps.onPath?.("snapshot-without-room");
-      this.#dropWriting();
-      room?.onDropped();
-    };
-    directory.onFull = drop;
-    const write = (chunks: readonly SealedChunk[], written: () => void): void => {
-      const bytes = bytesOf(chunks.map(({ chunk }) => chunk));
-      if (room?.fits(bytes) === false) return drop();
-      directory.commit(chunks.map(chunkOperation), () => {
-        this.writtenBytes += bytes;
-        written();
-      });
+    directory.room = {
+      fits: (bytes) => room?.fits(bytes) !== false,
+      onDropped: () => {
+        state.writer = undefined;
+        this.#deps.onPath?.("snapshot-without-room");
+        this.#dropWriting();
+        room?.onDropped();
+      },
     };
     const writer = new SnapshotWriter({
       crypto,
@@ -88,7 +89,11 @@ export class LmdbSnapshots implements SnapshotStorage {
       clusterId: log.identity.clusterId,
       chunkBytes: disk.sizes.chunkBytes,
       state,
-      write,
+      write: (chunks, written) =>
+        directory.commit(chunks, (bytes) => {
+          this.writtenBytes += bytes;
+          written();
+        }),
       onEnd: (manifest) =>
         directory.commitWhole(manifest, () => {
           state.writer = undefined;
@@ -119,7 +124,7 @@ export class LmdbSnapshots implements SnapshotStorage {
   }
 
   receive(manifest: SnapshotManifest, room?: SnapshotRoom): SnapshotReceiver {
-    this.#receivedRoom = room;
+    this.#givenRoom = room;
     const known = this.#received;
     if (known !== undefined && !known.isOver) {
       if (equalBytes(known.manifest.hash, manifest.hash)) return known;
@@ -131,14 +136,18 @@ export class LmdbSnapshots implements SnapshotStorage {
 
   /** The state that an `install` names. Throws unless it was built and not installed yet. */
   built(state: number): NewStateDirectory {
-    present(this.#received, "I19: a snapshot is received before it is installed").built(state);
+    assert(this.#received?.hasBuilt(state) === true, "I19: only the state that was built is installed");
     return present(this.#newState, "I19: a state is built before it is installed");
   }
 
-  /** Call when the install is durable. */
+  /** Call when the install is durable. The received snapshot then counts like one that this node wrote. */
   onInstalled(): void {
     this.#dropWriting();
-    this.#received?.onInstalled();
+    const received = present(this.#received, "I19: a snapshot is received before it is installed");
+    const { directory, manifest } = received;
+    received.onInstalled();
+    directory.room = { fits: () => true, onDropped: () => this.#remove(directory) };
+    directory.commitWhole(manifest, () => this.#become({ directory, manifest }));
     this.#received = undefined;
     this.#newState = undefined;
   }
@@ -158,13 +167,6 @@ export class LmdbSnapshots implements SnapshotStorage {
     if (writing !== undefined) this.#remove(writing.directory);
   }
 
-  /** Drops the snapshot that is being received, for lack of room. */
-  #dropReceived(): void {
-    this.#deps.onPath?.("snapshot-without-room");
-    this.#received?.abandon();
-    this.#receivedRoom?.onDropped();
-  }
-
   #create(): SnapshotDirectory {
     this.#lastNumber++;
     const directory = SnapshotDirectory.create(this.#deps.dataDirectory, this.#lastNumber, this.#deps);
@@ -178,14 +180,10 @@ export class LmdbSnapshots implements SnapshotStorage {
     if (before !== undefined) this.#remove(before.directory);
   }
 
-  #remove(directory: SnapshotDirectory): void {
-    this.#directories.delete(directory);
-    this.#await(directory.remove());
-  }
-
-  /** Lets `close` wait for the removal. */
-  #await(removed: Promise<void>): void {
-    const removal = removed.then(
+  /** `close` waits for the removal. */
+  #remove(unwanted: SnapshotDirectory | NewState): void {
+    if (unwanted instanceof SnapshotDirectory) this.#directories.delete(unwanted);
+    const removal = unwanted.remove().then(
       () => {
         this.#removals.delete(removal);
       },
@@ -196,47 +194,15 @@ export class LmdbSnapshots implements SnapshotStorage {
   }
 
   #receiver(manifest: SnapshotManifest, directory: SnapshotDirectory): ReceivedSnapshot {
-    const wanted = directory.manifestOperation("wanted", manifest);
-    directory.onFull = () => this.#dropReceived();
-    const chunks: ReceivedChunks = {
-      indexes: [...directory.indexes()],
-      write: (chunks, done) => {
-        if (this.#receivedRoom?.fits(bytesOf(chunks.map(({ chunk }) => chunk))) === false)
-          this.#dropReceived();
-        else directory.commit([wanted, ...chunks.map(chunkOperation)], done);
+    directory.room = this.#receivedRoom;
+    return new ReceivedSnapshot(manifest, directory, {
+      ...this.#deps,
+      remove: (unwanted) => this.#remove(unwanted),
+      newState: () => {
+        this.#newState = new NewStateDirectory(++this.#lastState, this.#deps);
+        this.#newState.files.room = this.#receivedRoom;
+        return this.#newState;
       },
-      read: (index) => directory.chunk(index),
-      keep: () => {
-        directory.onFull = () => this.#remove(directory);
-        directory.commitWhole(manifest, () => this.#become({ directory, manifest }));
-      },
-      remove: () => this.#remove(directory),
-    };
-    return new ReceivedSnapshot(manifest, { ...this.#deps, chunks, newState: () => this.#beginState() });
+    });
   }
-
-  #beginState(): UnusedState {
-    this.#lastState++;
-    const made = new NewStateDirectory(this.#lastState, this.#deps);
-    this.#newState = made;
-    made.files.onFull = () => this.#dropReceived();
-    return {
-      number: made.number,
-      stepChunks: () => made.stepChunks(),
-      write: (step, done) => {
-        if (this.#receivedRoom?.fits(BUILT_FACTOR * bytesOf(step.chunks)) === false) this.#dropReceived();
-        else made.write(step, done);
-      },
-      finish: (manifest, done) => made.finish(manifest, done),
-      remove: () => this.#await(made.remove()),
-    };
-  }
-}
-
-function bytesOf(chunks: readonly Uint8Array[]): number {
-  return chunks.reduce((bytes, { length }) => bytes + length, 0);
-}
-
-function chunkOperation({ index, chunk }: SealedChunk) {
-  return { table: "chunks", key: chunkKey(index), value: chunk };
 }

@@ -1,7 +1,9 @@
 import { writeSync } from "node:fs";
 import { GROUP_ZERO } from "../../src/base/ids.ts";
 import type { Fatal } from "../../src/base/seams.ts";
-import { openStorage } from "../../src/storage/data-directory.ts";
+import { openDataDirectory } from "../../src/storage/data-directory.ts";
+import type { Disk } from "../../src/storage/disk.ts";
+import { SYSTEM_DISK } from "../../src/storage/lmdb/system-disk.ts";
 import { SIZES } from "../../src/storage/sizes.ts";
 import {
   bytesOf,
@@ -28,9 +30,14 @@ const fatal: Fatal = (reason) => {
   writeSync(2, `${reason}\n`);
   process.exit(1);
 };
-const options = modes.includes("nosync") ? { unsafeNoSync: true } : {};
+const UNSYNCED_DISK: Disk = {
+  ...SYSTEM_DISK,
+  openEnvironment: (options) => SYSTEM_DISK.openEnvironment({ ...options, unsafeNoSync: true }),
+  syncInBackground: async () => undefined,
+};
+const disk = modes.includes("nosync") ? UNSYNCED_DISK : SYSTEM_DISK;
 const thread = afterEachPiece(() => undefined, modes.includes("pieces") ? 8 : Number.POSITIVE_INFINITY);
-const storage = await openStorage(directory, { ...threadDeps(thread), fatal }, options);
+const storage = await openDataDirectory(directory, { ...threadDeps(thread), fatal, disk });
 const entryBytes = modes.includes("large") ? 140_000 : 3000;
 const { end } = storage.recoverLog(GROUP_ZERO);
 

@@ -65,17 +65,16 @@ export interface OpenLogOptions {
   readonly disk: Disk;
   /** `salvage` reads, and accepts a journal that has lost commits. */
   readonly mode: "write" | "read" | "salvage";
-  readonly unsafeNoSync?: boolean;
 }
 
 /** Checks and opens the log environment. Throws DataDirectoryError `amnesia`, `damaged` or `newer_format`. */
 export async function openLogDirectory(options: OpenLogOptions): Promise<OpenedLog> {
-  const { path, disk, unsafeNoSync = false } = options;
+  const { path, disk } = options;
   const mode = options.mode === "write" ? "write" : "read";
   checkLogFile(path, disk);
   let environment: Environment;
   try {
-    environment = disk.openEnvironment({ path, tables: LOG_TABLES, mode, unsafeNoSync });
+    environment = disk.openEnvironment({ path, tables: LOG_TABLES, mode });
   } catch (error) {
     throw lost(path, "cannot be opened", error);
   }

@@ -2,45 +2,28 @@ import { assert } from "../../base/assert.ts";
 import type { Crypto, Timers } from "../../base/seams.ts";
 import { openChunk, type SealedChunk } from "../format/snapshot-chunks.ts";
 import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "../snapshot.ts";
+import type { SnapshotDirectory } from "./snapshot-directory.ts";
 import { type NewState, StateBuild } from "./state-build.ts";
-
-/** Stores received chunks until the state is built. */
-export interface ReceivedChunks {
-  /** Indexes of the chunks that are on disk. */
-  readonly indexes: Iterable<number>;
-  /** Makes one durable commit, one at a time. `done` runs in a turn of its own. */
-  write(chunks: readonly SealedChunk[], done: () => void): void;
-  read(index: number): Uint8Array | undefined;
-  /** Call when the state was installed. The snapshot then counts like one that this node wrote. */
-  keep(): void;
-  /** Deletes the chunks, because the snapshot is no longer wanted. */
-  remove(): void;
-}
 
 export interface ReceivedSnapshotParts {
   readonly crypto: Crypto;
   readonly timers: Pick<Timers, "soon">;
-  readonly chunks: ReceivedChunks;
   /** Begins a new state beside the present one. */
-  readonly newState: () => UnusedState;
-}
-
-/** A state that no pointer names yet. */
-export interface UnusedState extends NewState {
-  readonly number: number;
-  remove(): void;
+  readonly newState: () => NewState;
+  /** Deletes in the background what is no longer wanted. */
+  readonly remove: (unwanted: SnapshotDirectory | NewState) => void;
 }
 
 type Stage =
   | { readonly kind: "receiving" }
-  | { readonly kind: "building"; readonly build: StateBuild; readonly state: UnusedState }
-  | { readonly kind: "built"; readonly state: UnusedState }
-  | { readonly kind: "installed" }
-  | { readonly kind: "dropped" };
+  | { readonly kind: "building"; readonly build: StateBuild; readonly state: NewState }
+  | { readonly kind: "built"; readonly state: NewState }
+  | { readonly kind: "over" };
 
 /** Collects the chunks of a snapshot, and has a state built from them. */
 export class ReceivedSnapshot implements SnapshotReceiver {
   readonly manifest: SnapshotManifest;
+  readonly directory: SnapshotDirectory;
   readonly #parts: ReceivedSnapshotParts;
   /** Indexes of the chunks that are on disk or being written. */
   readonly #taken: Set<number>;
@@ -49,32 +32,27 @@ export class ReceivedSnapshot implements SnapshotReceiver {
   #isWriting = false;
   #stage: Stage = { kind: "receiving" };
 
-  constructor(manifest: SnapshotManifest, parts: ReceivedSnapshotParts) {
+  constructor(manifest: SnapshotManifest, directory: SnapshotDirectory, parts: ReceivedSnapshotParts) {
     this.manifest = manifest;
+    this.directory = directory;
     this.#parts = parts;
-    this.#taken = new Set(parts.chunks.indexes);
+    this.#taken = new Set(directory.indexes());
     this.#durable = this.#taken.size;
   }
 
   /** Whether the snapshot was installed or given up. */
   get isOver(): boolean {
-    return this.#stage.kind === "dropped" || this.#stage.kind === "installed";
+    return this.#stage.kind === "over";
   }
 
-  /** The built state, which must have the number that the `install` names. */
-  built(state: number): UnusedState {
-    const stage = this.#stage;
-    assert(
-      stage.kind === "built" && stage.state.number === state,
-      "I19: only the state that was built is installed",
-    );
-    return stage.state;
+  /** Whether this state was built from it, and is not installed yet. */
+  hasBuilt(state: number): boolean {
+    return this.#stage.kind === "built" && this.#stage.state.number === state;
   }
 
   /** Call when the built state has become the present one. */
   onInstalled(): void {
-    this.#stage = { kind: "installed" };
-    this.#parts.chunks.keep();
+    this.#stage = { kind: "over" };
   }
 
   nextMissing(from: number): number {
@@ -96,10 +74,10 @@ export class ReceivedSnapshot implements SnapshotReceiver {
   build(done: (built: BuiltState) => void): void {
     assert(this.#stage.kind === "receiving", "a snapshot is built once");
     assert(this.#durable === this.manifest.chunks, "I19: every chunk of a snapshot is on disk");
-    const { timers, chunks } = this.#parts;
+    const { timers } = this.#parts;
     const state = this.#parts.newState();
     const { manifest } = this;
-    const readChunk = (index: number): Uint8Array | undefined => chunks.read(index);
+    const readChunk = (index: number): Uint8Array | undefined => this.directory.chunk(index);
     const onEnd = (isSound: boolean): void => {
       if (isSound) {
         this.#stage = { kind: "built", state };
@@ -115,17 +93,17 @@ export class ReceivedSnapshot implements SnapshotReceiver {
   abandon(): void {
     if (this.isOver) return;
     this.stop();
-    this.#parts.chunks.remove();
+    this.#parts.remove(this.directory);
   }
 
   /** Ends all work on the snapshot in this process. The chunks stay on disk. */
   stop(): void {
     const stage = this.#stage;
     if (this.isOver) return;
-    this.#stage = { kind: "dropped" };
+    this.#stage = { kind: "over" };
     this.#waiting = [];
     if (stage.kind === "building") stage.build.drop();
-    if (stage.kind === "building" || stage.kind === "built") stage.state.remove();
+    if (stage.kind === "building" || stage.kind === "built") this.#parts.remove(stage.state);
   }
 
   #write(): void {
@@ -133,15 +111,14 @@ export class ReceivedSnapshot implements SnapshotReceiver {
     const written = this.#waiting;
     this.#waiting = [];
     this.#isWriting = true;
-    this.#parts.chunks.write(
-      written.map(({ sealed }) => sealed),
-      () => {
-        this.#isWriting = false;
-        this.#durable += written.length;
-        if (this.isOver) return;
-        for (const { done } of written) done();
-        this.#write();
-      },
-    );
+    const onWritten = (): void => {
+      this.#isWriting = false;
+      this.#durable += written.length;
+      if (this.isOver) return;
+      for (const { done } of written) done();
+      this.#write();
+    };
+    const chunks = written.map(({ sealed }) => sealed);
+    this.directory.commit(chunks, onWritten, this.manifest);
   }
 }

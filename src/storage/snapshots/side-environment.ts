@@ -2,6 +2,7 @@ import { dirname } from "node:path";
 import { detached, type GroupDeps } from "../deps.ts";
 import type { Environment } from "../disk.ts";
 import { failedForRoom, failStop } from "../lmdb/failed-commits.ts";
+import type { SnapshotRoom } from "../snapshot.ts";
 
 /** The environment of a snapshot, or of a state that is being built. The node can do without it when the disk is full. */
 export class SideEnvironment {
@@ -14,8 +15,8 @@ export class SideEnvironment {
   #isClosed = false;
   /** Undefined until it is made, and once it is closed. */
   opened: Environment | undefined;
-  /** Called when work finds the disk full; the environment can then only be removed. Without it, the process ends. */
-  onFull: (() => void) | undefined;
+  /** Once it is dropped, the environment can only be removed. Without it, a full disk ends the process. */
+  room: SnapshotRoom | undefined;
 
   constructor(deps: GroupDeps, what: "snapshot" | "state", path: string, opening: Promise<Environment>) {
     this.path = path;
@@ -38,6 +39,13 @@ export class SideEnvironment {
       this.#opening.then(work).finally(() => guard.end()),
       done,
     );
+  }
+
+  /** Whether so many more bytes fit. If not, the environment is dropped. */
+  admits(bytes: number): boolean {
+    if (this.room === undefined || this.room.fits(bytes)) return true;
+    this.room.onDropped();
+    return false;
   }
 
   /** Like `run`, for the last commit. When `done` runs, the names of the files and of the directory are on disk as well. */
@@ -74,9 +82,9 @@ export class SideEnvironment {
         if (!this.#isClosed) done(result);
       },
       (error: unknown) => {
-        if (this.onFull === undefined || !failedForRoom(disk.isFull(dataDirectory), error))
+        if (this.room === undefined || !failedForRoom(disk.isFull(dataDirectory), error))
           failStop(this.#what, fatal, error);
-        if (!this.#isClosed) this.onFull();
+        if (!this.#isClosed) this.room.onDropped();
       },
     );
     this.#ended = detached(this.#deps, ended);

@@ -14,7 +14,7 @@ import {
   snapshotDirectoryName,
   WANTED_KEY,
 } from "../format/schema.ts";
-import { chunkKey, openChunk } from "../format/snapshot-chunks.ts";
+import { chunkKey, openChunk, type SealedChunk } from "../format/snapshot-chunks.ts";
 import { manifestOf } from "../format/snapshot-manifest.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
 import { SideEnvironment } from "./side-environment.ts";
@@ -60,7 +60,7 @@ export class SnapshotDirectory extends SideEnvironment {
     return this.opened && storedManifest(this.opened, this.#deps.crypto, row);
   }
 
-  manifestOperation(row: ManifestRow, manifest: SnapshotManifest | undefined): RowOperation {
+  #manifestOperation(row: ManifestRow, manifest: SnapshotManifest | undefined): RowOperation {
     const key = MANIFEST_KEYS[row];
     const { crypto } = this.#deps;
     const value = manifest && makeRecord(crypto, RECORD_TYPE.snapshotManifest, key, manifest.encoded);
@@ -79,14 +79,19 @@ export class SnapshotDirectory extends SideEnvironment {
     return chunk && openChunk(this.#deps.crypto, index, chunk) && chunk;
   }
 
-  /** Makes one durable commit. */
-  commit(operations: readonly RowOperation[], done: () => void): void {
-    this.run((environment) => environment.commit(operations), done);
+  /** Makes one durable commit, if it fits. `wanted` is the manifest of a snapshot that is being received. */
+  commit(chunks: readonly SealedChunk[], done: (bytes: number) => void, wanted?: SnapshotManifest): void {
+    const bytes = chunks.reduce((sum, { chunk }) => sum + chunk.length, 0);
+    const rows = chunks.map(
+      ({ index, chunk }): RowOperation => ({ table: "chunks", key: chunkKey(index), value: chunk }),
+    );
+    if (wanted !== undefined) rows.unshift(this.#manifestOperation("wanted", wanted));
+    if (this.admits(bytes)) this.run((environment) => environment.commit(rows).then(() => bytes), done);
   }
 
   /** Marks the snapshot as complete. */
   commitWhole(manifest: SnapshotManifest, done: () => void): void {
-    const rows = [this.manifestOperation("wanted", undefined), this.manifestOperation("whole", manifest)];
+    const rows = [this.#manifestOperation("wanted", undefined), this.#manifestOperation("whole", manifest)];
     this.finish((environment) => environment.commit(rows), done);
   }
 }

@@ -49,8 +49,10 @@ export function joinChunks(
   }
 }
 
-/** The state that is being built. */
+/** The state that is being built. No pointer names it yet. */
 export interface NewState {
+  readonly number: number;
+  remove(): Promise<void>;
   /** The number of chunks that the next step should have. */
   stepChunks(): number;
   /** Writes the rows of `joinChunks`, and gives its progress to `done`, in a turn of its own. */

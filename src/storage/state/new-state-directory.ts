@@ -13,6 +13,8 @@ import { markOperations } from "./state-directory.ts";
 
 /** The main thread reads this many chunks in about two milliseconds. The other thread commits them with one sync. */
 const THREAD_STEP_CHUNKS = 8;
+/** A state's pages take up to twice the size of its rows. */
+const BUILT_FACTOR = 2;
 
 /** A `state-N` that is being built from a snapshot. The log's pointer does not name it yet. */
 export class NewStateDirectory implements NewState {
@@ -40,6 +42,7 @@ export class NewStateDirectory implements NewState {
 
   write(step: BuildStep, done: (progress: StreamProgress | undefined) => void): void {
     const { crypto, disk, openStateThread, onPath } = this.#deps;
+    if (!this.files.admits(step.chunks.reduce((sum, { length }) => sum + BUILT_FACTOR * length, 0))) return;
     this.files.run(async (environment) => {
       this.#thread ??= new LazyThread(environment.options, openStateThread);
       const thread = await this.#thread.open(

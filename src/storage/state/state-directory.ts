@@ -63,14 +63,14 @@ export class StateDirectory {
    */
   static async open(number: number, deps: GroupDeps, log: RecoveredLog): Promise<StateDirectory> {
     const path = join(deps.dataDirectory, stateDirectoryName(number));
-    const { disk, unsafeNoSync = false } = deps;
+    const { disk } = deps;
     const condemned = readReason(path, CONDEMNED_FILE, disk);
     if (condemned !== undefined) throw new Error(`it was found damaged before: ${condemned}`);
     if (!disk.exists(join(path, DATA_FILE))) throw new Error(`${join(path, DATA_FILE)} is missing`);
     disk.checkEnvironment(path, (key, value) => isIntact(deps.crypto, key, value));
     // After a crash of the process the last commit may be only in the page cache, and the log is truncated behind it.
-    if (!unsafeNoSync) await disk.syncInBackground(join(path, DATA_FILE));
-    const environment = disk.openEnvironment({ path, tables: STATE_TABLES, mode: "write", unsafeNoSync });
+    await disk.syncInBackground(join(path, DATA_FILE));
+    const environment = disk.openEnvironment({ path, tables: STATE_TABLES, mode: "write" });
     try {
       const mark = readMark(environment, deps);
       for (const operations of rollBack(environment, deps.crypto, disk.sizes.turnRows)) {
@@ -162,8 +162,7 @@ export async function createStateDirectory(
   const environment = await disk.createEnvironment(path, STATE_TABLES);
   try {
     for await (const rows of founding.rows()) await commitNew(environment, path, rows);
-    const wrong = miscounted(environment, founding.mark);
-    if (wrong !== undefined) throw wrong;
+    refuseMiscounted(environment, founding.mark);
     await commitNew(environment, path, markOperations({ crypto, identity }, founding.mark));
   } finally {
     await environment.close();
@@ -182,19 +181,12 @@ export function markOperations(
   ];
 }
 
-function miscounted(environment: Environment, { machine }: StateMark): SnapshotFileError | undefined {
-  for (const [table, expected] of [
-    ["keys", machine.keyCount],
-    ["leases", machine.leaseCount],
-    ["expiries", machine.expiryCount],
-    ["principals", machine.principalCount],
-  ] as const) {
+function refuseMiscounted(environment: Environment, mark: StateMark): void {
+  for (const [table, expected] of Object.entries(rowCounts(mark))) {
     const rows = environment.rows(table);
-    if (rows === expected) continue;
     const message = `the snapshot holds ${rows} ${table} instead of ${expected}: it is damaged; use another copy`;
-    return new SnapshotFileError("damaged", message);
+    if (rows !== expected) throw new SnapshotFileError("damaged", message);
   }
-  return undefined;
 }
 
 /** Removes the state directories that the log's pointer does not name. */
