@@ -30,10 +30,10 @@ const CHOSEN_ABOVE: readonly DiskAtStart[] = [
   { promised: [at(1, 3)], accepted: [{ slot: slot(1), ballot: at(1, 3), text: "y" }] },
 ];
 
-/** n1 leads and serves, and all members know it. */
-const N1_LEADS: readonly PreludeStep[] = [
+/** n1 leads and serves, and these members know it. */
+const n1Leads = (...members: number[]): readonly PreludeStep[] => [
   { kind: "stand", member: 1 },
-  { kind: "settle", members: [1, 2, 3] },
+  { kind: "settle", members },
 ];
 
 /** The scenarios of `kvlab explore`, in the order in which it searches them. */
@@ -128,8 +128,7 @@ export const SCENARIOS: readonly Scenario[] = [
     lost: [...WITHOUT_HEARTBEATS, "reject"],
     start: CHOSEN_ABOVE,
     prelude: [
-      { kind: "stand", member: 1 },
-      { kind: "settle", members: [1, 2] },
+      ...n1Leads(1, 2),
       { kind: "propose", member: 1 },
       { kind: "lose", member: 1, slot: slot(1) },
       { kind: "stand", member: 1 },
@@ -145,7 +144,7 @@ export const SCENARIOS: readonly Scenario[] = [
     handOver: { from: 1, to: 2 },
     promises: "once",
     lost: ["reject"],
-    prelude: N1_LEADS,
+    prelude: n1Leads(1, 2, 3),
     depth: 13,
   },
   {
@@ -158,7 +157,7 @@ export const SCENARIOS: readonly Scenario[] = [
     reads: [1, 0, 1],
     promises: "once",
     lost: ["reject"],
-    prelude: N1_LEADS,
+    prelude: n1Leads(1, 2, 3),
   },
   {
     name: "two-reads",
@@ -168,7 +167,7 @@ export const SCENARIOS: readonly Scenario[] = [
     stands: [1],
     proposals: [1],
     reads: [2],
-    prelude: N1_LEADS,
+    prelude: n1Leads(1, 2, 3),
   },
   {
     name: "asked-again",
@@ -178,10 +177,7 @@ export const SCENARIOS: readonly Scenario[] = [
     stands: [1],
     proposals: [1],
     reads: [0, 2],
-    prelude: [
-      { kind: "stand", member: 1 },
-      { kind: "settle", members: [1, 2] },
-    ],
+    prelude: n1Leads(1, 2),
   },
   {
     name: "early-reads",
@@ -193,7 +189,7 @@ export const SCENARIOS: readonly Scenario[] = [
     reads: [0, 1],
     promises: "once",
     lost: ["reject"],
-    prelude: [...N1_LEADS, { kind: "propose", member: 1 }, { kind: "settle", members: [1, 3] }],
+    prelude: [...n1Leads(1, 2, 3), { kind: "propose", member: 1 }, { kind: "settle", members: [1, 3] }],
   },
   {
     name: "slow-reads",
@@ -206,7 +202,7 @@ export const SCENARIOS: readonly Scenario[] = [
     disk: "slow",
     promises: "once",
     lost: ["reject"],
-    prelude: N1_LEADS,
+    prelude: n1Leads(1, 2, 3),
   },
   {
     name: "slow-disk",
@@ -230,7 +226,7 @@ export const SCENARIOS: readonly Scenario[] = [
     proposals: [2],
     promises: "once",
     lost: [...WITHOUT_HEARTBEATS, "reject"],
-    prelude: N1_LEADS,
+    prelude: n1Leads(1, 2, 3),
   },
   {
     name: "watermark",
@@ -242,7 +238,7 @@ export const SCENARIOS: readonly Scenario[] = [
     beats: [0, 1],
     promises: "once",
     lost: ["reject", "heartbeat-ack"],
-    prelude: N1_LEADS,
+    prelude: n1Leads(1, 2, 3),
   },
   {
     name: "fetch",
@@ -254,10 +250,7 @@ export const SCENARIOS: readonly Scenario[] = [
     beats: [1, 0, 2],
     promises: "once",
     lost: ["reject", "heartbeat-ack"],
-    prelude: [
-      { kind: "stand", member: 1 },
-      { kind: "settle", members: [1, 2] },
-    ],
+    prelude: n1Leads(1, 2),
   },
   {
     name: "fetch-damaged",
@@ -272,8 +265,7 @@ export const SCENARIOS: readonly Scenario[] = [
     promises: "once",
     lost: ["reject", "heartbeat-ack"],
     prelude: [
-      { kind: "stand", member: 1 },
-      { kind: "settle", members: [1, 2] },
+      ...n1Leads(1, 2),
       { kind: "propose", member: 1 },
       { kind: "settle", members: [1, 2] },
       { kind: "propose", member: 1 },
@@ -295,8 +287,7 @@ export const SCENARIOS: readonly Scenario[] = [
     promises: "once",
     lost: ["reject", "heartbeat-ack"],
     prelude: [
-      { kind: "stand", member: 1 },
-      { kind: "settle", members: [1, 2, 3, 4, 5] },
+      ...n1Leads(1, 2, 3, 4, 5),
       { kind: "propose", member: 1 },
       { kind: "stand", member: 2 },
       { kind: "settle", members: [2, 3, 4] },
@@ -338,7 +329,7 @@ export const SCENARIOS: readonly Scenario[] = [
     beats: [1],
     extraBallots: [1],
     promises: "once",
-    prelude: N1_LEADS,
+    prelude: n1Leads(1, 2, 3),
   },
   {
     name: "pre-votes",
@@ -362,7 +353,7 @@ export const SCENARIOS: readonly Scenario[] = [
     changes: [{ by: 1, kind: "remove", member: 3 }],
     promises: "once",
     lost: [...WITHOUT_HEARTBEATS, "reject"],
-    prelude: N1_LEADS,
+    prelude: n1Leads(1, 2, 3),
     depth: 13,
   },
   {
@@ -375,10 +366,7 @@ export const SCENARIOS: readonly Scenario[] = [
     changes: [{ by: 1, kind: "remove", member: 2 }],
     promises: "once",
     lost: WITHOUT_HEARTBEATS,
-    prelude: [
-      { kind: "stand", member: 1 },
-      { kind: "settle", members: [1, 2] },
-    ],
+    prelude: n1Leads(1, 2),
   },
   {
     name: "grow",
@@ -412,10 +400,7 @@ export const SCENARIOS: readonly Scenario[] = [
     changes: [{ by: 1, kind: "swap", member: 3, other: 4 }],
     promises: "once",
     lost: [...WITHOUT_HEARTBEATS, "reject"],
-    prelude: [
-      { kind: "stand", member: 1 },
-      { kind: "settle", members: [1, 2, 3, 4] },
-    ],
+    prelude: n1Leads(1, 2, 3, 4),
   },
   {
     name: "change-crash",
@@ -428,10 +413,7 @@ export const SCENARIOS: readonly Scenario[] = [
     crashes: 1,
     promises: "once",
     lost: [...WITHOUT_HEARTBEATS, "reject"],
-    prelude: [
-      { kind: "stand", member: 1 },
-      { kind: "settle", members: [1, 2] },
-    ],
+    prelude: n1Leads(1, 2),
   },
   {
     name: "learner",

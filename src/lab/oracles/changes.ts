@@ -11,7 +11,7 @@ import type { Execution, Model } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 
 /** Refusals that only the execution of an operation can give. */
-const EXECUTED_REFUSALS: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+export const EXECUTED_REFUSALS: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   "condition_failed",
   "bad_value",
   "lease_not_found",

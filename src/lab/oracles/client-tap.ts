@@ -1,7 +1,8 @@
-import type { LinkHandler, LinkId, TransportFactory, TransportService } from "../../transport/service.ts";
+import type { LinkId, TransportFactory } from "../../transport/service.ts";
 import { decodeReply, decodeRequest } from "../../wire/client-codec.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
+import { watchedTransport } from "../world/watched-transport.ts";
 import type { ClockReadings } from "./stale-bounds.ts";
 
 /** Observes the requests of one client, and the replies that it gets. */
@@ -29,22 +30,14 @@ export function tapped(
 ): TransportFactory {
   return (options, deps) => {
     const asked = new Map<number, Asked>();
-    const { handler } = deps;
-    const listening: LinkHandler = {
-      admit: (hello, from, remote) => handler.admit(hello, from, remote),
-      onUp: (link, body, from, initiator) => handler.onUp(link, body, from, initiator),
-      onDown: (link, reason, detail) => handler.onDown(link, reason, detail),
-      onPayload: (link, payload) => {
-        hear(asked, listener, link, payload);
-        handler.onPayload(link, payload);
+    return watchedTransport(open, {
+      onPayload: (payload, link) => hear(asked, listener, link, payload),
+      onQueued: (payload, link) => {
+        const request = decodeRequest(payload);
+        if (typeof request !== "string")
+          asked.set(keyOf(link, request.id), listener.onRequest(request, principal));
       },
-    };
-    const service = open(options, { ...deps, handler: listening });
-    return withRequests(service, (link, payload) => {
-      const request = decodeRequest(payload);
-      if (typeof request !== "string")
-        asked.set(keyOf(link, request.id), listener.onRequest(request, principal));
-    });
+    })(options, deps);
   };
 }
 
@@ -61,29 +54,4 @@ function hear(asked: Map<number, Asked>, listener: ClientListener, link: LinkId,
 /** Unique within one client, whose links and requests are counted from 1. */
 function keyOf(link: LinkId, id: number): number {
   return link * 2 ** 32 + id;
-}
-
-function withRequests(
-  service: TransportService,
-  onMessage: (link: LinkId, payload: Uint8Array) => void,
-): TransportService {
-  return {
-    connect: (to, hello, nowMs, credentials) => service.connect(to, hello, nowMs, credentials),
-    close: (link) => service.close(link),
-    sendDatagram: (link, payload) => service.sendDatagram(link, payload),
-    sendMessage: (link, payload, about, urgency) => {
-      const isSent = service.sendMessage(link, payload, about, urgency);
-      if (isSent) onMessage(link, payload);
-      return isSent;
-    },
-    withdraw: (link, below) => service.withdraw(link, below),
-    measure: (link, packets) => service.measure(link, packets),
-    receive: (datagram, from, nowMs) => service.receive(datagram, from, nowMs),
-    tick: (nowMs) => service.tick(nowMs),
-    flush: (nowMs) => service.flush(nowMs),
-    stats: (link) => service.stats(link),
-    peek: (datagram) => service.peek(datagram),
-    remoteOf: (link) => service.remoteOf(link),
-    drops: () => service.drops(),
-  };
 }

@@ -1,5 +1,6 @@
 import type { Address, Crypto } from "../../base/seams.ts";
-import type { LinkHandler, LinkId, TransportFactory, TransportService } from "../../transport/service.ts";
+import type { LinkId, TransportFactory, TransportService } from "../../transport/service.ts";
+import { watchedTransport } from "../world/watched-transport.ts";
 import { demand } from "./violation.ts";
 
 /** Long enough for a message to arrive, however often it was lost and repeated. */
@@ -57,24 +58,19 @@ export class Deliveries {
       const own = textOf(local);
       const lines = new Map<LinkId, Line>();
       this.#lines.set(own, lines);
-      const { handler } = deps;
-      const listening: LinkHandler = {
-        admit: (hello, from, remote) => handler.admit(hello, from, remote),
-        onUp: (link, body, from, initiator) => {
-          lines.set(link, this.#newLine(own, textOf(from)));
-          handler.onUp(link, body, from, initiator);
-        },
-        onDown: (link, reason, detail) => {
-          lines.delete(link);
-          handler.onDown(link, reason, detail);
-        },
-        onPayload: (link, payload) => {
+      return watchedTransport(open, {
+        onUp: (link, from) => lines.set(link, this.#newLine(own, textOf(from))),
+        onDown: (link) => lines.delete(link),
+        onPayload: (payload, link) => this.#onDelivered(lines.get(link), own, payload),
+        onDatagram: (payload, link) => lines.get(link)?.ways?.there.bare.add(payload[0]),
+        onQueued: (payload, link, about) => {
           const line = lines.get(link);
-          if (line !== undefined) this.#onDelivered(line, own, payload);
-          handler.onPayload(link, payload);
+          if (line?.ways === undefined) return;
+          const sent = this.#onSent(line.ways.there, payload);
+          if (about === undefined) line.awaited.push(sent);
         },
-      };
-      return this.#watched(open(options, { ...deps, handler: listening }), own, lines);
+        afterTick: (service) => this.#demandAcknowledged(service, own, lines),
+      })(options, deps);
     };
   }
 
@@ -103,41 +99,6 @@ export class Deliveries {
     }
   }
 
-  #watched(service: TransportService, own: string, lines: Map<LinkId, Line>): TransportService {
-    return {
-      connect: (to, hello, nowMs, credentials) => service.connect(to, hello, nowMs, credentials),
-      close: (link) => {
-        lines.delete(link);
-        service.close(link);
-      },
-      sendDatagram: (link, payload) => {
-        lines.get(link)?.ways?.there.bare.add(payload[0]);
-        service.sendDatagram(link, payload);
-      },
-      sendMessage: (link, payload, about, urgency) => {
-        const line = lines.get(link);
-        const isSent = service.sendMessage(link, payload, about, urgency);
-        if (!isSent) return false;
-        if (line?.ways === undefined) return true;
-        const sent = this.#onSent(line.ways.there, payload);
-        if (about === undefined) line.awaited.push(sent);
-        return true;
-      },
-      withdraw: (link, below) => service.withdraw(link, below),
-      measure: (link, packets) => service.measure(link, packets),
-      receive: (datagram, from, nowMs) => service.receive(datagram, from, nowMs),
-      tick: (nowMs) => {
-        service.tick(nowMs);
-        this.#demandAcknowledged(service, own, lines);
-      },
-      flush: (nowMs) => service.flush(nowMs),
-      stats: (link) => service.stats(link),
-      peek: (datagram) => service.peek(datagram),
-      remoteOf: (link) => service.remoteOf(link),
-      drops: () => service.drops(),
-    };
-  }
-
   /** On a link that waits for no acknowledgement, everything must have arrived. */
   #demandAcknowledged(service: TransportService, own: string, lines: ReadonlyMap<LinkId, Line>): void {
     for (const [link, line] of lines) {
@@ -158,9 +119,9 @@ export class Deliveries {
     return { payload: key, deliveredBefore: delivered.get(key) ?? 0, sentMs: this.#options.nowMs() };
   }
 
-  #onDelivered({ remote, ways }: Line, own: string, payload: Uint8Array): void {
-    if (ways === undefined) return;
-    const { sent, delivered, bare } = ways.back;
+  #onDelivered(line: Line | undefined, own: string, payload: Uint8Array): void {
+    if (line?.ways === undefined) return;
+    const { sent, delivered, bare } = line.ways.back;
     if (bare.has(payload[0])) return;
     const key = this.#keyOf(payload);
     const count = (delivered.get(key) ?? 0) + 1;
@@ -169,7 +130,8 @@ export class Deliveries {
     demand(
       count <= sentCount,
       "I38 nothing is delivered twice",
-      () => `${own} received a message from ${remote} ${count} times, but it was sent ${sentCount} times`,
+      () =>
+        `${own} received a message from ${line.remote} ${count} times, but it was sent ${sentCount} times`,
     );
   }
 

@@ -1,5 +1,6 @@
 import { OPERATION_KINDS, type Operation } from "../../kv/command.ts";
 import { STORAGE_PATHS } from "../../storage/deps.ts";
+import { EXECUTED_REFUSALS } from "../oracles/changes.ts";
 import { ORDERS } from "../shards/random-operator.ts";
 import { REQUESTS } from "../shards/requests.ts";
 import { CRASH_POINTS } from "../world/crash-points.ts";
@@ -26,14 +27,6 @@ const FORMS: { readonly [Kind in Operation["kind"]]?: readonly string[] } = {
 };
 const ANSWERED = [...OPERATION_KINDS.flatMap((kind) => FORMS[kind] ?? [kind]), "ended", "unknown"];
 const READS = ["stale", "past", "past-range", "history", "forgotten", "ahead"];
-const REFUSALS = [
-  "condition_failed",
-  "bad_value",
-  "lease_not_found",
-  "lease_exists",
-  "principal_exists",
-  "principal_not_found",
-];
 
 const SITUATIONS = [
   "repeat-under-its-id",
@@ -69,7 +62,7 @@ const GROUPS: Expected = [
   { title: "messages between members", prefix: "message:", names: payloads("message:") },
   { title: "operations answered", prefix: "operation:", names: ANSWERED },
   { title: "reads of what was", prefix: "read:", names: READS },
-  { title: "refusals by the log", prefix: "refusal:", names: REFUSALS },
+  { title: "refusals by the log", prefix: "refusal:", names: [...EXECUTED_REFUSALS] },
   { title: "requests of clients", prefix: "request:", names: payloads("request:") },
   { title: "replies to clients", prefix: "reply:", names: payloads("reply:") },
 ];

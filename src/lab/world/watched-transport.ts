@@ -16,14 +16,18 @@ export interface TransportWatcher {
   readonly onPayload: (payload: Uint8Array, link: LinkId) => void;
   /** The process is about to send a payload. */
   readonly onSend?: (payload: Uint8Array, link: LinkId) => void;
+  /** The transport has accepted a message. */
+  readonly onQueued?: (payload: Uint8Array, link: LinkId, about: Withdrawable | undefined) => void;
+  readonly onDatagram?: (payload: Uint8Array, link: LinkId) => void;
+  readonly onUp?: (link: LinkId, from: Address) => void;
+  /** The link has gone down, or the process closes it. */
+  readonly onDown?: (link: LinkId) => void;
+  readonly afterTick?: (transport: TransportService) => void;
   /** Whether to lose this message without telling the sender. */
   readonly isSwallowed?: (payload: Uint8Array) => boolean;
 }
 
-/**
- * Wraps a transport: the watcher sees each payload that the process receives, and can lose messages that it
- * sends.
- */
+/** Wraps a transport. The watcher sees what the process sends and receives, and can lose its messages. */
 export function watchedTransport(open: TransportFactory, watcher: TransportWatcher): TransportFactory {
   return (options, deps) => new WatchedTransport(open, watcher, options, deps);
 }
@@ -44,12 +48,18 @@ class WatchedTransport implements TransportService {
       ...deps,
       handler: {
         admit: (hello, from, remote) => handler.admit(hello, from, remote),
-        onUp: (link, body, from, initiator) => handler.onUp(link, body, from, initiator),
+        onUp: (link, body, from, initiator) => {
+          watcher.onUp?.(link, from);
+          handler.onUp(link, body, from, initiator);
+        },
         onPayload: (link, payload) => {
           watcher.onPayload(payload, link);
           handler.onPayload(link, payload);
         },
-        onDown: (link, reason, detail) => handler.onDown(link, reason, detail),
+        onDown: (link, reason, detail) => {
+          watcher.onDown?.(link);
+          handler.onDown(link, reason, detail);
+        },
       },
     });
   }
@@ -59,17 +69,22 @@ class WatchedTransport implements TransportService {
   }
 
   close(link: LinkId): void {
+    this.#watcher.onDown?.(link);
     this.#transport.close(link);
   }
 
   sendDatagram(link: LinkId, payload: Uint8Array): void {
     this.#watcher.onSend?.(payload, link);
+    this.#watcher.onDatagram?.(payload, link);
     this.#transport.sendDatagram(link, payload);
   }
 
   sendMessage(link: LinkId, payload: Uint8Array, about?: Withdrawable, urgency?: Urgency): boolean {
     this.#watcher.onSend?.(payload, link);
-    return this.#watcher.isSwallowed?.(payload) || this.#transport.sendMessage(link, payload, about, urgency);
+    if (this.#watcher.isSwallowed?.(payload)) return true;
+    const isQueued = this.#transport.sendMessage(link, payload, about, urgency);
+    if (isQueued) this.#watcher.onQueued?.(payload, link, about);
+    return isQueued;
   }
 
   withdraw(link: LinkId, below: Withdrawable): void {
@@ -82,6 +97,7 @@ class WatchedTransport implements TransportService {
 
   tick(nowMs: number): void {
     this.#transport.tick(nowMs);
+    this.#watcher.afterTick?.(this.#transport);
   }
 
   flush(nowMs: number): void {
