@@ -1,5 +1,9 @@
+import { getU32 } from "../../src/base/layout.ts";
 import { SimulatedDisk } from "../../src/lab/disk/simulated-disk.ts";
+import { SimulatedEnvironment } from "../../src/lab/disk/simulated-environment.ts";
 import * as swarmPlan from "../../src/lab/world/swarm-plan.ts";
+import { Space } from "../../src/node/health/space.ts";
+import { LOG_DIRECTORY } from "../../src/storage/format/schema.ts";
 import { JOURNAL_FILE } from "../../src/storage/log/journal-file.ts";
 import * as journalLayout from "../../src/storage/log/journal-layout.ts";
 import * as journalRecovery from "../../src/storage/log/journal-recovery.ts";
@@ -9,9 +13,9 @@ import * as snapshotWriter from "../../src/storage/snapshots/snapshot-writer.ts"
 import * as undoRows from "../../src/storage/state/undo-rows.ts";
 import * as valueReferences from "../../src/storage/state/value-references.ts";
 import { type Mutant, SWARM } from "./mutant.ts";
-import { during, override } from "./override.ts";
+import { during, override, overrideGetter } from "./override.ts";
 
-/** Rules of the journal, of undo rows, and of references to values. */
+/** Rules of the journal, of undo rows, of references to values, and of a full disk. */
 export const STORAGE_MUTANTS: readonly Mutant[] = [
   {
     name: "journal-not-synced",
@@ -46,6 +50,39 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
         "sync",
         (sync) => (path) => (path.endsWith(JOURNAL_FILE) ? undefined : sync(path)),
       );
+    },
+  },
+  {
+    name: "journal-not-blanked",
+    breaks: "a start leaves the sectors of the last process in the journal",
+    invariants: [],
+    detectors: [SWARM],
+    apply() {
+      override(SimulatedDisk.prototype, "overwrite", (overwrite, disk) => (path, blocks) => {
+        if (!disk.exists(path)) overwrite(path, blocks);
+      });
+    },
+  },
+  {
+    name: "checkpoint-not-synced",
+    breaks: "the journal is overwritten while LMDB's commit is only in the page cache",
+    invariants: [8],
+    detectors: [SWARM],
+    apply() {
+      override(
+        SimulatedDisk.prototype,
+        "openEnvironment",
+        (open) => (options) => open({ ...options, unsafeNoSync: options.path.endsWith(LOG_DIRECTORY) }),
+      );
+    },
+  },
+  {
+    name: "checkpoint-without-rows",
+    breaks: "a checkpoint passes commits of the journal whose last row it does not write to LMDB",
+    invariants: [8],
+    detectors: [SWARM],
+    apply() {
+      override(RecentRows.prototype, "seal", (seal) => () => seal().slice(0, -1));
     },
   },
   {
@@ -91,6 +128,18 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
         ...decode(...given),
         isDamaged: false,
       }));
+    },
+  },
+  {
+    name: "torn-commit-refused",
+    breaks: "a start takes a commit that a power cut has torn for a damaged one",
+    invariants: [],
+    detectors: [SWARM],
+    apply() {
+      override(journalLayout, "decodeJournal", (decode) => (format, ring, from) => {
+        const { operations, isDamaged } = decode(format, ring, from);
+        return { operations, isDamaged: isDamaged || hasTornBlock(format, ring, from) };
+      });
     },
   },
   {
@@ -157,6 +206,16 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     },
   },
   {
+    name: "half-slice-read",
+    breaks: "readers see each piece of a slice as soon as it is written",
+    invariants: [18],
+    detectors: [SWARM],
+    apply() {
+      override(SimulatedEnvironment.prototype, "peek", (peek) => (table, key) => peek(table, key));
+      override(SimulatedEnvironment.prototype, "range", (range) => (table, bounds) => range(table, bounds));
+    },
+  },
+  {
     name: "trim-drops-a-referred-value",
     breaks: "a trim removes a change without moving its value into the key's row",
     invariants: [18],
@@ -201,4 +260,30 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
       override(snapshotWriter, "redoStream", () => () => new Uint8Array(0));
     },
   },
+  {
+    name: "full-disk-for-good",
+    breaks: "a node whose disk was full accepts no entries when there is room again",
+    invariants: [42],
+    detectors: [SWARM],
+    apply() {
+      const filled = new WeakSet<Space>();
+      overrideGetter(Space.prototype, "isExhausted", (isExhausted, space) => {
+        if (isExhausted) filled.add(space);
+        return filled.has(space);
+      });
+    },
+  },
 ];
+
+/** Whether a commit of one block has only some of its sectors in the ring. */
+function hasTornBlock(format: journalLayout.JournalFormat, ring: Uint8Array, from: number): boolean {
+  const { BLOCK_SECTORS, SECTOR_BYTES } = journalLayout;
+  const block = new Uint8Array(BLOCK_SECTORS * SECTOR_BYTES);
+  for (let position = from; position < from + format.ringSectors; position += BLOCK_SECTORS) {
+    journalLayout.encodeCommit(format, position, [], block);
+    const stored = ring.subarray((position % format.ringSectors) * SECTOR_BYTES);
+    const marks = Array.from({ length: BLOCK_SECTORS }, (_, index) => index * SECTOR_BYTES);
+    if (new Set(marks.map((at) => getU32(stored, at) === getU32(block, at))).size > 1) return true;
+  }
+  return false;
+}

@@ -42,6 +42,8 @@ const MOMENTS = [
   "commit-unsynced",
   /** A piece of a slice is durable, and more are to come. */
   "piece-committed",
+  /** A start is about to make the next of the commits that take half a slice back. */
+  "rollback-step",
   /** The storage is being opened, and is about to change something on the disk. */
   "start-recovering",
   /** The node has read its disk, but does not listen yet. */

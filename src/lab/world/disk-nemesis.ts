@@ -170,9 +170,13 @@ export class DiskNemesis {
   #disturbRecovery(member: Member): void {
     const { random } = this.#context;
     if (random.isLucky(0.6)) member.arm("start-recovering", random.between(1, START_CHANGES));
+    if (random.isLucky(0.5)) member.arm("rollback-step", random.pick([2, 2, 3]));
   }
 
-  /** Harms the faulty member's log, and makes it start again before a checkpoint has mended that. */
+  /**
+   * Harms the faulty member's log, and makes it start again before a checkpoint has mended that. Most
+   * such harm hits nothing that the start needs, so this mostly returns false, and is tried again.
+   */
   #spoilLog(fault: "flipped-bit" | "misdirected-write"): boolean {
     const { random } = this.#context;
     const faulty = this.#faulty;
@@ -183,7 +187,7 @@ export class DiskNemesis {
     else if (random.isLucky(0.2)) damageLog(faulty.storage, random);
     else this.#flipsWhenDown = true;
     if (fault === "flipped-bit") endSoon();
-    return true;
+    return random.isLucky(0.25);
   }
 
   /** Damages a record of the log, while the member is up or down. The member does not verify a record twice. */

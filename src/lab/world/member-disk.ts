@@ -245,6 +245,7 @@ export class MemberDisk {
       onPath: (path) => {
         trace.count(`storage:${path}`);
         if (path === "piece") this.#pass("piece-committed");
+        if (path === "rollback") this.#pass("rollback-step");
       },
       onDetached: (work) => {
         scheduler.notePromises();

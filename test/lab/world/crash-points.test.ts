@@ -28,7 +28,8 @@ t.test(
     for (const member of world.members) member.stop();
     await world.run(6000);
     const unpassed = CRASH_POINTS.filter((point) => !world.trace.counts.has(PASSED[point]));
-    const others = /^(membership|truncate|install|snapshot|received-chunk|state-build|piece)-|^send-client$/;
+    const others =
+      /^(membership|truncate|install|snapshot|received-chunk|state-build|piece|rollback)-|^send-client$/;
     t.same(
       unpassed.filter((point) => !others.test(point)),
       [],
