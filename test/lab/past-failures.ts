@@ -1,4 +1,7 @@
-/** A seed that once failed, and what it found. Remove it when a change of the draws gives it another world. */
+/**
+ * A seed that once failed, and what it found. It reaches that case only until the draws or the timing of the code change,
+ * and must then be removed. So each fix needs a test of its own as well.
+ */
 export interface PastFailure {
   readonly seed: number;
   readonly found: string;

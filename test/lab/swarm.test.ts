@@ -1,10 +1,15 @@
 import t from "tap";
+import { STORAGE_PATHS } from "../../src/storage/deps.ts";
 import { PAST_FAILURES } from "./past-failures.ts";
 import { runSeed } from "./swarm-run.ts";
 
 /** SEEDS=a..b runs those instead. */
 const ASKED = process.env["SEEDS"];
-const [FIRST, LAST] = (ASKED ?? "1..20").split("..").map(Number) as [number, number];
+const [FIRST, LAST] = (ASKED ?? "1..6").split("..").map(Number) as [number, number];
+/** Small clusters with what the first seeds lack: flipped bits, large values, encryption, packets, and new members. */
+const VARIED = [13, 14, 16, 44, 67];
+/** These need a damaged state or a snapshot on a full disk, so a few seeds may miss them. */
+const RARE_PATHS = /^state-from-|^snapshot-without-room$/;
 /** Room for a machine that has other things to do. */
 const MS_PER_SEED_MAX = 60_000;
 
@@ -12,17 +17,34 @@ const MS_PER_SEED_MAX = 60_000;
 const DIGESTS = [647733011, 656895070, 170414745, 2345681418, 2607310447, 1493324494];
 
 const range = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
-const past = ASKED === undefined ? PAST_FAILURES.map(({ seed }) => seed) : [];
-const seeds = [...new Set([...range, ...past])];
+const more = ASKED === undefined ? [...VARIED, ...PAST_FAILURES.map(({ seed }) => seed)] : [];
+const seeds = [...new Set([...range, ...more])];
+const occurred = new Set<string>();
 
 t.setTimeout(seeds.length * MS_PER_SEED_MAX);
 
 for (const seed of seeds) {
   t.test(`seed ${seed}: nothing acknowledged is lost, and the cluster recovers`, async (t) => {
-    const { failure, digest } = await runSeed(seed);
+    const { failure, digest, virtualMs, answered, counts } = await runSeed(seed);
     t.equal(failure, undefined, failure ?? "clean");
+    t.ok(virtualMs >= 60_000 && answered >= 1000, `${virtualMs} ms, ${answered} answers`);
+    for (const name of counts.keys()) occurred.add(name);
     const before = DIGESTS[seed - 1];
     if (before !== undefined)
       t.equal(digest, before, "the digest is as before; if you meant to change it, say why in the commit");
   });
 }
+
+if (ASKED === undefined)
+  t.test("together the seeds take the paths of the storage, and meet the faults of disks", async (t) => {
+    const faults = ["power-cut", "blackout", "torn-rows", "full-disk", "slow-disk", "damage", "flipped-bit"];
+    const expected = [
+      ...STORAGE_PATHS.filter((path) => !RARE_PATHS.test(path)).map((path) => `storage:${path}`),
+      ...faults.map((fault) => `fault:${fault}`),
+      ...["message:accept", "message:promise", "request:mutate", "reply:result"],
+    ];
+    t.same(
+      expected.filter((name) => !occurred.has(name)),
+      [],
+    );
+  });

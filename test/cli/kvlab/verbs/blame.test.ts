@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import t from "tap";
 import { REPOSITORY } from "../../../tidy/source-files.ts";
-import { kvlab, openingMoment } from "./kvlab.ts";
+import { kvlab, openingMoment, SMALL_SEED } from "./kvlab.ts";
 
 t.setTimeout(300_000);
 const dir = mkdtempSync(join(tmpdir(), "kvlab-test-"));
@@ -34,9 +34,9 @@ t.test("a real failure is traced to an earlier moment, and the debugger opens th
 });
 
 t.test("a seed that passes has nothing to blame", async (t) => {
-  t.match(await kvlab("blame", "7", "--html", page), {
+  t.match(await kvlab("blame", SMALL_SEED, "--html", page), {
     status: 0,
-    stdout: /^seed 7: nothing was broken in \d+ ms, so there is nothing to blame\n/,
+    stdout: /^seed 21: nothing was broken in \d+ ms, so there is nothing to blame\n/,
     stderr: /no page was written/,
   });
 });

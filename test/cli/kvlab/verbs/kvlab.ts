@@ -7,6 +7,9 @@ import { placeOf } from "../../../../src/view/place.ts";
 import { Timeline } from "../../../../src/view/timeline.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 
+/** A seed with one member and one client, which costs a third of the usual. */
+export const SMALL_SEED = "21";
+
 /** Runs kvlab in this process. */
 export async function kvlab(...argv: string[]) {
   const terminal = new FakeTerminal();

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import t from "tap";
 import { parseTraceLine } from "../../../../src/recorder/trace-line.ts";
 import { REPOSITORY } from "../../../tidy/source-files.ts";
-import { kvlab } from "./kvlab.ts";
+import { kvlab, SMALL_SEED } from "./kvlab.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvlab-replay-test-"));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
@@ -15,7 +15,7 @@ t.test("a stretch of a seed is shown in columns, and all of it goes to the file"
   const file = join(dir, "trace.jsonl");
   const { status, stdout, stderr } = await kvlab(
     "replay",
-    "4",
+    "45",
     "--from",
     "0",
     "--to",
@@ -34,9 +34,9 @@ t.test("a stretch of a seed is shown in columns, and all of it goes to the file"
     rows.some((row) => row.includes("★ leads")),
     "what a node became",
   );
-  t.match(rows.at(-1), /^seed 4: nothing was broken in \d+ ms, \d+ events, \d+ operations$/);
+  t.match(rows.at(-1), /^seed 45: nothing was broken in \d+ ms, \d+ events, \d+ operations$/);
   const lines = readFileSync(file, "utf8").trimEnd().split("\n").map(parseTraceLine);
-  t.match(lines[0], { type: "trace", version: 1, seed: 4, members: { 1: "n1", 2: "n2", 3: "n3" } });
+  t.match(lines[0], { type: "trace", version: 1, seed: 45, members: { 1: "n1", 2: "n2", 3: "n3" } });
   t.strictSame(
     lines.filter((line) => "reason" in line),
     [],
@@ -46,9 +46,9 @@ t.test("a stretch of a seed is shown in columns, and all of it goes to the file"
 });
 
 t.test("a clean seed without a stretch shows its last second, and says how to choose another", async (t) => {
-  const { status, stdout } = await kvlab("replay", "7");
+  const { status, stdout } = await kvlab("replay", SMALL_SEED);
   t.equal(status, 0);
-  t.match(stdout, / is leader .*\nseed 7: nothing was broken in .*; above is its last second, --from MS/s);
+  t.match(stdout, / is leader .*\nseed 21: nothing was broken in .*; above is its last second, --from MS/s);
 });
 
 t.test("an invalid seed is refused", async (t) => {
@@ -82,10 +82,10 @@ t.test("an interrupted replay says so, and its file has what was recorded until 
 });
 
 t.test("a stretch behind the end of the run, or one of JSON, is not answered with silence", async (t) => {
-  const { status, stdout } = await kvlab("replay", "7", "--from", "900000", "--to", "900001");
+  const { status, stdout } = await kvlab("replay", SMALL_SEED, "--from", "900000", "--to", "900001");
   t.equal(status, 0);
   t.match(stdout, /nothing was recorded there: the run goes from 0 to \d+ ms/);
-  const json = await kvlab("replay", "7", "--from", "1", "--to", "2", "-o", "json");
+  const json = await kvlab("replay", SMALL_SEED, "--from", "1", "--to", "2", "-o", "json");
   t.equal(json.status, 2);
 });
 

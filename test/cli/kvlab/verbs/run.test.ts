@@ -2,13 +2,13 @@ import t from "tap";
 import { KVLAB } from "../../../../src/cli/kvlab.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
-import { kvlab } from "./kvlab.ts";
+import { kvlab, SMALL_SEED } from "./kvlab.ts";
 
 t.test("a clean run ends with its totals and with what occurred", async (t) => {
-  const { status, stdout, stderr } = await kvlab("run", "--seeds", "7..8", "--jobs", "2", "-o", "json");
+  const { status, stdout, stderr } = await kvlab("run", "--seeds", "44..45", "--jobs", "2", "-o", "json");
   t.equal(stderr, "", "no progress without a terminal");
   const run = JSON.parse(stdout);
-  t.match(run, { kind: "lab_run", v: 1, first_seed: 7, seeds: 2, failed: 0, failures: [] });
+  t.match(run, { kind: "lab_run", v: 1, first_seed: 44, seeds: 2, failed: 0, failures: [] });
   t.ok(run.operations > 0 && run.events > 1000 && run.virtual_ms > 1000);
   t.ok(Object.keys(run.coverage.faults).includes("kill-leader"), "faults by name");
   t.equal(status, 0);
@@ -17,7 +17,7 @@ t.test("a clean run ends with its totals and with what occurred", async (t) => {
 t.test("progress is shown at the foot of a terminal, and not with -q", async (t) => {
   const shown = async (...more: string[]) => {
     const terminal = new FakeTerminal({}, { isErrorTty: true });
-    await runProgram(KVLAB, ["run", "--seeds", "13", "--without", "all", ...more], terminal);
+    await runProgram(KVLAB, ["run", "--seeds", "1", "--scenario", "ping-pong", ...more], terminal);
     return terminal.stderr;
   };
   t.ok((await shown()).startsWith(`\r\x1b[K[${"#".repeat(24)}] `));
@@ -25,7 +25,7 @@ t.test("progress is shown at the foot of a terminal, and not with -q", async (t)
 });
 
 t.test("a run without faults passes if that was requested", async (t) => {
-  const { status, stdout } = await kvlab("run", "--seeds", "13", "--without", "all", "-o", "json");
+  const { status, stdout } = await kvlab("run", "--seeds", SMALL_SEED, "--without", "all", "-o", "json");
   t.match({ status, ...JSON.parse(stdout) }, { status: 0, seeds: 1, failed: 0 });
 });
 

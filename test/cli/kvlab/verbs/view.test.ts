@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
 import { incident, timelineIn } from "../../../view/executions.ts";
-import { kvlab } from "./kvlab.ts";
+import { kvlab, SMALL_SEED } from "./kvlab.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvlab-view-test-"));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
@@ -71,7 +71,8 @@ t.test("a scenario that fails gets its page, and prints the same as without", as
 
 t.test("the page of a seed holds the part that was asked for", async (t) => {
   t.equal(
-    (await kvlab("replay", "3", "--without", "all", "--from", "1000", "--to", "2000", "--html", PAGE)).status,
+    (await kvlab("replay", SMALL_SEED, "--without", "all", "--from", "1000", "--to", "2000", "--html", PAGE))
+      .status,
     0,
   );
   const { moments } = timelineIn(PAGE).execution;
