@@ -6,9 +6,9 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../base/layout.ts";
  * Raise this with any change of tables, keys or record bodies. A directory with a higher version is refused.
  * Version 13 added public keys of members, 14 groups and shards, 15 references to large values, 16 the journal,
  * 17 undo rows, 18 references to small values, and 19 request ids that belong to a principal, serials of
- * principals, witnesses in the records of peers, optional fields of a change, the tables `replaced` and `audit`,
- * the floor in the mark of a state, and stored answers of ranges and nested transactions. Older records are read as
- * they are.
+ * principals, witnesses in the records of peers, optional fields of a change, the tables `replaced`, `audit` and
+ * `tails`, the floor in the mark of a state, and stored answers of ranges and nested transactions. Older records are
+ * read as they are.
  */
 export const FORMAT_VERSION = 19;
 /** From this version on the log has a row for its journal. */
@@ -45,6 +45,11 @@ export const STATE_TABLES = ["meta", ...ROW_TABLES] as const;
  * tables when it is opened for writing. Version 0.2.0 refuses a snapshot with such rows.
  */
 export const ADDED_TABLES: ReadonlySet<string> = new Set<RowTable>(["replaced", "audit"]);
+/**
+ * Holds the ends of large rows of `events`, under the same keys (`lmdb/row-tails.ts`). Format 19 added it in the same way.
+ * Readers of an environment see only whole rows, so no snapshot has this table.
+ */
+export const TAILS_TABLE = "tails";
 export const SNAPSHOT_TABLES = ["meta", "chunks"] as const;
 
 /** Keys of the log's `meta` table. */

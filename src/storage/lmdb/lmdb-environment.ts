@@ -13,9 +13,10 @@ import {
   type TableBytes,
 } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
-import { ADDED_TABLES, GROUPS_DIRECTORY } from "../format/schema.ts";
+import { ADDED_TABLES, GROUPS_DIRECTORY, TAILS_TABLE } from "../format/schema.ts";
 import { readAhead } from "./lmdb-read-ahead.ts";
 import { groupMapBytes, mapBytes } from "./map-bytes.ts";
+import { CUT_TABLE, headBytes, joinTail, mayHaveTail } from "./row-tails.ts";
 
 /*
  * The only module that calls lmdb. It relies on these facts, found by experiment with the pinned version:
@@ -120,8 +121,8 @@ export class LmdbEnvironment implements Environment {
       readOnly: options.mode === "read",
       ...(options.unsafeNoSync === true && { noSync: true }),
     });
-    for (const name of options.tables) {
-      const isAdded = ADDED_TABLES.has(name);
+    for (const name of options.tables.concat(options.tables.includes(CUT_TABLE) ? TAILS_TABLE : [])) {
+      const isAdded = ADDED_TABLES.has(name) || name === TAILS_TABLE;
       const create = { create: options.mode === "create" || (isAdded && options.mode !== "read") };
       const table: Table | undefined = this.#root.openDB<Uint8Array, Uint8Array>({
         name,
@@ -143,7 +144,8 @@ export class LmdbEnvironment implements Environment {
 
   peek(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {
     const shared = (this.#table(table) as FastReads).getBinaryFast(key, { transaction });
-    return shared && exactView(shared);
+    const value = shared && exactView(shared);
+    return value && this.#isHead(table, value) ? this.#joined(key, value, transaction) : value;
   }
 
   /**
@@ -169,12 +171,13 @@ export class LmdbEnvironment implements Environment {
     const at = transaction === undefined ? {} : { transaction };
     // An older state that is only read lacks the added tables.
     if (ADDED_TABLES.has(table) && !this.#tables.has(table)) return;
-    yield* this.#table(table).getRange({ ...bounds, ...at });
+    for (const row of this.#table(table).getRange({ ...bounds, ...at }))
+      yield this.#whole(table, row, transaction);
   }
 
   rowUpTo(table: string, key: Uint8Array, transaction: ReadTransaction): Row | undefined {
     const [row] = this.#table(table).getRange({ start: key, reverse: true, limit: 1, transaction });
-    return row;
+    return row && this.#whole(table, row, transaction);
   }
 
   *keys(table: string, bounds: RangeBounds): Generator<Uint8Array> {
@@ -232,19 +235,17 @@ export class LmdbEnvironment implements Environment {
 
   tableBytes(table: string): TableBytes {
     const { treeBranchPageCount, treeLeafPageCount, overflowPages } = this.#statistics(table);
+    const tailBytes = this.#hasTails(table) ? this.#bytesOf(TAILS_TABLE) : 0;
     return {
       branches: treeBranchPageCount * PAGE_BYTES,
       leaves: treeLeafPageCount * PAGE_BYTES,
-      large: overflowPages * PAGE_BYTES,
+      large: overflowPages * PAGE_BYTES + tailBytes,
     };
   }
 
   bytes(): number {
     let bytes = 0;
-    for (const table of this.#tables.keys()) {
-      const { branches, leaves, large } = this.tableBytes(table);
-      bytes += branches + leaves + large;
-    }
+    for (const table of this.#tables.keys()) bytes += this.#bytesOf(table);
     return bytes;
   }
 
@@ -271,11 +272,45 @@ export class LmdbEnvironment implements Environment {
     operations: Iterable<RowOperation>,
     append: (table: Table, key: Uint8Array, value: Uint8Array) => void,
   ): void {
-    for (const { table, key, value, isLast } of operations) {
+    for (const operation of operations) {
+      const { table, key, isLast } = operation;
+      const value = this.#hasTails(table) ? this.#writeTail(operation) : operation.value;
       if (value === undefined) this.#table(table).remove(key);
       else if (isLast === true) append(this.#table(table), key, value);
       else this.#table(table).put(key, value);
     }
+  }
+
+  /** Writes or removes the row's tail, and returns its head. */
+  #writeTail({ key, value, isLast }: RowOperation): Uint8Array | undefined {
+    const head = value?.subarray(0, headBytes(value.length));
+    const tail = value?.subarray(head?.length);
+    // Not appended: a start does not verify the keys of tails, and a damaged one must not fail every later commit.
+    if (tail !== undefined && tail.length > 0) this.#table(TAILS_TABLE).put(key, tail);
+    else if (isLast !== true) this.#table(TAILS_TABLE).remove(key);
+    return head;
+  }
+
+  #whole(table: string, row: Row, transaction: ReadTransaction | undefined): Row {
+    const { key, value } = row;
+    return this.#isHead(table, value) ? { key, value: newCopy(this.#joined(key, value, transaction)) } : row;
+  }
+
+  #joined(key: Uint8Array, head: Uint8Array, transaction: ReadTransaction | undefined): Uint8Array {
+    return joinTail(head, () => this.peek(TAILS_TABLE, key, transaction));
+  }
+
+  #isHead(table: string, value: Uint8Array): boolean {
+    return mayHaveTail(value) && this.#hasTails(table);
+  }
+
+  #hasTails(table: string): boolean {
+    return table === CUT_TABLE && this.#tables.has(TAILS_TABLE);
+  }
+
+  #bytesOf(table: string): number {
+    const { treeBranchPageCount, treeLeafPageCount, overflowPages } = this.#statistics(table);
+    return (treeBranchPageCount + treeLeafPageCount + overflowPages) * PAGE_BYTES;
   }
 
   #statistics(table: string): Statistics {

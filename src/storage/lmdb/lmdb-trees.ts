@@ -1,5 +1,6 @@
 import { keyText } from "../../kv/key-text.ts";
 import type { FirstRows, RowCheck } from "../disk.ts";
+import { TAILS_TABLE } from "../format/schema.ts";
 import { type Page, readPages } from "./file-pages.ts";
 
 /**
@@ -246,11 +247,16 @@ class TreeWalk {
         check(page, bytes === TREE_RECORD_BYTES && bytes <= room, "has a table that runs past its end");
         // Any flag would make LMDB compare the keys in another way.
         check(page, view.getUint16(data + TREE_FLAGS, true) === 0, "has a table of an unknown type");
-        this.visitTree(readTreeRecord(view, data), true, this.#isSound);
+        this.visitTree(readTreeRecord(view, data), true, this.#checkOfRows(boundOf(page, node)));
         return;
       default:
         check(page, false, "has a value of an unknown type");
     }
+  }
+
+  /** A tail is the end of a large value, and only a read of that value can verify it. */
+  #checkOfRows(name: string): RowCheck | undefined {
+    return name === `${TAILS_TABLE}\0` ? undefined : this.#isSound;
   }
 
   #visitLargeValues(found: Found): void {

@@ -1,0 +1,44 @@
+import { PAGE_BYTES } from "../disk.ts";
+
+/*
+ * LMDB gives a large row whole pages, so a change of a 4 KiB value would take 8 KiB. Such a row is stored in two parts
+ * under the same key: a head that fills its pages exactly, and a short tail that shares a leaf with other tails.
+ */
+
+/** The only table whose rows are cut. Nearly all values lie there, and its keys are short. */
+export const CUT_TABLE = "events";
+
+const PAGE_HEADER_BYTES = 24;
+/** A page that is split keeps only two tails of this size. */
+const TAIL_BYTES_MAX = 1300;
+/** Of a longer row, the tail would save less than a fifth. */
+const HEAD_PAGES_MAX = 4;
+
+const joined = new Uint8Array(HEAD_PAGES_MAX * PAGE_BYTES + TAIL_BYTES_MAX);
+
+/** The length of a row's head. It is the row's own length when there is no tail. */
+export function headBytes(rowBytes: number): number {
+  const pages = Math.floor((PAGE_HEADER_BYTES + rowBytes) / PAGE_BYTES);
+  const tailBytes = (PAGE_HEADER_BYTES + rowBytes) % PAGE_BYTES;
+  return pages >= 1 && pages <= HEAD_PAGES_MAX && tailBytes <= TAIL_BYTES_MAX
+    ? rowBytes - tailBytes
+    : rowBytes;
+}
+
+/** Whether a stored value has the length of a head. It may still be a whole row. */
+export function mayHaveTail({ length }: Uint8Array): boolean {
+  return (PAGE_HEADER_BYTES + length) % PAGE_BYTES === 0 && length < HEAD_PAGES_MAX * PAGE_BYTES;
+}
+
+/**
+ * The whole row, in memory that the next call overwrites. `readTail` may overwrite `head`. When the tail is lost or
+ * damaged, the row fails its checksum.
+ */
+export function joinTail(head: Uint8Array, readTail: () => Uint8Array | undefined): Uint8Array {
+  const { length } = head;
+  joined.set(head);
+  const tail = readTail();
+  if (tail === undefined || tail.length > TAIL_BYTES_MAX) return joined.subarray(0, length);
+  joined.set(tail, length);
+  return joined.subarray(0, length + tail.length);
+}
