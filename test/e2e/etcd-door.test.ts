@@ -191,7 +191,7 @@ t.test("the doors of an encrypted cluster", async (t) => {
       await client.revokePrincipal("k8s");
       t.ok(isEtcdError(await end, "permissionDenied"));
       await client.createPrincipal("k8s", { role: "admin", verifier: verifierOf(newToken("k8s")) });
-      t.ok(isEtcdError(await put(etcd, "a"), "permissionDenied"));
+      t.match(await put(etcd, "a"), { code: "PermissionDenied", message: /certificate is not valid/ });
     },
   );
 

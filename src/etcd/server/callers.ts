@@ -2,7 +2,7 @@ import type { Address } from "../../base/seams.ts";
 import type { Client } from "../../client/client.ts";
 import { type Admission, ANONYMOUS, type Credentials, type Principal } from "../../gateway/access/access.ts";
 import { Authenticator, bearerOf } from "../../gateway/access/authenticator.ts";
-import { etcdError } from "../protocol/errors.ts";
+import { EtcdError, etcdError } from "../protocol/errors.ts";
 import type { Door } from "../protocol/service.ts";
 import type { LocalNode, NodeView } from "./local-node.ts";
 
@@ -83,8 +83,11 @@ export class Callers {
       await this.#confirm().catch(() => undefined);
       admission = await this.#authenticate({ ...peer, headers, isForStatus });
     }
-    if (admission.kind === "refused")
-      throw etcdError(token === undefined ? "permissionDenied" : "invalidAuthToken");
+    if (admission.kind === "refused") {
+      // etcd's clients know this text, and ask for a new token. For a certificate, a person has to learn the reason.
+      if (token !== undefined) throw etcdError("invalidAuthToken");
+      throw new EtcdError("PermissionDenied", `kvd: ${admission.message}`);
+    }
     const caller = { principal: admission.principal, client: this.#clientOf(admission.principal) };
     if (this.#view !== this.#node.view) this.#admitted.clear();
     this.#view = this.#node.view;
