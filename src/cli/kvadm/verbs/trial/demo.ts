@@ -18,7 +18,7 @@ const REFRESH_MS = 1_000;
 const SURVEY_MS = 2_000;
 
 /** Runs a temporary cluster and shows its status live. Ctrl-C or closing the terminal removes it completely. */
-export async function runDemo(run: Run, nodes: number): Promise<ExitCode> {
+export async function runDemo(run: Run, nodes: number, hasDoors: boolean): Promise<ExitCode> {
   const { terminal } = run;
   let status: ExitCode = EXIT_CODES.done;
   const interrupt = new Promise<"interrupted">((resolve) => {
@@ -32,7 +32,7 @@ export async function runDemo(run: Run, nodes: number): Promise<ExitCode> {
   const dir = await mkdtemp(join(tmpdir(), "kvd-demo-"));
   terminal.err(`starting ${nodes} nodes in ${dir} ...\n`);
   try {
-    const started = await Promise.race([DevCluster.up({ dir, nodes }), interrupt]);
+    const started = await Promise.race([DevCluster.up({ dir, nodes, hasDoors }), interrupt]);
     if (started === "interrupted") return status;
     terminal.out(greeting(started, (name) => programPath(name, terminal.environment["PATH"])));
     await show(run, started, interrupt);
@@ -50,7 +50,7 @@ function greeting(cluster: DevCluster, pathOf: (program: string) => string): str
   return `
 export KVD_ENDPOINTS=${cluster.endpoints().join(",")}
 export KVD_URL=${cluster.urls()[0]}
-
+${etcdctlExports(cluster)}
 Put these lines into a second terminal${where} and try:
   ${kvcli} put greeting hello && ${kvcli} get greeting
 
@@ -63,6 +63,16 @@ The leader dies, and another node takes over; then the dead one comes back:
 Ctrl-C ends it all and removes the data.
 
 `;
+}
+
+/** The lines that point etcdctl at the cluster's doors; none if it has no doors. */
+export function etcdctlExports(cluster: DevCluster): string {
+  const endpoints = cluster.doorUrls().map((url) => new URL(url).host);
+  if (endpoints.length === 0) return "";
+  const files = cluster.certificateFiles;
+  const tls =
+    files === undefined ? [] : [`CACERT=${files.authority}`, `CERT=${files.admin}`, `KEY=${files.admin}`];
+  return [`ENDPOINTS=${endpoints.join(",")}`, ...tls].map((line) => `export ETCDCTL_${line}\n`).join("");
 }
 
 async function show(run: Run, cluster: DevCluster, interrupt: Promise<unknown>): Promise<void> {

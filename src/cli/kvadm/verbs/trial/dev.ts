@@ -14,7 +14,7 @@ import { usageError } from "../../../shared/program/program-error.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { EndSignals } from "../../../shared/program/signals.ts";
 import { parseDuration } from "../../../shared/syntax/duration.ts";
-import { runDemo } from "./demo.ts";
+import { etcdctlExports, runDemo } from "./demo.ts";
 
 const SEED_MAX = 2 ** 32 - 1;
 
@@ -93,7 +93,7 @@ export const devCommand: Command = {
     {
       usage: "demo",
       describe: "run a cluster until Ctrl-C and show its status live",
-      options: NODES,
+      options: { ...NODES, etcd: { type: "boolean", describe: "also serve etcd's clients" } },
       examples: [["$0 dev demo -n 5", "five nodes instead of three"]],
       run: demo,
     },
@@ -177,15 +177,6 @@ async function up(run: Run): Promise<Result> {
   };
 }
 
-function etcdctlExports(cluster: DevCluster): string {
-  const endpoints = cluster.doorUrls().map((url) => new URL(url).host);
-  if (endpoints.length === 0) return "";
-  const files = cluster.certificateFiles;
-  const tls =
-    files === undefined ? [] : [`CACERT=${files.authority}`, `CERT=${files.admin}`, `KEY=${files.admin}`];
-  return [`ENDPOINTS=${endpoints.join(",")}`, ...tls].map((line) => `export ETCDCTL_${line}\n`).join("");
-}
-
 async function list(run: Run): Promise<Result> {
   const nodes = DevCluster.open(dirOf(run)).list();
   return {
@@ -214,7 +205,7 @@ async function down(run: Run): Promise<ExitCode> {
 }
 
 async function demo(run: Run): Promise<ExitCode> {
-  return runDemo(run, run.args.integer("nodes", 1, NODES_MAX) ?? 3);
+  return runDemo(run, run.args.integer("nodes", 1, NODES_MAX) ?? 3, run.args.flag("etcd"));
 }
 
 function explainMisuse(error: unknown): never {

@@ -21,8 +21,8 @@ interface Demo {
 }
 
 /** A demo whose first table was shown. */
-async function startDemo(t: Test): Promise<Demo> {
-  const child = spawn(process.execPath, [KVADM, "dev", "demo", "-n", "1"], {
+async function startDemo(t: Test, ...flags: string[]): Promise<Demo> {
+  const child = spawn(process.execPath, [KVADM, "dev", "demo", "-n", "1", ...flags], {
     stdio: ["ignore", "pipe", "pipe"],
   });
   t.teardown(() => child.kill("SIGINT"));
@@ -40,9 +40,10 @@ async function startDemo(t: Test): Promise<Demo> {
 }
 
 t.test("the demo shows a serving cluster, and Ctrl-C leaves nothing behind", async (t) => {
-  const { child, output, dir } = await startDemo(t);
+  const { child, output, dir } = await startDemo(t, "--etcd");
   t.match(output, /export KVD_ENDPOINTS=127\.0\.0\.1:\d+\n/);
   t.match(output, /export KVD_URL=http:\/\/127\.0\.0\.1:\d+\n/);
+  t.match(output, /export ETCDCTL_ENDPOINTS=127\.0\.0\.1:\d+\n/);
   t.match(output, /\nn1 .* leader/);
   t.ok(existsSync(dir));
   child.kill("SIGINT");
