@@ -41,7 +41,7 @@ export const certCommand: Command = {
     },
     {
       usage: "renew [nodes..]",
-      describe: "send new certificates to the running nodes, which use them without a restart",
+      describe: "send new certificates to the running nodes, which use them within five seconds",
       positionals: { nodes: { type: "string", array: true, describe: "the members' names [all]" } },
       options: {
         ...CA_OPTION,
