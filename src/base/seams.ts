@@ -114,6 +114,11 @@ export interface Network {
    * that has this may also get several packets of one sender as one datagram.
    */
   readonly sendJoined?: ((to: Address, packets: Uint8Array, packetBytes: number) => void) | undefined;
+  /**
+   * Gives the datagrams from one address a receive buffer of their own, so that those of others neither delay nor displace
+   * them. Returns the function that ends this.
+   */
+  reserveBuffer?(from: Address): () => void;
   /** The handler owns the memory of each datagram. */
   onDatagram(handler: DatagramHandler): void;
   /** Size of the receive buffer that the system granted, in bytes of kernel memory. */

@@ -1,8 +1,8 @@
 import { createSocket, type Socket } from "node:dgram";
-import { once } from "node:events";
 import { networkInterfaces } from "node:os";
 import { copyBytes } from "../base/bytes.ts";
 import type { Address, DatagramHandler, Network, Probe } from "../base/seams.ts";
+import { sharePort } from "./kernel/shared-port.ts";
 import { UdpOffload } from "./kernel/udp-offload.ts";
 import type { Families } from "./system-lookup.ts";
 
@@ -34,6 +34,8 @@ const ADDRESSES_MS = 2000;
 const ADDRESSES_MAX = 256;
 /** How long a probe waits for answers. */
 const PROBE_MS = 400;
+/** Probes of one process at a time. Those of a thousand clients would swamp the node that they ask about. */
+const PROBES_MAX = 32;
 
 /** A socket could not be opened. `code` is the system's (EADDRINUSE, EADDRNOTAVAIL, EACCES, ...). */
 export class BindError extends Error {
@@ -76,6 +78,8 @@ export class UdpNetwork implements Network {
   readonly #socket: Socket;
   /** Sockets at the same port, by the address of this machine that each is bound to. */
   readonly #byAddress = new Map<string, Socket>();
+  /** Sockets at the same port that are each connected to one sender. They only receive. */
+  readonly #reserved = new Set<Socket>();
   /** Undefined for a socket that cannot have it. */
   readonly #offloads = new WeakMap<Socket, UdpOffload | undefined>();
   #fullPackets = 0;
@@ -136,18 +140,26 @@ export class UdpNetwork implements Network {
 
   onDatagram(handler: DatagramHandler): void {
     this.#handler = handler;
-    const isMapping = this.families === "both";
-    this.#socket.on("message", (datagram, { address, port }) => {
-      const isMapped = isMapping && address.startsWith(MAPPED);
-      this.#deliver(datagram, { host: isMapped ? address.slice(MAPPED.length) : address, port });
-    });
+    this.#listen(this.#socket, undefined);
+  }
+
+  /** The kernel prefers a connected socket to all others at its port. Where none can be bound, this has no effect. */
+  reserveBuffer({ host, port, via }: Address): () => void {
+    const socket = this.#state === "open" ? this.#bindBeside(via) : undefined;
+    if (socket === undefined) return () => undefined;
+    const release = (): void => {
+      if (this.#reserved.delete(socket)) socket.close();
+    };
+    this.#reserved.add(socket);
+    socket.connect(port, host, (error?: Error) => error && release());
+    return release;
   }
 
   /**
    * Makes a socket that listens at all addresses answer from the one that was asked, as stateful firewalls demand. Node
    * tells neither where a datagram went nor lets a sender choose its source, so each address gets a socket of its own.
    */
-  async followAddresses(): Promise<void> {
+  followAddresses(): void {
     try {
       const addresses = ownAddresses(this.families);
       for (const [address, socket] of this.#byAddress) {
@@ -155,44 +167,58 @@ export class UdpNetwork implements Network {
         this.#byAddress.delete(address);
         socket.close();
       }
-      const added = addresses.filter((address) => !this.#byAddress.has(address));
-      if (added.length > 0) await this.#bindBeside(added);
+      for (const address of addresses) {
+        // A new IPv6 address cannot be bound for a second or two, so failures are left to the next round.
+        const socket = this.#byAddress.get(address) ?? this.#bindBeside(address);
+        if (socket !== undefined) this.#byAddress.set(address, socket);
+      }
     } catch {
       // A sandbox may hide the addresses. The first socket then serves them all.
     }
     if (this.#state === "open")
-      this.#addressTimer = setTimeout(() => void this.followAddresses(), ADDRESSES_MS).unref();
+      this.#addressTimer = setTimeout(() => this.followAddresses(), ADDRESSES_MS).unref();
   }
 
   close(): void {
     if (this.#state === "closed") return;
     this.#state = "closed";
     clearTimeout(this.#addressTimer);
-    for (const socket of [this.#socket, ...this.#byAddress.values()]) socket.close();
+    for (const socket of this.#sockets) socket.close();
+    this.#reserved.clear();
   }
 
-  /**
-   * Linux binds no socket beside one for all addresses, except with SO_REUSEADDR, which would let any local user do the
-   * same. But a connected socket holds only one address, and gets all others back when it disconnects. The event loop
-   * does not turn in between.
-   */
-  async #bindBeside(addresses: readonly string[]): Promise<void> {
-    const { port } = this.local;
-    this.#socket.connect(port, LOOPBACK);
-    await once(this.#socket, "connect");
-    // A new IPv6 address cannot be bound for a second or two, so failures are left to the next round.
-    await Promise.allSettled(
-      addresses.map(async (via) => {
-        const socket = await openSocket({ host: via, port }, familyOf(via));
-        if (this.#state === "closed") return void socket.close();
-        socket.on("error", this.#onError);
-        socket.on("message", (datagram, from) =>
-          this.#deliver(datagram, { host: from.address, port: from.port, via }),
-        );
-        this.#byAddress.set(via, socket);
-      }),
-    );
-    this.#socket.disconnect();
+  get #sockets(): readonly Socket[] {
+    return [this.#socket, ...this.#byAddress.values(), ...this.#reserved];
+  }
+
+  /** Binds one more socket to the port, at `via` or at the first socket's address. Undefined if the system refuses. */
+  #bindBeside(via: string | undefined): Socket | undefined {
+    const others = this.#sockets;
+    const socket = newSocket(via === undefined ? this.families : familyOf(via), { reuseAddr: true });
+    let isBound = false;
+    // A connected socket gets an error for each datagram that its peer refuses, which says nothing about this machine.
+    socket.on("error", () => undefined);
+    sharePort(others, true);
+    // The socket's `lookup` answers at once, so the bind ends within this call.
+    socket.bind({ address: via ?? this.local.host, port: this.local.port, exclusive: true }, () => {
+      isBound = true;
+    });
+    sharePort([...others, socket], false);
+    if (!isBound) return void socket.close();
+    this.#listen(socket, via);
+    return socket;
+  }
+
+  #listen(socket: Socket, via: string | undefined): void {
+    const isMapping = this.families === "both";
+    socket.on("message", (datagram, { address, port }) => {
+      const host = isMapping && address.startsWith(MAPPED) ? address.slice(MAPPED.length) : address;
+      this.#receivedBytes += datagram.length;
+      if (datagram.length >= FULL_BYTES.min && datagram.length <= FULL_BYTES.max) this.#offloadOf(socket);
+      // A Uint8Array, because each view of a Buffer is another Buffer, which takes several times as long to make.
+      const bytes = new Uint8Array(datagram.buffer, datagram.byteOffset, datagram.length);
+      this.#handler?.(bytes, via === undefined ? { host, port } : { host, port, via });
+    });
   }
 
   #sendJoined(to: Address, packets: Uint8Array, packetBytes: number): void {
@@ -215,14 +241,6 @@ export class UdpNetwork implements Network {
     if (this.sendJoined === undefined || ++this.#fullPackets <= FULL_PACKETS_BEFORE_OFFLOAD) return undefined;
     if (!this.#offloads.has(socket)) this.#offloads.set(socket, UdpOffload.start(socket));
     return this.#offloads.get(socket);
-  }
-
-  #deliver(datagram: Uint8Array, from: Address): void {
-    this.#receivedBytes += datagram.length;
-    if (datagram.length >= FULL_BYTES.min && datagram.length <= FULL_BYTES.max)
-      this.#offloadOf(this.#socketFor(from));
-    // A Uint8Array, because each view of a Buffer is another Buffer, which takes several times as long to make.
-    this.#handler?.(new Uint8Array(datagram.buffer, datagram.byteOffset, datagram.length), from);
   }
 
   readonly #onError = (): void => {
@@ -256,14 +274,19 @@ export async function openUdpNetwork(bind: Address, options: UdpOptions = {}): P
   }
 }
 
+let probes = 0;
+
 /** Only a connected socket is told of the ICMP errors that its datagrams cause. */
 export const probeUdp: Probe = (to, datagrams, done) => {
+  if (probes >= PROBES_MAX) return done([], undefined);
+  probes++;
   const socket = newSocket(familyOf(to.host)).unref();
   const answers: Uint8Array[] = [];
   let isDone = false;
   const finish = (error?: NodeJS.ErrnoException): void => {
     if (isDone) return;
     isDone = true;
+    probes--;
     socket.close();
     done(answers, error?.code);
   };
@@ -279,7 +302,7 @@ export const probeUdp: Probe = (to, datagrams, done) => {
 async function openNetwork(bind: Address, families: Families, options: UdpOptions): Promise<UdpNetwork> {
   const network = new UdpNetwork(await openSocket(bind, families), families, options);
   const isListener = bind.port !== 0 && (bind.host === EVERYWHERE || bind.host === "0.0.0.0");
-  if (isListener && process.platform === "linux") await network.followAddresses();
+  if (isListener && process.platform === "linux") network.followAddresses();
   return network;
 }
 
@@ -299,11 +322,12 @@ function familyOf(host: string): Families {
   return host.includes(":") ? "ipv6" : "ipv4";
 }
 
-function newSocket(families: Families): Socket {
+function newSocket(families: Families, { reuseAddr = false } = {}): Socket {
   const isV6 = families !== "ipv4";
   return createSocket({
     type: isV6 ? "udp6" : "udp4",
     ipv6Only: families === "ipv6",
+    reuseAddr,
     recvBufferSize: RECEIVE_BUFFER_BYTES,
     sendBufferSize: SEND_BUFFER_BYTES,
     // Hosts are IP addresses already. The default would look each of them up again for every datagram.

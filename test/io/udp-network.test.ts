@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
-import type { Socket } from "node:dgram";
-import { EventEmitter } from "node:events";
+import { createSocket, type Socket } from "node:dgram";
+import { EventEmitter, once } from "node:events";
 import t from "tap";
 import type { Address } from "../../src/base/seams.ts";
 import {
@@ -82,6 +82,48 @@ for (const [from, to] of [
     },
   );
 }
+
+for (const [listen, host] of [
+  ["127.0.0.1", "127.0.0.1"],
+  ["::", "127.0.0.1"],
+  ["::", "::1"],
+] as const)
+  t.test(
+    `${host} to ${listen}: a sender with a reserved buffer passes a crowd that overflows the socket`,
+    { skip: process.platform !== "linux" && "only Linux reserves buffers" },
+    async (t) => {
+      const node = await openUdpNetwork({ host: listen, port: 0 });
+      t.teardown(() => node.close());
+      const [member, crowd] = (await pairOf(t, host)) as [UdpNetwork, UdpNetwork];
+      const to = { host, port: node.local.port };
+      const senders: Address[] = [];
+      node.onDatagram((_bytes, from) => senders.push(from));
+      const heard = async (): Promise<number> => {
+        const place = (): number => senders.findIndex(({ port }) => port === member.local.port);
+        while (place() < 0) await new Promise(setImmediate);
+        return place();
+      };
+      const release = node.reserveBuffer(member.local);
+      const datagram = new Uint8Array(4000);
+      for (let bytes = 0; bytes <= node.receiveBufferBytes; bytes += datagram.length)
+        crowd.send(to, datagram);
+      member.send(to, datagram);
+      const place = await heard();
+      t.ok(place <= 32, `${place} datagrams came first`);
+      t.same(senders[place], member.local);
+      const rival = createSocket({ type: host === "::1" ? "udp6" : "udp4", reuseAddr: true }).bind(
+        to.port,
+        host,
+      );
+      t.teardown(() => rival.close());
+      await t.rejects(once(rival, "listening"), { code: "EADDRINUSE" });
+      release();
+      senders.length = 0;
+      const again = setInterval(() => member.send(to, datagram), 5);
+      t.teardown(() => clearInterval(again));
+      t.same(senders[await heard()], member.local, "afterwards it uses the common buffer");
+    },
+  );
 
 /** Acts like node:dgram with a full kernel buffer: it keeps each datagram uncopied, and sends it later. */
 class FullSocket extends EventEmitter {
@@ -171,7 +213,7 @@ const TWO_ADDRESSES = `
   };
   const seen = [await ask("10.9.0.1")];
   ip("address add 10.9.0.2/32 dev lo");
-  await node.followAddresses();
+  node.followAddresses();
   seen.push(await ask("10.9.0.2"), await ask("127.0.0.1"));
   for (const host of ["10.9.0.2", "127.0.0.2", "0.0.0.0"]) {
     const rival = createSocket({ type: "udp4", reuseAddr: true }).bind(7400, host);

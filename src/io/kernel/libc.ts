@@ -44,8 +44,19 @@ let loaded: Libc | undefined;
 
 /** The first call takes about 15 ms. Throws on a platform for which `koffi` has no binary. */
 export function libc(): Libc {
-  loaded ??= declare(createRequire(import.meta.url)("koffi") as typeof Koffi);
+  loaded ??= declare(loadKoffi());
   return loaded;
+}
+
+function loadKoffi(): typeof Koffi {
+  try {
+    return createRequire(import.meta.url)("koffi") as typeof Koffi;
+  } catch (cause) {
+    throw new Error(
+      "the package koffi does not load here; install kvd again with its optional dependencies",
+      { cause },
+    );
+  }
 }
 
 function declare(koffi: typeof Koffi): Libc {

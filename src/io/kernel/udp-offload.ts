@@ -1,6 +1,7 @@
 import type { Socket } from "node:dgram";
 import type { Address } from "../../base/seams.ts";
 import { type Libc, libc } from "./libc.ts";
+import { descriptorOf } from "./socket-descriptor.ts";
 
 /** Linux's numbers: udp(7), ip(7) and ipv6(7). */
 const SOL_UDP = 17;
@@ -62,14 +63,4 @@ export class UdpOffload {
     } as const;
     return sendmsg(this.#descriptor, header, 0) >= 0;
   }
-}
-
-/** Node has no public way to a socket's descriptor. Its tests show whether this one holds in a new version. */
-function descriptorOf(socket: Socket): number | undefined {
-  const state = Object.getOwnPropertySymbols(socket).find(
-    ({ description }) => description === "state symbol",
-  );
-  const found: { readonly handle?: { readonly fd?: number } } | undefined =
-    state && Reflect.get(socket, state);
-  return found?.handle?.fd;
 }

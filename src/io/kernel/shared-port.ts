@@ -1,0 +1,22 @@
+import type { Socket } from "node:dgram";
+import { libc } from "./libc.ts";
+import { descriptorOf } from "./socket-descriptor.ts";
+
+/** Linux's numbers: socket(7). */
+const SOL_SOCKET = 1;
+const SO_REUSEADDR = 2;
+
+/**
+ * Lets other sockets bind the port of these, or forbids it again. While it is allowed, any local user could take the
+ * port. Does nothing where the call is not to be had.
+ */
+export function sharePort(sockets: readonly Socket[], isShared: boolean): void {
+  if (process.platform !== "linux") return;
+  try {
+    const value = Int32Array.of(isShared ? 1 : 0);
+    for (const socket of sockets)
+      libc().setsockopt(descriptorOf(socket) ?? -1, SOL_SOCKET, SO_REUSEADDR, value, 4);
+  } catch {
+    // The port stays private, so the next bind fails.
+  }
+}
