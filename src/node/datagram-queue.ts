@@ -11,15 +11,15 @@ export type Deferrable = "packet" | "hello";
 export const SHARES = {
   packet: { served: 64, waitingMax: 8192, bytesMax: 8 * 1024 * 1024 },
   // A long queue of hellos would be answered after their senders have given up.
-  hello: { served: 2, waitingMax: 256, bytesMax: Number.POSITIVE_INFINITY },
+  hello: { served: 8, waitingMax: 1024, bytesMax: Number.POSITIVE_INFINITY },
 } as const satisfies Record<Deferrable, unknown>;
 
 /** A full pass serves only this part of the shares, so that reading catches up. */
 export const FULL_PASS_PART = 1 / 8;
 
 /**
- * Keeps a crowd of clients from holding up the members. All share one socket, where a heartbeat would wait until everything
- * before it is handled. So while the socket has a backlog, the datagrams of clients are only read, and wait here.
+ * Keeps each pass of the event loop short and the socket empty when a crowd of clients sends. While the socket has a backlog,
+ * their datagrams are only read, and wait here. Those of members never wait.
  */
 export class DatagramQueue {
   readonly #timers: Pick<Timers, "soon">;

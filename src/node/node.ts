@@ -36,8 +36,11 @@ import { Relay } from "./requests/relay.ts";
 import { Router } from "./requests/router.ts";
 import { State } from "./state/state.ts";
 
-const LINKS_MAX = 2048;
+/** Ten thousand clients, with room for members and operators. */
+const LINKS_MAX = 10_240;
 const LINK_IDLE_MS = 30_000;
+/** A silent client is probably overloaded. Quick probes would add to its load, and so would the new link if this one ended. */
+const CLIENT_PROBE_MS_MAX = 2000;
 /** How long a stopping node waits for its disk. */
 const STOP_WRITES_MS_MAX = 2000;
 
@@ -189,12 +192,14 @@ export class KvdNode {
       isSameHost,
       unfragmentedBytes,
       idleTimeoutMs: LINK_IDLE_MS,
+      unreservedProbeMsMax: CLIENT_PROBE_MS_MAX,
     };
     return openTransport(options, {
       random,
       crypto,
       transmit: (to, datagram) => network.send(to, datagram),
       transmitJoined: network.sendJoined,
+      reserveBuffer: network.reserveBuffer?.bind(network),
       keyring,
       handler: {
         admit: (hello, _from, remote) => this.#members.handshakes.admit(hello, remote),

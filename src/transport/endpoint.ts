@@ -2,7 +2,7 @@ import { assert } from "../base/assert.ts";
 import { EMPTY_BYTES } from "../base/bytes.ts";
 import { TICK_MS } from "../base/limits.ts";
 import type { Address } from "../base/seams.ts";
-import { SendMemory } from "./delivery/send-memory.ts";
+import { MemoryBudget } from "./delivery/memory-budget.ts";
 import { Drops } from "./drops.ts";
 import { explainSilence, type Silence } from "./echo.ts";
 import { Fifo } from "./fifo.ts";
@@ -13,7 +13,7 @@ import type { Credentials, Remote } from "./handshake/keyring.ts";
 import { openPlain } from "./handshake/plain-handshake.ts";
 import { Reception } from "./handshake/reception.ts";
 import { type HandshakeCrypto, isPrincipalsHello, openSealed } from "./handshake/sealed-handshake.ts";
-import { Link, type LinkContext, type LinkPeer } from "./link.ts";
+import { Link, type LinkContext, type LinkKind, type LinkPeer } from "./link.ts";
 import { AckBlock } from "./packets/ack-ranges.ts";
 import { KEY_LIFETIME } from "./packets/cipher-protection.ts";
 import { Joiner, packetsIn } from "./packets/joined-packets.ts";
@@ -48,11 +48,11 @@ import type {
  */
 const LATE_TICK_MS = 5 * TICK_MS;
 
-/** Idle links get a tick only this often. Ticking a thousand links every time took a fifteenth of a core. */
-const SWEEP_MS = 200;
+/** Idle links get only this many ticks in an idle time-out. Ticking a thousand links every time took a fifteenth of a core. */
+const SWEEPS_PER_TIMEOUT = 30;
 
-/** The send memory of all links together: eight full links. Beyond it new messages are refused. */
-const SEND_BYTES_MAX = 256 * 1024 * 1024;
+/** The memory that links share for each direction: eight full links. Beyond it new messages are refused. */
+export const SHARED_BYTES_MAX = 256 * 1024 * 1024;
 
 /** A link that this side closed, and that the handler has not yet been told about. */
 interface Ending {
@@ -69,6 +69,14 @@ export class Endpoint implements TransportService {
   readonly #checksum: Protection;
   readonly #sealing: HandshakeCrypto;
   readonly #drops = new Drops();
+  readonly #unreserved: LinkKind;
+  /** Reserved links are few, and must lose no message. Each has its own bound for receiving. */
+  readonly #reserved: LinkKind = {
+    sending: new MemoryBudget(SHARED_BYTES_MAX),
+    receiving: new MemoryBudget(Number.POSITIVE_INFINITY),
+  };
+  /** For each link with a receive buffer of its own, the function that gives it back. */
+  readonly #releases = new Map<Link, () => void>();
   readonly #byId = new Map<LinkId, Link>();
   readonly #byConnection = new Map<number, Link>();
   /** By the connection id that this side chose. */
@@ -88,6 +96,11 @@ export class Endpoint implements TransportService {
   constructor(options: EndpointOptions, services: EndpointServices) {
     this.#options = options;
     this.#services = services;
+    this.#unreserved = {
+      sending: new MemoryBudget(SHARED_BYTES_MAX),
+      receiving: new MemoryBudget(SHARED_BYTES_MAX),
+      probeMsMax: options.unreservedProbeMsMax,
+    };
     this.#checksum = new ChecksumProtection(services.crypto);
     this.#sealing = { keyLifetime: KEY_LIFETIME, ...services, checksum: this.#checksum };
     this.#context = {
@@ -98,10 +111,10 @@ export class Endpoint implements TransportService {
       drops: this.#drops,
       buffer: new Uint8Array(DATAGRAM_BYTES_MAX),
       ackBlock: new AckBlock(),
-      memory: new SendMemory(SEND_BYTES_MAX),
       spare: [],
       wantsFlush: (link) => this.#wantsFlush(link),
       idleTimeoutMs: options.idleTimeoutMs,
+      stuckTimeoutMs: options.stuckTimeoutMs ?? options.idleTimeoutMs,
       messageBytesMax: options.messageBytesMax,
       unfragmentedBytes: options.unfragmentedBytes ?? (() => DATAGRAM_BYTES_SAFE),
       fragmentedPackets: services.fragmentedPackets ?? (() => 0),
@@ -207,12 +220,16 @@ export class Endpoint implements TransportService {
     this.#reception.tick(nowMs);
     this.#reportSilences();
     for (const attempt of this.#attempts.values()) {
-      if (attempt.takeEcho(nowMs)) this.#explain(attempt.id, attempt.to);
+      if (attempt.takeEcho(nowMs)) {
+        // A node that asks for cookies is crowded, and echoes would add to its load.
+        if (attempt.hasCookie) this.#silences.set(attempt.id, "busy");
+        else this.#explain(attempt.id, attempt.to);
+      }
       if (!attempt.isExpired(nowMs)) continue;
       this.#attempts.delete(attempt.connection);
       this.#services.handler.onDown(attempt.id, "no_answer", EMPTY_BYTES);
     }
-    const isSweep = nowMs - this.#sweptMs >= SWEEP_MS;
+    const isSweep = nowMs - this.#sweptMs >= this.#options.idleTimeoutMs / SWEEPS_PER_TIMEOUT;
     if (isSweep) this.#sweptMs = nowMs;
     for (const link of isSweep ? this.#byId.values() : this.#busy) {
       link.peer.protection.tick(nowMs);
@@ -319,12 +336,13 @@ export class Endpoint implements TransportService {
       const replaced = this.#byId.get(id);
       if (replaced !== undefined) this.#bringDown(replaced, "replaced");
     }
-    if (!this.#hasRoom(halfOpen.isReserved === true, 0)) {
+    const { isReserved = false } = halfOpen;
+    if (!this.#hasRoom(isReserved, 0)) {
       this.#drops.count("links_full");
       return undefined;
     }
     this.#reception.remember(halfOpen);
-    const link = this.#addLink({ id: this.#newLinkId(), connection }, halfOpen.peer, nowMs);
+    const link = this.#addLink({ id: this.#newLinkId(), connection, isReserved }, halfOpen.peer, nowMs);
     this.#services.handler.onUp(link.id, halfOpen.hello, from, false);
     // The handler may have closed it at once.
     return this.#byConnection.get(connection);
@@ -340,7 +358,11 @@ export class Endpoint implements TransportService {
     this.#attempts.delete(attempt.connection);
     if (isRefusal(greeting)) return this.#services.handler.onDown(attempt.id, "refused", greeting.body);
     const peer = this.#peer(greeting, from, { ...answer, mayMove: false });
-    const link = this.#addLink(attempt, peer, nowMs);
+    const link = this.#addLink(
+      { id: attempt.id, connection: attempt.connection, isReserved: true },
+      peer,
+      nowMs,
+    );
     const roundTripMs = attempt.roundTripMs(nowMs);
     if (roundTripMs !== undefined && nowMs - roundTripMs >= this.#context.stalledUntilMs) {
       link.onHandshakeRoundTrip(roundTripMs);
@@ -369,9 +391,16 @@ export class Endpoint implements TransportService {
     attempt.renew();
   }
 
-  #addLink(ids: { id: LinkId; connection: number }, peer: LinkPeer, nowMs: number): Link {
-    assert(!this.#byConnection.has(ids.connection), "a connection id belongs to one link");
-    const link = new Link(ids, peer, this.#context, nowMs);
+  #addLink(
+    { id, connection, isReserved }: { id: LinkId; connection: number; isReserved: boolean },
+    peer: LinkPeer,
+    nowMs: number,
+  ): Link {
+    assert(!this.#byConnection.has(connection), "a connection id belongs to one link");
+    const kind = isReserved ? this.#reserved : this.#unreserved;
+    const link = new Link({ id, connection, kind }, peer, this.#context, nowMs);
+    const release = isReserved ? this.#services.reserveBuffer?.(peer.address) : undefined;
+    if (release !== undefined) this.#releases.set(link, release);
     this.#byId.set(link.id, link);
     this.#byConnection.set(link.connection, link);
     return link;
@@ -386,6 +415,8 @@ export class Endpoint implements TransportService {
   #forget(link: Link): void {
     this.#byId.delete(link.id);
     this.#busy.delete(link);
+    this.#releases.get(link)?.();
+    this.#releases.delete(link);
     this.#byConnection.delete(link.connection);
     this.#reception.forget(link.peer);
   }

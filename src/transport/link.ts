@@ -2,10 +2,10 @@ import { assert } from "../base/assert.ts";
 import type { Address, Random } from "../base/seams.ts";
 import { Acknowledger } from "./delivery/acknowledger.ts";
 import { Inbox } from "./delivery/inbox.ts";
+import type { MemoryBudget } from "./delivery/memory-budget.ts";
 import { Outbox } from "./delivery/outbox.ts";
 import { type SentPacket, SentPackets } from "./delivery/retransmit.ts";
 import { RttEstimator } from "./delivery/rtt.ts";
-import type { SendMemory } from "./delivery/send-memory.ts";
 import { SlidingWindow } from "./delivery/sliding-window.ts";
 import type { Remote } from "./handshake/keyring.ts";
 import { type Addressee, CHALLENGE_BYTES, cutFor, Packer, type PackerContext } from "./packer.ts";
@@ -58,17 +58,26 @@ export interface LinkContext extends PackerContext {
   readonly handler: LinkHandler;
   readonly random: Random;
   readonly ackBlock: AckBlock;
-  /** The budget for unacknowledged messages. */
-  readonly memory: SendMemory;
   /** The link has something for the next flush. */
   readonly wantsFlush: (link: Link) => void;
   readonly idleTimeoutMs: number;
+  readonly stuckTimeoutMs: number;
   readonly messageBytesMax: number;
   /** The largest datagram that leaves this machine in one piece. */
   readonly unfragmentedBytes: (to: Address) => number;
   readonly fragmentedPackets: (to: Address) => number;
   /** When the last pause of this process ended. Packets sent earlier give no round-trip sample. */
   stalledUntilMs: number;
+}
+
+/** What all reserved links share, or all others. */
+export interface LinkKind {
+  /** The budget for unacknowledged messages. */
+  readonly sending: MemoryBudget;
+  /** The budget for messages of which only some pieces have arrived. */
+  readonly receiving: MemoryBudget;
+  /** The longest wait between two probes; PROBE_MS_MAX by default. */
+  readonly probeMsMax?: number | undefined;
 }
 
 export interface LinkPeer extends Addressee {
@@ -92,6 +101,7 @@ export class Link {
   isFlushWanted = false;
   #state: "up" | "closing" | "ended" = "up";
   readonly #context: LinkContext;
+  readonly #kind: LinkKind;
   readonly #received = new SlidingWindow(REPLAY_PACKETS);
   readonly #acknowledger: Acknowledger;
   readonly #inbox: Inbox;
@@ -113,11 +123,17 @@ export class Link {
   readonly #tally: PathTally;
   #nowMs: number;
 
-  constructor(ids: { id: LinkId; connection: number }, peer: LinkPeer, context: LinkContext, nowMs: number) {
-    this.id = ids.id;
-    this.connection = ids.connection;
+  constructor(
+    { id, connection, kind }: { id: LinkId; connection: number; kind: LinkKind },
+    peer: LinkPeer,
+    context: LinkContext,
+    nowMs: number,
+  ) {
+    this.id = id;
+    this.connection = connection;
     this.peer = peer;
     this.#context = context;
+    this.#kind = kind;
     this.#heardMs = nowMs;
     this.#pingedMs = nowMs;
     this.#nowMs = nowMs;
@@ -125,7 +141,7 @@ export class Link {
     this.#tally = new PathTally(peer.datagramBytes);
     const path = { sent: this.#sent, rtt: this.#rtt, tally: this.#tally };
     this.#windows = new Windows(path, peer.windowBytes, peer.datagramBytes);
-    this.#inbox = new Inbox(context.messageBytesMax, (reason) => context.drops.count(reason));
+    this.#inbox = new Inbox(context.messageBytesMax, kind.receiving, (reason) => context.drops.count(reason));
     this.#size = new PathSize(
       peer.datagramBytes,
       () => Math.min(context.unfragmentedBytes(peer.address), datagramBytesWithin(peer)),
@@ -134,7 +150,7 @@ export class Link {
     this.#outbox = new Outbox(cutFor(peer.datagramBytes), {
       messageBytesMax: Math.min(context.messageBytesMax, peer.messageBytesMax),
       heldBytesMax: HELD_BYTES_MAX,
-      memory: context.memory,
+      memory: kind.sending,
     });
     this.#packer = new Packer(context, peer, {
       ...path,
@@ -239,6 +255,7 @@ export class Link {
     if (this.#state === "ended") return;
     this.#state = "ended";
     this.#outbox.end();
+    this.#inbox.end();
   }
 
   /** Handles a datagram with this link's connection id. Returns why the link ended, if it did. */
@@ -277,7 +294,7 @@ export class Link {
     // Millions of moves would use up the packet numbers.
     if (this.#sent.next > U48_LIMIT / 2) return "silent";
     if (!this.isProven) return nowMs - this.#movedMs >= UNPROVEN_MS_MAX ? "silent" : undefined;
-    if (this.#tally.stuckMs >= idleTimeoutMs) return "stuck";
+    if (this.#tally.stuckMs >= this.#context.stuckTimeoutMs) return "stuck";
     const keepAliveMs = idleTimeoutMs / KEEP_ALIVES_PER_TIMEOUT;
     if (silenceMs >= keepAliveMs && nowMs - this.#pingedMs >= keepAliveMs) {
       this.#pingedMs = nowMs;
@@ -375,8 +392,8 @@ export class Link {
     if (oldest === undefined) return undefined;
     const sinceMs = Math.max(oldest.sentMs, this.#probeMs);
     const isIdle = this.#isIdle();
-    if (nowMs - sinceMs < Math.max(this.#rtt.probeMs(this.#probes), isIdle ? IDLE_PROBE_MS : 0))
-      return undefined;
+    const probeMs = this.#rtt.probeMs(this.#probes, this.#kind.probeMsMax);
+    if (nowMs - sinceMs < Math.max(probeMs, isIdle ? IDLE_PROBE_MS : 0)) return undefined;
     if (this.#probes === 0) this.#probingSinceMs = nowMs;
     this.#probes += isIdle ? IDLE_PROBE_WEIGHT : 1;
     this.#probeMs = nowMs;

@@ -26,7 +26,7 @@ export type DownReason =
   | "closed" // by this side
   | "closed_by_peer"
   | "silent" // nothing heard for the idle time-out, or probes unanswered
-  | "stuck" // the peer is heard, but for the idle time-out a message has not reached it
+  | "stuck" // the peer is heard, but for `stuckTimeoutMs` a message has not reached it
   | "no_answer" // the handshake got no reply in time
   | "refused" // the peer said no; `detail` is its reply body
   /**
@@ -40,7 +40,10 @@ export type DownReason =
 export interface LinkClaim {
   /** Links that this one replaces. */
   readonly replaces: readonly LinkId[];
-  /** It is admitted beyond `linksMax`, so the handler must bound such links itself. */
+  /**
+   * A reserved link shares no limit with the others that were accepted: neither `linksMax`, nor their memory, nor their
+   * receive buffer. So the handler must bound such links itself. Links that this side opens are reserved too.
+   */
   readonly isReserved?: boolean | undefined;
 }
 
@@ -83,6 +86,10 @@ export interface EndpointOptions {
   readonly datagramBytesMax?: number | undefined;
   /** A link that has heard nothing for this long is down; keep-alives go out at a third of it. */
   readonly idleTimeoutMs: number;
+  /** A link that retransmits for this long without progress is down; `idleTimeoutMs` by default. */
+  readonly stuckTimeoutMs?: number;
+  /** Probes on links that are not reserved back off up to this interval; PROBE_MS_MAX by default. */
+  readonly unreservedProbeMsMax?: number;
 }
 
 export interface EndpointServices {
@@ -92,6 +99,8 @@ export interface EndpointServices {
   readonly transmit: (to: Address, datagram: Uint8Array) => void;
   /** Like `Network.sendJoined`. Without it, packets are not padded to one length. */
   readonly transmitJoined?: Network["sendJoined"];
+  /** Like `Network.reserveBuffer`; called for each reserved link. */
+  readonly reserveBuffer?: Network["reserveBuffer"] | undefined;
   /** Sends the echoes that find out why a handshake gets no answer. Without it, no cause is reported. */
   readonly probe?: Probe | undefined;
   /** How many packets this machine has split into IP fragments so far. */
@@ -140,7 +149,8 @@ export interface TransportService {
   /** Never retransmitted; dropped when the link is not up or the payload does not fit one packet. Takes ownership of `payload`. */
   sendDatagram(link: LinkId, payload: Uint8Array): void;
   /**
-   * Delivered once unless withdrawn or the link goes down; not ordered among messages. False (and nothing queued) when
+   * Delivered once unless withdrawn or the link goes down; not ordered among messages. A peer also drops a fragmented
+   * message for which it has no memory, unless the link is reserved there. False (and nothing queued) when
    * the link is not up, the message is too long, or the link's queue is full. `payload` must not change until
    * delivered: the same array may be given to several links. A message about the same epoch and position as one that is
    * still on its way is a repeat: it is not sent again, and the call returns true.

@@ -64,20 +64,21 @@ t.test("a member's datagram overtakes a backlog, and the others follow in their 
 
 t.test("hellos always wait, and a pass takes only a few", async (t) => {
   const { pass } = setUp();
-  t.same(pass([...many(5, "hello"), "packet"]), ["packet", "hello", "hello"]);
-  t.same([pass(), pass(), pass()], [["hello", "hello"], ["hello"], []]);
+  const { served } = SHARES.hello;
+  t.same(pass([...many(2 * served + 1, "hello"), "packet"]), ["packet", ...many(served, "hello")]);
+  t.same([pass(), pass(), pass()], [many(served, "hello"), ["hello"], []]);
 });
 
 t.test("an endless flood starves neither packets nor hellos, and its excess is dropped", async (t) => {
   const { pass, drain, numbers, dropped } = setUp();
   const flood = [...many(PASS_DATAGRAMS - 2, "packet"), ...many(2, "hello")];
-  for (let count = 0; count < 1000; count++) pass(flood);
+  for (let count = 0; count < 2000; count++) pass(flood);
   t.same(new Set(Array.from({ length: 4 }, () => pass(flood)).flat()), new Set(["packet", "hello"]));
   t.same(new Set(dropped), new Set(["packet", "hello"]));
   const served = numbers().length;
   drain();
   t.ok(numbers().length - served <= SHARES.packet.waitingMax + SHARES.hello.waitingMax);
-  t.equal(numbers().length + dropped.length, 1004 * PASS_DATAGRAMS);
+  t.equal(numbers().length + dropped.length, 2004 * PASS_DATAGRAMS);
 });
 
 t.test("large packets are bounded by their bytes", async (t) => {

@@ -59,7 +59,7 @@ export class MemoryNode {
   }
 
   async start(): Promise<void> {
-    const network = await openUdpNetwork(this.#address);
+    const network = await openUdpNetwork(this.#address, { joinsPackets: true });
     const arrivals = new Arrivals();
     this.arrivals = arrivals;
     const crypto = new SystemCrypto();

@@ -2,7 +2,7 @@ import { type Client, openClient } from "../../src/client/open.ts";
 import type { DevCluster } from "../../src/dev/cluster.ts";
 
 const PUTS_EACH = 20;
-const TIMEOUT_MS = 120_000;
+const TIMEOUT_MS = 60_000;
 
 export interface CrowdResult {
   /** From the common start until the last client had its first answer. */
@@ -11,7 +11,9 @@ export interface CrowdResult {
   readonly doneMs: number;
   /** Clients with a put that failed, or that was not executed exactly once. */
   readonly unserved: number;
-  readonly hasKeptLeader: boolean;
+  readonly elections: number;
+  /** How often a leader gave up its place because its disk was slow. These are not counted as elections. */
+  readonly handOvers: number;
 }
 
 /** Lets `count` clients, each with its own socket, connect at the same moment and put without a pause. */
@@ -19,13 +21,14 @@ export async function sendCrowd(cluster: DevCluster, count: number): Promise<Cro
   const open = (): Promise<Client> => openClient({ ...cluster.access, timeoutMs: TIMEOUT_MS });
   const observer = await open();
   const clients = await Promise.all(Array.from({ length: count }, open));
-  const leaderBallot = async (): Promise<string | undefined> =>
-    (await Promise.all(cluster.addresses().map((address) => observer.status(address)))).find(
-      ({ role }) => role === "leader",
-    )?.ballot;
+  const sumOf = async (counter: string): Promise<number> =>
+    (await Promise.all(cluster.addresses().map((address) => observer.status(address)))).reduce(
+      (sum, { counters }) => sum + (counters.get(counter) ?? 0),
+      0,
+    );
   try {
     await observer.put("crowd", "");
-    const before = await leaderBallot();
+    const before = { candidates: await sumOf("became_candidate"), handOvers: await sumOf("slow_disk") };
     const startMs = performance.now();
     let connectedMs = 0;
     const isServed = async (client: Client, index: number): Promise<boolean> => {
@@ -38,12 +41,9 @@ export async function sendCrowd(cluster: DevCluster, count: number): Promise<Cro
     };
     const unserved = (await Promise.all(clients.map(isServed))).filter((served) => !served).length;
     const doneMs = performance.now() - startMs;
-    return {
-      connectedMs,
-      doneMs,
-      unserved,
-      hasKeptLeader: before !== undefined && (await leaderBallot()) === before,
-    };
+    const handOvers = (await sumOf("slow_disk")) - before.handOvers;
+    const elections = Math.max(0, (await sumOf("became_candidate")) - before.candidates - handOvers);
+    return { connectedMs, doneMs, unserved, elections, handOvers };
   } finally {
     for (const client of [observer, ...clients]) client.close();
   }

@@ -13,12 +13,14 @@ import {
 import { measureCatchUp } from "./catch-up.ts";
 import { sendCrowd } from "./crowd.ts";
 import { holdIdleConnections } from "./idle-connections.ts";
+import { holdIdleLinks } from "./idle-links.ts";
 import { fireAtLeader } from "./under-fire.ts";
 
 const USAGE = `npm run check -- hardship catch-up [--writes 100000]
 npm run check -- hardship datagrams [--count 100000] [--burst 200] [--seed S] [--encrypted]
 npm run check -- hardship connections [--count 10000]
 npm run check -- hardship crowd [--count 1000] [--encrypted]
+npm run check -- hardship links [--count 10000] [--encrypted]
 
 catch-up: kills a follower, makes that many writes, and starts it again; prints how long it took to
           catch up and what the others did meanwhile.
@@ -28,7 +30,9 @@ datagrams: fires random, truncated, replayed, mutated and forged datagrams at th
 connections: holds idle HTTP connections to a node, as many as the descriptors allow; prints how many it
           reached and what they cost.
 crowd:    lets that many clients connect at the same moment and put without a pause; prints when all had
-          been served, and whether the leader stayed.`;
+          been served, and whether there was an election.
+links:    holds that many idle links at one node, and restarts another; prints what the links cost, and
+          whether all of them stayed.`;
 
 async function catchUp(cluster: DevCluster, writes: number): Promise<Faults> {
   const result = await measureCatchUp(cluster, writes);
@@ -79,16 +83,24 @@ async function connections(cluster: DevCluster, count: number): Promise<Faults> 
 }
 
 async function crowd(cluster: DevCluster, count: number): Promise<Faults> {
-  const { connectedMs, doneMs, unserved, hasKeptLeader } = await sendCrowd(cluster, count);
+  const { connectedMs, doneMs, unserved, elections, handOvers } = await sendCrowd(cluster, count);
   console.log(
     `${count} clients had an answer after ${Math.round(connectedMs)} ms, and were done after ${Math.round(doneMs)} ms`,
   );
-  if (hasKeptLeader) console.log("the leader stayed");
-  const faults = hasKeptLeader ? [] : ["there was an election"];
+  console.log(`${elections} elections, ${handOvers} hand-overs because of a slow disk`);
+  const faults = elections === 0 ? [] : ["there was an election"];
   return unserved === 0 ? faults : [...faults, `${unserved} clients were not served`];
 }
 
-const COUNTS: Readonly<Record<string, number>> = { connections: 10_000, crowd: 1_000 };
+async function links(cluster: DevCluster, count: number): Promise<Faults> {
+  const { held, bytesEach, cores, lost } = await holdIdleLinks(cluster, count);
+  console.log(`the node held ${held} links, and lost ${lost} of ${count}`);
+  console.log(`each took ${Math.round(bytesEach / 1024)} KiB; together they took ${cores.toFixed(2)} cores`);
+  console.log("another member restarted, and got its link back");
+  return held >= count && lost === 0 ? [] : ["the node did not hold all links"];
+}
+
+const COUNTS: Readonly<Record<string, number>> = { connections: 10_000, crowd: 1_000, links: 10_000 };
 const options = {
   writes: whole(100_000),
   count: OPTIONAL_WHOLE,
@@ -103,9 +115,10 @@ await runCheck({ usage: USAGE, options, positionalsMax: 1 }, (settings, [kind = 
     ["datagrams", (cluster) => datagrams(cluster, count, seed, burst)],
     ["connections", (cluster) => connections(cluster, count)],
     ["crowd", (cluster) => crowd(cluster, count)],
+    ["links", (cluster) => links(cluster, count)],
   ]);
   const check = checks.get(kind);
   if (check === undefined) throw new UsageError(`name one of ${[...checks.keys()].join(", ")}`);
-  const isEncrypted = encrypted && (kind === "datagrams" || kind === "crowd");
+  const isEncrypted = encrypted && ["datagrams", "crowd", "links"].includes(kind);
   return onScratchCluster({ name: "hardship", nodes: 3, isEncrypted }, check);
 });

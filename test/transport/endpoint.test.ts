@@ -1,5 +1,6 @@
 import t from "tap";
-import { indexOf, LossyWorld, numbered } from "./lossy-world.ts";
+import { Endpoint, SHARED_BYTES_MAX } from "../../src/transport/endpoint.ts";
+import { type Host, indexOf, LossyWorld, numbered } from "./lossy-world.ts";
 
 // With the pause in the round trip, a dead peer was noticed after thirty seconds instead of two.
 t.test("a process that was held up does not take its own pause for a slow path", async (t) => {
@@ -176,4 +177,111 @@ t.test("peers that take nothing cost bounded memory, free again once they are gi
   again.endpoint.connect(hub.address, new Uint8Array(0), world.nowMs);
   t.ok(world.runUntil(() => hub.ups.length > 0, 5000));
   t.ok(fill() > 30 * 1_000_000, "a new one has its whole share");
+});
+
+/** A node with links from this many clients, and last from one member, whose link is reserved. */
+function crowdedNode(world: LossyWorld, count: number): { node: Host; clients: Host[]; member: Host } {
+  const node = world.host({ linksMax: count, unreservedProbeMsMax: 2000 });
+  node.admission = ([kind]) => ({
+    kind: "accept",
+    reply: Uint8Array.of(),
+    replaces: [],
+    isReserved: kind === 1,
+  });
+  const clients = Array.from({ length: count }, () => world.host());
+  for (const client of clients) client.endpoint.connect(node.address, Uint8Array.of(0), world.nowMs);
+  world.run(10);
+  const member = world.host();
+  member.endpoint.connect(node.address, Uint8Array.of(1), world.nowMs);
+  world.run(10);
+  return { node, clients, member };
+}
+
+t.test("clients that use up their send memory leave that of a member alone", async (t) => {
+  const { node } = crowdedNode(new LossyWorld(1), 10);
+  const payload = numbered(0, 1_000_000);
+  const taken = node.ups.map(({ link }) => {
+    let count = 0;
+    while (node.endpoint.sendMessage(link, payload)) count++;
+    return count;
+  });
+  t.same(taken.slice(-2), [0, taken[0]]);
+});
+
+t.test("unfinished messages of clients share one budget, which a member does not need", async (t) => {
+  const world = new LossyWorld(1);
+  const long = numbered(0, 4 * 2 ** 20 - 2000);
+  const fitting = Math.floor(SHARED_BYTES_MAX / long.length);
+  const { node, clients, member } = crowdedNode(world, fitting + 3);
+  const [late, ...stalled] = clients as [Host, ...Host[]];
+  for (const { endpoint, link } of stalled) endpoint.sendMessage(link, long);
+  world.run(1);
+  world.filter = (from) => !stalled.some(({ address }) => address.port === from.port);
+  world.run(5);
+  t.equal(node.endpoint.drops().get("reassembly_full"), 2);
+
+  late.endpoint.sendMessage(late.link, numbered(1, 200_000));
+  late.endpoint.sendMessage(late.link, numbered(2, 100));
+  member.endpoint.sendMessage(member.link, numbered(3, 200_000));
+  world.run(200);
+  t.same(node.payloads.map(indexOf), [2, 3]);
+
+  for (const { link, from } of node.ups)
+    if (from.port === stalled[0]?.address.port) node.endpoint.close(link);
+  world.run(1);
+  late.endpoint.sendMessage(late.link, numbered(4, 200_000));
+  world.run(200);
+  t.same(node.payloads.map(indexOf), [2, 3, 4], "a link that ends gives its memory back");
+});
+
+t.test("only a reserved link has a receive buffer of its own, as long as it is up", async (t) => {
+  const reserved: Set<number>[] = [];
+  const world = new LossyWorld(1, (options, services) => {
+    const ports = new Set<number>();
+    reserved.push(ports);
+    return new Endpoint(options, {
+      ...services,
+      reserveBuffer: ({ port }) => {
+        ports.add(port);
+        return () => ports.delete(port);
+      },
+    });
+  });
+  const { node, member } = crowdedNode(world, 1);
+  t.same([reserved[0], reserved[2]], [new Set([member.address.port]), new Set([node.address.port])]);
+  member.endpoint.close(member.link);
+  world.run(10);
+  t.same([reserved[0]?.size, reserved[2]?.size], [0, 0]);
+});
+
+t.test("a handshake outlasts two pauses of its initiator", async (t) => {
+  const world = new LossyWorld(1);
+  const [a, b] = [world.host(), world.host()];
+  world.faults = { loss: 0, duplicate: 0, delayMs: [5, 5] };
+  a.endpoint.connect(b.address, new Uint8Array(0), world.nowMs);
+  world.run(6);
+  for (let count = 0; count < 2; count++) {
+    world.nowMs += 2000;
+    for (const { endpoint } of [a, b]) endpoint.tick(world.nowMs);
+  }
+  world.run(100);
+  t.same([a.ups.length, b.ups.length, a.downs], [1, 1, []]);
+});
+
+t.test("a silent client keeps its link for longer than a silent member", async (t) => {
+  const world = new LossyWorld(1);
+  const { node } = crowdedNode(world, 1);
+  const [client, member] = node.ups.map(({ link }) => link);
+  world.filter = () => false;
+  for (const { link } of node.ups) node.endpoint.sendMessage(link, numbered(0, 100));
+  world.run(4000);
+  t.same(
+    node.downs.map(({ link }) => link),
+    [member],
+  );
+  world.run(10_000);
+  t.same(
+    node.downs.map(({ link }) => link),
+    [member, client],
+  );
 });

@@ -63,7 +63,7 @@ export class Dispatcher implements LinksHandler {
   #backingOff: Call[] = [];
   #lastId = 0;
   #unsettled = 0;
-  /** Whether the last tick counted as a pause. Two in a row never do, or a slow process would never time out. */
+  /** Whether the last tick put the sweep off. Two in a row never do, or a slow process would never time out. */
   #wasLate = false;
   #lastSweepMs: number;
   #isClosed = false;
@@ -356,11 +356,9 @@ export class Dispatcher implements LinksHandler {
   #tick(lateMs: number): void {
     const nowMs = this.#system.clock.nowMs();
     this.#wasLate = lateMs > LATE_TICK_MS && !this.#wasLate;
-    if (this.#wasLate) {
-      // Datagrams that arrived meanwhile must be read before a node counts as silent.
-      this.links.forgiveSilence(nowMs);
-      this.#lastSweepMs = nowMs;
-    }
+    // Datagrams that arrived meanwhile must be read before a call times out.
+    if (this.#wasLate) this.#lastSweepMs = nowMs;
+    if (lateMs > LATE_TICK_MS) this.#forgive(lateMs - LATE_TICK_MS, nowMs);
     this.#wakeBackedOff(nowMs);
     this.quorumReads.tick(nowMs);
     if (nowMs - this.#lastSweepMs >= SWEEP_MS) {
@@ -370,6 +368,15 @@ export class Dispatcher implements LinksHandler {
     this.links.tick(nowMs);
     if (this.#unsettled > 0) this.#ticker.wake();
     else this.#ticker.rest(this.links.count > 0 ? REST_MS : UNLINKED_REST_MS);
+  }
+
+  /** Does not blame the nodes for a pause of this process. Retries and new links would only make an overload worse. */
+  #forgive(pauseMs: number, nowMs: number): void {
+    this.links.forgiveSilence(pauseMs, nowMs);
+    for (const call of this.#unsettledCalls()) {
+      const { phase } = call;
+      if (phase.kind === "sent") call.phase = { ...phase, atMs: Math.min(nowMs, phase.atMs + pauseMs) };
+    }
   }
 
   #wakeBackedOff(nowMs: number): void {

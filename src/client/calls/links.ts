@@ -26,7 +26,9 @@ import { LeaderTimeoutScale } from "./leader-timeout-scale.ts";
 type Welcome = Extract<HelloReply, { kind: "welcome" }>;
 
 const LINKS_MAX = 1024;
-const IDLE_TIMEOUT_MS = 5_000;
+/** Keep-alives leave at a third of this, and they are most of what an idle client costs a node. */
+export const IDLE_TIMEOUT_MS = 15_000;
+const STUCK_TIMEOUT_MS = 5_000;
 /** A silent node gets a probe after `probeMs`, and counts as dead after `silenceMs`. */
 const PRESSING = { probeMs: 150, silenceMs: 400 };
 /** Longer times for links that only wait, so that thousands of watchers do not keep a node busy with probes. */
@@ -123,6 +125,7 @@ export class Links implements LinkHandler {
         isSameHost: isLoopback,
         unfragmentedBytes: system.unfragmentedBytes,
         idleTimeoutMs: IDLE_TIMEOUT_MS,
+        stuckTimeoutMs: STUCK_TIMEOUT_MS,
       },
       {
         random,
@@ -215,9 +218,13 @@ export class Links implements LinkHandler {
     }
   }
 
-  /** Call after a pause of this process. Answers may still be unread, so no node counts as silent. */
-  forgiveSilence(nowMs: number): void {
-    for (const node of this.#directory.nodes()) node.quietSinceMs = nowMs;
+  /** Call after a pause of this process. That time is no node's silence, because answers may still be unread. */
+  forgiveSilence(pauseMs: number, nowMs: number): void {
+    const moved = (sinceMs: number): number => Math.min(nowMs, sinceMs + pauseMs);
+    for (const node of this.#directory.nodes()) {
+      node.quietSinceMs = moved(node.quietSinceMs);
+      if (node.phase.kind === "opening") node.phase = { ...node.phase, sinceMs: moved(node.phase.sinceMs) };
+    }
   }
 
   close(): void {

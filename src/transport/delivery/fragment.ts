@@ -1,6 +1,7 @@
 import { assert } from "../../base/assert.ts";
 import { concatBytes, copyBytes } from "../../base/bytes.ts";
 import type { FragmentPlace } from "../packets/frame.ts";
+import type { MemoryBudget } from "./memory-budget.ts";
 
 /**
  * Fragmented messages active at once on a link. Sender and receiver use the same bounds, so a correct sender
@@ -38,6 +39,8 @@ interface Partial {
   pieceBytes: number;
   readonly pieces: Map<number, Uint8Array>;
   bytes: number;
+  /** What it has taken from the shared budget. */
+  reservedBytes: number;
 }
 
 /** The result of adding a piece. */
@@ -53,10 +56,12 @@ const CONFLICT: Reassembled = { kind: "refused", reason: "fragment_conflict" };
 /** Puts messages together from pieces in any order, within bounds. Keeps the pieces it is given. */
 export class Reassembler {
   readonly #messageBytesMax: number;
+  readonly #memory: MemoryBudget;
   readonly #partials = new Map<number, Partial>();
   #bytes = 0;
 
-  constructor(messageBytesMax: number) {
+  constructor(messageBytesMax: number, memory: MemoryBudget) {
+    this.#memory = memory;
     this.#messageBytesMax = messageBytesMax;
   }
 
@@ -71,11 +76,18 @@ export class Reassembler {
   add(place: FragmentPlace, body: Uint8Array): Reassembled {
     const open = this.#partials.get(place.id);
     if (open === undefined && this.#partials.size >= BULK_ACTIVE_MAX + MEDIUM_ACTIVE_MAX) return FULL;
-    const partial = open ?? { count: place.count, pieceBytes: 0, pieces: new Map(), bytes: 0 };
+    const partial = open ?? {
+      count: place.count,
+      pieceBytes: 0,
+      pieces: new Map(),
+      bytes: 0,
+      reservedBytes: 0,
+    };
     if (partial.pieces.has(place.index)) return PARTIAL;
     if (!fits(partial, place, body.length)) return CONFLICT;
     if (partial.bytes + body.length > this.#messageBytesMax) return FULL;
     if (this.#bytes + body.length > reassemblyBytesMax(this.#messageBytesMax)) return FULL;
+    if (!this.#reserve(partial, body.length)) return FULL;
     if (open === undefined) this.#partials.set(place.id, partial);
     if (place.index < place.count - 1) partial.pieceBytes = body.length;
     partial.pieces.set(place.index, unpinned(body));
@@ -92,7 +104,21 @@ export class Reassembler {
     if (partial === undefined) return;
     this.#partials.delete(id);
     this.#bytes -= partial.bytes;
+    this.#memory.giveBack(partial.reservedBytes);
     assert(this.#bytes >= 0, "reassembly bytes never go below zero");
+  }
+
+  dropAll(): void {
+    for (const id of this.#partials.keys()) this.drop(id);
+  }
+
+  /** Takes memory for the whole message at once. Otherwise many messages could use it up, and none be completed. */
+  #reserve(partial: Partial, pieceBytes: number): boolean {
+    const bytes = Math.min(partial.count * pieceBytes, this.#messageBytesMax);
+    if (bytes <= partial.reservedBytes) return true;
+    if (!this.#memory.take(bytes - partial.reservedBytes)) return false;
+    partial.reservedBytes = bytes;
+    return true;
   }
 }
 

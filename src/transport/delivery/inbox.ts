@@ -1,5 +1,6 @@
 import type { FragmentPlace } from "../packets/frame.ts";
 import { FRAGMENTED_IDS_AHEAD_MAX, Reassembler } from "./fragment.ts";
+import type { MemoryBudget } from "./memory-budget.ts";
 import { WHOLE_IDS_AHEAD_MAX } from "./outbox.ts";
 import { SlidingWindow } from "./sliding-window.ts";
 
@@ -8,14 +9,13 @@ import { SlidingWindow } from "./sliding-window.ts";
  * its unfinished ids within these windows.
  */
 export class Inbox {
-  /** Allocated with the first message, to keep unused links small. */
-  #whole: SlidingWindow | undefined = undefined;
+  readonly #whole = new SlidingWindow(WHOLE_IDS_AHEAD_MAX);
   readonly #fragmented = new SlidingWindow(FRAGMENTED_IDS_AHEAD_MAX);
   readonly #reassembler: Reassembler;
   readonly #onRefused: (reason: string) => void;
 
-  constructor(messageBytesMax: number, onRefused: (reason: string) => void) {
-    this.#reassembler = new Reassembler(messageBytesMax);
+  constructor(messageBytesMax: number, memory: MemoryBudget, onRefused: (reason: string) => void) {
+    this.#reassembler = new Reassembler(messageBytesMax, memory);
     this.#onRefused = onRefused;
   }
 
@@ -25,7 +25,6 @@ export class Inbox {
 
   /** Whether to deliver a whole message: true once per id. */
   isNewWhole(id: number): boolean {
-    this.#whole ??= new SlidingWindow(WHOLE_IDS_AHEAD_MAX);
     if (this.#whole.isSeen(id)) return false;
     this.#whole.add(id);
     return true;
@@ -35,7 +34,11 @@ export class Inbox {
   onFragment(place: FragmentPlace, body: Uint8Array): Uint8Array | undefined {
     if (this.#fragmented.isSeen(place.id)) return undefined;
     const result = this.#reassembler.add(place, body);
-    if (result.kind === "refused") this.#onRefused(result.reason);
+    if (result.kind === "refused") {
+      this.#onRefused(result.reason);
+      // The piece is acknowledged and will not come again, so the others would be kept for ever.
+      this.onAbandon(place.id);
+    }
     if (result.kind !== "complete") return undefined;
     this.#fragmented.add(place.id);
     return result.message;
@@ -44,5 +47,10 @@ export class Inbox {
   onAbandon(id: number): void {
     this.#reassembler.drop(id);
     if (!this.#fragmented.isSeen(id)) this.#fragmented.add(id);
+  }
+
+  /** Returns this link's memory to the shared budget. */
+  end(): void {
+    this.#reassembler.dropAll();
   }
 }

@@ -3,9 +3,9 @@ import { Fifo } from "../fifo.ts";
 import { type Room, WHOLE_OVERHEAD_BYTES, writeWhole } from "../packets/frame.ts";
 import type { Urgency, Withdrawable } from "../service.ts";
 import { FragmentSender } from "./fragment-sender.ts";
+import type { MemoryBudget } from "./memory-budget.ts";
 import { MESSAGE_OVERHEAD_BYTES, Outgoing } from "./outgoing.ts";
 import { PART_WHOLE, type SentPacket } from "./retransmit.ts";
-import type { SendMemory } from "./send-memory.ts";
 import { WithdrawMarks } from "./withdraw-marks.ts";
 
 /**
@@ -26,7 +26,7 @@ export interface OutboxLimits {
   /** Everything not yet acknowledged, with overhead. */
   readonly heldBytesMax: number;
   /** Shared with the other links. */
-  readonly memory: SendMemory;
+  readonly memory: MemoryBudget;
 }
 
 /**

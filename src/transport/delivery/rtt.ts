@@ -76,11 +76,11 @@ export class RttEstimator {
   }
 
   /** How long to wait for an acknowledgement before the probe after `unanswered` earlier ones. */
-  probeMs(unanswered: number): number {
+  probeMs(unanswered: number, capMs = PROBE_MS_MAX): number {
     const timeoutMs = this.#timeoutMs();
     const first = Math.max(PROBE_MS_MIN, timeoutMs);
     // A path slower than the cap is still given its round trip.
-    return Math.max(timeoutMs, Math.min(PROBE_MS_MAX, first * 2 ** Math.min(unanswered, 10)));
+    return Math.max(timeoutMs, Math.min(capMs, first * 2 ** Math.min(unanswered, 10)));
   }
 
   /** Losing every packet for this long is persistent congestion. Infinite before the first sample. */

@@ -6,15 +6,14 @@ import { assert } from "../../base/assert.ts";
  */
 export class SlidingWindow {
   readonly #size: number;
-  /** Bit `number % size`; bits of numbers above the highest are clear. */
-  readonly #bits: Uint32Array;
+  /** Bit `number % size`; bits of numbers above the highest are clear. It grows with the numbers, to keep quiet links small. */
+  #bits = new Uint32Array(1);
   #highest = -1;
 
   /** `size` is a power of two, at least 32. */
   constructor(size: number) {
     assert(size >= 32 && (size & (size - 1)) === 0, `window of ${size} is not a power of two >= 32`);
     this.#size = size;
-    this.#bits = new Uint32Array(size / 32);
   }
 
   /** Whether the number was added, or is too old to tell. */
@@ -26,11 +25,18 @@ export class SlidingWindow {
 
   add(number: number): void {
     assert(!this.isSeen(number), "a number is added once");
+    while (32 * this.#bits.length < Math.min(number + 1, this.#size)) this.#grow();
     if (number - this.#highest >= this.#size) this.#bits.fill(0);
     else for (let next = this.#highest + 1; next < number; next++) this.#clear(next);
     if (number > this.#highest) this.#highest = number;
     const index = this.#index(number);
     this.#bits[index >>> 5] = (this.#bits[index >>> 5] as number) | (1 << (index & 31));
+  }
+
+  #grow(): void {
+    const bits = new Uint32Array(2 * this.#bits.length);
+    bits.set(this.#bits);
+    this.#bits = bits;
   }
 
   /** The size is a power of two that divides 2^32, so the low 32 bits of the number are enough. */

@@ -6,6 +6,8 @@ import { HANDSHAKE_TIMEOUT_MS, HELLO_REPEAT_MS } from "./handshake.ts";
 const RENEWALS_MAX = 2;
 /** After this long without an answer, a probe looks for the cause. */
 const SUSPECT_MS = 300;
+/** An overloaded process may read its socket only once in a second. If it gave up by the clock, it would never connect. */
+const TICKS_MIN = 6;
 
 /** A handshake that this side started: when to repeat the hello, and when to give up. `Opening` reads the answer. */
 export class Attempt<Opening extends { readonly hello: Uint8Array }> {
@@ -20,6 +22,7 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
   #sentMs = 0;
   #sentCount = 0;
   #renewals = 0;
+  #ticks = 0;
 
   constructor(ids: { id: LinkId; connection: number }, to: Address, opening: Opening, nowMs: number) {
     this.id = ids.id;
@@ -45,6 +48,10 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
     if (this.#renewals++ < RENEWALS_MAX) this.#dueMs = Number.NEGATIVE_INFINITY;
   }
 
+  get hasCookie(): boolean {
+    return this.#renewals > 0;
+  }
+
   /** True once, when the answer is overdue. */
   takeEcho(nowMs: number): boolean {
     if (this.#isProbed || nowMs - this.#startedMs < SUSPECT_MS) return false;
@@ -52,8 +59,9 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
     return true;
   }
 
+  /** Call once in each tick. */
   isExpired(nowMs: number): boolean {
-    return nowMs - this.#startedMs >= HANDSHAKE_TIMEOUT_MS;
+    return ++this.#ticks >= TICKS_MIN && nowMs - this.#startedMs >= HANDSHAKE_TIMEOUT_MS;
   }
 
   /** Undefined when the hello was repeated, because the answer may belong to any copy (Karn's rule). */

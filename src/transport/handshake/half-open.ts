@@ -5,6 +5,8 @@ import { HANDSHAKE_TIMEOUT_MS } from "./handshake.ts";
 
 /** Beyond this many unproven hellos, the oldest is evicted. In a smaller table, the hellos of a crowd evict each other. */
 export const HALF_OPEN_MAX = 2048;
+/** An overloaded initiator needs longer than its time-out. It would send on a link that this side has forgotten. */
+export const HALF_OPEN_MS = 3 * HANDSHAKE_TIMEOUT_MS;
 
 /** A hello that was answered, whose sender has not yet shown that it got the answer. */
 export interface HalfOpen extends LinkClaim {
@@ -34,7 +36,7 @@ export class HalfOpenTable {
     const oldest = this.#byConnection.values().next().value;
     const isFull = this.#byConnection.size >= HALF_OPEN_MAX;
     if (isFull && oldest !== undefined) this.remove(oldest);
-    const halfOpen = { ...entry, untilMs: nowMs + HANDSHAKE_TIMEOUT_MS };
+    const halfOpen = { ...entry, untilMs: nowMs + HALF_OPEN_MS };
     this.#byConnection.set(halfOpen.connection, halfOpen);
     this.#byHello.set(helloKey(halfOpen.peer.address, halfOpen.peer.connection), halfOpen);
     return isFull;

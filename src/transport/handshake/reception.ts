@@ -25,9 +25,9 @@ import { TokenBucket } from "./token-bucket.ts";
 /** Above either limit, a hello needs a cookie before any key exchange. */
 export const HALF_OPEN_CALM = 64;
 const HELLOS_CALM = { perSecond: 100, burst: 200 };
-/** Hellos per host, without and with a cookie. Hundreds of clients may start at once behind one address. */
+/** Hellos per host, without and with a cookie. A thousand clients may start at once behind one address. */
 const UNPROVEN_SOURCE = { perSecond: 20, burst: 50 };
-const PROVEN_SOURCE = { perSecond: 200, burst: 500 };
+const PROVEN_SOURCE = { perSecond: 1000, burst: 2000 };
 /** Encrypted hellos beyond this rate are dropped unread, since each costs some tenths of a millisecond. */
 const HELLOS_MAX = { perSecond: 5000, burst: 2000 };
 const HINTS_MAX = { perSecond: 100, burst: 100 };

@@ -116,6 +116,26 @@ t.test("a pause of this process does not count as a node's silence", async (t) =
   client.close();
 });
 
+t.test("nor do two pauses in a row", async (t) => {
+  const { world, nodes } = threeNodes();
+  const client = world.client();
+  await world.resolve(client.put("a", "1"));
+  nodes[0].isFrozen = true;
+  const put = client.put("a", "2");
+  for (let count = 0; count < 2; count++) {
+    world.stall(3_000);
+    await world.run(1);
+  }
+  nodes[0].isFrozen = false;
+  await world.resolve(put);
+  const elsewhere = nodes.slice(1).flatMap((node) => node.received);
+  t.same(
+    elsewhere.filter(({ kind }) => kind === "mutate"),
+    [],
+  );
+  client.close();
+});
+
 t.test("a process that is always held up gives up in time all the same", async (t) => {
   const { world, nodes } = threeNodes();
   const client = world.client();

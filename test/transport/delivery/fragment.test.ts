@@ -7,6 +7,7 @@ import {
   PIECE_BYTES_MIN,
   Reassembler,
 } from "../../../src/transport/delivery/fragment.ts";
+import { MemoryBudget } from "../../../src/transport/delivery/memory-budget.ts";
 import { numbered, SeededRandom } from "../lossy-world.ts";
 
 t.test("a message comes together from its pieces in any order, repeats included", async (t) => {
@@ -16,7 +17,7 @@ t.test("a message comes together from its pieces in any order, repeats included"
     const pieceBytes = PIECE_BYTES_MIN + random.below(1000);
     const count = fragmentCount(message.length, pieceBytes);
     if (count < 2) continue;
-    const reassembler = new Reassembler(10_000);
+    const reassembler = new Reassembler(10_000, new MemoryBudget(2 ** 20));
     const order = Array.from({ length: count }, (_, index) => index).sort(() => random.below(3) - 1);
     let complete: Uint8Array | undefined;
     for (const index of order) {
@@ -33,7 +34,7 @@ t.test("a message comes together from its pieces in any order, repeats included"
 });
 
 t.test("half-open messages are bounded in number and bytes", async (t) => {
-  const reassembler = new Reassembler(10_000);
+  const reassembler = new Reassembler(10_000, new MemoryBudget(2 ** 20));
   const open = BULK_ACTIVE_MAX + MEDIUM_ACTIVE_MAX;
   for (let id = 0; id < 100_000; id++) {
     const result = reassembler.add({ id, index: 0, count: 65_535 }, new Uint8Array(1000));
@@ -50,7 +51,7 @@ t.test("half-open messages are bounded in number and bytes", async (t) => {
 });
 
 t.test("pieces that contradict each other are refused", async (t) => {
-  const reassembler = new Reassembler(10_000);
+  const reassembler = new Reassembler(10_000, new MemoryBudget(2 ** 20));
   reassembler.add({ id: 1, index: 0, count: 3 }, new Uint8Array(1000));
   const refused = { kind: "refused", reason: "fragment_conflict" };
   t.same(reassembler.add({ id: 1, index: 1, count: 4 }, new Uint8Array(1000)), refused);

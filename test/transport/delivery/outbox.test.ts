@@ -1,12 +1,12 @@
 import t from "tap";
+import { MemoryBudget } from "../../../src/transport/delivery/memory-budget.ts";
 import { Outbox } from "../../../src/transport/delivery/outbox.ts";
 import { SentPacket } from "../../../src/transport/delivery/retransmit.ts";
-import { SendMemory } from "../../../src/transport/delivery/send-memory.ts";
 
 function outbox(heldBytesMax = 10_000_000): Outbox {
   return new Outbox(
     { wholeBytesMax: 1000, pieceBytes: 1000 },
-    { messageBytesMax: 1_000_000, heldBytesMax, memory: new SendMemory(2 ** 30) },
+    { messageBytesMax: 1_000_000, heldBytesMax, memory: new MemoryBudget(2 ** 30) },
   );
 }
 

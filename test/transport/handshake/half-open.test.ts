@@ -1,7 +1,11 @@
 import t from "tap";
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";
-import { HALF_OPEN_MAX, HalfOpenTable, helloKey } from "../../../src/transport/handshake/half-open.ts";
-import { HANDSHAKE_TIMEOUT_MS } from "../../../src/transport/handshake/handshake.ts";
+import {
+  HALF_OPEN_MAX,
+  HALF_OPEN_MS,
+  HalfOpenTable,
+  helloKey,
+} from "../../../src/transport/handshake/half-open.ts";
 import { UNPROVEN } from "../../../src/transport/handshake/keyring.ts";
 import { ChecksumProtection } from "../../../src/transport/packets/protection.ts";
 
@@ -29,7 +33,7 @@ t.test("an entry is found both ways until it is removed or its time is up", asyn
   const found = table.byConnection(1);
   t.equal(table.byHello(helloKey(ADDRESS, 1_000_001)), found);
   t.equal(table.byHello(helloKey({ ...ADDRESS, port: 7001 }, 1_000_001)), undefined);
-  table.expire(HANDSHAKE_TIMEOUT_MS);
+  table.expire(HALF_OPEN_MS);
   t.equal(table.byConnection(1), undefined);
   t.equal(table.byHello(helloKey(ADDRESS, 1_000_001)), undefined);
   t.equal(table.size, 1);

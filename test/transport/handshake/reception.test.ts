@@ -4,6 +4,7 @@ import { Endpoint } from "../../../src/transport/endpoint.ts";
 import { hintText } from "../../../src/transport/handshake/hint.ts";
 import type { Credentials, Keyring } from "../../../src/transport/handshake/keyring.ts";
 import { HALF_OPEN_CALM } from "../../../src/transport/handshake/reception.ts";
+import { PACKET_TYPE, writeHeader } from "../../../src/transport/packets/packet.ts";
 import { ChecksumProtection } from "../../../src/transport/packets/protection.ts";
 import { encrypted, KEYRING, MEMBER, PRINCIPAL } from "../encrypted-endpoint.ts";
 import { type Host, LossyWorld } from "../lossy-world.ts";
@@ -164,4 +165,22 @@ t.test("a bit that flips on the way passes for no wrong key, wrong version or hi
     a.downs.filter(({ reason }) => reason !== "no_answer"),
     [],
   );
+});
+
+t.test("a client that got a cookie knows that the node is busy, and sends no echoes", async (t) => {
+  const causes: string[] = [];
+  let probes = 0;
+  const world = new LossyWorld(1, (options, services) => {
+    services.handler.onSilence = (_link, cause) => causes.push(cause);
+    return encrypted(PRINCIPAL)(options, { ...services, probe: () => probes++ });
+  });
+  const node = world.host({ linksMax: 0 });
+  const client = world.host();
+  // Packets without a link make the node ask their host for cookies.
+  const stray = new Uint8Array(40);
+  writeHeader(stray, { type: PACKET_TYPE.data, receiver: 1, number: 0 });
+  for (let count = 0; count < 100; count++) node.endpoint.receive(stray, client.address, world.nowMs);
+  client.endpoint.connect(node.address, NOTHING, world.nowMs);
+  world.run(1000);
+  t.same({ causes, probes }, { causes: ["busy"], probes: 0 });
 });

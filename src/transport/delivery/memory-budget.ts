@@ -1,7 +1,7 @@
 import { assert } from "../../base/assert.ts";
 
-/** The memory budget for the unacknowledged messages of all links of an endpoint. */
-export class SendMemory {
+/** Bytes of memory that several links share. */
+export class MemoryBudget {
   readonly #bytesMax: number;
   #bytes = 0;
 

@@ -1,0 +1,113 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { present } from "../../src/base/assert.ts";
+import { EMPTY_BYTES } from "../../src/base/bytes.ts";
+import { MESSAGE_BYTES_MAX, TICK_MS } from "../../src/base/limits.ts";
+import type { Address } from "../../src/base/seams.ts";
+import { IDLE_TIMEOUT_MS, isLoopback } from "../../src/client/calls/links.ts";
+import { openClient } from "../../src/client/open.ts";
+import type { DevCluster } from "../../src/dev/cluster.ts";
+import { readKeyFile } from "../../src/io/key-file.ts";
+import { openSystem } from "../../src/io/open-system.ts";
+import { keysOf } from "../../src/io/principal-token.ts";
+import { Endpoint } from "../../src/transport/endpoint.ts";
+import type { Credentials } from "../../src/transport/handshake/keyring.ts";
+import { encodeRequest } from "../../src/wire/client-codec.ts";
+import { encodeHello } from "../../src/wire/members/hello-codec.ts";
+import { until } from "../until.ts";
+
+/** Handshakes at a time. */
+const OPENING_MAX = 100;
+/** Every link sends a keep-alive in this time. */
+const IDLE_MS = IDLE_TIMEOUT_MS / 3;
+
+export interface IdleLinks {
+  /** The links of the node at the end, those of members included. */
+  readonly held: number;
+  /** The growth of the node's resident memory, for each link. */
+  readonly bytesEach: number;
+  /** The node's processor time while all links are idle. */
+  readonly cores: number;
+  /** Links that ended, or never came up. */
+  readonly lost: number;
+}
+
+/** Opens `count` links to the first node, leaves them idle, and restarts the second node. */
+export async function holdIdleLinks(cluster: DevCluster, count: number): Promise<IdleLinks> {
+  const address = present(cluster.addresses()[0], "the cluster has a node");
+  const observer = await openClient({ ...cluster.access, timeoutMs: 60_000 });
+  const look = async () => {
+    const { measures } = await observer.status(address);
+    const figure = (name: string): number => present(measures?.figures.get(name), `the node reports ${name}`);
+    return {
+      links: figure("links"),
+      bytes: figure("process_rss_bytes"),
+      cpuMs: figure("process_cpu_ms"),
+      atMs: figure("uptime_ms"),
+    };
+  };
+  const empty = await look();
+  const links = await openLinks(address, count, credentialsOf(cluster));
+  try {
+    await until("all links are open", async () => links.tally.answered + links.tally.lost >= count);
+    const full = await look();
+    await sleep(IDLE_MS);
+    const idle = await look();
+    await cluster.restart(present(cluster.list()[1], "the cluster has a second node").id);
+    await until("the member has its link back", async () =>
+      (await observer.status(address)).peers.every(({ up }) => up),
+    );
+    return {
+      held: (await look()).links,
+      bytesEach: (idle.bytes - empty.bytes) / count,
+      cores: (idle.cpuMs - full.cpuMs) / (idle.atMs - full.atMs),
+      lost: links.tally.lost,
+    };
+  } finally {
+    links.close();
+    observer.close();
+  }
+}
+
+/**
+ * Opens links as a client does, and sends one request on each. They share a socket, because the timers of 10,000 whole
+ * clients would overload this process.
+ */
+async function openLinks(to: Address, count: number, credentials: Credentials | undefined) {
+  const { network, clock, timers, random, crypto } = await openSystem();
+  const tally = { opened: 0, answered: 0, lost: 0 };
+  const sizes = { receiveBufferBytes: network.receiveBufferBytes, messageBytesMax: MESSAGE_BYTES_MAX };
+  const endpoint: Endpoint = new Endpoint(
+    { ...sizes, linksMax: count, isSameHost: isLoopback, idleTimeoutMs: IDLE_TIMEOUT_MS },
+    {
+      random,
+      crypto,
+      transmit: (address, datagram) => network.send(address, datagram),
+      handler: {
+        admit: () => ({ kind: "ignore" }),
+        onUp: (link) => endpoint.sendMessage(link, encodeRequest({ kind: "ping", id: 1 })),
+        onPayload: () => tally.answered++,
+        onDown: () => tally.lost++,
+      },
+    },
+  );
+  network.onDatagram((datagram, from) => endpoint.receive(datagram, from, clock.nowMs()));
+  const hello = encodeHello({ kind: "client", clusterId: EMPTY_BYTES });
+  const ticks = timers.every(TICK_MS, () => {
+    for (; tally.opened < Math.min(count, tally.answered + tally.lost + OPENING_MAX); tally.opened++)
+      endpoint.connect(to, hello, clock.nowMs(), credentials);
+    endpoint.tick(clock.nowMs());
+    endpoint.flush(clock.nowMs());
+  });
+  const close = (): void => {
+    ticks.cancel();
+    network.close();
+  };
+  return { tally, close };
+}
+
+function credentialsOf({ keyFile }: DevCluster): Credentials | undefined {
+  if (keyFile === undefined) return undefined;
+  const token = readKeyFile(keyFile);
+  const { verifier, pair } = keysOf(token);
+  return { kind: "principal", id: token.id, secret: verifier, pair };
+}
