@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { present } from "../../src/base/assert.ts";
 import { EMPTY_BYTES } from "../../src/base/bytes.ts";
-import { MESSAGE_BYTES_MAX, TICK_MS } from "../../src/base/limits.ts";
+import { MESSAGE_BYTES_MAX } from "../../src/base/limits.ts";
 import type { Address } from "../../src/base/seams.ts";
 import { IDLE_TIMEOUT_MS, isLoopback } from "../../src/client/calls/links.ts";
 import { openClient } from "../../src/client/open.ts";
@@ -15,8 +15,10 @@ import { encodeRequest } from "../../src/wire/client-codec.ts";
 import { encodeHello } from "../../src/wire/members/hello-codec.ts";
 import { until } from "../until.ts";
 
-/** Handshakes at a time. */
-const OPENING_MAX = 100;
+/** The links of one socket. They are opened at the same time. */
+const SOCKET_LINKS = 100;
+/** Rare ticks leave this process the time to read its sockets. */
+const TICK_MS = 100;
 /** Every link sends a keep-alive in this time. */
 const IDLE_MS = IDLE_TIMEOUT_MS / 3;
 
@@ -46,9 +48,14 @@ export async function holdIdleLinks(cluster: DevCluster, count: number): Promise
     };
   };
   const empty = await look();
-  const links = await openLinks(address, count, credentialsOf(cluster));
+  const tally = { answered: 0, lost: 0 };
+  const closers: (() => void)[] = [];
   try {
-    await until("all links are open", async () => links.tally.answered + links.tally.lost >= count);
+    for (let opened = 0; opened < count; opened += SOCKET_LINKS) {
+      const links = Math.min(SOCKET_LINKS, count - opened);
+      closers.push(await openLinks(address, links, credentialsOf(cluster), tally));
+      await until("the links are open", async () => tally.answered + tally.lost >= opened + links);
+    }
     const full = await look();
     await sleep(IDLE_MS);
     const idle = await look();
@@ -60,21 +67,25 @@ export async function holdIdleLinks(cluster: DevCluster, count: number): Promise
       held: (await look()).links,
       bytesEach: (idle.bytes - empty.bytes) / count,
       cores: (idle.cpuMs - full.cpuMs) / (idle.atMs - full.atMs),
-      lost: links.tally.lost,
+      lost: tally.lost,
     };
   } finally {
-    links.close();
+    for (const close of closers) close();
     observer.close();
   }
 }
 
 /**
- * Opens links as a client does, and sends one request on each. They share a socket, because the timers of 10,000 whole
- * clients would overload this process.
+ * Opens links as a client does, and sends one request on each. Returns the function that drops them. They share a socket,
+ * because the timers of 10,000 whole clients would overload this process.
  */
-async function openLinks(to: Address, count: number, credentials: Credentials | undefined) {
+async function openLinks(
+  to: Address,
+  count: number,
+  credentials: Credentials | undefined,
+  tally: { answered: number; lost: number },
+): Promise<() => void> {
   const { network, clock, timers, random, crypto } = await openSystem();
-  const tally = { opened: 0, answered: 0, lost: 0 };
   const sizes = { receiveBufferBytes: network.receiveBufferBytes, messageBytesMax: MESSAGE_BYTES_MAX };
   const endpoint: Endpoint = new Endpoint(
     { ...sizes, linksMax: count, isSameHost: isLoopback, idleTimeoutMs: IDLE_TIMEOUT_MS },
@@ -90,19 +101,21 @@ async function openLinks(to: Address, count: number, credentials: Credentials | 
       },
     },
   );
-  network.onDatagram((datagram, from) => endpoint.receive(datagram, from, clock.nowMs()));
+  network.onDatagram((datagram, from) => {
+    endpoint.receive(datagram, from, clock.nowMs());
+    endpoint.flush(clock.nowMs());
+  });
   const hello = encodeHello({ kind: "client", clusterId: EMPTY_BYTES });
+  for (let link = 0; link < count; link++) endpoint.connect(to, hello, clock.nowMs(), credentials);
+  endpoint.flush(clock.nowMs());
   const ticks = timers.every(TICK_MS, () => {
-    for (; tally.opened < Math.min(count, tally.answered + tally.lost + OPENING_MAX); tally.opened++)
-      endpoint.connect(to, hello, clock.nowMs(), credentials);
     endpoint.tick(clock.nowMs());
     endpoint.flush(clock.nowMs());
   });
-  const close = (): void => {
+  return () => {
     ticks.cancel();
     network.close();
   };
-  return { tally, close };
 }
 
 function credentialsOf({ keyFile }: DevCluster): Credentials | undefined {

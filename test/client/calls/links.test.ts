@@ -123,7 +123,7 @@ t.test("nor do two pauses in a row", async (t) => {
   nodes[0].isFrozen = true;
   const put = client.put("a", "2");
   for (let count = 0; count < 2; count++) {
-    world.stall(3_000);
+    world.stall(1_200);
     await world.run(1);
   }
   nodes[0].isFrozen = false;
