@@ -169,8 +169,8 @@ export class UdpNetwork implements Network {
       }
       for (const address of addresses) {
         // A new IPv6 address cannot be bound for a second or two, so failures are left to the next round.
-        const socket = this.#byAddress.get(address) ?? this.#bindBeside(address);
-        if (socket !== undefined) this.#byAddress.set(address, socket);
+        const socket = this.#byAddress.has(address) ? undefined : this.#bindBeside(address);
+        if (socket !== undefined) this.#byAddress.set(address, socket.on("error", this.#onError));
       }
     } catch {
       // A sandbox may hide the addresses. The first socket then serves them all.
