@@ -59,7 +59,7 @@ t.test("what other groups delete reaches home once, and stays when they are gone
     { detail: /assigned 'p\/' to groups 1, 2/ },
     { deleted: { count: 30 } },
     {},
-    { detail: /^removed n4/ },
+    { detail: /^began to remove n4/ },
   ]);
   t.equal(entries[1]?.deleted?.revision, undefined);
 });

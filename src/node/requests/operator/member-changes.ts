@@ -143,7 +143,8 @@ export class MemberChanges {
     if (request.dryRun) return this.#viewOf(next);
     this.#group.step({ kind: "change", membership: next });
     waiting.isBegun = true;
-    const detail = `${stepText(request.step)} (epoch ${next.epoch})`;
+    // The change may still be dropped, or be finished by another leader, who does not know the sender.
+    const detail = `began to ${stepText(request.step)} (epoch ${next.epoch})`;
     this.#context.auditNotes.add({ ...waiting.sender, what: "member", detail });
     return undefined;
   }
@@ -203,13 +204,13 @@ function stepText(step: MemberStep): string {
   const at = "address" in step && step.address ? ` at ${step.address.host}:${step.address.port}` : "";
   switch (step.kind) {
     case "add":
-      return `added ${step.name}${at}${step.vote ? "" : " as a learner"}`;
+      return `add ${step.name}${at}${step.vote ? "" : " as a learner"}`;
     case "promote":
-      return `promoted ${step.name}`;
+      return `promote ${step.name}`;
     case "remove":
-      return `removed ${step.name}`;
+      return `remove ${step.name}`;
     case "update":
-      return `updated ${step.name}${at}${step.key === undefined ? "" : " with a new key"}`;
+      return `update ${step.name}${at}${step.key === undefined ? "" : " with a new key"}`;
     default:
       return unreachable(step);
   }
