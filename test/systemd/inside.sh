@@ -67,7 +67,7 @@ check "the package installs" install_package ./kvd.deb
 check "nothing is started by it" not systemctl is-active kvd
 check "no data is made by it" not test -e /var/lib/kvd/main
 check "kvd has a version" kvd --version
-check "the units have no fault" systemd-analyze verify --man=no kvd.service kvd@n1.service
+check "the units have no fault" systemd-analyze verify --man=no kvd.service kvd@n1.service kvd-backup.timer
 check "the manual page that the unit names is there" test -s /usr/share/man/man8/kvd.8.gz
 check "bash completes kvcli" bash -c '. /usr/share/bash-completion/completions/kvcli && complete -p kvcli'
 check "settings are for root and the group kvd" equal "$(stat -c '%U %G %a' /etc/kvd/kvd.yaml)" "root kvd 640"
@@ -104,6 +104,30 @@ check "and is not tried again" has_property kvd ActiveState failed
 check "the journal names file and rule" journal_has kvd "kvd.yaml:.*security"
 mv /etc/kvd/off/kvd.yaml /etc/kvd/kvd.yaml && rmdir /etc/kvd/off
 check "mended, it starts" systemctl start kvd
+
+step "backups"
+backup_has() { kvadm backup changes /var/backups/kvd --prefix "$1" | grep '^1 \+put'; }
+backup_has_ended() { has_property kvd-backup ActiveState '^inactive$'; }
+check "the timer is enabled" systemctl enable --now kvd kvd-backup.timer
+check "it makes a full copy at once" until_true 60 journal_has kvd-backup "a full copy of 1 keys"
+check "and the run ends" until_true 30 backup_has_ended
+check "the next one is planned" until_true 30 has_property kvd-backup.timer NextElapseUSecMonotonic '[1-9]'
+check "the node tells the alert of it" bash -c 'exec 3<> /dev/tcp/127.0.0.1/7480; printf "GET /metrics HTTP/1.1\r\nHost: 127.0.0.1:7480\r\nConnection: close\r\n\r\n" >&3; grep -q "^kvd_backup_time_seconds" <&3'
+check "kvd-backup.service is closed enough" exposure kvd-backup.service
+# The real pause is five minutes.
+mkdir -p /run/systemd/system/kvd-backup.timer.d
+printf '[Timer]\nOnUnitInactiveSec=2s\nAccuracySec=1s\n' > /run/systemd/system/kvd-backup.timer.d/short.conf
+echo 'BACKUP_OPTIONS=--follow --every 1s' >> /etc/default/kvd-backup
+systemctl daemon-reload
+check "the timer starts the next run" until_true 60 systemctl is-active kvd-backup
+rm -r /run/systemd/system/kvd-backup.timer.d
+systemctl daemon-reload
+check "a key is written" kvcli put saved yes
+check "the run follows, and saves it" until_true 60 backup_has saved
+check "the backup is sound" kvadm backup verify /var/backups/kvd
+check "the key is deleted" kvcli del greeting
+check "and restored from the backup" kvcli restore greeting --from /var/backups/kvd --yes \
+  --at "$(backup_has saved | awk '{ print $4 }')"
 
 step "three nodes on this host"
 cd /etc/kvd || exit 2
@@ -187,11 +211,11 @@ systemctl daemon-reload
 step "upgrade"
 echo '# a line of the operator' >> /etc/kvd/kvd.yaml
 version=$(dpkg-query -W -f '${Version}' kvd)
-pids=$(for unit in kvd kvd@n1 kvd@n2 kvd@n3; do property $unit MainPID; done)
+pids=$(for unit in kvd kvd@n1 kvd@n2 kvd@n3 kvd-backup; do property $unit MainPID; done)
 start_client
 check "the package upgrades" install_package ./kvd-upgrade.deb
 check "it is the new version" equal "$(dpkg-query -W -f '${Version}' kvd)" "$version.1"
-for unit in kvd kvd@n1 kvd@n2 kvd@n3; do
+for unit in kvd kvd@n1 kvd@n2 kvd@n3 kvd-backup; do
   check "$unit runs" systemctl is-active $unit
   check "$unit is a new process" not grep -qx "$(property $unit MainPID)" <<< "$pids"
 done
@@ -205,7 +229,7 @@ check "the package is removed" dpkg -r kvd
 check "nothing runs" not pgrep -u kvd
 check "the data stays" test -e /var/lib/kvd/n1/log/data.mdb
 check "it installs again" install_package ./kvd.deb
-for unit in kvd@n1 kvd@n2 kvd@n3; do
+for unit in kvd@n1 kvd@n2 kvd@n3 kvd-backup.timer; do
   check "$unit is still enabled" systemctl is-enabled $unit
   check "$unit runs again" systemctl is-active $unit
 done
@@ -214,8 +238,9 @@ check "which is whole" equal "$(kvcli get -o raw colour)" green
 check "the package is purged" dpkg -P kvd
 check "its settings are gone" not test -e /etc/kvd/kvd.yaml
 check "the data stays still" test -e /var/lib/kvd/n1/log/data.mdb
+check "and so does the backup" test -n "$(ls /var/backups/kvd)"
 check "no unit has failed on the way" equal "$(systemctl list-units --failed --plain --no-legend 'kvd*')" ""
-check "no link to a unit is left" equal "$(find /etc/systemd -name 'kvd*.service' ! -name kvd-test.service)" ""
+check "no link to a unit is left" equal "$(find /etc/systemd -name 'kvd*' ! -name kvd-test.service)" ""
 check "it installs again" install_package ./kvd.deb
 check "and a purge that is asked for it takes the data" env KVD_PURGE_DATA=yes dpkg -P kvd
 check "which is gone" not test -e /var/lib/kvd
@@ -244,6 +269,16 @@ check "the journal has the reason" journal_has kvd "etcd_ended.*SIGKILL"
 check "the sandbox allows a renewal" kvadm cert renew --valid 5d
 check "the door loads the new certificate" until_true 60 journal_has kvd etcd_certificate_renewed
 check "doctor warns of its end" doctor_says "its certificate expires in 5 days"
+install -m 0600 -o kvd prod/admin.key /etc/kvd/backup.key
+install -d -o kvd /srv/kvd
+cat >> /etc/default/kvd-backup << 'SETTINGS'
+BACKUP_DIR=/srv/kvd
+BACKUP_OPTIONS=--encrypt-to age1lgmauce4znrtfq9szmdprzpg0pfnc5rz43javm32ac06fknyuy6q3krq62
+KVD_KEY_FILE=/etc/kvd/backup.key
+SETTINGS
+check "a backup starts with a key and another directory" systemctl start kvd-backup
+check "it saves encrypted files" until_true 60 journal_has kvd-backup "/srv/kvd: .* saved"
+check "which are whole" kvadm backup verify /srv/kvd --hashes-only
 check "the package upgrades" install_package ./kvd-upgrade.deb
 check "the door is open again" until_true 60 door_put third
 check "it stops" systemctl stop kvd

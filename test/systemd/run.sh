@@ -41,7 +41,7 @@ for program in systemd-nspawn dpkg-deb; do
 done
 started=$(date +%s)
 BASE=$("$HERE/base.sh" "$SUITE")
-package=$(cd "$REPOSITORY" && node scripts/deb/make.mjs)
+package=$(cd "$REPOSITORY" && node scripts/deb/make.mjs --compression none)
 
 ROOT=$(mktemp -d "$(dirname "$BASE")/run.XXXXXX")
 nspawn=
