@@ -5,7 +5,7 @@ import { present } from "../../src/base/assert.ts";
 import { type Figures, figuresOf, median } from "../cluster/cell.ts";
 import { LOAD_OPTIONS, loadsOf, SCHEDULE_OPTIONS, scheduleOf } from "../cluster/options.ts";
 import { usageOf } from "../cluster/process-usage.ts";
-import { measureWindow, timingOf, type Window } from "../cluster/window.ts";
+import { measureWindow, rateOf, timingOf, type Window } from "../cluster/window.ts";
 import { commandLine, runCommand } from "../command-line.ts";
 import type { Load } from "../load/load.ts";
 import { Report } from "../report/report.ts";
@@ -21,7 +21,7 @@ await runCommand(async () => {
   )
     .options({ ...LOAD_OPTIONS, ...SCHEDULE_OPTIONS })
     .option("age", { type: "boolean", default: false, describe: "encrypt the backup" })
-    .default({ ops: "put", outstanding: "64", keys: "1000000", seconds: 6 })
+    .default({ ops: "put", outstanding: "64", keys: "1000000", seconds: 10 })
     .example("$0 --keys 10000 --outstanding 1", "its price for single requests")
     .parseSync();
   const { seconds, rounds } = scheduleOf(options);
@@ -37,6 +37,10 @@ await runCommand(async () => {
     for (let round = 0; round < rounds; round++) {
       alone.push(await measureWindow(cluster, load, timingOf(seconds)));
       followed.push(await followedWindow(cluster, command, load, seconds));
+      const rates = [alone, followed].map((windows) =>
+        Math.round(rateOf(present(windows[round], "measured"))),
+      );
+      console.error(`round ${round + 1}: ${rates.join(" and ")} a second`);
     }
     const [without, along] = [figuresOf(alone), figuresOf(followed)];
     const row = (backup: string, figures: Figures) => ({ backup, ...load, ...figures });
