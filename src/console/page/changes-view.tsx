@@ -105,8 +105,10 @@ function Line({ row }: { readonly row: Row }): VNode {
       ) : (
         <span class="bar">
           {before !== undefined && <del class="excerpt muted">{before}</del>}
-          {kind === "changed" && <span class="muted">→</span>}
-          <span class="excerpt">{after}</span>
+          <span class="excerpt">
+            {kind === "changed" && <span class="muted">→ </span>}
+            {after}
+          </span>
         </span>
       )}
     </li>
