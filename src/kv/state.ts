@@ -113,7 +113,7 @@ export interface MachineMeta {
 export interface WallSpan {
   /** The store as it was before this time is not known any more, or not known by its time. */
   readonly sinceMs: number;
-  /** The latest time of any batch. No later change gets an earlier time. */
+  /** The latest time of any batch. No later change gets an earlier time, unless the time is reset. */
   readonly lastMs: number;
 }
 
@@ -160,9 +160,18 @@ export interface ChangeReader {
   tombstone(key: Uint8Array): number | undefined;
   /** The tombstones in [start, end), ascending. Consume them within the turn. */
   tombstones(start: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, number]>;
+  /**
+   * `heads` merged with `tombstones`, and `range` merged with them. A reader has these two if its separate lists can be
+   * slow to find their next key. Call them through `known-keys.ts`.
+   */
+  knownHeads?(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<ListedHead>;
+  knownRecords?(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<KeyRecord>;
   /** Rows of revision `from` and later, ascending. Consume it within the turn. */
   eventRows(from: number): Iterable<EventRow>;
 }
+
+/** Keys in ascending order. A deleted one comes with the revision of its delete, or with 0 if that is not known. */
+export type KnownKeys<Content> = Iterable<readonly [Uint8Array, Content | number]>;
 
 /** The keys and their changes. */
 export type AppliedState = StateReader & ChangeReader;

@@ -5,13 +5,17 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { Client } from "../../src/client/client.ts";
+import type { DevCluster } from "../../src/dev/cluster.ts";
 import { withCluster } from "../e2e/with-cluster.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 
-/** Times `kvcli diff` and `kvcli restore` on one node with many keys, and fails unless all keys come back. */
+/** Times `kvcli du`, `kvcli diff` and `kvcli restore` on one node with many keys, and fails unless all keys come back. */
 
 const USAGE = "npm run check -- undo [--keys 1000000]";
 const BATCH_KEYS = 1_000;
+const WRITERS = 100;
+/** A prime. */
+const STRIDE = 618_041;
 const PATIENT = { timeoutMs: 600_000 };
 
 const { values } = parseArgs({
@@ -23,17 +27,27 @@ if (values.help || !Number.isSafeInteger(keys) || keys < 1) {
   process.exit(values.help ? 0 : 2);
 }
 
+function keyOf(number: number): string {
+  return `app/${`${number}`.padStart(12, "0")}`;
+}
+
 async function fill(client: Client): Promise<number> {
   let revision = 0;
   for (let first = 0; first < keys; first += BATCH_KEYS) {
     const numbers = Array.from({ length: Math.min(BATCH_KEYS, keys - first) }, (_, index) => first + index);
-    const entries = numbers.map(
-      (number) => [`app/${`${number}`.padStart(12, "0")}`, `${number}`.padEnd(100, ".")] as const,
-    );
+    const entries = numbers.map((number) => [keyOf(number), `${number}`.padEnd(100, ".")] as const);
     ({ revision } = await client.putAll(entries, PATIENT));
   }
   await client.compact(revision);
   return revision;
+}
+
+/** Changes one key in a hundred, in an order that is far from that of the keys. */
+async function scatter(client: Client): Promise<void> {
+  for (let first = 0; first < keys / 100; first += WRITERS) {
+    const numbers = Array.from({ length: WRITERS }, (_, index) => ((first + index) * STRIDE) % keys);
+    await Promise.all(numbers.map((number) => client.put(keyOf(number), "changed", PATIENT)));
+  }
 }
 
 async function digestOf(client: Client): Promise<string> {
@@ -43,40 +57,44 @@ async function digestOf(client: Client): Promise<string> {
   return hash.digest("hex");
 }
 
-/** The greatest resident memory that a process has had; 0 once it has ended. */
-function peakMib(pid: number | undefined): number {
+/** The memory of a process without the files that it has mapped; 0 once it has ended. */
+function memoryMib(pid: number | undefined): number {
   try {
-    return Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? 0) / 1024;
+    return Number(/RssAnon:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? 0) / 1024;
   } catch {
     return 0;
   }
 }
 
-async function measure(title: string, endpoints: string, line: string): Promise<void> {
+/** Runs kvcli, and prints how long it took and the most memory that it and the node had. */
+async function measure(cluster: DevCluster, title: string, line: string): Promise<void> {
   const startMs = performance.now();
-  const argv = [join(REPOSITORY, "bin/kvcli"), ...line.split(" "), "-E", endpoints, "--timeout", "60s"];
-  const child = spawn(process.execPath, argv, { stdio: ["ignore", "ignore", "inherit"] });
-  let mib = 0;
+  const argv = [join(REPOSITORY, "bin/kvcli"), ...line.split(" "), "-E", cluster.endpoints().join(",")];
+  const child = spawn(process.execPath, [...argv, "--timeout", "60s"], {
+    stdio: ["ignore", "ignore", "inherit"],
+  });
+  const pids = [child.pid, ...cluster.pids()];
+  let peaks = pids.map(memoryMib);
   const timer = setInterval(() => {
-    mib = Math.max(mib, peakMib(child.pid));
-  }, 50);
+    peaks = peaks.map((mib, index) => Math.max(mib, memoryMib(pids[index])));
+  }, 100);
   const [status] = await once(child, "exit");
   clearInterval(timer);
   if (status !== 0) throw new Error(`kvcli ${line} ended with status ${status}`);
-  console.log(
-    `${title}: ${((performance.now() - startMs) / 1000).toFixed(1)} s, ${Math.round(mib)} MiB in kvcli`,
-  );
+  const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
+  const [client, node] = peaks.map(Math.round);
+  console.log(`${title}: ${seconds} s, ${client} MiB in kvcli, ${node} MiB in the node`);
 }
 
 await withCluster(async (cluster, client) => {
-  const endpoints = cluster.endpoints().join(",");
   const revision = await fill(client);
   const digest = await digestOf(client);
-  await client.put("app/000000000000", "changed");
-  await measure("a diff after one change", endpoints, `diff app/ --from ${revision}`);
+  await measure(cluster, "du", "du");
+  await scatter(client);
+  await measure(cluster, "a diff after 1 % of the keys have changed", `diff app/ --from ${revision}`);
   await client.deleteRange({ prefix: "app/", ...PATIENT });
-  await measure("a diff after a delete of all", endpoints, `diff app/ --from ${revision}`);
-  await measure("their restore", endpoints, `restore --prefix app/ --rev ${revision} --yes`);
+  await measure(cluster, "a diff after a delete of all", `diff app/ --from ${revision} --summary`);
+  await measure(cluster, "their restore", `restore --prefix app/ --rev ${revision} --yes`);
   if ((await digestOf(client)) !== digest) throw new Error("the restored keys differ");
   console.log(`all ${keys} keys are back`);
 }, 1);

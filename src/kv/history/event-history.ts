@@ -6,6 +6,7 @@ import type { AppliedState } from "../state.ts";
 import type { Author, Authors } from "./authors.ts";
 import type { ChangeRecord, EventReader } from "./change-record.ts";
 import { replacesRecord, touchedKey } from "./change-record.ts";
+import { changeBytes } from "./event-layout.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
 /** How far the changes reach, and who their authors are, as of the last applied slot. */
@@ -19,21 +20,24 @@ export interface EventMarks {
 const SEEK_COST = 8;
 /** A revision is cached by key once a search in it has looked at more changes than this. */
 const NARROW_CHANGES = 64;
-/** Several revisions are cached, because a read of a deleted range alternates between those that created its keys. */
-const WIDE_REVISIONS_MAX = 4;
+/** Several revisions are cached, because a read of a range alternates between those that changed its keys. */
+const WIDE_BYTES_MAX = 20 * 1024 * 1024;
+/** The memory of a cached change without its key and value, roughly. */
+const CACHED_CHANGE_BYTES = 400;
 
 /** The changes of one revision by their keys, as texts. */
 interface WideRevision {
-  readonly revision: number;
   readonly changes: ReadonlyMap<string, ChangeRecord>;
+  readonly bytes: number;
 }
 
 /** Reads the changes of the retained window from the rows of the state. It never returns a compacted change. */
 export class EventHistory implements EventReader {
   readonly #state: AppliedState;
   readonly #marks: EventMarks;
-  /** The one that was used last comes first. */
-  #wide: readonly WideRevision[] = [];
+  /** By revision, in the order in which they were cached. */
+  readonly #wide = new Map<number, WideRevision>();
+  #wideBytes = 0;
 
   /** The caller keeps `marks` as recent as `state`. */
   constructor(state: AppliedState, marks: EventMarks) {
@@ -90,7 +94,7 @@ export class EventHistory implements EventReader {
   }
 
   #find(key: Uint8Array, revision: number, budget: WorkBudget | undefined): ChangeRecord | undefined {
-    const wide = this.#recall(revision);
+    const wide = this.#wide.get(revision);
     if (wide !== undefined) {
       budget?.spend(1);
       return wide.changes.get(keyText(key));
@@ -111,13 +115,6 @@ export class EventHistory implements EventReader {
     return found;
   }
 
-  #recall(revision: number): WideRevision | undefined {
-    const wide = this.#wide.find((known) => known.revision === revision);
-    if (wide !== undefined && wide !== this.#wide[0])
-      this.#wide = [wide, ...this.#wide.filter((other) => other !== wide)];
-    return wide;
-  }
-
   /** Caches a revision. Past changes are immutable, so the cache never goes stale. */
   #remember(revision: number, budget: WorkBudget | undefined): void {
     const changes = new Map<string, ChangeRecord>();
@@ -126,6 +123,14 @@ export class EventHistory implements EventReader {
       if (row.revision > revision) break;
     }
     budget?.spend(changes.size);
-    this.#wide = [{ revision, changes }, ...this.#wide].slice(0, WIDE_REVISIONS_MAX);
+    let bytes = CACHED_CHANGE_BYTES;
+    for (const change of changes.values()) bytes += CACHED_CHANGE_BYTES + changeBytes(change);
+    this.#wideBytes += bytes;
+    for (const [oldest, dropped] of this.#wide) {
+      if (this.#wideBytes <= WIDE_BYTES_MAX) break;
+      this.#wide.delete(oldest);
+      this.#wideBytes -= dropped.bytes;
+    }
+    this.#wide.set(revision, { changes, bytes });
   }
 }

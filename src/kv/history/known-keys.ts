@@ -1,10 +1,24 @@
 import { compareBytes } from "../../base/bytes.ts";
+import type { KeyInterval, KeyRecord, ListedHead } from "../key-record.ts";
+import type { ChangeReader, KnownKeys, StateReader } from "../state.ts";
 
-/** Merges the present keys with the tombstones, ascending. A deleted key comes with the revision of its delete. */
-export function* knownKeys<Content>(
+export type HeadLists = Pick<ChangeReader, "heads" | "tombstones" | "knownHeads">;
+export type RecordLists = Pick<StateReader, "range"> & Pick<ChangeReader, "tombstones" | "knownRecords">;
+
+/** The present and the deleted keys of an interval, without values that lie elsewhere. */
+export function knownHeads(state: HeadLists, { start, end }: KeyInterval): KnownKeys<ListedHead> {
+  return state.knownHeads?.(start, end) ?? merged(state.heads(start, end), state.tombstones(start, end));
+}
+
+/** The present and the deleted keys of an interval, with whole records. */
+export function knownRecords(state: RecordLists, { start, end }: KeyInterval): KnownKeys<KeyRecord> {
+  return state.knownRecords?.(start, end) ?? merged(state.range(start, end), state.tombstones(start, end));
+}
+
+function* merged<Content>(
   present: Iterable<readonly [Uint8Array, Content]>,
   tombstones: Iterable<readonly [Uint8Array, number]>,
-): Iterable<readonly [Uint8Array, Content | number]> {
+): KnownKeys<Content> {
   const deleted = tombstones[Symbol.iterator]();
   try {
     let next = deleted.next();

@@ -1,7 +1,6 @@
 import type { KeyInterval, ListedHead } from "../key-record.ts";
-import type { ChangeReader } from "../state.ts";
 import { replacesRecord } from "./change-record.ts";
-import { knownKeys } from "./known-keys.ts";
+import { type HeadLists, knownHeads } from "./known-keys.ts";
 import { NextChange } from "./next-change.ts";
 import type { PastSource } from "./past-record.ts";
 import type { WorkBudget } from "./work-budget.ts";
@@ -30,7 +29,7 @@ export interface Counted {
  */
 export class PastCount {
   readonly query: CountQuery;
-  readonly #source: PastSource<Pick<ChangeReader, "heads" | "tombstones">>;
+  readonly #source: PastSource<HeadLists>;
   /** The keys below are done. */
   #start: Uint8Array;
   /** The search for the key at `#start`, if it takes more than one turn. */
@@ -38,7 +37,7 @@ export class PastCount {
   #keys = 0;
   #work = 0;
 
-  constructor(source: PastSource<Pick<ChangeReader, "heads" | "tombstones">>, query: CountQuery) {
+  constructor(source: PastSource<HeadLists>, query: CountQuery) {
     this.query = query;
     this.#source = source;
     this.#start = query.start;
@@ -57,7 +56,7 @@ export class PastCount {
   #walk(budget: WorkBudget): boolean {
     const { state } = this.#source;
     const { end, includes } = this.query;
-    for (const [key, known] of knownKeys(state.heads(this.#start, end), state.tombstones(this.#start, end))) {
+    for (const [key, known] of knownHeads(state, { start: this.#start, end })) {
       this.#start = key;
       if (budget.isSpent) return false;
       const existed = (includes?.(key) ?? true) && this.#existed(key, known, budget);

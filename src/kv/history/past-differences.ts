@@ -1,9 +1,9 @@
 import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import type { KeyRecord } from "../key-record.ts";
 import type { RangeQuery } from "../read-range.ts";
-import type { ChangeReader, StateReader } from "../state.ts";
+import type { StateReader } from "../state.ts";
 import type { ChangeRecord } from "./change-record.ts";
-import { knownKeys } from "./known-keys.ts";
+import { type HeadLists, knownHeads } from "./known-keys.ts";
 import { NextChange } from "./next-change.ts";
 import { type FoundRecord, PastRecord, type PastSource } from "./past-record.ts";
 import type { WorkBudget } from "./work-budget.ts";
@@ -38,7 +38,7 @@ export interface DifferencesPage {
   readonly nextKey: Uint8Array | undefined;
 }
 
-type Source = PastSource<Pick<StateReader, "get"> & Pick<ChangeReader, "heads" | "tombstones">>;
+type Source = PastSource<Pick<StateReader, "get"> & HeadLists>;
 type Forgotten = Extract<FoundRecord, { kind: "forgotten" }>;
 
 /** The searches in the history of one key, which may take several turns. */
@@ -79,7 +79,7 @@ export class PastDifferences {
   #walk(budget: WorkBudget): DifferencesPage | Forgotten | undefined {
     const { state } = this.#source;
     const { end, since, includes } = this.#query;
-    for (const [key, known] of knownKeys(state.heads(this.#start, end), state.tombstones(this.#start, end))) {
+    for (const [key, known] of knownHeads(state, { start: this.#start, end })) {
       this.#start = key;
       if (this.#searches === undefined && this.#isFull()) return this.#page(key);
       if (budget.isSpent) return undefined;

@@ -2,8 +2,8 @@ import { assert } from "../../base/assert.ts";
 import { concatBytes, equalBytes } from "../../base/bytes.ts";
 import type { KeyRecord } from "../key-record.ts";
 import { type RangeAnswer, RangePage, type RangeQuery } from "../read-range.ts";
-import type { ChangeReader, StateReader } from "../state.ts";
-import { knownKeys } from "./known-keys.ts";
+import type { StateReader } from "../state.ts";
+import { knownRecords, type RecordLists } from "./known-keys.ts";
 import { type FoundRecord, PastRecord, type PastSource } from "./past-record.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
@@ -18,8 +18,7 @@ export interface PastRangeQuery extends RangeQuery {
   readonly includes?: (key: Uint8Array) => boolean;
 }
 
-/** Lists the present keys and the deleted ones. */
-export type KnownKeys = StateReader & Pick<ChangeReader, "tombstones">;
+type Source = PastSource<StateReader & RecordLists>;
 
 /**
  * Computes one page of an interval as of a past revision, over several turns. It walks the present keys and the
@@ -27,7 +26,7 @@ export type KnownKeys = StateReader & Pick<ChangeReader, "tombstones">;
  * The past does not change, so writes between two turns cannot affect the page.
  */
 export class PastRange {
-  readonly #source: PastSource<KnownKeys>;
+  readonly #source: Source;
   readonly #query: PastRangeQuery;
   readonly #page: RangePage;
   /** The keys below are done. */
@@ -35,7 +34,7 @@ export class PastRange {
   /** The search for the key at `#start`, if it takes more than one turn. */
   #search: PastRecord | undefined;
 
-  constructor(source: PastSource<KnownKeys>, query: PastRangeQuery) {
+  constructor(source: Source, query: PastRangeQuery) {
     this.#source = source;
     this.#query = query;
     this.#page = new RangePage(query);
@@ -46,7 +45,7 @@ export class PastRange {
   run(budget: WorkBudget): RangeAnswer | Extract<FoundRecord, { kind: "forgotten" }> | undefined {
     const { state } = this.#source;
     const { end } = this.#query;
-    for (const [key, known] of knownKeys(state.range(this.#start, end), state.tombstones(this.#start, end))) {
+    for (const [key, known] of knownRecords(state, { start: this.#start, end })) {
       const found = this.#find(key, known, budget);
       if (found === undefined) {
         this.#start = key;

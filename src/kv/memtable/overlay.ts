@@ -1,9 +1,10 @@
 import { assert } from "../../base/assert.ts";
 import { compareBytes } from "../../base/bytes.ts";
 import type { Slot } from "../../base/ids.ts";
+import { knownHeads, knownRecords } from "../history/known-keys.ts";
 import type { KeyHead, KeyInterval, KeyRecord, ListedHead } from "../key-record.ts";
 import type { SlotEffects } from "../slot-effects.ts";
-import type { AppliedState, EventRow } from "../state.ts";
+import type { AppliedState, EventRow, KnownKeys } from "../state.ts";
 import { Generation } from "./generation.ts";
 import { keyHash, NOWHERE } from "./key-index.ts";
 import type { PackedChanges } from "./packed-changes.ts";
@@ -132,6 +133,20 @@ export class Overlay implements AppliedState {
     return this.#merged(this.#base.tombstones(start, end), { start, end }, (row) =>
       row.isDeleted ? this.tombstone(row.key) : undefined,
     );
+  }
+
+  /**
+   * After a large delete, `heads` passes over all unflushed rows before it finds its next key, and `tombstones` does so
+   * after many puts. A read that continues in each turn would repeat that work. In one list, every row is an item.
+   */
+  knownHeads(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<ListedHead> {
+    const contentOf = (row: PackedKeyRow) => row.inPlace().record ?? this.tombstone(row.key) ?? 0;
+    return this.#merged(knownHeads(this.#base, { start, end }), { start, end }, contentOf);
+  }
+
+  knownRecords(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<KeyRecord> {
+    const contentOf = (row: PackedKeyRow) => row.record ?? this.tombstone(row.key) ?? 0;
+    return this.#merged(knownRecords(this.#base, { start, end }), { start, end }, contentOf);
   }
 
   *eventRows(from: number): Iterable<EventRow> {

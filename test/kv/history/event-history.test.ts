@@ -46,3 +46,16 @@ t.test("a revision of many changes is gone through twice, and not once for each 
   }
   t.ok(budget.spent < 25_000, `${budget.spent} changes for 2,000 lookups`);
 });
+
+t.test("keys that alternate between many wide revisions cost little each", async (t) => {
+  const recorded = new Recorded();
+  const keys = Array.from({ length: 2000 }, (_, index) => `k${1000 + index}`);
+  for (let part = 0; part < 10; part++)
+    recorded.apply([
+      putAll(Object.fromEntries(keys.flatMap((key, index) => (index % 10 === part ? [[key, "x"]] : [])))),
+    ]);
+  const budget = new WorkBudget(Number.POSITIVE_INFINITY);
+  for (const [index, key] of [...keys.entries()].reverse())
+    recorded.events.at(text(key), 1 + (index % 10), budget);
+  t.ok(budget.spent < 4 * keys.length, `${budget.spent}`);
+});

@@ -1,6 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
+import { knownHeads, knownRecords } from "../../../src/kv/history/known-keys.ts";
 import { Overlay } from "../../../src/kv/memtable/overlay.ts";
 import { sliceRows } from "../../../src/kv/memtable/slice.ts";
 import type { Row } from "../../../src/kv/slot-effects.ts";
@@ -61,6 +62,8 @@ t.test("reads see overlay and state as one, whatever was flushed", async () => {
         const [start, end] = [new Uint8Array(interval[0]), interval[1] ?? undefined];
         deepStrictEqual([...overlay.range(start, end)], [...whole.range(start, end)]);
         deepStrictEqual([...overlay.tombstones(start, end)], [...whole.tombstones(start, end)]);
+        for (const known of [knownHeads, knownRecords])
+          deepStrictEqual([...known(overlay, { start, end })], [...known(whole, { start, end })]);
         deepStrictEqual(overlay.get(start), whole.get(start));
         deepStrictEqual(overlay.slots, slot + 1 - flushedTo);
         deepStrictEqual(overlay.bytes === 0, overlay.slots === 0);
@@ -68,6 +71,27 @@ t.test("reads see overlay and state as one, whatever was flushed", async () => {
     }),
     { numRuns: 500 },
   );
+});
+
+t.test("the first key of a deleted range is found without a walk over the others", async (t) => {
+  const keys = Array.from({ length: 100 }, (_, index) => `k${100 + index}`);
+  const disk = new TestState();
+  disk.add(effects(1, ...keys.flatMap((key) => changeRows(key, record(1)))));
+  const stored = [...disk.range(text("k"), undefined)];
+  let reads = 0;
+  disk.range = function* () {
+    for (const item of stored) {
+      reads++;
+      yield item;
+    }
+  };
+  const overlay = new Overlay(disk, at(2));
+  overlay.add(effects(2, ...keys.flatMap((key) => changeRows(key, undefined))));
+  for (const known of [knownHeads, knownRecords]) {
+    reads = 0;
+    const [first] = known(overlay, { start: text("k"), end: undefined });
+    t.same([first?.[0], typeof first?.[1], reads], [text("k100"), "number", 2]);
+  }
 });
 
 t.test("slots that leave a gap, and flushes of what was never applied, are bugs", async (t) => {
