@@ -108,6 +108,14 @@ export class Operator {
     return (await this.#caller.change(() => ({ kind: "compact", revision }), options)).compacted;
   }
 
+  /**
+   * Sets the group's time of changes back to its leader's clock, and forgets all its changes. Returns the greatest
+   * revision that is forgotten.
+   */
+  async resetTime(options: ChangeOptions = {}): Promise<number> {
+    return (await this.#caller.change(() => ({ kind: "reset-time" }), options)).revision;
+  }
+
   /** The newest revision that the node knows to be at least `ageMs` old in cluster time, or 0. */
   async revisionOfAge(address: Address, ageMs: number, options: RequestOptions = {}): Promise<number> {
     const request = (id: number, timeoutMs: number): Request => ({ kind: "age", id, timeoutMs, ageMs });

@@ -55,6 +55,8 @@ export interface DraftStart {
   readonly timeMs: number;
   /** The wall-clock time of the slot, in ms since 1970; 0 until all members run 0.3.0. */
   readonly wallMs: number;
+  /** The wall clock of the slot's leader, which may be behind `wallMs`. */
+  readonly leaderMs?: number;
   /** Changed along with the keys. */
   readonly authors: Authors;
   readonly expiries: Expiries;
@@ -87,13 +89,14 @@ export class Draft {
   readonly timeMs: number;
   readonly isUpgraded: boolean;
   readonly serial: number | undefined;
-  /** The time that changes get; 0 while they get neither a time nor an author. It must never fall. */
+  /** The time that changes get; 0 while they get neither a time nor an author. Only `resetTime` may lower it. */
   wallMs: number;
   /** Who makes the changes that follow. */
   author: Author = ANONYMOUS;
   floor: number;
   leaderLeaseMs: number;
   readonly #authors: Authors;
+  readonly #leaderMs: number;
   #revision: number;
   #keyCount: number;
   #lastLeaseId: number;
@@ -113,6 +116,7 @@ export class Draft {
     this.#compacted = start.compacted;
     this.timeMs = start.timeMs;
     this.wallMs = start.wallMs;
+    this.#leaderMs = start.leaderMs ?? start.wallMs;
     this.#authors = start.authors;
     this.isUpgraded = start.isUpgraded === true;
     this.serial = start.serial;
@@ -158,6 +162,12 @@ export class Draft {
   compact(revision: number): void {
     assert(revision <= this.#revision, "compaction never passes the current revision");
     this.#compacted = Math.max(this.#compacted, revision);
+  }
+
+  /** Compacts all changes, so that the following ones can get an earlier time: the leader's. */
+  resetTime(): void {
+    this.#compacted = this.#revision;
+    this.wallMs = Math.min(this.wallMs, this.#leaderMs);
   }
 
   /** The rows of the keys that the slot has changed, and of how it changed them. */

@@ -119,7 +119,7 @@ export class Machine {
     return this.#timeMs;
   }
 
-  /** The wall-clock time of the last applied batch, in ms since 1970. It never falls, and is 0 until the upgrade. */
+  /** The wall-clock time of the last applied batch, in ms since 1970. It falls only by a reset, and is 0 until the upgrade. */
   get wallMs(): number {
     return this.#wallMs;
   }
@@ -222,6 +222,7 @@ export class Machine {
       leaderLeaseMs: this.#leaderLeaseMs,
       timeMs: this.#timeMs,
       wallMs: this.#wallMs,
+      leaderMs: nextWallMs(0, batch.wallMs),
       authors: this.#authors,
       expiries: this.#expiries,
       principals: this.#principals,
@@ -251,6 +252,8 @@ export class Machine {
     this.#lastLeaseId = draft.lastLeaseId;
     this.#wallMs = draft.wallMs;
     this.#compact(draft.compacted);
+    // After a reset of the time, the history begins at the new time.
+    this.#sinceMs = Math.min(this.#sinceMs, this.#wallMs);
     this.#floor = draft.floor;
     this.#leaderLeaseMs = draft.leaderLeaseMs;
     return { effects: this.#effects(slot, draft.rows()), outcomes };

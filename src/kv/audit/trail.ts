@@ -94,7 +94,7 @@ export class AuditTrail {
       .slice(-RECENT_ENTRIES)
       .reverse()
       .map((id) => this.#get(id))
-      .filter(({ source, wallMs }) => source === note.source && note.wallMs - wallMs <= RECENT_MS);
+      .filter(({ source, wallMs }) => source === note.source && Math.abs(note.wallMs - wallMs) <= RECENT_MS);
   }
 
   #append(entry: AuditEntry): void {

@@ -3,6 +3,9 @@ import type { ChangeRecord } from "./change-record.ts";
 import type { EventMarks } from "./event-history.ts";
 import { WALL_MS_MAX } from "./event-layout.ts";
 
+/** A time of changes that is further ahead of a node's clock proves that some clock is wrong, or was. */
+export const SKEW_MS_MAX = 60_000;
+
 type Rows = Pick<ChangeReader, "eventRows">;
 
 /** The retained changes on both sides of a wall-clock time. Notes count as changes. */

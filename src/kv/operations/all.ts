@@ -10,6 +10,7 @@ import { principalCreate, principalRevoke, principalRotate } from "./principal.t
 import { put } from "./put.ts";
 import { putAll } from "./put-all.ts";
 import { raiseFloor } from "./raise-floor.ts";
+import { resetTime } from "./reset-time.ts";
 import { changeMap, deleteShards, moveStep, repairMap } from "./shards.ts";
 import { touch } from "./touch.ts";
 import { txn } from "./txn.ts";
@@ -39,4 +40,5 @@ export const OPERATIONS = [
   raiseFloor,
   auditNote,
   limitAudit,
+  resetTime,
 ] as const;

@@ -68,6 +68,7 @@ export class Status {
     const figures = new Map(measures.figures)
       .set("audit_limit", limit)
       .set("audit_dropped", dropped)
+      .set("change_time_ms", Math.max(...groups.all.map(({ state }) => state.machine.wallMs)))
       .set("links", this.#context.sources.count);
     const counters = new Map([...plain.counters, ...this.#context.load.counters()]);
     const status = {

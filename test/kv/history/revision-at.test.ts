@@ -3,9 +3,11 @@ import fc from "fast-check";
 import t from "tap";
 import { BALLOT_ZERO, ballot, nodeId, type Slot } from "../../../src/base/ids.ts";
 import type { Batch, Operation } from "../../../src/kv/command.ts";
+import type { Draft } from "../../../src/kv/draft.ts";
 import { encodeBindings } from "../../../src/kv/exactly-once/bindings.ts";
 import { changesAround } from "../../../src/kv/history/revision-at.ts";
 import { Machine } from "../../../src/kv/machine.ts";
+import { resetTime } from "../../../src/kv/operations/reset-time.ts";
 import { StateHash } from "../../../src/kv/state-hash.ts";
 import { Bench } from "../test-bench.ts";
 import { command, testCrypto, text } from "../test-state.ts";
@@ -81,6 +83,23 @@ t.test(
     t.same(bench.run(bench.batch(5, put("b")), restored).meta.wall, { sinceMs: 200, lastMs: 200 });
   },
 );
+
+t.test("a reset discards the changes before it, and those after it get the leader's time", async (t) => {
+  const bench = new TimedBench();
+  bench.run(bench.batch(9000, put("a")));
+  const commands = [put("b"), { kind: "reset-time" } as const, put("c")].flatMap(
+    (one) => bench.batch(0, one).commands,
+  );
+  const bindings = encodeBindings(commands.map(() => ({ principal: "", hash: "0".repeat(16) })));
+  const { meta } = bench.run({ ...bench.batch(100, put("unused")), commands, bindings });
+  t.match(meta, { revision: 3, compacted: 2, wall: { sinceMs: 100, lastMs: 100 } });
+  t.same(bench.shown, ["100 anonymous"]);
+});
+
+t.test("a reset is refused while a move needs the history", async (t) => {
+  const draft = { revision: 5, ownedShards: { pinned: 4 } } as Draft;
+  t.match(resetTime.apply({ kind: "reset-time" }, draft), { failure: { message: /a move of shards/ } });
+});
 
 t.test("the hash of the state covers the time, the author's number and its name", async (t) => {
   const bench = new TimedBench();

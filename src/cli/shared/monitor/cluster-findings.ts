@@ -1,3 +1,4 @@
+import { SKEW_MS_MAX } from "../../../kv/history/revision-at.ts";
 import { showDuration } from "../syntax/duration.ts";
 import type { Answered, Finding } from "./findings.ts";
 
@@ -10,7 +11,13 @@ const BACKUP_AGE_MS_MAX = 30 * 60_000;
 
 /** Finds problems by comparing the members with each other. */
 export function clusterFindings(answered: readonly Answered[]): readonly Finding[] {
-  return [...clocks(answered), ...drift(answered), ...elections(answered), ...backups(answered)];
+  return [
+    ...clocks(answered),
+    ...changeTime(answered),
+    ...drift(answered),
+    ...elections(answered),
+    ...backups(answered),
+  ];
 }
 
 /** Compares each clock with the median, because this host's clock may be wrong too. */
@@ -35,6 +42,31 @@ function clocks(answered: readonly Answered[]): readonly Finding[] {
       },
     ];
   });
+}
+
+/** How far the time of changes is ahead of most members' clocks. Undefined if it is not far ahead. */
+export function timeAheadMs(answered: readonly Answered[]): number | undefined {
+  const aheads = answered.flatMap(({ status: { measures } }) => {
+    const changeMs = measures?.figures.get("change_time_ms");
+    return measures === undefined || changeMs === undefined ? [] : [changeMs - measures.wallMs];
+  });
+  const middle = aheads.sort((left, right) => left - right)[Math.floor((aheads.length - 1) / 2)];
+  return middle !== undefined && middle > SKEW_MS_MAX ? middle : undefined;
+}
+
+function changeTime(answered: readonly Answered[]): readonly Finding[] {
+  const aheadMs = timeAheadMs(answered);
+  if (aheadMs === undefined) return [];
+  return [
+    {
+      severity: "warning",
+      subject: "cluster",
+      evidence: `the time of changes is ${showDuration(aheadMs)} ahead of the members' clocks`,
+      consequence: "new changes get a wrong time, so --at cannot find them; revisions still work",
+      remedy:
+        "correct all clocks; then wait that long, or run kvadm compact --reset-time, which discards the history",
+    },
+  ];
 }
 
 function drift(answered: readonly Answered[]): readonly Finding[] {

@@ -82,6 +82,8 @@ export class Model {
   #store = new ReferenceStore();
   #binds = false;
   #wall: WallSpan | undefined;
+  /** The wall clock of the last batch's leader. */
+  #leaderMs = 0;
   readonly #changes = new Map<string, Change[]>();
   readonly #leases = new Map<number, Standing<Lease>[]>();
   readonly #ends = new Map<string, Standing<Expiry>[]>();
@@ -252,7 +254,8 @@ export class Model {
   }
 
   #followWall(leaderMs: number, isFirst: boolean): void {
-    const lastMs = Math.max(this.#wall?.lastMs ?? 1, leaderMs);
+    this.#leaderMs = Math.max(1, leaderMs);
+    const lastMs = Math.max(this.#wall?.lastMs ?? 0, this.#leaderMs);
     this.#wall = { sinceMs: this.#wall === undefined || isFirst ? lastMs : this.#wall.sinceMs, lastMs };
   }
 
@@ -272,6 +275,8 @@ export class Model {
     const { store, outcome } = perform(this.#store, command.operation);
     const [id = ""] = client.slice(CLIENT_BYTES).split(".");
     this.#goOn(slot, store, () => (id === "" ? { kind: "anonymous" } : { kind: "principal", id }));
+    if (command.operation.kind === "reset-time" && this.#wall !== undefined)
+      this.#wall = { sinceMs: Math.min(this.#wall.sinceMs, this.#leaderMs), lastMs: this.#leaderMs };
     const keepUntilMs = deadlineMs + RESULT_GRACE_MS;
     const execution: Execution = {
       slot,

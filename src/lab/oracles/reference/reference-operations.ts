@@ -94,6 +94,9 @@ function resultOf(store: ReferenceStore, operation: Operation): Result {
       store.compacted = Math.max(store.compacted, Math.min(operation.revision, revision));
       return { kind: "compact", revision, compacted: store.compacted };
     }
+    case "reset-time":
+      store.compacted = store.revision;
+      return { kind: operation.kind, revision: store.revision };
     case "audit-note":
     case "limit-audit":
       return { kind: operation.kind, revision: store.revision };
@@ -131,6 +134,7 @@ export function keysMaxOf(operation: Operation): number {
     case "lease-grant":
     case "lease-keep-alive":
     case "compact":
+    case "reset-time":
     case "advance-revision":
     case "raise-floor":
     case "configure":

@@ -1,6 +1,6 @@
 import { type Failure, failure } from "../../../base/errors.ts";
 import { badRequest } from "../../../kv/arguments/invalid-reasons.ts";
-import { changesAround, firstChangeFrom } from "../../../kv/history/revision-at.ts";
+import { changesAround, firstChangeFrom, SKEW_MS_MAX } from "../../../kv/history/revision-at.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { State } from "../../state/state.ts";
 import { lastArrival } from "./shard-reads.ts";
@@ -8,8 +8,6 @@ import type { ReadRequest } from "./waiting-reads.ts";
 
 /** A read waits for a time that is at most this far ahead of the leader's clock, because its client's clock may be ahead. */
 const AHEAD_MS_MAX = 2_000;
-/** A change whose time is further ahead of this node's clock proves that one of two clocks is wrong. */
-const SKEW_MS_MAX = 60_000;
 
 /** A revision, and the wall-clock time since which the store is known to have had it. */
 interface TimedRevision {
@@ -33,18 +31,25 @@ export function revisionAt(
   const note = arrival > compacted ? firstChangeFrom(reader, arrival) : undefined;
   const arrivedMs = note?.revision === arrival ? (note.wallMs ?? 0) : 0;
   const first = { revision: Math.max(compacted, arrival), wallMs: Math.max(sinceMs, arrivedMs) };
-  if (atMs < first.wallMs) return beforeHistory(atMs, first, arrivedMs >= sinceMs);
+  if (atMs < first.wallMs)
+    return wrongClockReason(atMs, first.wallMs, clockMs) ?? beforeHistory(atMs, first, arrivedMs >= sinceMs);
   const { before, after } = changesAround(
     reader,
     { revision: machine.revision, compacted: first.revision },
     atMs,
   );
-  if (after?.wallMs !== undefined && after.wallMs > clockMs + SKEW_MS_MAX)
-    return badRequest(
-      `the store at ${shown(atMs)} is not known: revision ${after.revision} has the time ${shown(after.wallMs)}, but this ` +
-        `node's clock says ${shown(clockMs)}; correct the clocks of the nodes, and name a revision in place of the time`,
-    );
-  return before === undefined ? first : { revision: before.revision, wallMs: before.wallMs ?? first.wallMs };
+  const found =
+    before === undefined ? first : { revision: before.revision, wallMs: before.wallMs ?? first.wallMs };
+  return wrongClockReason(atMs, after?.wallMs ?? 0, clockMs) ?? found;
+}
+
+/** `nextMs` is the first time that the history has after `atMs`. */
+function wrongClockReason(atMs: number, nextMs: number, clockMs: number): Failure | undefined {
+  if (nextMs <= clockMs + SKEW_MS_MAX) return undefined;
+  return badRequest(
+    `the store at ${shown(atMs)} is not known, because a clock is or was wrong: the history goes on at ${shown(nextMs)}, ` +
+      `but this node's clock says ${shown(clockMs)}; name a revision in place of the time, and run kvadm doctor`,
+  );
 }
 
 /** Why the changes of this group get no time yet. */

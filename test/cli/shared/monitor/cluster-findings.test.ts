@@ -34,6 +34,14 @@ t.test("the last backup that any member knows of may be half an hour old", async
   t.match(clusterFindings(surveyed([backup(90), backup(31), {}])), [{ evidence: "backup is 31m old" }]);
 });
 
+t.test("the time of changes may be a minute ahead of most clocks", async (t) => {
+  const ahead = (seconds: number) => ({
+    measures: { wallMs: 1e12, figures: new Map([["change_time_ms", 1e12 + seconds * 1000]]) },
+  });
+  t.same(clusterFindings(surveyed([ahead(900), ahead(60), ahead(0)])), []);
+  t.match(clusterFindings(surveyed([ahead(900), ahead(120), ahead(0)])), [{ evidence: "is 2m ahead" }]);
+});
+
 t.test("a setting that differs is reported with each node's value", async (t) => {
   t.same(clusterFindings(surveyed([setting("tail.slots", "1"), setting("tail.slots", "1"), {}])), []);
   const members = surveyed([

@@ -89,16 +89,34 @@ t.test("the answer for a time stays true under a new leader whose clock is behin
   t.equal(await valueAt("a", soon), "1");
 });
 
-t.test("after a leader whose clock was far ahead, time stands still, and reads by it say so", async (t) => {
-  const { leader, put, valueAt } = await timedCluster();
-  const [first, second] = [await put("a", "1"), await put("a", "2")];
-  leader().host.jumpWallClock(HOUR_MS);
-  const wrong = await put("a", "3");
-  leader().host.jumpWallClock(-HOUR_MS);
-  t.same(await put("a", "4"), wrong);
-  t.equal(await valueAt("a", first), "1");
-  await t.rejects(valueAt("a", later(second, 100)), /correct the clocks of the nodes, and name a revision/);
-});
+t.test(
+  "after a leader whose clock was far ahead, time stands still until a reset, and reads by it say so",
+  async (t) => {
+    const { client, ended, leader, put, valueAt } = await timedCluster();
+    const [first, second] = [await put("a", "1"), await put("a", "2")];
+    leader().host.jumpWallClock(HOUR_MS);
+    const wrong = await put("a", "3");
+    leader().host.jumpWallClock(-HOUR_MS);
+    t.same(await put("a", "4"), wrong);
+    t.equal(await valueAt("a", first), "1");
+    await t.rejects(valueAt("a", later(second, 100)), /a clock is or was wrong.*name a revision/);
+    await ended(client.compact(3));
+    await t.rejects(
+      valueAt("a", second),
+      /a clock is or was wrong/,
+      "also when the right times are compacted",
+    );
+
+    t.equal(await ended(client.operator.resetTime()), 4);
+    const right = await put("a", "5");
+    t.ok(right > second && right < later(second, HOUR_MS / 2));
+    t.same([await valueAt("a", later(right, -1)), await valueAt("a", right)], ["4", "5"]);
+    await t.rejects(valueAt("a", second), {
+      failure: { code: "compacted", oldest: 5 },
+      message: /too long ago/,
+    });
+  },
+);
 
 t.test("a sharded prefix is read by the clock, back to the last move", async (t) => {
   const { cluster, client, ended, put, valueAt } = await timedCluster();

@@ -5,6 +5,8 @@ import type { Client } from "../../../../client/client.ts";
 import type { Operator } from "../../../../client/operator.ts";
 import { pause } from "../../../../io/system-timers.ts";
 import type { NodeStatus } from "../../../../wire/status-messages.ts";
+import { timeAheadMs } from "../../../shared/monitor/cluster-findings.ts";
+import { answeredOf } from "../../../shared/monitor/findings.ts";
 import {
   type AskedGroup,
   askGroup,
@@ -21,6 +23,7 @@ import { printResult, tableText } from "../../../shared/program/output.ts";
 import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { showDuration } from "../../../shared/syntax/duration.ts";
 import { askNamedGroup } from "../../shards/group-option.ts";
 
 /** Applied slots take a few seconds to become durable, and a single node writes a snapshot first. */
@@ -43,6 +46,10 @@ export const compactCommand: Command = {
     history: {
       type: "string",
       describe: "discard changes up to this revision, or up to a time such as 10m (ago) or 14:05",
+    },
+    "reset-time": {
+      type: "boolean",
+      describe: "after a clock that was far ahead: set the time of changes back, and discard all history",
     },
     group: { type: "string", describe: "in a sharded cluster: only this group [all; home for a revision]" },
     "dry-run": { type: "boolean", describe: "only show what would be discarded" },
@@ -68,8 +75,12 @@ async function compact(run: Run): Promise<ExitCode> {
   const history = run.args.optionalText("history");
   const keep = run.args.integer("keep", 0, KEEP_MAX);
   const named = history === undefined ? undefined : pastOf(history);
+  const isReset = run.args.flag("reset-time");
+  if (isReset && (history ?? keep) !== undefined)
+    throw usageError("--reset-time excludes --history and --keep");
   return withClient(run, async (client) => {
     const groups = await groupsOf(run, client);
+    if (isReset) return resetTime(run, groups);
     // The revisions of different groups do not compare.
     if (named !== undefined) await forgetAll(run, "revision" in named ? groups.slice(0, 1) : groups, named);
     if (named !== undefined && keep === undefined) return EXIT_CODES.done;
@@ -83,6 +94,26 @@ async function groupsOf(run: Run, client: Client): Promise<readonly AskedGroup[]
   const survey = run.args.has("group") ? undefined : await surveyGroups(client, first.members);
   const others = survey === undefined ? [] : groupsInUse(survey);
   return [first, ...(await Promise.all(others.map((group) => askGroup(client, group, first.members))))];
+}
+
+/** Resets all groups, because a move of shards carries the time from one to another. */
+async function resetTime(run: Run, groups: readonly AskedGroup[]): Promise<ExitCode> {
+  const members = groups[0]?.members ?? [];
+  const aheadMs = timeAheadMs(answeredOf(members));
+  if (aheadMs === undefined) {
+    const message =
+      "nothing was changed: the time of changes is not far ahead of most members' clocks; if these are wrong, correct them first";
+    throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "not_ahead" });
+  }
+  const isDry = run.args.flag("dry-run");
+  if (!isDry) for (const { operator } of groups) await operator.resetTime();
+  const is = isDry ? "would be" : "is";
+  printResult(run, {
+    kind: "reset_time",
+    json: { dry_run: isDry, ahead_ms: aheadMs },
+    text: `the time of changes ${is} set back by ${showDuration(aheadMs)}, and the history ${is} discarded\n`,
+  });
+  return EXIT_CODES.done;
 }
 
 /** A revision, or an age in ms. */

@@ -61,6 +61,30 @@ t.test("a single node makes a snapshot before it shortens its log", async (t) =>
   t.equal(new TextDecoder().decode((await own.get("key")).record?.value), "19");
 });
 
+t.test(
+  "after a clock that was far ahead, the doctor says so, and a reset brings back the time",
+  async (t) => {
+    const own = await openClient({ endpoints: alone.addresses(), timeoutMs: 60_000 });
+    t.teardown(() => own.close());
+    const restart = () => alone.restart("n1").then(() => alone.waitForLeader());
+    const reset = (...more: string[]) => kvadmAt(alone, "compact", "--reset-time", ...more);
+    const { NODE_OPTIONS = "" } = process.env;
+    process.env["NODE_OPTIONS"] = "--import=data:text/javascript,Date.now=(now=>()=>now()+1e9)(Date.now)";
+    await restart().finally(() => Object.assign(process.env, { NODE_OPTIONS }));
+    await own.put("key", "ahead");
+    t.match(await reset(), { status: 1, stderr: /correct them first/ }, "the clock is still wrong");
+    await restart();
+    t.match((await kvadmAt(alone, "doctor")).stdout, /the time of changes is 277h\d+m ahead.*--reset-time/s);
+    t.match(await reset("--history", "1"), { status: 2 });
+    t.match(await reset("--dry-run"), { status: 0, stdout: /would be set back by 277h/ });
+    t.match(await reset(), { status: 0, stdout: /is set back by 277h/ });
+    t.match(await reset(), { status: 1 }, "a second reset discards nothing");
+    const { revision } = await own.put("key", "right");
+    t.match(await own.revisionAt(new Date()), { revision });
+    t.match((await kvadmAt(alone, "audit")).stdout, /reset the time of changes/);
+  },
+);
+
 t.test("history is forgotten up to a revision, and the log stays", async (t) => {
   const dry = await kvadm("compact", "--history", "40", "--dry-run");
   t.match(dry, { status: 0, stdout: "changes up to revision 40 would be forgotten\n" });

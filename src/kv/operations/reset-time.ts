@@ -1,0 +1,30 @@
+import { badRequest } from "../arguments/invalid-reasons.ts";
+import { operation } from "./operation.ts";
+
+/**
+ * Sets the time of changes back to the leader's clock, after a clock that was far ahead. It discards the whole history,
+ * because a search by time needs retained changes whose times never fall. It takes no revision.
+ */
+export const resetTime = operation({
+  kind: "reset-time",
+  type: 23,
+  fields: {},
+  result: {},
+  access: () => "admin",
+  needsUpgrade: () => true,
+  acts: (_, { revision }) => [
+    {
+      what: "compact",
+      detail: `reset the time of changes, and discarded the history up to revision ${revision}`,
+    },
+  ],
+  apply(_, draft) {
+    const { revision } = draft;
+    if (draft.ownedShards.pinned < revision) {
+      const message = "a move of shards needs the history; try again when kvadm shard ls shows no move";
+      return { kind: "failure", failure: badRequest(message) };
+    }
+    draft.resetTime();
+    return { kind: "result", result: { kind: "reset-time", revision } };
+  },
+});
