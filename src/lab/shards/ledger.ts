@@ -188,6 +188,7 @@ export class Ledger {
       );
       this.#epoch++;
     }
+    if (result?.kind === "reset-time") this.reference.onTimeReset();
     const [first] = keysOfOperation(operation);
     if (first === undefined) return;
     if (result?.kind === "delete-range" || result?.kind === "delete-shards") {

@@ -47,6 +47,8 @@ export class Reference {
   /** For each key, the latest time at which it was read. */
   readonly #readAtMs = new Map<string, number>();
   #moment = 0;
+  /** The moment of the last reset of the time. The versions up to it count as older than any time. */
+  #resetMoment = 0;
 
   /** The number of changes so far. */
   get moment(): number {
@@ -67,6 +69,11 @@ export class Reference {
   onMoved(scope: Scope): void {
     for (const key of this.#versions.keys())
       if (isInScope(textBytes(key), scope)) this.#moved.set(key, this.#moment);
+  }
+
+  onTimeReset(): void {
+    this.#resetMoment = this.#moment;
+    this.#readAtMs.clear();
   }
 
   hasMovedSince(key: string, { moment }: Version): boolean {
@@ -115,7 +122,7 @@ export class Reference {
 
   /** Checks that a key had this record at a wall-clock time. */
   checkReadAt(key: string, record: KeyRecord | undefined, atMs: number): void {
-    const right = this.versionsOf(key).findLast(({ wallMs = 0 }) => wallMs <= atMs)?.record;
+    const right = this.versionsOf(key).findLast((version) => this.#timeOf(version) <= atMs)?.record;
     demand(
       equalData(record, right),
       "a read at a time is exact, or refused",
@@ -167,6 +174,10 @@ export class Reference {
     }
   }
 
+  #timeOf(version: Version | undefined): number {
+    return version === undefined || version.moment <= this.#resetMoment ? 0 : (version.wallMs ?? 0);
+  }
+
   #add(
     key: string,
     revision: number,
@@ -176,7 +187,7 @@ export class Reference {
     const versions = this.#versions.get(key) ?? [];
     const last = versions.at(-1)?.revision ?? 0;
     demand(revision > last, "the revisions of a key rise", () => `${key} went from ${last} to ${revision}`);
-    const leastMs = Math.max(versions.at(-1)?.wallMs ?? 0, (this.#readAtMs.get(key) ?? -1) + 1);
+    const leastMs = Math.max(this.#timeOf(versions.at(-1)), (this.#readAtMs.get(key) ?? -1) + 1);
     demand(
       wallMs === undefined || wallMs >= leastMs,
       "the times of a key never fall, and stay above those that were read",
