@@ -40,6 +40,7 @@ export class Restore {
   readonly #diff: Diff;
   readonly #options: RestoreOptions;
   readonly #livingLeases = new Map<number, boolean>();
+  #mayHaveWritten = false;
 
   private constructor(source: RestoreSource, diff: Diff, options: RestoreOptions) {
     this.from = diff.from;
@@ -73,12 +74,10 @@ export class Restore {
   async *apply(): AsyncGenerator<RestoreStep, void, undefined> {
     const inFlight: { readonly weight: number; readonly done: Promise<readonly RestoreStep[]> }[] = [];
     let weight = 0;
-    let sent = 0;
     try {
       for await (const batch of this.#batches()) {
         const done = this.#write(batch.steps);
         done.catch(() => undefined);
-        sent++;
         inFlight.push({ weight: batch.weight, done });
         weight += batch.weight;
         while (weight > IN_FLIGHT_WEIGHT_MAX || inFlight.length >= IN_FLIGHT_BATCHES_MAX) {
@@ -89,7 +88,8 @@ export class Restore {
       }
       for (const { done } of inFlight) yield* await done;
     } catch (error) {
-      throw error instanceof KvdError ? unfinished(error, sent) : error;
+      await Promise.allSettled(inFlight.map(({ done }) => done));
+      throw error instanceof KvdError ? unfinished(error, this.#mayHaveWritten) : error;
     } finally {
       await Promise.allSettled(inFlight.map(({ done }) => done));
     }
@@ -150,11 +150,13 @@ export class Restore {
       const how = requestOptionsOf(this.#options);
       const { answers } = await this.#source.caller.change<"txn">(() => txnOperation(request), how);
       const isWritten = answers.map((answer) => answer.kind === "txn" && answer.succeeded);
+      this.#mayHaveWritten = true;
       return leave(
         writes.filter((_, index) => !isWritten[index]),
         "changed",
       );
     } catch (error) {
+      this.#mayHaveWritten ||= error instanceof KvdError && error.failure.outcome !== "not_applied";
       if (!hasCode(error, "lease_not_found")) throw error;
       return leave(writes, "lease_ended");
     }
@@ -184,9 +186,9 @@ function guardedWrite({ key, before, after, timeLeftMs }: Difference, options: R
   return { txn: { if: isAsSeen, do: [{ put: key, value: before.value, ...lifetime }] } };
 }
 
-/** Drops the request id, because only a new restore can continue. `sent` counts the batches, of which one may have failed. */
-function unfinished({ failure }: KvdError, sent: number): KvdError {
-  if (sent <= 1 && failure.outcome === "not_applied") return new KvdError(failure);
+/** Drops the request id, because only a new restore can continue. */
+function unfinished({ failure }: KvdError, mayHaveWritten: boolean): KvdError {
+  if (!mayHaveWritten) return new KvdError(failure);
   const message = `the restore may be incomplete: ${failure.message}; restore again from the same point to continue`;
   return new KvdError({ ...failure, outcome: "unknown", message });
 }
