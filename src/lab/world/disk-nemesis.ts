@@ -18,6 +18,7 @@ const EXCHANGE_RETRY_MS = 200;
 const LEADER_LOST_MS_MIN = 1500;
 /** What a full disk has left: nothing, a few pages, enough for a start, or less than the node's reserve. */
 const LEFT_BYTES = [0, 0, 30_000, 400_000, 100_000_000];
+const SNAPSHOT_POINTS = ["snapshot-before", "received-chunk-before", "state-build-before"] as const;
 /** About as many changes of the disk as a start makes. */
 const START_CHANGES = 16;
 
@@ -63,6 +64,8 @@ export class DiskNemesis {
       case "failing-write":
         return this.#failNext(someone);
       case "full-disk":
+        // A snapshot takes too little time to meet a full disk by chance.
+        someone.atNext.set(random.pick(SNAPSHOT_POINTS), () => this.#fill(someone));
         return this.#fill(someone);
       case "damage":
         return this.#damage();

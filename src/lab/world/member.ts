@@ -68,15 +68,12 @@ export class Member {
   readonly host: Host;
   readonly storage: MemberDisk;
   readonly #options: MemberOptions;
-  readonly #memberAddresses: ReadonlySet<string>;
-  /**
-   * Caches the crash point for sending to an address, by the address object. A process has few of these objects, and
-   * keeps them.
-   */
-  readonly #sendPoints = new WeakMap<Address, CrashPoint>();
+  readonly #memberPorts: ReadonlySet<number>;
   #node: KvdNode | undefined;
   /** The remaining passes of each armed crash point. The last pass kills the process. */
   readonly #armed = new Map<CrashPoint, number>();
+  /** What happens, once, when a process next passes a point. */
+  readonly atNext = new Map<CrashPoint, () => void>();
   #isApplying = false;
   /** Why the member has ended for good; undefined while it may restart. */
   #lostBecause: string | undefined;
@@ -104,7 +101,7 @@ export class Member {
     this.#isInvited = memberOf(genesis, own.id) !== undefined;
     // A node that joins later knows itself and the founders. The others reach it.
     const joined = this.#isInvited ? {} : { joined: { ...genesis, members: [...genesis.members, own] } };
-    this.#memberAddresses = new Set(membership.members.map(({ address }) => addressText(address)));
+    this.#memberPorts = new Set(membership.members.map(({ address }) => address.port));
     const drawn = options.random.bytes(16);
     const incarnation = own.incarnation.length === 0 ? drawn : own.incarnation;
     this.host = new Host({
@@ -199,6 +196,7 @@ export class Member {
 
   disarm(): void {
     this.#armed.clear();
+    this.atNext.clear();
   }
 
   /**
@@ -341,13 +339,7 @@ export class Member {
   #onSend(to: Address): void {
     this.#passApplied();
     if (this.host.awaitsPromises) this.#pass("stop-sending");
-    this.#pass(this.#sendPoints.get(to) ?? this.#sendPoint(to));
-  }
-
-  #sendPoint(to: Address): CrashPoint {
-    const point = this.#memberAddresses.has(addressText(to)) ? "send-member" : "send-client";
-    this.#sendPoints.set(to, point);
-    return point;
+    this.#pass(this.#memberPorts.has(to.port) ? "send-member" : "send-client");
   }
 
   #passApplied(): void {
@@ -359,6 +351,8 @@ export class Member {
   #pass(point: CrashPoint): void {
     if (!this.isUp) throw new ProcessKilled("ended before");
     this.#options.trace.count(PASSED[point]);
+    this.atNext.get(point)?.();
+    this.atNext.delete(point);
     const countdown = this.isSpared ? undefined : this.#armed.get(point);
     if (countdown === undefined) return;
     this.#armed.set(point, countdown - 1);

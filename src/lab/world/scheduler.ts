@@ -22,9 +22,6 @@ class Scheduled implements Timer {
 export class Scheduler {
   /** A binary heap, the earliest first. */
   readonly #heap: Scheduled[] = [];
-  /** Events scheduled for the current moment, in that order, so that they need no sorting. */
-  #immediate: Scheduled[] = [];
-  #immediateNext = 0;
   #nowMs = 0;
   #order = 0;
   #executed = 0;
@@ -48,8 +45,7 @@ export class Scheduler {
   /** Runs `action` at the virtual time `atMs`, now at the earliest. */
   at(atMs: number, action: () => void): Timer {
     const entry = new Scheduled(Math.max(atMs, this.#nowMs), this.#order++, action);
-    if (entry.atMs === this.#nowMs) this.#immediate.push(entry);
-    else this.#push(entry);
+    this.#push(entry);
     return entry;
   }
 
@@ -77,8 +73,9 @@ export class Scheduler {
       }
       if (this.#failure !== undefined) throw this.#failure;
       if (isDone()) break;
-      const next = this.#take(untilMs);
-      if (next === undefined) break;
+      const next = this.#heap[0];
+      if (next === undefined || next.atMs > untilMs) break;
+      this.#pop();
       if (next.action === undefined) continue;
       assert(next.atMs >= this.#nowMs, "virtual time does not run backwards");
       this.#nowMs = next.atMs;
@@ -86,23 +83,6 @@ export class Scheduler {
       next.action();
     }
     if (!isDone()) this.#nowMs = Math.max(this.#nowMs, untilMs);
-  }
-
-  /** Takes the first event, unless it is later than `untilMs`. */
-  #take(untilMs: number): Scheduled | undefined {
-    const first = this.#heap[0];
-    const immediate = this.#immediate[this.#immediateNext];
-    if (immediate !== undefined && (first === undefined || isBefore(immediate, first))) {
-      this.#immediateNext++;
-      if (this.#immediateNext === this.#immediate.length) {
-        this.#immediate = [];
-        this.#immediateNext = 0;
-      }
-      return immediate;
-    }
-    if (first === undefined || first.atMs > untilMs) return undefined;
-    this.#pop();
-    return first;
   }
 
   #push(entry: Scheduled): void {
