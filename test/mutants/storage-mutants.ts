@@ -12,7 +12,7 @@ import { RecentRows } from "../../src/storage/log/recent-rows.ts";
 import * as snapshotWriter from "../../src/storage/snapshots/snapshot-writer.ts";
 import * as undoRows from "../../src/storage/state/undo-rows.ts";
 import * as valueReferences from "../../src/storage/state/value-references.ts";
-import { type Mutant, SWARM } from "./mutant.ts";
+import { type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, overrideGetter } from "./override.ts";
 
 /** Rules of the journal, of undo rows, of references to values, and of a full disk. */
@@ -255,7 +255,8 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "flush-behind-the-walk-forgotten",
     breaks: "a snapshot lacks what a flush writes to the rows that its walk has passed",
     invariants: [18],
-    detectors: [SWARM],
+    // Few seeds install such a snapshot.
+    detectors: [testFile("contract/storage")],
     apply() {
       override(snapshotWriter, "redoStream", () => () => new Uint8Array(0));
     },

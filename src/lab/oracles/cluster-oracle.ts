@@ -148,7 +148,7 @@ export class ClusterOracle {
     this.#pace.onProposed(batch, nowMs);
   }
 
-  /** Call when a member has started. Each flush is checked anyway. */
+  /** Call when a member has started, or written a piece. Each flush is checked anyway. */
   checkState(index: number): void {
     const name = this.#nameOf(index);
     const state = this.#options.stateOf(index);

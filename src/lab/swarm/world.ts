@@ -187,7 +187,7 @@ export class SwarmWorld {
         keeping: keepingOf(this.plan),
         onDown: (down) => this.#nemesis.onDown(down),
         sizes: this.plan.sizes,
-        onStart: () => this.cluster.checkState(index),
+        checkState: () => this.cluster.checkState(index),
         onCrash: () => {
           this.cluster.onDeath(index);
           this.deliveries.onDeath(address);

@@ -18,6 +18,8 @@ const EXCHANGE_RETRY_MS = 200;
 const LEADER_LOST_MS_MIN = 1500;
 /** What a full disk has left: nothing, a few pages, enough for a start, or less than the node's reserve. */
 const LEFT_BYTES = [0, 0, 30_000, 400_000, 100_000_000];
+/** All disks are full for this long before the faults end. A node notices that within a second. */
+const LAST_FULL_MS = 2000;
 const SNAPSHOT_POINTS = ["snapshot-before", "received-chunk-before", "state-build-before"] as const;
 /** About as many changes of the disk as a start makes. */
 const START_CHANGES = 16;
@@ -46,6 +48,11 @@ export class DiskNemesis {
     this.#faulty = context.random.pick(context.members);
     if (context.plan.faults.includes("power-cut"))
       for (const { storage } of context.members) storage.powerCutChance = 0.5;
+    // Service has to return without a restart, and a kill soon follows any earlier fault.
+    if (context.plan.faults.includes("full-disk"))
+      context.scheduler.at(context.plan.faultsForMs - LAST_FULL_MS, () => {
+        for (const member of context.members) this.#fill(member, 2 * LAST_FULL_MS);
+      });
   }
 
   /**
@@ -129,11 +136,11 @@ export class DiskNemesis {
     member.storage.next.add("failure");
   }
 
-  #fill(member: Member): void {
+  #fill(member: Member, forMs = this.#drawMs()): void {
     if (member.isSpared) return;
     this.#occurred("full-disk");
     member.storage.fill(this.#context.random.pick(LEFT_BYTES));
-    this.#context.scheduler.after(this.#drawMs(), () => member.storage.heal(this.#context.plan.pace));
+    this.#context.scheduler.after(forMs, () => member.storage.heal(this.#context.plan.pace));
   }
 
   /**

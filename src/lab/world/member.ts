@@ -46,8 +46,8 @@ export interface MemberOptions extends WorldContext {
   /** How much of the log a node keeps for others, and how often it makes a snapshot. */
   readonly keeping?: Pick<NodeOptions, "tail" | "snapshotPeriod">;
   readonly sizes?: Sizes;
-  /** Called when a process has opened its disk, before its node begins. */
-  readonly onStart?: () => void;
+  /** Called when a process has opened its disk, and after each piece of a slice, which readers must not see yet. */
+  readonly checkState?: () => void;
   /** Called when the process is gone, whatever ended it. */
   readonly onDown: (member: Member) => void;
   /**
@@ -258,7 +258,7 @@ export class Member {
     trace.add(this.name, "started", `start ${storage.identity.startCount}`);
     const host = this.host;
     this.#observe(storage);
-    if (!this.storage.isReplaced) this.#options.onStart?.();
+    if (!this.storage.isReplaced) this.#options.checkState?.();
     const node = new KvdNode(
       {
         version: "lab",
@@ -351,6 +351,7 @@ export class Member {
   #pass(point: CrashPoint): void {
     if (!this.isUp) throw new ProcessKilled("ended before");
     this.#options.trace.count(PASSED[point]);
+    if (point === "piece-committed" && !this.storage.isReplaced) this.#options.checkState?.();
     this.atNext.get(point)?.();
     this.atNext.delete(point);
     const countdown = this.isSpared ? undefined : this.#armed.get(point);
