@@ -73,7 +73,7 @@ export class Trace {
     const atMs = this.#nowMs();
     this.#observer?.onEvent({ atMs, who, kind, detail });
     const line = `${atMs.toFixed(3).padStart(11)}  ${who.padEnd(4)} ${kind} ${detail}`;
-    this.#fold(this.#encoder.encode(line));
+    this.addBytes(this.#encoder.encode(line));
     this.count(kind);
     this.#lines.push(line);
     if (this.#lines.length > 4 * LINES_KEPT) this.#lines.splice(0, 3 * LINES_KEPT);
@@ -95,12 +95,8 @@ export class Trace {
     else counted.count++;
   }
 
-  /** Adds sent bytes to the digest, without a line. */
+  /** Adds bytes to the digest, without a line. */
   addBytes(bytes: Uint8Array): void {
-    this.#fold(bytes);
-  }
-
-  #fold(bytes: Uint8Array): void {
     if (this.#gatheredBytes + bytes.length > GATHERED_BYTES_MAX) this.#foldGathered();
     if (bytes.length > GATHERED_BYTES_MAX) {
       this.#digest = this.#crypto.crc32(bytes, this.#digest);

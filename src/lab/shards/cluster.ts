@@ -152,12 +152,12 @@ export class ShardedCluster {
     for (const left of before.filter((one) => !this.present.includes(one))) {
       this.trace.add(left.name, "dismissed");
       this.trace.count("fault:change-members");
-      left.dismiss();
+      left.isDismissed = true;
     }
     for (const joined of this.present.filter((one) => !before.includes(one))) {
       this.trace.add(joined.name, "joins");
       this.trace.count("fault:change-members");
-      joined.invite();
+      joined.isInvited = true;
       this.scheduler.after(0, () => joined.start());
     }
   }

@@ -84,7 +84,8 @@ export class SwarmWorld {
   readonly members: readonly Member[];
   readonly clients: Clients;
   readonly #nemesis: Nemesis;
-  #healedMs = 0;
+  /** The virtual time at which the faults ended; 0 until then. */
+  healedMs = 0;
 
   constructor(options: SwarmWorldOptions) {
     this.#options = options;
@@ -128,11 +129,6 @@ export class SwarmWorld {
     });
   }
 
-  /** The virtual time at which the faults ended; 0 until then. */
-  get healedMs(): number {
-    return this.#healedMs;
-  }
-
   begin(): void {
     for (const member of this.members) {
       this.scheduler.after(this.random.below(300), () => member.start());
@@ -155,7 +151,7 @@ export class SwarmWorld {
   }
 
   heal(): void {
-    this.#healedMs = this.scheduler.nowMs;
+    this.healedMs = this.scheduler.nowMs;
     this.trace.add("lab", "heal");
     this.#network.weather = CALM;
     this.#nemesis.heal();
@@ -214,7 +210,7 @@ export class SwarmWorld {
       if (member.isDismissed || !this.cluster.isRemoved(member.id)) continue;
       this.trace.add(member.name, "dismissed");
       this.trace.count("change:removed");
-      member.dismiss();
+      member.isDismissed = true;
       if (this.random.isLucky(0.5)) this.scheduler.after(this.random.below(300), () => member.scrap());
     }
   }
@@ -323,7 +319,7 @@ export class SwarmWorld {
 
   #unlessHealed(afterMs: number, action: () => void): void {
     this.scheduler.after(afterMs, () => {
-      if (this.#healedMs === 0) action();
+      if (this.healedMs === 0) action();
     });
   }
 

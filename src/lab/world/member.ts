@@ -77,14 +77,15 @@ export class Member {
   #isApplying = false;
   /** Why the member has ended for good; undefined while it may restart. */
   #lostBecause: string | undefined;
-  #heardDisks = new HeardDisks();
+  /** The promises and votes that the present process has received from other members. */
+  heardDisks = new HeardDisks();
   /** When set, the member exchanges datagrams with this address only. */
   onlyPeer: Address | undefined;
   /** While this is set, no fault ends the process. */
   isSpared = false;
   /** Whether it may run: founders from the beginning, others once the cluster has let them join. */
-  #isInvited: boolean;
-  /** Whether it was removed from the cluster, so that no other member needs it. */
+  isInvited: boolean;
+  /** Whether it was removed from the cluster. Its process may then end for good. */
   isDismissed = false;
   /** While this is set, everything that its acceptor sends is lost, and nothing else. */
   isAcceptorSilent = false;
@@ -98,9 +99,9 @@ export class Member {
     this.address = own.address;
     this.#options = options;
     const genesis = options.genesis ?? membership;
-    this.#isInvited = memberOf(genesis, own.id) !== undefined;
+    this.isInvited = memberOf(genesis, own.id) !== undefined;
     // A node that joins later knows itself and the founders. The others reach it.
-    const joined = this.#isInvited ? {} : { joined: { ...genesis, members: [...genesis.members, own] } };
+    const joined = this.isInvited ? {} : { joined: { ...genesis, members: [...genesis.members, own] } };
     this.#memberPorts = new Set(membership.members.map(({ address }) => address.port));
     const drawn = options.random.bytes(16);
     const incarnation = own.incarnation.length === 0 ? drawn : own.incarnation;
@@ -144,11 +145,6 @@ export class Member {
     return this.groups[0]?.consensus.clock.isPaused === true;
   }
 
-  /** The promises and votes that the present process has received from other members. */
-  get heardDisks(): HeardDisks {
-    return this.#heardDisks;
-  }
-
   /** Undefined while the process is down or has not opened its disk yet. */
   status(): NodeStatus | undefined {
     return this.#node?.status();
@@ -159,13 +155,8 @@ export class Member {
     return this.#node?.groups ?? [];
   }
 
-  /** Lets the member run from now on. */
-  invite(): void {
-    this.#isInvited = true;
-  }
-
   start(): void {
-    if (this.isUp || this.isLost || !this.#isInvited) return;
+    if (this.isUp || this.isLost || !this.isInvited) return;
     this.host.start(() => {
       this.storage.open(
         (storage) => this.#boot(storage),
@@ -237,14 +228,6 @@ export class Member {
       refusal = node.changeMembership(next);
     });
     return refusal;
-  }
-
-  /**
-   * Marks the member as removed. Its process may now end for good, and does so when the cluster tells it of the
-   * removal.
-   */
-  dismiss(): void {
-    this.isDismissed = true;
   }
 
   /** Takes the machine away for good. The cluster must not need it. */
@@ -330,7 +313,7 @@ export class Member {
     // A member on an exchanged disk must end before any other member hears from it, so its steps prove
     // nothing.
     if (!this.storage.isReplaced) this.#options.onStep?.(this.name, step);
-    this.#heardDisks.hear(step);
+    this.heardDisks.hear(step);
     if (step.effects.chosen.length === 0) return;
     this.#pass("apply-before");
     this.#isApplying = true;
@@ -397,7 +380,7 @@ export class Member {
     const wasOpen = this.storage.crash();
     this.#node = undefined;
     this.#isApplying = false;
-    this.#heardDisks = new HeardDisks();
+    this.heardDisks = new HeardDisks();
     if (wasOpen && !this.storage.isReplaced) this.#options.onCrash?.(this.name, this.disk);
     this.#options.onDown(this);
   }

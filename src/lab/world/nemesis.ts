@@ -286,7 +286,7 @@ export class Nemesis {
     if (joining === undefined) return;
     trace.add(joining.name, "joins");
     trace.count("change:joined");
-    joining.invite();
+    joining.isInvited = true;
     scheduler.after(random.below(JOIN_MS_MAX), () => joining.start());
   }
 

@@ -105,7 +105,7 @@ t.test("a node joins on request, gets a vote, and completes a quorum", async (t)
     leader.changeMembership((current) => withLearner(current, joining)),
     undefined,
   );
-  joiner.invite();
+  joiner.isInvited = true;
   joiner.start();
   const promote = () => leader.changeMembership((current) => withVote(current, joiner.id)) === undefined;
   let isPromoted = false;

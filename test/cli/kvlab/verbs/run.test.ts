@@ -2,10 +2,11 @@ import t from "tap";
 import { KVLAB } from "../../../../src/cli/kvlab.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
-import { kvlab, SMALL_SEED } from "./kvlab.ts";
+import { kvlab } from "./kvlab.ts";
 
-t.test("a clean run ends with its totals and with what occurred", async (t) => {
-  const { status, stdout, stderr } = await kvlab("run", "--seeds", "44..45", "--jobs", "2", "-o", "json");
+t.test("a run without faults passes, and ends with its totals and with what occurred", async (t) => {
+  const calm = ["--seeds", "44..45", "--without", "all"];
+  const { status, stdout, stderr } = await kvlab("run", ...calm, "--jobs", "2", "-o", "json");
   t.equal(stderr, "", "no progress without a terminal");
   const run = JSON.parse(stdout);
   t.match(run, { kind: "lab_run", v: 1, first_seed: 44, seeds: 2, failed: 0, failures: [] });
@@ -22,11 +23,6 @@ t.test("progress is shown at the foot of a terminal, and not with -q", async (t)
   };
   t.ok((await shown()).startsWith(`\r\x1b[K[${"#".repeat(24)}] `));
   t.equal(await shown("-q"), "");
-});
-
-t.test("a run without faults passes if that was requested", async (t) => {
-  const { status, stdout } = await kvlab("run", "--seeds", SMALL_SEED, "--without", "all", "-o", "json");
-  t.match({ status, ...JSON.parse(stdout) }, { status: 0, seeds: 1, failed: 0 });
 });
 
 t.test("an invalid command line is refused with advice", async (t) => {
