@@ -8,6 +8,8 @@ const STOLEN_CPUS_MAX = 0.05;
 const BUSY_SECONDS_MAX = 10;
 /** V8 and the JVM optimise a function fully only after five to seven thousand calls. */
 const WARM_REQUESTS = 8000;
+/** Even when they are idle, this many clients would slow the windows of other clusters. */
+const CROWD_CONNECTIONS_MIN = 100;
 
 export interface Schedule {
   /** The length of one window. */
@@ -35,13 +37,20 @@ export async function measureRounds(trials: readonly Trial[], schedule: Schedule
   if (schedule.awaitsDeferredWork)
     for (const cluster of new Set(trials.map((trial) => trial.cluster))) await settle(cluster, true);
   const runs = trials.map((trial, index) => ({ ...trial, cell: index + 1, windows: [] as Window[] }));
-  for (let round = 1; round <= schedule.rounds; round++) {
-    for (const { cluster, load, cell, windows } of round % 2 === 1 ? runs : runs.toReversed()) {
+  // A crowd takes seconds to connect, so the trials of each cluster's crowd follow each other.
+  const rankOf = ({ cluster, load }: Trial): number =>
+    load.connections < CROWD_CONNECTIONS_MIN ? -1 : trials.findIndex((other) => other.cluster === cluster);
+  const isShared = trials.some(({ cluster }) => cluster !== trials[0]?.cluster);
+  const order = runs.toSorted((left, right) => rankOf(left) - rankOf(right));
+  for (let round = 1; round <= schedule.rounds; round++, order.reverse()) {
+    for (const [at, { cluster, load, cell, windows }] of order.entries()) {
       const window = await calmestOf(schedule.retries, async () => {
         const tried = await measureWindow(cluster, load, timingOf(schedule.seconds));
         return charged(tried, await settle(cluster, schedule.awaitsDeferredWork));
       });
       windows.push(window);
+      const isTurnOver = isShared && order[at + 1]?.cluster !== cluster;
+      if (isTurnOver && load.connections >= CROWD_CONNECTIONS_MIN) await dismissCrowd({ cluster, load });
       const pace = load.rate === 0 ? load.outstanding : `${load.rate}/s`;
       const what = `cell ${cell} of ${runs.length}, ${cluster.system.name}, ${load.op} of ${load.valueBytes} bytes at ${pace}`;
       console.error(`round ${round} of ${schedule.rounds}: ${what}: ${Math.round(rateOf(window))} ops/s`);
@@ -54,6 +63,16 @@ export async function measureRounds(trials: readonly Trial[], schedule: Schedule
     ...figuresOf(windows),
     isCold: cold.some((trial) => trial.cluster.system === system && trial.load.op === load.op),
   }));
+}
+
+/** A generator closes the clients that a window does not need. */
+async function dismissCrowd({ cluster, load }: Trial): Promise<void> {
+  await measureWindow(
+    cluster,
+    { ...load, op: "get", rate: 0, connections: 1, outstanding: 1 },
+    timingOf(0.01),
+  );
+  await settle(cluster);
 }
 
 /**
@@ -77,25 +96,37 @@ export async function measureCell(trial: Trial, schedule: Schedule): Promise<Cel
 
 /** Writes the keys of all trials, and runs each of their ops once on each cluster. Returns those that stayed cold. */
 export async function warmUp(trials: readonly Trial[], seconds: number): Promise<readonly Trial[]> {
+  for (const { cluster, load } of trials) await cluster.fill(load);
   const cold: Trial[] = [];
   for (const trial of trials) {
     const { cluster, load } = trial;
-    await cluster.fill(load);
-    const first = trials.find((other) => other.cluster === cluster && other.load.op === load.op);
-    if (trial !== first) continue;
+    const alike = trials.filter((other) => other.cluster === cluster && other.load.op === load.op);
+    if (trial !== alike[0]) continue;
     console.error(`warming up: ${cluster.system.name}, ${load.op}`);
-    if (seconds === 0 || !(await warmUpOp(trial, seconds))) cold.push(trial);
+    if (seconds === 0 || !(await warmUpOp(trial, alike, seconds))) cold.push(trial);
     await settle(cluster);
   }
   return cold;
 }
 
-/** Runs many requests at once, and then single ones: code that runs once per batch stays cold while batches are large. */
-async function warmUpOp({ cluster, load }: Trial, seconds: number): Promise<boolean> {
-  const run = (outstanding: number, length: number) =>
-    measureWindow(cluster, { ...load, rate: 0, outstanding }, { ...timingOf(length), warmUpMs: 0 });
+/**
+ * Runs many requests at once, of each size among the trials. Then it runs single ones, because code that runs once per
+ * batch stays cold while batches are large.
+ */
+async function warmUpOp(
+  { cluster, load }: Trial,
+  alike: readonly Trial[],
+  seconds: number,
+): Promise<boolean> {
+  const run = (outstanding: number, length: number, { valueBytes, keys } = load) =>
+    measureWindow(
+      cluster,
+      { ...load, valueBytes, keys, rate: 0, outstanding },
+      { ...timingOf(length), warmUpMs: 0 },
+    );
+  const sizes = new Map(alike.toReversed().map((trial) => [trial.load.valueBytes, trial.load]));
   const busySeconds = Math.min(BUSY_SECONDS_MAX, seconds / 2);
-  await run(DEFAULT_LOAD.outstanding, busySeconds);
+  for (const sized of sizes.values()) await run(DEFAULT_LOAD.outstanding, busySeconds / sizes.size, sized);
   let requests = 0;
   for (let left = seconds - busySeconds; left > 0 && requests < WARM_REQUESTS; left -= 2)
     requests += (await run(1, Math.min(left, 2))).ops;
