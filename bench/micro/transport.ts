@@ -121,6 +121,7 @@ export async function openTransportSuite(): Promise<MicroSuite> {
       deliverCase(sameHost, "300 B messages, 64 a turn", 300, 64),
       deliverCase(sameHost, "16 KiB messages, 16 a turn", 16 * 1024, 16),
       deliverCase(acrossHosts, "300 B messages, 64 a turn, 1,200 B datagrams", 300, 64),
+      deliverCase(acrossHosts, "4 KiB messages, 64 a turn, 1,200 B datagrams", 4096, 64),
       deliverCase(acrossHosts, "1 MiB message in 1,200 B datagrams", 1024 * 1024, 1),
       encryptedCase(true, "encrypted, 300 B message, alone", 300, 1),
       encryptedCase(true, "encrypted, 300 B messages, 64 a turn", 300, 64),

@@ -108,12 +108,17 @@ export class FragmentSender {
       const index = message.urgency === urgency ? nextPiece(message) : -1;
       if (index < 0) continue;
       const pieces = message.pieces as Pieces;
-      const body = fragmentAt(message.payload, index, pieces.bytes);
-      if (room.offset + FRAGMENT_OVERHEAD_BYTES + body.length > room.end) continue;
+      const bodyBytes = Math.min(pieces.bytes, message.length - index * pieces.bytes);
+      if (room.offset + FRAGMENT_OVERHEAD_BYTES + bodyBytes > room.end) continue;
       if (pieces.lost.length > 0) pieces.lost.pop();
       else pieces.next++;
       const place = { id: message.id, index, count: pieces.count };
-      room.offset = writeFragment(room.bytes, room.offset, place, body);
+      room.offset = writeFragment(
+        room.bytes,
+        room.offset,
+        place,
+        fragmentAt(message.payload, index, pieces.bytes),
+      );
       packet.carry(message, index);
       if (urgency === "prompt") this.#turn = at + 1;
       return true;

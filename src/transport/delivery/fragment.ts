@@ -1,5 +1,5 @@
 import { assert } from "../../base/assert.ts";
-import { concatBytes, copyBytes } from "../../base/bytes.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { FragmentPlace } from "../packets/frame.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
 
@@ -25,9 +25,9 @@ export function fragmentAt(message: Uint8Array, index: number, pieceBytes: numbe
   return message.subarray(index * pieceBytes, (index + 1) * pieceBytes);
 }
 
-/** The most that the unfinished messages of one link may hold. */
+/** The most that the unfinished messages of one link may hold. Each has room for a full last piece, which at most doubles it. */
 export function reassemblyBytesMax(messageBytesMax: number): number {
-  return BULK_ACTIVE_MAX * messageBytesMax + MEDIUM_ACTIVE_MAX * MEDIUM_BYTES_MAX;
+  return BULK_ACTIVE_MAX * messageBytesMax + MEDIUM_ACTIVE_MAX * 2 * MEDIUM_BYTES_MAX;
 }
 
 /** The smallest piece, except for a message's last. Tiny pieces would cost more memory than is counted. */
@@ -37,10 +37,11 @@ interface Partial {
   readonly count: number;
   /** Length of every piece but the last; 0 while only the last is known. */
   pieceBytes: number;
-  readonly pieces: Map<number, Uint8Array>;
-  bytes: number;
-  /** What it has taken from the shared budget. */
-  reservedBytes: number;
+  /** Length of the last piece; 0 until it arrives. */
+  lastBytes: number;
+  readonly arrived: Set<number>;
+  /** Has each piece in its place. While only the last one is known, it has just that one. */
+  room: Uint8Array;
 }
 
 /** The result of adding a piece. */
@@ -53,7 +54,7 @@ const PARTIAL: Reassembled = { kind: "partial" };
 const FULL: Reassembled = { kind: "refused", reason: "reassembly_full" };
 const CONFLICT: Reassembled = { kind: "refused", reason: "fragment_conflict" };
 
-/** Puts messages together from pieces in any order, within bounds. Keeps the pieces it is given. */
+/** Puts messages together from pieces in any order, within bounds. It copies each piece once, to its place. */
 export class Reassembler {
   readonly #messageBytesMax: number;
   readonly #memory: MemoryBudget;
@@ -76,26 +77,23 @@ export class Reassembler {
   add(place: FragmentPlace, body: Uint8Array): Reassembled {
     const open = this.#partials.get(place.id);
     if (open === undefined && this.#partials.size >= BULK_ACTIVE_MAX + MEDIUM_ACTIVE_MAX) return FULL;
-    const partial = open ?? {
-      count: place.count,
-      pieceBytes: 0,
-      pieces: new Map(),
-      bytes: 0,
-      reservedBytes: 0,
-    };
-    if (partial.pieces.has(place.index)) return PARTIAL;
+    const { id, index, count } = place;
+    const partial = open ?? { count, pieceBytes: 0, lastBytes: 0, arrived: new Set(), room: EMPTY_BYTES };
+    if (partial.arrived.has(index)) return PARTIAL;
     if (!fits(partial, place, body.length)) return CONFLICT;
-    if (partial.bytes + body.length > this.#messageBytesMax) return FULL;
-    if (this.#bytes + body.length > reassemblyBytesMax(this.#messageBytesMax)) return FULL;
-    if (!this.#reserve(partial, body.length)) return FULL;
-    if (open === undefined) this.#partials.set(place.id, partial);
-    if (place.index < place.count - 1) partial.pieceBytes = body.length;
-    partial.pieces.set(place.index, unpinned(body));
-    partial.bytes += body.length;
-    this.#bytes += body.length;
-    if (partial.pieces.size < partial.count) return PARTIAL;
-    this.drop(place.id);
-    return { kind: "complete", message: join(partial) };
+    const pieceBytes = index < count - 1 ? body.length : partial.pieceBytes;
+    const lastBytes = index < count - 1 ? partial.lastBytes : body.length;
+    const lastOffset = (count - 1) * pieceBytes;
+    if (lastOffset + (lastBytes || 1) > this.#messageBytesMax) return FULL;
+    const roomBytes = Math.min(lastOffset + (lastBytes || pieceBytes), this.#messageBytesMax);
+    if (roomBytes > partial.room.length && !this.#grow(partial, roomBytes, lastOffset)) return FULL;
+    if (open === undefined) this.#partials.set(id, partial);
+    partial.pieceBytes = pieceBytes;
+    partial.lastBytes = lastBytes;
+    partial.room.set(body, index * pieceBytes);
+    if (partial.arrived.add(index).size < count) return PARTIAL;
+    this.drop(id);
+    return { kind: "complete", message: partial.room.subarray(0, lastOffset + lastBytes) };
   }
 
   /** Forgets the pieces of a message; does nothing when there are none. */
@@ -103,8 +101,8 @@ export class Reassembler {
     const partial = this.#partials.get(id);
     if (partial === undefined) return;
     this.#partials.delete(id);
-    this.#bytes -= partial.bytes;
-    this.#memory.giveBack(partial.reservedBytes);
+    this.#bytes -= partial.room.length;
+    this.#memory.giveBack(partial.room.length);
     assert(this.#bytes >= 0, "reassembly bytes never go below zero");
   }
 
@@ -113,33 +111,20 @@ export class Reassembler {
   }
 
   /** Takes memory for the whole message at once. Otherwise many messages could use it up, and none be completed. */
-  #reserve(partial: Partial, pieceBytes: number): boolean {
-    const bytes = Math.min(partial.count * pieceBytes, this.#messageBytesMax);
-    if (bytes <= partial.reservedBytes) return true;
-    if (!this.#memory.take(bytes - partial.reservedBytes)) return false;
-    partial.reservedBytes = bytes;
+  #grow(partial: Partial, roomBytes: number, lastOffset: number): boolean {
+    const bytes = roomBytes - partial.room.length;
+    if (this.#bytes + bytes > reassemblyBytesMax(this.#messageBytesMax) || !this.#memory.take(bytes))
+      return false;
+    this.#bytes += bytes;
+    const room = new Uint8Array(roomBytes);
+    room.set(partial.room, lastOffset);
+    partial.room = room;
     return true;
   }
 }
 
-function fits(partial: Partial, place: FragmentPlace, length: number): boolean {
-  if (place.count !== partial.count) return false;
-  if (place.index < place.count - 1 && length < PIECE_BYTES_MIN) return false;
-  if (partial.pieceBytes === 0) return true;
-  return place.index === place.count - 1 ? length <= partial.pieceBytes : length === partial.pieceBytes;
-}
-
-/** Copies a small piece, so that it does not keep its whole datagram alive. */
-function unpinned(piece: Uint8Array): Uint8Array {
-  return piece.length * 2 < piece.buffer.byteLength ? copyBytes(piece) : piece;
-}
-
-function join(partial: Partial): Uint8Array {
-  const pieces: Uint8Array[] = [];
-  for (let index = 0; index < partial.count; index++) {
-    const piece = partial.pieces.get(index);
-    assert(piece !== undefined, "a complete message has every piece");
-    pieces.push(piece);
-  }
-  return concatBytes(pieces);
+function fits({ count, pieceBytes, lastBytes }: Partial, place: FragmentPlace, length: number): boolean {
+  if (place.count !== count) return false;
+  if (place.index === count - 1) return pieceBytes === 0 || length <= pieceBytes;
+  return pieceBytes === 0 ? length >= Math.max(PIECE_BYTES_MIN, lastBytes) : length === pieceBytes;
 }

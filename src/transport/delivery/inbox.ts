@@ -30,7 +30,7 @@ export class Inbox {
     return true;
   }
 
-  /** Returns the message when this piece completes it. Keeps `body`. */
+  /** Returns the message when this piece completes it. */
   onFragment(place: FragmentPlace, body: Uint8Array): Uint8Array | undefined {
     if (this.#fragmented.isSeen(place.id)) return undefined;
     const result = this.#reassembler.add(place, body);

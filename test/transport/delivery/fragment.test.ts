@@ -6,6 +6,7 @@ import {
   MEDIUM_ACTIVE_MAX,
   PIECE_BYTES_MIN,
   Reassembler,
+  reassemblyBytesMax,
 } from "../../../src/transport/delivery/fragment.ts";
 import { MemoryBudget } from "../../../src/transport/delivery/memory-budget.ts";
 import { numbered, SeededRandom } from "../lossy-world.ts";
@@ -36,18 +37,30 @@ t.test("a message comes together from its pieces in any order, repeats included"
 t.test("half-open messages are bounded in number and bytes", async (t) => {
   const reassembler = new Reassembler(10_000, new MemoryBudget(2 ** 20));
   const open = BULK_ACTIVE_MAX + MEDIUM_ACTIVE_MAX;
-  for (let id = 0; id < 100_000; id++) {
-    const result = reassembler.add({ id, index: 0, count: 65_535 }, new Uint8Array(1000));
+  for (let id = 0; id <= open + 10; id++) {
+    const result = reassembler.add({ id, index: 0, count: 3 }, new Uint8Array(1000));
     t.equal(result.kind, id < open ? "partial" : "refused");
-    if (id > open + 10) break;
   }
-  t.equal(reassembler.heldBytes, open * 1000);
-  for (let index = 1; index < 20; index++) {
-    const result = reassembler.add({ id: 0, index, count: 65_535 }, new Uint8Array(1000));
-    t.equal(result.kind, index < 10 ? "partial" : "refused", "no message above its limit");
-  }
+  t.equal(reassembler.heldBytes, open * 3000);
   reassembler.drop(0);
-  t.equal(reassembler.heldBytes, (open - 1) * 1000);
+  t.equal(reassembler.heldBytes, (open - 1) * 3000);
+
+  const roomy = new Reassembler(2 ** 22, new MemoryBudget(2 ** 30));
+  const kinds = [0, 1, 2, 3, 4].map(
+    (id) => roomy.add({ id, index: 0, count: 4096 }, new Uint8Array(1024)).kind,
+  );
+  t.same(kinds, ["partial", "partial", "partial", "partial", "refused"]);
+  t.equal(roomy.heldBytes, reassemblyBytesMax(2 ** 22));
+});
+
+t.test("a message above the limit is refused as soon as a piece shows that", async (t) => {
+  const reassembler = new Reassembler(10_000, new MemoryBudget(2 ** 20));
+  const kindOf = (id: number, index: number, count: number, bytes: number) =>
+    reassembler.add({ id, index, count }, new Uint8Array(bytes)).kind;
+  t.equal(kindOf(0, 0, 11, 1000), "refused");
+  t.same([kindOf(1, 0, 2, 9000), kindOf(1, 1, 2, 1001)], ["partial", "refused"]);
+  t.same([kindOf(2, 1, 2, 1001), kindOf(2, 0, 2, 9000)], ["partial", "refused"]);
+  t.same([kindOf(3, 0, 2, 9000), kindOf(3, 1, 2, 1000)], ["partial", "complete"]);
 });
 
 t.test("pieces that contradict each other are refused", async (t) => {
@@ -58,4 +71,6 @@ t.test("pieces that contradict each other are refused", async (t) => {
   t.same(reassembler.add({ id: 1, index: 1, count: 3 }, new Uint8Array(999)), refused);
   t.same(reassembler.add({ id: 2, index: 0, count: 3 }, new Uint8Array(PIECE_BYTES_MIN - 1)), refused);
   t.same(reassembler.add({ id: 1, index: 2, count: 3 }, new Uint8Array(1001)), refused);
+  reassembler.add({ id: 3, index: 2, count: 3 }, new Uint8Array(1001));
+  t.same(reassembler.add({ id: 3, index: 0, count: 3 }, new Uint8Array(1000)), refused);
 });
