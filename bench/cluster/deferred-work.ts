@@ -35,7 +35,7 @@ export async function settle(cluster: Cluster, awaitsDeferredWork = false): Prom
   while (
     awaitsDeferredWork &&
     last.atMs - first.atMs < PENDING_WAIT_MS_MAX &&
-    (await system.hasDeferredWork?.())
+    (await system.hasDeferredWork?.().catch(() => true))
   )
     await poll(PENDING_POLL_MS);
   const endMs = last.atMs + IDLE_WAIT_MS_MAX;

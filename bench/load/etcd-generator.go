@@ -30,6 +30,7 @@ import (
 
 // Reads of etcd 3.4 get slower with the largest batch written so far, so the fill writes gently.
 const fillOutstanding = 8
+const fillTries = 20
 
 var stdin = bufio.NewScanner(os.Stdin)
 var background = context.Background()
@@ -104,9 +105,17 @@ func fill(c command) {
 	keys, value := c.data()
 	connection := c.dial()
 	defer connection.Close()
+	stub := pb.NewKVClient(connection)
 	startLanes(fillOutstanding, func(lane int) {
 		for index := lane; index < len(keys); index += fillOutstanding {
-			must(pb.NewKVClient(connection).Put(background, &pb.PutRequest{Key: keys[index], Value: value}))
+			request := &pb.PutRequest{Key: keys[index], Value: value}
+			_, err := stub.Put(background, request)
+			// A door that has just started on a busy machine may not know its leader yet.
+			for tries := 1; err != nil && tries < fillTries; tries++ {
+				time.Sleep(time.Second)
+				_, err = stub.Put(background, request)
+			}
+			must(0, err)
 		}
 	}).Wait()
 	fmt.Println(len(keys))

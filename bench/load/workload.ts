@@ -90,7 +90,7 @@ export class Workload {
     const client = await this.#open();
     this.#clients.push(client);
     // The handshake and the search for the leader stay outside the window.
-    await client.get("connect");
+    await client.get("connect", SET_UP);
     return client;
   }
 
