@@ -6,6 +6,7 @@ import { measureWindow, rateOf, timingOf, type Window } from "./window.ts";
 
 const STOLEN_CPUS_MAX = 0.05;
 const BUSY_SECONDS_MAX = 10;
+const CLIENTS_SECONDS_MAX = 5;
 /** V8 and the JVM optimise a function fully only after five to seven thousand calls. */
 const WARM_REQUESTS = 8000;
 /** Even when they are idle, this many clients would slow the windows of other clusters. */
@@ -44,6 +45,9 @@ export async function measureRounds(trials: readonly Trial[], schedule: Schedule
   const order = runs.toSorted((left, right) => rankOf(left) - rankOf(right));
   for (let round = 1; round <= schedule.rounds; round++, order.reverse()) {
     for (const [at, { cluster, load, cell, windows }] of order.entries()) {
+      const before = order.slice(0, at).findLast((run) => run.cluster === cluster);
+      if (load.connections > (before?.load.connections ?? 1))
+        await warmUpClients({ cluster, load }, schedule);
       const window = await calmestOf(schedule.retries, async () => {
         const tried = await measureWindow(cluster, load, timingOf(schedule.seconds));
         return charged(tried, await settle(cluster, schedule.awaitsDeferredWork));
@@ -63,6 +67,14 @@ export async function measureRounds(trials: readonly Trial[], schedule: Schedule
     ...figuresOf(windows),
     isCold: cold.some((trial) => trial.cluster.system === system && trial.load.op === load.op),
   }));
+}
+
+/** New clients open further links and search for the size of packets, and the compilers see that code for the first time. */
+async function warmUpClients({ cluster, load }: Trial, schedule: Schedule): Promise<void> {
+  const seconds = Math.min(CLIENTS_SECONDS_MAX, schedule.warmUpSeconds / 2);
+  if (seconds === 0) return;
+  await measureWindow(cluster, load, { ...timingOf(seconds), warmUpMs: 0 });
+  await settle(cluster, schedule.awaitsDeferredWork);
 }
 
 /** A generator closes the clients that a window does not need. */

@@ -73,6 +73,8 @@ public final class ZooKeeperGenerator {
 
   private ZooKeeper leaderSession(int index) throws Exception {
     List<ZooKeeper> sessions = SESSIONS.computeIfAbsent(fields.get("leader"), leader -> new ArrayList<>());
+    // A session expires when an overloaded server does not hear from it in time.
+    if (index == 0) sessions.removeIf(session -> !session.getState().isAlive());
     while (sessions.size() <= index) sessions.add(connect(fields.get("leader")));
     return sessions.get(index);
   }
