@@ -12,6 +12,7 @@ import { stampFields, stampWords } from "../data/change-lines.ts";
 const LINES_MAX = 40;
 const LINE_CHARACTERS_MAX = 200;
 const BINARY_BYTES_MAX = 48;
+const NEWLINE = 0x0a;
 const SIGNS = { same: " ", removed: "-", added: "+", skipped: "@" } as const;
 
 /** What has happened to a key, and the revision, time and author of its last change as far as they are known. */
@@ -41,9 +42,17 @@ export function valueLines({ before, after }: Difference, isFull: boolean): stri
     ? lines
     : lines.slice(0, LINES_MAX).map((line) => shortened(line, LINE_CHARACTERS_MAX));
   const isCut = lines.some((line, index) => line !== shown[index]);
-  return [...shown, ...(isCut ? ["@ cut short; --full shows all"] : [])]
+  const endNotes = isOpaque ? [] : finalNewlineNotes(before, after);
+  return [...shown, ...(isCut ? ["@ cut short; --full shows all"] : []), ...endNotes]
     .map((line) => `  ${line}\n`)
     .join("");
+}
+
+/** Such a change shows only as an empty line. */
+function finalNewlineNotes(before: KeyRecord | undefined, after: KeyRecord | undefined): readonly string[] {
+  if (before === undefined || after === undefined) return [];
+  const [had, has] = [before, after].map(({ value }) => value.at(-1) === NEWLINE);
+  return had === has ? [] : [`@ the final newline was ${has ? "added" : "removed"}`];
 }
 
 function isLargeBinary(record: KeyRecord | undefined): boolean {

@@ -46,6 +46,12 @@ t.test("every read takes --at, and says which revision that is", async (t) => {
   t.match(await kvcli("get", "at/k", "--at", at, "--rev", "1"), { status: 2, stderr: /exclude each other/ });
 });
 
+t.test("a diff names a change of the final newline", async (t) => {
+  const [, from] = await store({ "eol/k": "a" });
+  await store({ "eol/k": "a\n" });
+  t.match(await kvcli("diff", "eol/", "--from", from), { stdout: /@ the final newline was added\n/ });
+});
+
 t.test("a diff shows lines of text, describes binary values, and lets no escape through", async (t) => {
   const long = "line\n".repeat(100);
   const [, from] = await store({ "d/bin": new Uint8Array(100), "d/json": '{"a":1,"b":2}', "d/long": long });

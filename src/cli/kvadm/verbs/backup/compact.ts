@@ -125,7 +125,7 @@ function pastOf(text: string): Past {
   const ageMs = now.getTime() - (momentOf(text, now) ?? now).getTime();
   if (ageMs > 0 && ageMs <= AGE_MS_MAX) return { ageMs };
   throw usageError(
-    `--history: '${text}' is neither a revision nor a time in the last 24 hours, such as ${MOMENT_FORMS}`,
+    `--history: '${text}' is neither a revision nor a time from 24 hours to a moment ago, such as ${MOMENT_FORMS}`,
   );
 }
 
