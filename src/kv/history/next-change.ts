@@ -32,6 +32,8 @@ export class NextChange {
   run(budget: WorkBudget): ChangeRecord | "none" | undefined {
     this.#lowest ??= this.#newest(budget);
     if (this.#lowest === undefined) return "none";
+    // Most keys have changed only once. They must not pay for reading the first row of the forward search.
+    if (this.#lowest.previousRevision <= this.#revision) return this.#lowest;
     let steps = 0;
     for (const event of this.#events.events(this.#up)) {
       if (this.#lowest.previousRevision <= this.#revision) return this.#lowest;

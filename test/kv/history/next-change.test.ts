@@ -52,3 +52,11 @@ t.test("the past of a key is found without a walk over all of it", async (t) => 
   t.ok(next("cold", 500).spent < 60, "one that changes rarely is down soon");
   t.match(next("cold", 900), { found: "none" });
 });
+
+t.test("a key that has changed only once since needs no forward search", async (t) => {
+  const recorded = new Recorded();
+  for (const key of ["a", "b", "a"]) recorded.apply([put(key, "x")]);
+  const events = t.capture(recorded.events, "events", recorded.events.events);
+  t.match(new NextChange(recorded.events, text("a"), 1).run(new WorkBudget(100)), { revision: 3 });
+  t.same(events(), []);
+});
