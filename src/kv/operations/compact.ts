@@ -11,9 +11,9 @@ export const compact = operation({
   // The greatest revision whose changes are compacted.
   result: { compacted: count(23, "revision") },
   access: () => "admin",
-  acts: (_, { compacted }) => [
-    { what: "compact", detail: `discarded the history up to revision ${compacted}` },
-  ],
+  // Revision 0 only asks how far the history is compacted.
+  acts: ({ revision }, { compacted }) =>
+    revision === 0 ? [] : [{ what: "compact", detail: `discarded the history up to revision ${compacted}` }],
   apply(operation, draft) {
     draft.compact(Math.min(operation.revision, draft.revision, draft.ownedShards.pinned));
     const { revision, compacted } = draft;

@@ -10,6 +10,8 @@ t.test("the trail names the principal and its address, whichever node it asked",
   const web = await cluster.principal(newToken("web"), "web/");
   await cluster.ended(web.put("web/1", "v"));
   await cluster.ended(web.onBehalfOf({ source: "192.0.2.1" }).deleteRange({ prefix: "web/" }));
+  // This only asks how far the history is compacted, so it leaves no entry.
+  await cluster.ended(admin.operator.compact(0));
   const follower = cluster.endpoints[cluster.nodes.findIndex((node) => node.status().role !== "leader")]!;
   const least = await cluster.ended(admin.operator.watermarkAt(follower));
   for (let attempt = 0; attempt < 2; attempt++)
