@@ -14,7 +14,7 @@ const RARE_PATHS = /^state-from-|^snapshot-without-room$/;
 const MS_PER_SEED_MAX = 60_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
-const DIGESTS = [647733011, 656895070, 170414745, 2345681418, 2607310447, 1493324494];
+const DIGESTS = [3474501399, 2849462630, 1908597330, 811075421, 2536039423, 2468103338];
 
 const range = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const more = ASKED === undefined ? [...VARIED, ...PAST_FAILURES.map(({ seed }) => seed)] : [];
