@@ -1,12 +1,12 @@
-import { crc32 } from "node:zlib";
 import t from "tap";
 import { ballot, nodeId, slot } from "../../src/base/ids.ts";
+import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
 import type { Row, SlotEffects } from "../../src/kv/slot-effects.ts";
 import { FRESH_META, type MachineMeta } from "../../src/kv/state.ts";
 import { formatStateHash, StateHash } from "../../src/kv/state-hash.ts";
 
-const crypto = { crc32: (bytes: Uint8Array, seed = 0) => crc32(bytes, seed) };
+const crypto = new SystemCrypto();
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const of = (previous: number, effects: SlotEffects): number =>
   new StateHash(crypto).extend(previous, effects);

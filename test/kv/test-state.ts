@@ -1,6 +1,6 @@
-import { crc32 } from "node:zlib";
 import { compareBytes } from "../../src/base/bytes.ts";
 import { BALLOT_ZERO, type Slot } from "../../src/base/ids.ts";
+import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import type { Principal } from "../../src/kv/access/principal.ts";
 import type { Change, Extent } from "../../src/kv/arguments/operation-parts.ts";
 import type { Batch, Command, Operation, OperationOf } from "../../src/kv/command.ts";
@@ -114,7 +114,7 @@ function setRow<Key, Content>(table: Map<Key, Content>, key: Key, content: Conte
   else table.set(key, content);
 }
 
-export const testCrypto = { crc32: (bytes: Uint8Array, seed?: number): number => crc32(bytes, seed) };
+export const testCrypto = new SystemCrypto();
 
 export const text = (words: string): Uint8Array => new Uint8Array(Buffer.from(words));
 

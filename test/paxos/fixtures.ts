@@ -1,4 +1,3 @@
-import { crc32 } from "node:zlib";
 import { EMPTY_BYTES } from "../../src/base/bytes.ts";
 import {
   BALLOT_ZERO,
@@ -10,6 +9,7 @@ import {
   slot,
 } from "../../src/base/ids.ts";
 import type { Random } from "../../src/base/seams.ts";
+import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import type { Effects, Input } from "../../src/paxos/effects.ts";
 import type { LogEntry, RecoveredLog } from "../../src/paxos/log/log-reader.ts";
 import type { Member, MemberRole, Membership } from "../../src/paxos/membership/membership.ts";
@@ -18,8 +18,8 @@ import { Replica } from "../../src/paxos/replica.ts";
 import type { Value } from "../../src/paxos/value.ts";
 import { MEMBERSHIP_CODEC } from "../../src/wire/members/membership-codec.ts";
 
-/** The crc32 of Node, in the shape of the seam. */
-export const crypto = { crc32: (bytes: Uint8Array, seed = 0) => crc32(bytes, seed) };
+/** Not Node's own crc32, which returns 0 instead of the seed for some empty arrays. */
+export const crypto = new SystemCrypto();
 
 /** A deterministic generator (mulberry32). */
 export class SeededRandom implements Random {

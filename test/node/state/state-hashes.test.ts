@@ -1,11 +1,11 @@
-import { crc32 } from "node:zlib";
 import t from "tap";
 import { slot } from "../../../src/base/ids.ts";
+import { SystemCrypto } from "../../../src/io/system-crypto.ts";
 import type { SlotEffects } from "../../../src/kv/slot-effects.ts";
 import { FRESH_META } from "../../../src/kv/state.ts";
 import { StateHashes } from "../../../src/node/state/state-hashes.ts";
 
-const crypto = { crc32: (bytes: Uint8Array, seed = 0) => crc32(bytes, seed) };
+const crypto = new SystemCrypto();
 const effects = (at: number): SlotEffects => ({ slot: slot(at), rows: [], meta: FRESH_META });
 
 /** With the hash 42 at watermark 10, and all slots from there to `end` applied. */

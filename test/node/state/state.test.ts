@@ -1,7 +1,7 @@
-import { crc32 } from "node:zlib";
 import t from "tap";
 import { BALLOT_ZERO, GROUP_ZERO, type Slot, slot } from "../../../src/base/ids.ts";
 import { OVERLAY_BYTES_MAX, VALUE_BYTES_MAX } from "../../../src/base/limits.ts";
+import { SystemCrypto } from "../../../src/io/system-crypto.ts";
 import type { Batch } from "../../../src/kv/command.ts";
 import { State } from "../../../src/node/state/state.ts";
 import type { LogEntry } from "../../../src/paxos/log/log-reader.ts";
@@ -43,7 +43,7 @@ function harness(applied: number, chosen: number) {
     GROUP_ZERO,
     {
       storage: { state: () => disk },
-      crypto: { crc32: (bytes, seed) => crc32(bytes, seed ?? 0) },
+      crypto: new SystemCrypto(),
       log: { read: (wanted) => log.get(wanted) },
     },
     slot(chosen),
