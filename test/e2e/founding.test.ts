@@ -52,10 +52,16 @@ t.test(
         );
         t.same((await statusOf(0)).alarms, [], "a first start looks the same, and must not warn");
         for (const attempt of [
-          client.put("precious", "other", SHORT_TIMEOUT),
-          client.get("precious", SHORT_TIMEOUT),
+          () => client.put("precious", "other", SHORT_TIMEOUT),
+          () => client.get("precious", SHORT_TIMEOUT),
         ]) {
-          const refused: unknown = await attempt.catch((error: unknown) => error);
+          // On a busy machine the time may end while a request is on its way, and the error then has no reason.
+          const refused = await until("an answer in time", async () => {
+            const ended: unknown = await attempt().catch((error: unknown) => error);
+            return /no answer within/.test(String(ended)) && !/not founded/.test(String(ended))
+              ? undefined
+              : ended;
+          });
           t.match(refused, { failure: { outcome: "not_applied", message: /not founded yet.*n3/ } });
         }
         t.match(await statusOf(0), { role: "follower", chosen: 1, keys: 0 });
