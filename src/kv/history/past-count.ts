@@ -3,10 +3,7 @@ import { replacesRecord } from "./change-record.ts";
 import { type HeadLists, knownHeads } from "./known-keys.ts";
 import { NextChange } from "./next-change.ts";
 import type { PastSource } from "./past-record.ts";
-import type { WorkBudget } from "./work-budget.ts";
-
-/** A value that lies in its key's row costs one more unit of work for this many bytes, because its checksum is verified. */
-const BYTES_PER_WORK = 2048;
+import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
 
 export interface CountQuery extends KeyInterval {
   /** At least `compacted`, at each run. */

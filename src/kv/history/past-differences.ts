@@ -6,12 +6,10 @@ import type { ChangeRecord } from "./change-record.ts";
 import { type HeadLists, knownHeads } from "./known-keys.ts";
 import { NextChange } from "./next-change.ts";
 import { type FoundRecord, PastRecord, type PastSource } from "./past-record.ts";
-import type { WorkBudget } from "./work-budget.ts";
+import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
 
 /** A page ends after about this much work, so that its reply comes in time. An unchanged key costs one unit. */
 const PAGE_WORK_MAX = 50_000;
-/** Each value that is read costs one more unit for this many bytes, because its checksum is verified. */
-const BYTES_PER_WORK = 2048;
 /** The bytes of a difference in a reply without its key and values, roughly. */
 const DIFFERENCE_BYTES = 96;
 
