@@ -293,7 +293,7 @@ export class Api {
     );
   }
 
-  /** Leaves alone every key that has changed after `seen`, so it can be repeated. */
+  /** The restore skips each key that has changed since the revision `seen`, so the page may send it again. */
   async restore({ prefix, from, keepsNew }: Restore, seen: string): Promise<Restoration> {
     const path = pathOf("/v1/restore", { prefix, from, keep_new: keepsNew, seen });
     return restorationOf(await this.#json(path, { method: "POST", signal: null }));

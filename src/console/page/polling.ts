@@ -40,7 +40,7 @@ export function usePoll<Value>(
   return polled;
 }
 
-/** Loads once, and again when `trigger` changes. It cancels a request whose answer nobody would see. */
+/** Calls `load` at first, and again when `trigger` changes. Cancels the request when its answer is no longer needed. */
 export function useAnswer<Value>(
   load: (signal: AbortSignal) => Promise<Value>,
   trigger?: unknown,

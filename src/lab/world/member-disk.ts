@@ -93,7 +93,7 @@ export class MemberDisk {
     return { freeBytes, totalBytes: VOLUME_BYTES, logFileBytes, stateFileBytes: 0 };
   }
 
-  /** Home's state as the present process reads it. Undefined when there is none, or reading it might meet damage. */
+  /** Reads home's state through the running process. Returns undefined if there is no state, or if it may be damaged. */
   readState(): StateRows | undefined {
     const state = this.#storage?.state(GROUP_ZERO);
     const files = [...(this.volume?.root.environments() ?? [])];
