@@ -5,7 +5,7 @@ import type { AppliedState } from "../state.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import type { PastSource } from "./past-record.ts";
 import type { Folding, Usage, UsageCursor, UsageStep } from "./usage.ts";
-import type { WorkBudget } from "./work-budget.ts";
+import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
 
 /** A step ends after about this much work, so that its reply comes in time. A key costs one unit or more. */
 const STEP_WORK_MAX = 50_000;
@@ -13,8 +13,6 @@ const STEP_WORK_MAX = 50_000;
 const STEP_BYTES_MAX = 256 * 1024;
 /** The bytes of one sum in a reply, without its name. */
 const SUM_BYTES = 36;
-/** A value costs one more unit of work for this many bytes, because its checksum is verified. */
-const BYTES_PER_WORK = 2048;
 
 type Sum = { readonly name: Uint8Array } & { -readonly [Figure in keyof Usage]: number };
 type HistoryCursor = Extract<UsageCursor, { kind: "history" }>;
