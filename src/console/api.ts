@@ -45,6 +45,9 @@ const REQUEST_MS = 15_000;
 /** A node sends an event every five seconds, and ends the stream after ten without a leader. */
 const SILENCE_MS = 20_000;
 const SURVEY_MS = 3_000;
+/** A node refuses reads while the cluster changes its leader. These tries outlast that. */
+const READ_TRIES = 5;
+const RETRY_MS = 500;
 
 /** A list that is fetched as it is read, one request for each page. A page may be empty. */
 export type Pages<Item> = AsyncGenerator<readonly Item[], void>;
@@ -154,7 +157,7 @@ export class Api {
   }
 
   cluster(): Promise<ClusterReport> {
-    return this.#json("/console/cluster", { signal: AbortSignal.timeout(SURVEY_MS) });
+    return this.#json("/console/cluster", { signal: AbortSignal.timeout(SURVEY_MS) }, 1);
   }
 
   activity(): Promise<HistoryReport> {
@@ -351,9 +354,19 @@ export class Api {
     }
   }
 
-  async #json<Body>(path: string, options: Options = {}): Promise<Body> {
-    const response = await this.#fetch(path, { signal: AbortSignal.timeout(REQUEST_MS), ...options });
-    return (await response.json()) as Body;
+  async #json<Body>(
+    path: string,
+    options: Options = {},
+    tries = options.method ? 1 : READ_TRIES,
+  ): Promise<Body> {
+    try {
+      const response = await this.#fetch(path, { signal: AbortSignal.timeout(REQUEST_MS), ...options });
+      return (await response.json()) as Body;
+    } catch (error) {
+      if (tries === 1 || !(error instanceof ApiError) || !error.problem.retryable) throw error;
+      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+      return this.#json(path, options, tries - 1);
+    }
   }
 
   async #fetch(path: string, options: Options): Promise<Response> {

@@ -1,3 +1,6 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import t from "tap";
 import type { Client } from "../../src/client/client.ts";
 import { Api, type Pages, problemOf, type Watched, type Write } from "../../src/console/api.ts";
@@ -38,6 +41,25 @@ t.test("the tree skips the contents of a folder, and a search finds keys on any 
     t.strictSame(await found("a/", "zed"), ["a/Zed"]);
   }),
 );
+
+t.test("a read is repeated while the cluster has no leader, but a write is left to the viewer", async (t) => {
+  const methods: unknown[] = [];
+  const node = createServer(({ method }, response) => {
+    const isServed = methods.push(method) === 3;
+    const refusal = { code: "no_leader", detail: "no leader", outcome: "not_applied", retryable: true };
+    response.writeHead(isServed ? 200 : 503, { Connection: "close" });
+    response.end(JSON.stringify(isServed ? { items: [], next: null } : refusal));
+  }).listen(0, "127.0.0.1");
+  t.teardown(() => void node.close());
+  await once(node, "listening");
+  const api = new Api(`http://127.0.0.1:${(node.address() as AddressInfo).port}/`, undefined);
+  t.strictSame(await all(api.children(ROOT)), [[]]);
+  await t.rejects(
+    api.write({ kind: "put", key: ROOT, seen: undefined, value: ROOT, ttl: "" }, "1"),
+    /no leader/,
+  );
+  t.strictSame(methods, ["GET", "GET", "GET", "POST"]);
+});
 
 t.test("keys that are awkward in an address are written and read byte for byte", (t) =>
   withApi(async (api) => {

@@ -31,7 +31,13 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   page.on("console", (message) => /^Failed to load/.test(message.text()) || complaints.push(message.text()));
   page.on("request", (request) => request.url().startsWith(url) || complaints.push(request.url()));
   const see = (selector: string, hasText: string | RegExp) =>
-    page.locator(selector, { hasText }).first().waitFor();
+    page
+      .locator(selector, { hasText })
+      .first()
+      .waitFor()
+      .catch(async () => {
+        throw new Error(`no ${selector} has ${hasText}; the page says: ${await page.innerText("body")}`);
+      });
   const click = (name: string) => page.getByRole("button", { name, exact: true }).press("Enter");
   const press = async (...keys: readonly string[]) => {
     for (const key of keys) await page.keyboard.press(key);

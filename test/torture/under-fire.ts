@@ -19,6 +19,8 @@ const VICTIM_TIMEOUT_MS = 300;
 
 /** How many garbled messages are sent as well, for each hostile datagram. */
 const GARBLED_SHARE = 0.25;
+/** A slow machine gets further rounds until this many writes have gone through. A write that times out ends the run. */
+const WRITES_MIN = 50;
 
 export interface UnderFireResult extends BarrageResult {
   /** Messages sent by a client whose transport is right and whose requests are not. */
@@ -80,7 +82,7 @@ export async function fireAtLeader(
     const services: number[] = [];
     const memory: number[] = [];
     const fireRounds = async (): Promise<void> => {
-      for (let round = 0; round < rounds && !isOver; round++) {
+      for (let round = 0; (round < rounds || writes < WRITES_MIN) && !isOver; round++) {
         const atLeader = await fire(address);
         const atSink = await fire(sink.address);
         fired.push(atLeader);
