@@ -121,20 +121,26 @@ export class LmdbEnvironment implements Environment {
       readOnly: options.mode === "read",
       ...(options.unsafeNoSync === true && { noSync: true }),
     });
-    for (const name of options.tables.concat(options.tables.includes(CUT_TABLE) ? TAILS_TABLE : [])) {
+    const names = options.tables.concat(options.tables.includes(CUT_TABLE) ? TAILS_TABLE : []);
+    const missing = names.filter((name) => !this.#openTable(name, options.mode === "create"));
+    // A table whose name is damaged must not pass for one that an older format lacks.
+    const hasUnknown = missing.length > 0 && this.#root.getKeysCount() > this.#tables.size;
+    for (const name of missing) {
       const isAdded = ADDED_TABLES.has(name) || name === TAILS_TABLE;
-      const create = { create: options.mode === "create" || (isAdded && options.mode !== "read") };
-      const table: Table | undefined = this.#root.openDB<Uint8Array, Uint8Array>({
-        name,
-        encoding: "binary",
-        keyEncoding: "binary",
-        ...create,
-        ...POOLED_VALUES,
-      });
-      if (table === undefined && isAdded) continue;
-      if (table === undefined) throw new Error(`table ${name} is missing in ${options.path}`);
-      this.#tables.set(name, table);
+      if (hasUnknown || !isAdded) {
+        void this.#root.close();
+        throw new Error(`table ${name} is missing in ${options.path}`);
+      }
+      if (options.mode !== "read") this.#openTable(name, true);
     }
+  }
+
+  /** False when there is no such table. */
+  #openTable(name: string, create: boolean): boolean {
+    const options = { name, create, encoding: "binary", keyEncoding: "binary", ...POOLED_VALUES } as const;
+    const table: Table | undefined = this.#root.openDB<Uint8Array, Uint8Array>(options);
+    if (table !== undefined) this.#tables.set(name, table);
+    return table !== undefined;
   }
 
   get(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import t from "tap";
 import { DATA_FILE } from "../../../src/storage/format/schema.ts";
 import { checkLmdbFile } from "../../../src/storage/lmdb/lmdb-check.ts";
-import { createEnvironment } from "../../../src/storage/lmdb/lmdb-environment.ts";
+import { createEnvironment, LmdbEnvironment } from "../../../src/storage/lmdb/lmdb-environment.ts";
 import { scratch } from "../scratch.ts";
 
 t.test(
@@ -45,3 +45,19 @@ t.test(
     }
   },
 );
+
+t.test("a table with a damaged name is not taken for one that an older format lacks", async (t) => {
+  const path = scratch(t);
+  const tables = ["audit", "meta"];
+  const older = await createEnvironment(path, ["meta"]);
+  await older.commit([{ table: "meta", key: Uint8Array.of(1), value: Uint8Array.of(1) }]);
+  await older.close();
+  const upgraded = new LmdbEnvironment({ path, tables, mode: "write" });
+  await upgraded.commit([{ table: "audit", key: Uint8Array.of(1), value: Uint8Array.of(1) }]);
+  await upgraded.close();
+  const file = join(path, DATA_FILE);
+  writeFileSync(file, readFileSync(file, "latin1").replaceAll("audit\0", "aedit\0"), "latin1");
+  t.doesNotThrow(() => checkLmdbFile(path), "names have no checksum");
+  for (const mode of ["read", "write"] as const)
+    t.throws(() => new LmdbEnvironment({ path, tables, mode }), /table audit is missing/, mode);
+});
