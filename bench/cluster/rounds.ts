@@ -29,20 +29,43 @@ export interface Trial {
   readonly load: Load;
 }
 
-/**
- * Returns a cell for each trial. A round gives each trial one window, and every second round runs backwards,
- * so that a slow minute or a drift of the machine affects all trials alike.
- */
+interface Run extends Trial {
+  /** Its place among all trials, for the progress lines. */
+  readonly cell: string;
+  readonly windows: Window[];
+}
+
+/** Returns a cell for each trial. */
 export async function measureRounds(trials: readonly Trial[], schedule: Schedule): Promise<readonly Cell[]> {
   const cold = await warmUp(trials, schedule.warmUpSeconds);
   if (schedule.awaitsDeferredWork)
     for (const cluster of new Set(trials.map((trial) => trial.cluster))) await settle(cluster, true);
-  const runs = trials.map((trial, index) => ({ ...trial, cell: index + 1, windows: [] as Window[] }));
+  const runs = trials.map(
+    (trial, index): Run => ({ ...trial, cell: `${index + 1} of ${trials.length}`, windows: [] }),
+  );
+  // The history of large values leaves a store work for minutes, which would run in the windows of small ones.
+  const sizes = [...new Set(runs.map(({ load }) => load.valueBytes))].sort((left, right) => left - right);
+  for (const size of sizes)
+    await runRounds(
+      runs.filter(({ load }) => load.valueBytes === size),
+      schedule,
+    );
+  return runs.map(({ cluster: { system }, load, windows }) => ({
+    system: system.name,
+    nodes: system.servers.length,
+    ...load,
+    ...figuresOf(windows),
+    isCold: cold.some((trial) => trial.cluster.system === system && trial.load.op === load.op),
+  }));
+}
+
+/** A round gives each run one window. Every second round goes backwards, so that a drift of the machine affects all alike. */
+async function runRounds(runs: readonly Run[], schedule: Schedule): Promise<void> {
   // A crowd takes seconds to connect, so the trials of each cluster's crowd follow each other.
   const rankOf = ({ cluster, load }: Trial): number =>
-    load.connections < CROWD_CONNECTIONS_MIN ? -1 : trials.findIndex((other) => other.cluster === cluster);
-  const isShared = trials.some(({ cluster }) => cluster !== trials[0]?.cluster);
+    load.connections < CROWD_CONNECTIONS_MIN ? -1 : runs.findIndex((other) => other.cluster === cluster);
   const order = runs.toSorted((left, right) => rankOf(left) - rankOf(right));
+  const isShared = runs.some(({ cluster }) => cluster !== runs[0]?.cluster);
   for (let round = 1; round <= schedule.rounds; round++, order.reverse()) {
     for (const [at, { cluster, load, cell, windows }] of order.entries()) {
       const before = order.slice(0, at).findLast((run) => run.cluster === cluster);
@@ -56,17 +79,10 @@ export async function measureRounds(trials: readonly Trial[], schedule: Schedule
       const isTurnOver = isShared && order[at + 1]?.cluster !== cluster;
       if (isTurnOver && load.connections >= CROWD_CONNECTIONS_MIN) await dismissCrowd({ cluster, load });
       const pace = load.rate === 0 ? load.outstanding : `${load.rate}/s`;
-      const what = `cell ${cell} of ${runs.length}, ${cluster.system.name}, ${load.op} of ${load.valueBytes} bytes at ${pace}`;
+      const what = `cell ${cell}, ${cluster.system.name}, ${load.op} of ${load.valueBytes} bytes at ${pace}`;
       console.error(`round ${round} of ${schedule.rounds}: ${what}: ${Math.round(rateOf(window))} ops/s`);
     }
   }
-  return runs.map(({ cluster: { system }, load, windows }) => ({
-    system: system.name,
-    nodes: system.servers.length,
-    ...load,
-    ...figuresOf(windows),
-    isCold: cold.some((trial) => trial.cluster.system === system && trial.load.op === load.op),
-  }));
 }
 
 /** New clients open further links and search for the size of packets, and the compilers see that code for the first time. */

@@ -121,7 +121,6 @@ await runCommand(async () => {
         }))
       : shapesOf(options.clients);
   const sizes = wholes("value-bytes", options.valueBytes, VALUE_BYTES_MAX);
-  // The sizes change fastest, because the generators keep their clients while their number stays the same.
   const loads = shapes.flatMap((shape) =>
     sizes.map((valueBytes): Load => {
       const keys = whole("keys", options.keys ?? keysFor(valueBytes), KEYS_MAX);

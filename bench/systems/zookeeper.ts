@@ -13,7 +13,8 @@ const JARS = ["zookeeper", "zookeeper-jute", "slf4j-api", "slf4j-nop"].map(
   (name) => `/usr/share/java/${name}.jar`,
 );
 const CLASS_PATH = [...JARS, CACHE].join(":");
-const JAVA = ["java", "-Xms512m", "-Xmx512m", "-cp", CLASS_PATH] as const;
+/** A thousand requests of 64 KiB in flight need more than the initial heap. */
+const JAVA = ["java", "-Xms512m", "-Xmx2g", "-cp", CLASS_PATH] as const;
 const SETTINGS = [
   "tickTime=2000",
   "initLimit=10",
