@@ -3,13 +3,18 @@ import { SimulatedDisk } from "../../src/lab/disk/simulated-disk.ts";
 import { SimulatedEnvironment } from "../../src/lab/disk/simulated-environment.ts";
 import * as swarmPlan from "../../src/lab/world/swarm-plan.ts";
 import { Space } from "../../src/node/health/space.ts";
+import type { RowOperation } from "../../src/storage/format/record.ts";
 import { LOG_DIRECTORY } from "../../src/storage/format/schema.ts";
-import { JOURNAL_FILE } from "../../src/storage/log/journal-file.ts";
+import { RowJoiner } from "../../src/storage/format/snapshot-chunks.ts";
+import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
+import { JOURNAL_FILE, JournalFile } from "../../src/storage/log/journal-file.ts";
 import * as journalLayout from "../../src/storage/log/journal-layout.ts";
 import * as journalRecovery from "../../src/storage/log/journal-recovery.ts";
 import { JournaledLog } from "../../src/storage/log/journaled-log.ts";
 import { RecentRows } from "../../src/storage/log/recent-rows.ts";
 import * as snapshotWriter from "../../src/storage/snapshots/snapshot-writer.ts";
+import { PieceWriter } from "../../src/storage/state/piece-writer.ts";
+import { SlicePieces } from "../../src/storage/state/slice-pieces.ts";
 import * as undoRows from "../../src/storage/state/undo-rows.ts";
 import * as valueReferences from "../../src/storage/state/value-references.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
@@ -156,6 +161,68 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     },
   },
   {
+    name: "direct-commit-done-early",
+    breaks: "a commit that bypasses the journal is done before LMDB has it",
+    invariants: [8],
+    detectors: [SWARM],
+    apply() {
+      const isAppending = during(JournaledLog.prototype, "append");
+      override(JournaledLog.prototype, "checkpoint", (checkpoint) => (operations) => {
+        const saved = checkpoint(operations);
+        return isAppending() ? Promise.resolve() : saved;
+      });
+    },
+  },
+  {
+    name: "direct-commit-overtaken",
+    breaks: "the journal's older summary overwrites that of a direct commit",
+    invariants: [8],
+    detectors: [SWARM],
+    apply() {
+      override(SimulatedEnvironment.prototype, "commit", (commit) => (operations) => {
+        const all = [...operations];
+        const summaries = all.filter(({ table }) => table === "groups").reverse();
+        return commit([...all.filter(({ table }) => table !== "groups"), ...summaries]);
+      });
+    },
+  },
+  {
+    name: "wrapped-commit-cut",
+    breaks: "a commit that passes the end of the ring is done after its first write",
+    invariants: [8],
+    detectors: [SWARM],
+    apply() {
+      const isFirst = during(JournalFile.prototype, "write");
+      override(SimulatedDisk.prototype, "openSectors", (open) => (path, options) => {
+        const file = open(path, options);
+        return { ...file, write: (bytes, at, done) => (isFirst() ? file.write(bytes, at, done) : done()) };
+      });
+    },
+  },
+  {
+    name: "old-and-new-rows-joined",
+    breaks: "a direct commit replaces an entry whose recent rows readers still see",
+    invariants: [],
+    // Seeds rarely read in so short a time.
+    detectors: [testFile("storage/log/journaled-log")],
+    apply() {
+      override(RecentRows.prototype, "has", () => () => false);
+    },
+  },
+  {
+    name: "missing-journal-accepted",
+    breaks: "a start takes a missing journal for an empty one",
+    invariants: [8],
+    // The lab removes no files.
+    detectors: [testFile("storage/log/journal-recovery")],
+    apply() {
+      override(journalRecovery, "recoverJournal", (recover) => (...given) => {
+        const found = recover(...given);
+        return found.loss === "has lost its journal" ? { ...found, loss: undefined } : found;
+      });
+    },
+  },
+  {
     name: "pieces-without-undo-rows",
     breaks: "a piece of a slice does not store the rows that it replaces",
     invariants: [18],
@@ -203,6 +270,55 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
             yield* [...rollBack(...given)].reverse();
           },
       );
+    },
+  },
+  {
+    name: "undo-rows-oldest-first",
+    breaks: "a row that two pieces wrote is restored to what the first one wrote",
+    invariants: [18],
+    // A piece has to end exactly between the two writes, and a crash has to follow.
+    detectors: [testFile("storage/state/undo-rows")],
+    apply() {
+      const isReading = during(undoRows, "asRolledBack");
+      override(
+        RowJoiner.prototype,
+        "add",
+        (add) => (content) => (isReading() ? add(content).reverse() : add(content)),
+      );
+    },
+  },
+  {
+    name: "deferred-rows-dropped",
+    breaks: "the last piece leaves out the large rows that waited for it",
+    invariants: [18],
+    // The lab has few values that are large enough to wait.
+    detectors: [testFile("storage/state/undo-rows")],
+    apply() {
+      const early = new WeakSet<RowOperation>();
+      let isLast = false;
+      const isWriting = during(PieceWriter.prototype, "write");
+      override(SlicePieces.prototype, "take", (take) => (pagesMax) => {
+        const piece = take(pagesMax);
+        isLast = piece.isLast;
+        if (!isLast) for (const operation of piece.operations) early.add(operation);
+        return piece;
+      });
+      override(
+        LmdbEnvironment.prototype,
+        "commitNow",
+        (commit) => (all) =>
+          commit(isWriting() && isLast ? [...all].filter((operation) => !early.has(operation)) : all),
+      );
+    },
+  },
+  {
+    name: "half-slice-read-offline",
+    breaks: "an offline reader ignores the undo rows",
+    invariants: [18],
+    // The lab has no offline readers.
+    detectors: [testFile("storage/state/undo-rows")],
+    apply() {
+      override(undoRows, "asRolledBack", () => (environment) => environment);
     },
   },
   {
