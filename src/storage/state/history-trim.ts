@@ -103,7 +103,7 @@ export class HistoryTrim {
   /** Like `count`, for a row of changes. */
   countChanges(revision: number, part: number): void {
     const isAbove = revision > this.#revision || (revision === this.#revision && part > this.#part);
-    // These rows are appended, and LMDB would silently leave out one that is not in order.
+    // These rows are appended, and LMDB does not take one that is out of order.
     if (!isAbove)
       broken(`I18: changes of revision ${revision} are out of order: they follow revision ${this.#revision}`);
     this.#revision = revision;

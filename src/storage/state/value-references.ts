@@ -20,7 +20,7 @@ import type { StoredRow } from "../format/snapshot-chunks.ts";
 import { unsealedOperation } from "../format/state-operation.ts";
 
 /**
- * A value is stored once, in the change that wrote it. Its key's row is then a reference to that change. The commit that
+ * A value is stored once, in the change that wrote it. Its key's row is then a reference to that change. The slice or trim that
  * removes the change moves the value into the key's row. References never leave a state: snapshots have whole records,
  * which older members can install.
  */
