@@ -31,13 +31,20 @@ export interface ClockReading {
 export const NODE_TIMEOUT_MS = 1_000;
 /** Long enough for packets to return over a slow path, and for losses to be detected. */
 export const MEASURING_MS = 600;
+/** A leader does not serve while it takes over, or after a stall until it hears its followers. Neither lasts this long. */
+const SETTLING_MS = 500;
 /** Both clocks are read in whole milliseconds. */
 const CLOCK_STEP_MS = 1;
 
 /** Asks every member for its status. Ascending by name; rejects when no node answers at all. */
 export async function surveyMembers(client: Client, timeoutMs: number): Promise<readonly Surveyed[]> {
   await client.ping(undefined, { timeoutMs });
-  return askWitnesses(client, await askMembers(client, Math.min(timeoutMs, NODE_TIMEOUT_MS)));
+  const members = await askMembers(client, Math.min(timeoutMs, NODE_TIMEOUT_MS));
+  const isSettling =
+    leaderOf(members) === undefined && members.some(({ status }) => status?.role === "leader");
+  if (!isSettling) return askWitnesses(client, members);
+  await pause(SETTLING_MS);
+  return askWitnesses(client, await surveyAgain(client, members));
 }
 
 /**

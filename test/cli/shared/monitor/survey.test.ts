@@ -1,6 +1,7 @@
 import t from "tap";
 import type { Surveyed } from "../../../../src/cli/shared/monitor/survey.ts";
-import { leaderOf, outageOf, votersOf } from "../../../../src/cli/shared/monitor/survey.ts";
+import { leaderOf, outageOf, surveyMembers, votersOf } from "../../../../src/cli/shared/monitor/survey.ts";
+import type { Client } from "../../../../src/client/client.ts";
 import type { NodeStatus } from "../../../../src/wire/status-messages.ts";
 
 type Answer = Partial<NodeStatus> | undefined;
@@ -63,4 +64,18 @@ t.test("a majority without a serving leader does not serve", async (t) => {
 t.test("if two nodes claim to lead, the higher ballot wins", async (t) => {
   const later: Answer = { role: "leader", serving: true, ballot: "10.2" };
   t.equal(leaderOf(members(LEADER, later, FOLLOWER))?.name, "n2");
+});
+
+t.test("a leader that does not serve is asked once more before that counts as an outage", async (t) => {
+  const outageAfter = async (...answers: Answer[]) => {
+    const client = {
+      members: [{ name: "n1", host: "127.0.0.1", port: 7400 }],
+      contacts: [],
+      ping: async () => undefined,
+      status: async () => ({ ...members(answers.shift())[0]?.status, name: "n1" }),
+    };
+    return outageOf(await surveyMembers(client as unknown as Client, 1_000));
+  };
+  t.equal(await outageAfter(PREPARING, LEADER), undefined);
+  t.match(await outageAfter(PREPARING, PREPARING, LEADER), /^no leader/);
 });
