@@ -88,7 +88,8 @@ public final class ZooKeeperGenerator {
       closings.add(() -> spare.close(0));
     }
     ExecutorService threads = Executors.newCachedThreadPool();
-    threads.invokeAll(closings);
+    // Of a thousand sessions, one may never finish closing.
+    threads.invokeAll(closings, 10, TimeUnit.SECONDS);
     threads.shutdown();
   }
 
