@@ -5,6 +5,7 @@ import { parse } from "yaml";
 import { unreachable } from "../../src/base/assert.ts";
 import { withDirectory } from "../e2e/with-cluster.ts";
 import { REPOSITORY, sourceFiles } from "../tidy/source-files.ts";
+import { until } from "../until.ts";
 import { Host } from "./host.ts";
 import { distinct, type Statement, statementsOf } from "./statements.ts";
 import { rowOf, rows, treatmentOf } from "./treatments.ts";
@@ -51,6 +52,9 @@ async function follow(t: Test, host: Host, { place, text }: Placed): Promise<boo
       if (went) await treatment.after?.(host);
       return went;
     }
+    case "settles":
+      await until(`${place}: ${text} succeeds`, async () => (await host.run(text)).status === 0);
+      return true;
     case "starts":
       host.start(treatment.node, text);
       await treatment.meanwhile?.(host);

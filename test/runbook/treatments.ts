@@ -13,6 +13,8 @@ export type Treatment =
       readonly before?: (host: Host) => Promise<void>;
       readonly after?: (host: Host) => Promise<void>;
     }
+  /** It runs here until it exits with 0, because a busy machine can make it fail for a moment. */
+  | { readonly kind: "settles" }
   /** It starts a node, which keeps running. `meanwhile` is what the reader does next. */
   | { readonly kind: "starts"; readonly node: string; readonly meanwhile?: (host: Host) => Promise<void> }
   /** The test performs the action itself, in place of a service manager. */
@@ -232,6 +234,8 @@ const TABLE: Readonly<Record<string, Treatment>> = {
 
   // Everyday.
   "kvadm is-leader n2 -q": { kind: "runs", statuses: [0, 1] },
+  "kvadm health": { kind: "settles" },
+  "kvadm is-healthy ...": { kind: "settles" },
   // The findings depend on this machine's disk and load.
   "kvadm doctor": { kind: "runs", statuses: [0, 7] },
   "kvadm inspect /var/lib/kvd/main": { kind: "runs", shows: /n1/ },
