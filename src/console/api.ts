@@ -364,7 +364,7 @@ export class Api {
       return (await response.json()) as Body;
     } catch (error) {
       if (tries === 1 || !(error instanceof ApiError) || !error.problem.retryable) throw error;
-      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+      await sleep(RETRY_MS);
       return this.#json(path, options, tries - 1);
     }
   }
@@ -381,6 +381,10 @@ export class Api {
       throw new ApiError({ ...UNREACHABLE, ...((await response.json()) as Partial<Problem>) });
     return response;
   }
+}
+
+export function sleep(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
 export function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {

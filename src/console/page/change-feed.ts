@@ -1,9 +1,8 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import { type Problem, problemOf, type Watched } from "../api.ts";
+import { type Problem, problemOf, sleep, type Watched } from "../api.ts";
 import { excerpt } from "../bytes-text.ts";
 import type { Stamp } from "../listings.ts";
 import { type Kind, kindOf } from "./change-kind.tsx";
-import { sleep } from "./polling.ts";
 import { useViewer } from "./viewer.ts";
 
 const ROWS_MAX = 200;

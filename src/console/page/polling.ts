@@ -1,14 +1,10 @@
 import { useEffect, useState } from "preact/hooks";
-import { type Problem, problemOf } from "../api.ts";
+import { type Problem, problemOf, sleep } from "../api.ts";
 
 /** The last answer, and the problem if the requests since then have failed. */
 export interface Polled<Value> {
   readonly value?: Value | undefined;
   readonly problem?: Problem;
-}
-
-export function sleep(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
 /** Loads once per period, one request at a time, and at once when `trigger` changes. A hidden tab asks nothing. */
