@@ -15,7 +15,8 @@ t.test(
       t.comment(`${sent} hostile datagrams, ${answers} answers, ${writes} writes meanwhile`);
       t.comment([...risen].map(([name, count]) => `${name} ${count}`).join(", "));
       t.strictSame(result.faults, [], "no node met anything unexpected");
-      t.equal(result.version, writes, "the writes went on, and each was executed once");
+      t.ok(writes > 50, "the cluster went on");
+      t.equal(result.version, writes, "every write was executed once");
       t.ok(answeredBytes <= sentBytes / 10, "hardly anything was answered");
       const reasons = [...risen.keys()].filter((name) => name.startsWith("dropped_"));
       t.ok(reasons.length >= 5, "drops are counted by reason");

@@ -19,7 +19,7 @@ const VICTIM_TIMEOUT_MS = 300;
 
 /** How many garbled messages are sent as well, for each hostile datagram. */
 const GARBLED_SHARE = 0.25;
-/** A slow machine gets further rounds until this many writes have gone through. A write that times out ends the run. */
+/** A slow machine gets further rounds until more than this many writes have gone through. A write that times out ends the run. */
 const WRITES_MIN = 50;
 
 export interface UnderFireResult extends BarrageResult {
@@ -82,7 +82,7 @@ export async function fireAtLeader(
     const services: number[] = [];
     const memory: number[] = [];
     const fireRounds = async (): Promise<void> => {
-      for (let round = 0; (round < rounds || writes < WRITES_MIN) && !isOver; round++) {
+      for (let round = 0; (round < rounds || writes <= WRITES_MIN) && !isOver; round++) {
         const atLeader = await fire(address);
         const atSink = await fire(sink.address);
         fired.push(atLeader);
