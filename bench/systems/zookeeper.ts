@@ -13,7 +13,7 @@ const JARS = ["zookeeper", "zookeeper-jute", "slf4j-api", "slf4j-nop"].map(
   (name) => `/usr/share/java/${name}.jar`,
 );
 const CLASS_PATH = [...JARS, CACHE].join(":");
-/** A thousand requests of 64 KiB in flight need more than the initial heap. */
+/** The heap may grow, so that it does not limit a thousand requests of 64 KiB in flight. */
 const JAVA = ["java", "-Xms512m", "-Xmx2g", "-cp", CLASS_PATH] as const;
 const SETTINGS = [
   "tickTime=2000",
