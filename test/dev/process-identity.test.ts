@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { readdirSync } from "node:fs";
 import t from "tap";
 import { identify, signalProcess, stateOf } from "../../src/dev/process-identity.ts";
 
@@ -21,4 +22,17 @@ t.test("a later process with the same pid is recognised, and never signalled", a
   await once(child, "exit");
   t.equal(stateOf(identity), "stopped");
   t.equal(signalProcess(identity, "SIGKILL"), false);
+});
+
+t.test("a killed process counts as stopped only when its last thread has ended", async (t) => {
+  // One thread frees the memory, which takes a while; the others end before it.
+  const program = "const held = Buffer.alloc(1e8, 1); console.log(); setInterval(() => held, 1000)";
+  for (let round = 0; round < 8; round++) {
+    const child = spawn(process.execPath, ["-e", program]);
+    await once(child.stdout, "data");
+    const identity = identify(child.pid ?? 0);
+    signalProcess(identity, "SIGKILL");
+    while (stateOf(identity) !== "stopped");
+    t.same(readdirSync(`/proc/${child.pid}/task`), [`${child.pid}`]);
+  }
 });
