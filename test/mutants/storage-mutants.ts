@@ -1,9 +1,10 @@
-import { getU32 } from "../../src/base/layout.ts";
+import * as layout from "../../src/base/layout.ts";
 import { SimulatedDisk } from "../../src/lab/disk/simulated-disk.ts";
 import { SimulatedEnvironment } from "../../src/lab/disk/simulated-environment.ts";
 import * as swarmPlan from "../../src/lab/world/swarm-plan.ts";
 import { Space } from "../../src/node/health/space.ts";
 import type { RowOperation } from "../../src/storage/format/record.ts";
+import * as rowBodies from "../../src/storage/format/row-bodies.ts";
 import { LOG_DIRECTORY } from "../../src/storage/format/schema.ts";
 import { RowJoiner } from "../../src/storage/format/snapshot-chunks.ts";
 import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
@@ -13,6 +14,7 @@ import * as journalRecovery from "../../src/storage/log/journal-recovery.ts";
 import { JournaledLog } from "../../src/storage/log/journaled-log.ts";
 import { RecentRows } from "../../src/storage/log/recent-rows.ts";
 import * as snapshotWriter from "../../src/storage/snapshots/snapshot-writer.ts";
+import { ChangeSearch } from "../../src/storage/state/change-search.ts";
 import { PieceWriter } from "../../src/storage/state/piece-writer.ts";
 import { SlicePieces } from "../../src/storage/state/slice-pieces.ts";
 import * as undoRows from "../../src/storage/state/undo-rows.ts";
@@ -223,6 +225,33 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     },
   },
   {
+    name: "journal-of-another-start-accepted",
+    breaks: "every start uses the same salt",
+    invariants: [8],
+    // The lab puts no old files back.
+    detectors: [testFile("storage/log/journal-recovery")],
+    apply() {
+      override(
+        journalRecovery,
+        "journalFormat",
+        (format) => (crypto, identity, sizes) => format(crypto, { ...identity, startCount: 0 }, sizes),
+      );
+    },
+  },
+  {
+    name: "older-record-accepted",
+    breaks: "a record of the journal need not have the checksum that its commit lists",
+    invariants: [8],
+    // The lab's disks write a sector whole or not at all.
+    detectors: [testFile("storage/log/journal-layout")],
+    apply() {
+      const isReading = during(journalLayout, "decodeJournal");
+      override(layout, "putU32", (put) => (...given) => {
+        if (!isReading()) put(...given);
+      });
+    },
+  },
+  {
     name: "pieces-without-undo-rows",
     breaks: "a piece of a slice does not store the rows that it replaces",
     invariants: [18],
@@ -284,6 +313,27 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
         RowJoiner.prototype,
         "add",
         (add) => (content) => (isReading() ? add(content).reverse() : add(content)),
+      );
+    },
+  },
+  {
+    name: "damaged-undo-rows-ignored",
+    breaks: "a start takes undo rows that it cannot read for none",
+    invariants: [18],
+    // The damage has to hit an undo row, between a crash and the next start.
+    detectors: [testFile("storage/state/undo-rows")],
+    apply() {
+      override(
+        undoRows,
+        "rollBack",
+        (rollBack) =>
+          function* (...given) {
+            try {
+              yield* rollBack(...given);
+            } catch {
+              // This is the broken rule.
+            }
+          },
       );
     },
   },
@@ -368,6 +418,21 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     },
   },
   {
+    name: "reference-to-another-value",
+    breaks: "a state that is built from a snapshot refers to any change with the key's revision",
+    invariants: [18],
+    // A key has to arrive with its shard, and with the revision of an earlier change in that group.
+    detectors: [testFile("storage/state/change-search")],
+    apply() {
+      const isSearching = during(ChangeSearch.prototype, "referenceFor");
+      override(
+        rowBodies,
+        "encodeKeyRecord",
+        (encode) => (record) => (isSearching() ? new Uint8Array(0) : encode(record)),
+      );
+    },
+  },
+  {
     name: "flush-behind-the-walk-forgotten",
     breaks: "a snapshot lacks what a flush writes to the rows that its walk has passed",
     invariants: [18],
@@ -400,7 +465,8 @@ function hasTornBlock(format: journalLayout.JournalFormat, ring: Uint8Array, fro
     journalLayout.encodeCommit(format, position, [], block);
     const stored = ring.subarray((position % format.ringSectors) * SECTOR_BYTES);
     const marks = Array.from({ length: BLOCK_SECTORS }, (_, index) => index * SECTOR_BYTES);
-    if (new Set(marks.map((at) => getU32(stored, at) === getU32(block, at))).size > 1) return true;
+    if (new Set(marks.map((at) => layout.getU32(stored, at) === layout.getU32(block, at))).size > 1)
+      return true;
   }
   return false;
 }
