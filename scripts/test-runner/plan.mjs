@@ -5,6 +5,19 @@ export const TESTS = new URL("../../build/test/", import.meta.url);
 /** Clusters of real processes that are killed, filled and restarted, and searches over many seeds. */
 const LONG =
   /^(?:compat|e2e|etcd\/compare|lab\/(?:explore|swarm)|cli\/kvlab\/verbs\/(?:blame|replay|run)|runbook)\b/;
+/** Slow files that count as long too, to keep `npm test` short. Unlike those above, they may share a process. */
+const SLOW = new RegExp(
+  [
+    "cli/kvadm/verbs/(?:backup|setup|trial)/",
+    "cli/kvlab/verbs/(?:explore|view)",
+    "cli/kvd/start",
+    "cli/shared/program/flag-words",
+    "storage/(?:durability|snapshots|state/state-jobs)",
+    "bench/command",
+    "hosts/",
+  ].join("|"),
+);
+const isLong = (path) => LONG.test(path) || SLOW.test(path);
 /** Tests of verbs that start daemons. */
 const VERBS = /^cli\/(?:kv(?:adm|cli)\/verbs|kvd)\//;
 /** Average seconds for a file on two cores, used until the file has run in this clone. */
@@ -26,8 +39,8 @@ const secondsOf = (files) => files.reduce((sum, file) => sum + secondsOfFile(fil
 export function chosenFiles(words) {
   const paths = existsSync(TESTS) ? readdirSync(TESTS, { recursive: true }) : [];
   const all = paths.filter((path) => path.endsWith(".test.js")).sort();
-  if (words.length === 0) return all.filter((path) => !LONG.test(path));
-  const files = words.includes("--long") ? all.filter((path) => LONG.test(path)) : all;
+  if (words.length === 0) return all.filter((path) => !isLong(path));
+  const files = words.includes("--long") ? all.filter(isLong) : all;
   const parts = words.filter((word) => word !== "--long" && word !== "--all");
   return parts.length === 0 ? files : files.filter((path) => parts.some((part) => path.includes(part)));
 }
