@@ -17,8 +17,9 @@ const SEND_QUEUE_BYTES_MAX = 8 * 1024 * 1024;
 /** More than a datagram can hold. A longer one goes to the system as it is, which refuses it. */
 const OUTGOING_BYTES = 64 * 1024;
 
-/** Offload begins after this many full packets, so that a program that sends a few requests does not load it. */
+/** Offload begins after this many full packets in a process, so that a program with a few requests does not load it. */
 export const FULL_PACKETS_BEFORE_OFFLOAD = 100;
+let fullPackets = 0;
 /** The sizes of a full packet between hosts. Larger ones stay within a host, where nothing is to be gained. */
 const FULL_BYTES = { min: 1000, max: 9000 } as const;
 
@@ -82,7 +83,6 @@ export class UdpNetwork implements Network {
   readonly #reserved = new Set<Socket>();
   /** Undefined for a socket that cannot have it. */
   readonly #offloads = new WeakMap<Socket, UdpOffload | undefined>();
-  #fullPackets = 0;
   #addressTimer: NodeJS.Timeout | undefined;
   #handler: DatagramHandler | undefined;
   /**
@@ -238,7 +238,7 @@ export class UdpNetwork implements Network {
 
   /** Call for each use of full packets. */
   #offloadOf(socket: Socket): UdpOffload | undefined {
-    if (this.sendJoined === undefined || ++this.#fullPackets <= FULL_PACKETS_BEFORE_OFFLOAD) return undefined;
+    if (this.sendJoined === undefined || ++fullPackets <= FULL_PACKETS_BEFORE_OFFLOAD) return undefined;
     if (!this.#offloads.has(socket)) this.#offloads.set(socket, UdpOffload.start(socket));
     return this.#offloads.get(socket);
   }

@@ -56,12 +56,16 @@ for (const [from, to] of [
     `${from} to ${to}: busy networks pass joined packets as one, and others get them one by one`,
     { skip },
     async (t) => {
+      // A new copy of the module has counted no packets, like a new process.
+      const fresh = await import(`../../src/io/udp-network.js?${from}-${to}`);
+      const open: typeof openUdpNetwork = fresh.openUdpNetwork;
       const joining = { joinsPackets: true };
-      const sender = await openUdpNetwork({ host: from, port: 0 }, joining);
-      const busy = await openUdpNetwork({ host: to, port: 0 }, joining);
-      const other = await openUdpNetwork({ host: to, port: 0 });
-      for (const network of [sender, busy, other]) t.teardown(() => network.close());
-      const lengths = new Map([busy, other].map((network) => [network, [] as number[]]));
+      const sender = await open({ host: from, port: 0 }, joining);
+      const busy = await open({ host: to, port: 0 }, joining);
+      const late = await open({ host: to, port: 0 }, joining);
+      const other = await open({ host: to, port: 0 });
+      for (const network of [sender, busy, late, other]) t.teardown(() => network.close());
+      const lengths = new Map([busy, late, other].map((network) => [network, [] as number[]]));
       for (const [network, list] of lengths) network.onDatagram((bytes) => list.push(bytes.length));
       const exchange = async (receiver: UdpNetwork, bytes: number, packetBytes: number) => {
         const before = receiver.counters.receivedBytes;
@@ -73,6 +77,12 @@ for (const [from, to] of [
       t.same(await exchange(busy, 3000, 1200), [1200, 1200, 600]);
       for (let sent = 0; sent < FULL_PACKETS_BEFORE_OFFLOAD; sent++) await exchange(busy, 3000, 1200);
       t.same(await exchange(busy, 3000, 1400), [3000]);
+      await exchange(late, 3000, 1400);
+      t.same(
+        await exchange(late, 3000, 1400),
+        [3000],
+        "in a busy process, one full packet is enough for a socket",
+      );
       t.same(await exchange(other, 3000, 1400), [1400, 1400, 200]);
       t.equal(
         (await exchange(busy, 150 * 30, 30))?.length,
