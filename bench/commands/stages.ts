@@ -58,7 +58,10 @@ await runCommand(async () => {
     warmUpSeconds,
   );
   for (const load of loads) {
-    const profile = await profileOf(cluster, load, seconds);
+    // Under large writes a leader may hand over, but only once a minute.
+    const profile = (await profileOf(cluster, load, seconds)) ?? (await profileOf(cluster, load, seconds));
+    if (profile === undefined)
+      throw new Error("the leader changed during the profile: try again on a quieter machine");
     const { figures, samples } = profile;
     report.add({
       title: `Microseconds per ${load.op} of ${load.valueBytes} bytes at ${load.outstanding} outstanding`,
@@ -73,7 +76,8 @@ await runCommand(async () => {
   }
 });
 
-async function profileOf(cluster: Cluster, load: Load, seconds: number): Promise<Profile> {
+/** Undefined when the leader changed meanwhile. */
+async function profileOf(cluster: Cluster, load: Load, seconds: number): Promise<Profile | undefined> {
   const leader = await cluster.leader();
   const roles = new Map<number, Role>([
     [cluster.pid(leader), "leader"],
@@ -85,8 +89,7 @@ async function profileOf(cluster: Cluster, load: Load, seconds: number): Promise
   const window = await measureWindow(cluster, load, timingOf(2 * SECONDS_MAX), async () => {
     recording = await record(pids, seconds);
   });
-  if ((await cluster.leader()) !== leader)
-    throw new Error("the leader changed during the profile: try again on a quieter machine");
+  if ((await cluster.leader()) !== leader) return undefined;
   const samples = (await samplesOf(recording, pids)).map((sample) => ({
     ...sample,
     role: roles.get(sample.pid) ?? "follower",
