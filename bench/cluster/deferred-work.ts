@@ -12,6 +12,8 @@ const IDLE_CPUS_MAX = 0.2;
 const IDLE_WAIT_MS_MAX = 3000;
 /** kvd puts work off for up to 6 s. */
 const PENDING_WAIT_MS_MAX = 15_000;
+/** A snapshot of a long history keeps the servers busy long after its window. */
+const DEFERRED_WAIT_MS_MAX = 120_000;
 
 /**
  * Waits until a cluster is idle, so that its work does not slow the next window. With `awaitsDeferredWork`, it also waits
@@ -38,7 +40,7 @@ export async function settle(cluster: Cluster, awaitsDeferredWork = false): Prom
     (await system.hasDeferredWork?.().catch(() => true))
   )
     await poll(PENDING_POLL_MS);
-  const endMs = last.atMs + IDLE_WAIT_MS_MAX;
+  const endMs = last.atMs + (awaitsDeferredWork ? DEFERRED_WAIT_MS_MAX : IDLE_WAIT_MS_MAX);
   while ((await poll(POLL_MS)) > IDLE_CPUS_MAX && last.atMs < endMs);
   if (awaitsDeferredWork) await outputOf(["sync", "--file-system", system.directory]);
   const idleUs = leastCpus * (last.atMs - first.atMs) * 1000;
