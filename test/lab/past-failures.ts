@@ -7,4 +7,6 @@ export interface PastFailure {
   readonly found: string;
 }
 
-export const PAST_FAILURES: readonly PastFailure[] = [];
+export const PAST_FAILURES: readonly PastFailure[] = [
+  { seed: 675, found: "the lab expected a watch to roam, although all its links had ended of old age" },
+];

@@ -34,7 +34,7 @@ export async function recover(world: SwarmWorld, answersMin: number): Promise<vo
   await awaitAnswers(world, answersMin);
   await awaitService(world);
   await awaitExpiries(world);
-  await awaitWatchers(world, SERVICE_MS_MAX);
+  await awaitWatchers(world);
   await awaitConvergence(world);
   await changeBehindNat(world);
 }
@@ -50,25 +50,20 @@ async function awaitAnswers(world: SwarmWorld, answersMin: number): Promise<void
 async function awaitService(world: SwarmWorld): Promise<void> {
   const clients = world.clients;
   clients.stop();
-  await world.runFor(SERVICE_MS_MAX, () => clients.outstanding === 0);
-  demand(
-    clients.outstanding === 0,
-    "I42 every request is answered",
-    () => `${clients.outstanding} requests got no answer`,
-  );
+  await awaitReplies(world, "I42 every request is answered");
   clients.confirmService();
-  await world.runFor(SERVICE_MS_MAX, () => clients.outstanding === 0);
-  demand(
-    clients.outstanding === 0,
-    "I42 a healed cluster serves",
-    () => `${clients.outstanding} new requests got no answer`,
-  );
+  await awaitReplies(world, "I42 a healed cluster serves");
   const leaders = (): number => world.members.filter((member) => member.isServing).length;
   await world.runFor(SERVICE_MS_MAX, () => leaders() === 1);
   demand(leaders() === 1, "I42 one leader serves", () => `${leaders()} members serve as leader`);
   clients.readAll();
-  await world.runFor(10 * SERVICE_MS_MAX, () => clients.outstanding === 0);
-  demand(clients.outstanding === 0, "I42 every key can be read", () => "some reads got no answer");
+  await awaitReplies(world, "I42 every key can be read", 10 * SERVICE_MS_MAX);
+}
+
+async function awaitReplies(world: SwarmWorld, rule: string, withinMs = SERVICE_MS_MAX): Promise<void> {
+  const { clients } = world;
+  await world.runFor(withinMs, () => clients.outstanding === 0);
+  demand(clients.outstanding === 0, rule, () => `${clients.outstanding} requests got no answer`);
 }
 
 /** Checks that everything with a time to live ends in time, even in an idle cluster (I25). */
@@ -82,13 +77,15 @@ async function awaitExpiries(world: SwarmWorld): Promise<void> {
   );
 }
 
-async function awaitWatchers(world: SwarmWorld, withinMs: number): Promise<void> {
-  await world.runFor(withinMs, () => world.clients.areWatchersCurrent);
-  demand(
-    world.clients.areWatchersCurrent,
-    "I42 watchers receive every event",
-    () => `a watch stays silent for ${withinMs} ms, although a key has changed`,
+async function awaitWatchers(world: SwarmWorld, limitMs = () => SERVICE_MS_MAX): Promise<void> {
+  const { clients, scheduler } = world;
+  const fromMs = scheduler.nowMs;
+  await world.runFor(
+    SERVICE_MS_MAX,
+    () => clients.areWatchersCurrent || scheduler.nowMs >= fromMs + limitMs(),
   );
+  const text = () => `a watch stays silent for ${limitMs()} ms, although a key has changed`;
+  demand(clients.areWatchersCurrent, "I42 watchers receive every event", text);
 }
 
 /**
@@ -100,12 +97,15 @@ async function changeBehindNat(world: SwarmWorld): Promise<void> {
   if (!plan.faults.includes("new-port") || plan.workload.watchers === 0) return;
   // An encrypted link follows its client. Any other falls silent, and the client opens a new one.
   const isRoaming = plan.transport === "encrypted";
+  // A node that closes an aged link may tell the old port. The watch then has to give that node up, as without roaming.
+  const closed = () => world.members.reduce((sum, member) => sum + member.closedClients, 0);
+  const before = closed();
   for (let left = isRoaming ? ROAMING_ROUNDS : 1; left > 0; left--) {
     await world.runFor(random.below(WATCH_IDLE_MS_MAX));
     world.changePorts();
     clients.changeWatched();
     await world.runFor(SERVICE_MS_MAX, () => clients.outstanding === 0);
-    await awaitWatchers(world, isRoaming ? ROAMING_MS_MAX : SERVICE_MS_MAX);
+    await awaitWatchers(world, () => (isRoaming && closed() === before ? ROAMING_MS_MAX : SERVICE_MS_MAX));
   }
 }
 

@@ -89,6 +89,8 @@ export class Member {
   isDismissed = false;
   /** While this is set, everything that its acceptor sends is lost, and nothing else. */
   isAcceptorSilent = false;
+  /** How many encrypted links of clients its processes have closed. */
+  closedClients = 0;
   readonly alarms = new Set<string>();
 
   constructor(index: number, membership: Membership, clusterId: Uint8Array, options: MemberOptions) {
@@ -255,6 +257,7 @@ export class Member {
         network: this.#network(),
         openTransport: watchedTransport(trace.observed(this.name, openTransport), {
           onPayload: (payload) => trace.count(payloadName(payload) ?? "message:unknown"),
+          onClose: (remote) => (this.closedClients += remote?.kind === "principal" ? 1 : 0),
           isSwallowed: (payload) => this.isAcceptorSilent && isOfAcceptor(payload),
         }),
         clock: host,

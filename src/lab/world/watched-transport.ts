@@ -22,6 +22,7 @@ export interface TransportWatcher {
   readonly onUp?: (link: LinkId, from: Address) => void;
   /** The link has gone down, or the process closes it. */
   readonly onDown?: (link: LinkId) => void;
+  readonly onClose?: (remote: Remote | undefined) => void;
   readonly afterTick?: (transport: TransportService) => void;
   /** Whether to lose this message without telling the sender. */
   readonly isSwallowed?: (payload: Uint8Array) => boolean;
@@ -70,6 +71,7 @@ class WatchedTransport implements TransportService {
 
   close(link: LinkId): void {
     this.#watcher.onDown?.(link);
+    this.#watcher.onClose?.(this.#transport.remoteOf(link));
     this.#transport.close(link);
   }
 
