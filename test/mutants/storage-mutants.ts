@@ -16,6 +16,7 @@ import { RecentRows } from "../../src/storage/log/recent-rows.ts";
 import * as snapshotWriter from "../../src/storage/snapshots/snapshot-writer.ts";
 import { ChangeSearch } from "../../src/storage/state/change-search.ts";
 import { PieceWriter } from "../../src/storage/state/piece-writer.ts";
+import { PinnedState } from "../../src/storage/state/pinned-state.ts";
 import { SlicePieces } from "../../src/storage/state/slice-pieces.ts";
 import * as undoRows from "../../src/storage/state/undo-rows.ts";
 import * as valueReferences from "../../src/storage/state/value-references.ts";
@@ -440,6 +441,16 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     detectors: [testFile("contract/storage")],
     apply() {
       override(snapshotWriter, "redoStream", () => () => new Uint8Array(0));
+    },
+  },
+  {
+    name: "stray-write-unnoticed",
+    breaks: "nobody checks where a damaged key has sent the rows of a slice",
+    invariants: [44],
+    // Fewer than one seed in a thousand reads such a key.
+    detectors: [testFile("storage/state/stray-writes")],
+    apply() {
+      override(PinnedState.prototype, "verifyWrites", () => () => undefined);
     },
   },
   {

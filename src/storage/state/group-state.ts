@@ -181,6 +181,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     const operations = (yield* mapInTurns(commit.operations(this.#roomForCopies()), (taken) => taken)).flat();
     this.#whenRedone(() =>
       this.#guarded(environment.commit(operations)).then(() => {
+        commit.verify(this.#parts, this.#parts.damaged);
         // Some operations read their value from the state before the commit, which is about to go.
         this.writer?.onFlushed(Array.from(commit.wholeOperations(), (operation) => ({ ...operation })));
         this.#onCommitted(commit.mark, done);

@@ -57,6 +57,7 @@ interface Gap {
  *
  * A damaged key hides its own row, and can send the search for other keys astray. Such a search always ends next to the
  * damaged row, or between two rows that do not enclose its key. So a miss, and each end of a range, verifies those rows.
+ * That holds only until a write goes astray too, so each commit is followed by `verifyWrites`.
  */
 export class PinnedState implements AppliedState {
   readonly references: ValueReferences;
@@ -122,6 +123,27 @@ export class PinnedState implements AppliedState {
   /** Walks all pages of the table at once. */
   countRows(table: RowTable): number {
     return this.#reading(() => this.#environment.count(table, ALL_ROWS, this.#snapshot));
+  }
+
+  /**
+   * Checks that no write of this commit went astray. Such a write leaves a row too many, or adds its row next to the
+   * damaged one. `added` has the keys of the table's new rows, in order.
+   */
+  verifyWrites(table: "keys" | "tombstones", added: readonly Uint8Array[]): void {
+    const found = this.#reading(() => this.#environment.rows(table));
+    const expected = table === "keys" ? this.#mark.machine.keyCount : this.#mark.counts.tombstones;
+    if (found !== expected) this.#damaged(`it holds ${found} ${table} instead of ${expected}`);
+    for (let at = 0; at < added.length; ) {
+      const first = at;
+      // One walk serves a run of new neighbours, and verifies the rows on both sides of it.
+      const start = justBelow(added[at] as Uint8Array);
+      for (const row of this.#rows(table, { start, end: ALL_ROWS.end })) {
+        const order = compareBytes(this.#intact(row).key, added[at] ?? ALL_ROWS.end);
+        if (order === 0) at++;
+        else if (order > 0 || at > first) break;
+      }
+      this.#expectOrder(at > first);
+    }
   }
 
   get(key: Uint8Array): KeyRecord | undefined {
@@ -293,6 +315,12 @@ export class PinnedState implements AppliedState {
 /** The range of the rows above a key; without a key, of all rows. */
 export function rowsAfter(key: Uint8Array | undefined): RangeBounds {
   return key === undefined ? ALL_ROWS : { start: concatBytes([key, new Uint8Array(1)]), end: ALL_ROWS.end };
+}
+
+/** A smaller key. Few others lie between the two. */
+function justBelow(key: Uint8Array): Uint8Array {
+  const [stem, last = 0] = [key.subarray(0, -1), key.at(-1)];
+  return last === 0 ? stem : concatBytes([stem, Uint8Array.of(last - 1, 0xff, 0xff, 0xff, 0xff)]);
 }
 
 function isInGap(key: Uint8Array, gap: Gap | undefined): boolean {

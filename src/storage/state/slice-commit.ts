@@ -1,7 +1,9 @@
+import { compareBytes } from "../../base/bytes.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import { firstAtLeast } from "../../base/lists.ts";
 import type { Crypto } from "../../base/seams.ts";
-import { eventRowsInPlace, packedKeyRows } from "../../kv/memtable/packed-rows.ts";
+import { keyText } from "../../kv/key-text.ts";
+import { eventRowsInPlace, packedKeyRows, placeOf } from "../../kv/memtable/packed-rows.ts";
 import { type FirstRows, PAGE_BYTES } from "../disk.ts";
 import { makeRecord, RECORD_TYPE, type RowOperation } from "../format/record.ts";
 import { userKey } from "../format/schema.ts";
@@ -12,7 +14,7 @@ import type { Sizes } from "../sizes.ts";
 import type { StateMark } from "../snapshot.ts";
 import { HistoryTrim } from "./history-trim.ts";
 import type { PackedSlice } from "./packed-slice.ts";
-import { MARK_KEY, type PinnedState } from "./pinned-state.ts";
+import { MARK_KEY, type OnDamage, PinnedState, type StateFiles } from "./pinned-state.ts";
 import { ReplacedRecords } from "./replaced-records.ts";
 import { keyOperation } from "./value-references.ts";
 
@@ -94,6 +96,30 @@ export class SliceCommit {
     for (const row of eventRowsInPlace(changes, mark.machine.compacted + 1))
       yield unsealedOperation(GROUP_ZERO, row);
     for (const row of packedKeyRows(changes)) yield stateOperation(this.#crypto, GROUP_ZERO, row);
+  }
+
+  /** Call after the commit, and before readers see it. */
+  verify(files: StateFiles, damaged: OnDamage): void {
+    const { changes } = this.#slice;
+    const { revision } = this.#before.mark.machine;
+    const added: Uint8Array[] = [];
+    for (const row of packedKeyRows(changes)) {
+      const { key, record } = row.inPlace();
+      if (record === undefined) continue;
+      // A key that came with its shard has no change here.
+      if (record.createRevision > revision || placeOf(changes.rows, row.position) === undefined)
+        added.push(userKey(GROUP_ZERO, key));
+    }
+    const after = new PinnedState(files, this.mark, damaged);
+    after.verifyWrites("keys", added.sort(compareBytes));
+    after.verifyWrites("tombstones", this.#writtenTombstones().sort(compareBytes));
+    after.release();
+  }
+
+  #writtenTombstones(): Uint8Array[] {
+    const all = [...this.#trim.operations, ...this.#rows].filter(({ table }) => table === "tombstones");
+    const last = new Map(all.map((operation) => [keyText(operation.key), operation]));
+    return [...last.values()].flatMap(({ key, value }) => (value === undefined ? [] : [key]));
   }
 
   *#replacedOperations(roomBytes: number): Generator<RowOperation> {

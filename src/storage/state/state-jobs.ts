@@ -115,6 +115,7 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
     const piece = writer.write(pagesMax);
     if (!piece.isLast) return { output: { ...piece, end: undefined }, moved: [] };
     files.flushing = undefined;
+    commit.verify(files, throwDamage);
     const redo = passed === undefined ? EMPTY_BYTES : redoStream([...commit.wholeOperations()], passed);
     state.release();
     const { blocks } = slice.changes;
@@ -146,7 +147,9 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
 };
 
 function pinLatest(files: StateFiles, mark: StateMark): PinnedState {
-  return new PinnedState(files, mark, (reason) => {
-    throw new StateDamage(reason);
-  });
+  return new PinnedState(files, mark, throwDamage);
+}
+
+function throwDamage(reason: string): never {
+  throw new StateDamage(reason);
 }
