@@ -117,7 +117,7 @@ export class SliceCommit {
   }
 
   #writtenTombstones(): Uint8Array[] {
-    const all = [...this.#trim.operations, ...this.#rows].filter(({ table }) => table === "tombstones");
+    const all = this.#rows.filter(({ table }) => table === "tombstones");
     const last = new Map(all.map((operation) => [keyText(operation.key), operation]));
     return [...last.values()].flatMap(({ key, value }) => (value === undefined ? [] : [key]));
   }
