@@ -29,6 +29,7 @@ class Disk {
   readonly #storage: Storage;
   readonly #directory: string;
   readonly #random = fixedRandom(5);
+  readonly #written = new Set<number>();
   #next: Slot = slot(1);
   #firstKept: Slot = slot(1);
   #flushed: Slot = slot(1);
@@ -83,10 +84,11 @@ class Disk {
       const key = new TextEncoder().encode(`bench/key/${String(index).padStart(8, "0")}`);
       const record = { value, createRevision: 1, modRevision: 1, version: 1, leaseId: 0 };
       rows.push({ table: "keys", key, record });
+      this.#written.add(index);
     }
     const from = this.#flushed;
     this.#flushed = offsetSlot(from, 1);
-    const meta = { ...FRESH_META, revision: from, timeMs: from, keyCount: KEYS };
+    const meta = { ...FRESH_META, revision: from, timeMs: from, keyCount: this.#written.size };
     const { genesis: membership } = this.#storage.identity;
     const slice = {
       from,
