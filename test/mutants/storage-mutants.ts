@@ -229,7 +229,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "journal-of-another-start-accepted",
     breaks: "every start uses the same salt",
     invariants: [8],
-    // The lab puts no old files back.
+    // The lab puts back whole disks, never a single file.
     detectors: [testFile("storage/log/journal-recovery")],
     apply() {
       override(

@@ -25,6 +25,7 @@ import {
   userKey,
 } from "../format/schema.ts";
 import type { StoredRow } from "../format/snapshot-chunks.ts";
+import { rowCounts } from "../format/state-mark.ts";
 import { isSoundRow } from "../format/stored-row.ts";
 import type { StateMark } from "../snapshot.ts";
 import type { WalkStart } from "../snapshots/snapshot-writer.ts";
@@ -131,7 +132,7 @@ export class PinnedState implements AppliedState {
    */
   verifyWrites(table: "keys" | "tombstones", added: readonly Uint8Array[]): void {
     const found = this.#reading(() => this.#environment.rows(table));
-    const expected = table === "keys" ? this.#mark.machine.keyCount : this.#mark.counts.tombstones;
+    const expected = rowCounts(this.#mark)[table];
     if (found !== expected) this.#damaged(`it holds ${found} ${table} instead of ${expected}`);
     for (let at = 0; at < added.length; ) {
       const first = at;

@@ -36,7 +36,8 @@ function outcomeOf(changes: readonly (readonly [string, number])[], flip?: { row
     .map(([name]) => userKey(GROUP_ZERO, text(name)));
   for (const [name, version] of changes) versions.set(name, version);
   const keyCount = [...versions.values()].filter((version) => version > 0).length;
-  const state = new PinnedState({ environment, crypto }, { machine: { keyCount } } as StateMark, () => {
+  const mark = { machine: { keyCount }, counts: { eventRows: 0, tombstones: 0 } } as StateMark;
+  const state = new PinnedState({ environment, crypto }, mark, () => {
     throw new Damaged();
   });
   const unlessDamaged = (read: () => string): string => {
