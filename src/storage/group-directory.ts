@@ -75,7 +75,7 @@ export class GroupDirectory {
     // Only home changes its members.
     const genesis = group === GROUP_ZERO ? identity.genesis : log.membership.membership;
     const fence = fenceOf(path, shared.disk);
-    const found = await openSnapshots(path, deps, { clusterId: identity.clusterId, learned: log.learned });
+    const found = await openSnapshots(deps, { clusterId: identity.clusterId, learned: log.learned });
     const snapshots = fence === undefined ? found : await withoutOwnSnapshot(found);
     try {
       const source = { group, log, stateNumber, genesis, latest: snapshots.latest };

@@ -168,8 +168,7 @@ export class LmdbSnapshots implements SnapshotStorage {
   }
 
   #create(): SnapshotDirectory {
-    this.#lastNumber++;
-    const directory = SnapshotDirectory.create(this.#deps.dataDirectory, this.#lastNumber, this.#deps);
+    const directory = SnapshotDirectory.create(++this.#lastNumber, this.#deps);
     this.#directories.add(directory);
     return directory;
   }

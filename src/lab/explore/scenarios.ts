@@ -6,6 +6,11 @@ const at = (round: number, node: number): Ballot => ballot(round, nodeId(node));
 /** Without heartbeats, only the next Accept tells what is chosen. */
 const WITHOUT_HEARTBEATS = ["heartbeat", "heartbeat-ack"] as const;
 
+// Three networks that keep a search small: none of them delivers a reject or a repeated promise.
+const BALLOTS_ONLY = { promises: "once", lost: [...WITHOUT_HEARTBEATS, "reject"] } as const;
+const WITH_HEARTBEATS = { promises: "once", lost: ["reject", "heartbeat-ack"] } as const;
+const WITH_HEARTBEAT_ACKS = { promises: "once", lost: ["reject"] } as const;
+
 const X = { slot: slot(1), ballot: at(1, 1), text: "x" };
 const Y = { slot: slot(1), ballot: at(1, 2), text: "y" };
 const PROMISED_BOTH: DiskAtStart = { promised: [at(1, 1), at(1, 2)], accepted: [] };
@@ -55,8 +60,7 @@ export const SCENARIOS: readonly Scenario[] = [
     slots: 2,
     stands: [1, 1],
     proposals: [1, 1],
-    promises: "once",
-    lost: [...WITHOUT_HEARTBEATS, "reject"],
+    ...BALLOTS_ONLY,
   },
   {
     name: "rivals",
@@ -97,8 +101,7 @@ export const SCENARIOS: readonly Scenario[] = [
     stands: [1, 1],
     proposals: [],
     crashes: 1,
-    promises: "once",
-    lost: [...WITHOUT_HEARTBEATS, "reject"],
+    ...BALLOTS_ONLY,
     start: RIVALS,
   },
   {
@@ -110,8 +113,7 @@ export const SCENARIOS: readonly Scenario[] = [
     proposals: [],
     crashes: 1,
     damages: 1,
-    promises: "once",
-    lost: [...WITHOUT_HEARTBEATS, "reject"],
+    ...BALLOTS_ONLY,
     start: CHOSEN_BY_TWO,
   },
   {
@@ -124,8 +126,7 @@ export const SCENARIOS: readonly Scenario[] = [
     beats: [1],
     crashes: 1,
     damages: 1,
-    promises: "once",
-    lost: [...WITHOUT_HEARTBEATS, "reject"],
+    ...BALLOTS_ONLY,
     start: CHOSEN_ABOVE,
     prelude: [
       ...n1Leads(1, 2),
@@ -142,8 +143,7 @@ export const SCENARIOS: readonly Scenario[] = [
     stands: [1, 0, 1],
     proposals: [1],
     handOver: { from: 1, to: 2 },
-    promises: "once",
-    lost: ["reject"],
+    ...WITH_HEARTBEAT_ACKS,
     prelude: n1Leads(1, 2, 3),
     depth: 13,
   },
@@ -155,8 +155,7 @@ export const SCENARIOS: readonly Scenario[] = [
     stands: [1, 1],
     proposals: [],
     reads: [1, 0, 1],
-    promises: "once",
-    lost: ["reject"],
+    ...WITH_HEARTBEAT_ACKS,
     prelude: n1Leads(1, 2, 3),
   },
   {
@@ -187,8 +186,7 @@ export const SCENARIOS: readonly Scenario[] = [
     stands: [1, 1],
     proposals: [1],
     reads: [0, 1],
-    promises: "once",
-    lost: ["reject"],
+    ...WITH_HEARTBEAT_ACKS,
     prelude: [...n1Leads(1, 2, 3), { kind: "propose", member: 1 }, { kind: "settle", members: [1, 3] }],
   },
   {
@@ -200,8 +198,7 @@ export const SCENARIOS: readonly Scenario[] = [
     proposals: [],
     reads: [1],
     disk: "slow",
-    promises: "once",
-    lost: ["reject"],
+    ...WITH_HEARTBEAT_ACKS,
     prelude: n1Leads(1, 2, 3),
   },
   {
@@ -212,8 +209,7 @@ export const SCENARIOS: readonly Scenario[] = [
     stands: [1, 1],
     proposals: [],
     disk: "slow",
-    promises: "once",
-    lost: [...WITHOUT_HEARTBEATS, "reject"],
+    ...BALLOTS_ONLY,
     start: RIVALS,
     depth: 14,
   },
@@ -224,8 +220,7 @@ export const SCENARIOS: readonly Scenario[] = [
     slots: 3,
     stands: [1, 1],
     proposals: [2],
-    promises: "once",
-    lost: [...WITHOUT_HEARTBEATS, "reject"],
+    ...BALLOTS_ONLY,
     prelude: n1Leads(1, 2, 3),
   },
   {
@@ -236,8 +231,7 @@ export const SCENARIOS: readonly Scenario[] = [
     stands: [1, 1],
     proposals: [1],
     beats: [0, 1],
-    promises: "once",
-    lost: ["reject", "heartbeat-ack"],
+    ...WITH_HEARTBEATS,
     prelude: n1Leads(1, 2, 3),
   },
   {
@@ -248,8 +242,7 @@ export const SCENARIOS: readonly Scenario[] = [
     stands: [1, 1],
     proposals: [1],
     beats: [1, 0, 2],
-    promises: "once",
-    lost: ["reject", "heartbeat-ack"],
+    ...WITH_HEARTBEATS,
     prelude: n1Leads(1, 2),
   },
   {
@@ -262,8 +255,7 @@ export const SCENARIOS: readonly Scenario[] = [
     beats: [1, 0, 2],
     crashes: 1,
     damages: 1,
-    promises: "once",
-    lost: ["reject", "heartbeat-ack"],
+    ...WITH_HEARTBEATS,
     prelude: [
       ...n1Leads(1, 2),
       { kind: "propose", member: 1 },
@@ -284,8 +276,7 @@ export const SCENARIOS: readonly Scenario[] = [
     stands: [1, 1],
     proposals: [1],
     beats: [0, 1, 0, 0, 2],
-    promises: "once",
-    lost: ["reject", "heartbeat-ack"],
+    ...WITH_HEARTBEATS,
     prelude: [
       ...n1Leads(1, 2, 3, 4, 5),
       { kind: "propose", member: 1 },
@@ -306,8 +297,7 @@ export const SCENARIOS: readonly Scenario[] = [
     slots: 1,
     stands: [2, 1],
     proposals: [],
-    promises: "once",
-    lost: [...WITHOUT_HEARTBEATS, "reject"],
+    ...BALLOTS_ONLY,
     start: [...RIVALS, PROMISED_BOTH, PROMISED_BOTH],
     prelude: [
       { kind: "stand", member: 1 },
@@ -339,8 +329,7 @@ export const SCENARIOS: readonly Scenario[] = [
     stands: [1, 1],
     proposals: [],
     preVotes: "real",
-    lost: [...WITHOUT_HEARTBEATS, "reject"],
-    promises: "once",
+    ...BALLOTS_ONLY,
     start: RIVALS,
   },
   {
@@ -351,8 +340,7 @@ export const SCENARIOS: readonly Scenario[] = [
     stands: [1, 1, 1],
     proposals: [1],
     changes: [{ by: 1, kind: "remove", member: 3 }],
-    promises: "once",
-    lost: [...WITHOUT_HEARTBEATS, "reject"],
+    ...BALLOTS_ONLY,
     prelude: n1Leads(1, 2, 3),
     depth: 13,
   },
@@ -380,8 +368,7 @@ export const SCENARIOS: readonly Scenario[] = [
       { by: 1, kind: "promote", member: 2 },
       { by: 1, kind: "promote", member: 3 },
     ],
-    promises: "once",
-    lost: [...WITHOUT_HEARTBEATS, "reject"],
+    ...BALLOTS_ONLY,
     prelude: [
       { kind: "stand", member: 1 },
       { kind: "propose", member: 1 },
@@ -398,8 +385,7 @@ export const SCENARIOS: readonly Scenario[] = [
     stands: [1],
     proposals: [1],
     changes: [{ by: 1, kind: "swap", member: 3, other: 4 }],
-    promises: "once",
-    lost: [...WITHOUT_HEARTBEATS, "reject"],
+    ...BALLOTS_ONLY,
     prelude: n1Leads(1, 2, 3, 4),
   },
   {
@@ -411,8 +397,7 @@ export const SCENARIOS: readonly Scenario[] = [
     proposals: [],
     changes: [{ by: 1, kind: "remove", member: 2 }],
     crashes: 1,
-    promises: "once",
-    lost: [...WITHOUT_HEARTBEATS, "reject"],
+    ...BALLOTS_ONLY,
     prelude: n1Leads(1, 2),
   },
   {

@@ -1,6 +1,5 @@
 import { present } from "../../base/assert.ts";
-import type { NodeId } from "../../base/ids.ts";
-import { GROUP_ZERO, type GroupId, slot } from "../../base/ids.ts";
+import { GROUP_ZERO, type GroupId, type NodeId, slot } from "../../base/ids.ts";
 import { equalValues } from "../../paxos/value.ts";
 import type { FoundingIdentity } from "../../storage/format/identity-record.ts";
 import type { LogWrite, Storage } from "../../storage/storage.ts";

@@ -58,15 +58,3 @@ export function decodePeer(body: Uint8Array): PeerRecord {
   }
   return { ...peer, heard: { nonce, witnesses } };
 }
-
-export function encodeCount(count: number): Uint8Array {
-  return new FieldWriter(8).safeInteger(count).finish();
-}
-
-/** Throws LayoutError. */
-export function decodeCount(body: Uint8Array): number {
-  const reader = new FieldReader(body);
-  const count = reader.safeInteger();
-  reader.finish();
-  return count;
-}

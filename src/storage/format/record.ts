@@ -81,14 +81,16 @@ export function unsealedRecord(type: RecordType, body: ArrayLike<number>): Uint8
   return labelRecord(type, record);
 }
 
-/** Returns the body as a view, or undefined when the record is not what was written under this key. */
+/** Returns the body as a view, or undefined when the record is missing or is not what was written under this key. */
 export function openRecord(
   crypto: Crypto,
   type: RecordType,
   key: Uint8Array,
-  record: Uint8Array,
+  record: Uint8Array | undefined,
 ): Uint8Array | undefined {
-  return isSoundRecord(crypto, type, key, record) ? record.subarray(RECORD_HEADER_BYTES) : undefined;
+  return record && isSoundRecord(crypto, type, key, record)
+    ? record.subarray(RECORD_HEADER_BYTES)
+    : undefined;
 }
 
 /** Whether the record is what was written under this key. */

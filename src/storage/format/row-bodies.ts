@@ -1,4 +1,3 @@
-import { unreachable } from "../../base/assert.ts";
 import { copyBytes } from "../../base/bytes.ts";
 import {
   FieldReader,
@@ -82,26 +81,19 @@ export function decodeExpiry(body: Uint8Array): Expiry {
   const kind = reader.choice(EXPIRY_KINDS);
   const number = reader.double();
   reader.finish();
-  switch (kind) {
-    case "ttl":
-      return { kind, expiresMs: number };
-    case "lease":
-      return { kind, leaseId: number };
-    default:
-      return unreachable(kind);
-  }
+  return kind === "ttl" ? { kind, expiresMs: number } : { kind, leaseId: number };
 }
 
-/** The body of a deleted key's record: the revision of the delete. */
-export function encodeTombstone(revision: number): Uint8Array {
-  return new FieldWriter(8).safeInteger(revision).finish();
+/** A body that is one number, such as the revision in a tombstone, or the count of a node's starts. */
+export function encodeCount(count: number): Uint8Array {
+  return new FieldWriter(8).safeInteger(count).finish();
 }
 
-export function decodeTombstone(body: Uint8Array): number {
+export function decodeCount(body: Uint8Array): number {
   const reader = new FieldReader(body);
-  const revision = reader.safeInteger();
+  const count = reader.safeInteger();
   reader.finish();
-  return revision;
+  return count;
 }
 
 /** The body of a principal's record; a role is stored as its index in ROLES. */

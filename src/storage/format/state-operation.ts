@@ -6,22 +6,10 @@ import { encodeEvents } from "../../kv/history/event-layout.ts";
 import type { Row } from "../../kv/slot-effects.ts";
 import type { ReplacedRow } from "../../kv/state.ts";
 import type { RowOperation } from "./record.ts";
-import {
-  addChecksum,
-  labelRecord,
-  RECORD_HEADER_BYTES,
-  RECORD_TYPE,
-  type RecordType,
-  unsealedRecord,
-} from "./record.ts";
-import {
-  encodeExpiry,
-  encodeKeyRecord,
-  encodeLease,
-  encodePrincipal,
-  encodeTombstone,
-} from "./row-bodies.ts";
-import { eventKey, leaseKey, principalKey, slotKey, userKey } from "./schema.ts";
+import { addChecksum, labelRecord, RECORD_HEADER_BYTES, RECORD_TYPE, unsealedRecord } from "./record.ts";
+import { encodeCount, encodeExpiry, encodeKeyRecord, encodeLease, encodePrincipal } from "./row-bodies.ts";
+import { eventKey, leaseKey, principalKey, type RowTable, slotKey, userKey } from "./schema.ts";
+import { RECORD_TYPES } from "./stored-row.ts";
 
 /** The operation that writes or removes a row of the state. Nothing changes its value afterwards. */
 export function stateOperation(crypto: Crypto, group: GroupId, row: Row | ReplacedRow): RowOperation {
@@ -59,40 +47,27 @@ export function unsealedOperation(group: GroupId, row: Row | ReplacedRow): RowOp
       return { table: "executed", key, value };
     }
     case "leases":
+      return operationOf(row.table, leaseKey(group, row.id), row.lease && encodeLease(row.lease));
     case "expiries":
+      return operationOf(row.table, userKey(group, row.key), row.expiry && encodeExpiry(row.expiry));
     case "principals":
-    case "tombstones":
+      return operationOf(
+        row.table,
+        principalKey(group, row.id),
+        row.principal && encodePrincipal(row.principal),
+      );
+    case "tombstones": {
+      const body = row.revision === undefined ? undefined : encodeCount(row.revision);
+      return operationOf(row.table, userKey(group, row.key), body);
+    }
     case "audit":
-      return rareOperation(group, row);
+      return operationOf(row.table, slotKey(group, row.id as Slot), row.body);
     default:
       return unreachable(row);
   }
 }
 
-type RareRow = Extract<Row, { table: "leases" | "expiries" | "principals" | "tombstones" | "audit" }>;
-
-function rareOperation(group: GroupId, row: RareRow): RowOperation {
-  const operation = (type: RecordType, key: Uint8Array, body: Uint8Array | undefined): RowOperation => ({
-    table: row.table,
-    key,
-    value: body && unsealedRecord(type, body),
-  });
-  switch (row.table) {
-    case "leases":
-      return operation(RECORD_TYPE.lease, leaseKey(group, row.id), row.lease && encodeLease(row.lease));
-    case "expiries":
-      return operation(RECORD_TYPE.expiry, userKey(group, row.key), row.expiry && encodeExpiry(row.expiry));
-    case "principals": {
-      const body = row.principal && encodePrincipal(row.principal);
-      return operation(RECORD_TYPE.principal, principalKey(group, row.id), body);
-    }
-    case "tombstones": {
-      const body = row.revision === undefined ? undefined : encodeTombstone(row.revision);
-      return operation(RECORD_TYPE.tombstone, userKey(group, row.key), body);
-    }
-    case "audit":
-      return operation(RECORD_TYPE.audit, slotKey(group, row.id as Slot), row.body);
-    default:
-      return unreachable(row);
-  }
+/** This copies the body, which is why the frequent kinds of row are encoded behind their header instead. */
+function operationOf(table: RowTable, key: Uint8Array, body: Uint8Array | undefined): RowOperation {
+  return { table, key, value: body && unsealedRecord(RECORD_TYPES[table], body) };
 }

@@ -6,13 +6,7 @@ import { decodeEvents } from "../../kv/history/event-layout.ts";
 import type { Row } from "../../kv/slot-effects.ts";
 import type { ReplacedRow } from "../../kv/state.ts";
 import { isSoundRecord, openRecord, RECORD_TYPE, type RecordType } from "./record.ts";
-import {
-  decodeExpiry,
-  decodeKeyRecord,
-  decodeLease,
-  decodePrincipal,
-  decodeTombstone,
-} from "./row-bodies.ts";
+import { decodeCount, decodeExpiry, decodeKeyRecord, decodeLease, decodePrincipal } from "./row-bodies.ts";
 import {
   type RowTable,
   readChunk,
@@ -24,7 +18,7 @@ import {
 } from "./schema.ts";
 import type { StoredRow } from "./snapshot-chunks.ts";
 
-const RECORD_TYPES: Readonly<Record<RowTable, RecordType>> = {
+export const RECORD_TYPES: Readonly<Record<RowTable, RecordType>> = {
   keys: RECORD_TYPE.key,
   executed: RECORD_TYPE.executed,
   leases: RECORD_TYPE.lease,
@@ -47,7 +41,7 @@ export function isSoundRow(crypto: Crypto, { table, key, value }: StoredRow): bo
  */
 export function decodeStoredRow(crypto: Crypto, stored: StoredRow): Row | ReplacedRow {
   const { table, key } = stored;
-  const body = stored.value && openRecord(crypto, RECORD_TYPES[table], key, stored.value);
+  const body = openRecord(crypto, RECORD_TYPES[table], key, stored.value);
   if (body === undefined && stored.value !== undefined) throw new LayoutError("a row fails its checks");
   switch (table) {
     case "keys":
@@ -62,7 +56,7 @@ export function decodeStoredRow(crypto: Crypto, stored: StoredRow): Row | Replac
     case "principals":
       return { table, id: readPrincipalId(key), principal: body && decodePrincipal(body) };
     case "tombstones":
-      return { table, key: readUserKey(key), revision: body && decodeTombstone(body) };
+      return { table, key: readUserKey(key), revision: body && decodeCount(body) };
     case "audit":
       return { table, id: readSlot(key), body };
     case "events":

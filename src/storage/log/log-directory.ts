@@ -5,7 +5,7 @@ import type { Crypto } from "../../base/seams.ts";
 import { DataDirectoryError, REPLACE_NODE_ADVICE } from "../directory/data-directory-error.ts";
 import { FIRST_STATE } from "../directory/directory-contents.ts";
 import type { Disk, Environment } from "../disk.ts";
-import { decodeCount, decodeIdentity, decodePeer, encodeCount } from "../format/identity-record.ts";
+import { decodeIdentity, decodePeer } from "../format/identity-record.ts";
 import { membershipOperation } from "../format/membership-record.ts";
 import {
   isIntact,
@@ -15,6 +15,7 @@ import {
   type RecordType,
   type RowOperation,
 } from "../format/record.ts";
+import { decodeCount, encodeCount } from "../format/row-bodies.ts";
 import {
   FORMAT_KEY,
   FORMAT_VERSION,
@@ -102,8 +103,7 @@ function readLog(
 ): Omit<OpenedLog, "environment"> {
   const rows = new RecentRows(environment);
   const body = (type: RecordType, key: Uint8Array): Uint8Array => {
-    const record = rows.get("meta", key);
-    const found = record && openRecord(crypto, type, key, record);
+    const found = openRecord(crypto, type, key, rows.get("meta", key));
     if (found === undefined) throw lost(path, `has lost its record '${new TextDecoder().decode(key)}'`);
     return found;
   };

@@ -47,8 +47,7 @@ interface ScannedSlot {
 /** Reads and verifies the group's log. Throws LogLostError or LayoutError when the summary is not sound. */
 export function recoverGroup(log: RowReader, crypto: Crypto, group: GroupId): RecoveredGroup {
   const key = groupKey(group);
-  const record = log.get("groups", key);
-  const body = record && openRecord(crypto, RECORD_TYPE.logSummary, key, record);
+  const body = openRecord(crypto, RECORD_TYPE.logSummary, key, log.get("groups", key));
   if (body === undefined) throw new LogLostError(`the promise of group ${group} is lost`);
   const { summary, fingerprint } = decodeSummary(body);
   const membership = recoverMembership(log, crypto, group);
@@ -94,8 +93,7 @@ export function recoverGroup(log: RowReader, crypto: Crypto, group: GroupId): Re
  */
 function recoverMembership(log: RowReader, crypto: Crypto, group: GroupId): GoverningMembership {
   const key = membershipKey(group);
-  const record = log.get("meta", key);
-  const body = record && openRecord(crypto, RECORD_TYPE.membership, key, record);
+  const body = openRecord(crypto, RECORD_TYPE.membership, key, log.get("meta", key));
   if (body === undefined) throw new LogLostError(`the membership of group ${group} is lost`);
   return decodeGoverning(body);
 }

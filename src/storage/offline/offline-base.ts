@@ -1,8 +1,7 @@
 import { join, resolve } from "node:path";
-import { concatBytes, equalBytes } from "../../base/bytes.ts";
-import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
+import { equalBytes } from "../../base/bytes.ts";
 import type { Crypto } from "../../base/seams.ts";
-import { groupKey, ROW_TABLES, type RowTable, SNAPSHOT_TABLES, STATE_TABLES } from "../format/schema.ts";
+import { ROW_TABLES, type RowTable, SNAPSHOT_TABLES, STATE_TABLES } from "../format/schema.ts";
 import { ChunkChain, chunkKey, openChunk, RowJoiner, type StoredRow } from "../format/snapshot-chunks.ts";
 import { rowCounts } from "../format/state-mark.ts";
 import { isSoundRow } from "../format/stored-row.ts";
@@ -11,6 +10,7 @@ import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import type { RowReader } from "../log/recent-rows.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
 import type { FoundingState } from "../state/founding-state.ts";
+import { rowsAfter } from "../state/pinned-state.ts";
 import { asRolledBack } from "../state/undo-rows.ts";
 import { ValueReferences } from "../state/value-references.ts";
 import type { OfflineSnapshot } from "./offline-state.ts";
@@ -18,7 +18,6 @@ import type { OfflineSnapshot } from "./offline-state.ts";
 /** How much of a state is read at a time. */
 const ROWS_PER_PAGE_MAX = 1000;
 const BYTES_PER_PAGE_MAX = 1024 * 1024;
-const ZERO_BYTE = new Uint8Array(1);
 
 /** The rows of a state or snapshot on disk are not as they were written. */
 export class UnsoundBaseError extends Error {
@@ -138,14 +137,9 @@ function pageOf(
   table: RowTable,
   after: Uint8Array | undefined,
 ): StoredRow[] {
-  const first = groupKey(GROUP_ZERO);
-  const bounds = {
-    start: after === undefined ? first : concatBytes([after, ZERO_BYTE]),
-    end: groupKey((GROUP_ZERO + 1) as GroupId),
-  };
   const rows: StoredRow[] = [];
   let bytes = 0;
-  for (const { key, value } of environment.range(table, bounds)) {
+  for (const { key, value } of environment.range(table, rowsAfter(after))) {
     const row = references.whole({ table, key, value });
     rows.push(row);
     bytes += key.length + (row.value?.length ?? 0);

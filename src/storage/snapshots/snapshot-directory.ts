@@ -37,8 +37,8 @@ export class SnapshotDirectory extends SideEnvironment {
   }
 
   /** Makes an empty snapshot. It is not on disk before the first commit. */
-  static create(dataDirectory: string, number: number, deps: GroupDeps): SnapshotDirectory {
-    const path = join(dataDirectory, snapshotDirectoryName(number));
+  static create(number: number, deps: GroupDeps): SnapshotDirectory {
+    const path = join(deps.dataDirectory, snapshotDirectoryName(number));
     const create = async (): Promise<Environment> => {
       deps.disk.makeDirectory(path);
       return deps.disk.createEnvironment(path, SNAPSHOT_TABLES);
@@ -47,8 +47,8 @@ export class SnapshotDirectory extends SideEnvironment {
   }
 
   /** Throws when the environment is not sound. */
-  static open(dataDirectory: string, number: number, deps: GroupDeps): SnapshotDirectory {
-    const path = join(dataDirectory, snapshotDirectoryName(number));
+  static open(number: number, deps: GroupDeps): SnapshotDirectory {
+    const path = join(deps.dataDirectory, snapshotDirectoryName(number));
     deps.disk.checkEnvironment(path);
     const environment = deps.disk.openEnvironment({ path, tables: SNAPSHOT_TABLES, mode: "write" });
     const directory = new SnapshotDirectory(path, deps, Promise.resolve(environment));
@@ -102,8 +102,8 @@ export function storedManifest(
   crypto: Crypto,
   row: ManifestRow,
 ): SnapshotManifest | undefined {
-  const record = environment.get("meta", MANIFEST_KEYS[row]);
-  const body = record && openRecord(crypto, RECORD_TYPE.snapshotManifest, MANIFEST_KEYS[row], record);
+  const key = MANIFEST_KEYS[row];
+  const body = openRecord(crypto, RECORD_TYPE.snapshotManifest, key, environment.get("meta", key));
   return body && manifestOf(crypto, undefined, body);
 }
 
@@ -125,16 +125,12 @@ export interface SnapshotUse {
  * Opens the last complete snapshot, and the one that is being received if it is ahead of this node. Removes
  * all others, including unfinished and damaged ones, because a snapshot can be made again.
  */
-export async function openSnapshots(
-  dataDirectory: string,
-  deps: GroupDeps,
-  use: SnapshotUse,
-): Promise<FoundSnapshots> {
+export async function openSnapshots(deps: GroupDeps, use: SnapshotUse): Promise<FoundSnapshots> {
   let latest: SnapshotDirectory | undefined;
   let receiving: SnapshotDirectory | undefined;
-  const numbers = snapshotNumbers(dataDirectory, deps.disk);
+  const numbers = snapshotNumbers(deps.dataDirectory, deps.disk);
   for (const number of numbers) {
-    const found = openSound(dataDirectory, number, deps);
+    const found = openSound(number, deps);
     if (found === undefined) continue;
     const manifests = { whole: found.manifest("whole"), wanted: found.manifest("wanted") };
     const manifest = manifests.whole ?? manifests.wanted;
@@ -168,13 +164,13 @@ export function snapshotNumbers(dataDirectory: string, disk: Disk): number[] {
   return numbers.sort((left, right) => left - right);
 }
 
-function openSound(dataDirectory: string, number: number, deps: GroupDeps): SnapshotDirectory | undefined {
+function openSound(number: number, deps: GroupDeps): SnapshotDirectory | undefined {
   try {
-    return SnapshotDirectory.open(dataDirectory, number, deps);
+    return SnapshotDirectory.open(number, deps);
   } catch (error) {
     // A read error may be temporary, so only a damaged snapshot is removed.
     if (error instanceof DataDirectoryError && error.code === "unreadable") throw error;
-    deps.disk.remove(join(dataDirectory, snapshotDirectoryName(number)));
+    deps.disk.remove(join(deps.dataDirectory, snapshotDirectoryName(number)));
     return undefined;
   }
 }

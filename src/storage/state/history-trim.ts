@@ -80,7 +80,7 @@ export class HistoryTrim {
     if (this.#eventRows === 0 || compacted === 0) return false;
     let rows = 0;
     let bytes = 0;
-    for (const { key, body } of this.#stored.eventBodies(forgottenRows(this.#last, compacted))) {
+    for (const { key, body } of this.#stored.bodies("events", forgottenRows(this.#last, compacted))) {
       if (this.#allowance.rows <= 0 || this.#allowance.bytes <= 0) return false;
       if (rows === ROWS_PER_STEP_MAX || bytes > BYTES_PER_STEP_MAX) return true;
       this.#take(key, body);
@@ -146,7 +146,7 @@ export class HistoryTrim {
 /** Whether a trim would find more than this many changes, each of which may dirty the page of its key. */
 export function trimsMoreThan(stored: PinnedState, compacted: number, changesMax: number): boolean {
   let changes = 0;
-  for (const { body } of stored.eventBodies(forgottenRows(undefined, compacted))) {
+  for (const { body } of stored.bodies("events", forgottenRows(undefined, compacted))) {
     changes += eventCount(body);
     if (changes > changesMax) return true;
   }

@@ -9,9 +9,9 @@ import type { KeyHead, KeyRecord, ListedHead } from "../../kv/key-record.ts";
 import type { ExecutedRecord } from "../../kv/slot-effects.ts";
 import type { AppliedState, EventRow, Expiry, Lease } from "../../kv/state.ts";
 import { type Environment, PAGE_BYTES, type RangeBounds, type ReadTransaction, type Row } from "../disk.ts";
-import { isIntact, openRecord, RECORD_TYPE, type RecordType } from "../format/record.ts";
+import { isIntact, openRecord } from "../format/record.ts";
 import { isReference } from "../format/reference-rows.ts";
-import { decodeExpiry, decodeLease, decodePrincipal, decodeTombstone } from "../format/row-bodies.ts";
+import { decodeCount, decodeExpiry, decodeLease, decodePrincipal } from "../format/row-bodies.ts";
 import {
   eventKey,
   groupKey,
@@ -26,7 +26,7 @@ import {
 } from "../format/schema.ts";
 import type { StoredRow } from "../format/snapshot-chunks.ts";
 import { rowCounts } from "../format/state-mark.ts";
-import { isSoundRow } from "../format/stored-row.ts";
+import { isSoundRow, RECORD_TYPES } from "../format/stored-row.ts";
 import type { StateMark } from "../snapshot.ts";
 import type { WalkStart } from "../snapshots/snapshot-writer.ts";
 import { ValueReferences } from "./value-references.ts";
@@ -186,54 +186,47 @@ export class PinnedState implements AppliedState {
     if (this.#mark.counts.tombstones === 0) return undefined;
     const rowKey = userKey(GROUP_ZERO, key);
     const record = this.#read("tombstones", rowKey);
-    return record && decodeTombstone(this.#open(RECORD_TYPE.tombstone, rowKey, record));
+    return record && decodeCount(this.#open("tombstones", rowKey, record));
   }
 
   *tombstones(start: Uint8Array, end: Uint8Array | undefined): Generator<readonly [Uint8Array, number]> {
-    for (const row of this.#rows("tombstones", this.#within(start, end))) {
-      yield [readUserKey(row.key), decodeTombstone(this.#open(RECORD_TYPE.tombstone, row.key, row.value))];
-    }
+    for (const { key, body } of this.bodies("tombstones", this.#within(start, end)))
+      yield [readUserKey(key), decodeCount(body)];
   }
 
   *eventRows(from: number): Generator<EventRow> {
     const bounds = { start: eventKey(GROUP_ZERO, from, 0), end: ALL_ROWS.end };
-    for (const { key, body } of this.eventBodies(bounds)) {
-      const events = decodeEvents(body);
-      yield { table: "events", revision: readRevision(key), part: readChunk(key), events };
-    }
+    for (const { key, body } of this.bodies("events", bounds))
+      yield {
+        table: "events",
+        revision: readRevision(key),
+        part: readChunk(key),
+        events: decodeEvents(body),
+      };
   }
 
   *executed(): Generator<{ slot: Slot; records: readonly ExecutedRecord[] }> {
-    for (const row of this.#rows("executed", ALL_ROWS)) {
-      const records = decodeExecuted(this.#open(RECORD_TYPE.executed, row.key, row.value));
-      yield { slot: readSlot(row.key), records };
-    }
+    for (const { key, body } of this.bodies("executed"))
+      yield { slot: readSlot(key), records: decodeExecuted(body) };
   }
 
   *leases(): Generator<{ id: number; lease: Lease }> {
-    for (const row of this.#rows("leases", ALL_ROWS)) {
-      const lease = decodeLease(this.#open(RECORD_TYPE.lease, row.key, row.value));
-      yield { id: readLeaseId(row.key), lease };
-    }
+    for (const { key, body } of this.bodies("leases"))
+      yield { id: readLeaseId(key), lease: decodeLease(body) };
   }
 
   *expiries(): Generator<{ key: Uint8Array; expiry: Expiry }> {
-    for (const row of this.#rows("expiries", ALL_ROWS)) {
-      const expiry = decodeExpiry(this.#open(RECORD_TYPE.expiry, row.key, row.value));
-      yield { key: readUserKey(row.key), expiry };
-    }
+    for (const { key, body } of this.bodies("expiries"))
+      yield { key: readUserKey(key), expiry: decodeExpiry(body) };
   }
 
   *principals(): Generator<{ id: string; principal: Principal }> {
-    for (const row of this.#rows("principals", ALL_ROWS)) {
-      const principal = decodePrincipal(this.#open(RECORD_TYPE.principal, row.key, row.value));
-      yield { id: readPrincipalId(row.key), principal };
-    }
+    for (const { key, body } of this.bodies("principals"))
+      yield { id: readPrincipalId(key), principal: decodePrincipal(body) };
   }
 
   *audit(): Generator<{ id: number; body: Uint8Array }> {
-    for (const { key, value } of this.#rows("audit", ALL_ROWS))
-      yield { id: readSlot(key), body: this.#open(RECORD_TYPE.audit, key, value) };
+    for (const { key, body } of this.bodies("audit")) yield { id: readSlot(key), body };
   }
 
   /** The range of the rows whose user keys are in [start, end). */
@@ -244,9 +237,9 @@ export class PinnedState implements AppliedState {
     };
   }
 
-  *eventBodies(bounds: RangeBounds): Generator<{ key: Uint8Array; body: Uint8Array }> {
-    for (const { key, value } of this.#rows("events", bounds))
-      yield { key, body: this.#open(RECORD_TYPE.events, key, value) };
+  *bodies(table: RowTable, bounds = ALL_ROWS): Generator<{ key: Uint8Array; body: Uint8Array }> {
+    for (const { key, value } of this.#rows(table, bounds))
+      yield { key, body: this.#open(table, key, value) };
   }
 
   /** The caller verifies the rows that it gets. */
@@ -299,8 +292,8 @@ export class PinnedState implements AppliedState {
     if (!isOrdered) this.#damaged("its keys are out of order");
   }
 
-  #open(type: RecordType, key: Uint8Array, record: Uint8Array): Uint8Array {
-    const body = openRecord(this.#crypto, type, key, record);
+  #open(table: RowTable, key: Uint8Array, record: Uint8Array): Uint8Array {
+    const body = openRecord(this.#crypto, RECORD_TYPES[table], key, record);
     return body ?? this.#damaged("a record fails its checks");
   }
 

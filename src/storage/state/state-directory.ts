@@ -112,7 +112,7 @@ function readMark(environment: Environment, deps: GroupDeps): StateMark {
   for (const { key, value } of environment.range("meta", {}))
     if (!isIntact(crypto, key, value)) throw new Error("a record fails its checks");
   const owner = environment.get("meta", IDENTITY_KEY);
-  const identity = owner && openRecord(crypto, RECORD_TYPE.identity, IDENTITY_KEY, owner);
+  const identity = openRecord(crypto, RECORD_TYPE.identity, IDENTITY_KEY, owner);
   if (identity === undefined || !equalBytes(identity, deps.identity))
     throw new Error("it does not belong to this node");
   return storedMark(environment, crypto);
@@ -120,8 +120,7 @@ function readMark(environment: Environment, deps: GroupDeps): StateMark {
 
 /** Throws when the mark is lost. */
 export function storedMark(environment: Environment, crypto: Crypto): StateMark {
-  const record = environment.get("meta", MARK_KEY);
-  const body = record && openRecord(crypto, RECORD_TYPE.stateMeta, MARK_KEY, record);
+  const body = openRecord(crypto, RECORD_TYPE.stateMeta, MARK_KEY, environment.get("meta", MARK_KEY));
   if (body === undefined) throw new Error("its watermark is lost");
   return decodeStateMark(body);
 }

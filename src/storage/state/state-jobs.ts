@@ -97,7 +97,7 @@ type Job<Kind extends JobKind> = (
 /** These block their thread, also while they wait for the disk. */
 export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
   async flush(files, input) {
-    const state = pinLatest(files, input.before);
+    const state = new PinnedState(files, input.before, throwDamage);
     const commit = new SliceCommit(state, input.slice, files.crypto, files.sizes);
     // While all pages are in the cache, reading ahead would only copy them.
     if (input.slice.mark.machine.compacted > 0 && files.hasReadDisk())
@@ -125,7 +125,7 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
     };
   },
   async walk(files, { mark, start }) {
-    const state = pinLatest(files, mark);
+    const state = new PinnedState(files, mark, throwDamage);
     try {
       const output = walkStep(state.snapshotRows(start), THREAD_TURNS * files.sizes.turnRows);
       return { output, moved: [output.stream] };
@@ -145,10 +145,6 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
     return { output, moved: step.chunks };
   },
 };
-
-function pinLatest(files: StateFiles, mark: StateMark): PinnedState {
-  return new PinnedState(files, mark, throwDamage);
-}
 
 function throwDamage(reason: string): never {
   throw new StateDamage(reason);

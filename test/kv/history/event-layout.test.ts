@@ -7,7 +7,7 @@ import {
   placedEvents,
   readEventRecord,
 } from "../../../src/kv/history/event-layout.ts";
-import { decodeTombstone } from "../../../src/storage/format/row-bodies.ts";
+import { decodeCount } from "../../../src/storage/format/row-bodies.ts";
 
 const EVENTS = [
   {
@@ -64,5 +64,5 @@ t.test("a body that ends early, or late, is refused", async (t) => {
   for (let length = 0; length < body.length; length++)
     t.throws(() => decodeEvents(body.subarray(0, length)), LayoutError);
   t.throws(() => decodeEvents(Uint8Array.of(...body, 0)), LayoutError);
-  t.throws(() => decodeTombstone(new Uint8Array(7)), LayoutError);
+  t.throws(() => decodeCount(new Uint8Array(7)), LayoutError);
 });

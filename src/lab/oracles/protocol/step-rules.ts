@@ -128,25 +128,28 @@ function checkMessage(track: MemberTrack, { view }: Step, message: Message): voi
         "I40 at most 64 slots in flight",
         () => `${track.name} proposes in slot ${message.slot} with ${message.chosen} chosen`,
       );
-      demand(
-        nodeOf(message.ballot) === track.id && message.chosen <= view.chosen,
-        "I14 a leader announces only slots that it has learned",
-        () =>
-          `${track.name} announces slots below ${message.chosen} as chosen, but has learned only up to ${view.chosen}`,
-      );
+      checkAnnounced(track, message, view.chosen);
       checkOrder(track, message);
       return;
     case "heartbeat":
-      demand(
-        nodeOf(message.ballot) === track.id && message.chosen <= view.chosen,
-        "I14 a leader announces only slots that it has learned",
-        () =>
-          `${track.name} announces slots below ${message.chosen} as chosen, but has learned only up to ${view.chosen}`,
-      );
+      checkAnnounced(track, message, view.chosen);
       return;
     default:
       return;
   }
+}
+
+function checkAnnounced(
+  track: MemberTrack,
+  sent: Pick<AcceptMessage, "ballot" | "chosen">,
+  learned: Slot,
+): void {
+  demand(
+    nodeOf(sent.ballot) === track.id && sent.chosen <= learned,
+    "I14 a leader announces only slots that it has learned",
+    () =>
+      `${track.name} announces slots below ${sent.chosen} as chosen, but has learned only up to ${learned}`,
+  );
 }
 
 /** Checks that a leader skips no slot, because the slots above a gap could never be learned. */
