@@ -3,7 +3,12 @@ import { type ChangeRecord, replacesRecord } from "../../kv/history/change-recor
 import { eventsFollowing, ROW_HEADER_BYTES } from "../../kv/history/event-layout.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { keyText } from "../../kv/key-text.ts";
-import { type ChangeBlocks, eventRowsInPlace, packedKeyRows } from "../../kv/memtable/packed-rows.ts";
+import {
+  type ChangeBlocks,
+  eventRowsInPlace,
+  type Position,
+  packedKeyRows,
+} from "../../kv/memtable/packed-rows.ts";
 import { OwnedShards } from "../../kv/shards/owned-shards.ts";
 import type { ChangeReader, MachineMeta } from "../../kv/state.ts";
 
@@ -40,7 +45,7 @@ export class ReplacedRecords {
 
   /** The slice's last change of each key that it writes or removes, by the key's text. */
   get written(): ReadonlyMap<string, ChangeRecord> {
-    this.#written ??= lastChanges(this.#changes);
+    this.#written ??= changesAt(this.#changes, this.#changes.keys);
     return this.#written;
   }
 
@@ -61,7 +66,7 @@ export class ReplacedRecords {
       );
       if (write !== undefined) writes.set(text, write);
     }
-    const arrived = lastChanges({ ...this.#changes, keys: this.#changes.arrived });
+    const arrived = changesAt(this.#changes, this.#changes.arrived);
     for (const { key, previousRevision } of replacing) {
       const text = keyText(key);
       if (this.#leaving.get(text)?.revision === previousRevision) continue;
@@ -110,11 +115,8 @@ export class ReplacedRecords {
   }
 }
 
-function lastChanges(changes: ChangeBlocks): Map<string, ChangeRecord> {
-  const byKey = new Map<string, ChangeRecord>();
-  for (const row of packedKeyRows(changes)) {
-    const change = row.inPlace();
-    byKey.set(keyText(change.key), change);
-  }
-  return byKey;
+/** The changes at these positions, by `keyText`. */
+export function changesAt(changes: ChangeBlocks, keys: readonly Position[]): Map<string, ChangeRecord> {
+  const found = Array.from(packedKeyRows({ ...changes, keys }), (row) => row.inPlace());
+  return new Map(found.map((change) => [keyText(change.key), change]));
 }

@@ -3,7 +3,7 @@ import { GROUP_ZERO } from "../../base/ids.ts";
 import { firstAtLeast } from "../../base/lists.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { keyText } from "../../kv/key-text.ts";
-import { eventRowsInPlace, packedKeyRows, placeOf } from "../../kv/memtable/packed-rows.ts";
+import { eventRowsInPlace, packedKeyRows } from "../../kv/memtable/packed-rows.ts";
 import { type FirstRows, PAGE_BYTES } from "../disk.ts";
 import { makeRecord, RECORD_TYPE, type RowOperation } from "../format/record.ts";
 import { userKey } from "../format/schema.ts";
@@ -15,7 +15,7 @@ import type { StateMark } from "../snapshot.ts";
 import { HistoryTrim } from "./history-trim.ts";
 import type { PackedSlice } from "./packed-slice.ts";
 import { MARK_KEY, type OnDamage, PinnedState, type StateFiles } from "./pinned-state.ts";
-import { ReplacedRecords } from "./replaced-records.ts";
+import { changesAt, ReplacedRecords } from "./replaced-records.ts";
 import { keyOperation } from "./value-references.ts";
 
 /** The operations that write a slice into a state, in whichever thread: the trim, the slice's rows, and the new mark. */
@@ -102,12 +102,13 @@ export class SliceCommit {
   verify(files: StateFiles, damaged: OnDamage): void {
     const { changes } = this.#slice;
     const { revision } = this.#before.mark.machine;
+    const arrived = changesAt(changes, changes.arrived);
     const added: Uint8Array[] = [];
     for (const row of packedKeyRows(changes)) {
       const { key, record } = row.inPlace();
       if (record === undefined) continue;
-      // A key that came with its shard has no change here.
-      if (record.createRevision > revision || placeOf(changes.rows, row.position) === undefined)
+      // A key that came with its shard is new here, however old it is.
+      if (record.createRevision > revision || (arrived.size > 0 && arrived.has(keyText(key))))
         added.push(userKey(GROUP_ZERO, key));
     }
     const after = new PinnedState(files, this.mark, damaged);
