@@ -5,8 +5,8 @@ import { unreachable } from "../../src/base/assert.ts";
 import { type Finding, findingOf, findingOfTest } from "./finding.ts";
 import { CONTROL, type Detector } from "./mutant.ts";
 
-/** A run without new output for this long counts as hanging. */
-const SILENCE_MS_MAX = 120_000;
+/** A run without new output for this long counts as hanging. The explorer is silent for minutes on a busy machine. */
+const SILENCE_MS_MAX = 600_000;
 
 const beside = (file: string): string => fileURLToPath(new URL(file, import.meta.url));
 

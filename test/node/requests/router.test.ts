@@ -169,7 +169,12 @@ class Bench {
   ask(request: Request, link = CLIENT): "forbidden" | "done" | string {
     this.done.length = 0;
     this.answers.length = 0;
-    this.router.onRequest(this.router.arrivalAt(link), encodeRequest(request));
+    try {
+      this.router.onRequest(this.router.arrivalAt(link), encodeRequest(request));
+    } catch (error) {
+      // The bench lacks the parts that serve some requests, which only a request that was not refused can reach.
+      return `let through, and failed with ${error}`;
+    }
     const [answer] = this.answers;
     return answer?.kind === "failure" ? answer.failure.code : "done";
   }
