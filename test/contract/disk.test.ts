@@ -82,6 +82,10 @@ function diskContract(t: Test, make: (t: Test) => readonly [Disk, string]): void
         [environment.rows("a"), environment.count("a", bounds), environment.lastKey("a")?.[0]],
         [3, 1, 6],
       );
+      t.same(
+        Array.from(environment.keys("a", { start: key(2), end: key(6) }), (one) => one[0]),
+        [2, 4],
+      );
       const pinned = environment.pin("a", key(2));
       t.same(
         [1, 4, 5, 9].map((at) => environment.rowUpTo("a", key(at), pinned)?.key[0]),
@@ -117,12 +121,21 @@ function diskContract(t: Test, make: (t: Test) => readonly [Disk, string]): void
     t.ok(growth() < 5 * 40_000);
   });
 
-  t.test("a commit fails when a row that is appended is not the last", async (t) => {
-    const { environment } = await filled(t);
-    t.teardown(() => environment.close());
-    await environment.commit([{ ...put(7), isLast: true }]);
-    await t.rejects(environment.commit([{ ...put(5), isLast: true }]), /could not be appended/);
-  });
+  for (const [method, outcome, left] of [
+    ["commit", "has written the other rows", [1, 2, 4, 6, 7, 9]],
+    ["commitNow", "has written nothing", [2, 4, 6, 7]],
+  ] as const) {
+    t.test(`${method} fails when an appended row is not the last, and ${outcome}`, async (t) => {
+      const { disk, path, environment: first } = await filled(t);
+      await first[method]([{ ...put(7), isLast: true }]);
+      const misplaced = [put(1), { ...put(5), isLast: true }, put(9)];
+      await t.rejects(async () => first[method](misplaced), /could not be appended/);
+      await first.close();
+      const environment = disk.openEnvironment({ path, tables: ["a"], mode: "write" });
+      t.teardown(() => environment.close());
+      t.same(numbersOf(environment.range("a", {})), left);
+    });
+  }
 }
 
 t.test("the machine's disk", async (t) => diskContract(t, (t) => [SYSTEM_DISK, scratch(t)]));

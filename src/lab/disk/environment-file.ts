@@ -49,8 +49,8 @@ export class Version implements ReadTransaction {
     return bytes;
   }
 
-  /** The version after a commit. Throws when a row that is to be appended is not the last. */
-  with(operations: readonly RowOperation[]): Version {
+  /** The version after a commit. It lacks each row that was to be appended but is not the last. */
+  with(operations: readonly RowOperation[], onDropped: () => void): Version {
     const next = new Version(this.tables, this.freedBytes);
     for (const { table: name, key, value, isLast } of operations) {
       const before = this.table(name);
@@ -60,7 +60,10 @@ export class Version implements ReadTransaction {
       }
       const table = next.table(name);
       const at = indexOf(table.rows, key);
-      if (isLast === true && at < table.rows.length) throw new Error("a row could not be appended");
+      if (isLast === true && at < table.rows.length) {
+        onDropped();
+        continue;
+      }
       const old = table.rows[at];
       const isReplaced = old !== undefined && equalBytes(old.key, key);
       if (isReplaced) next.freedBytes += countRow(table, old, -1);

@@ -99,17 +99,19 @@ export class SimulatedEnvironment implements Environment {
     const taken = Array.from(operations, (operation) => ({ ...operation }));
     const durable = this.#committed.then(async () => {
       await this.#disk.wait();
-      this.#write(taken);
+      let dropped = 0;
+      this.#write(taken, () => dropped++);
       this.#disk.onUnsynced();
       await this.#disk.wait();
       this.#sync();
+      if (dropped > 0) refuseDropped();
     });
     this.#committed = durable.catch(() => undefined);
     return durable;
   }
 
   commitNow(operations: Iterable<RowOperation>): void {
-    this.#write([...operations]);
+    this.#write([...operations], refuseDropped);
     this.#disk.onUnsynced();
     this.#sync();
   }
@@ -132,9 +134,9 @@ export class SimulatedEnvironment implements Environment {
     this.#isOpen = false;
   }
 
-  #write(operations: readonly RowOperation[]): void {
+  #write(operations: readonly RowOperation[], onDropped: () => void): void {
     const file = this.#file;
-    const next = this.#version().with(operations);
+    const next = this.#version().with(operations, onDropped);
     const bytes = file.bytesFor(next);
     this.#disk.beginWrite(bytes - file.bytes);
     file.bytes = bytes;
@@ -169,6 +171,10 @@ export class SimulatedEnvironment implements Environment {
     );
     return transaction;
   }
+}
+
+function refuseDropped(): never {
+  throw new Error("a row could not be appended");
 }
 
 function copyOf({ key, value }: Row): Row {

@@ -128,7 +128,8 @@ export interface RowOperation {
   /**
    * The key is above all keys of the table. LMDB then fills its pages. Without this flag each page would be
    * left without its last row, which for large rows is half of the page. LMDB leaves the row out when its
-   * key is not the highest, and the commit then fails.
+   * key is not the highest, and the commit then fails. `commit` has written the other rows by then, so the
+   * next start finds fewer rows than the state's mark counts, and rebuilds the state.
    */
   readonly isLast?: boolean;
 }
