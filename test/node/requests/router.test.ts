@@ -267,11 +267,13 @@ t.test("a read is allowed only if its whole range is within the prefix", async (
         waitMs: 1,
       } as const;
       for (const request of [range, watch])
-        if ((bench.ask(request) === "done") !== wanted) throw new Error(`${request.kind} ${start} ${end}`);
+        if (bench.ask(request) !== (wanted ? "done" : "forbidden"))
+          throw new Error(`${request.kind} ${start} ${end}`);
       const get = { kind: "get", ...base, key: start } as const;
       const history = { kind: "history", ...base, ...page, key: start, before: 0 } as const;
       for (const request of [get, history])
-        if ((bench.ask(request) === "done") !== isInside(start)) throw new Error(`${request.kind} ${start}`);
+        if (bench.ask(request) !== (isInside(start) ? "done" : "forbidden"))
+          throw new Error(`${request.kind} ${start}`);
     }),
     { numRuns: 500 },
   );
