@@ -10,7 +10,7 @@ import { SystemClock } from "../io/system-clock.ts";
 import { SystemTimers } from "../io/system-timers.ts";
 import type { Log } from "../node/log.ts";
 import type { DoorSetup, FromDoor, ToDoor } from "./door-messages.ts";
-import { allowHeapGrowth } from "./engine-flags.ts";
+import { paceCollections } from "./memory.ts";
 import { readTls, watchTls } from "./tls-files.ts";
 
 let server: DoorServer | undefined;
@@ -110,7 +110,7 @@ function separateFromNode(): void {
 
 process.title = "kvd-etcd-door";
 separateFromNode();
-allowHeapGrowth();
+paceCollections();
 // A terminal sends these to the node too, which decides what they mean.
 for (const signal of ["SIGINT", "SIGHUP"]) process.on(signal, () => {});
 process.on("SIGTERM", () => void close());

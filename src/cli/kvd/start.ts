@@ -4,13 +4,13 @@ import type { Address, Fatal, Random } from "../../base/seams.ts";
 import { isLoopback } from "../../client/calls/links.ts";
 import { formatEndpoint } from "../../client/endpoint-text.ts";
 import type { DoorSupervisor } from "../../daemon/door-supervisor.ts";
-import { allowHeapGrowth } from "../../daemon/engine-flags.ts";
 import type { HttpService, HttpServiceOptions } from "../../daemon/http-service.ts";
 import { isJournalStream } from "../../daemon/journal.ts";
 import { keyLogger } from "../../daemon/key-log.ts";
 import { openLog } from "../../daemon/log-lines.ts";
 import { LogOutput } from "../../daemon/log-output.ts";
 import { machineFigures } from "../../daemon/machine-figures.ts";
+import { paceCollections } from "../../daemon/memory.ts";
 import { NodeCertificates } from "../../daemon/node-certificates.ts";
 import { NodeRecords } from "../../daemon/node-records.ts";
 import { principalsFile } from "../../daemon/principals-file.ts";
@@ -158,7 +158,7 @@ async function start(run: Run): Promise<ExitCode> {
   );
   // Install the handlers before announcing the start.
   const stop = Promise.race([stopSignal(), hangups]);
-  allowHeapGrowth();
+  paceCollections();
   node.start();
   door?.attach(node);
   report?.listening(() => node.status());

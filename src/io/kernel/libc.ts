@@ -35,6 +35,8 @@ export interface Libc {
   ): number;
   /** Returns 1 for a valid address. */
   inet_pton(family: number, text: string, address: Uint8Array): number;
+  /** Returns free pages to the system. Only the GNU C library has it. */
+  readonly malloc_trim: ((keptBytes: number) => number) | undefined;
   errno(): number;
   /** The sizes of a `MessageHeader`'s control message on this machine, without and with its padding. */
   readonly controlBytes: readonly [length: number, padded: number];
@@ -79,7 +81,16 @@ function declare(koffi: typeof Koffi): Libc {
     sendmsg: library.func("sendmsg", "long", ["int", koffi.pointer(header), "int"]),
     sendto: library.func("long sendto(int, void *, size_t, int, void *, uint32_t)"),
     inet_pton: library.func("int inet_pton(int, const char *, void *)"),
+    malloc_trim: ifPresent(() => library.func("int malloc_trim(size_t)")),
     errno: () => koffi.errno(),
     controlBytes: [koffi.offsetof(control, "value") + Uint16Array.BYTES_PER_ELEMENT, koffi.sizeof(control)],
   };
+}
+
+function ifPresent<Declared>(find: () => Declared): Declared | undefined {
+  try {
+    return find();
+  } catch {
+    return undefined;
+  }
 }
