@@ -1,6 +1,11 @@
+import { readFileSync, writeFileSync } from "node:fs";
 import t, { type Test } from "tap";
+import { present } from "../../src/base/assert.ts";
+import { type EnvironmentFile, flipBit } from "../../src/lab/disk/environment-file.ts";
+import { Volume } from "../../src/lab/disk/volume.ts";
 import type { Disk, Row } from "../../src/storage/disk.ts";
 import type { RowOperation } from "../../src/storage/format/record.ts";
+import { DATA_FILE } from "../../src/storage/format/schema.ts";
 import { SYSTEM_DISK } from "../../src/storage/lmdb/system-disk.ts";
 import { memoryDisk } from "../storage/memory-disk.ts";
 import { scratch } from "../storage/scratch.ts";
@@ -14,14 +19,17 @@ const put = (number: number, bytes = 3): RowOperation => ({
 });
 const numbersOf = (rows: Iterable<Row>) => Array.from(rows, (row) => row.key[0]);
 
-/** What the storage relies on. `make` returns a disk, and a path on it that does not exist. */
-function diskContract(t: Test, make: (t: Test) => readonly [Disk, string]): void {
+/** Flips the highest bit in the key of `put(4)`, in the closed file of an environment. */
+type FlipKey = (file: string) => void;
+
+/** What the storage relies on. `make` returns a disk, a path on it that does not exist, and a way to damage it. */
+function diskContract(t: Test, make: (t: Test) => readonly [Disk, string, FlipKey]): void {
   const filled = async (t: Test) => {
-    const [disk, path] = make(t);
+    const [disk, path, flipKey] = make(t);
     disk.makeDirectory(path);
     const environment = await disk.createEnvironment(path, ["a"]);
     await environment.commit([put(6), put(2), put(4), put(8), { table: "a", key: key(8), value: undefined }]);
-    return { disk, path, environment };
+    return { disk, path, environment, flipKey };
   };
 
   t.test("names are made, listed, renamed and removed with all that is below them", async (t) => {
@@ -94,6 +102,20 @@ function diskContract(t: Test, make: (t: Test) => readonly [Disk, string]): void
     },
   );
 
+  t.test("a flipped key stays in its place and hides a sound row, and the check finds it", async (t) => {
+    const { disk, path, environment: first, flipKey } = await filled(t);
+    await first.close();
+    flipKey(`${path}/${DATA_FILE}`);
+    t.throws(() => disk.checkEnvironment(path), { code: "damaged" });
+    const environment = disk.openEnvironment({ path, tables: ["a"], mode: "write" });
+    t.teardown(() => environment.close());
+    t.same(numbersOf(environment.range("a", {})), [2, 132, 6]);
+    t.same(
+      [2, 4, 6].filter((at) => environment.get("a", key(at)) !== undefined),
+      [2],
+    );
+  });
+
   t.test("the next read overwrites what `peek` has returned, but not what `get` has", async (t) => {
     const { environment } = await filled(t);
     t.teardown(() => environment.close());
@@ -138,5 +160,22 @@ function diskContract(t: Test, make: (t: Test) => readonly [Disk, string]): void
   }
 }
 
-t.test("the machine's disk", async (t) => diskContract(t, (t) => [SYSTEM_DISK, scratch(t)]));
-t.test("the simulated disk", async (t) => diskContract(t, () => [memoryDisk(), "/data"]));
+t.test("the machine's disk", async (t) => {
+  const flipKey: FlipKey = (file) => {
+    const bytes = readFileSync(file);
+    flipBit(bytes, 8 * bytes.lastIndexOf(Buffer.concat([key(4), pattern(3, 4)])) + 7);
+    writeFileSync(file, bytes);
+  };
+  diskContract(t, (t) => [SYSTEM_DISK, scratch(t), flipKey]);
+});
+
+t.test("the simulated disk", async (t) =>
+  diskContract(t, () => {
+    const volume = new Volume();
+    const flipKey: FlipKey = (path) => {
+      const file = volume.find(path) as EnvironmentFile;
+      file.flip(present(file.latest?.table("a").rows[1], "it has rows"), "key", 7);
+    };
+    return [memoryDisk(volume), "/data", flipKey];
+  }),
+);
