@@ -8,8 +8,8 @@ const ASKED = process.env["SEEDS"];
 const [FIRST, LAST] = (ASKED ?? "1..6").split("..").map(Number) as [number, number];
 /** Small clusters with what the first seeds lack: flipped bits, large values, encryption, packets, and new members. */
 const VARIED = [13, 14, 16, 44, 67];
-/** These need a damaged state or a snapshot on a full disk, so a few seeds may miss them. */
-const RARE_PATHS = /^state-from-|^snapshot-without-room$/;
+/** These need a damaged state, a snapshot on a full disk, or a large old value, so a few clusters may miss them. */
+const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$/;
 /** Room for a machine that has other things to do. */
 const MS_PER_SEED_MAX = 60_000;
 

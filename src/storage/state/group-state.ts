@@ -184,7 +184,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
         commit.verify(this.#parts, this.#parts.damaged);
         // Some operations read their value from the state before the commit, which is about to go.
         this.writer?.onFlushed(Array.from(commit.wholeOperations(), (operation) => ({ ...operation })));
-        this.#onCommitted(commit.mark, done);
+        this.#onCommitted(commit, done);
       }),
     );
   }
@@ -199,10 +199,10 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
       const parts = [...packed.rows, ...packed.changes.blocks];
       const flushedBytes = bytesOf(parts);
       await this.#guarded(thread.run("flush", job, parts));
-      const { mark, redo, blocks } = await this.#writePieces(thread, isBehind);
+      const { redo, blocks, ...commit } = await this.#writePieces(thread, isBehind);
       releaseBlocks(blocks);
       writer?.onFlushedStream(redo, flushedBytes);
-      this.#onCommitted(mark, done);
+      this.#onCommitted(commit, done);
     });
   }
 
@@ -223,7 +223,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     }
   }
 
-  #onCommitted(mark: StateMark, done: () => void): void {
+  #onCommitted({ mark, paths }: Pick<SliceCommit, "mark" | "paths">, done: () => void): void {
+    for (const path of paths) this.#parts.onPath?.(path);
     if (this.writer?.passed !== undefined) this.#parts.onPath?.("slice-behind-walk");
     this.advance(mark);
     this.#size = this.#measure();

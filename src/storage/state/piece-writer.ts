@@ -34,6 +34,10 @@ export class PieceWriter {
     this.#pieces = new SlicePieces(operations, files.environment);
   }
 
+  get hasDeferred(): boolean {
+    return this.#deferred.size > 0;
+  }
+
   write(pagesMax: number): WrittenPiece {
     const { operations, ...piece } = this.#pieces.take(pagesMax);
     const commit = piece.isLast

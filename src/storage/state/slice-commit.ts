@@ -4,8 +4,10 @@ import { firstAtLeast } from "../../base/lists.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { keyText } from "../../kv/key-text.ts";
 import { eventRowsInPlace, packedKeyRows } from "../../kv/memtable/packed-rows.ts";
+import type { StoragePath } from "../deps.ts";
 import { type FirstRows, PAGE_BYTES } from "../disk.ts";
 import { makeRecord, RECORD_TYPE, type RowOperation } from "../format/record.ts";
+import { isReference } from "../format/reference-rows.ts";
 import { userKey } from "../format/schema.ts";
 import { splitRows } from "../format/snapshot-chunks.ts";
 import { encodeStateMark } from "../format/state-mark.ts";
@@ -20,6 +22,8 @@ import { keyOperation } from "./value-references.ts";
 
 /** The operations that write a slice into a state, in whichever thread: the trim, the slice's rows, and the new mark. */
 export class SliceCommit {
+  /** The paths that `operations` has taken. */
+  readonly paths = new Set<StoragePath>();
   readonly #before: PinnedState;
   readonly #slice: PackedSlice;
   readonly #crypto: Crypto;
@@ -67,7 +71,10 @@ export class SliceCommit {
   *operations(roomBytes = Number.POSITIVE_INFINITY): Generator<RowOperation> {
     const crypto = this.#crypto;
     const { changes, mark } = this.#slice;
-    for (const operation of this.#trim.operations) yield withChecksum(crypto, operation);
+    for (const operation of this.#trim.operations) {
+      this.paths.add(operation.table === "keys" ? "value-moved-to-key" : "changes-trimmed");
+      yield withChecksum(crypto, operation);
+    }
     for (const operation of this.#replacedOperations(roomBytes)) {
       this.#replacedRows.push(operation);
       yield operation;
@@ -80,8 +87,11 @@ export class SliceCommit {
       this.#trim.countChanges(row.revision, row.part);
       yield stateOperation(crypto, GROUP_ZERO, row);
     }
-    for (const row of packedKeyRows(changes))
-      yield withChecksum(crypto, keyOperation(row, changes.rows, mark.machine.compacted));
+    for (const row of packedKeyRows(changes)) {
+      const operation = keyOperation(row, changes.rows, mark.machine.compacted);
+      if (operation.value !== undefined && isReference(operation.value)) this.paths.add("reference-written");
+      yield withChecksum(crypto, operation);
+    }
     const value = makeRecord(crypto, RECORD_TYPE.stateMeta, MARK_KEY, encodeStateMark(this.mark));
     yield { table: "meta", key: MARK_KEY, value };
   }

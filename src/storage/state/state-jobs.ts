@@ -32,8 +32,7 @@ export class StateDamage extends Error {
 }
 
 /** The result of a slice's last piece. */
-export interface FlushEnd {
-  readonly mark: StateMark;
+export interface FlushEnd extends Pick<SliceCommit, "mark" | "paths"> {
   /** The slice's rows that a snapshot's walk has passed. */
   readonly redo: Uint8Array;
   /** The slice's blocks, to be used again. */
@@ -118,9 +117,10 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
     commit.verify(files, throwDamage);
     const redo = passed === undefined ? EMPTY_BYTES : redoStream([...commit.wholeOperations()], passed);
     state.release();
+    if (writer.hasDeferred) commit.paths.add("large-row-deferred");
     const { blocks } = slice.changes;
     return {
-      output: { ...piece, end: { mark: commit.mark, redo, blocks } },
+      output: { ...piece, end: { mark: commit.mark, paths: commit.paths, redo, blocks } },
       moved: [redo, ...blocks, ...slice.rows],
     };
   },
