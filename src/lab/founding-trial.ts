@@ -18,7 +18,7 @@ const WIPE_CHANCE = 0.4;
 const START_MS_MAX = 1_500;
 const DOWN_MS_MAX = 1_000;
 
-export interface FoundingTrialOptions {
+export interface TrialOptions {
   readonly seed: number;
   readonly crypto: Crypto;
   /** Resolves after one turn of the real event loop, when all pending promise callbacks have run. */
@@ -38,7 +38,7 @@ export interface FoundingTrialResult {
  * cluster from being founded twice.
  */
 export class FoundingTrial {
-  readonly #options: FoundingTrialOptions;
+  readonly #options: TrialOptions;
   readonly #random: SeededRandom;
   readonly #scheduler = new Scheduler();
   readonly #trace: Trace;
@@ -48,7 +48,7 @@ export class FoundingTrial {
   #isKeeperAway = false;
   #wiped = 0;
 
-  constructor(options: FoundingTrialOptions) {
+  constructor(options: TrialOptions) {
     this.#options = options;
     this.#random = new SeededRandom(options.seed);
     this.#trace = new Trace(options.crypto, () => this.#scheduler.nowMs);
@@ -73,14 +73,8 @@ export class FoundingTrial {
       );
       return { digest: this.#trace.digest, isFounded, wiped: this.#wiped };
     } catch (thrown) {
-      throw this.#withLines(thrown);
+      throw failureOfTrial(thrown, "founding", this.#trace);
     }
-  }
-
-  #withLines(thrown: unknown): Violation {
-    const what = thrown instanceof Error ? thrown.message : String(thrown);
-    const text = [`${what}, in the founding trial`, ...this.#trace.lines].join("\n");
-    return new Violation(violatedBy(thrown), text, thrown);
   }
 
   #planTrouble(): void {
@@ -139,4 +133,15 @@ export class FoundingTrial {
         }),
     );
   }
+}
+
+/** Adds the last lines of a trial's trace to its failure, because the report of a seed has only those of its cluster. */
+export function failureOfTrial(thrown: unknown, name: string, { lines }: Trace): Violation {
+  const what = thrown instanceof Error ? thrown.message : String(thrown);
+  const rule = violatedBy(thrown);
+  return new Violation(
+    rule,
+    [`${what.replace(`${rule}: `, "")}, in the ${name} trial`, ...lines].join("\n"),
+    thrown,
+  );
 }

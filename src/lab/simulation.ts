@@ -1,6 +1,7 @@
 import { FoundingTrial } from "./founding-trial.ts";
 import { judgeCalls, judgeHistory } from "./oracles/history/judgement.ts";
 import { demand, Violation, violatedBy } from "./oracles/violation.ts";
+import { StorageTrial } from "./storage-trial.ts";
 import { recover } from "./swarm/recovery.ts";
 import { SwarmWorld, type SwarmWorldOptions, type WorldObserver } from "./swarm/world.ts";
 import type { RunSize, SwarmPlan } from "./world/swarm-plan.ts";
@@ -76,6 +77,8 @@ async function runPhases(world: SwarmWorld, options: SimulationOptions): Promise
   const { branch } = options;
   const size = { ...NOTHING, ...options };
   await tryFounding(world, options);
+  for (const [kind, times] of await new StorageTrial(options).run())
+    world.trace.count(`trial:${kind.replace("storage:", "")}`, times);
   if (branch !== undefined) world.scheduler.at(branch.atMs, () => world.random.diverge(branch.variant));
   world.begin();
   if (branch !== undefined && branch.untilMs < world.plan.faultsForMs)

@@ -89,10 +89,10 @@ export class Trace {
   }
 
   /** Counts an event that happens too often for a line. */
-  count(kind: string): void {
+  count(kind: string, times = 1): void {
     const counted = this.#counts.get(kind);
-    if (counted === undefined) this.#counts.set(kind, { count: 1 });
-    else counted.count++;
+    if (counted === undefined) this.#counts.set(kind, { count: times });
+    else counted.count += times;
   }
 
   /** Adds bytes to the digest, without a line. */

@@ -2,6 +2,7 @@ import { settledPromises } from "../../src/io/settled-promises.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import { simulateShards } from "../../src/lab/shards/simulation.ts";
 import { type SimulationResult, simulate } from "../../src/lab/simulation.ts";
+import { StorageTrial } from "../../src/lab/storage-trial.ts";
 import { FULL_RUN, type RunSize } from "../../src/lab/world/swarm-plan.ts";
 
 /** A shorter run than that of `kvlab run --shards`, and the same until its faults end. */
@@ -14,4 +15,13 @@ export function runSeed(
   size: Pick<RunSize, "faultsForMs"> & Partial<RunSize> = FULL_RUN,
 ): Promise<SimulationResult> {
   return simulate({ seed, ...size, crypto: new SystemCrypto(), settle: settledPromises });
+}
+
+/** The part of a seed that needs no cluster. */
+export function runStorageTrial(seed: number): Promise<Pick<SimulationResult, "counts" | "failure">> {
+  return new StorageTrial({ seed, crypto: new SystemCrypto(), settle: settledPromises }).run().then(
+    (counts) => ({ counts, failure: undefined }),
+    // Names the original error, so that a crash does not pass for a broken rule.
+    (error: Error) => ({ counts: new Map(), failure: `${error.cause}\n${error.message}` }),
+  );
 }

@@ -2,7 +2,7 @@ import { availableParallelism } from "node:os";
 import { FLAG, runCheck, TEXTS, UsageError, whole } from "../long-check.ts";
 import { MUTANTS } from "./catalogue.ts";
 import { type Hunt, hunt } from "./hunt.ts";
-import { CONTROL, type Detector, type Mutant } from "./mutant.ts";
+import { CONTROL, type Mutant } from "./mutant.ts";
 import { type Case, isAsItShouldBe, lineOf, tableOf } from "./report.ts";
 
 const USAGE = `npm run check -- mutants [--only NAME]... [--jobs N] [--list]
@@ -10,24 +10,15 @@ const USAGE = `npm run check -- mutants [--only NAME]... [--jobs N] [--list]
 Breaks kvd on purpose, one rule at a time. Every detector that a mutant names has to notice it.
 Without --only, the unchanged code also has to pass all detectors.`;
 
-/** All detectors of these mutants, each with its largest bound, for the unchanged build. */
+/** All detectors of these mutants, each once, for the unchanged build. */
 function control(mutants: readonly Mutant[]): Mutant {
   const detectors = mutants.flatMap((mutant) => mutant.detectors);
-  const seeds = Math.max(0, ...detectors.map((one) => (one.kind === "swarm" ? one.seeds : 0)));
-  const scenarios = new Set(detectors.flatMap((one) => (one.kind === "explore" ? [one.scenario] : [])));
-  const files = new Set(detectors.flatMap((one) => (one.kind === "test" ? [one.file] : [])));
-  const swarm: readonly Detector[] = seeds === 0 ? [] : [{ kind: "swarm", seeds }];
   return {
     name: CONTROL,
     breaks: "nothing: every detector has to find this one clean",
     invariants: [],
     apply() {},
-    detectors: [
-      ...swarm,
-      ...new Set(detectors.filter(({ kind }) => kind === "shard-swarm")),
-      ...[...scenarios].map((scenario) => ({ kind: "explore", scenario }) as const),
-      ...[...files].map((file) => ({ kind: "test", file }) as const),
-    ],
+    detectors: [...new Map(detectors.map((one) => [JSON.stringify(one), one])).values()],
   };
 }
 

@@ -31,6 +31,7 @@ function detect(mutant: string, detector: Detector): Promise<Pick<Hunt, "finding
   switch (detector.kind) {
     case "swarm":
     case "shard-swarm":
+    case "storage-trial":
       return huntInSwarm(mutant, detector);
     case "explore":
       return explore(mutant, detector.scenario);

@@ -2,8 +2,8 @@ import { unreachable } from "../../src/base/assert.ts";
 
 /** A way to notice a mutant. */
 export type Detector =
-  /** Seeds 1, 2, ... of the swarm. The seed with this number must notice it at the latest. */
-  | { readonly kind: "swarm" | "shard-swarm"; readonly seeds: number }
+  /** Seeds 1, 2, ... of the swarm, or only their storage trials. The seed with this number must notice it at the latest. */
+  | { readonly kind: "swarm" | "shard-swarm" | "storage-trial"; readonly seeds: number }
   /** An exhaustive search of a small instance. */
   | { readonly kind: "explore"; readonly scenario: string }
   /** A test file, by its path below test/ without `.test.ts`. */
@@ -12,6 +12,7 @@ export type Detector =
 /** Any change of the code gives the seeds other worlds, so the bound is ample. */
 export const SWARM: Detector = { kind: "swarm", seeds: 100 };
 export const SHARD_SWARM: Detector = { kind: "shard-swarm", seeds: 50 };
+export const STORAGE_TRIAL: Detector = { kind: "storage-trial", seeds: 1000 };
 export const explorer = (scenario: string): Detector => ({ kind: "explore", scenario });
 export const testFile = (file: string): Detector => ({ kind: "test", file });
 
@@ -23,6 +24,7 @@ export function nameOf(detector: Detector): string {
   switch (detector.kind) {
     case "swarm":
     case "shard-swarm":
+    case "storage-trial":
       return detector.kind;
     case "explore":
       return detector.scenario;

@@ -1,8 +1,9 @@
-import { runSeed, runShardSeed } from "../lab/swarm-run.ts";
+import { runSeed, runShardSeed, runStorageTrial } from "../lab/swarm-run.ts";
 
 /** Runs seeds FIRST to LAST of this very build, a line of JSON each, and ends with the first that fails. */
 const [first, last] = process.argv.slice(2).map(Number);
-const run = process.argv[4] === "shard-swarm" ? runShardSeed : runSeed;
+const RUNS = { swarm: runSeed, "shard-swarm": runShardSeed, "storage-trial": runStorageTrial };
+const run = RUNS[process.argv[4] as keyof typeof RUNS] ?? runSeed;
 
 for (let seed = first ?? 1; seed <= (last ?? 1); seed++) {
   const { failure } = await run(seed);

@@ -1,10 +1,11 @@
+import * as bytes from "../../src/base/bytes.ts";
 import * as layout from "../../src/base/layout.ts";
 import { SimulatedDisk } from "../../src/lab/disk/simulated-disk.ts";
 import { SimulatedEnvironment } from "../../src/lab/disk/simulated-environment.ts";
 import * as swarmPlan from "../../src/lab/world/swarm-plan.ts";
 import { Space } from "../../src/node/health/space.ts";
-import type { RowOperation } from "../../src/storage/format/record.ts";
-import * as rowBodies from "../../src/storage/format/row-bodies.ts";
+import type { Environment } from "../../src/storage/disk.ts";
+import * as record from "../../src/storage/format/record.ts";
 import { LOG_DIRECTORY } from "../../src/storage/format/schema.ts";
 import { RowJoiner } from "../../src/storage/format/snapshot-chunks.ts";
 import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
@@ -20,7 +21,7 @@ import { PinnedState } from "../../src/storage/state/pinned-state.ts";
 import { SlicePieces } from "../../src/storage/state/slice-pieces.ts";
 import * as undoRows from "../../src/storage/state/undo-rows.ts";
 import * as valueReferences from "../../src/storage/state/value-references.ts";
-import { type Mutant, SWARM, testFile } from "./mutant.ts";
+import { type Mutant, STORAGE_TRIAL, SWARM, testFile } from "./mutant.ts";
 import { during, override, overrideGetter } from "./override.ts";
 
 /** Rules of the journal, of undo rows, of references to values, and of a full disk. */
@@ -198,7 +199,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
       const isFirst = during(JournalFile.prototype, "write");
       override(SimulatedDisk.prototype, "openSectors", (open) => (path, options) => {
         const file = open(path, options);
-        return { ...file, write: (bytes, at, done) => (isFirst() ? file.write(bytes, at, done) : done()) };
+        return { ...file, write: (part, at, done) => (isFirst() ? file.write(part, at, done) : done()) };
       });
     },
   },
@@ -206,8 +207,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "old-and-new-rows-joined",
     breaks: "a direct commit replaces an entry whose recent rows readers still see",
     invariants: [],
-    // Seeds rarely read in so short a time.
-    detectors: [testFile("storage/log/journaled-log")],
+    detectors: [STORAGE_TRIAL, testFile("storage/log/journaled-log")],
     apply() {
       override(RecentRows.prototype, "has", () => () => false);
     },
@@ -216,8 +216,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "missing-journal-accepted",
     breaks: "a start takes a missing journal for an empty one",
     invariants: [8],
-    // The lab removes no files.
-    detectors: [testFile("storage/log/journal-recovery")],
+    detectors: [STORAGE_TRIAL, testFile("storage/log/journal-recovery")],
     apply() {
       override(journalRecovery, "recoverJournal", (recover) => (...given) => {
         const found = recover(...given);
@@ -229,8 +228,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "journal-of-another-start-accepted",
     breaks: "every start uses the same salt",
     invariants: [8],
-    // The lab puts back whole disks, never a single file.
-    detectors: [testFile("storage/log/journal-recovery")],
+    detectors: [STORAGE_TRIAL, testFile("storage/log/journal-recovery")],
     apply() {
       override(
         journalRecovery,
@@ -243,8 +241,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "older-record-accepted",
     breaks: "a record of the journal need not have the checksum that its commit lists",
     invariants: [8],
-    // The lab's disks write a sector whole or not at all.
-    detectors: [testFile("storage/log/journal-layout")],
+    detectors: [STORAGE_TRIAL, testFile("storage/log/journal-layout")],
     apply() {
       const isReading = during(journalLayout, "decodeJournal");
       override(layout, "putU32", (put) => (...given) => {
@@ -306,10 +303,18 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "undo-rows-oldest-first",
     breaks: "a row that two pieces wrote is restored to what the first one wrote",
     invariants: [18],
-    // A piece has to end exactly between the two writes, and a crash has to follow.
-    detectors: [testFile("storage/state/undo-rows")],
+    detectors: [STORAGE_TRIAL, testFile("storage/state/undo-rows")],
     apply() {
-      const isReading = during(undoRows, "asRolledBack");
+      // A generator runs after its call has returned.
+      override(
+        undoRows,
+        "rollBack",
+        (rollBack) =>
+          (...given) =>
+            yielding([...rollBack(...given)]),
+      );
+      const readers = [during(undoRows, "asRolledBack"), during(undoRows, "rollBack")];
+      const isReading = () => readers.some((isRunning) => isRunning());
       override(
         RowJoiner.prototype,
         "add",
@@ -321,9 +326,15 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "damaged-undo-rows-ignored",
     breaks: "a start takes undo rows that it cannot read for none",
     invariants: [18],
-    // The damage has to hit an undo row, between a crash and the next start.
-    detectors: [testFile("storage/state/undo-rows")],
+    detectors: [STORAGE_TRIAL, testFile("storage/state/undo-rows")],
     apply() {
+      // The start also verifies these rows together with all others.
+      override(
+        record,
+        "isIntact",
+        (isIntact) => (crypto, key, value) =>
+          record.typeOf(value) === record.RECORD_TYPE.undo || isIntact(crypto, key, value),
+      );
       override(
         undoRows,
         "rollBack",
@@ -342,10 +353,9 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "deferred-rows-dropped",
     breaks: "the last piece leaves out the large rows that waited for it",
     invariants: [18],
-    // The lab has few values that are large enough to wait.
-    detectors: [testFile("storage/state/undo-rows")],
+    detectors: [STORAGE_TRIAL, testFile("storage/state/undo-rows")],
     apply() {
-      const early = new WeakSet<RowOperation>();
+      const early = new WeakSet<record.RowOperation>();
       let isLast = false;
       const isWriting = during(PieceWriter.prototype, "write");
       override(SlicePieces.prototype, "take", (take) => (pagesMax) => {
@@ -354,20 +364,20 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
         if (!isLast) for (const operation of piece.operations) early.add(operation);
         return piece;
       });
-      override(
-        LmdbEnvironment.prototype,
-        "commitNow",
-        (commit) => (all) =>
-          commit(isWriting() && isLast ? [...all].filter((operation) => !early.has(operation)) : all),
-      );
+      for (const { prototype } of [LmdbEnvironment, SimulatedEnvironment])
+        override<"commitNow", Environment>(
+          prototype,
+          "commitNow",
+          (commit) => (all) =>
+            commit(isWriting() && isLast ? [...all].filter((operation) => !early.has(operation)) : all),
+        );
     },
   },
   {
     name: "half-slice-read-offline",
     breaks: "an offline reader ignores the undo rows",
     invariants: [18],
-    // The lab has no offline readers.
-    detectors: [testFile("storage/state/undo-rows")],
+    detectors: [STORAGE_TRIAL, testFile("storage/state/undo-rows")],
     apply() {
       override(undoRows, "asRolledBack", () => (environment) => environment);
     },
@@ -422,23 +432,18 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "reference-to-another-value",
     breaks: "a state that is built from a snapshot refers to any change with the key's revision",
     invariants: [18],
-    // A key has to arrive with its shard, and with the revision of an earlier change in that group.
-    detectors: [testFile("storage/state/change-search")],
+    detectors: [STORAGE_TRIAL, testFile("storage/state/change-search")],
     apply() {
       const isSearching = during(ChangeSearch.prototype, "referenceFor");
-      override(
-        rowBodies,
-        "encodeKeyRecord",
-        (encode) => (record) => (isSearching() ? new Uint8Array(0) : encode(record)),
-      );
+      override(bytes, "equalBytes", (isEqual) => (one, other) => isSearching() || isEqual(one, other));
+      override(Buffer, "compare", (compare) => (one, other) => (isSearching() ? 0 : compare(one, other)));
     },
   },
   {
     name: "flush-behind-the-walk-forgotten",
     breaks: "a snapshot lacks what a flush writes to the rows that its walk has passed",
     invariants: [18],
-    // Few seeds install such a snapshot.
-    detectors: [testFile("contract/storage")],
+    detectors: [STORAGE_TRIAL, testFile("contract/storage")],
     apply() {
       override(snapshotWriter, "redoStream", () => () => new Uint8Array(0));
     },
@@ -447,8 +452,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "stray-write-unnoticed",
     breaks: "nobody checks where a damaged key has sent the rows of a slice",
     invariants: [44],
-    // Fewer than one seed in a thousand reads such a key.
-    detectors: [testFile("storage/state/stray-writes")],
+    detectors: [STORAGE_TRIAL, testFile("storage/state/stray-writes")],
     apply() {
       override(PinnedState.prototype, "verifyWrites", () => () => undefined);
     },
@@ -467,6 +471,10 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     },
   },
 ];
+
+function* yielding<Item>(items: readonly Item[]): Generator<Item> {
+  yield* items;
+}
 
 /** Whether a commit of one block has only some of its sectors in the ring. */
 function hasTornBlock(format: journalLayout.JournalFormat, ring: Uint8Array, from: number): boolean {

@@ -4,6 +4,7 @@ import { EXECUTED_REFUSALS } from "../oracles/changes.ts";
 import { ORDERS } from "../shards/random-operator.ts";
 import { REQUESTS } from "../shards/requests.ts";
 import { CRASH_POINTS } from "../world/crash-points.ts";
+import { JOURNAL_FAULTS } from "../world/disk-damage.ts";
 import { PAYLOAD_NAMES } from "../world/payload-names.ts";
 import { FAULTS, FINAL } from "../world/swarm-plan.ts";
 
@@ -57,6 +58,7 @@ const GROUPS: Expected = [
   { title: "faults", prefix: "fault:", names: FAULTS },
   { title: "rare situations", prefix: "situation:", names: SITUATIONS },
   { title: "paths of the storage", prefix: "storage:", names: STORAGE_PATHS },
+  { title: "the storage trial", prefix: "trial:", names: JOURNAL_FAULTS },
   { title: "crash points passed", prefix: "passed:", names: CRASH_POINTS },
   { title: "processes killed at", prefix: "killed:", names: CRASH_POINTS },
   { title: "messages between members", prefix: "message:", names: payloads("message:") },

@@ -6,16 +6,20 @@ import { cutEntry, type EntryRow } from "../../storage/format/entry-rows.ts";
 import { RECORD_HEADER_BYTES } from "../../storage/format/record.ts";
 import { DATA_FILE, LOG_DIRECTORY } from "../../storage/format/schema.ts";
 import { JOURNAL_FILE } from "../../storage/log/journal-file.ts";
+import { SECTOR_BYTES } from "../../storage/log/journal-layout.ts";
 import { EnvironmentFile, indexOf } from "../disk/environment-file.ts";
-import { PlainFile } from "../disk/volume.ts";
+import { Directory, PlainFile, type Volume } from "../disk/volume.ts";
 import { DATA_DIRECTORY, type MemberDisk } from "./member-disk.ts";
 import type { SeededRandom } from "./seeded-random.ts";
 
-// Flips single bits on a member's disk, whether its process is up or not.
+// Damages a member's disk, whether its process is up or not.
 
 const LOG = `${DATA_DIRECTORY}/${LOG_DIRECTORY}`;
 /** About where a small commit's first mark, its list of rows, its records and its block end. */
 const COMMIT_PARTS_BYTES = [8, 56, 56, 256, PAGE_BYTES];
+/** Where the record begins in a commit that has only the summary of a log. */
+const SUMMARY_OFFSET = 28;
+export const JOURNAL_FAULTS = ["lost-journal", "old-journal", "stale-sector"] as const;
 
 /** Damages one row of an entry, in LMDB and in the journal. The node must still start. */
 export function damageEntry(
@@ -53,18 +57,39 @@ export function damageLog(disk: MemberDisk, random: SeededRandom): void {
   journal.flip(8 * offset + random.below(8));
 }
 
-/** Damages a row of any state or snapshot. */
-export function damageState(disk: MemberDisk, random: SeededRandom): void {
-  const files = [...(disk.volume?.root.environments() ?? [])].filter(([path]) => path !== LOG);
+/**
+ * Removes the journal, or puts that of an `earlier` copy in its place, or lets the first sector of its last commit end in
+ * the records of the commit before. The node may refuse to start.
+ */
+export function spoilJournal(disk: MemberDisk, earlier: Volume | undefined, random: SeededRandom): void {
+  const [[, journal], [, old], log] = [logFiles(disk), logFiles({ volume: earlier }), disk.volume?.find(LOG)];
+  if (journal === undefined || old === undefined || !(log instanceof Directory)) return;
+  const fault = random.pick(JOURNAL_FAULTS);
+  disk.logDamage = "anywhere";
+  disk.note(fault);
+  if (fault === "lost-journal") return log.remove(JOURNAL_FILE);
+  if (fault === "old-journal") return journal.write(old.cached, 0);
+  const { cached, lastOffset } = journal;
+  const sectorBefore = cached.subarray(lastOffset - PAGE_BYTES).subarray(0, SECTOR_BYTES);
+  journal.write(sectorBefore.subarray(SUMMARY_OFFSET), lastOffset + SUMMARY_OFFSET);
+}
+
+/** Damages a row of any state or snapshot, or only of the given table of a state. */
+export function damageState(disk: MemberDisk, random: SeededRandom, table?: string): void {
+  const files = [...(disk.volume?.root.environments() ?? [])].filter(([path]) =>
+    table === undefined ? path !== LOG : path.startsWith(`${DATA_DIRECTORY}/state`),
+  );
   if (files.length === 0) return;
   const [path, file] = random.pick(files);
   disk.isStateDamaged = true;
-  disk.note("damaged-state", `${path}: ${flipRow(file, random)}`);
+  disk.note("damaged-state", `${path}: ${flipRow(file, random, table)}`);
 }
 
 /** Returns where it has flipped a bit. */
-function flipRow(file: EnvironmentFile, random: SeededRandom): string {
-  const tables = [...(file.latest?.tables ?? [])].filter(([, { rows }]) => rows.length > 0);
+function flipRow(file: EnvironmentFile, random: SeededRandom, table?: string): string {
+  const tables = [...(file.latest?.tables ?? [])].filter(
+    ([name, { rows }]) => rows.length > 0 && name === (table ?? name),
+  );
   if (tables.length === 0) return "nothing";
   const [name, { rows }] = random.pick(tables);
   const row = random.pick(rows);
@@ -73,7 +98,9 @@ function flipRow(file: EnvironmentFile, random: SeededRandom): string {
   return `a ${part} in ${name}`;
 }
 
-function logFiles({ volume }: MemberDisk): readonly [EnvironmentFile | undefined, PlainFile | undefined] {
+function logFiles({
+  volume,
+}: Pick<MemberDisk, "volume">): readonly [EnvironmentFile | undefined, PlainFile | undefined] {
   const [file, journal] = [DATA_FILE, JOURNAL_FILE].map((name) => volume?.find(`${LOG}/${name}`));
   return [
     file instanceof EnvironmentFile ? file : undefined,

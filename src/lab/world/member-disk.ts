@@ -1,12 +1,17 @@
-import { assert } from "../../base/assert.ts";
+import { assert, present } from "../../base/assert.ts";
 import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
 import type { Crypto, DiskSpace } from "../../base/seams.ts";
 import { initDataDirectory, openDataDirectory } from "../../storage/data-directory.ts";
 import type { StorageDeps } from "../../storage/deps.ts";
 import { DataDirectoryError } from "../../storage/directory/data-directory-error.ts";
-import { PAGE_BYTES } from "../../storage/disk.ts";
+import { type Environment, PAGE_BYTES } from "../../storage/disk.ts";
 import type { FoundingIdentity } from "../../storage/format/identity-record.ts";
-import { DATA_FILE, LOG_DIRECTORY } from "../../storage/format/schema.ts";
+import {
+  DATA_FILE,
+  LOG_DIRECTORY,
+  STATE_DIRECTORY_PATTERN,
+  STATE_TABLES,
+} from "../../storage/format/schema.ts";
 import { groupsOnDisk } from "../../storage/group-directory.ts";
 import { SIZES, type Sizes } from "../../storage/sizes.ts";
 import { GroupState } from "../../storage/state/group-state.ts";
@@ -105,6 +110,13 @@ export class MemberDisk {
       : undefined;
   }
 
+  /** Opens the file of home's state beside the running process, as an offline reader does. */
+  openState(): Environment {
+    const disk = present(this.#disk, "a process has opened the disk");
+    const name = disk.list(DATA_DIRECTORY).find((one) => STATE_DIRECTORY_PATTERN.test(one));
+    return disk.openEnvironment({ path: `${DATA_DIRECTORY}/${name}`, tables: STATE_TABLES, mode: "read" });
+  }
+
   /** Opens the storage and passes it to `run`, or the reason to `refuse` when the disk is not usable any more. */
   open(run: (storage: Storage) => void, refuse: (reason: string) => never): void {
     const { host } = this.#options;
@@ -189,11 +201,11 @@ export class MemberDisk {
     { drive, ...deps }: ProcessDeps,
     refuse: (reason: string) => never,
   ): Promise<Storage> {
-    const { host: clock, crypto } = this.#options;
+    const { host, crypto } = this.#options;
     drive.onChange();
     const disk = new SimulatedDisk(volume, drive);
     this.#disk = disk;
-    const openStateThread = simulatedThread(disk, drive.wait, { crypto, clock });
+    const openStateThread = simulatedThread(disk, drive.wait, { crypto, clock: host });
     // Even a start that is refused takes its time.
     await drive.wait();
     try {
@@ -202,7 +214,12 @@ export class MemberDisk {
       drive.onChange();
       if (!(error instanceof DataDirectoryError)) throw error;
       const isTemporary = error.code === "unreadable" && (disk.hasFailed || this.wasFilled);
-      return isTemporary ? this.#end(error.message) : refuse(error.message);
+      if (isTemporary) return this.#end(error.message);
+      // The only member of a cluster may be unable to rebuild a damaged state.
+      const isExpected =
+        this.logDamage === "anywhere" || (this.isStateDamaged && error.message.startsWith("the state"));
+      demand(isExpected, "a crash never keeps a node from starting", () => `${host.name}: ${error.message}`);
+      return refuse(error.message);
     }
   }
 

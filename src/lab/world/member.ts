@@ -162,7 +162,7 @@ export class Member {
     this.host.start(() => {
       this.storage.open(
         (storage) => this.#boot(storage),
-        (reason) => this.#onUnusable(reason),
+        (reason) => this.#endForGood(reason),
       );
     });
   }
@@ -357,18 +357,6 @@ export class Member {
   #retire(reason: string): never {
     if (!this.storage.isReplaced && !this.isDismissed)
       throw new Violation("nobody retires", `${this.name}: ${reason}`);
-    return this.#endForGood(reason);
-  }
-
-  /**
-   * Stops the member permanently. This is expected only if its log was damaged on purpose outside of its entries, or
-   * if it is the only member and cannot rebuild a state that was.
-   */
-  #onUnusable(reason: string): never {
-    const { logDamage, isStateDamaged } = this.storage;
-    const isExpected = logDamage === "anywhere" || (isStateDamaged && reason.startsWith("the state"));
-    if (!isExpected)
-      throw new Violation("a crash never keeps a node from starting", `${this.name}: ${reason}`);
     return this.#endForGood(reason);
   }
 

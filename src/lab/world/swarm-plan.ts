@@ -282,7 +282,7 @@ function drawFaults(
 }
 
 /** So small that a run of a minute fills the journal, cuts its slices into pieces, and has snapshots of many chunks. */
-function drawSizes(random: SeededRandom): Sizes {
+export function drawSizes(random: SeededRandom): Sizes {
   const ringSectors = random.pick([16, 32, 256, 1024]);
   const piecePagesMin = random.pick([1, 1, 4, 64]);
   return {

@@ -1,0 +1,189 @@
+import { GROUP_ZERO, nodeId } from "../base/ids.ts";
+import { ROW_HEADER_BYTES } from "../kv/history/event-layout.ts";
+import { decodeKeyRecord } from "../storage/format/row-bodies.ts";
+import { readUserKey } from "../storage/format/schema.ts";
+import { tableRows } from "../storage/offline/offline-base.ts";
+import { asRolledBack } from "../storage/state/undo-rows.ts";
+import type { Storage } from "../storage/storage.ts";
+import type { Volume } from "./disk/volume.ts";
+import { failureOfTrial, type TrialOptions } from "./founding-trial.ts";
+import { equalData } from "./oracles/equal-data.ts";
+import { StateRows } from "./oracles/state-rows.ts";
+import { demand } from "./oracles/violation.ts";
+import { Trace } from "./trace.ts";
+import { KEYS, StorageWork } from "./workload/storage-work.ts";
+import type { CrashPoint } from "./world/crash-points.ts";
+import { damageState, spoilJournal } from "./world/disk-damage.ts";
+import { Host, ProcessKilled } from "./world/host.ts";
+import { genesisOf } from "./world/member.ts";
+import { MemberDisk } from "./world/member-disk.ts";
+import { observeStorage } from "./world/observed-storage.ts";
+import { Scheduler } from "./world/scheduler.ts";
+import { SeededRandom } from "./world/seeded-random.ts";
+import { drawSizes } from "./world/swarm-plan.ts";
+
+/** How many processes follow each other, and for how long each works at most. */
+const PROCESSES = 12;
+const PROCESS_MS_MAX = 300;
+/** The chance that a process ends at a crash point. It is highest where half a slice is on the disk. */
+const KILL_CHANCES: Partial<Record<CrashPoint, number>> = { "piece-committed": 0.04, "rollback-step": 0.1 };
+const KILL_CHANCE = 0.002;
+
+/**
+ * Runs one storage without a node, and ends its process again and again. The trial aims at what a cluster rarely
+ * produces: entries that replace each other at once, pieces of a single row, and damage to half a slice.
+ */
+export class StorageTrial {
+  readonly #options: TrialOptions;
+  readonly #random: SeededRandom;
+  readonly #scheduler = new Scheduler();
+  readonly #trace: Trace;
+  readonly #host: Host;
+  readonly #disk: MemberDisk;
+  readonly #work: StorageWork;
+  /** That of the latest process, once it is open. */
+  #storage: Storage | undefined;
+  #isRefused = false;
+
+  constructor(options: TrialOptions) {
+    const { crypto } = options;
+    const [random, scheduler] = [new SeededRandom(options.seed), this.#scheduler];
+    const trace = new Trace(crypto, () => scheduler.nowMs);
+    const onKilled = (how: string): void => trace.add("n1", "down", how);
+    const host = new Host({
+      name: "n1",
+      scheduler,
+      random,
+      clockRate: 1,
+      usesPromises: () => false,
+      onKilled,
+    });
+    const pages = random.pick([0.1, 0.5, 4, 64]);
+    const sizes = { ...drawSizes(random), piecePagesMin: pages, piecePagesMax: pages };
+    const [clusterId, incarnation] = [random.bytes(32), random.bytes(16)];
+    this.#options = options;
+    this.#random = random;
+    this.#trace = trace;
+    this.#host = host;
+    this.#disk = new MemberDisk(
+      { clusterId, incarnation, node: nodeId(1), genesis: genesisOf(1, true) },
+      { host, scheduler, trace, random, crypto, sizes, pass: (point) => this.#pass(point) },
+    );
+    this.#disk.powerCutChance = 0.5;
+    this.#disk.pace = [0.05, random.pick([0.5, 5])];
+    this.#work = new StorageWork(this.#disk.record, { random, timers: host, crypto });
+  }
+
+  /** Returns how often each thing happened. Rejects with the rule that was broken and the last lines of the trace. */
+  async run(): Promise<ReadonlyMap<string, number>> {
+    const [disk, random] = [this.#disk, this.#random];
+    try {
+      let earlier: Volume | undefined;
+      for (let count = 0; count < PROCESSES && !this.#isRefused; count++) {
+        // An unfinished start may have left the very journal that the next one begins with. To put that back would
+        // be to drop synced writes, which no storage can notice.
+        if (this.#storage !== undefined) earlier = disk.copy().volume;
+        // The table "meta" has the undo rows.
+        if (random.isLucky(0.3)) damageState(disk, random, random.pick(["meta", "meta", undefined]));
+        await this.#runProcess();
+      }
+      // This comes last, because a start that notices it refuses the disk for good.
+      spoilJournal(disk, earlier, random);
+      await this.#runProcess();
+      return this.#trace.counts;
+    } catch (thrown) {
+      throw failureOfTrial(thrown, "storage", this.#trace);
+    }
+  }
+
+  async #runProcess(): Promise<void> {
+    const [host, scheduler] = [this.#host, this.#scheduler];
+    this.#storage = undefined;
+    host.start(() => this.#disk.open(this.#onOpened.bind(this), this.#onRefused.bind(this)));
+    await scheduler.run(scheduler.nowMs + PROCESS_MS_MAX, this.#options.settle);
+    host.kill();
+    this.#disk.crash();
+  }
+
+  #onOpened(storage: Storage): void {
+    const [disk, random] = [this.#disk, this.#random];
+    disk.note("started");
+    disk.isStateDamaged = [...(disk.volume?.root.environments() ?? [])].some(([, file]) => file.isDamaged);
+    // The record has compared the log. Only other members could repair the slots that it reports as damaged.
+    if (disk.logDamage !== undefined) return;
+    const pass = this.#pass.bind(this);
+    observeStorage(storage, { pass, record: disk.record, mayBeDamaged: () => false, onLearned: () => {} });
+    this.#storage = storage;
+    this.#checkState(storage, 1);
+    this.#work.begin(storage);
+    const table = random.pick(["keys", "keys", "tombstones", undefined]);
+    if (random.isLucky(0.4))
+      this.#host.after(random.below(PROCESS_MS_MAX), () => damageState(disk, random, table));
+  }
+
+  #onRefused(reason: string): never {
+    this.#isRefused = true;
+    throw new ProcessKilled(`refused: ${reason}`);
+  }
+
+  #pass(point: CrashPoint): void {
+    const storage = this.#storage;
+    if (this.#host.state === "down") throw new ProcessKilled("ended before");
+    if (storage !== undefined) {
+      if (point === "commit-unsynced") this.#checkLog(storage);
+      if (point === "piece-committed" && this.#random.isLucky(0.1)) this.#checkOffline();
+      if (point === "piece-committed" || point === "slice-committed") this.#checkState(storage);
+    }
+    if (this.#random.isLucky(KILL_CHANCES[point] ?? KILL_CHANCE))
+      throw new ProcessKilled(`killed at ${point}`);
+  }
+
+  /** While a commit is under way, each slot shows either its old entry or its new one. */
+  #checkLog(storage: Storage): void {
+    const { record } = this.#disk;
+    const before = record.log(GROUP_ZERO);
+    for (const [at, next] of record.logAtMost.entries) {
+      if (at < before.summary.learned) continue;
+      const entry = storage.logReader(GROUP_ZERO).read(at);
+      const isWhole = equalData(entry, next) || equalData(entry, before.entries.get(at));
+      demand(isWhole, "I16 a durable entry can be read", () => `slot ${at}`);
+    }
+  }
+
+  /** This holds for a damaged state too: a read may end the process, but it must not be wrong. */
+  #checkState(storage: Storage, walkChance = 0.1): void {
+    const state = storage.state(GROUP_ZERO);
+    const right = this.#work.rowsAt(this.#disk.record.stateWatermark);
+    const expect = (what: string, found: unknown, expected: unknown): void =>
+      demand(
+        equalData(found, expected),
+        "I18 a state matches its slots",
+        () => `${what} at ${right.watermark}`,
+      );
+    const key = this.#random.pick(KEYS);
+    expect("a key", state.get(key), right.get(key));
+    // A walk would find any damage at once, so most checks leave it to the next slices.
+    if (!this.#random.isLucky(walkChance)) return;
+    expect("the rows", retained(StateRows.of(state, right.watermark, right.meta)), retained(right));
+  }
+
+  /** A reader without a process, such as a recovery, must not see half a slice either. */
+  #checkOffline(): void {
+    const { crypto } = this.#options;
+    if (this.#disk.isStateDamaged) return;
+    const rows = [...tableRows(asRolledBack(this.#disk.openState(), crypto), "keys", crypto)].flat();
+    const keys = rows.map(({ key, value }) => [
+      readUserKey(key),
+      value && decodeKeyRecord(value, ROW_HEADER_BYTES),
+    ]);
+    const right = this.#work.rowsAt(this.#disk.record.stateWatermark);
+    demand(equalData(keys, right.keys), "I18 a state matches its slots", () => "the keys, read offline");
+  }
+}
+
+/** Leaves out what is compacted, because a state removes that at its own pace. */
+function retained(rows: StateRows): unknown {
+  const { compacted } = rows.meta;
+  const tombstones = [...rows.deleted].filter(([, revision]) => revision > compacted).sort();
+  return [rows.keys, tombstones, rows.eventRows(compacted + 1), [...rows.executed.keys()]];
+}

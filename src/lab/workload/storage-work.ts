@@ -1,0 +1,119 @@
+import { present } from "../../base/assert.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { BALLOT_ZERO, ballot, GROUP_ZERO, roundOf, type Slot, slot } from "../../base/ids.ts";
+import type { Crypto, Timers } from "../../base/seams.ts";
+import { CLIENT_BYTES, type Operation } from "../../kv/command.ts";
+import { textBytes } from "../../kv/key-text.ts";
+import { Overlay } from "../../kv/memtable/overlay.ts";
+import type { SlotEffects } from "../../kv/slot-effects.ts";
+import type { Write } from "../../paxos/effects.ts";
+import type { Storage } from "../../storage/storage.ts";
+import type { DiskRecord } from "../oracles/disk-record.ts";
+import { StateRows } from "../oracles/state-rows.ts";
+import { LoneReplica } from "../shards/lone-replica.ts";
+import type { SeededRandom } from "../world/seeded-random.ts";
+
+/** Each letter is doubled, because the guarantees exclude a flipped bit that turns one key into another. */
+export const KEYS: readonly Uint8Array[] = [..."abcdefghijkl"].map((letter) => textBytes(letter + letter));
+/** Too short for a reference; long enough for one; two rows of the log, and pages of its own; several blocks. */
+const VALUE_BYTES = [8, 8, 100, 100, 100, 2500, 9000];
+/** Entries go to this many slots above the learned ones, so they often replace each other. */
+const OPEN_SLOTS = 3;
+const PAUSES_MS = [0, 2, 40];
+
+/**
+ * Writes entries, slices and snapshots at the same time, as a node does. The storage never looks into an entry, so
+ * entries are arbitrary bytes, and the effects of each slot come from a state machine beside the log.
+ */
+export class StorageWork {
+  readonly #random: SeededRandom;
+  readonly #timers: Timers;
+  readonly #record: DiskRecord;
+  readonly #replica: LoneReplica;
+  readonly #slots: { readonly effects: SlotEffects; readonly before: StateRows }[] = [];
+
+  constructor(record: DiskRecord, deps: { random: SeededRandom; timers: Timers; crypto: Crypto }) {
+    this.#random = deps.random;
+    this.#timers = deps.timers;
+    this.#record = record;
+    this.#replica = new LoneReplica(GROUP_ZERO, deps.crypto);
+  }
+
+  /** Works until the process ends. */
+  begin(storage: Storage): void {
+    this.#repeat((done) =>
+      storage.writeLog([{ kind: "group", group: GROUP_ZERO, writes: this.#drawWrites(storage) }], done),
+    );
+    this.#repeat((done) => this.#flush(storage, done));
+    this.#repeat((done) => (this.#random.isLucky(0.1) ? storage.snapshots(GROUP_ZERO).write(done) : done()));
+  }
+
+  /** What a state with this watermark must hold. */
+  rowsAt(watermark: Slot): StateRows {
+    return this.#slots[watermark - 1]?.before ?? this.#replica.rows;
+  }
+
+  #repeat(step: (done: () => void) => void): void {
+    this.#timers.after(this.#random.pick(PAUSES_MS), () => step(() => this.#repeat(step)));
+  }
+
+  #drawWrites(storage: Storage): Write[] {
+    const { summary, entries } = this.#record.log(GROUP_ZERO);
+    const promised = ballot(roundOf(summary.promised) + 1, storage.identity.node);
+    const writes: Write[] = [{ kind: "promised", ballot: promised }];
+    let learned = summary.learned;
+    while (entries.has(learned) && this.#random.isLucky(0.7)) learned = slot(learned + 1);
+    writes.push({ kind: "learned", watermark: learned, digest: summary.digest });
+    for (let at = learned; at < learned + OPEN_SLOTS && this.#random.isLucky(0.6); at = slot(at + 1)) {
+      const value = { kind: "batch", bytes: this.#drawValue() } as const;
+      writes.push({ kind: "entry", entry: { slot: at, ballot: promised, value, chosen: false } });
+    }
+    // From then on a start has to build a damaged state from the snapshot.
+    const covered = Math.min(
+      storage.snapshots(GROUP_ZERO).latest?.watermark ?? 1,
+      this.#record.stateWatermark,
+    );
+    return [...writes, { kind: "truncate", below: slot(covered) }];
+  }
+
+  #flush(storage: Storage, done: () => void): void {
+    const state = storage.state(GROUP_ZERO);
+    const from = this.#record.stateWatermark;
+    const { learned } = this.#record.log(GROUP_ZERO).summary;
+    if (this.#random.isLucky(0.2) && state.trim?.(done) === true) return;
+    if (from === learned) return done();
+    const to = slot(this.#random.between(from + 1, learned));
+    while (this.#replica.rows.watermark < to) this.#applyNext();
+    const overlay = new Overlay(state, from);
+    for (const { effects } of this.#slots.slice(from - 1, to - 1)) overlay.add(effects);
+    overlay.seal();
+    const slice = present(overlay.nextSlice(to), "a sealed slice can be flushed");
+    state.flush({ ...state.recovered, ...slice }, done, () => this.#random.isLucky(0.5));
+  }
+
+  #applyNext(): void {
+    const { rows } = this.#replica;
+    const before = StateRows.of(rows, rows.watermark, rows.meta);
+    const [client, sequence] = [new Uint8Array(CLIENT_BYTES), rows.watermark];
+    const identity = { client, sequence, acknowledged: sequence - 1, deadlineMs: 1000 };
+    const commands = [{ identity, operation: this.#drawOperation(), payload: EMPTY_BYTES }];
+    const { effects } = this.#replica.apply({ stampMs: 0, wallMs: 0, stampBallot: BALLOT_ZERO, commands });
+    this.#slots.push({ effects, before });
+  }
+
+  #drawOperation(): Operation {
+    const random = this.#random;
+    const { compacted, revision } = this.#replica.rows.meta;
+    if (random.isLucky(0.25)) return { kind: "compact", revision: random.between(compacted, revision) };
+    const steps = KEYS.filter(() => random.isLucky(0.25)).map((key) =>
+      random.isLucky(0.4)
+        ? ({ kind: "delete", key, previous: false } as const)
+        : ({ kind: "put", key, value: this.#drawValue(), previous: false } as const),
+    );
+    return { kind: "txn", compares: [], steps, otherwise: [] };
+  }
+
+  #drawValue(): Uint8Array {
+    return new Uint8Array(this.#random.pick(VALUE_BYTES)).fill(this.#random.below(256));
+  }
+}
