@@ -1,4 +1,5 @@
 import { unreachable } from "../../base/assert.ts";
+import { getOrSet } from "../maps.ts";
 import type { Answer } from "./chi-world.ts";
 import type { Content, Question } from "./script.ts";
 
@@ -20,7 +21,7 @@ export class Ledger {
 
   /** Returns the possible contents of the key if the answer contradicts them, and undefined otherwise. */
   onAnswer(question: Question, answer: Answer): readonly Content[] | undefined {
-    const entry = this.#entryOf(question.key);
+    const entry = getOrSet(this.#entries, question.key, () => ({ known: ABSENT, open: [] }));
     switch (question.kind) {
       case "set":
         this.#onChange(entry, { kind: "value", value: question.value }, answer);
@@ -33,12 +34,6 @@ export class Ledger {
       default:
         return unreachable(question);
     }
-  }
-
-  #entryOf(key: string): Entry {
-    const entry = this.#entries.get(key) ?? { known: ABSENT, open: [] };
-    this.#entries.set(key, entry);
-    return entry;
   }
 
   #onChange(entry: Entry, made: Content, answer: Answer): void {

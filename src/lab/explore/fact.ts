@@ -1,6 +1,7 @@
 import { present } from "../../base/assert.ts";
 import type { Ballot, Slot } from "../../base/ids.ts";
 import type { Value } from "../../paxos/value.ts";
+import { getOrSet } from "../maps.ts";
 import { describeGraph } from "./object-graph.ts";
 
 /** An event in a member's history. The explorer keeps it through all crashes, although the member may forget it. */
@@ -28,7 +29,7 @@ export class FactTable {
   readonly #setIds = new Map<string, number>();
 
   idOf(fact: Fact): number {
-    return numberOf(this.#ids, describeGraph(fact), () => this.#facts.push(fact));
+    return getOrSet(this.#ids, describeGraph(fact), () => this.#facts.push(fact) - 1);
   }
 
   fact(id: number): Fact {
@@ -38,20 +39,11 @@ export class FactTable {
   /** `ids`: each once, in any order. */
   setOf(ids: Iterable<number>): number {
     const ascending = [...ids].sort((left, right) => left - right);
-    return numberOf(this.#setIds, ascending.join(","), () =>
-      this.#sets.push(ascending.map((id) => this.fact(id))),
-    );
+    const add = () => this.#sets.push(ascending.map((id) => this.fact(id))) - 1;
+    return getOrSet(this.#setIds, ascending.join(","), add);
   }
 
   set(id: number): readonly Fact[] {
     return present(this.#sets[id], "the id of a set of facts is known");
   }
-}
-
-function numberOf(known: Map<string, number>, key: string, add: () => number): number {
-  const found = known.get(key);
-  if (found !== undefined) return found;
-  const id = add() - 1;
-  known.set(key, id);
-  return id;
 }

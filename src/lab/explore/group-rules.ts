@@ -1,6 +1,7 @@
 import { type Ballot, formatBallot, type NodeId, nodeId, nodeOf, type Slot } from "../../base/ids.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
 import { equalValues, type Value } from "../../paxos/value.ts";
+import { getOrSet } from "../maps.ts";
 import { GoverningHistory } from "../oracles/protocol/governing-history.ts";
 import { demandRule } from "./broken-rule.ts";
 import type { Fact } from "./fact.ts";
@@ -166,13 +167,8 @@ function checkDigests(facts: Facts): void {
   const digests = new Map<Slot, number>();
   for (const fact of facts.flat()) {
     if (fact.kind !== "digest") continue;
-    const known = digests.get(fact.watermark);
-    demandRule(
-      known === undefined || known === fact.digest,
-      "I2",
-      () => `two digests at watermark ${fact.watermark}`,
-    );
-    digests.set(fact.watermark, fact.digest);
+    const first = getOrSet(digests, fact.watermark, () => fact.digest);
+    demandRule(first === fact.digest, "I2", () => `two digests at watermark ${fact.watermark}`);
   }
 }
 

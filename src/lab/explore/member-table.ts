@@ -1,5 +1,6 @@
 import { assert, present } from "../../base/assert.ts";
 import { type NodeId, nodeId, type Slot, slot } from "../../base/ids.ts";
+import { getOrSet } from "../maps.ts";
 import { type BrokenRule, brokenRuleOf } from "./broken-rule.ts";
 import { digest128 } from "./digest.ts";
 import { MemberRun, type SearchContext } from "./member-run.ts";
@@ -277,12 +278,4 @@ function candidates(run: MemberRun, scenario: Scenario): readonly MemberEvent[] 
     "deliveries follow from what others sent",
   );
   return events;
-}
-
-function getOrSet<Key, Value>(map: Map<Key, Value>, key: Key, make: () => Value): Value {
-  const known = map.get(key);
-  if (known !== undefined) return known;
-  const made = make();
-  map.set(key, made);
-  return made;
 }

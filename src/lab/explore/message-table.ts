@@ -1,6 +1,7 @@
 import { present } from "../../base/assert.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { Message } from "../../paxos/messages.ts";
+import { getOrSet } from "../maps.ts";
 import { describeGraph } from "./object-graph.ts";
 
 /** One message. Once sent, it may arrive any number of times, at any time, or never. */
@@ -22,13 +23,11 @@ export class MessageTable {
   }
 
   idOf(from: NodeId, to: NodeId, message: Message): number {
-    const key = `${from}>${to} ${describeGraph(message)}`;
-    const known = this.#ids.get(key);
-    if (known !== undefined) return known;
-    const id = this.#all.length;
-    this.#ids.set(key, id);
-    this.#all.push({ id, from, to, message: this.#copy(message) as Message });
-    return id;
+    return getOrSet(this.#ids, `${from}>${to} ${describeGraph(message)}`, () => {
+      const id = this.#all.length;
+      this.#all.push({ id, from, to, message: this.#copy(message) as Message });
+      return id;
+    });
   }
 
   at(id: number): Sent {
@@ -43,13 +42,8 @@ export class MessageTable {
     if (typeof original !== "object" || original === null) return original;
     if (Array.isArray(original)) return original.map((item) => this.#copy(item));
     if (original instanceof Uint8Array) return original.slice();
-    const isValue = "bytes" in original;
-    const key = isValue ? describeGraph(original) : "";
-    const known = isValue ? this.#copies.get(key) : undefined;
-    if (known !== undefined) return known;
-    const entries = Object.entries(original).map(([name, value]) => [name, this.#copy(value)]);
-    const copy: unknown = Object.fromEntries(entries);
-    if (isValue) this.#copies.set(key, copy);
-    return copy;
+    const copy = () =>
+      Object.fromEntries(Object.entries(original).map(([name, value]) => [name, this.#copy(value)]));
+    return "bytes" in original ? getOrSet(this.#copies, describeGraph(original), copy) : copy();
   }
 }

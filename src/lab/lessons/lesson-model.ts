@@ -1,3 +1,4 @@
+import { getOrSet } from "../maps.ts";
 import type { ModelScenario } from "../model/model.ts";
 import { type LessonEvent, perform, processOf, timerEvents } from "./events.ts";
 import type { Lesson, Process } from "./lesson.ts";
@@ -71,26 +72,21 @@ class StepTable {
 
   /** Returns the same object for equal states. */
   stateOf(name: string, instance: Process): ProcessState {
-    const text = JSON.stringify([name, instance]);
-    const state = this.#states.get(text) ?? {
+    return getOrSet(this.#states, JSON.stringify([name, instance]), () => ({
       number: this.#states.size,
       name,
       instance,
       timers: timerEvents(name, instance),
       steps: new Map(),
-    };
-    this.#states.set(text, state);
-    return state;
+    }));
   }
 
   step({ name, instance, steps }: ProcessState, event: LessonEvent): KnownStep {
-    const known = steps.get(event);
-    if (known !== undefined) return known;
-    const copy = Object.assign(Object.create(Object.getPrototypeOf(instance)) as Process, instance);
-    const sent = perform(copy, event).reduce((bits, arrival) => bits | this.#bitOf(arrival), 0n);
-    const step = { next: this.stateOf(name, copy), sent };
-    steps.set(event, step);
-    return step;
+    return getOrSet(steps, event, () => {
+      const copy = Object.assign(Object.create(Object.getPrototypeOf(instance)) as Process, instance);
+      const sent = perform(copy, event).reduce((bits, arrival) => bits | this.#bitOf(arrival), 0n);
+      return { next: this.stateOf(name, copy), sent };
+    });
   }
 
   /** The arrival of each message whose bit is set. */
@@ -101,9 +97,7 @@ class StepTable {
   }
 
   #bitOf(arrival: LessonEvent): bigint {
-    const text = JSON.stringify(arrival);
-    const message = this.#messages.get(text) ?? { bit: 1n << BigInt(this.#messages.size), arrival };
-    this.#messages.set(text, message);
-    return message.bit;
+    const make = () => ({ bit: 1n << BigInt(this.#messages.size), arrival });
+    return getOrSet(this.#messages, JSON.stringify(arrival), make).bit;
   }
 }

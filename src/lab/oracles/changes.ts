@@ -5,6 +5,7 @@ import type { RequestId } from "../../client/arguments/request-id.ts";
 import type { Batch, Command, Result } from "../../kv/command.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
+import { getOrSet } from "../maps.ts";
 import { checkCompaction } from "./compaction.ts";
 import { equalData } from "./equal-data.ts";
 import type { Execution, Model } from "./reference/model.ts";
@@ -160,20 +161,15 @@ export class Changes {
   }
 
   #useOf({ client, sequence }: Id): Use {
-    const key = `${keyText(client)}:${sequence}`;
-    const known = this.#uses.get(key);
-    if (known !== undefined) return known;
-    const name = `request ${sequence} of client ${toHex(client.subarray(0, 4))}`;
-    const use: Use = { name, senders: new Map(), executions: [] };
-    this.#uses.set(key, use);
-    return use;
+    return getOrSet(this.#uses, `${keyText(client)}:${sequence}`, () => {
+      const name = `request ${sequence} of client ${toHex(client.subarray(0, 4))}`;
+      return { name, senders: new Map(), executions: [] };
+    });
   }
 
   #senderOf(id: Id, principal: string): Sender {
-    const { senders } = this.#useOf(id);
-    const sender = senders.get(principal) ?? { payloads: [], answeredFrom: undefined, deniedWith: undefined };
-    senders.set(principal, sender);
-    return sender;
+    const make = (): Sender => ({ payloads: [], answeredFrom: undefined, deniedWith: undefined });
+    return getOrSet(this.#useOf(id).senders, principal, make);
   }
 }
 

@@ -1,3 +1,4 @@
+import { getOrSet } from "../maps.ts";
 import type { Execution } from "./reference/model.ts";
 
 /** Remembers what the model leaves open in a state on disk, so that all members must agree on it. */
@@ -8,9 +9,7 @@ export class ComparisonCache {
 
   /** Returns false when another state has the request with another hash. */
   isHashOf(execution: Execution, payloadHash: string | number): boolean {
-    const known = this.#payloadHashes.get(execution);
-    if (known === undefined) this.#payloadHashes.set(execution, payloadHash);
-    return known === undefined || known === payloadHash;
+    return getOrSet(this.#payloadHashes, execution, () => payloadHash) === payloadHash;
   }
 
   /**
@@ -27,8 +26,6 @@ export class ComparisonCache {
       squares += slot * slot;
     }
     const text = `${count} ${sum} ${squares}`;
-    const known = this.#kept.get(watermark);
-    if (known === undefined) this.#kept.set(watermark, text);
-    return known === undefined || known === text;
+    return getOrSet(this.#kept, watermark, () => text) === text;
   }
 }

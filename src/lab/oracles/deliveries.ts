@@ -1,5 +1,6 @@
 import type { Address, Crypto } from "../../base/seams.ts";
 import type { LinkId, TransportFactory, TransportService } from "../../transport/service.ts";
+import { getOrSet } from "../maps.ts";
 import { watchedTransport } from "../world/watched-transport.ts";
 import { demand } from "./violation.ts";
 
@@ -142,12 +143,8 @@ export class Deliveries {
   }
 
   #wayOf(from: string, to: string): Way {
-    const name = `${from}>${to}`;
-    const known = this.#ways.get(name);
-    if (known !== undefined) return known;
-    const made: Way = { sent: new Map(), delivered: new Map(), bare: new Set() };
-    this.#ways.set(name, made);
-    return made;
+    const make = (): Way => ({ sent: new Map(), delivered: new Map(), bare: new Set() });
+    return getOrSet(this.#ways, `${from}>${to}`, make);
   }
 
   #keyOf(payload: Uint8Array): number {

@@ -5,6 +5,7 @@ import type { Step } from "../../node/step.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
 import { memberOf } from "../../paxos/membership/membership-step.ts";
 import type { TransportFactory } from "../../transport/service.ts";
+import { getOrSet } from "../maps.ts";
 import { demand } from "../oracles/violation.ts";
 import { type SwarmWorldOptions, transportOf } from "../swarm/world.ts";
 import { Trace } from "../trace.ts";
@@ -134,12 +135,8 @@ export class ShardedCluster {
       const hash = state.isLost ? undefined : state.hashes.at(state.applied)?.hash;
       if (hash === undefined) continue;
       const place = `group ${id} at slot ${state.applied}`;
-      demand(
-        (this.#stateHashes.get(place) ?? hash) === hash,
-        "I18 equal slots, equal states",
-        () => `${name} differs in ${place}`,
-      );
-      this.#stateHashes.set(place, hash);
+      const first = getOrSet(this.#stateHashes, place, () => hash);
+      demand(first === hash, "I18 equal slots, equal states", () => `${name} differs in ${place}`);
     }
   }
 

@@ -14,6 +14,7 @@ import { writeRefusal } from "../../kv/shards/write-refusal.ts";
 import type { ChosenEntry } from "../../paxos/effects.ts";
 import { equalValues, type Value } from "../../paxos/value.ts";
 import { decodeBatch } from "../../wire/commands/command-codec.ts";
+import { getOrSet } from "../maps.ts";
 import { equalData } from "../oracles/equal-data.ts";
 import { demand } from "../oracles/violation.ts";
 import { LoneReplica } from "./lone-replica.ts";
@@ -61,9 +62,7 @@ export class Ledger {
   }
 
   replicaOf(group: GroupId): LoneReplica {
-    const replica = this.#replicas.get(group) ?? new LoneReplica(group, this.#options.crypto);
-    this.#replicas.set(group, replica);
-    return replica;
+    return getOrSet(this.#replicas, group, () => new LoneReplica(group, this.#options.crypto));
   }
 
   onChosen(group: GroupId, { slot, value }: ChosenEntry): void {

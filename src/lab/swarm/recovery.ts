@@ -1,4 +1,5 @@
 import type { Slot } from "../../base/ids.ts";
+import { getOrSet } from "../maps.ts";
 import { demand } from "../oracles/violation.ts";
 import { LEASE_TTL_MS, TTL_MS } from "../workload/drawn-change.ts";
 import { stateText } from "./state-text.ts";
@@ -130,13 +131,11 @@ async function awaitConvergence(world: SwarmWorld): Promise<void> {
     const state = storage.readState();
     if (state === undefined) continue;
     const text = stateText(state);
-    const known = texts.get(state.watermark) ?? text;
     demand(
-      known === text,
+      getOrSet(texts, state.watermark, () => text) === text,
       "I3 equal states on disk",
       () => `${name} has another state at watermark ${state.watermark}`,
     );
-    texts.set(state.watermark, known);
   }
 }
 

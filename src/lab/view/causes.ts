@@ -1,6 +1,7 @@
 import { append } from "../../base/lists.ts";
 import type { EventLine, JsonObject, StepLine } from "../../recorder/trace-line.ts";
 import type { Cause } from "../../view/execution.ts";
+import { getOrSet } from "../maps.ts";
 import { fieldText, items, part, texts } from "../report/record-fields.ts";
 import type { Departure, Entry, NameOf } from "./entries.ts";
 import { type Faults, isFault, statusAfter } from "./faults.ts";
@@ -230,9 +231,7 @@ export class Causes {
   }
 
   #memory(who: string): Memory {
-    const memory = this.#memories.get(who) ?? { requests: new Map(), votes: new Map() };
-    this.#memories.set(who, memory);
-    return memory;
+    return getOrSet(this.#memories, who, () => ({ requests: new Map(), votes: new Map() }));
   }
 }
 

@@ -1,3 +1,4 @@
+import { getOrSet } from "../../maps.ts";
 import type { Operation, RangeRead, SeenRecord } from "./history.ts";
 import { ABSENT, type KeyState, step } from "./key-state.ts";
 import { type Call, checkObject, type ObjectSpec, type ObjectVerdict } from "./object-checker.ts";
@@ -47,13 +48,7 @@ function groupSpec(): ObjectSpec<GroupState, GroupOperation> {
     initial: new Map(),
     step: (state, operation) =>
       isRange(operation) ? stepRange(state, operation) : stepKey(state, operation.key, operation),
-    textOf: (state) => {
-      const known = texts.get(state);
-      if (known !== undefined) return known;
-      const text = textOf(state);
-      texts.set(state, text);
-      return text;
-    },
+    textOf: (state) => getOrSet(texts, state, () => textOf(state)),
   };
 }
 

@@ -1,3 +1,4 @@
+import { getOrSet } from "../../maps.ts";
 import { demand } from "../violation.ts";
 import type { History, Operation, SeenRecord } from "./history.ts";
 
@@ -48,10 +49,9 @@ export class SnapshotOracle {
       () => `${key} has revision ${record.modRevision} in a store of revision ${revision}`,
     );
     const text = JSON.stringify([key, record.tag, record.version, record.createRevision]);
-    const known = this.#records.get(record.modRevision);
-    if (known === undefined) this.#records.set(record.modRevision, text);
+    const known = getOrSet(this.#records, record.modRevision, () => text);
     demand(
-      known === undefined || known === text,
+      known === text,
       "one change per revision",
       () => `revision ${record.modRevision} is ${text} here, and was ${known}`,
     );

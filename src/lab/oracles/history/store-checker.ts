@@ -2,6 +2,7 @@ import type { Lifetime } from "../../../kv/arguments/operation-parts.ts";
 import type { Operation } from "../../../kv/command.ts";
 import { keyText } from "../../../kv/key-text.ts";
 import { stepsOf } from "../../../kv/operations/txn-steps.ts";
+import { getOrSet } from "../../maps.ts";
 import { perform } from "../reference/reference-operations.ts";
 import { ReferenceStore } from "../reference/reference-store.ts";
 import type { StoreAnswer, StoreCall } from "./call-log.ts";
@@ -71,13 +72,7 @@ function storeSpec(): ObjectSpec<ReferenceStore, StoreCall> {
   return {
     initial: new ReferenceStore(),
     step,
-    textOf: (store) => {
-      const known = texts.get(store);
-      if (known !== undefined) return known;
-      const text = textOf(store);
-      texts.set(store, text);
-      return text;
-    },
+    textOf: (store) => getOrSet(texts, store, () => textOf(store)),
   };
 }
 

@@ -1,5 +1,6 @@
 import { type Ballot, formatBallot, type NodeId, type Slot, slot } from "../../../base/ids.ts";
 import { equalValues, type Value } from "../../../paxos/value.ts";
+import { getOrSet } from "../../maps.ts";
 import { demand } from "../violation.ts";
 
 /** Members as bits: member 1 is bit 0. */
@@ -117,12 +118,7 @@ export class Acceptances {
   }
 
   #factsOf(at: Slot): SlotFacts {
-    let facts = this.#slots.get(at);
-    if (facts === undefined) {
-      facts = { proposals: new Map(), chosen: undefined };
-      this.#slots.set(at, facts);
-    }
-    return facts;
+    return getOrSet(this.#slots, at, () => ({ proposals: new Map(), chosen: undefined }));
   }
 
   /**

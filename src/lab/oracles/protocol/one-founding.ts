@@ -1,5 +1,6 @@
 import type { Slot } from "../../../base/ids.ts";
 import { equalValues, type Value } from "../../../paxos/value.ts";
+import { getOrSet } from "../../maps.ts";
 import { demand } from "../violation.ts";
 import type { Learning } from "./slot-oracle.ts";
 
@@ -18,15 +19,12 @@ export class OneFounding {
     for (let at = from; at < watermark; at = (at + 1) as Slot) {
       const entry = read(at);
       if (entry === undefined || entry === "damaged") continue;
-      const known = this.#values.get(at);
-      if (known === undefined) this.#values.set(at, entry.value);
-      else {
-        demand(
-          equalValues(known, entry.value),
-          "I45 a cluster is founded once",
-          () => `${node} learned a value in slot ${at} that differs from the one learned before`,
-        );
-      }
+      const known = getOrSet(this.#values, at, () => entry.value);
+      demand(
+        equalValues(known, entry.value),
+        "I45 a cluster is founded once",
+        () => `${node} learned a value in slot ${at} that differs from the one learned before`,
+      );
     }
   }
 }

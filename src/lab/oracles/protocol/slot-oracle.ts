@@ -5,6 +5,7 @@ import { ChainDigest } from "../../../paxos/log/digest.ts";
 import type { LogEntry } from "../../../paxos/log/log-reader.ts";
 import { equalValues, type Value } from "../../../paxos/value.ts";
 import type { NodeStatus } from "../../../wire/status-messages.ts";
+import { getOrSet } from "../../maps.ts";
 import type { DiskRecord } from "../disk-record.ts";
 import { demand } from "../violation.ts";
 import { GoverningHistory, votersOf } from "./governing-history.ts";
@@ -75,12 +76,11 @@ export class SlotOracle {
    * in between.
    */
   #onStateHash({ name, applied, stateHash }: NodeStatus): void {
-    const known = this.#stateHashes.get(applied);
-    if (known === undefined) this.#stateHashes.set(applied, { name, stateHash });
+    const known = getOrSet(this.#stateHashes, applied, () => ({ name, stateHash }));
     demand(
-      known === undefined || known.stateHash === stateHash,
+      known.stateHash === stateHash,
       "I18 equal slots, equal states",
-      () => `the hash of ${name}'s state at ${applied} differs from ${known?.name}'s`,
+      () => `the hash of ${name}'s state at ${applied} differs from ${known.name}'s`,
     );
   }
 

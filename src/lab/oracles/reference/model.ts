@@ -8,6 +8,7 @@ import type { Author } from "../../../kv/history/authors.ts";
 import type { KeyRecord } from "../../../kv/key-record.ts";
 import { keyText } from "../../../kv/key-text.ts";
 import { type Expiry, FRESH_META, type Lease, type MachineMeta, type WallSpan } from "../../../kv/state.ts";
+import { getOrSet } from "../../maps.ts";
 import { equalData } from "../equal-data.ts";
 import { demand } from "../violation.ts";
 import { withoutEnded } from "./reference-expiry.ts";
@@ -340,11 +341,7 @@ export class Model {
 }
 
 function listOf<Key, Item>(lists: Map<Key, Item[]>, key: Key): Item[] {
-  const known = lists.get(key);
-  if (known !== undefined) return known;
-  const made: Item[] = [];
-  lists.set(key, made);
-  return made;
+  return getOrSet(lists, key, () => []);
 }
 
 function standingAt<Key, Content>(

@@ -8,6 +8,7 @@ import { readRefusal } from "../../../node/requests/reads/shard-reads.ts";
 import type { ReadRequest } from "../../../node/requests/reads/waiting-reads.ts";
 import { LINEARIZABLE } from "../../../wire/request-messages.ts";
 import { demandRule } from "../../explore/broken-rule.ts";
+import { getOrSet } from "../../maps.ts";
 import { equalData } from "../../oracles/equal-data.ts";
 import { stateText } from "../../swarm/state-text.ts";
 import { LoneReplica } from "../lone-replica.ts";
@@ -48,9 +49,7 @@ export class GroupStates {
   }
 
   apply(state: GroupState, entry: Entry): Applied {
-    const applied = state.next.get(entry) ?? this.#compute(state, entry);
-    state.next.set(entry, applied);
-    return applied;
+    return getOrSet(state.next, entry, () => this.#compute(state, entry));
   }
 
   /** One replica has run since the first slot, and another has crashed just before this one. They must agree. */
@@ -83,15 +82,13 @@ export class GroupStates {
       return `${keyText(key)}=${keyText(value)} r${modRevision} v${version}${end?.kind === "ttl" ? ` until ${end.expiresMs}` : ""}`;
     });
     const serves = readRefusal(machine.ownedShards, this.#read) === undefined;
-    const state = this.#byText.get(text) ?? {
+    return getOrSet(this.#byText, text, () => ({
       id: this.#byText.size,
       replica,
       content: keys.join(", "),
       serves,
       log,
       next: new Map(),
-    };
-    this.#byText.set(text, state);
-    return state;
+    }));
   }
 }

@@ -7,6 +7,7 @@ import { MOVE_STEP, type MoveStep } from "../../../kv/shards/move-step.ts";
 import { MOVE_PART } from "../../../kv/shards/owned-shards.ts";
 import { PageMaker } from "../../../kv/shards/page-maker.ts";
 import { encodedCommand } from "../../../node/requests/writes/encoded-command.ts";
+import { getOrSet } from "../../maps.ts";
 import type { GroupState } from "./group-states.ts";
 
 /** The map as a mover sees it. */
@@ -43,10 +44,8 @@ export class MoverStates {
 
   /** The mover after the group that it has asked has answered from this state. */
   answered(mover: MoverState, group: GroupState): MoverState {
-    const next =
-      mover.next.get(group) ?? this.stateOf(mover.stage, [...mover.answers, { group, stage: mover.stage }]);
-    mover.next.set(group, next);
-    return next;
+    const { next, stage, answers } = mover;
+    return getOrSet(next, group, () => this.stateOf(stage, [...answers, { group, stage }]));
   }
 
   stateOf(stage: Stage, answers: readonly Answer[]): MoverState {
@@ -73,22 +72,17 @@ export class MoverStates {
       errand.kind,
       command && toHex(command.payload),
     ]);
-    const state = this.#byText.get(text) ?? {
+    return getOrSet(this.#byText, text, () => ({
       id: this.#byText.size,
       stage,
       errand,
       command,
       answers,
       next: new Map(),
-    };
-    this.#byText.set(text, state);
-    return state;
+    }));
   }
 
   #commandOf(step: MoveStep): Command {
-    const text = toHex(encodeShape(MOVE_STEP, step));
-    const command = this.#commands.get(text) ?? stepCommand(step);
-    this.#commands.set(text, command);
-    return command;
+    return getOrSet(this.#commands, toHex(encodeShape(MOVE_STEP, step)), () => stepCommand(step));
   }
 }
