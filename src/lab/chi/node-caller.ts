@@ -9,6 +9,7 @@ import type { ReplyBody } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import type { NodeStatus } from "../../wire/status-messages.ts";
 import { linearizableGet, type NodeCall, NodeClient } from "../node-client.ts";
+import { asRefusal } from "../workload/retries.ts";
 import type { Answer } from "./chi-world.ts";
 import type { Question } from "./script.ts";
 
@@ -35,8 +36,7 @@ export class NodeCaller {
       const { body, revision } = await this.#client.ask(this.#callFor(question, timeoutMs));
       return answerOf(body, revision);
     } catch (thrown) {
-      if (!(thrown instanceof KvdError)) throw thrown;
-      const { code, outcome, message } = thrown.failure;
+      const { code, outcome, message } = asRefusal(thrown).failure;
       return { kind: "error", code, outcome, message };
     }
   }
@@ -61,11 +61,7 @@ export class NodeCaller {
       timeoutMs: remainingMs,
       to,
     });
-    try {
-      await this.#client.ask({ request, timeoutMs });
-    } catch (thrown) {
-      if (!(thrown instanceof KvdError)) throw thrown;
-    }
+    await this.#client.ask({ request, timeoutMs }).catch(asRefusal);
   }
 
   close(): void {

@@ -18,6 +18,7 @@ import type { Replica } from "../../paxos/replica.ts";
 import { recoveredLog } from "../../storage/log/log-group.ts";
 import { MEMBERSHIP_CODEC } from "../../wire/members/membership-codec.ts";
 import type { LogImage } from "../oracles/log-image.ts";
+import { votersOf } from "../oracles/protocol/governing-history.ts";
 import { ascending } from "../oracles/state-rows.ts";
 import { demandRule } from "./broken-rule.ts";
 import type { OpenCore } from "./core.ts";
@@ -147,14 +148,13 @@ export class MemberRun {
    */
   describe(): string {
     const { summary, entries, damaged } = this.#disk;
-    const ascending = (numbers: Iterable<number>) => [...numbers].sort((left, right) => left - right).join();
-    const rows = [...entries].sort(([left], [right]) => left - right);
+    const listed = (numbers: Iterable<number>) => [...numbers].sort((left, right) => left - right).join();
     return describeGraph([
       this.#replica,
-      { summary, rows, damaged: ascending(damaged) },
+      { summary, rows: ascending(entries), damaged: listed(damaged) },
       this.#queue,
       this.#rules.outstanding,
-      [this.#nowMs, ascending(this.sent), ascending(this.facts), this.counts],
+      [this.#nowMs, listed(this.sent), listed(this.facts), this.counts],
     ]);
   }
 
@@ -256,8 +256,7 @@ export class MemberRun {
   }
 
   get #voters(): readonly NodeId[] {
-    const { members } = this.#replica.membership;
-    return members.filter(({ role }) => role === "voter").map(({ id }) => id);
+    return votersOf(this.#replica.membership);
   }
 
   #change(place: number): void {

@@ -52,7 +52,7 @@ class GraphWalk {
     }
     this.#visited.set(object, this.#visited.size);
     if (Array.isArray(object)) this.#visitAll("[", object, "]");
-    else if (object instanceof Map) this.#visitMap(object);
+    else if (object instanceof Map) this.#visitAll("map{", [...object].flat(), "}");
     else if (object instanceof Set) this.#visitAll("set{", object, "}");
     else if (ArrayBuffer.isView(object)) this.#visitNumbers(object);
     else this.#visitProperties(object);
@@ -62,15 +62,6 @@ class GraphWalk {
     this.#text += open;
     for (const item of items) this.#visit(item);
     this.#text += close;
-  }
-
-  #visitMap(map: ReadonlyMap<unknown, unknown>): void {
-    this.#text += "map{";
-    for (const [key, value] of map) {
-      this.#visit(key);
-      this.#visit(value);
-    }
-    this.#text += "}";
   }
 
   /** Collapses runs of equal numbers, since rings and tables are mostly empty. */

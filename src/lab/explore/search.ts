@@ -1,7 +1,8 @@
 import { nodeId } from "../../base/ids.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
 import { type Bounds, breadthFirst, type Searched, type Slices, searchToEnd } from "./breadth-first.ts";
-import { type BrokenRule, brokenRuleOf } from "./broken-rule.ts";
+import type { BrokenRule } from "./broken-rule.ts";
+import { ruleBrokenBy } from "./broken-rule.ts";
 import { type CounterExample, retrace, type SearchStep } from "./counter-example.ts";
 import { FactTable } from "./fact.ts";
 import { type Group, GroupMoves } from "./group-moves.ts";
@@ -138,14 +139,10 @@ export class Search {
       this.#factSets[member] = this.table.state(group[member] as number).facts;
     }
     if (this.#checked.has(this.#factSets)) return undefined;
-    try {
-      const facts = [...this.#factSets].map((id) => this.#facts.set(id));
-      checkGroup(facts, this.#genesis);
-    } catch (error) {
-      return brokenRuleOf(error);
-    }
-    this.#checked.add(this.#factSets);
-    return undefined;
+    const facts = [...this.#factSets].map((id) => this.#facts.set(id));
+    const broken = ruleBrokenBy(() => checkGroup(facts, this.#genesis));
+    if (broken === undefined) this.#checked.add(this.#factSets);
+    return broken;
   }
 
   #counterExample(index: number): CounterExample {

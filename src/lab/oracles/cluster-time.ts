@@ -1,10 +1,8 @@
 import { demand } from "./violation.ts";
 
-/**
- * The largest share by which a leader speeds cluster time up to follow its wall clock, and what rounding may
- * add.
- */
-const SLEW_MAX = 0.01;
+/** The largest share by which a leader speeds cluster time up or slows it down, to follow its wall clock. */
+export const SLEW_MAX = 0.01;
+/** What rounding may add. */
 const ROUNDING_MS = 2;
 
 interface Anchor {

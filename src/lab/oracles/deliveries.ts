@@ -1,6 +1,7 @@
 import type { Address, Crypto } from "../../base/seams.ts";
 import type { LinkId, TransportFactory, TransportService } from "../../transport/service.ts";
 import { getOrSet } from "../maps.ts";
+import { addressText } from "../world/simulated-network.ts";
 import { watchedTransport } from "../world/watched-transport.ts";
 import { demand } from "./violation.ts";
 
@@ -50,17 +51,17 @@ export class Deliveries {
 
   constructor(options: DeliveriesOptions) {
     this.#options = options;
-    this.#members = new Set(options.members.map(textOf));
+    this.#members = new Set(options.members.map(addressText));
   }
 
   /** Wraps the transport of a new process of the member at `local`. */
   tap(open: TransportFactory, local: Address): TransportFactory {
     return (options, deps) => {
-      const own = textOf(local);
+      const own = addressText(local);
       const lines = new Map<LinkId, Line>();
       this.#lines.set(own, lines);
       return watchedTransport(open, {
-        onUp: (link, from) => lines.set(link, this.#newLine(own, textOf(from))),
+        onUp: (link, from) => lines.set(link, this.#newLine(own, addressText(from))),
         onDown: (link) => lines.delete(link),
         onPayload: (payload, link) => this.#onDelivered(lines.get(link), own, payload),
         onDatagram: (payload, link) => lines.get(link)?.ways?.there.bare.add(payload[0]),
@@ -77,7 +78,7 @@ export class Deliveries {
 
   /** The process at `local` is gone, and its links with it. */
   onDeath(local: Address): void {
-    this.#lines.delete(textOf(local));
+    this.#lines.delete(addressText(local));
   }
 
   /**
@@ -154,8 +155,4 @@ export class Deliveries {
 
 function hasArrived({ there }: { readonly there: Way }, { payload, deliveredBefore }: Awaited): boolean {
   return (there.delivered.get(payload) ?? 0) > deliveredBefore;
-}
-
-function textOf({ host, port }: Address): string {
-  return `${host}:${port}`;
 }

@@ -1,9 +1,8 @@
 import type { Batch } from "../../kv/command.ts";
+import { SLEW_MAX } from "./cluster-time.ts";
 import { executionKey } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 
-/** The largest share by which a leader speeds cluster time up to follow its wall clock. */
-const SLEW_MAX = 0.01;
 /** Stamps are whole milliseconds, so batches of the same millisecond cannot be told apart. */
 const ROUNDING_MS = 4;
 

@@ -1,3 +1,5 @@
+import { firstAtLeast } from "../../base/lists.ts";
+
 /** Clocks are doubles, so a time this close to a bound may lie on either side of it. */
 const ROUNDING_MS = 0.001;
 
@@ -33,13 +35,6 @@ export class StaleBounds {
    */
   floorOf(name: string, asked: ClockReadings, ageMs: number): number {
     const beforeMs = (asked.get(name) ?? 0) - ageMs - ROUNDING_MS;
-    let low = 0;
-    let high = this.#learned.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#learned[middle]?.get(name) ?? 0) < beforeMs) low = middle + 1;
-      else high = middle;
-    }
-    return low + 1;
+    return firstAtLeast(this.#learned, beforeMs, (clocks) => clocks.get(name) ?? 0) + 1;
   }
 }

@@ -1,5 +1,6 @@
 import type { Slot } from "../../base/ids.ts";
 import { getOrSet } from "../maps.ts";
+import { SLEW_MAX } from "../oracles/cluster-time.ts";
 import { demand } from "../oracles/violation.ts";
 import { LEASE_TTL_MS, TTL_MS } from "../workload/drawn-change.ts";
 import { stateText } from "./state-text.ts";
@@ -25,9 +26,6 @@ const WATCH_IDLE_MS_MAX = 1000;
 const ROAMING_ROUNDS = 3;
 /** Time for a keep-alive from the new port. It is too short for a watch to give up its node and ask another. */
 const ROAMING_MS_MAX = 2500;
-
-/** The largest share by which a leader slows cluster time down so that it meets its wall clock. */
-const SLEW_MAX = 0.01;
 
 /** Ends all faults, and throws a Violation unless the cluster recovers in time. */
 export async function recover(world: SwarmWorld, answersMin: number): Promise<void> {

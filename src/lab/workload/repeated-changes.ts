@@ -1,9 +1,9 @@
 import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Address } from "../../base/seams.ts";
-import { Dispatcher } from "../../client/calls/dispatcher.ts";
 import type { ClientSystem } from "../../client/calls/links.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
+import { type NodeCall, NodeClient } from "../node-client.ts";
 import type { Asked, ClientListener } from "../oracles/client-tap.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 
@@ -52,22 +52,20 @@ export class RepeatedChanges implements ClientListener {
   ): Promise<void> {
     if (this.#answered.length === 0) return Promise.resolve();
     const command = random.pick(this.#answered);
-    const address = random.pick(members);
-    const dispatcher = new Dispatcher([address], deps);
+    const client = new NodeClient(random.pick(members), deps);
+    const request: NodeCall["request"] = (id, timeoutMs) => ({
+      kind: "mutate",
+      id,
+      timeoutMs,
+      command,
+      forwarded: false,
+    });
     return new Promise<void>((resolve) => {
       const end = (): void => {
-        dispatcher.close();
+        client.close();
         resolve();
       };
-      dispatcher.start({
-        target: { kind: "node", address, group },
-        changes: true,
-        timeoutMs: TIMEOUT_MS,
-        giveUpMs: deps.clock.nowMs() + TIMEOUT_MS,
-        request: (id, timeoutMs) => ({ kind: "mutate", id, timeoutMs, command, forwarded: false }),
-        settle: end,
-        fail: end,
-      });
+      client.start({ request, timeoutMs: TIMEOUT_MS, changes: true, group }, end, end);
     });
   }
 }

@@ -1,3 +1,5 @@
+import { append } from "../../../base/lists.ts";
+
 /** A client's request. The tag stands for a put's value; no other put of the history has the same. */
 export type Action =
   | { readonly kind: "put"; readonly tag: string }
@@ -154,9 +156,7 @@ export class History {
     const { client, key, action, invoked, invokedMs } = open;
     const returned = this.#order;
     const done = { client, key, action, invoked, returned, outcome, invokedMs, returnedMs: this.#nowMs() };
-    const operations = this.#byKey.get(key);
-    if (operations === undefined) this.#byKey.set(key, [done]);
-    else operations.push(done);
+    append(this.#byKey, key, done);
     this.#count(done);
     const message = this.#revisionFault(done, open.revisionFloor);
     if (message !== undefined) this.#violations.push({ key, message });
@@ -183,10 +183,7 @@ export class History {
     this.#order += 1;
     const { client, prefix, invoked, invokedMs, revisionFloor } = open;
     const times = { invoked, invokedMs, returned: this.#order, returnedMs: this.#nowMs() };
-    const done: RangeRead = { client, prefix, ...answer, ...times };
-    const ranges = this.#ranges.get(prefix);
-    if (ranges === undefined) this.#ranges.set(prefix, [done]);
-    else ranges.push(done);
+    append(this.#ranges, prefix, { client, prefix, ...answer, ...times });
     this.#reads += 1;
     if (answer.revision < revisionFloor) {
       const message = `a range shows revision ${answer.revision}, after revision ${revisionFloor} was shown to a client`;

@@ -162,7 +162,7 @@ export class Model {
 
   /** The change of the key that took this revision. */
   changeOf(key: string, revision: number): Change | undefined {
-    const found = lastOf(this.#changes.get(key), (change) => change.revision <= revision);
+    const found = this.lastChangeOf(key, revision);
     return found?.revision === revision ? found : undefined;
   }
 
@@ -198,7 +198,7 @@ export class Model {
 
   /** The key's record at a revision of the store. */
   recordAtRevision(key: string, revision: number): KeyRecord | undefined {
-    return lastOf(this.#changes.get(key), (change) => change.revision <= revision)?.record;
+    return this.lastChangeOf(key, revision)?.record;
   }
 
   /** The leases after all slots below `watermark`, including those that are over but still to be removed. */
