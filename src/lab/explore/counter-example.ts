@@ -1,4 +1,4 @@
-import { AssertionError } from "../../base/assert.ts";
+import { assert, present } from "../../base/assert.ts";
 import type { BrokenRule } from "./broken-rule.ts";
 import type { Group, GroupMoves } from "./group-moves.ts";
 import type { Move } from "./member-table.ts";
@@ -17,56 +17,55 @@ export interface CounterExample {
   readonly steps: readonly SearchStep[];
 }
 
-export interface Retracing {
+/** The rule that is broken by the move, or by the group that it leads to. */
+type BrokenBy = (next: Group, move: Move) => BrokenRule | undefined;
+
+/** Leads a group along one path, and records the steps. */
+export class Walk {
+  readonly steps: SearchStep[] = [];
   readonly moves: GroupMoves;
-  /** Replaces a group by the symmetric group that the search stores for it. */
-  readonly normalize: (group: Group) => void;
-  /** The rule that is broken by the move, or by the group that it leads to. */
-  readonly brokenBy: (next: Group, move: Move) => BrokenRule | undefined;
+  readonly brokenBy: BrokenBy;
+  /** The rule that the last step broke. */
+  broken: BrokenRule | undefined;
+  readonly #group: Group;
+
+  /** Changes `group`. */
+  constructor(group: Group, moves: GroupMoves, brokenBy: BrokenBy) {
+    this.#group = group;
+    this.moves = moves;
+    this.brokenBy = brokenBy;
+  }
+
+  /** Makes the first move that is wanted. Returns false when there is none. */
+  step(isWanted: (member: number, move: Move, next: Group) => boolean): boolean {
+    const group = this.#group;
+    return this.moves.each(group, (index, move) => {
+      const state = group[index] as number;
+      const next = group.with(index, move.to ?? state);
+      if (!isWanted(index + 1, move, next)) return false;
+      this.steps.push({ member: index + 1, state, event: move.event });
+      group.set(next);
+      this.broken = this.brokenBy(next, move);
+      return true;
+    });
+  }
 }
 
 /**
  * Walks again from `trail[0]` through the groups of `trail`, and then takes the step that breaks a rule. The
  * search stores groups with renamed members, while the steps of a counter-example must all use the same
- * names.
+ * names. `normalize` replaces a group by the symmetric group that the search stores for it.
  */
-export function retrace(trail: readonly Group[], retracing: Retracing): CounterExample {
-  const group = (trail[0] as Group).slice();
-  const steps: SearchStep[] = [];
+export function retrace(walk: Walk, trail: readonly Group[], normalize: (group: Group) => void): BrokenRule {
   for (const wanted of trail.slice(1)) {
-    const isWanted = (next: Group): true | undefined => {
+    const isFound = walk.step((_, move, next) => {
+      if (move.to === undefined) return false;
       const normal = next.slice();
-      retracing.normalize(normal);
-      return normal.every((state, index) => state === wanted[index]) ? true : undefined;
-    };
-    advance(group, steps, retracing.moves, (next, move) =>
-      move.to === undefined ? undefined : isWanted(next),
-    );
+      normalize(normal);
+      return normal.every((state, index) => state === wanted[index]);
+    });
+    assert(isFound, "the path to a violation can be replayed");
   }
-  const broken = advance(group, steps, retracing.moves, retracing.brokenBy);
-  return { broken, steps };
-}
-
-/** Makes the first move for which `accept` returns a result, and returns that result. */
-function advance<Answer>(
-  group: Group,
-  steps: SearchStep[],
-  moves: GroupMoves,
-  accept: (next: Group, move: Move) => Answer | undefined,
-): Answer {
-  let answer: Answer | undefined;
-  let step: SearchStep | undefined;
-  const next = group.slice();
-  moves.each(group, (member, move) => {
-    next.set(group);
-    if (move.to !== undefined) next[member] = move.to;
-    answer = accept(next, move);
-    step = { member: member + 1, state: group[member] as number, event: move.event };
-    return answer !== undefined;
-  });
-  if (answer === undefined || step === undefined)
-    throw new AssertionError("the path to a violation can be replayed");
-  steps.push(step);
-  group.set(next);
-  return answer;
+  walk.step((_, move, next) => walk.brokenBy(next, move) !== undefined);
+  return present(walk.broken, "the path to a violation can be replayed");
 }

@@ -3,14 +3,14 @@ import type { Membership } from "../../paxos/membership/membership.ts";
 import { type Bounds, breadthFirst, type Searched, type Slices, searchToEnd } from "./breadth-first.ts";
 import type { BrokenRule } from "./broken-rule.ts";
 import { ruleBrokenBy } from "./broken-rule.ts";
-import { type CounterExample, retrace, type SearchStep } from "./counter-example.ts";
+import { type CounterExample, retrace, Walk } from "./counter-example.ts";
 import { FactTable } from "./fact.ts";
 import { type Group, GroupMoves } from "./group-moves.ts";
 import { checkGroup } from "./group-rules.ts";
 import type { SearchContext } from "./member-run.ts";
-import { MemberTable, type Move } from "./member-table.ts";
+import { MemberTable } from "./member-table.ts";
 import { MessageTable } from "./message-table.ts";
-import { Prelude } from "./prelude.ts";
+import { playPrelude } from "./prelude.ts";
 import type { Scenario } from "./scenario.ts";
 import { Symmetry } from "./symmetry.ts";
 import { TupleTable } from "./tuple-table.ts";
@@ -55,7 +55,6 @@ export class Search {
   readonly #checked: TupleTable;
   readonly #next: Group;
   readonly #factSets: Int32Array;
-  #prelude: readonly SearchStep[] = [];
   #transitions = 0;
 
   constructor(options: SearchOptions) {
@@ -88,20 +87,17 @@ export class Search {
   /** Searches slice by slice. To be called once. */
   *slices(): Slices<SearchResult> {
     const group = this.#next.map((_, index) => this.table.first(nodeId(index + 1)));
-    const prelude = new Prelude(group, {
-      moves: this.#moves,
-      brokenBy: (next, move) => this.#brokenBy(next, move),
-    });
-    const broken = prelude.play(this.#options.scenario.prelude ?? []);
-    this.#prelude = prelude.steps;
+    const walk = new Walk(group, this.#moves, (next, move) => move.broken ?? this.#brokenIn(next));
+    const broken = playPrelude(walk, this.#options.scenario.prelude ?? []);
     if (broken !== undefined) {
-      const counterExample = { broken, steps: this.#prelude };
+      const counterExample = { broken, steps: walk.steps };
       return this.#result({ end: { kind: "broken", counterExample }, depth: 0, states: 0 });
     }
     this.#addIfNew(group, -1);
+    const expanded = group.slice();
     const expand = (index: number): CounterExample | undefined => {
-      this.groups.read(index, group);
-      return this.#isBrokenBehind(index, group) ? this.#counterExample(index) : undefined;
+      this.groups.read(index, expanded);
+      return this.#isBrokenBehind(index, expanded) ? this.#counterExample(walk, index) : undefined;
     };
     return this.#result(yield* breadthFirst({ size: () => this.groups.size, expand }, this.#options));
   }
@@ -129,10 +125,6 @@ export class Search {
     if (this.#options.isReduced) this.#symmetry.normalize(group);
   }
 
-  #brokenBy(next: Group, move: Move): BrokenRule | undefined {
-    return move.to === undefined ? move.broken : this.#brokenIn(next);
-  }
-
   /** The rule that the group breaks, by the facts about its members. */
   #brokenIn(group: Group): BrokenRule | undefined {
     for (let member = 0; member < group.length; member++) {
@@ -145,19 +137,16 @@ export class Search {
     return broken;
   }
 
-  #counterExample(index: number): CounterExample {
+  /** `walk` stands at the end of the prelude. */
+  #counterExample(walk: Walk, index: number): CounterExample {
     const trail: Group[] = [];
     for (let at = index; at !== -1; at = this.#parents[at] as number) {
       const group = this.#next.slice();
       this.groups.read(at, group);
       trail.push(group);
     }
-    const found = retrace(trail.reverse(), {
-      moves: this.#moves,
-      normalize: (group) => this.#normalize(group),
-      brokenBy: (next, move) => this.#brokenBy(next, move),
-    });
-    return { ...found, steps: [...this.#prelude, ...found.steps] };
+    const broken = retrace(walk, trail.reverse(), (group) => this.#normalize(group));
+    return { broken, steps: walk.steps };
   }
 
   #result(searched: Searched<CounterExample>): SearchResult {
