@@ -21,18 +21,18 @@ export interface CheckedStep {
   readonly entryAt: (slot: Slot) => LogEntry | "damaged" | undefined;
 }
 
-/** The rules for a single member, whatever the others do. Each check throws a BrokenRule. */
+/** The rules for one process of a member, whatever the others do. Each check throws a BrokenRule. */
 export class MemberRules {
   readonly #disk: LogImage;
   /** The unanswered reads of this process, each with its lowest correct index. */
-  #reads = new Map<number, Slot>();
+  readonly #reads = new Map<number, Slot>();
   #chosen: number;
   #promised: Ballot;
   /** The ballots that this process has handed over, and `BALLOT SLOT` for each of its proposals. */
-  #handedOver = new Set<Ballot>();
-  #proposed = new Set<string>();
+  readonly #handedOver = new Set<Ballot>();
+  readonly #proposed = new Set<string>();
   /** One past the highest slot that this process has proposed at each ballot. */
-  #proposedEnd = new Map<Ballot, number>();
+  readonly #proposedEnd = new Map<Ballot, number>();
   readonly #overtaken: HigherPromiseCheck;
 
   /** `voters` returns the voters as the member knows them now. */
@@ -53,16 +53,6 @@ export class MemberRules {
       [...this.#proposedEnd],
       this.#overtaken.outstanding,
     ];
-  }
-
-  onBoot(): void {
-    this.#reads = new Map();
-    this.#chosen = this.#disk.summary.learned;
-    this.#promised = this.#disk.summary.promised;
-    this.#handedOver = new Set();
-    this.#proposed = new Set();
-    this.#proposedEnd = new Map();
-    this.#overtaken.onDeath();
   }
 
   onRead(id: number, least: Slot): void {

@@ -101,7 +101,7 @@ export class MemberRun {
   onStep: StepObserver | undefined;
   readonly #context: SearchContext;
   readonly #disk: LogImage;
-  readonly #rules: MemberRules;
+  #rules: MemberRules;
   readonly #note: Note;
   #replica: Replica;
   #nowMs = 0;
@@ -294,7 +294,7 @@ export class MemberRun {
         `crashes, and starts again${damaged === undefined ? "" : `; the record of slot ${damaged} is damaged`}`,
     );
     this.#queue = [];
-    this.#rules.onBoot();
+    this.#rules = new MemberRules(this.#disk, () => this.#voters);
     this.#replica = this.#boot();
   }
 

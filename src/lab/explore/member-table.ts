@@ -40,21 +40,25 @@ export interface MemberState {
   readonly candidates: readonly MemberEvent[];
 }
 
+/** A state, and what has been computed for it so far. */
+interface KnownState extends MemberState {
+  readonly outcomes: Map<string, Outcome>;
+  readonly deliveries: Map<number, Outcome>;
+  readonly arrivals: Map<number, readonly Move[]>;
+  readonly reads: Map<Slot, readonly Move[]>;
+  moves?: readonly Move[];
+}
+
 /**
  * Stores each state of a single member once, with the outcome of each event in it. A group has many states, but a
  * member has few, and the protocol runs only for a new pair of state and event.
  */
 export class MemberTable {
   readonly #context: SearchContext;
-  readonly #states: MemberState[] = [];
+  readonly #states: KnownState[] = [];
   readonly #ids = new Map<string, number>();
   readonly #outboxes: (readonly number[])[] = [];
   readonly #outboxIds = new Map<string, number>();
-  readonly #outcomes: Map<string, Outcome>[] = [];
-  readonly #deliveries: Map<number, Outcome>[] = [];
-  readonly #moves: (readonly Move[] | undefined)[] = [];
-  readonly #arrivals: Map<number, readonly Move[]>[] = [];
-  readonly #reads: Map<Slot, readonly Move[]>[] = [];
   /** How often the protocol really ran. */
   runs = 0;
   /** How many events were not followed because they lead past the scenario's bounds. */
@@ -74,12 +78,17 @@ export class MemberTable {
     return this.#context.messages;
   }
 
+  /** The names of the members, n1 first. */
+  get names(): readonly string[] {
+    return this.#context.membership.members.map(({ name }) => name);
+  }
+
   get size(): number {
     return this.#states.length;
   }
 
-  state(id: number): MemberState {
-    return present(this.#states[id], `member state ${id} is known`);
+  state(id: number): KnownState {
+    return present(this.#states[id], "the id of a member's state is known");
   }
 
   outbox(id: number): readonly number[] {
@@ -92,41 +101,27 @@ export class MemberTable {
 
   /** The moves that bounded events cause in this state, except for reads. */
   moves(id: number): readonly Move[] {
-    const known = this.#moves[id];
-    if (known !== undefined) return known;
-    const moves: Move[] = [];
-    for (const event of this.state(id).candidates) this.#addMoves(id, event, moves);
-    this.#moves[id] = moves;
-    return moves;
+    const state = this.state(id);
+    state.moves ??= this.#movesOf(id, state.candidates);
+    return state.moves;
   }
 
   /** The moves that the messages of outbox `outbox` cause in this state. */
   arrivals(id: number, outbox: number): readonly Move[] {
-    const arrivals = present(this.#arrivals[id], "a state has arrivals");
-    const known = arrivals.get(outbox);
-    if (known !== undefined) return known;
-    const moves: Move[] = [];
-    for (const message of this.outbox(outbox)) this.#addMoves(id, { kind: "deliver", message }, moves);
-    arrivals.set(outbox, moves);
-    return moves;
+    return getOrSet(this.state(id).arrivals, outbox, () => {
+      const events = this.outbox(outbox).map((message): MemberEvent => ({ kind: "deliver", message }));
+      return this.#movesOf(id, events);
+    });
   }
 
   read(id: number, least: Slot): readonly Move[] {
-    const reads = present(this.#reads[id], "a state has reads");
-    return getOrSet(reads, least, () => {
-      const moves: Move[] = [];
-      this.#addMoves(id, { kind: "read", least }, moves);
-      return moves;
-    });
+    return getOrSet(this.state(id).reads, least, () => this.#movesOf(id, [{ kind: "read", least }]));
   }
 
   /** Returns the outcome of an event, and computes it only the first time. */
   outcome(id: number, event: MemberEvent): Outcome {
-    if (event.kind === "deliver") {
-      const outcomes = present(this.#deliveries[id], "a state has outcomes");
-      return getOrSet(outcomes, event.message, () => this.#run(id, event));
-    }
-    const outcomes = present(this.#outcomes[id], "a state has outcomes");
+    const { deliveries, outcomes } = this.state(id);
+    if (event.kind === "deliver") return getOrSet(deliveries, event.message, () => this.#run(id, event));
     return getOrSet(outcomes, JSON.stringify(event), () => this.#run(id, event));
   }
 
@@ -145,12 +140,16 @@ export class MemberTable {
     return run;
   }
 
-  #addMoves(id: number, event: MemberEvent, moves: Move[]): void {
-    const outcome = this.outcome(id, event);
-    this.#addMove(id, event, moves);
-    const commits = outcome.kind === "state" ? outcome.commits : 0;
-    if ((this.#context.scenario.crashes ?? 0) === 0 || faultsOf(event).crashes > 0) return;
-    for (let write = 0; write < commits; write++) this.#addMove(id, { kind: "torn", event, write }, moves);
+  #movesOf(id: number, events: readonly MemberEvent[]): readonly Move[] {
+    const moves: Move[] = [];
+    for (const event of events) {
+      const outcome = this.outcome(id, event);
+      this.#addMove(id, event, moves);
+      const commits = outcome.kind === "state" ? outcome.commits : 0;
+      if ((this.#context.scenario.crashes ?? 0) === 0 || faultsOf(event).crashes > 0) continue;
+      for (let write = 0; write < commits; write++) this.#addMove(id, { kind: "torn", event, write }, moves);
+    }
+    return moves;
   }
 
   #addMove(id: number, event: MemberEvent, moves: Move[]): void {
@@ -185,7 +184,7 @@ export class MemberTable {
 
   /** Checks that a known event still has the same outcome for `run`, which may have reached `state` by another path. */
   #compare(state: number, run: MemberRun): void {
-    for (const [message, outcome] of this.#deliveries[state] ?? []) {
+    for (const [message, outcome] of this.state(state).deliveries) {
       if (outcome.kind !== "state") continue;
       run.perform({ kind: "deliver", message });
       const found = this.#ids.get(digest128(run.describe()));
@@ -200,11 +199,6 @@ export class MemberTable {
     if (known !== undefined) return known;
     const id = this.#states.length;
     this.#ids.set(digest, id);
-    this.#outcomes.push(new Map());
-    this.#deliveries.push(new Map());
-    this.#arrivals.push(new Map());
-    this.#reads.push(new Map());
-    this.#moves.push(undefined);
     const facts = this.#context.facts.setOf(run.facts);
     const { crashes, damages } = run.counts;
     this.#states.push({
@@ -217,6 +211,10 @@ export class MemberTable {
       canRead: run.counts.read < countAt(this.#context.scenario.reads, run.id - 1),
       learned: this.#learned(facts),
       candidates: candidates(run, this.#context.scenario),
+      outcomes: new Map(),
+      deliveries: new Map(),
+      arrivals: new Map(),
+      reads: new Map(),
     });
     return id;
   }

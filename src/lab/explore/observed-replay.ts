@@ -8,8 +8,7 @@ export function replayObserved(
   { steps, broken }: CounterExample,
   observer: SimulationObserver,
 ): void {
-  const count = table.state(steps[0]?.state ?? 0).outboxes.length - 1;
-  observer.onBegin?.(Array.from({ length: count }, (_, index) => `n${index + 1}`));
+  observer.onBegin?.(table.names);
   const report = [broken.message];
   for (const [index, { member, state, event }] of steps.entries()) {
     const [atMs, who] = [index + 1, `n${member}`];

@@ -7,13 +7,8 @@ import { type StepCell, stepColumns } from "./step-columns.ts";
  * written and what left. `columns` is the width in characters.
  */
 export function transcript(table: MemberTable, steps: readonly SearchStep[], columns: number): string {
-  const count = table.state(steps[0]?.state ?? 0).outboxes.length - 1;
-  const heads = Array.from({ length: count }, (_, index) => `n${index + 1}`);
-  return stepColumns(
-    heads,
-    steps.map((step) => cellOf(table, step)),
-    columns,
-  );
+  const cells = steps.map((step) => cellOf(table, step));
+  return stepColumns(table.names, cells, columns);
 }
 
 function cellOf(table: MemberTable, { member, state, event }: SearchStep): StepCell {
