@@ -31,7 +31,15 @@ export function tapped(
   return (options, deps) => {
     const asked = new Map<number, Asked>();
     return watchedTransport(open, {
-      onPayload: (payload, link) => hear(asked, listener, link, payload),
+      onPayload: (payload, link) => {
+        const reply = decodeReply(payload);
+        if (typeof reply === "string") return;
+        const key = keyOf(link, reply.id);
+        const question = asked.get(key);
+        if (question === undefined) return;
+        asked.delete(key);
+        listener.onReply(question, reply);
+      },
       onQueued: (payload, link) => {
         const request = decodeRequest(payload);
         if (typeof request !== "string")
@@ -39,16 +47,6 @@ export function tapped(
       },
     })(options, deps);
   };
-}
-
-function hear(asked: Map<number, Asked>, listener: ClientListener, link: LinkId, payload: Uint8Array): void {
-  const reply = decodeReply(payload);
-  if (typeof reply === "string") return;
-  const key = keyOf(link, reply.id);
-  const question = asked.get(key);
-  if (question === undefined) return;
-  asked.delete(key);
-  listener.onReply(question, reply);
 }
 
 /** Unique within one client, whose links and requests are counted from 1. */

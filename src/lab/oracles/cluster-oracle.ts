@@ -150,7 +150,7 @@ export class ClusterOracle {
 
   /** Call when a member has started, or written a piece. Each flush is checked anyway. */
   checkState(index: number): void {
-    const name = this.#nameOf(index);
+    const name = this.#options.names[index] ?? "";
     const state = this.#options.stateOf(index);
     if (state === undefined) return;
     const { learned } = this.#options.diskOf(index).log(GROUP_ZERO).summary;
@@ -162,9 +162,5 @@ export class ClusterOracle {
     );
     checkState(name, state, this.#model, this.#verified);
     checkEvents(name, state, this.#model);
-  }
-
-  #nameOf(index: number): string {
-    return this.#options.names[index] ?? "";
   }
 }

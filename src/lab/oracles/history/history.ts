@@ -59,20 +59,11 @@ export interface RangeRead {
 
 export type RangeAnswer = Pick<RangeRead, "through" | "records" | "revision">;
 
-export interface OpenRange {
-  readonly client: string;
-  readonly prefix: string;
-  readonly invoked: number;
-  readonly invokedMs: number;
+export interface OpenRange extends Pick<RangeRead, "client" | "prefix" | "invoked" | "invokedMs"> {
   readonly revisionFloor: number;
 }
 
-export interface OpenOperation {
-  readonly client: string;
-  readonly key: string;
-  readonly action: Action;
-  readonly invoked: number;
-  readonly invokedMs: number;
+export interface OpenOperation extends Omit<Operation, "returned" | "returnedMs" | "outcome"> {
   /** The highest revision that any client had been told of when this was invoked. */
   readonly revisionFloor: number;
 }
@@ -97,9 +88,7 @@ export class History {
   #revisionMax = 0;
   #violations: Violation[] = [];
   #lastAcknowledgedInvoked = 0;
-  #acknowledgedWrites = 0;
-  #unknownWrites = 0;
-  #reads = 0;
+  readonly #counts = { acknowledgedWrites: 0, unknownWrites: 0, reads: 0 };
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs;
@@ -124,16 +113,8 @@ export class History {
     return this.#lastAcknowledgedInvoked;
   }
 
-  get counts(): {
-    readonly acknowledgedWrites: number;
-    readonly unknownWrites: number;
-    readonly reads: number;
-  } {
-    return {
-      acknowledgedWrites: this.#acknowledgedWrites,
-      unknownWrites: this.#unknownWrites,
-      reads: this.#reads,
-    };
+  get counts(): Readonly<Record<"acknowledgedWrites" | "unknownWrites" | "reads", number>> {
+    return { ...this.#counts };
   }
 
   keys(): IterableIterator<string> {
@@ -184,7 +165,7 @@ export class History {
     const { client, prefix, invoked, invokedMs, revisionFloor } = open;
     const times = { invoked, invokedMs, returned: this.#order, returnedMs: this.#nowMs() };
     append(this.#ranges, prefix, { client, prefix, ...answer, ...times });
-    this.#reads += 1;
+    this.#counts.reads += 1;
     if (answer.revision < revisionFloor) {
       const message = `a range shows revision ${answer.revision}, after revision ${revisionFloor} was shown to a client`;
       this.#violations.push({ key: prefix, message });
@@ -194,10 +175,10 @@ export class History {
 
   #count({ invoked, outcome, action }: Operation): void {
     if (outcome.kind === "put" || outcome.kind === "deleted") {
-      this.#acknowledgedWrites += 1;
+      this.#counts.acknowledgedWrites += 1;
       this.#lastAcknowledgedInvoked = Math.max(this.#lastAcknowledgedInvoked, invoked);
-    } else if (outcome.kind === "read") this.#reads += 1;
-    else if (outcome.kind === "unknown" && action.kind !== "get") this.#unknownWrites += 1;
+    } else if (outcome.kind === "read") this.#counts.reads += 1;
+    else if (outcome.kind === "unknown" && action.kind !== "get") this.#counts.unknownWrites += 1;
   }
 
   /**

@@ -19,9 +19,11 @@ export type Verdict =
       readonly states: readonly KeyState[];
     };
 
-type Moment =
-  | { readonly kind: "invoked"; readonly at: number; readonly operation: Operation }
-  | { readonly kind: "returned"; readonly at: number; readonly operation: Operation };
+interface Moment {
+  readonly kind: "invoked" | "returned";
+  readonly at: number;
+  readonly operation: Operation;
+}
 
 export interface KeyCheckOptions {
   /** The possibilities before the first operation. By default the key was never written. */

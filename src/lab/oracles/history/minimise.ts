@@ -28,13 +28,7 @@ export function minimise(operations: readonly Operation[]): MinimalHistory | und
   const until = operations.filter((operation) => matters(operation, failed));
   const { start, rest } = cutOff(until);
   const kept = isBroken(rest, start) ? { start, rest } : { start: UNTOUCHED, rest: until };
-  const needed = dropNeedless(kept.rest, {
-    fails: (some) => isBroken(some, kept.start),
-    isExplained: (some) => !isBroken(some, kept.start),
-    mayGo: (operation) => operation !== failed,
-    isWrite: (operation) => operation.action.kind !== "get",
-    failed,
-  });
+  const needed = dropNeedless(kept.rest, failed, (some) => isBroken(some, kept.start));
   return { start: kept.start, operations: inOrder(needed), failed };
 }
 
@@ -45,41 +39,30 @@ export function minimiseGroup(
   isBroken: (some: readonly GroupOperation[]) => boolean,
 ): readonly GroupOperation[] {
   const until = operations.filter((operation) => matters(operation, failed));
-  const reads = until.filter((one) => one !== failed && (isRange(one) || one.action.kind === "get"));
   // Usually no other read is needed, so dropping them all at once saves many tries.
-  const withoutReads = until.filter((one) => !reads.includes(one));
-  const needed = dropNeedless(isBroken(withoutReads) ? withoutReads : until, {
-    fails: isBroken,
-    isExplained: (some) => !isBroken(some),
-    mayGo: (operation) => operation !== failed,
-    isWrite: (operation) => !isRange(operation) && operation.action.kind !== "get",
-    failed,
-  });
-  return inOrder(needed);
+  const withoutReads = until.filter((one) => one === failed || isWrite(one));
+  return inOrder(dropNeedless(isBroken(withoutReads) ? withoutReads : until, failed, isBroken));
 }
 
-interface Removal<One> {
-  /** Whether these still show the violation. */
-  readonly fails: (some: readonly One[]) => boolean;
-  /** Whether these can be explained by themselves. */
-  readonly isExplained: (some: readonly One[]) => boolean;
-  readonly mayGo: (one: One) => boolean;
-  readonly isWrite: (one: One) => boolean;
-  readonly failed: One;
+function isWrite(operation: GroupOperation): boolean {
+  return !isRange(operation) && operation.action.kind !== "get";
 }
 
 /**
  * Drops one operation after the other. A read may always go, since it changes nothing. A write may go when
  * no client has seen its effect: then everything but the failed answer can be explained without it.
  */
-function dropNeedless<One>(operations: readonly One[], removal: Removal<One>): readonly One[] {
+function dropNeedless<One extends GroupOperation>(
+  operations: readonly One[],
+  failed: One,
+  fails: (some: readonly One[]) => boolean,
+): readonly One[] {
   let kept = operations;
   for (const operation of operations) {
-    if (!removal.mayGo(operation)) continue;
+    if (operation === failed) continue;
     const without = kept.filter((one) => one !== operation);
-    if (!removal.fails(without)) continue;
-    const isUnseen =
-      !removal.isWrite(operation) || removal.isExplained(without.filter((one) => one !== removal.failed));
+    if (!fails(without)) continue;
+    const isUnseen = !isWrite(operation) || !fails(without.filter((one) => one !== failed));
     if (isUnseen) kept = without;
   }
   return kept;

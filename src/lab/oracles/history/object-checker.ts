@@ -54,56 +54,15 @@ export function checkObject<State, Operation>(
   calls: readonly Call<Operation>[],
   configurationsMax: number,
 ): ObjectVerdict<Operation> {
-  return new Search(spec, calls).run(configurationsMax);
-}
-
-class Search<State, Operation> {
-  readonly #spec: ObjectSpec<State, Operation>;
-  readonly #calls: readonly Call<Operation>[];
-  readonly #moments: readonly Moment[];
-  /** The calls outstanding at each moment, ordered by when they return. */
-  readonly #pending: readonly (readonly number[])[];
-  readonly #seen = new Set<string>();
-
-  constructor(spec: ObjectSpec<State, Operation>, calls: readonly Call<Operation>[]) {
-    this.#spec = spec;
-    this.#calls = calls;
-    this.#moments = momentsOf(calls);
-    this.#pending = pendingAt(this.#moments, calls);
-  }
-
-  run(configurationsMax: number): ObjectVerdict<Operation> {
-    let furthest = 0;
-    // Each item yields the successors of one configuration lazily, since the later ones may never be needed.
-    const stack: Iterator<Configuration<State>>[] = [];
-    let next: Configuration<State> | undefined = { moment: 0, state: this.#spec.initial, effective: [] };
-    while (next !== undefined || stack.length > 0) {
-      if (next === undefined) {
-        const other = stack.at(-1)?.next();
-        if (other?.done !== false) stack.pop();
-        else next = other.value;
-        continue;
-      }
-      if (this.#isNew(next)) {
-        if (next.moment > furthest) furthest = next.moment;
-        if (next.moment === this.#moments.length) return { kind: "linearizable" };
-        if (this.#seen.size > configurationsMax) {
-          return { kind: "gave-up", configurations: this.#seen.size };
-        }
-        stack.push(this.#waysOn(next));
-      }
-      next = undefined;
-    }
-    const failed = this.#moments[furthest] as Moment;
-    return { kind: "impossible", operation: (this.#calls[failed.call] as Call<Operation>).operation };
-  }
+  const moments = momentsOf(calls);
+  const pending = pendingAt(moments, calls);
 
   /**
    * Yields the successors in the order in which to try them: first the effect that is needed, then calls that
    * return soon.
    */
-  *#waysOn({ moment, state, effective }: Configuration<State>): Iterator<Configuration<State>> {
-    const { call, isReturn } = this.#moments[moment] as Moment;
+  function* waysOn({ moment, state, effective }: Configuration<State>): Iterator<Configuration<State>> {
+    const { call, isReturn } = moments[moment] as Moment;
     if (!isReturn) {
       yield { moment: moment + 1, state, effective };
       return;
@@ -112,20 +71,40 @@ class Search<State, Operation> {
       yield { moment: moment + 1, state, effective: effective.filter((one) => one !== call) };
       return;
     }
-    for (const other of [call, ...(this.#pending[moment] ?? [])]) {
+    for (const other of [call, ...(pending[moment] ?? [])]) {
       if (effective.includes(other)) continue;
-      const after = this.#spec.step(state, (this.#calls[other] as Call<Operation>).operation);
+      const after = spec.step(state, (calls[other] as Call<Operation>).operation);
       if (after === undefined) continue;
       yield { moment, state: after, effective: [...effective, other].sort((left, right) => left - right) };
     }
   }
 
-  #isNew({ moment, state, effective }: Configuration<State>): boolean {
-    const text = `${moment} ${effective.join(",")} ${this.#spec.textOf(state)}`;
-    const heldBefore = this.#seen.size;
-    this.#seen.add(text);
-    return this.#seen.size > heldBefore;
+  const seen = new Set<string>();
+  let furthest = 0;
+  // Each item yields the successors of one configuration lazily, since the later ones may never be needed.
+  const stack: Iterator<Configuration<State>>[] = [];
+  let next: Configuration<State> | undefined = { moment: 0, state: spec.initial, effective: [] };
+  while (next !== undefined || stack.length > 0) {
+    if (next === undefined) {
+      const other = stack.at(-1)?.next();
+      if (other?.done !== false) stack.pop();
+      else next = other.value;
+      continue;
+    }
+    const text = `${next.moment} ${next.effective.join(",")} ${spec.textOf(next.state)}`;
+    if (!seen.has(text)) {
+      seen.add(text);
+      if (next.moment > furthest) furthest = next.moment;
+      if (next.moment === moments.length) return { kind: "linearizable" };
+      if (seen.size > configurationsMax) {
+        return { kind: "gave-up", configurations: seen.size };
+      }
+      stack.push(waysOn(next));
+    }
+    next = undefined;
   }
+  const failed = moments[furthest] as Moment;
+  return { kind: "impossible", operation: (calls[failed.call] as Call<Operation>).operation };
 }
 
 function momentsOf(calls: readonly Call<unknown>[]): readonly Moment[] {
@@ -137,6 +116,7 @@ function momentsOf(calls: readonly Call<unknown>[]): readonly Moment[] {
   return moments.sort((left, right) => left.at - right.at);
 }
 
+/** The calls outstanding at each moment, ordered by when they return. */
 function pendingAt(
   moments: readonly Moment[],
   calls: readonly Call<unknown>[],

@@ -1,5 +1,5 @@
 import { getOrSet } from "../../maps.ts";
-import type { Operation, RangeRead, SeenRecord } from "./history.ts";
+import type { Operation, RangeRead } from "./history.ts";
 import { ABSENT, type KeyState, step } from "./key-state.ts";
 import { type Call, checkObject, type ObjectSpec, type ObjectVerdict } from "./object-checker.ts";
 
@@ -20,11 +20,7 @@ export function checkRanges(
   operations: readonly GroupOperation[],
   configurationsMax = CONFIGURATIONS_MAX,
 ): ObjectVerdict<GroupOperation> {
-  const calls: Call<GroupOperation>[] = [];
-  for (const operation of operations) {
-    const call = callOf(operation);
-    if (call !== undefined) calls.push(call);
-  }
+  const calls = operations.flatMap((operation) => callOf(operation) ?? []);
   return checkObject(groupSpec(), calls, configurationsMax);
 }
 
@@ -71,13 +67,10 @@ function stepRange(state: GroupState, range: RangeRead): GroupState | undefined 
   }
   for (const [key, record] of range.records) {
     if (after === undefined) return undefined;
-    after = stepKey(after, key, readOf(record, range.revision));
+    const outcome = { kind: "read", record, revision: range.revision } as const;
+    after = stepKey(after, key, { action: { kind: "get" }, outcome });
   }
   return after;
-}
-
-function readOf(record: SeenRecord, revision: number): Pick<Operation, "action" | "outcome"> {
-  return { action: { kind: "get" }, outcome: { kind: "read", record, revision } };
 }
 
 function isIn({ prefix, through }: RangeRead, key: string): boolean {
