@@ -8,7 +8,8 @@ import { SlotOracle } from "../oracles/protocol/slot-oracle.ts";
 import { Violation } from "../oracles/violation.ts";
 import type { SimulationObserver } from "../simulation.ts";
 import { Trace } from "../trace.ts";
-import { Host } from "../world/host.ts";
+import type { Host } from "../world/host.ts";
+import { clientHost } from "../world/host.ts";
 import { Member } from "../world/member.ts";
 import { Scheduler } from "../world/scheduler.ts";
 import { SeededRandom } from "../world/seeded-random.ts";
@@ -69,14 +70,7 @@ export class LabWorld implements ChiWorld {
       diskOf: (index) => this.#member(members[index] ?? "").disk,
       onChosen: () => undefined,
     });
-    this.#asker = new Host({
-      name: "asker",
-      scheduler: this.#scheduler,
-      random: this.#random.fork(),
-      clockRate: 1,
-      usesPromises: () => true,
-      onKilled: () => undefined,
-    });
+    this.#asker = clientHost("asker", this.#scheduler, this.#random.fork());
     this.#asker.start(() => undefined);
     this.#inspect();
   }

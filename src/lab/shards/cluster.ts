@@ -9,7 +9,8 @@ import { getOrSet } from "../maps.ts";
 import { demand } from "../oracles/violation.ts";
 import { type SwarmWorldOptions, transportOf } from "../swarm/world.ts";
 import { Trace } from "../trace.ts";
-import { Host } from "../world/host.ts";
+import type { Host } from "../world/host.ts";
+import { clientHost } from "../world/host.ts";
 import { genesisOf, Member, withJoiners } from "../world/member.ts";
 import { Scheduler } from "../world/scheduler.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
@@ -92,15 +93,7 @@ export class ShardedCluster {
 
   /** A machine for clients. */
   newHost(name: string): Host {
-    const random = this.#options.random.fork();
-    return new Host({
-      name,
-      random,
-      scheduler: this.scheduler,
-      clockRate: 1,
-      usesPromises: () => true,
-      onKilled: () => undefined,
-    });
+    return clientHost(name, this.scheduler, this.#options.random.fork());
   }
 
   /** All that a client on this machine needs, with a socket of its own. */

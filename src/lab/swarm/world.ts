@@ -259,7 +259,6 @@ export class SwarmWorld {
       members: this.members.map(({ address }) => address),
       present: () => this.remaining.map(({ address }) => address),
       isOneHost,
-      fail: this.scheduler.fail,
     });
   }
 

@@ -1,41 +1,26 @@
-import type { Address, Crypto } from "../../base/seams.ts";
-import type { TransportFactory } from "../../transport/service.ts";
-import type { Answers } from "../oracles/answers.ts";
-import type { CallLog } from "../oracles/history/call-log.ts";
-import type { History } from "../oracles/history/history.ts";
-import type { SnapshotOracle } from "../oracles/history/snapshot-oracle.ts";
+import type { Address } from "../../base/seams.ts";
 import type { MachineWatches } from "../oracles/watch-log.ts";
-import { Host } from "../world/host.ts";
+import type { Host } from "../world/host.ts";
+import { clientHost } from "../world/host.ts";
 import type { ClientProgram } from "../world/nemesis.ts";
 import { payloadName } from "../world/payload-names.ts";
 import type { WorldContext } from "../world/simulated-network.ts";
 import { watchedTransport } from "../world/watched-transport.ts";
 import { HotKeys } from "./hot-keys.ts";
 import { KeyRing } from "./key-ring.ts";
+import type { ClientContext } from "./program.ts";
 import { Session } from "./session.ts";
-import type { Workload } from "./workload.ts";
 
 /** Ports of one machine's sockets: a program opens a new one for each of its short-lived clients. */
 const PORT_FIRST = 10_000;
 const PORTS_PER_CLIENT = 15_000;
 
-export interface ClientsOptions extends WorldContext {
-  readonly crypto: Crypto;
-  readonly openTransport: TransportFactory;
-  readonly listener: Answers;
+export interface ClientsOptions extends WorldContext, ClientContext {
   /** Whether links are encrypted. Each machine is then a principal of its own. */
   readonly hasPrincipals: boolean;
-  readonly history: History;
-  readonly snapshots: SnapshotOracle;
-  readonly calls: CallLog;
   readonly watching: (prefix: string) => MachineWatches;
-  readonly workload: Workload;
-  readonly members: readonly Address[];
-  /** The current members. A client that knows only a removed one gets no answer. */
-  readonly present: () => readonly Address[];
   /** Whether all machines are one, where datagrams may be large. */
   readonly isOneHost: boolean;
-  readonly fail: (error: unknown) => void;
 }
 
 interface Machine extends ClientProgram {
@@ -62,7 +47,7 @@ export class Clients {
 
   constructor(options: ClientsOptions) {
     const { clients, hotKeys, hotShare } = options.workload;
-    this.#options = { ...options, openTransport: this.#counted(options) };
+    this.#options = options;
     this.#machines = Array.from({ length: clients }, (_, index) => this.#makeMachine(index));
     const workers = this.#machines.flatMap((machine) => machine.workers);
     this.#keys = new KeyRing(workers, hotKeys, hotShare);
@@ -139,43 +124,29 @@ export class Clients {
   }
 
   handOver(to: string): void {
-    const machine = this.#options.random.pick(this.#machines);
-    if (machine.host.state !== "running") return;
-    this.#options.trace.add("ops", "hand-over", to);
-    this.#ask(machine, (session) => session.handOver(to));
+    this.#operate("hand-over", to, (session) => session.handOver(to));
   }
 
   setLease(leaseMs: number): void {
-    const machine = this.#options.random.pick(this.#machines);
-    if (machine.host.state !== "running") return;
-    this.#options.trace.add("ops", "lease", `${leaseMs} ms`);
-    this.#ask(machine, (session) => session.setLease(leaseMs));
+    this.#operate("lease", `${leaseMs} ms`, (session) => session.setLease(leaseMs));
   }
 
   stand({ name, address }: { readonly name: string; readonly address: Address }): void {
-    const machine = this.#options.random.pick(this.#machines);
-    if (machine.host.state !== "running") return;
-    this.#options.trace.add("ops", "stand", name);
-    this.#ask(machine, (session) => session.stand(address));
+    this.#operate("stand", name, (session) => session.stand(address));
   }
 
-  #counted({ openTransport, trace }: ClientsOptions): TransportFactory {
-    return watchedTransport(openTransport, {
-      onPayload: (payload) => trace.count(payloadName(payload) ?? "reply:unknown"),
-    });
+  /** Lets a random machine do an operator's work, if its program runs. */
+  #operate(kind: string, detail: string, work: (session: Session) => Promise<void>): void {
+    const machine = this.#options.random.pick(this.#machines);
+    if (machine.host.state !== "running") return;
+    this.#options.trace.add("ops", kind, detail);
+    this.#ask(machine, work);
   }
 
   #makeMachine(index: number): Machine {
     const { scheduler, random, workload } = this.#options;
     const name = `c${index + 1}`;
-    const host = new Host({
-      name,
-      scheduler,
-      random: random.fork(),
-      clockRate: 1,
-      usesPromises: () => machine.session?.isWaiting === true,
-      onKilled: () => undefined,
-    });
+    const host: Host = clientHost(name, scheduler, random.fork(), () => machine.session?.isWaiting === true);
     const machine: Machine = {
       index,
       host,
@@ -197,7 +168,7 @@ export class Clients {
       const session = this.#open(machine);
       machine.session = session;
       if (this.#isStopping) session.stop();
-      if (machine.index < workload.watchers) session.watch().catch((error) => this.#options.fail(error));
+      if (machine.index < workload.watchers) session.watch().catch(this.#options.scheduler.fail);
       for (const worker of machine.workers) this.#await(machine, session.work(worker));
     });
   }
@@ -210,14 +181,15 @@ export class Clients {
   }
 
   #open(machine: Machine): Session {
-    const { network, openTransport, listener, members, present, crypto } = this.#options;
-    const { random, history, snapshots, workload, isOneHost } = this.#options;
+    const { openTransport, trace, random, isOneHost } = this.#options;
+    const counted = watchedTransport(openTransport, {
+      onPayload: (payload) => trace.count(payloadName(payload) ?? "reply:unknown"),
+    });
     const host = isOneHost ? "127.0.0.1" : `10.0.1.${machine.index + 1}`;
     return new Session({
+      ...this.#options,
       host: machine.host,
-      network,
-      openTransport: this.#options.trace.observed(machine.host.name, openTransport),
-      listener,
+      openTransport: trace.observed(machine.host.name, counted),
       principal: this.#options.hasPrincipals ? machine.host.name : "",
       principals: this.#principals,
       nextAddress: () => {
@@ -225,22 +197,15 @@ export class Clients {
         machine.sockets++;
         return { host, port };
       },
-      members,
-      present,
-      crypto,
       random: random.fork(),
-      history,
-      snapshots,
       keys: this.#keys,
-      calls: this.#options.calls,
       hot: this.#hot,
       watching: machine.watching,
-      workload,
       isSilent: () => this.isSilent,
       onAnswered: () => {
         this.#answered++;
       },
-      count: (name) => this.#options.trace.count(name),
+      count: (name) => trace.count(name),
     });
   }
 
@@ -254,11 +219,8 @@ export class Clients {
   #await(machine: Machine, work: Promise<void>): void {
     const { session } = machine;
     machine.outstanding++;
-    work.then(
-      () => {
-        if (machine.session === session) machine.outstanding--;
-      },
-      (error) => this.#options.fail(error),
-    );
+    work.then(() => {
+      if (machine.session === session) machine.outstanding--;
+    }, this.#options.scheduler.fail);
   }
 }

@@ -118,17 +118,12 @@ export class ChangeDraw {
       }
       case "lease-grant":
         return this.#grant();
-      case "lease-keep-alive": {
-        const leaseId = this.#lease();
-        if (leaseId === undefined) return this.#grant();
-        const operation = { kind, leaseId } as const;
-        return { operation, ask: (client, options) => client.keepLeaseAlive(leaseId, options) };
-      }
+      case "lease-keep-alive":
       case "lease-revoke": {
         const leaseId = this.#lease();
         if (leaseId === undefined) return this.#grant();
-        const operation = { kind, leaseId } as const;
-        return { operation, ask: (client, options) => client.revokeLease(leaseId, options) };
+        const method = kind === "lease-revoke" ? "revokeLease" : "keepLeaseAlive";
+        return { operation: { kind, leaseId }, ask: (client, options) => client[method](leaseId, options) };
       }
       case "principal":
         return this.#principal();

@@ -1,7 +1,7 @@
 import { KvdError } from "../../base/errors.ts";
 import { bytesOf, intervalOf } from "../../client/arguments/key-bytes.ts";
 import type { Operation } from "../../kv/command.ts";
-import type { StoreAnswer } from "../oracles/history/call-log.ts";
+import type { StoreAnswer, StoreOperation } from "../oracles/history/call-log.ts";
 import { CHANGE_KINDS, ChangeDraw, type ChangeKind, type DrawnChange, resultOf } from "./drawn-change.ts";
 import type { Program } from "./program.ts";
 import { asRefusal, requestWithRetries, TIMEOUT_MS } from "./retries.ts";
@@ -61,16 +61,18 @@ export class HotWork {
   }
 
   async read(worker: string): Promise<void> {
-    const { random } = this.#program.context;
+    const { client, context } = this.#program;
+    const { random } = context;
+    const options = { timeoutMs: TIMEOUT_MS };
     switch (random.below(7)) {
       case 0:
         return this.#range(worker);
       case 1:
         return this.#sequential();
       case 2:
-        return this.#leases();
+        return this.#await(client.leases(options));
       case 3:
-        return random.isLucky(0.5) ? this.#principals() : this.#floor();
+        return this.#await(random.isLucky(0.5) ? client.principals(options) : client.floor(options));
       default:
         return this.#get(worker);
     }
@@ -106,21 +108,13 @@ export class HotWork {
     this.#program.context.snapshots.onAnswer(this.#program.name, revision);
   }
 
-  async #leases(): Promise<void> {
-    await this.#program.call(this.#program.client.leases({ timeoutMs: TIMEOUT_MS }));
-  }
-
-  async #principals(): Promise<void> {
-    await this.#program.call(this.#program.client.principals({ timeoutMs: TIMEOUT_MS }));
-  }
-
-  async #floor(): Promise<void> {
-    await this.#program.call(this.#program.client.floor({ timeoutMs: TIMEOUT_MS }));
+  async #await(answer: Promise<unknown>): Promise<void> {
+    await this.#program.call(answer);
   }
 
   async #told(
     worker: string,
-    operation: Parameters<Program["context"]["calls"]["invoke"]>[1],
+    operation: StoreOperation,
     read: () => Promise<{ readonly revision: number; readonly answer: StoreAnswer }>,
   ): Promise<void> {
     const { calls } = this.#program.context;

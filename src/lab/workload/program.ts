@@ -23,31 +23,35 @@ import type { Workload } from "./workload.ts";
 /** How often a silent program checks whether it may go on. */
 const SILENT_POLL_MS = 250;
 
-export interface ProgramContext {
-  readonly host: Host;
+/** What the world gives to all client programs. */
+export interface ClientContext {
   readonly network: SimulatedNetwork;
   readonly openTransport: TransportFactory;
   /** Checks every request, reply and failed call. */
   readonly listener: Answers;
+  readonly members: readonly Address[];
+  /** The current members. A client that knows only a removed one gets no answer. */
+  readonly present: () => readonly Address[];
+  readonly crypto: Crypto;
+  readonly random: SeededRandom;
+  readonly history: History;
+  readonly snapshots: SnapshotOracle;
+  /** The calls that concern the hot keys. */
+  readonly calls: CallLog;
+  readonly workload: Workload;
+}
+
+export interface ProgramContext extends ClientContext {
+  readonly host: Host;
   /** The principal that this program is; empty if links are plain. */
   readonly principal: string;
   /** The principals that some program has created. */
   readonly principals: Set<string>;
   /** An address that no socket of this host has had before. */
   readonly nextAddress: () => Address;
-  readonly members: readonly Address[];
-  /** The members that are in the cluster now. */
-  readonly present: () => readonly Address[];
-  readonly crypto: Crypto;
-  readonly random: SeededRandom;
-  readonly history: History;
-  readonly snapshots: SnapshotOracle;
   readonly keys: KeyRing;
-  /** The calls that concern the keys of `hot`. */
-  readonly calls: CallLog;
   readonly hot: HotKeys;
   readonly watching: MachineWatches;
-  readonly workload: Workload;
   /** Whether the program is to begin nothing for now. */
   readonly isSilent: () => boolean;
   /** Called when a request got an answer. */

@@ -251,3 +251,13 @@ export class Host implements Clock, Timers {
     }
   }
 }
+
+/** A machine for clients. Its clock is accurate, and it has no crash points. */
+export function clientHost(
+  name: string,
+  scheduler: Scheduler,
+  random: SeededRandom,
+  usesPromises = (): boolean => true,
+): Host {
+  return new Host({ name, scheduler, random, clockRate: 1, usesPromises, onKilled: () => undefined });
+}
