@@ -1,4 +1,3 @@
-import { unreachable } from "../../base/assert.ts";
 import { getOrSet } from "../maps.ts";
 import type { Answer } from "./chi-world.ts";
 import type { Content, Question } from "./script.ts";
@@ -22,23 +21,11 @@ export class Ledger {
   /** Returns the possible contents of the key if the answer contradicts them, and undefined otherwise. */
   onAnswer(question: Question, answer: Answer): readonly Content[] | undefined {
     const entry = getOrSet(this.#entries, question.key, () => ({ known: ABSENT, open: [] }));
-    switch (question.kind) {
-      case "set":
-        this.#onChange(entry, { kind: "value", value: question.value }, answer);
-        return undefined;
-      case "delete":
-        this.#onChange(entry, ABSENT, answer);
-        return undefined;
-      case "get":
-        return this.#onSeen(entry, answer);
-      default:
-        return unreachable(question);
-    }
-  }
-
-  #onChange(entry: Entry, made: Content, answer: Answer): void {
+    if (question.kind === "get") return this.#onSeen(entry, answer);
+    const made: Content = question.kind === "delete" ? ABSENT : { kind: "value", value: question.value };
     if (answer.kind !== "error") entry.known = made;
     else if (answer.outcome === "unknown") entry.open.push(made);
+    return undefined;
   }
 
   #onSeen(entry: Entry, answer: Answer): readonly Content[] | undefined {

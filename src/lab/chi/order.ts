@@ -1,5 +1,4 @@
-import { unreachable } from "../../base/assert.ts";
-import type { Command, Line, NodeAction, Script, ScriptProblem } from "./script.ts";
+import type { Command, Line, NodeAction, Question, Script, ScriptProblem } from "./script.ts";
 
 type NodeState = "never started" | "down" | "running" | "paused";
 
@@ -27,36 +26,17 @@ export function orderProblems(script: Script): readonly ScriptProblem[] {
 }
 
 function stateProblem(states: Map<string, NodeState>, { command }: Line): string | undefined {
-  switch (command.kind) {
-    case "start":
-    case "fail":
-    case "recover":
-    case "pause":
-    case "resume": {
-      const { from, to } = ACTIONS[command.kind];
-      const state = states.get(command.node) ?? "never started";
-      states.set(command.node, to);
-      if (from.includes(state)) return undefined;
-      return `${command.node} cannot ${command.kind}: it is ${state} here`;
-    }
-    case "failover": {
-      const state = states.get(command.node) ?? "never started";
-      return state === "running" ? undefined : `${command.node} cannot lead: it is ${state} here`;
-    }
-    case "set":
-    case "get":
-    case "delete":
-    case "wait":
-    case "partition":
-    case "heal":
-    case "expect":
-      return undefined;
-    default:
-      return unreachable(command);
-  }
+  if (isQuestion(command) || !("node" in command)) return undefined;
+  const { kind, node } = command;
+  const state = states.get(node) ?? "never started";
+  if (kind === "failover")
+    return state === "running" ? undefined : `${node} cannot lead: it is ${state} here`;
+  const { from, to } = ACTIONS[kind];
+  states.set(node, to);
+  return from.includes(state) ? undefined : `${node} cannot ${kind}: it is ${state} here`;
 }
 
-function isQuestion(command: Command): boolean {
+function isQuestion(command: Command): command is Question {
   return command.kind === "set" || command.kind === "get" || command.kind === "delete";
 }
 

@@ -84,10 +84,8 @@ function parseCommand(name: Command["kind"], rest: readonly Word[], first: Word)
     case "get":
     case "delete":
       return { kind: name, node: checkNode(flags("n")), key: flags("k").text };
-    case "failover":
-      return { kind: name, node: checkNode(flags("n")) };
     default:
-      return { kind: name satisfies NodeAction, node: checkNode(flags("n")) };
+      return { kind: name satisfies NodeAction | "failover", node: checkNode(flags("n")) };
   }
 }
 

@@ -3,7 +3,7 @@ import type { Answer, ChiWorld } from "./chi-world.ts";
 import { answerText, contentText, expectationText } from "./command-text.ts";
 import { isSame, Ledger } from "./ledger.ts";
 import { LineError } from "./line-error.ts";
-import type { Command, Expectation, Line, Script } from "./script.ts";
+import type { Command, Expectation, Line, Question, Script } from "./script.ts";
 import type { Broken, Step } from "./step.ts";
 
 /** The pause between two checks of who leads. */
@@ -21,89 +21,80 @@ export interface RunOptions {
  * Runs the script in `world`, which the caller closes. Returns how many lines did not hold; rejects with a
  * LineError when the world itself broke.
  */
-export function runScript(script: Script, world: ChiWorld, options: RunOptions): Promise<number> {
-  return new Runner(world).run(script, options);
+export async function runScript(script: Script, world: ChiWorld, options: RunOptions): Promise<number> {
+  const { keepsGoing, onStep } = options;
+  const ledger = new Ledger();
+  let lastAnswer: Answer | undefined;
+  let broken = 0;
+  for (const line of script.lines) {
+    const step = await runLine(line, world, ledger, lastAnswer).catch((error: unknown) => {
+      throw new LineError(line.number, error);
+    });
+    lastAnswer = step.answer ?? lastAnswer;
+    onStep(step);
+    if (step.broken === undefined) continue;
+    broken++;
+    if (!keepsGoing) break;
+  }
+  return broken;
 }
 
-class Runner {
-  readonly #world: ChiWorld;
-  readonly #ledger = new Ledger();
-  /** The answer to the last question. */
-  #answer: Answer | undefined;
-
-  constructor(world: ChiWorld) {
-    this.#world = world;
-  }
-
-  async run(script: Script, { keepsGoing, onStep }: RunOptions): Promise<number> {
-    let broken = 0;
-    for (const line of script.lines) {
-      const step = await this.#runLine(line).catch((error: unknown) => {
-        throw new LineError(line.number, error);
-      });
-      onStep(step);
-      if (step.broken === undefined) continue;
-      broken++;
-      if (!keepsGoing) break;
+async function runLine(line: Line, world: ChiWorld, ledger: Ledger, lastAnswer?: Answer): Promise<Step> {
+  const { command } = line;
+  switch (command.kind) {
+    case "set":
+    case "get":
+    case "delete": {
+      const answer = await world.ask(command);
+      const contents = ledger.onAnswer(command, answer);
+      const broken = contents && {
+        expected: `${contents.map(contentText).join(" or ")}, going by the answers before`,
+        seen: answerText(answer),
+      };
+      return { line, answer, broken };
     }
-    return broken;
+    case "expect":
+      return { line, answer: undefined, broken: await check(world, command.expectation, lastAnswer) };
+    default:
+      await act(world, command);
+      return { line, answer: undefined, broken: undefined };
   }
+}
 
-  async #runLine(line: Line): Promise<Step> {
-    const { command } = line;
-    switch (command.kind) {
-      case "set":
-      case "get":
-      case "delete": {
-        const answer = await this.#world.ask(command);
-        this.#answer = answer;
-        const contents = this.#ledger.onAnswer(command, answer);
-        const broken = contents && {
-          expected: `${contents.map(contentText).join(" or ")}, going by the answers before`,
-          seen: answerText(answer),
-        };
-        return { line, answer, broken };
-      }
-      case "expect":
-        return { line, answer: undefined, broken: await this.#check(command.expectation) };
-      default:
-        await this.#act(command);
-        return { line, answer: undefined, broken: undefined };
-    }
+function act(world: ChiWorld, command: Exclude<Command, Question | { kind: "expect" }>): Promise<void> {
+  switch (command.kind) {
+    case "wait":
+      return world.wait(command.ms);
+    case "partition":
+      return world.partition(command.groups);
+    case "failover":
+      return failOver(world, command.node);
+    case "heal":
+      return world.heal();
+    case "start":
+    case "fail":
+    case "recover":
+    case "pause":
+    case "resume":
+      return world.act(command.kind, command.node);
+    default:
+      return unreachable(command);
   }
+}
 
-  #act(command: Exclude<Command, { readonly kind: "set" | "get" | "delete" | "expect" }>): Promise<void> {
-    switch (command.kind) {
-      case "wait":
-        return this.#world.wait(command.ms);
-      case "partition":
-        return this.#world.partition(command.groups);
-      case "failover":
-        return failOver(this.#world, command.node);
-      case "heal":
-        return this.#world.heal();
-      case "start":
-      case "fail":
-      case "recover":
-      case "pause":
-      case "resume":
-        return this.#world.act(command.kind, command.node);
-      default:
-        return unreachable(command);
-    }
+async function check(
+  world: ChiWorld,
+  expectation: Expectation,
+  answer?: Answer,
+): Promise<Broken | undefined> {
+  const expected = expectationText(expectation);
+  if (expectation.kind === "leader") {
+    const leader = await world.leader();
+    const isMet = (leader === expectation.node) === expectation.isLeader;
+    return isMet ? undefined : { expected, seen: leader === undefined ? "no leader" : `leader ${leader}` };
   }
-
-  async #check(expectation: Expectation): Promise<Broken | undefined> {
-    const expected = expectationText(expectation);
-    if (expectation.kind === "leader") {
-      const leader = await this.#world.leader();
-      const isMet = (leader === expectation.node) === expectation.isLeader;
-      return isMet ? undefined : { expected, seen: leader === undefined ? "no leader" : `leader ${leader}` };
-    }
-    const answer = this.#answer;
-    assert(answer !== undefined, "an expectation follows a request");
-    return isMetBy(expectation, answer) ? undefined : { expected, seen: answerText(answer) };
-  }
+  assert(answer !== undefined, "an expectation follows a request");
+  return isMetBy(expectation, answer) ? undefined : { expected, seen: answerText(answer) };
 }
 
 function isMetBy(expectation: Exclude<Expectation, { readonly kind: "leader" }>, answer: Answer): boolean {
