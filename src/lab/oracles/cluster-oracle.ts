@@ -42,7 +42,8 @@ export class ClusterOracle {
   readonly #model = new Model();
   readonly #verified = new ComparisonCache();
   readonly #bounds: StaleBounds;
-  readonly #answers: Answers;
+  /** Must be given every request, reply and failed call of every client. */
+  readonly answers: Answers;
   readonly #stamps: ClusterTimeOracle;
   readonly #pace: EarlyExpiryOracle;
   readonly #leases: Leases;
@@ -50,7 +51,7 @@ export class ClusterOracle {
   constructor(options: ClusterOracleOptions) {
     this.#options = options;
     this.#bounds = new StaleBounds(options.clocks);
-    this.#answers = new Answers(this.#model, this.#bounds);
+    this.answers = new Answers(this.#model, this.#bounds);
     const rateMax = Math.max(...options.clockRates);
     this.#stamps = new ClusterTimeOracle(rateMax);
     this.#pace = new EarlyExpiryOracle(rateMax);
@@ -59,11 +60,6 @@ export class ClusterOracle {
       ...options,
       onChosen: (at, value, node) => this.#onChosen(at, value, node),
     });
-  }
-
-  /** Must be given every request, reply and failed call of every client. */
-  get clients(): Answers {
-    return this.#answers;
   }
 
   /** Checks the events of one machine's watches, which cover the keys under `prefix`. */
@@ -121,7 +117,7 @@ export class ClusterOracle {
 
   /** Runs the checks that need the whole run. */
   finish(): void {
-    this.#answers.finish();
+    this.answers.finish();
   }
 
   #onChosen(at: Slot, value: Value, node: string): void {
@@ -134,7 +130,7 @@ export class ClusterOracle {
     if (typeof batch === "string") {
       throw new Violation("I3 a chosen value decodes", `${node} learned slot ${at}: ${batch}`);
     }
-    this.#answers.onChosen(at, batch);
+    this.answers.onChosen(at, batch);
     const ended = this.#model.apply(at, batch);
     this.#pace.onApplied(at, batch, this.#model.metaAt(at + 1).timeMs);
     if (ended !== undefined) this.#options.onEnded(ended);

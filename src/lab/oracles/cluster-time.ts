@@ -10,7 +10,7 @@ interface Anchor {
   readonly atMs: number;
 }
 
-type Leadership = "none" | "began-time" | "goes-on";
+type Leadership = "began-time" | "goes-on";
 
 /**
  * Checks that cluster time advances no faster than the fastest monotonic clock, however wall clocks jump (I25). It may
@@ -28,13 +28,13 @@ export class ClusterTimeOracle {
 
   /** Called when the member may propose from now on. `timeMs` is the cluster time at that moment. */
   onServing(member: number, timeMs: number): void {
-    if ((this.#leaderships.get(member) ?? "none") !== "none") return;
+    if (this.#leaderships.has(member)) return;
     this.#leaderships.set(member, timeMs === 0 ? "began-time" : "goes-on");
   }
 
   /** Called when the member follows, or is down. */
   onDeposed(member: number): void {
-    this.#leaderships.set(member, "none");
+    this.#leaderships.delete(member);
   }
 
   /** `stampMs` is cluster time, `atMs` is true time. */

@@ -14,11 +14,7 @@ export class Tally {
   events = 0;
   virtualMs = 0;
   operations = 0;
-  readonly #counts = new Map<string, number>();
-
-  get counts(): ReadonlyMap<string, number> {
-    return this.#counts;
-  }
+  readonly counts = new Map<string, number>();
 
   add({ events, virtualMs, operations, counts, failure }: Tallied): void {
     this.seeds += 1;
@@ -26,6 +22,6 @@ export class Tally {
     this.events += events;
     this.virtualMs += virtualMs;
     this.operations += operations;
-    for (const [name, count] of counts) this.#counts.set(name, (this.#counts.get(name) ?? 0) + count);
+    for (const [name, count] of counts) this.counts.set(name, (this.counts.get(name) ?? 0) + count);
   }
 }

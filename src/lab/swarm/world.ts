@@ -250,7 +250,7 @@ export class SwarmWorld {
       crypto: this.#options.crypto,
       openTransport: transportOf(transport),
       hasPrincipals: transport === "encrypted",
-      listener: this.cluster.clients,
+      listener: this.cluster.answers,
       history: this.history,
       snapshots: this.snapshots,
       calls: this.calls,

@@ -266,7 +266,7 @@ const NAT_PORTS = 9000;
 const CLOGGED_MAX = 2000;
 
 /** The receive buffer that a system grants by default, in bytes as its kernel charges them. */
-export const RECEIVE_BUFFER_BYTES = 425_984;
+const RECEIVE_BUFFER_BYTES = 425_984;
 
 export function addressText(address: Address): string {
   return `${address.host}:${address.port}`;

@@ -59,7 +59,6 @@ export class WholeMessageLink {
   /** The connection id that this side chose. */
   readonly connection: number;
   readonly peer: WholeMessagePeer;
-  isFlushWanted = false;
   #state: "up" | "closing" | "ended" = "up";
   readonly #context: WholeMessageLinkContext;
   /** Unacknowledged, by id, ascending. */
@@ -172,12 +171,9 @@ export class WholeMessageLink {
     const { idleTimeoutMs } = this.#context;
     const silenceMs = nowMs - this.#heardMs;
     if (silenceMs >= (this.#isProven ? idleTimeoutMs : UNPROVEN_MS_MAX)) return "silent";
-    if (!this.#isProven && nowMs - this.#pingedMs >= UNPROVEN_PING_MS) {
-      this.#pingedMs = nowMs;
-      this.ping();
-    }
     const keepAliveMs = idleTimeoutMs / KEEP_ALIVES_PER_TIMEOUT;
-    if (silenceMs >= keepAliveMs && nowMs - this.#pingedMs >= keepAliveMs) {
+    const isProofDue = !this.#isProven && nowMs - this.#pingedMs >= UNPROVEN_PING_MS;
+    if (isProofDue || (silenceMs >= keepAliveMs && nowMs - this.#pingedMs >= keepAliveMs)) {
       this.#pingedMs = nowMs;
       this.ping();
     }

@@ -31,7 +31,6 @@ interface HalfOpen extends LinkClaim {
   readonly connection: number;
   readonly peer: WholeMessagePeer;
   readonly hello: Uint8Array;
-  readonly reply: Uint8Array;
   readonly untilMs: number;
 }
 
@@ -51,7 +50,7 @@ export class WholeMessageTransport implements TransportService {
   readonly #halfOpen = new Map<number, HalfOpen>();
   /** Replies by the peer that they were for, to be sent again when its hello is repeated. */
   readonly #replies = new Map<string, Uint8Array>();
-  #flushable: WholeMessageLink[] = [];
+  readonly #flushable = new Set<WholeMessageLink>();
   #answers: { readonly to: Address; readonly datagram: Uint8Array }[] = [];
   #endings: LinkId[] = [];
   #linkIdNext = 1;
@@ -66,7 +65,7 @@ export class WholeMessageTransport implements TransportService {
       transmit: deps.transmit,
       count: (reason) => this.#drops.count(reason),
       deliver: (link, payload) => deps.handler.onPayload(link, payload),
-      wantsFlush: (link) => this.#wantsFlush(link),
+      wantsFlush: (link) => this.#flushable.add(link),
       idleTimeoutMs: options.idleTimeoutMs,
       messageBytesMax: options.messageBytesMax,
     };
@@ -155,10 +154,8 @@ export class WholeMessageTransport implements TransportService {
       const hello = attempt.due(nowMs);
       if (hello !== undefined) this.#deps.transmit(attempt.to, hello);
     }
-    const links = this.#flushable;
-    this.#flushable = [];
-    for (const link of links) {
-      link.isFlushWanted = false;
+    for (const link of this.#flushable) {
+      this.#flushable.delete(link);
       link.flush(nowMs, this.#isTickDue);
     }
     this.#isTickDue = false;
@@ -241,7 +238,7 @@ export class WholeMessageTransport implements TransportService {
       body: admission.reply,
     });
     const untilMs = nowMs + HANDSHAKE_TIMEOUT_MS;
-    this.#halfOpen.set(connection, { connection, peer, hello: body, reply, replaces, isReserved, untilMs });
+    this.#halfOpen.set(connection, { connection, peer, hello: body, replaces, isReserved, untilMs });
     this.#replies.set(replyKey(peer), reply);
     this.#answers.push({ to: from, datagram: reply });
   }
@@ -292,12 +289,6 @@ export class WholeMessageTransport implements TransportService {
     const endings = this.#endings;
     this.#endings = [];
     for (const id of endings) this.#deps.handler.onDown(id, "closed", EMPTY_BYTES);
-  }
-
-  #wantsFlush(link: WholeMessageLink): void {
-    if (link.isFlushWanted) return;
-    link.isFlushWanted = true;
-    this.#flushable.push(link);
   }
 
   #newLinkId(): LinkId {
