@@ -1,9 +1,8 @@
-import type { Crypto } from "../base/seams.ts";
 import { OneFounding } from "./oracles/protocol/one-founding.ts";
 import { demand, Violation, violatedBy } from "./oracles/violation.ts";
 import { Trace } from "./trace.ts";
 import { genesisOf, Member } from "./world/member.ts";
-import { Scheduler } from "./world/scheduler.ts";
+import { Scheduler, type SeededRun } from "./world/scheduler.ts";
 import { SeededRandom } from "./world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "./world/simulated-network.ts";
 import { WholeMessageTransport } from "./world/whole-message-transport.ts";
@@ -18,13 +17,6 @@ const WIPE_CHANCE = 0.4;
 const START_MS_MAX = 1_500;
 const DOWN_MS_MAX = 1_000;
 
-export interface TrialOptions {
-  readonly seed: number;
-  readonly crypto: Crypto;
-  /** Resolves after one turn of the real event loop, when all pending promise callbacks have run. */
-  readonly settle: () => Promise<void>;
-}
-
 /** The outcome of one trial. */
 export interface FoundingTrialResult {
   readonly digest: number;
@@ -38,7 +30,7 @@ export interface FoundingTrialResult {
  * cluster from being founded twice.
  */
 export class FoundingTrial {
-  readonly #options: TrialOptions;
+  readonly #options: SeededRun;
   readonly #random: SeededRandom;
   readonly #scheduler = new Scheduler();
   readonly #trace: Trace;
@@ -48,7 +40,7 @@ export class FoundingTrial {
   #isKeeperAway = false;
   #wiped = 0;
 
-  constructor(options: TrialOptions) {
+  constructor(options: SeededRun) {
     this.#options = options;
     this.#random = new SeededRandom(options.seed);
     this.#trace = new Trace(options.crypto, () => this.#scheduler.nowMs);

@@ -6,7 +6,7 @@ import { tableRows } from "../storage/offline/offline-base.ts";
 import { asRolledBack } from "../storage/state/undo-rows.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { Volume } from "./disk/volume.ts";
-import { failureOfTrial, type TrialOptions } from "./founding-trial.ts";
+import { failureOfTrial } from "./founding-trial.ts";
 import { equalData } from "./oracles/equal-data.ts";
 import { StateRows } from "./oracles/state-rows.ts";
 import { demand } from "./oracles/violation.ts";
@@ -18,7 +18,7 @@ import { Host, ProcessKilled } from "./world/host.ts";
 import { genesisOf } from "./world/member.ts";
 import { MemberDisk } from "./world/member-disk.ts";
 import { observeStorage } from "./world/observed-storage.ts";
-import { Scheduler } from "./world/scheduler.ts";
+import { Scheduler, type SeededRun } from "./world/scheduler.ts";
 import { SeededRandom } from "./world/seeded-random.ts";
 import { drawSizes } from "./world/swarm-plan.ts";
 
@@ -34,7 +34,7 @@ const KILL_CHANCE = 0.002;
  * produces: entries that replace each other at once, pieces of a single row, and damage to half a slice.
  */
 export class StorageTrial {
-  readonly #options: TrialOptions;
+  readonly #options: SeededRun;
   readonly #random: SeededRandom;
   readonly #scheduler = new Scheduler();
   readonly #trace: Trace;
@@ -45,7 +45,7 @@ export class StorageTrial {
   #storage: Storage | undefined;
   #isRefused = false;
 
-  constructor(options: TrialOptions) {
+  constructor(options: SeededRun) {
     const { crypto } = options;
     const [random, scheduler] = [new SeededRandom(options.seed), this.#scheduler];
     const trace = new Trace(crypto, () => scheduler.nowMs);
@@ -108,7 +108,7 @@ export class StorageTrial {
   #onOpened(storage: Storage): void {
     const [disk, random] = [this.#disk, this.#random];
     disk.note("started");
-    disk.isStateDamaged = [...(disk.volume?.root.environments() ?? [])].some(([, file]) => file.isDamaged);
+    disk.isStateDamaged = disk.environments().some(([, file]) => file.isDamaged);
     // The record has compared the log. Only other members could repair the slots that it reports as damaged.
     if (disk.logDamage !== undefined) return;
     const pass = this.#pass.bind(this);

@@ -1,6 +1,6 @@
 import { present, unreachable } from "../../base/assert.ts";
 import { nodeId } from "../../base/ids.ts";
-import type { Address, Crypto } from "../../base/seams.ts";
+import type { Address } from "../../base/seams.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
 import { Endpoint } from "../../transport/endpoint.ts";
 import { ProtocolOracle } from "../oracles/protocol/protocol-oracle.ts";
@@ -8,10 +8,9 @@ import { SlotOracle } from "../oracles/protocol/slot-oracle.ts";
 import { Violation } from "../oracles/violation.ts";
 import type { SimulationObserver } from "../simulation.ts";
 import { Trace } from "../trace.ts";
-import type { Host } from "../world/host.ts";
-import { clientHost } from "../world/host.ts";
+import { clientHost, type Host } from "../world/host.ts";
 import { Member } from "../world/member.ts";
-import { Scheduler } from "../world/scheduler.ts";
+import { Scheduler, type SeededRun } from "../world/scheduler.ts";
 import { SeededRandom } from "../world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../world/simulated-network.ts";
 import { type Answer, type ChiWorld, HAND_OVER_MS, TIMEOUT_MS } from "./chi-world.ts";
@@ -26,13 +25,9 @@ const INSPECT_EVERY_MS = 50;
 const MEMBER_PORT = 7400;
 const CLIENT_PORT = 9000;
 
-export interface LabWorldOptions {
+/** The seed decides everything that a script leaves open: time-outs, delays, what a crash loses. */
+export interface LabWorldOptions extends SeededRun {
   readonly members: readonly string[];
-  /** Decides everything that a script leaves open: time-outs, delays, what a crash loses. */
-  readonly seed: number;
-  readonly crypto: Crypto;
-  /** Resolves after one turn of the real event loop, when all pending promise callbacks have run. */
-  readonly settle: () => Promise<void>;
   readonly observer?: SimulationObserver | undefined;
 }
 

@@ -1,5 +1,4 @@
 import { present } from "../../base/assert.ts";
-import type { Crypto } from "../../base/seams.ts";
 import type { NodeRecorder } from "../../node/node-recorder.ts";
 import type { Step } from "../../node/step.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
@@ -17,7 +16,7 @@ import { Clients } from "../workload/clients.ts";
 import { keysOfNodes, openEncrypted } from "../world/encrypted-transport.ts";
 import { genesisOf, Member, withJoiners } from "../world/member.ts";
 import { Nemesis } from "../world/nemesis.ts";
-import { Scheduler } from "../world/scheduler.ts";
+import { Scheduler, type SeededRun } from "../world/scheduler.ts";
 import { SeededRandom } from "../world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../world/simulated-network.ts";
 import { drawPlan, type Fault, keepingOf, type SwarmPlan } from "../world/swarm-plan.ts";
@@ -50,12 +49,8 @@ export function transportOf(kind: SwarmPlan["transport"]): TransportFactory {
     kind === "whole-message" ? new WholeMessageTransport(options, deps) : new Endpoint(options, deps);
 }
 
-export interface SwarmWorldOptions {
+export interface SwarmWorldOptions extends SeededRun {
   readonly faultsForMs: number;
-  readonly seed: number;
-  readonly crypto: Crypto;
-  /** Resolves after one turn of the real event loop, when all pending promise callbacks have run. */
-  readonly settle: () => Promise<void>;
   /** Kinds of fault to leave out of the seed's plan. */
   readonly without?: readonly Fault[];
   readonly observer?: WorldObserver;

@@ -76,9 +76,7 @@ export function spoilJournal(disk: MemberDisk, earlier: Volume | undefined, rand
 
 /** Damages a row of any state or snapshot, or only of the given table of a state. */
 export function damageState(disk: MemberDisk, random: SeededRandom, table?: string): void {
-  const files = [...(disk.volume?.root.environments() ?? [])].filter(([path]) =>
-    table === undefined ? path !== LOG : path.startsWith(`${DATA_DIRECTORY}/state`),
-  );
+  const files = disk.environments(table && "state").filter(([path]) => path !== LOG);
   if (files.length === 0) return;
   const [path, file] = random.pick(files);
   disk.isStateDamaged = true;

@@ -6,16 +6,12 @@ import type { StorageDeps } from "../../storage/deps.ts";
 import { DataDirectoryError } from "../../storage/directory/data-directory-error.ts";
 import { type Environment, PAGE_BYTES } from "../../storage/disk.ts";
 import type { FoundingIdentity } from "../../storage/format/identity-record.ts";
-import {
-  DATA_FILE,
-  LOG_DIRECTORY,
-  STATE_DIRECTORY_PATTERN,
-  STATE_TABLES,
-} from "../../storage/format/schema.ts";
+import { DATA_FILE, LOG_DIRECTORY, STATE_TABLES } from "../../storage/format/schema.ts";
 import { groupsOnDisk } from "../../storage/group-directory.ts";
 import { SIZES, type Sizes } from "../../storage/sizes.ts";
 import { GroupState } from "../../storage/state/group-state.ts";
 import type { Storage } from "../../storage/storage.ts";
+import type { EnvironmentFile } from "../disk/environment-file.ts";
 import { type Drive, SimulatedDisk } from "../disk/simulated-disk.ts";
 import { simulatedThread } from "../disk/simulated-thread.ts";
 import { VOLUME_BYTES, Volume } from "../disk/volume.ts";
@@ -91,6 +87,12 @@ export class MemberDisk {
     return this.#disk === undefined ? [] : groupsOnDisk(DATA_DIRECTORY, this.#disk);
   }
 
+  /** The environments whose path within the data directory begins with `start`. */
+  environments(start = ""): (readonly [path: string, file: EnvironmentFile])[] {
+    const all = [...(this.volume?.root.environments() ?? [])];
+    return all.filter(([path]) => path.startsWith(`${DATA_DIRECTORY}/${start}`));
+  }
+
   /** What the node sees of the room on its disk. */
   space(): DiskSpace {
     const logFileBytes = this.volume?.find(`${DATA_DIRECTORY}/${LOG_DIRECTORY}/${DATA_FILE}`)?.bytes ?? 0;
@@ -101,10 +103,7 @@ export class MemberDisk {
   /** Reads home's state through the running process. Returns undefined if there is no state, or if it may be damaged. */
   readState(): StateRows | undefined {
     const state = this.#storage?.state(GROUP_ZERO);
-    const files = [...(this.volume?.root.environments() ?? [])];
-    const isDamaged = files.some(
-      ([path, file]) => file.isDamaged && path.startsWith(`${DATA_DIRECTORY}/state`),
-    );
+    const isDamaged = this.environments("state").some(([, file]) => file.isDamaged);
     return state instanceof GroupState && !isDamaged
       ? StateRows.of(state, state.mark.watermark, state.mark.machine)
       : undefined;
@@ -112,9 +111,12 @@ export class MemberDisk {
 
   /** Opens the file of home's state beside the running process, as an offline reader does. */
   openState(): Environment {
-    const disk = present(this.#disk, "a process has opened the disk");
-    const name = disk.list(DATA_DIRECTORY).find((one) => STATE_DIRECTORY_PATTERN.test(one));
-    return disk.openEnvironment({ path: `${DATA_DIRECTORY}/${name}`, tables: STATE_TABLES, mode: "read" });
+    const [path] = present(this.environments("state")[0], "there is a state");
+    return present(this.#disk, "the disk is open").openEnvironment({
+      path,
+      tables: STATE_TABLES,
+      mode: "read",
+    });
   }
 
   /** Opens the storage and passes it to `run`, or the reason to `refuse` when the disk is not usable any more. */

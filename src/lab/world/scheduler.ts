@@ -1,5 +1,13 @@
 import { assert } from "../../base/assert.ts";
-import type { Timer } from "../../base/seams.ts";
+import type { Crypto, Timer } from "../../base/seams.ts";
+
+/** What any run in virtual time needs from outside. */
+export interface SeededRun {
+  readonly seed: number;
+  readonly crypto: Crypto;
+  /** Resolves after one turn of the real event loop, when all pending promise callbacks have run. */
+  readonly settle: () => Promise<void>;
+}
 
 /** An event that is to happen; it is its own timer. */
 class Scheduled implements Timer {
