@@ -1,49 +1,45 @@
-import {
-  constants,
-  type NodeGCPerformanceDetail,
-  type PerformanceEntry,
-  PerformanceObserver,
-} from "node:perf_hooks";
-import { setFlagsFromString } from "node:v8";
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { libc } from "../io/kernel/libc.ts";
 
-/** How much the heap may grow between two full collections. The upper bound is V8's own. */
-const GROWTH_PERCENT_MIN = 50;
-const GROWTH_PERCENT_MAX = 300;
-/** The growth is chosen so that full collections are about this far apart. */
-const COLLECTION_GAP_MS = 20_000;
-/** A trim takes a few milliseconds, and a busy node soon needs the pages again. */
-const TRIM_GAP_MS_MIN = 10_000;
-/** V8 frees dead buffers in another thread, after the collection. */
-const SWEEP_MS = 1000;
+const CHECK_MS = 10_000;
+/** A collection is due when the memory in use has grown by this factor. */
+const GROWTH_MAX = 1.2;
+/** V8 begins a full collection when buffers have grown by more than 64 MiB since the last one. */
+const PRESSURE_BYTES = 80 * 1024 * 1024;
 
 /**
- * Keeps the process close to the memory that it needs. V8 counts new buffers against the limit of a node's small heap,
- * so under load it would mark the whole heap about once a second. With a limit that is always high, a node under light
- * load would keep its garbage for minutes. The C library, in turn, keeps freed pages until it is told to trim them.
+ * Makes full collections rare under heavy load, and timely under light load.
+ *
+ * V8 counts new buffers against the limit of a node's small heap, so under load it would mark the whole heap about once a
+ * second. The heap may therefore grow fourfold, which is V8's own upper bound. Light load takes minutes to reach that
+ * limit, so a timer has the garbage collected earlier, and returns the freed pages that the C library would keep.
  *
  * Call after all code is loaded, because cached bytecode is valid only under the flags that it was made with.
  */
 export function paceCollections(): void {
-  let [percent, lastMs] = [GROWTH_PERCENT_MAX, performance.now()];
-  setFlagsFromString(`--heap-growing-percent=${percent}`);
-  new PerformanceObserver((list) => {
-    if (!list.getEntries().some(isFullCollection)) return;
-    const gapMs = performance.now() - lastMs;
-    lastMs += gapMs;
-    percent = nextGrowthPercent(percent, gapMs);
-    setFlagsFromString(`--heap-growing-percent=${percent}`);
-    if (gapMs >= TRIM_GAP_MS_MIN) setTimeout(() => libc().malloc_trim?.(0), SWEEP_MS).unref();
-  }).observe({ type: "gc" });
+  setFlagsFromString("--heap-growing-percent=300");
+  /** The least that was in use since the timer last began a collection. Undefined until the check after that. */
+  let leastBytes: number | undefined = usedBytes();
+  setInterval(() => {
+    if (leastBytes === undefined) libc().malloc_trim?.(0);
+    const bytes = usedBytes();
+    leastBytes = Math.min(bytes, leastBytes ?? bytes);
+    if (bytes <= GROWTH_MAX * leastBytes) return;
+    leastBytes = undefined;
+    beginCollection();
+  }, CHECK_MS).unref();
 }
 
-/** The next growth, when the last two full collections were `gapMs` apart. */
-export function nextGrowthPercent(percent: number, gapMs: number): number {
-  // V8 has set its next limit already, so a change shows one collection late. A whole correction would oscillate.
-  const corrected = Math.round(percent * Math.sqrt(COLLECTION_GAP_MS / gapMs));
-  return Math.min(GROWTH_PERCENT_MAX, Math.max(GROWTH_PERCENT_MIN, corrected));
+/** Leaves out young objects, which go without a full collection. */
+function usedBytes(): number {
+  const old = getHeapSpaceStatistics().filter(({ space_name }) => !space_name.startsWith("new_"));
+  return old.reduce((sum, space) => sum + space.space_used_size, getHeapStatistics().external_memory);
 }
 
-function isFullCollection({ detail }: PerformanceEntry & { detail?: NodeGCPerformanceDetail }): boolean {
-  return detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR;
+/**
+ * Node has no stable call that begins an incremental collection, and `gc()` would stop the process until all is marked.
+ * A large buffer has the wanted effect. Nothing touches its pages, so it takes no memory.
+ */
+function beginCollection(): void {
+  Buffer.allocUnsafeSlow(PRESSURE_BYTES);
 }
