@@ -10,7 +10,7 @@ export function settledPromises(): Promise<void> {
   calls++;
   return new Promise((resolve) => {
     if (calls % CALLS_PER_TURN === 0) setImmediate(resolve);
-    // This runs after all callbacks of promises, including those that they lead to.
-    else nextTick(resolve);
+    // A tick runs after all callbacks of promises, including those that they lead to, but only if one of them asked for it.
+    else void Promise.resolve().then(() => nextTick(resolve));
   });
 }

@@ -25,3 +25,17 @@ t.test("timers get their turn, too", async (t) => {
   for (let count = 0; count < 1_000_000 && !hasFired; count++) await settledPromises();
   t.ok(hasFired);
 });
+
+t.test("it also waits when the callback of an event calls it, as in a worker's first turn", async (t) => {
+  const order: string[] = [];
+  await new Promise((resolve) =>
+    setImmediate(() => {
+      void Promise.resolve()
+        .then()
+        .then()
+        .then(() => order.push("chain"));
+      void settledPromises().then(() => resolve(order.push("settled")));
+    }),
+  );
+  t.same(order, ["chain", "settled"]);
+});
