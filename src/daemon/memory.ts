@@ -41,5 +41,9 @@ function usedBytes(): number {
  * A large buffer has the wanted effect. Nothing touches its pages, so it takes no memory.
  */
 function beginCollection(): void {
-  Buffer.allocUnsafeSlow(PRESSURE_BYTES);
+  try {
+    Buffer.allocUnsafeSlow(PRESSURE_BYTES);
+  } catch {
+    // The address space is limited. V8 has collected all that it could before it gave up.
+  }
 }
