@@ -1,5 +1,5 @@
 import { OneFounding } from "./oracles/protocol/one-founding.ts";
-import { demand, Violation, violatedBy } from "./oracles/violation.ts";
+import { demand } from "./oracles/violation.ts";
 import { Trace } from "./trace.ts";
 import { genesisOf, Member } from "./world/member.ts";
 import { Scheduler, type SeededRun } from "./world/scheduler.ts";
@@ -53,10 +53,10 @@ export class FoundingTrial {
     try {
       for (const member of this.#members) this.#startWithin(member, START_MS_MAX);
       this.#planTrouble();
-      await this.#runFor(TROUBLE_MS);
+      await this.#scheduler.run(TROUBLE_MS, this.#options.settle);
       this.#isKeeperAway = false;
       for (const member of this.#members) member.start();
-      await this.#runFor(CALM_MS);
+      await this.#scheduler.run(TROUBLE_MS + CALM_MS, this.#options.settle);
       const isFounded = this.#foundings.hasBegun;
       demand(
         isFounded || this.#wiped > 0,
@@ -100,10 +100,6 @@ export class FoundingTrial {
     });
   }
 
-  #runFor(ms: number): Promise<void> {
-    return this.#scheduler.run(this.#scheduler.nowMs + ms, this.#options.settle);
-  }
-
   #makeMembers(count: number): readonly Member[] {
     const { crypto } = this.#options;
     const random = this.#random;
@@ -128,12 +124,8 @@ export class FoundingTrial {
 }
 
 /** Adds the last lines of a trial's trace to its failure, because the report of a seed has only those of its cluster. */
-export function failureOfTrial(thrown: unknown, name: string, { lines }: Trace): Violation {
-  const what = thrown instanceof Error ? thrown.message : String(thrown);
-  const rule = violatedBy(thrown);
-  return new Violation(
-    rule,
-    [`${what.replace(`${rule}: `, "")}, in the ${name} trial`, ...lines].join("\n"),
-    thrown,
-  );
+export function failureOfTrial(thrown: unknown, name: string, { lines }: Trace): unknown {
+  if (!(thrown instanceof Error)) return thrown;
+  const text = ["", `in the ${name} trial, which has its own faults and its own clock:`, ...lines].join("\n");
+  return Object.assign(thrown, { stack: `${thrown.stack}${text}`, message: `${thrown.message}${text}` });
 }

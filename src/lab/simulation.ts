@@ -130,6 +130,7 @@ function reportOf(world: EndedWorld, seed: number, failure: unknown): string {
   const isRule = failure instanceof Violation;
   const text = failure instanceof Error ? `${failure.name}: ${failure.message}` : String(failure);
   const what = failure instanceof Error && !isRule ? (failure.stack ?? text) : text;
+  if (world.scheduler.executed === 0) return `seed ${seed}, before its cluster has started: ${what}`;
   const at = world.scheduler.nowMs.toFixed(3);
   const plan = JSON.stringify(world.plan);
   return [`seed ${seed}, at ${at} ms: ${what}`, plan, ...world.trace.lines].join("\n");

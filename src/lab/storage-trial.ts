@@ -1,8 +1,8 @@
 import { GROUP_ZERO, nodeId } from "../base/ids.ts";
-import { ROW_HEADER_BYTES } from "../kv/history/event-layout.ts";
-import { decodeKeyRecord } from "../storage/format/row-bodies.ts";
-import { readUserKey } from "../storage/format/schema.ts";
-import { tableRows } from "../storage/offline/offline-base.ts";
+import { keyText } from "../kv/key-text.ts";
+import { PAGE_BYTES } from "../storage/disk.ts";
+import { ROW_TABLES } from "../storage/format/schema.ts";
+import { ALL_ROWS, PinnedState } from "../storage/state/pinned-state.ts";
 import { asRolledBack } from "../storage/state/undo-rows.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { Volume } from "./disk/volume.ts";
@@ -25,6 +25,8 @@ import { drawSizes } from "./world/swarm-plan.ts";
 /** How many processes follow each other, and for how long each works at most. */
 const PROCESSES = 12;
 const PROCESS_MS_MAX = 300;
+/** Some processes then finish their work. This is shorter than a storage waits before it blames its disk. */
+const ENDING_MS_MAX = 8000;
 /** The chance that a process ends at a crash point. It is highest where half a slice is on the disk. */
 const KILL_CHANCES: Partial<Record<CrashPoint, number>> = { "piece-committed": 0.04, "rollback-step": 0.1 };
 const KILL_CHANCE = 0.002;
@@ -50,14 +52,7 @@ export class StorageTrial {
     const [random, scheduler] = [new SeededRandom(options.seed), this.#scheduler];
     const trace = new Trace(crypto, () => scheduler.nowMs);
     const onKilled = (how: string): void => trace.add("n1", "down", how);
-    const host = new Host({
-      name: "n1",
-      scheduler,
-      random,
-      clockRate: 1,
-      usesPromises: () => false,
-      onKilled,
-    });
+    const host = new Host({ name: "n1", scheduler, random, clockRate: 1, onKilled });
     const pages = random.pick([0.1, 0.5, 4, 64]);
     const sizes = { ...drawSizes(random), piecePagesMin: pages, piecePagesMax: pages };
     const [clusterId, incarnation] = [random.bytes(32), random.bytes(16)];
@@ -79,7 +74,7 @@ export class StorageTrial {
     const [disk, random] = [this.#disk, this.#random];
     try {
       let earlier: Volume | undefined;
-      for (let count = 0; count < PROCESSES && !this.#isRefused; count++) {
+      for (let count = 0; count < PROCESSES && !this.#isRefused && disk.logDamage === undefined; count++) {
         // An unfinished start may have left the very journal that the next one begins with. To put that back would
         // be to drop synced writes, which no storage can notice.
         if (this.#storage !== undefined) earlier = disk.copy().volume;
@@ -88,7 +83,7 @@ export class StorageTrial {
         await this.#runProcess();
       }
       // This comes last, because a start that notices it refuses the disk for good.
-      spoilJournal(disk, earlier, random);
+      if (!this.#isRefused && disk.logDamage === undefined) spoilJournal(disk, earlier, random);
       await this.#runProcess();
       return this.#trace.counts;
     } catch (thrown) {
@@ -101,13 +96,25 @@ export class StorageTrial {
     this.#storage = undefined;
     host.start(() => this.#disk.open(this.#onOpened.bind(this), this.#onRefused.bind(this)));
     await scheduler.run(scheduler.nowMs + PROCESS_MS_MAX, this.#options.settle);
+    if (this.#random.isLucky(0.3) && this.#storage !== undefined) {
+      this.#work.isEnding = true;
+      const isOver = (): boolean => host.state === "down" || this.#work.unfinished === 0;
+      await scheduler.run(scheduler.nowMs + ENDING_MS_MAX, this.#options.settle, isOver);
+      demand(isOver(), "I42 a storage ends its work", () => "a commit, a flush or a snapshot hangs");
+    }
     host.kill();
     this.#disk.crash();
   }
 
   #onOpened(storage: Storage): void {
-    const [disk, random] = [this.#disk, this.#random];
+    const [disk, host, random] = [this.#disk, this.#host, this.#random];
     disk.note("started");
+    const lost = disk.record.stateWatermark - storage.state(GROUP_ZERO).recovered.watermark;
+    demand(
+      lost <= 0 || disk.isStateDamaged,
+      "I18 a flushed slice is durable",
+      () => `${lost} slots are lost`,
+    );
     disk.isStateDamaged = disk.environments().some(([, file]) => file.isDamaged);
     // The record has compared the log. Only other members could repair the slots that it reports as damaged.
     if (disk.logDamage !== undefined) return;
@@ -116,9 +123,17 @@ export class StorageTrial {
     this.#storage = storage;
     this.#checkState(storage, 1);
     this.#work.begin(storage);
-    const table = random.pick(["keys", "keys", "tombstones", undefined]);
-    if (random.isLucky(0.4))
-      this.#host.after(random.below(PROCESS_MS_MAX), () => damageState(disk, random, table));
+    const table = random.pick(["keys", "keys", "tombstones", "events", undefined]);
+    host.after(random.below(PROCESS_MS_MAX), () => {
+      if (random.isLucky(0.4)) damageState(disk, random, table);
+      else if (random.isLucky(0.1)) disk.onMisdirected = (offset) => this.#misdirect(offset);
+    });
+  }
+
+  /** Ends the process before a checkpoint makes up for the write. One block further, the next commit hides it. */
+  #misdirect(offset: number): number | undefined {
+    this.#host.after(this.#random.below(8), () => this.#host.kill());
+    return this.#random.pick([offset + PAGE_BYTES, undefined]);
   }
 
   #onRefused(reason: string): never {
@@ -129,11 +144,8 @@ export class StorageTrial {
   #pass(point: CrashPoint): void {
     const storage = this.#storage;
     if (this.#host.state === "down") throw new ProcessKilled("ended before");
-    if (storage !== undefined) {
-      if (point === "commit-unsynced") this.#checkLog(storage);
-      if (point === "piece-committed" && this.#random.isLucky(0.1)) this.#checkOffline();
-      if (point === "piece-committed" || point === "slice-committed") this.#checkState(storage);
-    }
+    if (storage && point === "commit-unsynced") this.#checkLog(storage);
+    if (storage && (point === "piece-committed" || point === "slice-committed")) this.#checkState(storage);
     if (this.#random.isLucky(KILL_CHANCES[point] ?? KILL_CHANCE))
       throw new ProcessKilled(`killed at ${point}`);
   }
@@ -154,30 +166,25 @@ export class StorageTrial {
   #checkState(storage: Storage, walkChance = 0.1): void {
     const state = storage.state(GROUP_ZERO);
     const right = this.#work.rowsAt(this.#disk.record.stateWatermark);
-    const expect = (what: string, found: unknown, expected: unknown): void =>
-      demand(
-        equalData(found, expected),
-        "I18 a state matches its slots",
-        () => `${what} at ${right.watermark}`,
-      );
     const key = this.#random.pick(KEYS);
-    expect("a key", state.get(key), right.get(key));
+    this.#compare(`the record of ${keyText(key)}`, state.get(key), right.get(key));
     // A walk would find any damage at once, so most checks leave it to the next slices.
     if (!this.#random.isLucky(walkChance)) return;
-    expect("the rows", retained(StateRows.of(state, right.watermark, right.meta)), retained(right));
+    this.#compare("a walk", retained(StateRows.of(state, right.watermark, right.meta)), retained(right));
+    if (this.#disk.isStateDamaged || !(state instanceof PinnedState)) return;
+    // A reader without a process, such as a recovery, must not see half a slice either.
+    const offline = asRolledBack(this.#disk.openState(), this.#options.crypto);
+    for (const name of ROW_TABLES)
+      this.#compare(
+        `offline ${name}`,
+        [...offline.range(name, ALL_ROWS)],
+        [...state.storedRows(name, undefined)],
+      );
   }
 
-  /** A reader without a process, such as a recovery, must not see half a slice either. */
-  #checkOffline(): void {
-    const { crypto } = this.#options;
-    if (this.#disk.isStateDamaged) return;
-    const rows = [...tableRows(asRolledBack(this.#disk.openState(), crypto), "keys", crypto)].flat();
-    const keys = rows.map(({ key, value }) => [
-      readUserKey(key),
-      value && decodeKeyRecord(value, ROW_HEADER_BYTES),
-    ]);
-    const right = this.#work.rowsAt(this.#disk.record.stateWatermark);
-    demand(equalData(keys, right.keys), "I18 a state matches its slots", () => "the keys, read offline");
+  #compare(what: string, found: unknown, expected: unknown): void {
+    const text = (): string => `${what} is wrong at watermark ${this.#disk.record.stateWatermark}`;
+    demand(equalData(found, expected), "I18 a state matches its slots", text);
   }
 }
 

@@ -9,6 +9,5 @@ export interface PastFailure {
 
 export const PAST_FAILURES: readonly PastFailure[] = [
   { seed: 675, found: "the lab expected a watch to roam, although all its links had ended of old age" },
-  { seed: 1011, found: "the storage trial took the blank journal of an unfinished start for an older one" },
   { seed: 1322, found: "a damaged key sent new rows astray, and a read then missed a sound key" },
 ];

@@ -4,8 +4,8 @@ import { STORAGE_PATHS } from "../../src/storage/deps.ts";
 import { runStorageTrial } from "./swarm-run.ts";
 
 /** `SEEDS=from..to`, both included. */
-const { SEEDS = "1..20" } = process.env;
-const [FROM, TO] = SEEDS.split("..").map(Number) as [number, number];
+const { SEEDS = "1..30" } = process.env;
+const [FROM, TO = FROM] = SEEDS.split("..").map(Number) as [number, number?];
 
 t.setTimeout(120_000 + 1000 * (TO - FROM));
 
@@ -16,6 +16,7 @@ t.test(`a storage keeps its promises through crashes and damage (seeds ${SEEDS})
     t.equal(failure, undefined, `seed ${seed}`);
     for (const name of counts.keys()) missing.delete(name);
   }
+  if (process.env["SEEDS"] !== undefined) return;
   t.same([...missing], ["storage:snapshot-without-room"], "it takes every path that needs no full disk");
 });
 

@@ -21,7 +21,6 @@ export function runSeed(
 export function runStorageTrial(seed: number): Promise<Pick<SimulationResult, "counts" | "failure">> {
   return new StorageTrial({ seed, crypto: new SystemCrypto(), settle: settledPromises }).run().then(
     (counts) => ({ counts, failure: undefined }),
-    // Names the original error, so that a crash does not pass for a broken rule.
-    (error: Error) => ({ counts: new Map(), failure: `${error.cause}\n${error.message}` }),
+    (error: Error) => ({ counts: new Map(), failure: String(error) }),
   );
 }

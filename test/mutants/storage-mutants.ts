@@ -140,6 +140,55 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     },
   },
   {
+    name: "stray-sector-ignored",
+    breaks: "a start does not look for the last commit in other places",
+    invariants: [8],
+    detectors: [STORAGE_TRIAL],
+    apply() {
+      override(journalLayout, "hasStraySector", () => () => false);
+    },
+  },
+  {
+    name: "later-commit-ignored",
+    breaks: "a start does not look for commits after an incomplete one",
+    invariants: [8],
+    detectors: [STORAGE_TRIAL],
+    apply() {
+      override(journalLayout, "hasLaterCommit", () => () => false);
+    },
+  },
+  {
+    name: "row-list-not-checked",
+    breaks: "every list of rows in the journal passes its checksum",
+    invariants: [8],
+    detectors: [STORAGE_TRIAL],
+    apply() {
+      // The stored checksum lies just before the list.
+      const crc32 = (list: Uint8Array) => layout.getU32(new Uint8Array(list.buffer), list.byteOffset - 4);
+      override(
+        journalLayout,
+        "decodeJournal",
+        (decode) =>
+          (format, ...given) =>
+            decode({ ...format, crypto: { crc32 } }, ...given),
+      );
+    },
+  },
+  {
+    name: "direct-commit-never-done",
+    breaks: "a commit that bypasses the journal is never reported as done",
+    invariants: [42],
+    detectors: [STORAGE_TRIAL],
+    apply() {
+      const isAppending = during(JournaledLog.prototype, "append");
+      override(
+        JournaledLog.prototype,
+        "checkpoint",
+        (checkpoint) => (operations) => (isAppending() ? new Promise(() => {}) : checkpoint(operations)),
+      );
+    },
+  },
+  {
     name: "torn-commit-refused",
     breaks: "a start takes a commit that a power cut has torn for a damaged one",
     invariants: [],
@@ -256,6 +305,24 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     detectors: [SWARM],
     apply() {
       override(undoRows, "undoOperations", () => () => []);
+    },
+  },
+  {
+    name: "replaced-records-without-undo-rows",
+    breaks: "a piece stores no undo rows for the table of replaced records",
+    invariants: [18],
+    detectors: [STORAGE_TRIAL],
+    apply() {
+      override(
+        undoRows,
+        "undoOperations",
+        (make) => (crypto, rows, first) =>
+          make(
+            crypto,
+            rows.filter(({ table }) => table !== "replaced"),
+            first,
+          ),
+      );
     },
   },
   {
@@ -417,6 +484,22 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     detectors: [SWARM],
     apply() {
       override(valueReferences, "keyOperation", (operation) => (row, rows) => operation(row, rows, 0));
+    },
+  },
+  {
+    name: "referred-change-not-checked",
+    breaks: "a read follows a reference without verifying the change",
+    invariants: [44],
+    detectors: [STORAGE_TRIAL],
+    apply() {
+      const isResolving = during(valueReferences.ValueReferences.prototype, "resolve");
+      override(
+        record,
+        "isSoundRecord",
+        (isSound) =>
+          (crypto, type, ...row) =>
+            (isResolving() && type === record.RECORD_TYPE.events) || isSound(crypto, type, ...row),
+      );
     },
   },
   {

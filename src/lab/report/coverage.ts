@@ -58,7 +58,7 @@ const GROUPS: Expected = [
   { title: "faults", prefix: "fault:", names: FAULTS },
   { title: "rare situations", prefix: "situation:", names: SITUATIONS },
   { title: "paths of the storage", prefix: "storage:", names: STORAGE_PATHS },
-  { title: "the storage trial", prefix: "trial:", names: JOURNAL_FAULTS },
+  { title: "the storage trial", prefix: "trial:", names: [...JOURNAL_FAULTS, ...STORAGE_PATHS] },
   { title: "crash points passed", prefix: "passed:", names: CRASH_POINTS },
   { title: "processes killed at", prefix: "killed:", names: CRASH_POINTS },
   { title: "messages between members", prefix: "message:", names: payloads("message:") },

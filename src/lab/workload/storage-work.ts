@@ -31,6 +31,9 @@ export class StorageWork {
   readonly #record: DiskRecord;
   readonly #replica: LoneReplica;
   readonly #slots: { readonly effects: SlotEffects; readonly before: StateRows }[] = [];
+  /** How many of the three kinds of work go on. Once `isEnding` is set, each stops after its present step. */
+  unfinished = 0;
+  isEnding = false;
 
   constructor(record: DiskRecord, deps: { random: SeededRandom; timers: Timers; crypto: Crypto }) {
     this.#random = deps.random;
@@ -41,6 +44,7 @@ export class StorageWork {
 
   /** Works until the process ends. */
   begin(storage: Storage): void {
+    [this.unfinished, this.isEnding] = [3, false];
     this.#repeat((done) =>
       storage.writeLog([{ kind: "group", group: GROUP_ZERO, writes: this.#drawWrites(storage) }], done),
     );
@@ -54,7 +58,8 @@ export class StorageWork {
   }
 
   #repeat(step: (done: () => void) => void): void {
-    this.#timers.after(this.#random.pick(PAUSES_MS), () => step(() => this.#repeat(step)));
+    if (this.isEnding) this.unfinished--;
+    else this.#timers.after(this.#random.pick(PAUSES_MS), () => step(() => this.#repeat(step)));
   }
 
   #drawWrites(storage: Storage): Write[] {

@@ -77,9 +77,13 @@ export class DiskNemesis {
       case "damage":
         return this.#damage();
       case "damage-state":
-        return this.#damageState();
+        if (this.#faulty.isLost) return;
+        this.#occurred(fault);
+        return damageState(this.#faulty.storage, random);
       case "torn-rows":
-        return this.#tear(someone);
+        this.#occurred(fault);
+        someone.storage.next.add("power-cut");
+        return someone.arm("entry-submitted", random.between(1, 5));
       case "power-cut":
         return this.#cutPower(someone);
       case "blackout":
@@ -151,18 +155,6 @@ export class DiskNemesis {
     return !this.#faulty.storage.isStateDamaged && !this.#faulty.isLost;
   }
 
-  #damageState(): void {
-    if (this.#faulty.isLost) return;
-    this.#occurred("damage-state");
-    damageState(this.#faulty.storage, this.#context.random);
-  }
-
-  #tear(member: Member): void {
-    this.#occurred("torn-rows");
-    member.storage.next.add("power-cut");
-    member.arm("entry-submitted", this.#context.random.between(1, 5));
-  }
-
   /** Cuts the power now, or ends the process where the disk holds half-done work. Half of those ends are power cuts. */
   #cutPower(member: Member): void {
     const { random } = this.#context;
@@ -192,7 +184,7 @@ export class DiskNemesis {
     const faulty = this.#faulty;
     if (faulty.status() === undefined) return false;
     this.#occurred(fault);
-    const endSoon = (): void => faulty.arm("entry-committed", random.pick([1, 1, 2]));
+    const endSoon = (): undefined => void faulty.arm("entry-committed", random.pick([1, 1, 2]));
     if (fault === "misdirected-write") faulty.storage.onMisdirected = endSoon;
     else if (random.isLucky(0.2)) damageLog(faulty.storage, random);
     else this.#flipsWhenDown = true;

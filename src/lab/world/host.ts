@@ -50,7 +50,7 @@ export interface HostOptions {
   /** Called when a ProcessKilled has ended the process; the host is down by then. */
   readonly onKilled: (how: string) => void;
   /** Whether a turn of this process may settle a promise that its own work waits for. */
-  readonly usesPromises: () => boolean;
+  readonly usesPromises?: () => boolean;
 }
 
 /** One machine with one process: its clocks, its timers, and the ways to kill or stop the process. */
@@ -240,7 +240,7 @@ export class Host implements Clock, Timers {
   }
 
   #execute(action: () => void): void {
-    if (this.#options.usesPromises() || this.awaitsPromises) this.#options.scheduler.notePromises();
+    if (this.#options.usesPromises?.() || this.awaitsPromises) this.#options.scheduler.notePromises();
     try {
       action();
     } catch (thrown) {

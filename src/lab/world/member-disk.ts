@@ -67,8 +67,8 @@ export class MemberDisk {
   powerCutChance = 0;
   /** What goes wrong at the next opportunity. */
   readonly next = new Set<"power-cut" | "failure">();
-  /** If set, the next write to the journal lands in a wrong place, and calls this. */
-  onMisdirected: (() => void) | undefined;
+  /** If set, the next write to the journal lands in a wrong place, and calls this, which may choose the place. */
+  onMisdirected: ((offset: number) => number | undefined) | undefined;
   isReplaced = false;
   wasFilled = false;
   /** Whether a state or a snapshot was damaged on purpose. A node whose log is truncated then needs another's snapshot. */
@@ -299,9 +299,9 @@ export class MemberDisk {
       landingOf: (offset, offsetMax) => {
         // The second write of a commit that passes the end of the ring could hide what became of the first.
         if (offset === offsetMax || this.onMisdirected === undefined) return offset;
-        this.onMisdirected();
+        const chosen = this.onMisdirected(offset);
         this.onMisdirected = undefined;
-        const landing = PAGE_BYTES * random.between(0, offsetMax / PAGE_BYTES);
+        const landing = chosen ?? PAGE_BYTES * random.between(0, offsetMax / PAGE_BYTES);
         this.note("disk-misdirects", `from ${offset} to ${landing}`);
         this.logDamage = "anywhere";
         return landing;

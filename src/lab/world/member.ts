@@ -112,7 +112,6 @@ export class Member {
       scheduler: options.scheduler,
       random: options.random.fork(),
       clockRate: options.clockRate ?? 1,
-      usesPromises: () => false,
       onKilled: (how) => this.#afterDeath(how),
     });
     this.storage = new MemberDisk(

@@ -123,9 +123,8 @@ export function decodeJournal(format: JournalFormat, ring: Uint8Array, from: num
     const firstBlock = sectors.slice(at, at + BLOCK_SECTORS);
     const count = firstBlock.find(isWritten)?.count ?? BLOCK_SECTORS;
     if (sectors.slice(at, at + count).includes("earlier")) {
-      // A commit begins only when the one before it is on disk, so a later one shows that the disk has lost a write.
-      const isDamaged = sectors.slice(at).some((sector) => isWritten(sector) && sector.start !== start);
-      return { operations, isDamaged: isDamaged || hasStraySector(format, ring, start) };
+      const isDamaged = hasLaterCommit(sectors.slice(at), start) || hasStraySector(format, ring, start);
+      return { operations, isDamaged };
     }
     const rows = readRows(format, start, joinBodies(ring, start, count));
     if (rows === undefined) return { operations, isDamaged: true };
@@ -149,9 +148,14 @@ function readSector({ salt, ringSectors }: JournalFormat, ring: Uint8Array, posi
   return mark === markOf(salt, position - ringSectors, place) ? "earlier" : "damaged";
 }
 
+/** A commit begins only when the one before it is on disk, so a later one shows that the disk has lost a write. */
+export function hasLaterCommit(sectors: readonly Sector[], start: number): boolean {
+  return sectors.some((sector) => isWritten(sector) && sector.start !== start);
+}
+
 /** Whether the disk has written a sector of the commit at `start` to another place. It may have reported success then. */
-function hasStraySector({ salt, ringSectors }: JournalFormat, ring: Uint8Array, start: number): boolean {
-  for (let at = 0; at < ringSectors * SECTOR_BYTES; at += SECTOR_BYTES) {
+export function hasStraySector({ salt }: JournalFormat, ring: Uint8Array, start: number): boolean {
+  for (let at = 0; at < ring.length; at += SECTOR_BYTES) {
     const place = getU32(ring, at + PLACE_OFFSET);
     const position = start + (place >>> 16);
     if (at !== offsetOf(ring, position) && getU32(ring, at) === markOf(salt, position, place)) return true;
