@@ -36,7 +36,7 @@ export const STORAGE_PATHS = [
   "reference-written",
   "slice-behind-walk",
   "changes-trimmed",
-  "value-moved-to-key",
+  "value-rescued",
   "trim-between-slices",
   "rollback",
   "state-from-log",

@@ -72,7 +72,7 @@ export class SliceCommit {
     const crypto = this.#crypto;
     const { changes, mark } = this.#slice;
     for (const operation of this.#trim.operations) {
-      this.paths.add(operation.table === "keys" ? "value-moved-to-key" : "changes-trimmed");
+      this.paths.add(operation.table === "keys" ? "value-rescued" : "changes-trimmed");
       yield withChecksum(crypto, operation);
     }
     for (const operation of this.#replacedOperations(roomBytes)) {
