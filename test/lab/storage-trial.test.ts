@@ -4,7 +4,7 @@ import { STORAGE_PATHS } from "../../src/storage/deps.ts";
 import { runStorageTrial } from "./swarm-run.ts";
 
 /** `SEEDS=from..to`, both included. */
-const { SEEDS = "1..30" } = process.env;
+const { SEEDS = "1..50" } = process.env;
 const [FROM, TO = FROM] = SEEDS.split("..").map(Number) as [number, number?];
 
 t.setTimeout(120_000 + 1000 * (TO - FROM));
