@@ -2,6 +2,7 @@ import type { Crypto, Fatal, Timers } from "../base/seams.ts";
 import type { Disk } from "./disk.ts";
 import type { HangGuard } from "./lmdb/hang-guard.ts";
 import type { OpenedLog } from "./log/log-directory.ts";
+import type { StoragePath } from "./sizes.ts";
 import type { OpenStateThread } from "./state/lazy-thread.ts";
 
 /** What the storage needs from the process that opens it. */
@@ -19,33 +20,9 @@ export interface StorageDeps {
   readonly onStateLost?: (reason: string, remedy: StateRemedy) => void;
   /** Gets each promise that no caller awaits. Without it, a rejection reaches the process as an unhandled one. */
   readonly onDetached?: (work: Promise<unknown>) => void;
-  /** Called whenever the storage takes one of these paths. */
+  /** Called whenever the storage takes one of its paths. */
   readonly onPath?: (path: StoragePath) => void;
 }
-
-export const STORAGE_PATHS = [
-  "journal-commit",
-  "commit-too-large",
-  "journal-full",
-  "checkpoint",
-  "journal-replayed",
-  "small-slice",
-  "piece",
-  "last-piece",
-  "large-row-deferred",
-  "reference-written",
-  "slice-behind-walk",
-  "changes-trimmed",
-  "value-rescued",
-  "trim-between-slices",
-  "rollback",
-  "state-from-log",
-  "state-from-snapshot",
-  "walk-in-thread",
-  "build-in-thread",
-  "snapshot-without-room",
-] as const;
-export type StoragePath = (typeof STORAGE_PATHS)[number];
 
 /** Marks work that goes on by itself. The lab runs many processes in one, and has to know whose work has failed. */
 export function detached<Result>(

@@ -22,3 +22,28 @@ export const SIZES = {
 };
 
 export type Sizes = Readonly<typeof SIZES>;
+
+/** The paths that the lab counts, to show that its sizes reach all of them. */
+export const STORAGE_PATHS = [
+  "journal-commit",
+  "commit-too-large",
+  "journal-full",
+  "checkpoint",
+  "journal-replayed",
+  "small-slice",
+  "piece",
+  "last-piece",
+  "large-row-deferred",
+  "reference-written",
+  "slice-behind-walk",
+  "changes-trimmed",
+  "value-rescued",
+  "trim-between-slices",
+  "rollback",
+  "state-from-log",
+  "state-from-snapshot",
+  "walk-in-thread",
+  "build-in-thread",
+  "snapshot-without-room",
+] as const;
+export type StoragePath = (typeof STORAGE_PATHS)[number];

@@ -1,5 +1,5 @@
 import t from "tap";
-import { STORAGE_PATHS } from "../../src/storage/deps.ts";
+import { STORAGE_PATHS } from "../../src/storage/sizes.ts";
 import { PAST_FAILURES } from "./past-failures.ts";
 import { runSeed } from "./swarm-run.ts";
 
