@@ -10,6 +10,11 @@ import type { Snapshots } from "./state/snapshots/snapshots.ts";
 
 /** Slots applied before the loop gets its turn. */
 const SLOTS_PER_TURN_MAX = 64;
+/**
+ * One slot can take long, such as a step of a move or a large delete. A node that applied many of them in one turn would
+ * answer no heartbeat meanwhile, and cause an election.
+ */
+const TURN_MS = 20;
 
 const LOST_SLOT: CommandOutcome = {
   kind: "failure",
@@ -37,7 +42,8 @@ export class Applier {
 
   /** Applies what is chosen, slot by slot. `groups` share the turn. True when there is more to do at once. */
   run(groups = 1): boolean {
-    const { state, time, proposals, compaction } = this.#context;
+    const { state, time, proposals, compaction, clock } = this.#context;
+    const endMs = clock.nowMs() + TURN_MS / groups;
     for (let count = 0; count < SLOTS_PER_TURN_MAX / groups; count++) {
       const value = state.next();
       if (value === undefined) return false;
@@ -50,6 +56,7 @@ export class Applier {
       compaction.note(state.machine);
       if (value.kind === "batch" && settled?.kind !== "mine") time.onApplied();
       if (settled !== undefined) this.#answer(settled, outcomes);
+      if (clock.nowMs() >= endMs) break;
     }
     return state.isBehind;
   }
