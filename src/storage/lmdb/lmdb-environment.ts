@@ -174,11 +174,11 @@ export class LmdbEnvironment implements Environment {
   }
 
   *range(table: string, bounds: Partial<RangeBounds>, transaction?: ReadTransaction): Generator<Row> {
-    const at = transaction === undefined ? {} : { transaction };
     // An older state that is only read lacks the added tables.
     if (ADDED_TABLES.has(table) && !this.#tables.has(table)) return;
-    for (const row of this.#table(table).getRange({ ...bounds, ...at }))
-      yield this.#whole(table, row, transaction);
+    // With options that are made by spreading, a short range takes more than twice as long.
+    const options = { start: bounds.start, end: bounds.end, transaction } as lmdb.RangeOptions;
+    for (const row of this.#table(table).getRange(options)) yield this.#whole(table, row, transaction);
   }
 
   rowUpTo(table: string, key: Uint8Array, transaction: ReadTransaction): Row | undefined {
