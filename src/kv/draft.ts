@@ -292,16 +292,25 @@ export class Draft {
    * revision.
    */
   place({ key, record: moved, expiresMs }: MovedRow): void {
-    const text = keyText(key);
-    if (this.get(key) !== undefined) this.#keyCount--;
+    const hash = keyHash(key);
+    const changed = this.#changed.get(key, hash);
+    const previous = changed === undefined ? this.#reader.head(key, hash) : changed.record;
+    if (previous !== undefined) this.#keyCount--;
     else if (moved !== undefined) this.#recall(key);
     if (moved !== undefined) this.#keyCount++;
     this.expiries.set(
-      text,
+      keyText(key),
       moved === undefined || expiresMs === undefined ? undefined : { kind: "ttl", expiresMs },
     );
-    const record = moved && { ...moved, leaseId: 0 };
-    this.#changed.set(keyHash(key), { table: "keys", key, record, isMoved: true, arrived: record });
+    // A spread would give each record a shape of its own, which slows down all code that reads records.
+    const record = moved && {
+      value: moved.value,
+      createRevision: moved.createRevision,
+      modRevision: moved.modRevision,
+      version: moved.version,
+      leaseId: 0,
+    };
+    this.#changed.set(hash, { table: "keys", key, record, isMoved: true, arrived: record });
   }
 
   /** Takes a revision for the request that is above `revision`, too. */
