@@ -1,4 +1,6 @@
+import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import t, { type Test } from "tap";
 import { present } from "../../src/base/assert.ts";
 import { type EnvironmentFile, flipBit } from "../../src/lab/disk/environment-file.ts";
@@ -7,6 +9,7 @@ import type { Disk, Row } from "../../src/storage/disk.ts";
 import type { RowOperation } from "../../src/storage/format/record.ts";
 import { DATA_FILE } from "../../src/storage/format/schema.ts";
 import { SYSTEM_DISK } from "../../src/storage/lmdb/system-disk.ts";
+import { canMount, PRIVATE_MOUNTS } from "../private-mounts.ts";
 import { memoryDisk } from "../storage/memory-disk.ts";
 import { scratch } from "../storage/scratch.ts";
 import { pattern } from "./storage-fixture.ts";
@@ -179,3 +182,25 @@ t.test("the simulated disk", async (t) =>
     return [memoryDisk(volume), "/data", flipKey];
   }),
 );
+
+t.test("a full disk refuses to grow, keeps its commits, and works again when there is room", async (t) => {
+  const child = [process.execPath, join(import.meta.dirname, "fill-disk.js")] as const;
+  const check = (t: Test, [program, ...args]: readonly [string, ...string[]]) => {
+    const { stdout, stderr } = spawnSync(program, args, { encoding: "utf8", timeout: 60_000 });
+    const expected = [
+      "a growing file: ENOSPC",
+      "is full: true",
+      "a write in place: done",
+      "a commit: failed",
+      "is full: false",
+      "a commit: done",
+      "rows: 1,3",
+    ];
+    t.same(stdout.trim().split("\n"), expected, { stderr });
+  };
+  t.test("the simulated disk", async (t) => check(t, child));
+  t.test("the machine's disk", { skip: !canMount && "needs the right to mount" }, async (t) => {
+    const script = 'mkdir "$3" && mount -t tmpfs -o size=2m tmpfs "$3" && exec "$@"';
+    check(t, ["unshare", ...PRIVATE_MOUNTS, "sh", "-c", script, "sh", ...child, scratch(t)]);
+  });
+});

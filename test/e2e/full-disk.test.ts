@@ -5,12 +5,11 @@ import t from "tap";
 import { KvdError } from "../../src/base/errors.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { InnerProgram } from "../hosts/inner-program.ts";
+import { canMount, PRIVATE_MOUNTS } from "../private-mounts.ts";
 import { until } from "../until.ts";
 import { withClient, withDirectory } from "./with-cluster.ts";
 
 const KVD = join(import.meta.dirname, "../../../bin/kvd");
-const PRIVATE = ["--map-root-user", "--mount"];
-const canMount = spawnSync("unshare", [...PRIVATE, "mount", "-t", "tmpfs", "tmpfs", "/mnt"]).status === 0;
 const skip = !canMount && "needs the right to mount";
 
 /** Creates a cluster of one node. Its command runs a script in which $1 is the data, $2 a mount point, and "$3" "$4" kvd. */
@@ -19,7 +18,7 @@ async function oneNode(directory: string, script: string) {
   const disk = join(directory, "disk");
   mkdirSync(disk);
   const args = [cluster.list()[0]?.dir ?? "", disk, process.execPath, KVD];
-  return { cluster, command: [...PRIVATE, "sh", "-c", script, "sh", ...args] };
+  return { cluster, command: [...PRIVATE_MOUNTS, "sh", "-c", script, "sh", ...args] };
 }
 
 /** Copies the directory to a small disk, and starts it with each of these numbers of bytes left. */

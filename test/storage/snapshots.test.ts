@@ -30,6 +30,7 @@ import {
   truncate,
   write,
 } from "../contract/storage-fixture.ts";
+import { canMount, PRIVATE_MOUNTS } from "../private-mounts.ts";
 import { initialised } from "./scratch.ts";
 
 const CHILD = join(import.meta.dirname, "snapshot-child.js");
@@ -196,9 +197,6 @@ t.test("a state whose file is lost is made again of a large snapshot", async (t)
   await third.close();
 });
 
-const PRIVATE = ["--map-root-user", "--mount"];
-const canMount = spawnSync("unshare", [...PRIVATE, "mount", "-t", "tmpfs", "tmpfs", "/mnt"]).status === 0;
-
 t.test(
   "a snapshot that runs out of room is dropped, and a start on a full disk removes an unfinished one",
   { skip: !canMount && "needs the right to mount" },
@@ -208,7 +206,7 @@ t.test(
     mkdirSync(disk);
     const child = [process.execPath, join(import.meta.dirname, "full-disk-child.js"), source, target, disk];
     const script = ["sh", "-c", 'mount -t tmpfs -o size=32m tmpfs "$5" && exec "$@"', "sh", ...child];
-    const run = spawnSync("unshare", [...PRIVATE, ...script], { encoding: "utf8", timeout: 120_000 });
+    const run = spawnSync("unshare", [...PRIVATE_MOUNTS, ...script], { encoding: "utf8", timeout: 120_000 });
     const expected = [
       "made, told to stop: dropped",
       "made, disk full: dropped",
