@@ -1,4 +1,5 @@
 import { ANSWER_MUTANTS } from "./answer-mutants.ts";
+import { JOURNAL_MUTANTS } from "./journal-mutants.ts";
 import { LEADING_MUTANTS } from "./leading-mutants.ts";
 import { LINK_MUTANTS } from "./link-mutants.ts";
 import { LOG_MUTANTS } from "./log-mutants.ts";
@@ -16,6 +17,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...LOG_MUTANTS,
   ...LEADING_MUTANTS,
   ...STATE_MUTANTS,
+  ...JOURNAL_MUTANTS,
   ...STORAGE_MUTANTS,
   ...ANSWER_MUTANTS,
   ...LINK_MUTANTS,

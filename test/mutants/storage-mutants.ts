@@ -1,19 +1,11 @@
 import * as bytes from "../../src/base/bytes.ts";
-import * as layout from "../../src/base/layout.ts";
-import { SimulatedDisk } from "../../src/lab/disk/simulated-disk.ts";
+import * as keyTexts from "../../src/kv/key-text.ts";
 import { SimulatedEnvironment } from "../../src/lab/disk/simulated-environment.ts";
-import * as swarmPlan from "../../src/lab/world/swarm-plan.ts";
 import { Space } from "../../src/node/health/space.ts";
 import type { Environment } from "../../src/storage/disk.ts";
 import * as record from "../../src/storage/format/record.ts";
-import { LOG_DIRECTORY } from "../../src/storage/format/schema.ts";
 import { RowJoiner } from "../../src/storage/format/snapshot-chunks.ts";
 import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
-import { JOURNAL_FILE, JournalFile } from "../../src/storage/log/journal-file.ts";
-import * as journalLayout from "../../src/storage/log/journal-layout.ts";
-import * as journalRecovery from "../../src/storage/log/journal-recovery.ts";
-import { JournaledLog } from "../../src/storage/log/journaled-log.ts";
-import { RecentRows } from "../../src/storage/log/recent-rows.ts";
 import * as snapshotWriter from "../../src/storage/snapshots/snapshot-writer.ts";
 import { ChangeSearch } from "../../src/storage/state/change-search.ts";
 import { PieceWriter } from "../../src/storage/state/piece-writer.ts";
@@ -24,280 +16,8 @@ import * as valueReferences from "../../src/storage/state/value-references.ts";
 import { type Mutant, STORAGE_TRIAL, SWARM, testFile } from "./mutant.ts";
 import { during, override, overrideGetter } from "./override.ts";
 
-/** Rules of the journal, of undo rows, of references to values, and of a full disk. */
+/** Rules of undo rows, of references to values, and of a full disk. */
 export const STORAGE_MUTANTS: readonly Mutant[] = [
-  {
-    name: "journal-not-synced",
-    breaks: "the journal is opened without O_DSYNC",
-    invariants: [8],
-    detectors: [SWARM],
-    apply() {
-      override(
-        SimulatedDisk.prototype,
-        "openSectors",
-        (open) => (path) => open(path, { unsafeNoSync: true }),
-      );
-    },
-  },
-  {
-    name: "journal-not-replayed",
-    breaks: "a start leaves out the commits that only the journal has",
-    invariants: [8],
-    detectors: [SWARM],
-    apply() {
-      override(journalRecovery, "recoverJournal", () => () => ({ operations: [], loss: undefined }));
-    },
-  },
-  {
-    name: "blank-journal-not-synced",
-    breaks: "a start records that the journal is in use before it is blank on the disk",
-    invariants: [],
-    detectors: [SWARM],
-    apply() {
-      override(
-        SimulatedDisk.prototype,
-        "sync",
-        (sync) => (path) => (path.endsWith(JOURNAL_FILE) ? undefined : sync(path)),
-      );
-    },
-  },
-  {
-    name: "journal-not-blanked",
-    breaks: "a start leaves the sectors of the last process in the journal",
-    invariants: [],
-    detectors: [SWARM],
-    apply() {
-      override(SimulatedDisk.prototype, "overwrite", (overwrite, disk) => (path, blocks) => {
-        if (!disk.exists(path)) overwrite(path, blocks);
-      });
-    },
-  },
-  {
-    name: "checkpoint-not-synced",
-    breaks: "the journal is overwritten while LMDB's commit is only in the page cache",
-    invariants: [8],
-    detectors: [SWARM],
-    apply() {
-      override(
-        SimulatedDisk.prototype,
-        "openEnvironment",
-        (open) => (options) => open({ ...options, unsafeNoSync: options.path.endsWith(LOG_DIRECTORY) }),
-      );
-    },
-  },
-  {
-    name: "checkpoint-without-rows",
-    breaks: "a checkpoint passes commits of the journal whose last row it does not write to LMDB",
-    invariants: [8],
-    detectors: [SWARM],
-    apply() {
-      override(RecentRows.prototype, "seal", (seal) => () => seal().slice(0, -1));
-    },
-  },
-  {
-    name: "checkpoint-keeps-its-position",
-    breaks: "a checkpoint does not record where the journal goes on",
-    invariants: [8],
-    detectors: [SWARM],
-    apply() {
-      override(
-        journalRecovery,
-        "journalOperation",
-        (operation) => (crypto, position) =>
-          operation(crypto, Math.min(position, journalLayout.FIRST_POSITION)),
-      );
-    },
-  },
-  {
-    name: "full-journal-overwritten",
-    breaks: "a commit overwrites sectors whose commits LMDB does not have yet",
-    invariants: [8],
-    detectors: [SWARM],
-    apply() {
-      const isAppending = during(JournaledLog.prototype, "append");
-      override(swarmPlan, "drawPlan", (draw) => (...given) => {
-        const plan = draw(...given);
-        const sizes = {
-          ...plan.sizes,
-          get ringSectors() {
-            return isAppending() ? Number.POSITIVE_INFINITY : plan.sizes.ringSectors;
-          },
-        };
-        return { ...plan, sizes };
-      });
-    },
-  },
-  {
-    name: "damaged-commit-dropped",
-    breaks: "a start takes a damaged or misdirected commit for one that a crash has cut short",
-    invariants: [8],
-    detectors: [SWARM],
-    apply() {
-      override(journalLayout, "decodeJournal", (decode) => (...given) => ({
-        ...decode(...given),
-        isDamaged: false,
-      }));
-    },
-  },
-  {
-    name: "stray-sector-ignored",
-    breaks: "a start does not look for the last commit in other places",
-    invariants: [8],
-    detectors: [STORAGE_TRIAL],
-    apply() {
-      override(journalLayout, "hasStraySector", () => () => false);
-    },
-  },
-  {
-    name: "later-commit-ignored",
-    breaks: "a start does not look for commits after an incomplete one",
-    invariants: [8],
-    detectors: [STORAGE_TRIAL],
-    apply() {
-      override(journalLayout, "hasLaterCommit", () => () => false);
-    },
-  },
-  {
-    name: "row-list-not-checked",
-    breaks: "every list of rows in the journal passes its checksum",
-    invariants: [8],
-    detectors: [STORAGE_TRIAL],
-    apply() {
-      // The stored checksum lies just before the list.
-      const crc32 = (list: Uint8Array) => layout.getU32(new Uint8Array(list.buffer), list.byteOffset - 4);
-      override(
-        journalLayout,
-        "decodeJournal",
-        (decode) =>
-          (format, ...given) =>
-            decode({ ...format, crypto: { crc32 } }, ...given),
-      );
-    },
-  },
-  {
-    name: "direct-commit-never-done",
-    breaks: "a commit that bypasses the journal is never reported as done",
-    invariants: [42],
-    detectors: [STORAGE_TRIAL],
-    apply() {
-      const isAppending = during(JournaledLog.prototype, "append");
-      override(
-        JournaledLog.prototype,
-        "checkpoint",
-        (checkpoint) => (operations) => (isAppending() ? new Promise(() => {}) : checkpoint(operations)),
-      );
-    },
-  },
-  {
-    name: "torn-commit-refused",
-    breaks: "a start takes a commit that a power cut has torn for a damaged one",
-    invariants: [],
-    detectors: [SWARM],
-    apply() {
-      override(journalLayout, "decodeJournal", (decode) => (format, ring, from) => {
-        const { operations, isDamaged } = decode(format, ring, from);
-        return { operations, isDamaged: isDamaged || hasTornBlock(format, ring, from) };
-      });
-    },
-  },
-  {
-    name: "recent-rows-dropped-early",
-    breaks: "readers lose the journal's rows when their checkpoint begins",
-    invariants: [16],
-    detectors: [SWARM],
-    apply() {
-      override(RecentRows.prototype, "seal", (seal, rows) => () => {
-        const sealed = seal();
-        rows.forgetSealed();
-        return sealed;
-      });
-    },
-  },
-  {
-    name: "direct-commit-done-early",
-    breaks: "a commit that bypasses the journal is done before LMDB has it",
-    invariants: [8],
-    detectors: [SWARM],
-    apply() {
-      const isAppending = during(JournaledLog.prototype, "append");
-      override(JournaledLog.prototype, "checkpoint", (checkpoint) => (operations) => {
-        const saved = checkpoint(operations);
-        return isAppending() ? Promise.resolve() : saved;
-      });
-    },
-  },
-  {
-    name: "direct-commit-overtaken",
-    breaks: "the journal's older summary overwrites that of a direct commit",
-    invariants: [8],
-    detectors: [SWARM],
-    apply() {
-      override(SimulatedEnvironment.prototype, "commit", (commit) => (operations) => {
-        const all = [...operations];
-        const summaries = all.filter(({ table }) => table === "groups").reverse();
-        return commit([...all.filter(({ table }) => table !== "groups"), ...summaries]);
-      });
-    },
-  },
-  {
-    name: "wrapped-commit-cut",
-    breaks: "a commit that passes the end of the ring is done after its first write",
-    invariants: [8],
-    detectors: [SWARM],
-    apply() {
-      const isFirst = during(JournalFile.prototype, "write");
-      override(SimulatedDisk.prototype, "openSectors", (open) => (path, options) => {
-        const file = open(path, options);
-        return { ...file, write: (part, at, done) => (isFirst() ? file.write(part, at, done) : done()) };
-      });
-    },
-  },
-  {
-    name: "old-and-new-rows-joined",
-    breaks: "a direct commit replaces an entry whose recent rows readers still see",
-    invariants: [],
-    detectors: [STORAGE_TRIAL, testFile("storage/log/journaled-log")],
-    apply() {
-      override(RecentRows.prototype, "has", () => () => false);
-    },
-  },
-  {
-    name: "missing-journal-accepted",
-    breaks: "a start takes a missing journal for an empty one",
-    invariants: [8],
-    detectors: [STORAGE_TRIAL, testFile("storage/log/journal-recovery")],
-    apply() {
-      override(journalRecovery, "recoverJournal", (recover) => (...given) => {
-        const found = recover(...given);
-        return found.loss === "has lost its journal" ? { ...found, loss: undefined } : found;
-      });
-    },
-  },
-  {
-    name: "journal-of-another-start-accepted",
-    breaks: "every start uses the same salt",
-    invariants: [8],
-    detectors: [STORAGE_TRIAL, testFile("storage/log/journal-recovery")],
-    apply() {
-      override(
-        journalRecovery,
-        "journalFormat",
-        (format) => (crypto, identity, sizes) => format(crypto, { ...identity, startCount: 0 }, sizes),
-      );
-    },
-  },
-  {
-    name: "older-record-accepted",
-    breaks: "a record of the journal need not have the checksum that its commit lists",
-    invariants: [8],
-    detectors: [STORAGE_TRIAL, testFile("storage/log/journal-layout")],
-    apply() {
-      const isReading = during(journalLayout, "decodeJournal");
-      override(layout, "putU32", (put) => (...given) => {
-        if (!isReading()) put(...given);
-      });
-    },
-  },
   {
     name: "pieces-without-undo-rows",
     breaks: "a piece of a slice does not store the rows that it replaces",
@@ -390,18 +110,19 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     },
   },
   {
+    name: "hidden-undo-row-unnoticed",
+    breaks: "a start verifies only the undo rows that it finds, so a damaged key can hide the last one",
+    invariants: [18],
+    detectors: [STORAGE_TRIAL],
+    apply: trustUndoRows,
+  },
+  {
     name: "damaged-undo-rows-ignored",
     breaks: "a start takes undo rows that it cannot read for none",
     invariants: [18],
     detectors: [STORAGE_TRIAL, testFile("storage/state/undo-rows")],
     apply() {
-      // The start also verifies these rows together with all others.
-      override(
-        record,
-        "isIntact",
-        (isIntact) => (crypto, key, value) =>
-          record.typeOf(value) === record.RECORD_TYPE.undo || isIntact(crypto, key, value),
-      );
+      trustUndoRows();
       override(
         undoRows,
         "rollBack",
@@ -422,22 +143,29 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     invariants: [18],
     detectors: [STORAGE_TRIAL, testFile("storage/state/undo-rows")],
     apply() {
-      const early = new WeakSet<record.RowOperation>();
-      let isLast = false;
+      overrideLastPiece((_deferred, own) => own);
+    },
+  },
+  {
+    name: "deferred-rows-written-last",
+    breaks: "a row that waited for the last piece overwrites what that piece writes to it",
+    invariants: [18],
+    // No slice writes a large row twice, so the lab reaches neither this rule nor the next.
+    detectors: [testFile("storage/state/undo-rows")],
+    apply() {
+      overrideLastPiece((deferred, own) => [...own, ...deferred]);
+    },
+  },
+  {
+    name: "deferred-row-overtaken",
+    breaks: "a piece writes a row although an earlier write to it waits for the last piece",
+    invariants: [18],
+    detectors: [testFile("storage/state/undo-rows")],
+    apply() {
+      // The writer then does not recognise a row that it has deferred.
       const isWriting = during(PieceWriter.prototype, "write");
-      override(SlicePieces.prototype, "take", (take) => (pagesMax) => {
-        const piece = take(pagesMax);
-        isLast = piece.isLast;
-        if (!isLast) for (const operation of piece.operations) early.add(operation);
-        return piece;
-      });
-      for (const { prototype } of [LmdbEnvironment, SimulatedEnvironment])
-        override<"commitNow", Environment>(
-          prototype,
-          "commitNow",
-          (commit) => (all) =>
-            commit(isWriting() && isLast ? [...all].filter((operation) => !early.has(operation)) : all),
-        );
+      let count = 0;
+      override(keyTexts, "keyText", (text) => (key) => (isWriting() ? `${count++}` : text(key)));
     },
   },
   {
@@ -559,16 +287,35 @@ function* yielding<Item>(items: readonly Item[]): Generator<Item> {
   yield* items;
 }
 
-/** Whether a commit of one block has only some of its sectors in the ring. */
-function hasTornBlock(format: journalLayout.JournalFormat, ring: Uint8Array, from: number): boolean {
-  const { BLOCK_SECTORS, SECTOR_BYTES } = journalLayout;
-  const block = new Uint8Array(BLOCK_SECTORS * SECTOR_BYTES);
-  for (let position = from; position < from + format.ringSectors; position += BLOCK_SECTORS) {
-    journalLayout.encodeCommit(format, position, [], block);
-    const stored = ring.subarray((position % format.ringSectors) * SECTOR_BYTES);
-    const marks = Array.from({ length: BLOCK_SECTORS }, (_, index) => index * SECTOR_BYTES);
-    if (new Set(marks.map((at) => layout.getU32(stored, at) === layout.getU32(block, at))).size > 1)
-      return true;
-  }
-  return false;
+/** Leaves the undo rows out when a start verifies all rows. */
+function trustUndoRows(): void {
+  override(
+    record,
+    "isIntact",
+    (isIntact) => (crypto, key, value) =>
+      record.typeOf(value) === record.RECORD_TYPE.undo || isIntact(crypto, key, value),
+  );
+}
+
+type Operations = readonly record.RowOperation[];
+
+/** Changes what the last piece of a slice commits. */
+function overrideLastPiece(change: (deferred: Operations, own: Operations) => Operations): void {
+  const early = new WeakSet<record.RowOperation>();
+  let isLast = false;
+  const isWriting = during(PieceWriter.prototype, "write");
+  override(SlicePieces.prototype, "take", (take) => (pagesMax) => {
+    const piece = take(pagesMax);
+    isLast = piece.isLast;
+    if (!isLast) for (const operation of piece.operations) early.add(operation);
+    return piece;
+  });
+  for (const { prototype } of [LmdbEnvironment, SimulatedEnvironment])
+    override<"commitNow", Environment>(prototype, "commitNow", (commit) => (operations) => {
+      if (!isWriting() || !isLast) return commit(operations);
+      const all = [...operations];
+      const deferred = all.filter((operation) => early.has(operation));
+      const own = all.filter((operation) => !early.has(operation));
+      commit(change(deferred, own));
+    });
 }

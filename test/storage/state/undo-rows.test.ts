@@ -158,6 +158,10 @@ t.test("a row that two pieces write gets its last value, or after a crash its fi
     t.equal(writer.write(0.01).part, 1);
     t.equal(lengthIn(environment), second);
   }
+  const writer = new PieceWriter({ environment, crypto }, { nowMs: () => 0 }, [row(20), row(40)]);
+  writer.write(0.01);
+  t.ok(writer.hasDeferred && writer.write(100).isLast);
+  t.equal(lengthIn(environment), 40, "the last piece writes its own rows after those that waited for it");
   await environment.close();
 });
 
