@@ -19,7 +19,7 @@ export const ERROR_CODES = [
   "overloaded", // a queue, the overlay or the exactly-once table is full: try again later
   "no_space", // the free disk space is below the reserve
   "timeout", // the deadline passed before an answer
-  "lost_leadership", // proposed, but the leader was deposed before the value was chosen
+  "lost_leadership", // proposed, but the leader was deposed before it learned the outcome
   "sequence_reused", // the same request id came with another payload
   "acknowledged", // the client said earlier that it needs no answer to this sequence
   "expired", // the request's deadline had passed when its slot was applied

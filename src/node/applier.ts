@@ -11,10 +11,10 @@ import type { Snapshots } from "./state/snapshots/snapshots.ts";
 /** Slots applied before the loop gets its turn. */
 const SLOTS_PER_TURN_MAX = 64;
 /**
- * One slot can take long, such as a step of a move or a large delete. A node that applied many of them in one turn would
- * answer no heartbeat meanwhile, and cause an election.
+ * A call of `run` begins no further slot after this long. One slot can be slow, such as a step of a move. A follower that
+ * applied many of them at once would answer no heartbeat meanwhile, and cause an election.
  */
-const TURN_MS = 20;
+const RUN_MS = 20;
 
 const LOST_SLOT: CommandOutcome = {
   kind: "failure",
@@ -43,7 +43,7 @@ export class Applier {
   /** Applies what is chosen, slot by slot. `groups` share the turn. True when there is more to do at once. */
   run(groups = 1): boolean {
     const { state, time, proposals, compaction, clock } = this.#context;
-    const endMs = clock.nowMs() + TURN_MS / groups;
+    const endMs = clock.nowMs() + RUN_MS / groups;
     for (let count = 0; count < SLOTS_PER_TURN_MAX / groups; count++) {
       const value = state.next();
       if (value === undefined) return false;

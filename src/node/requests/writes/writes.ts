@@ -150,7 +150,7 @@ export class Writes {
     for (const origin of proposed)
       replies.refuse(
         origin,
-        failure("lost_leadership", "unknown", "this node was deposed before the request was chosen"),
+        failure("lost_leadership", "unknown", "this node was deposed before it learned the outcome"),
       );
   }
 
