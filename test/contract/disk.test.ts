@@ -191,7 +191,7 @@ t.test("a full disk refuses to grow, keeps its commits, and works again when the
       "a growing file: ENOSPC",
       "is full: true",
       "a write in place: done",
-      "a commit: failed",
+      "a commit: no space",
       "is full: false",
       "a commit: done",
       "rows: 1,3",

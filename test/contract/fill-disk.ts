@@ -1,5 +1,5 @@
 import { Volume } from "../../src/lab/disk/volume.ts";
-import { failedForRoom } from "../../src/storage/lmdb/failed-commits.ts";
+import { commitNew } from "../../src/storage/lmdb/failed-commits.ts";
 import { SYSTEM_DISK } from "../../src/storage/lmdb/system-disk.ts";
 import { memoryDisk } from "../storage/memory-disk.ts";
 
@@ -18,9 +18,9 @@ let environment = await disk.createEnvironment(path, ["a"]);
 await environment.commit(put(1));
 
 async function reportCommit(key: number): Promise<void> {
-  const outcome = await environment.commit(put(key)).then(
+  const outcome = await commitNew(environment, path, put(key)).then(
     () => "done",
-    (error) => (failedForRoom(disk.isFull(path), error) ? "failed" : error),
+    ({ cause }) => (/ENOSPC|No space left/.test(cause.message) ? "no space" : cause),
   );
   console.log(`a commit: ${outcome}`);
 }
