@@ -18,7 +18,7 @@ under one prefix. Under a load of RATE requests a second, it spreads the prefix 
 then over six, and merges it back into home.
 kvadm check runs after each step. At the end every key is compared with what its writer was told.
 No request may fail or wait a second. With fewer cores than nodes, set NODE_OPTIONS=--v8-pool-size=1,
-or the helper threads of Node delay the nodes enough to cause elections.`;
+or the helper threads of V8 delay the nodes enough to cause elections.`;
 
 const WAIT_MS_MAX = 1_000;
 const BEFORE_MS = 5_000;
