@@ -148,7 +148,8 @@ t.test("library and kvcli make the same of every change, at any node", { timeout
       return [`large/${index}`, new Uint8Array(MIB - 64).fill(index)];
     });
     t.match(await client.putAll(large, { timeoutMs: 20_000 }), { count: 4 });
-    const read = await client.txn({ do: [0, 1, 2].map((index) => ({ get: `large/${index}` })) });
+    const gets = [0, 1, 2].map((index) => ({ get: `large/${index}` }));
+    const read = await client.txn({ do: gets }, { timeoutMs: 20_000 });
     const values = read.answers.map((answer) => (answer.kind === "get" ? answer.record?.value : undefined));
     for (const [index, value] of values.entries())
       t.ok(

@@ -1,6 +1,7 @@
 import type { Failure, Outcome } from "../../base/errors.ts";
 import type { Clock } from "../../base/seams.ts";
 import type { Operation } from "../../kv/command.ts";
+import { changedByChoice } from "../../kv/operations/txn-steps.ts";
 import { encodeCommand } from "../../wire/commands/command-codec.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import type { RequestId } from "../arguments/request-id.ts";
@@ -17,7 +18,7 @@ export interface Mutation {
   readonly operation: Operation;
   readonly repeatableMs: number;
   /** Undefined when the caller supplied the request id. */
-  readonly sequence: number | undefined;
+  sequence: number | undefined;
   readonly chosen: ChosenIdentity | undefined;
   id: RequestId | undefined;
   command: Uint8Array | undefined;
@@ -68,6 +69,21 @@ export class Writer {
     const isFixed = mutation.sequence === undefined && mutation.chosen === undefined;
     if (isFixed || mutation.isDatedAnew) return false;
     mutation.isDatedAnew = true;
+    mutation.id = undefined;
+    mutation.command = undefined;
+    return true;
+  }
+
+  /**
+   * Returns true if the large answer of a transaction that only reads was lost, and the next attempt gets a new id. The
+   * cluster has not kept that answer, but a second execution does no harm.
+   */
+  canReadAnew(mutation: Mutation, refusal: Failure): boolean {
+    const { operation, sequence } = mutation;
+    if (refusal.code !== "result_too_large" || sequence === undefined) return false;
+    if (operation.kind !== "txn" || changedByChoice(operation) > 0) return false;
+    this.#window.finish(sequence);
+    mutation.sequence = this.#window.next();
     mutation.id = undefined;
     mutation.command = undefined;
     return true;

@@ -80,3 +80,31 @@ t.test("a client whose call was refused is idle afterwards", async (t) => {
     before,
   );
 });
+
+t.test("when a large answer is lost, a transaction runs again only if it cannot write", async (t) => {
+  const { world, failed, everywhere } = scene();
+  const client = world.client({ timeoutMs: 9_000 });
+  const value = new Uint8Array(5_000).fill(7);
+  await world.resolve(client.put("large", value));
+  const loseOneAnswer = (): void =>
+    everywhere((request) => {
+      if (request.kind !== "mutate") return undefined;
+      everywhere(() => undefined);
+      return "execute-and-drop";
+    });
+  const get = { get: "large" };
+
+  loseOneAnswer();
+  const [answer] = (await world.resolve(client.txn({ do: [get] }))).answers;
+  t.ok(answer?.kind === "get" && answer.record && Buffer.from(value).equals(answer.record.value));
+
+  loseOneAnswer();
+  const writing = await failed(client.txn({ do: [get, { put: "k", value: "v" }] }));
+  t.equal(writing.failure.code, "result_too_large");
+  t.equal(world.revision, 2, "the write ran once");
+
+  loseOneAnswer();
+  const requestId = { client: new Uint8Array(16), sequence: 1, deadlineMs: 1_060_000 };
+  const named = await failed(client.txn({ do: [get] }, { requestId }));
+  t.equal(named.failure.code, "result_too_large", "an id of the caller is never replaced");
+});
