@@ -1,12 +1,12 @@
 import type { IncomingHttpHeaders } from "node:http";
-import type { Timer, Timers } from "../../base/seams.ts";
+import type { Clock, Timer, Timers } from "../../base/seams.ts";
 import { digestOf, equalVerifiers, parseToken, verifierOf } from "../../io/principal-token.ts";
 import { certifiedVerifier, type Subject } from "../../kv/access/certified.ts";
 import type { PrincipalTable, Principal as StoredPrincipal } from "../../kv/access/principal.ts";
 import { HttpError } from "../http/http-error.ts";
 import type { Admission, Authenticate, Credentials, Principal } from "./access.ts";
 
-/** A principal that was revoked longer ago than this is admitted nowhere. */
+/** No request is admitted that arrives later than this after its principal was revoked. */
 const AGE_MS_MAX = 1_000;
 /** At this age the table is refreshed in the background, while requests still use it. */
 const AGE_MS_RENEW = 400;
@@ -29,6 +29,7 @@ export interface PrincipalSource {
   readonly table: () => PrincipalTable;
   /** Lets that node confirm that no later table exists. Rejects when it cannot. */
   readonly confirm: () => Promise<unknown>;
+  readonly clock: Pick<Clock, "nowMs">;
   readonly timers: Timers;
 }
 
@@ -118,13 +119,18 @@ export class Authenticator {
     };
   }
 
+  /** The table's age counts at the request's arrival. Otherwise a busy process would blame the leader for its own delay. */
   async #becomeFresh(): Promise<void> {
-    const { ageMs = Number.POSITIVE_INFINITY } = this.#source.table();
-    if (ageMs <= AGE_MS_RENEW) return;
-    const confirming = this.#confirm();
-    if (ageMs > AGE_MS_MAX) await confirming;
-    const after = this.#source.table().ageMs ?? Number.POSITIVE_INFINITY;
-    if (after <= AGE_MS_MAX) return;
+    const { table, clock } = this.#source;
+    const ageMs = (): number => table().ageMs ?? Number.POSITIVE_INFINITY;
+    if (ageMs() <= AGE_MS_RENEW) return;
+    const arrivedMs = clock.nowMs();
+    const isFresh = (): boolean => clock.nowMs() - ageMs() >= arrivedMs - AGE_MS_MAX;
+    // A confirmation that began before this request may be too old for it, or about to time out. So another follows.
+    if (this.#confirming !== undefined && !isFresh()) await this.#confirming;
+    if (!isFresh()) await this.#confirm();
+    else if (ageMs() > AGE_MS_RENEW) void this.#confirm();
+    if (isFresh()) return;
     const message = "this node cannot check tokens now: no leader confirms its list of principals; try again";
     throw new HttpError(503, "no_leader", message, { retryable: true, headers: { "Retry-After": "1" } });
   }

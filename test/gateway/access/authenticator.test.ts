@@ -8,7 +8,7 @@ import type { Principal } from "../../../src/kv/access/principal.ts";
 const NO_PREFIX = new Uint8Array(0);
 
 /** A node's table, and the clock and timers of its process. */
-function bench() {
+function bench(whileAnswerTravels = async () => {}) {
   const stored = new Map<string, Principal>();
   const world = { timeMs: 1000, ageMs: 0 as number | undefined, confirmed: 0, reachable: true };
   let sweep = (): void => undefined;
@@ -18,7 +18,9 @@ function bench() {
       world.confirmed++;
       if (!world.reachable) throw new Error("nobody answers");
       world.ageMs = 0;
+      await whileAnswerTravels();
     },
+    clock: { nowMs: () => world.timeMs },
     timers: {
       after: () => ({ cancel: () => undefined }),
       every: (_ms, action) => {
@@ -134,6 +136,36 @@ t.test("a table that may be a second old is confirmed first, or the request is r
   }
   world.ageMs = 900;
   t.match(await ask(token), { kind: "admitted" }, "what was confirmed within the second still counts");
+});
+
+t.test("a process that reads each confirmation late still admits, but nobody who was revoked", async (t) => {
+  const { enter, ask, world, stored } = bench(async () => {
+    // Only the second confirmation brings the news.
+    if (world.confirmed === 2) stored.delete("zoe");
+    world.timeMs += 1500;
+    world.ageMs = 1500;
+  });
+  const [ada, zoe] = [`Bearer ${enter("ada")}`, `Bearer ${enter("zoe")}`];
+  world.ageMs = 1001;
+  const first = ask(ada);
+  const later = Promise.all([ask(ada), ask(zoe)]);
+  t.match(await first, { kind: "admitted" });
+  t.match(
+    await later,
+    [{ kind: "admitted" }, { status: 401 }],
+    "these arrived 1.5 s after the first confirmation",
+  );
+  t.equal(world.confirmed, 2);
+});
+
+t.test("a confirmation that fails does not refuse the requests that arrived meanwhile", async (t) => {
+  const { enter, ask, world } = bench();
+  const token = `Bearer ${enter("ada")}`;
+  Object.assign(world, { ageMs: 1001, reachable: false });
+  const first = t.rejects(ask(token), { code: "no_leader" });
+  world.reachable = true;
+  t.match(await ask(token), { kind: "admitted" });
+  await first;
 });
 
 t.test("revoking or rotating a principal ends only its own requests", async (t) => {
