@@ -6,9 +6,9 @@ import { type Bench, lastLine } from "./bench.ts";
 import { Deviation, type Fault } from "./fault.ts";
 
 const MIB = 2 ** 20;
-const WITH_RESERVE: DiskShape = { size: "160m", flags: ["--disk-reserve", "32MiB"] };
+const WITH_RESERVE: DiskShape = { spareMib: 150, flags: ["--disk-reserve", "32MiB"] };
 /** The store fills this one quickly, and the node chooses its reserve. */
-const TINY: DiskShape = { size: "24m", flags: [] };
+const TINY: DiskShape = { spareMib: 12, flags: [] };
 /**
  * How many bytes are left free: less than the reserve, and more than the quarter of it below which nothing is
  * accepted.
@@ -94,7 +94,8 @@ export const FULL_FAULTS: readonly Fault[] = [
 ];
 
 interface DiskShape {
-  readonly size: string;
+  /** Beyond twice the directory, which grows while the check runs. The node may need that much to fetch a snapshot. */
+  readonly spareMib: number;
   /** For `kvd start`. */
   readonly flags: readonly string[];
 }
@@ -108,13 +109,17 @@ interface SmallDisk {
 /** Runs a follower on a small disk while `use` lasts. */
 async function onSmallDisk(
   bench: Bench,
-  { size, flags }: DiskShape,
+  { spareMib, flags }: DiskShape,
   use: (disk: SmallDisk) => Promise<string>,
 ): Promise<string> {
   const mount = join(bench.directory, "small-disk");
   mkdirSync(mount, { recursive: true });
-  execFileSync("mount", ["-t", "tmpfs", "-o", `size=${size}`, "tmpfs", mount]);
   const { name, dir } = await bench.victim();
+  const usedMib = Number.parseInt(
+    execFileSync("du", ["-sm", "--apparent-size", dir], { encoding: "utf8" }),
+    10,
+  );
+  execFileSync("mount", ["-t", "tmpfs", "-o", `size=${2 * usedMib + spareMib}m`, "tmpfs", mount]);
   const data = join(mount, "data");
   const ballast = new Ballast(mount);
   const start = () => bench.start(name, { dir: data, extra: flags });
