@@ -38,8 +38,10 @@ export interface CallOptions {
   readonly lastingCode?: ErrorCode | undefined;
   /** The principal for which a gateway or a door asks. */
   readonly reader?: string | undefined;
-  /** The request of one attempt; every attempt of a change carries the same command. */
+  /** The request of one attempt; every attempt of a write carries the same command. */
   request(id: number, timeoutMs: number): Request;
+  /** Whether the next attempt will carry a new request, to which this refusal does not apply. */
+  canAskAnew?(refusal: Failure): boolean;
   settle(reply: Reply): void;
   fail(failure: Failure): void;
 }

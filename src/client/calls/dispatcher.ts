@@ -266,6 +266,7 @@ export class Dispatcher implements LinksHandler {
     if (this.#isOnlyUnsharded && (isMoved || refusal.code === "cross_shard"))
       return this.#fail(call, verdict(call, failure("bad_request", refusal.outcome, SHARDED)));
     const nowMs = this.#system.clock.nowMs();
+    if (call.options.canAskAnew?.(refusal)) return this.#dispatch(call, nowMs);
     if (isMoved) this.#fetchMap(nowMs);
     if (
       !refusal.retryable ||

@@ -206,10 +206,13 @@ export class Change extends Exchange<Result & Answered> {
     this.end(answer);
   }
 
+  canAskAnew(refusal: Failure): boolean {
+    return this.context.writer.canReadAnew(this.#mutation, refusal);
+  }
+
   fail(final: Failure): void {
     const { writer, refreshTime } = this.context;
     if (writer.canDateAnew(this.#mutation, final)) return void refreshTime().then(() => this.start());
-    if (writer.canReadAnew(this.#mutation, final)) return this.start();
     writer.finish(this.#mutation, final.outcome);
     // The deadline may have come from a wrong estimate of cluster time, so refresh the estimate.
     if (final.code === "expired") void refreshTime();

@@ -108,3 +108,17 @@ t.test("when a large answer is lost, a transaction runs again only if it cannot 
   const named = await failed(client.txn({ do: [get] }, { requestId }));
   t.equal(named.failure.code, "result_too_large", "an id of the caller is never replaced");
 });
+
+t.test("a transaction that runs again waits longer each time, and ends at its time-out", async (t) => {
+  const { world, failed, everywhere } = scene();
+  const client = world.client({ timeoutMs: 25_000 });
+  await world.resolve(client.put("large", new Uint8Array(5_000)));
+  const commands = new Set<string>();
+  everywhere((request) => {
+    if (request.kind !== "mutate" || commands.has(request.command.join())) return undefined;
+    commands.add(request.command.join());
+    return "execute-and-drop";
+  });
+  t.equal((await failed(client.txn({ do: [{ get: "large" }] }))).failure.code, "timeout");
+  t.equal(commands.size, 4, "it waits for 2, 4 and 8 s, and then for the rest");
+});
