@@ -1,4 +1,5 @@
 import type { Clock } from "../../base/seams.ts";
+import { SuspensionClock } from "../../base/suspension-clock.ts";
 import type { Principal, PrincipalTable } from "../../kv/access/principal.ts";
 import type { NodeStatus } from "../../wire/status-messages.ts";
 import type { ResponseHeader } from "../protocol/messages.generated.ts";
@@ -40,7 +41,7 @@ export class LocalNode {
 
   constructor(ask: () => Promise<NodeView>, clock: Clock) {
     this.#ask = ask;
-    this.#clock = clock;
+    this.#clock = new SuspensionClock(clock);
   }
 
   /** The latest view; undefined before the first. */
