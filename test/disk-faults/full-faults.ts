@@ -94,7 +94,7 @@ export const FULL_FAULTS: readonly Fault[] = [
 ];
 
 interface DiskShape {
-  /** Beyond twice the directory, which grows while the check runs. The node may need that much to fetch a snapshot. */
+  /** The disk has this much, plus twice the directory's size: the node may have to fetch a snapshot first. */
   readonly spareMib: number;
   /** For `kvd start`. */
   readonly flags: readonly string[];
