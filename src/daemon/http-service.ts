@@ -57,10 +57,10 @@ export async function openHttpService(config: HttpConfig, options: HttpServiceOp
     // Only the local node knows the gateway's key, so the client must not contact the others.
     ...(key !== undefined && { key, onlyEndpoints: true }),
   });
-  const [clock, timers] = [new SystemClock(), new SystemTimers()];
+  const timers = new SystemTimers();
   const confirm = () => client.principals({ endpoint: address, timeoutMs: CONFIRM_MS });
   const authenticator =
-    config.auth === "off" ? undefined : new Authenticator({ table: principals, confirm, clock, timers });
+    config.auth === "off" ? undefined : new Authenticator({ table: principals, confirm, timers });
   const consoleService = new ConsoleService(options, timers);
   const gateway = new Gateway(
     {
@@ -75,7 +75,7 @@ export async function openHttpService(config: HttpConfig, options: HttpServiceOp
     {
       client,
       timers,
-      clock,
+      clock: new SystemClock(),
       random: new SystemRandom(),
       crypto: new SystemCrypto(),
       authenticate: authenticator?.authenticate ?? admitWithoutToken,

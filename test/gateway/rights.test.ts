@@ -140,7 +140,6 @@ function guarded(test: Test) {
   const stored = new Map<string, Principal>();
   let sweep = (): void => undefined;
   const authenticator = new Authenticator({
-    clock: { nowMs: () => 0 },
     table: () => ({ get: (id) => stored.get(id), timeMs: 0, ageMs: 0 }),
     confirm: async () => undefined,
     timers: {

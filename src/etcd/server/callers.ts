@@ -38,7 +38,7 @@ export class Callers {
 
   /** `address` is the node's. */
   constructor(
-    { client, clock, timers }: Door,
+    { client, timers }: Door,
     node: LocalNode,
     { address, hasKeys }: { address: Address; hasKeys: boolean },
   ) {
@@ -55,7 +55,7 @@ export class Callers {
       });
       return confirming;
     };
-    const source = { table: () => node.principals(), confirm: this.#confirm, clock, timers };
+    const source = { table: () => node.principals(), confirm, timers };
     this.#authenticator = hasKeys ? new Authenticator(source) : undefined;
     const nobody = { id: "", role: undefined, prefix: new Uint8Array(0) };
     this.stranger = { principal: ANONYMOUS, client: hasKeys ? client.limitedTo(nobody) : client };

@@ -1,12 +1,12 @@
 import type { IncomingHttpHeaders } from "node:http";
-import type { Clock, Timer, Timers } from "../../base/seams.ts";
+import type { Timer, Timers } from "../../base/seams.ts";
 import { digestOf, equalVerifiers, parseToken, verifierOf } from "../../io/principal-token.ts";
 import { certifiedVerifier, type Subject } from "../../kv/access/certified.ts";
 import type { PrincipalTable, Principal as StoredPrincipal } from "../../kv/access/principal.ts";
 import { HttpError } from "../http/http-error.ts";
 import type { Admission, Authenticate, Credentials, Principal } from "./access.ts";
 
-/** No request is admitted that arrives later than this after its principal was revoked. */
+/** A request is refused if it arrives more than this long after its principal was revoked. */
 const AGE_MS_MAX = 1_000;
 /** At this age the table is refreshed in the background, while requests still use it. */
 const AGE_MS_RENEW = 400;
@@ -27,9 +27,8 @@ const UNKNOWN_CERTIFICATE =
 export interface PrincipalSource {
   /** The table of the node in this process. */
   readonly table: () => PrincipalTable;
-  /** Lets that node confirm that no later table exists. Rejects when it cannot. */
+  /** Resolves once the table has every change from before this call. Rejects when no leader confirms that. */
   readonly confirm: () => Promise<unknown>;
-  readonly clock: Pick<Clock, "nowMs">;
   readonly timers: Timers;
 }
 
@@ -42,7 +41,7 @@ interface Admitted {
 
 /**
  * Authenticates requests by token or client certificate, against the local node's table of principals, which is at most a second
- * old. If no leader confirms the table, every request for data is refused.
+ * old when the request arrives. If no leader confirms the table, every request for data is refused.
  */
 export class Authenticator {
   readonly #source: PrincipalSource;
@@ -51,7 +50,7 @@ export class Authenticator {
   readonly #verifiers = new Map<string, Uint8Array>();
   /** Runs only while requests are under way. */
   #sweeping: Timer | undefined;
-  #confirming: Promise<unknown> | undefined;
+  #confirming: Promise<boolean> | undefined;
 
   constructor(source: PrincipalSource) {
     this.#source = source;
@@ -119,27 +118,33 @@ export class Authenticator {
     };
   }
 
-  /** The table's age counts at the request's arrival. Otherwise a busy process would blame the leader for its own delay. */
+  #ageMs(): number {
+    return this.#source.table().ageMs ?? Number.POSITIVE_INFINITY;
+  }
+
+  /**
+   * A confirmation that began after the request arrived is enough, however late a busy process reads it. An earlier one
+   * may be too old or about to time out, so it never refuses the request.
+   */
   async #becomeFresh(): Promise<void> {
-    const { table, clock } = this.#source;
-    const ageMs = (): number => table().ageMs ?? Number.POSITIVE_INFINITY;
-    if (ageMs() <= AGE_MS_RENEW) return;
-    const arrivedMs = clock.nowMs();
-    const isFresh = (): boolean => clock.nowMs() - ageMs() >= arrivedMs - AGE_MS_MAX;
-    // A confirmation that began before this request may be too old for it, or about to time out. So another follows.
-    if (this.#confirming !== undefined && !isFresh()) await this.#confirming;
-    if (!isFresh()) await this.#confirm();
-    else if (ageMs() > AGE_MS_RENEW) void this.#confirm();
-    if (isFresh()) return;
+    let ageMs = this.#ageMs();
+    if (ageMs > AGE_MS_MAX && this.#confirming !== undefined) {
+      await this.#confirming;
+      ageMs = this.#ageMs();
+    }
+    if (ageMs <= AGE_MS_RENEW) return;
+    const confirming = this.#confirm();
+    if (ageMs <= AGE_MS_MAX || (await confirming) || this.#ageMs() <= AGE_MS_MAX) return;
     const message = "this node cannot check tokens now: no leader confirms its list of principals; try again";
     throw new HttpError(503, "no_leader", message, { retryable: true, headers: { "Retry-After": "1" } });
   }
 
-  /** One confirmation at a time serves all requests that wait. When it fails, the table's age shows it. */
-  #confirm(): Promise<unknown> {
+  /** One confirmation at a time serves all requests that wait. Resolves with whether it succeeded. */
+  #confirm(): Promise<boolean> {
     this.#confirming ??= this.#source
       .confirm()
-      .catch(() => undefined)
+      .then(() => true)
+      .catch(() => false)
       .finally(() => {
         this.#confirming = undefined;
       });
@@ -160,7 +165,7 @@ export class Authenticator {
       admitted.end();
     }
     // Without requests nothing else renews the table, and open streams would be judged by an old one.
-    if ((table.ageMs ?? AGE_MS_MAX) > AGE_MS_RENEW) void this.#confirm();
+    if (this.#ageMs() > AGE_MS_RENEW) void this.#confirm();
   }
 }
 

@@ -20,7 +20,6 @@ function bench(whileAnswerTravels = async () => {}) {
       world.ageMs = 0;
       await whileAnswerTravels();
     },
-    clock: { nowMs: () => world.timeMs },
     timers: {
       after: () => ({ cancel: () => undefined }),
       every: (_ms, action) => {
@@ -142,7 +141,6 @@ t.test("a process that reads each confirmation late still admits, but nobody who
   const { enter, ask, world, stored } = bench(async () => {
     // Only the second confirmation brings the news.
     if (world.confirmed === 2) stored.delete("zoe");
-    world.timeMs += 1500;
     world.ageMs = 1500;
   });
   const [ada, zoe] = [`Bearer ${enter("ada")}`, `Bearer ${enter("zoe")}`];
