@@ -219,6 +219,8 @@ export class FakeNode {
   readonly commands: Command[] = [];
   intercept: Intercept = () => undefined;
   isFrozen = false;
+  /** By how many slots its replies say that it is behind. */
+  lag = 0;
   /** The address that the members advertise for it; by default its real one. */
   knownAt: Address | undefined;
   #watches: Watches;
@@ -341,7 +343,7 @@ export class FakeNode {
     const reply: Reply = {
       id,
       body,
-      applied: (this.world.revision + 1) as Slot,
+      applied: (this.world.revision + 1 - this.lag) as Slot,
       revision: this.world.revision,
       leader: this.world.leader?.hint(),
       servedBy: this.name,

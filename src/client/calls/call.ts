@@ -1,5 +1,5 @@
 import { type ErrorCode, type Failure, failure } from "../../base/errors.ts";
-import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
+import { GROUP_ZERO, type GroupId, type Slot } from "../../base/ids.ts";
 import type { Random } from "../../base/seams.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
@@ -22,6 +22,8 @@ export type CallPhase =
       readonly atMs: number;
       /** How long to wait for an answer before trying another node. */
       readonly timeoutMs: number;
+      /** The session's token at `atMs`. */
+      readonly token: Slot;
     }
   | { readonly kind: "settled" };
 

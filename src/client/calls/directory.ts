@@ -1,5 +1,5 @@
 import { unreachable } from "../../base/assert.ts";
-import type { GroupId } from "../../base/ids.ts";
+import type { GroupId, Slot } from "../../base/ids.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Address } from "../../base/seams.ts";
 import { decodeShape } from "../../base/shape.ts";
@@ -29,6 +29,8 @@ export interface KnownNode {
   /** As its last welcome said. */
   name: string | undefined;
   phase: NodePhase;
+  /** How far it has applied home's log, as its last reply said. */
+  applied: Slot;
   /** The attempts that await this node's answer. `longPolls` counts those that the node may hold open. */
   outstanding: number;
   longPolls: number;
@@ -107,6 +109,7 @@ export class Directory {
       address: { host: address.host, port: address.port },
       name: undefined,
       phase: { kind: "closed", notBeforeMs: this.#onlySeeds ? Number.POSITIVE_INFINITY : 0 },
+      applied: 0 as Slot,
       outstanding: 0,
       longPolls: 0,
       quietSinceMs: 0,

@@ -36,6 +36,8 @@ const UNLINKED_REST_MS = 60_000;
 const ATTEMPT_TIMEOUT_MS = 2_000;
 /** The time-out at a node that forwards the request is shorter, because its leader may be dead. */
 const FORWARD_TIMEOUT_MS = 500;
+/** It is also shorter at a replica that lags, for example after a restart, because another one can answer at once. */
+const LAGGING_TIMEOUT_MS = 500;
 const REDIRECTS_MAX = 2;
 
 /** With this many replica reads in one sweep, it is worth opening a link to every member. */
@@ -123,6 +125,7 @@ export class Dispatcher implements LinksHandler {
 
   onReply(reply: Reply, node: KnownNode): void {
     if (reply.applied > this.token) this.token = reply.applied;
+    if (reply.applied > 0) node.applied = reply.applied;
     const call = this.#attempts.get(reply.id);
     // Only home's replies carry a token. Other replies do not name their group, so it is taken from the call.
     if (reply.applied > 0) this.#learnLeader(GROUP_ZERO, reply, node);
@@ -238,8 +241,8 @@ export class Dispatcher implements LinksHandler {
     if (waitMs > 0) node.longPolls += 1;
     const isForwarded = target.kind === "leader" && node !== this.directory.leaderOf(group);
     const baseMs = isForwarded ? FORWARD_TIMEOUT_MS : ATTEMPT_TIMEOUT_MS;
-    const timeoutMs = waitMs + (baseMs << Math.min(call.abandoned.length, 4));
-    call.phase = { kind: "sent", id, node, atMs: nowMs, timeoutMs };
+    const timeoutMs = waitMs + doubled(baseMs, call);
+    call.phase = { kind: "sent", id, node, atMs: nowMs, timeoutMs, token: this.token };
     this.#attempts.set(id, call);
   }
 
@@ -397,7 +400,8 @@ export class Dispatcher implements LinksHandler {
     for (const call of this.#unsettledCalls()) {
       if (nowMs >= call.options.giveUpMs) this.#fail(call, timeUp(call, this.#silenceReason(call)));
       else if (call.phase.kind === "sent") {
-        if (nowMs - call.phase.atMs >= call.phase.timeoutMs) this.#tryElsewhere(call, call.phase.node, nowMs);
+        const timeoutMs = isAtLaggingReplica(call) ? doubled(LAGGING_TIMEOUT_MS, call) : call.phase.timeoutMs;
+        if (nowMs - call.phase.atMs >= timeoutMs) this.#tryElsewhere(call, call.phase.node, nowMs);
       }
     }
     this.links.watchSilence(nowMs);
@@ -436,6 +440,17 @@ export class Dispatcher implements LinksHandler {
     const endpoints = asked.map(({ endpoint }) => endpoint).join(", ");
     return ` from ${endpoints}: is kvd running there? The network has to pass UDP packets of 1,200 bytes`;
   }
+}
+
+/** Doubles a time-out for each attempt of the call that got no answer, up to four times. */
+function doubled(baseMs: number, call: Call): number {
+  return baseMs << Math.min(call.abandoned.length, 4);
+}
+
+/** A replica that is merely busy does not count, because early retries would add to an overload. */
+function isAtLaggingReplica({ phase, options, group }: Call): boolean {
+  if (options.target.kind !== "replica" || options.waitMs || group !== GROUP_ZERO) return false;
+  return phase.kind === "sent" && phase.node.applied < phase.token;
 }
 
 /** Ends the call's current attempt. The phase changes with the node's counts, so no attempt is subtracted twice. */

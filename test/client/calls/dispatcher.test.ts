@@ -24,3 +24,26 @@ t.test("a client that is only for unsharded keys refuses the others, and does no
     client.close();
   }
 });
+
+t.test("a read leaves a replica that lags sooner than one that is only busy", async (t) => {
+  for (const lag of [1, 0]) {
+    const { world, nodes } = threeNodes();
+    const client = world.client();
+    await world.resolve(client.put("key", "1"));
+    const asked: string[] = [];
+    for (const node of nodes)
+      node.intercept = ({ kind }) => {
+        if (kind !== "get" || asked.push(node.name) > 1) return undefined;
+        node.lag = lag;
+        return "drop";
+      };
+    const read = client.get("key", { consistency: "sequential" });
+    await world.run(400);
+    t.equal(asked.length, 1, "a short wait is normal");
+    await world.run(400);
+    t.equal(asked.length, lag > 0 ? 2 : 1, `attempts with a lag of ${lag}`);
+    t.ok((await world.resolve(read)).record);
+    t.not(asked[1], asked[0], "another node has answered");
+    client.close();
+  }
+});
