@@ -22,7 +22,7 @@ export type CallPhase =
       readonly atMs: number;
       /** How long to wait for an answer before trying another node. */
       readonly timeoutMs: number;
-      /** The session's token at `atMs`. */
+      /** The session's token when the attempt was sent. */
       readonly token: Slot;
     }
   | { readonly kind: "settled" };

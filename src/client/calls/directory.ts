@@ -29,8 +29,9 @@ export interface KnownNode {
   /** As its last welcome said. */
   name: string | undefined;
   phase: NodePhase;
-  /** How far it has applied home's log, as its last reply said. */
+  /** The applied slot in its last reply for home, and the id of the client's newest attempt at that time. */
   applied: Slot;
+  repliedAfterId: number;
   /** The attempts that await this node's answer. `longPolls` counts those that the node may hold open. */
   outstanding: number;
   longPolls: number;
@@ -110,6 +111,7 @@ export class Directory {
       name: undefined,
       phase: { kind: "closed", notBeforeMs: this.#onlySeeds ? Number.POSITIVE_INFINITY : 0 },
       applied: 0 as Slot,
+      repliedAfterId: 0,
       outstanding: 0,
       longPolls: 0,
       quietSinceMs: 0,

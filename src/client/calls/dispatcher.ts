@@ -36,7 +36,7 @@ const UNLINKED_REST_MS = 60_000;
 const ATTEMPT_TIMEOUT_MS = 2_000;
 /** The time-out at a node that forwards the request is shorter, because its leader may be dead. */
 const FORWARD_TIMEOUT_MS = 500;
-/** It is also shorter at a replica that lags, for example after a restart, because another one can answer at once. */
+/** The time-out at a replica that is behind the session's token, as after a restart. Another may answer sooner. */
 const LAGGING_TIMEOUT_MS = 500;
 const REDIRECTS_MAX = 2;
 
@@ -125,7 +125,10 @@ export class Dispatcher implements LinksHandler {
 
   onReply(reply: Reply, node: KnownNode): void {
     if (reply.applied > this.token) this.token = reply.applied;
-    if (reply.applied > 0) node.applied = reply.applied;
+    if (reply.applied > 0) {
+      node.applied = reply.applied;
+      node.repliedAfterId = this.#lastId;
+    }
     const call = this.#attempts.get(reply.id);
     // Only home's replies carry a token. Other replies do not name their group, so it is taken from the call.
     if (reply.applied > 0) this.#learnLeader(GROUP_ZERO, reply, node);
@@ -400,13 +403,27 @@ export class Dispatcher implements LinksHandler {
     for (const call of this.#unsettledCalls()) {
       if (nowMs >= call.options.giveUpMs) this.#fail(call, timeUp(call, this.#silenceReason(call)));
       else if (call.phase.kind === "sent") {
-        const timeoutMs = isAtLaggingReplica(call) ? doubled(LAGGING_TIMEOUT_MS, call) : call.phase.timeoutMs;
+        const timeoutMs = this.#isHeldUpByLag(call)
+          ? doubled(LAGGING_TIMEOUT_MS, call)
+          : call.phase.timeoutMs;
         if (nowMs - call.phase.atMs >= timeoutMs) this.#tryElsewhere(call, call.phase.node, nowMs);
       }
     }
     this.links.watchSilence(nowMs);
     this.#dispatchParked(nowMs);
     this.#spread(nowMs);
+  }
+
+  /**
+   * Whether the call's replica has reported a lag since it was asked, and another one could take the call. In any
+   * other case an early retry would only add to the load.
+   */
+  #isHeldUpByLag({ phase, options, group }: Call): boolean {
+    if (phase.kind !== "sent" || options.target.kind !== "replica") return false;
+    if (options.waitMs || group !== GROUP_ZERO) return false;
+    const { node, id, token } = phase;
+    if (node.repliedAfterId < id || node.applied >= token) return false;
+    return [...this.directory.nodes()].some((other) => other !== node && other.phase.kind === "up");
   }
 
   /** Opens one more link when reads are coming that any replica may serve. */
@@ -442,15 +459,9 @@ export class Dispatcher implements LinksHandler {
   }
 }
 
-/** Doubles a time-out for each attempt of the call that got no answer, up to four times. */
+/** Doubles a time-out for each attempt of the call that got no answer, up to 16 times `baseMs`. */
 function doubled(baseMs: number, call: Call): number {
   return baseMs << Math.min(call.abandoned.length, 4);
-}
-
-/** A replica that is merely busy does not count, because early retries would add to an overload. */
-function isAtLaggingReplica({ phase, options, group }: Call): boolean {
-  if (options.target.kind !== "replica" || options.waitMs || group !== GROUP_ZERO) return false;
-  return phase.kind === "sent" && phase.node.applied < phase.token;
 }
 
 /** Ends the call's current attempt. The phase changes with the node's counts, so no attempt is subtracted twice. */

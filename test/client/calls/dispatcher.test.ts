@@ -25,25 +25,29 @@ t.test("a client that is only for unsharded keys refuses the others, and does no
   }
 });
 
-t.test("a read leaves a replica that lags sooner than one that is only busy", async (t) => {
-  for (const lag of [1, 0]) {
+for (const { replica, lag = 0, isOnly = false, isMute = false, attempts } of [
+  { replica: "lags", lag: 1, attempts: 2 },
+  { replica: "is only busy", attempts: 1 },
+  { replica: "lags, but is the only endpoint", lag: 1, isOnly: true, attempts: 1 },
+  { replica: "has not replied since it lagged", lag: 1, isMute: true, attempts: 1 },
+])
+  t.test(`a read is ${attempts > 1 ? "" : "not "}retried early at a replica that ${replica}`, async (t) => {
     const { world, nodes } = threeNodes();
-    const client = world.client();
+    const [first] = nodes;
+    const client = world.client({ endpoints: [first.address], onlyEndpoints: isOnly });
     await world.resolve(client.put("key", "1"));
-    const asked: string[] = [];
-    for (const node of nodes)
-      node.intercept = ({ kind }) => {
-        if (kind !== "get" || asked.push(node.name) > 1) return undefined;
-        node.lag = lag;
-        return "drop";
-      };
+    first.lag = lag;
+    await world.resolve(client.get("key", { consistency: "stale" }));
+    for (const node of nodes) node.received.length = 0;
+    first.intercept = ({ kind }) => (kind === "get" || isMute ? "drop" : undefined);
+    const gets = () => nodes.flatMap(({ received }) => received.filter(({ kind }) => kind === "get")).length;
+
     const read = client.get("key", { consistency: "sequential" });
     await world.run(400);
-    t.equal(asked.length, 1, "a short wait is normal");
+    t.equal(gets(), 1, "a short wait is normal");
     await world.run(400);
-    t.equal(asked.length, lag > 0 ? 2 : 1, `attempts with a lag of ${lag}`);
+    t.equal(gets(), attempts);
+    first.intercept = () => undefined;
     t.ok((await world.resolve(read)).record);
-    t.not(asked[1], asked[0], "another node has answered");
     client.close();
-  }
-});
+  });
