@@ -33,7 +33,13 @@ import type { HealthOptions } from "./monitoring/health-routes.ts";
 import { ProcessMetrics } from "./monitoring/process-metrics.ts";
 import { documentRoute, openApiDocument } from "./openapi.ts";
 import { allowedMethods, allRoutes, methodsOf } from "./routes.ts";
-import { boundedServer, clientSubjectOf, type ServerOptions, type TlsPair } from "./server.ts";
+import {
+  boundedServer,
+  clientSubjectOf,
+  type ServerOptions,
+  secureContextOf,
+  type TlsPair,
+} from "./server.ts";
 
 /**
  * The policy of `/docs`: the page loads nothing from other hosts, and does not insist on TLS, which may be off. Its
@@ -142,7 +148,7 @@ export class Gateway {
 
   /** New connections get this certificate. Throws when certificate and key do not belong together. */
   renewTls(tls: TlsPair): void {
-    if (this.#app.server instanceof TlsServer) this.#app.server.setSecureContext(tls);
+    if (this.#app.server instanceof TlsServer) this.#app.server.setSecureContext(secureContextOf(tls));
   }
 
   /**

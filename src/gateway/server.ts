@@ -1,7 +1,9 @@
+import { constants } from "node:crypto";
 import type { RequestListener, Server } from "node:http";
 import { createServer } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { Socket } from "node:net";
+import type { SecureContextOptions } from "node:tls";
 import { TLSSocket } from "node:tls";
 import type { Subject } from "../kv/access/certified.ts";
 
@@ -22,6 +24,14 @@ export interface TlsPair {
   readonly key: string;
   /** The authorities of client certificates. */
   readonly ca?: string;
+}
+
+/**
+ * Forbids renegotiation. Node keeps `authorized` from the first handshake, so a client could otherwise exchange its
+ * certificate for one that no authority has signed. A renewal needs these options too, because it resets them.
+ */
+export function secureContextOf(pair: TlsPair): SecureContextOptions {
+  return { ...pair, secureOptions: constants.SSL_OP_NO_RENEGOTIATION };
 }
 
 export interface ServerOptions {
@@ -46,7 +56,10 @@ export function boundedServer(onRequest: RequestListener, { connectionsMax, tls 
   const server =
     tls === undefined
       ? createServer(limits, onRequest)
-      : createTlsServer({ ...limits, ...tls, ...clients, handshakeTimeout: HEAD_MS }, onRequest);
+      : createTlsServer(
+          { ...limits, ...secureContextOf(tls), ...clients, handshakeTimeout: HEAD_MS },
+          onRequest,
+        );
   server.maxConnections = connectionsMax;
   return server;
 }

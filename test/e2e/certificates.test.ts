@@ -1,8 +1,10 @@
+import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { get } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text as textOf } from "node:stream/consumers";
+import { connect } from "node:tls";
 import t from "tap";
 import { failure, KvdError } from "../../src/base/errors.ts";
 import { KVADM } from "../../src/cli/kvadm.ts";
@@ -115,6 +117,19 @@ t.test("after an unknown outcome, the message names each file that may be valid"
     stderr: /doubt\.key\.new' holds the valid token.*doubt\.pem\.new' holds the valid certificate/,
   });
   t.ok(["doubt.pem", "doubt.pem.new"].every((name) => existsSync(join(dir, name))));
+});
+
+t.test("a client cannot renegotiate TLS, before or after a renewal", async (t) => {
+  async function renegotiation() {
+    const port = Number(new URL(cluster?.urls()[0] ?? "").port);
+    const socket = connect({ host: "127.0.0.1", port, ca: file("secrets/ca.crt"), maxVersion: "TLSv1.2" });
+    t.teardown(() => socket.destroy());
+    await once(socket, "secureConnect");
+    return new Promise((resolve) => socket.on("error", resolve).resume().renegotiate({}, resolve));
+  }
+  t.match(await renegotiation(), { code: "ERR_SSL_NO_RENEGOTIATION" });
+  t.match(await kvadm("cert renew"), { status: 0 });
+  t.match(await renegotiation(), { code: "ERR_SSL_NO_RENEGOTIATION" });
 });
 
 t.test("a renewal keeps the hosts, and the doctor and the metrics know its date", async (t) => {

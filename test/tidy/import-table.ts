@@ -101,6 +101,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     files: ["src/io/principal-token.ts", "src/console/reports.ts"],
     outside: [
       "fastify",
+      "node:crypto",
       "node:events",
       "@fastify/swagger",
       "@fastify/swagger-ui",

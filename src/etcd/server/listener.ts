@@ -5,7 +5,7 @@ import { createServer, type Socket } from "node:net";
 import { createServer as createTlsServer, TLSSocket, type Server as TlsServer } from "node:tls";
 import type { Address, Clock, Timers } from "../../base/seams.ts";
 import { refuseConnection } from "../../gateway/access/connection-refusal.ts";
-import { clientSubjectOf, type TlsPair } from "../../gateway/server.ts";
+import { clientSubjectOf, secureContextOf, type TlsPair } from "../../gateway/server.ts";
 import type { Door } from "../protocol/service.ts";
 import type { Peer } from "./callers.ts";
 import { serveGrpc } from "./grpc.ts";
@@ -73,7 +73,7 @@ export class Listener {
 
   /** Later connections get this certificate. */
   renewTls(pair: TlsPair): void {
-    this.#tls?.setSecureContext(pair);
+    this.#tls?.setSecureContext(secureContextOf(pair));
   }
 
   /** Closes the connections whose certificates have expired, so that their clients come back with new ones. */
@@ -121,7 +121,7 @@ export class Listener {
 
   #openTls(pair: TlsPair): TlsServer {
     const server = createTlsServer({
-      ...pair,
+      ...secureContextOf(pair),
       // Without an authority of its own, Node would accept the certificates of public ones.
       requestCert: pair.ca !== undefined,
       // A caller without a certificate may still have a password.
