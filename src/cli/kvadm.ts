@@ -1,3 +1,4 @@
+import { CLIENT_EXIT_TABLE } from "../base/exit-codes.ts";
 import { certCommand } from "./kvadm/verbs/access/cert.ts";
 import { contextCommand } from "./kvadm/verbs/access/context.ts";
 import { keyCommand } from "./kvadm/verbs/access/key.ts";
@@ -29,7 +30,6 @@ import { netCommand } from "./kvadm/verbs/state/net.ts";
 import { isLeaderCommand, leaderCommand, statusCommand } from "./kvadm/verbs/state/status.ts";
 import { topCommand } from "./kvadm/verbs/state/top.ts";
 import { devCommand } from "./kvadm/verbs/trial/dev.ts";
-import { CLIENT_EXIT_TABLE } from "./shared/program/exit-codes.ts";
 import type { Program } from "./shared/program/program.ts";
 import { runProgram } from "./shared/program/program.ts";
 import { obeySignalsAsFirstProcess } from "./shared/program/signals.ts";

@@ -1,3 +1,4 @@
+import { CLIENT_EXIT_TABLE } from "../base/exit-codes.ts";
 import { delCommand } from "./kvcli/verbs/del.ts";
 import { diffCommand } from "./kvcli/verbs/diff.ts";
 import { duCommand } from "./kvcli/verbs/du.ts";
@@ -18,7 +19,6 @@ import { touchCommand, ttlCommand } from "./kvcli/verbs/ttl.ts";
 import { txnCommand } from "./kvcli/verbs/txn.ts";
 import { assertCommand, waitCommand } from "./kvcli/verbs/wait.ts";
 import { watchCommand } from "./kvcli/verbs/watch.ts";
-import { CLIENT_EXIT_TABLE } from "./shared/program/exit-codes.ts";
 import type { Program } from "./shared/program/program.ts";
 import { runProgram } from "./shared/program/program.ts";
 import { obeySignalsAsFirstProcess } from "./shared/program/signals.ts";

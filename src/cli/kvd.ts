@@ -1,13 +1,13 @@
+import { DAEMON_EXIT_TABLE, EXIT_CODES } from "../base/exit-codes.ts";
+import { usageError } from "../base/program-error.ts";
 import { initCommand } from "./kvd/init.ts";
 import { moveCommand } from "./kvd/move.ts";
 import { nodeKeyCommand } from "./kvd/node-key.ts";
 import { startCommand } from "./kvd/start.ts";
 import type { Run } from "./shared/program/command.ts";
-import { DAEMON_EXIT_TABLE, EXIT_CODES } from "./shared/program/exit-codes.ts";
 import { tableText } from "./shared/program/output.ts";
 import type { Program } from "./shared/program/program.ts";
 import { runProgram } from "./shared/program/program.ts";
-import { usageError } from "./shared/program/program-error.ts";
 import type { Result } from "./shared/program/result.ts";
 import { obeySignalsAsFirstProcess } from "./shared/program/signals.ts";
 import { configOf, SETTING_OPTIONS } from "./shared/settings/config-options.ts";

@@ -1,10 +1,10 @@
 import type { Options } from "yargs";
+import { VERSION } from "../base/version.ts";
 import { KVADM } from "./kvadm.ts";
 import { KVCLI } from "./kvcli.ts";
 import { KVD } from "./kvd.ts";
 import { KVLAB } from "./kvlab.ts";
 import type { Command, CommandTree } from "./shared/program/command.ts";
-import { VERSION } from "./version.ts";
 
 const PAGES = [
   { program: KVD, section: 8 },

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { VERSION } from "./version.ts";
+import { VERSION } from "../base/version.ts";
 
 /** The package's folder, seen from build/src/cli. */
 const PACKAGE = fileURLToPath(new URL("../../..", import.meta.url));

@@ -1,7 +1,7 @@
 import type { Address } from "../base/seams.ts";
-import type { EtcdConfig } from "../cli/shared/settings/etcd-config.ts";
 import type { NodeView } from "../etcd/server/local-node.ts";
 import type { Log } from "../node/log.ts";
+import type { EtcdConfig } from "../settings/etcd-config.ts";
 
 export interface DoorSetup {
   readonly config: EtcdConfig;

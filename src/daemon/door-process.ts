@@ -1,7 +1,7 @@
 // The process of the etcd door. The node starts it, and `door-supervisor.ts` is the other end of its messages.
 import { closeSync, readdirSync, readlinkSync, writeFileSync } from "node:fs";
 import { unreachable } from "../base/assert.ts";
-import { ProgramError } from "../cli/shared/program/program-error.ts";
+import { ProgramError } from "../base/program-error.ts";
 import { formatEndpoint } from "../client/endpoint-text.ts";
 import { openClient } from "../client/open.ts";
 import { DoorServer } from "../etcd/server/door-server.ts";

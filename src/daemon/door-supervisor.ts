@@ -1,9 +1,9 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { unreachable } from "../base/assert.ts";
+import { EXIT_CODES } from "../base/exit-codes.ts";
+import { ProgramError } from "../base/program-error.ts";
 import type { Timer, Timers } from "../base/seams.ts";
-import { EXIT_CODES } from "../cli/shared/program/exit-codes.ts";
-import { ProgramError } from "../cli/shared/program/program-error.ts";
 import { formatEndpoint } from "../client/endpoint-text.ts";
 import type { NodeView } from "../etcd/server/local-node.ts";
 import type { Log } from "../node/log.ts";

@@ -1,9 +1,9 @@
 import type { X509Certificate } from "node:crypto";
-import type { Config } from "../cli/shared/settings/config.ts";
-import { type TlsPaths, tlsOf } from "../cli/shared/settings/tls-config.ts";
 import { certificatesIn, expiryDayOf, expiryMsOf, isExpired, isSignedBy } from "../io/certificates.ts";
 import type { Log } from "../node/log.ts";
 import type { CertificateFile } from "../node/node-deps.ts";
+import type { Config } from "../settings/config.ts";
+import { type TlsPaths, tlsOf } from "../settings/tls-config.ts";
 import { replaceFile } from "../storage/directory/text-files.ts";
 import { CERTIFICATE_FILE } from "../storage/format/schema.ts";
 import { flawOf, marksOf, publicTextOf } from "./tls-files.ts";

@@ -1,10 +1,10 @@
-import { leaveCapture } from "../cli/shared/capture/fault-file.ts";
-import type { Config } from "../cli/shared/settings/config.ts";
-import { VERSION } from "../cli/version.ts";
+import { VERSION } from "../base/version.ts";
 import type { Log } from "../node/log.ts";
 import type { NodeDeps } from "../node/node-deps.ts";
 import { Recorder } from "../recorder/recorder.ts";
+import type { Config } from "../settings/config.ts";
 import type { Identity } from "../storage/storage.ts";
+import { leaveCapture } from "./fault-file.ts";
 import { NodeTrace } from "./node-trace.ts";
 
 /** A daemon's recorder and trace file, as far as they are turned on. */

@@ -1,8 +1,8 @@
+import { EXIT_CODES } from "../base/exit-codes.ts";
 import { TICK_MS } from "../base/limits.ts";
+import { ProgramError } from "../base/program-error.ts";
 import type { Clock, Crypto } from "../base/seams.ts";
-import { EXIT_CODES } from "../cli/shared/program/exit-codes.ts";
-import { ProgramError } from "../cli/shared/program/program-error.ts";
-import { VERSION } from "../cli/version.ts";
+import { VERSION } from "../base/version.ts";
 import type { Log } from "../node/log.ts";
 import type { Step } from "../node/step.ts";
 import { StepTrace } from "../recorder/step-trace.ts";

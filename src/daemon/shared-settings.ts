@@ -1,7 +1,7 @@
-import type { Config } from "../cli/shared/settings/config.ts";
-import type { HttpConfig } from "../cli/shared/settings/http-config.ts";
-import { showDuration } from "../cli/shared/syntax/duration.ts";
 import type { NodeKeys } from "../node/access/node-keys.ts";
+import type { Config } from "../settings/config.ts";
+import type { HttpConfig } from "../settings/http-config.ts";
+import { showDuration } from "../text/duration.ts";
 
 /** The settings that should be equal on all members, normalised so that `60m` equals `1h`. */
 export function sharedSettings(

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import { STORAGE_HANG_MS } from "../base/limits.ts";
-import { VERSION } from "../cli/version.ts";
+import { VERSION } from "../base/version.ts";
 import type { EnvironmentOptions } from "../storage/disk.ts";
 import type { StateThread } from "../storage/state/lazy-thread.ts";
 import { type JobKind, StateDamage, type StateJobs } from "../storage/state/state-jobs.ts";

@@ -1,6 +1,6 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { present } from "../base/assert.ts";
-import { expectOwnVersion } from "../cli/version.ts";
+import { expectOwnVersion } from "../base/version.ts";
 import { watchDiskReads } from "../io/disk-reads.ts";
 import { SystemClock } from "../io/system-clock.ts";
 import { SystemCrypto } from "../io/system-crypto.ts";

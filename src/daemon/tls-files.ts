@@ -1,13 +1,13 @@
 import { createPrivateKey } from "node:crypto";
 import { readFileSync, type Stats, statSync } from "node:fs";
 import { createSecureContext } from "node:tls";
+import { EXIT_CODES } from "../base/exit-codes.ts";
+import { ProgramError } from "../base/program-error.ts";
 import { TextError, Utf8Converter } from "../base/saved-text.ts";
 import type { Timer, Timers } from "../base/seams.ts";
-import { EXIT_CODES } from "../cli/shared/program/exit-codes.ts";
-import { ProgramError } from "../cli/shared/program/program-error.ts";
-import type { TlsPaths } from "../cli/shared/settings/tls-config.ts";
 import type { TlsPair } from "../gateway/server.ts";
 import { certificatesIn, expiryDayOf, isExpired } from "../io/certificates.ts";
+import type { TlsPaths } from "../settings/tls-config.ts";
 
 /** How often the files are checked for a new certificate. */
 const LOOK_MS = 2_000;

@@ -1,11 +1,11 @@
 import fc from "fast-check";
 import t from "tap";
 import { concatBytes, equalBytes } from "../../src/base/bytes.ts";
-import { parseKey } from "../../src/cli/shared/syntax/key-text.ts";
 import { escaped, excerpt, unescaped, valueBytes, valueText } from "../../src/console/bytes-text.ts";
 import { difference } from "../../src/console/difference.ts";
 import { indentedJson } from "../../src/console/indented-json.ts";
 import { axisEnd, shapesOf } from "../../src/console/plot-shapes.ts";
+import { parseKey } from "../../src/text/key-text.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const compared = (before: string | undefined, after: string) =>

@@ -2,9 +2,9 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, truncateSync, w
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
+import { ProgramError } from "../../src/base/program-error.ts";
 import type { Timers } from "../../src/base/seams.ts";
 import { Authority } from "../../src/cli/kvadm/secrets/authority.ts";
-import { ProgramError } from "../../src/cli/shared/program/program-error.ts";
 import { flawOf, readTls, watchTls } from "../../src/daemon/tls-files.ts";
 import { TEST_CERT, TEST_KEY } from "../gateway/certificate.ts";
 

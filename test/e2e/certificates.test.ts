@@ -9,12 +9,12 @@ import t from "tap";
 import { failure, KvdError } from "../../src/base/errors.ts";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { runProgram } from "../../src/cli/shared/program/program.ts";
-import { parseNodeFile } from "../../src/cli/shared/settings/node-file.ts";
 import { Client } from "../../src/client/client.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { freePorts } from "../../src/dev/ports.ts";
 import { certificatesIn, expiryMsOf, isSignedBy } from "../../src/io/certificates.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
+import { parseNodeFile } from "../../src/settings/node-file.ts";
 import { FakeTerminal } from "../cli/fake-terminal.ts";
 import { until } from "../until.ts";
 

@@ -1,6 +1,10 @@
 import { resolve } from "node:path";
 import { equalBytes, toHex } from "../../base/bytes.ts";
+import { EXIT_CODES } from "../../base/exit-codes.ts";
+import { ProgramError, usageError } from "../../base/program-error.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
+import { isForExisting } from "../../settings/node-file.ts";
+import { formatNodeKeys } from "../../settings/node-keys-text.ts";
 import { initDataDirectory } from "../../storage/data-directory.ts";
 import { DataDirectoryError } from "../../storage/directory/data-directory-error.ts";
 import { checkDataDirectory } from "../../storage/directory/directory-contents.ts";
@@ -9,9 +13,7 @@ import { CERTIFICATE_FILE } from "../../storage/format/schema.ts";
 import { readIdentity } from "../../storage/offline/offline-log.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import { dataDirectoryProblem } from "../shared/program/data-directory-problem.ts";
-import { EXIT_CODES } from "../shared/program/exit-codes.ts";
 import { printResult } from "../shared/program/output.ts";
-import { ProgramError, usageError } from "../shared/program/program-error.ts";
 import type { Result } from "../shared/program/result.ts";
 import {
   type NewNode,
@@ -21,8 +23,6 @@ import {
   placeOf,
   plannedNodeOf,
 } from "../shared/settings/new-node.ts";
-import { isForExisting } from "../shared/settings/node-file.ts";
-import { formatNodeKeys } from "../shared/settings/node-keys-text.ts";
 
 /** `kvd init`: creates a node's data directory, which `kvd start` does only with `--init`. */
 export const initCommand: Command = {

@@ -1,4 +1,5 @@
 import { resolve } from "node:path";
+import { usageError } from "../../base/program-error.ts";
 import { formatEndpoint } from "../../client/endpoint-text.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import { isSamePlace, type MovedMember } from "../../node/members/roster.ts";
@@ -7,7 +8,6 @@ import { readMovedMembers, writeMovedMembers } from "../../storage/directory/tex
 import { readLogOffline } from "../../storage/offline/offline-log.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import { dataDirectoryProblem } from "../shared/program/data-directory-problem.ts";
-import { usageError } from "../shared/program/program-error.ts";
 import type { Result } from "../shared/program/result.ts";
 import { typedAddress } from "../shared/syntax/member-address.ts";
 import { memberNamed } from "../shared/syntax/named-member.ts";

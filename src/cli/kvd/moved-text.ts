@@ -1,8 +1,8 @@
 import { stringify } from "yaml";
 import { z } from "zod";
 import { formatEndpoint, parseEndpoint } from "../../client/endpoint-text.ts";
+import { parseYaml } from "../../files/yaml-file.ts";
 import type { MovedMember } from "../../node/members/roster.ts";
-import { parseYaml } from "../shared/files/yaml-file.ts";
 
 const endpoint = () =>
   z.string().transform((text, context) => {

@@ -1,11 +1,11 @@
 import { writeFile } from "node:fs/promises";
 import { toHex } from "../../base/bytes.ts";
+import { EXIT_CODES } from "../../base/exit-codes.ts";
+import { ProgramError } from "../../base/program-error.ts";
 import { SystemRandom } from "../../io/system-random.ts";
+import { newKeyPair } from "../../settings/cluster-secrets.ts";
 import type { Command, Run } from "../shared/program/command.ts";
-import { EXIT_CODES } from "../shared/program/exit-codes.ts";
-import { ProgramError } from "../shared/program/program-error.ts";
 import type { Result } from "../shared/program/result.ts";
-import { newKeyPair } from "../shared/settings/cluster-secrets.ts";
 
 /** `kvd key new`: for a private key that must never leave its machine. */
 export const nodeKeyCommand: Command = {

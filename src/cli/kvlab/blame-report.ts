@@ -1,7 +1,7 @@
+import { EXIT_CODES } from "../../base/exit-codes.ts";
 import type { Sample } from "../../lab/blame.ts";
-import { EXIT_CODES } from "../shared/program/exit-codes.ts";
+import { formatTable } from "../../text/table.ts";
 import type { Result } from "../shared/program/result.ts";
-import { formatTable } from "../shared/terminal/table.ts";
 import { failureOf, type LabFailure } from "./failure.ts";
 import type { SeedOutcome } from "./seed.ts";
 

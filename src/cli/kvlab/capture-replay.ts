@@ -1,15 +1,15 @@
 import { existsSync } from "node:fs";
 import { AssertionError } from "../../base/assert.ts";
+import { EXIT_CODES } from "../../base/exit-codes.ts";
+import { ProgramError, usageError } from "../../base/program-error.ts";
+import { VERSION } from "../../base/version.ts";
+import { readCapture } from "../../files/capture-file.ts";
 import { type Replay, replay, replayableRecords } from "../../lab/capture/replay.ts";
 import { type Capture, captureTime, type Part } from "../../recorder/capture.ts";
-import { readCapture } from "../shared/capture/capture-file.ts";
 import { beginMs } from "../shared/capture/coverage.ts";
 import { groupOf, withGroup } from "../shared/capture/group-option.ts";
 import type { Run } from "../shared/program/command.ts";
-import { EXIT_CODES } from "../shared/program/exit-codes.ts";
-import { ProgramError, usageError } from "../shared/program/program-error.ts";
 import type { Result } from "../shared/program/result.ts";
-import { VERSION } from "../version.ts";
 
 const SEED_OPTIONS = ["from", "to", "width", "without", "shards", "scenario", "html", "trace"];
 

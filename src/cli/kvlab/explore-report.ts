@@ -1,6 +1,6 @@
+import { formatTable } from "../../text/table.ts";
 import type { Run } from "../shared/program/command.ts";
 import type { Json, Result } from "../shared/program/result.ts";
-import { formatTable } from "../shared/terminal/table.ts";
 import type { Explorable, Exploration } from "./explorables.ts";
 
 /** The width of a transcript when the output is not a terminal. */

@@ -1,15 +1,15 @@
+import { EXIT_CODES, type ExitCode } from "../../base/exit-codes.ts";
+import { usageError } from "../../base/program-error.ts";
+import { isCaptureOrBundle, readCapture } from "../../files/capture-file.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import { protocolLines, requestLines } from "../../lab/capture/part-lines.ts";
 import type { Capture } from "../../recorder/capture.ts";
 import { type HeaderLine, TRACE_VERSION } from "../../recorder/trace-line.ts";
-import { isCaptureOrBundle, readCapture } from "../shared/capture/capture-file.ts";
+import { printable } from "../../text/key-text.ts";
 import { beginMs } from "../shared/capture/coverage.ts";
 import { groupOf, withGroup } from "../shared/capture/group-option.ts";
 import type { Run } from "../shared/program/command.ts";
-import { EXIT_CODES, type ExitCode } from "../shared/program/exit-codes.ts";
 import { formatOf } from "../shared/program/output.ts";
-import { usageError } from "../shared/program/program-error.ts";
-import { printable } from "../shared/syntax/key-text.ts";
 import { type LineSource, mergedLines, type PlacedLine, TraceReader } from "./trace-reader.ts";
 import { stretchOf, WHOLE_RUN } from "./transcript-options.ts";
 

@@ -1,10 +1,10 @@
 import type { Options } from "yargs";
 import { nearestName } from "../../base/nearest.ts";
+import { usageError } from "../../base/program-error.ts";
 import type { Lesson } from "../../lab/lessons/lesson.ts";
 import { type LessonRun, runLesson } from "../../lab/lessons/lesson-run.ts";
 import { LESSONS } from "../../lab/lessons/lessons.ts";
 import type { Run } from "../shared/program/command.ts";
-import { usageError } from "../shared/program/program-error.ts";
 import type { SeedOutcome } from "./seed.ts";
 
 export const LESSON_NAMES = LESSONS.map(({ name }) => name).join(", ");

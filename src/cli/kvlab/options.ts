@@ -1,9 +1,9 @@
 import { availableParallelism } from "node:os";
 import type { Options } from "yargs";
 import { nearestName } from "../../base/nearest.ts";
+import { usageError } from "../../base/program-error.ts";
 import { FAULTS, type Fault } from "../../lab/world/swarm-plan.ts";
 import type { Run } from "../shared/program/command.ts";
-import { usageError } from "../shared/program/program-error.ts";
 
 /** Seeds are 32 bits wide. */
 export const SEED_MAX = 2 ** 32 - 1;

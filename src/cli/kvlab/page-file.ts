@@ -5,12 +5,12 @@ import { dirname } from "node:path";
 import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 import type { Options } from "yargs";
+import { usageError } from "../../base/program-error.ts";
+import { local, WholeFile } from "../../files/whole-file.ts";
 import { Recording } from "../../lab/view/recording.ts";
 import type { Execution } from "../../view/execution.ts";
-import { local, WholeFile } from "../shared/files/whole-file.ts";
 import type { Run } from "../shared/program/command.ts";
 import { formatOf } from "../shared/program/output.ts";
-import { usageError } from "../shared/program/program-error.ts";
 
 /** scripts/bundle-page.mjs writes the script and the style sheet here. */
 const ASSETS = new URL("../../../programs/view/", import.meta.url);

@@ -1,6 +1,6 @@
 import type { Options } from "yargs";
+import { usageError } from "../../base/program-error.ts";
 import type { Run } from "../shared/program/command.ts";
-import { usageError } from "../shared/program/program-error.ts";
 
 const WIDTH_MIN = 40;
 const WIDTH_MAX = 1000;

@@ -1,6 +1,6 @@
 import type { Clock } from "../../base/seams.ts";
-import { type Rates, ratesOf } from "../../cli/shared/monitor/activity.ts";
 import type { HistoryReport, Series } from "../../console/reports.ts";
+import { type Rates, ratesOf } from "../../monitor/activity.ts";
 import type { NodeStatus } from "../../wire/status-messages.ts";
 
 export const SAMPLE_MS = 5_000;

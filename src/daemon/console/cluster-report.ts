@@ -1,16 +1,16 @@
 import type { Address } from "../../base/seams.ts";
-import { activityOf, type NodeActivity } from "../../cli/shared/monitor/activity.ts";
-import { findingsOf } from "../../cli/shared/monitor/cluster-probe.ts";
-import { answeredOf, type Finding, worstFirst } from "../../cli/shared/monitor/findings.ts";
-import { groupFindings } from "../../cli/shared/monitor/group-findings.ts";
-import type { GroupSurvey, SurveyedGroup } from "../../cli/shared/monitor/group-survey.ts";
-import { groupName, isSharded } from "../../cli/shared/monitor/group-survey.ts";
-import { groupState, shardCount } from "../../cli/shared/monitor/group-table.ts";
-import { doorOf, formatBytes } from "../../cli/shared/monitor/status-table.ts";
-import { memberNamed, type Surveyed, votersOf } from "../../cli/shared/monitor/survey.ts";
-import { showDuration } from "../../cli/shared/syntax/duration.ts";
 import type { ClusterReport, GroupReport, MemberReport } from "../../console/reports.ts";
 import type { ShardMap } from "../../kv/shards/map.ts";
+import { activityOf, type NodeActivity } from "../../monitor/activity.ts";
+import { findingsOf } from "../../monitor/cluster-probe.ts";
+import { answeredOf, type Finding, worstFirst } from "../../monitor/findings.ts";
+import { groupFindings } from "../../monitor/group-findings.ts";
+import type { GroupSurvey, SurveyedGroup } from "../../monitor/group-survey.ts";
+import { groupName, isSharded } from "../../monitor/group-survey.ts";
+import { groupState, shardCount } from "../../monitor/group-table.ts";
+import { doorOf, formatBytes } from "../../monitor/status-table.ts";
+import { memberNamed, type Surveyed, votersOf } from "../../monitor/survey.ts";
+import { showDuration } from "../../text/duration.ts";
 import type { NodeStatus } from "../../wire/status-messages.ts";
 import type { SurveyPair } from "./shared-survey.ts";
 

@@ -1,8 +1,8 @@
 import type { Clock, Timer, Timers } from "../../base/seams.ts";
-import type { GroupSurvey } from "../../cli/shared/monitor/group-survey.ts";
-import { surveyGroups } from "../../cli/shared/monitor/group-survey.ts";
-import { askMembers, NODE_TIMEOUT_MS, type Surveyed, surveyAgain } from "../../cli/shared/monitor/survey.ts";
 import type { Client } from "../../client/client.ts";
+import type { GroupSurvey } from "../../monitor/group-survey.ts";
+import { surveyGroups } from "../../monitor/group-survey.ts";
+import { askMembers, NODE_TIMEOUT_MS, type Surveyed, surveyAgain } from "../../monitor/survey.ts";
 
 /** A survey that began less than this long ago also serves the next viewer. */
 const FRESH_MS = 400;

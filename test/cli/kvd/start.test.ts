@@ -12,11 +12,11 @@ import { initCommand } from "../../../src/cli/kvd/init.ts";
 import { startCommand } from "../../../src/cli/kvd/start.ts";
 import { KVD as KVD_PROGRAM } from "../../../src/cli/kvd.ts";
 import { runProgram } from "../../../src/cli/shared/program/program.ts";
-import { newClusterSecrets } from "../../../src/cli/shared/settings/cluster-secrets.ts";
 import { openClient } from "../../../src/client/open.ts";
 import { freePorts } from "../../../src/dev/ports.ts";
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";
 import { SystemRandom } from "../../../src/io/system-random.ts";
+import { newClusterSecrets } from "../../../src/settings/cluster-secrets.ts";
 import { listenAsManager, NEEDS_LINUX } from "../../io/kernel/service-manager.ts";
 import { FakeTerminal } from "../fake-terminal.ts";
 

@@ -1,7 +1,7 @@
 import t from "tap";
 import { ActivityHistory, SAMPLE_MS } from "../../../src/daemon/console/activity-history.ts";
 import { Timings } from "../../../src/node/health/measures.ts";
-import { surveyed } from "../../cli/shared/monitor/surveyed.ts";
+import { surveyed } from "../../monitor/surveyed.ts";
 
 t.test("the history keeps one hour, and each sample covers only its own period", async (t) => {
   let nowMs = 0;

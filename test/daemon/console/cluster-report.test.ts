@@ -1,7 +1,7 @@
 import t from "tap";
 import { slot } from "../../../src/base/ids.ts";
 import { clusterReport, loneReport } from "../../../src/daemon/console/cluster-report.ts";
-import { surveyed } from "../../cli/shared/monitor/surveyed.ts";
+import { surveyed } from "../../monitor/surveyed.ts";
 
 const FOLLOWER = {
   role: "follower",

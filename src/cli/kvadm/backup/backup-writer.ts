@@ -2,6 +2,9 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError } from "../../../base/program-error.ts";
+import { local, WholeFile } from "../../../files/whole-file.ts";
 import { KernelLock } from "../../../storage/directory/kernel-lock.ts";
 import {
   type BackupDirectory,
@@ -11,10 +14,7 @@ import {
 } from "../../shared/backup/backup-directory.ts";
 import { type BackupRecord, encodeRecord } from "../../shared/backup/backup-record.ts";
 import { type ByteOutput, encrypting } from "../../shared/backup/encryption.ts";
-import { local, WholeFile } from "../../shared/files/whole-file.ts";
 import { dataDirectoryProblem } from "../../shared/program/data-directory-problem.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { ProgramError } from "../../shared/program/program-error.ts";
 
 const UNFINISHED_FOLDER = /^\d{6,}-\d{8}T\d{6}Z\.part$/;
 const UNFINISHED_FILE = /^\d{8}\..*\.part$/;

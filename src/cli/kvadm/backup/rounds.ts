@@ -1,6 +1,15 @@
 import { toHex } from "../../../base/bytes.ts";
 import { failure, KvdError } from "../../../base/errors.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../base/program-error.ts";
 import type { Client } from "../../../client/client.ts";
+import {
+  leaderOf,
+  NODE_TIMEOUT_MS,
+  type Surveyed,
+  surveyMembers,
+  whyNoLeader,
+} from "../../../monitor/survey.ts";
 import {
   BackupDamage,
   BackupDirectory,
@@ -10,18 +19,9 @@ import {
 } from "../../shared/backup/backup-directory.ts";
 import { type BackupRecord, type Position, principalTag } from "../../shared/backup/backup-record.ts";
 import { endsOf } from "../../shared/backup/restore-plan.ts";
-import {
-  leaderOf,
-  NODE_TIMEOUT_MS,
-  type Surveyed,
-  surveyMembers,
-  whyNoLeader,
-} from "../../shared/monitor/survey.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import type { Job } from "../../shared/program/job.ts";
 import { print } from "../../shared/program/output.ts";
-import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
 import { saveWhole } from "../recovery/whole-snapshot.ts";
 import type { BackupWriter } from "./backup-writer.ts";

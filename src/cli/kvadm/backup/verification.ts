@@ -1,4 +1,6 @@
 import { join } from "node:path";
+import { filePieces } from "../../../files/text-file.ts";
+import { WholeFile } from "../../../files/whole-file.ts";
 import { SystemCrypto } from "../../../io/system-crypto.ts";
 import { initDataDirectory } from "../../../storage/data-directory.ts";
 import { openSnapshotSource } from "../../../storage/snapshots/snapshot-source.ts";
@@ -7,8 +9,6 @@ import { BackupDamage, type Folder } from "../../shared/backup/backup-directory.
 import type { BackupRecord } from "../../shared/backup/backup-record.ts";
 import { ReplayedState, type Replaying } from "../../shared/backup/replayed-state.ts";
 import { brokenChain } from "../../shared/backup/restore-plan.ts";
-import { filePieces } from "../../shared/files/text-file.ts";
-import { WholeFile } from "../../shared/files/whole-file.ts";
 import { dataDirectoryProblem } from "../../shared/program/data-directory-problem.ts";
 import { trialIdentity } from "../../shared/settings/new-node.ts";
 import { writeSnapshot } from "../recovery/snapshot-job.ts";

@@ -1,7 +1,10 @@
 import type { Options } from "yargs";
 import { KvdError } from "../../../base/errors.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError } from "../../../base/program-error.ts";
 import type { Client } from "../../../client/client.ts";
 import { SystemCrypto } from "../../../io/system-crypto.ts";
+import { bestInformed, type Surveyed, surveyMembers } from "../../../monitor/survey.ts";
 import {
   type BlockEntry,
   type ByTape,
@@ -13,12 +16,9 @@ import {
   type RecorderHead,
 } from "../../../recorder/capture.ts";
 import { hashedKey, printableKey } from "../../../recorder/command-fields.ts";
-import { bestInformed, type Surveyed, surveyMembers } from "../../shared/monitor/survey.ts";
+import { parseDuration } from "../../../text/duration.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { ProgramError } from "../../shared/program/program-error.ts";
 import { timeoutOf, withClient } from "../../shared/session/session.ts";
-import { parseDuration } from "../../shared/syntax/duration.ts";
 
 /** The reading with the shortest round trip counts. */
 const CLOCK_READINGS = 5;

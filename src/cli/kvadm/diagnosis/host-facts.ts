@@ -11,9 +11,9 @@ import {
   type,
   uptime,
 } from "node:os";
+import { VERSION } from "../../../base/version.ts";
 import { blockBytesOf } from "../../../io/disk-space.ts";
 import { sourceRevision } from "../../source-revision.ts";
-import { VERSION } from "../../version.ts";
 
 const SYSCTLS = [
   "net.core.rmem_max",

@@ -1,8 +1,8 @@
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { formatStateHash } from "../../../kv/state-hash.ts";
+import { formatBytes } from "../../../monitor/status-table.ts";
 import type { OfflineSnapshot, OfflineState } from "../../../storage/offline/offline-state.ts";
 import type { StateMark } from "../../../storage/snapshot.ts";
-import { formatBytes } from "../../shared/monitor/status-table.ts";
 
 /** A title and a text, as `kvadm inspect` shows them. */
 export type TitledLine = readonly [title: string, text: string];

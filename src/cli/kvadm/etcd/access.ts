@@ -1,9 +1,9 @@
 import { X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
-import { HAND_WRITTEN_BYTES_MAX, readText } from "../../shared/files/text-file.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../base/program-error.ts";
+import { HAND_WRITTEN_BYTES_MAX, readText } from "../../../files/text-file.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 
 const ETCD_PORT = 2379;
 const ENDPOINT = /^(?:(https?):\/\/)?([\w.-]+|\[[\da-f:.]+\])(?::(\d+))?\/?$/i;

@@ -1,15 +1,15 @@
 import { compareBytes, equalBytes } from "../../../base/bytes.ts";
 import { KvdError } from "../../../base/errors.ts";
+import { EXIT_CODES, exitCodeOf } from "../../../base/exit-codes.ts";
 import { EXPIRIES_MAX, LEASE_KEYS_MAX } from "../../../base/limits.ts";
+import { ProgramError } from "../../../base/program-error.ts";
 import type { Client } from "../../../client/client.ts";
 import type { KeyValue } from "../../../etcd/protocol/messages.generated.ts";
 import { invalidKeyReason, invalidValueReason } from "../../../kv/arguments/invalid-reasons.ts";
+import { showKey } from "../../../text/key-text.ts";
+import { shortened } from "../../../text/shortened.ts";
 import type { RangeItem } from "../../../wire/reply-messages.ts";
-import { EXIT_CODES, exitCodeOf } from "../../shared/program/exit-codes.ts";
 import type { Job } from "../../shared/program/job.ts";
-import { ProgramError } from "../../shared/program/program-error.ts";
-import { showKey } from "../../shared/syntax/key-text.ts";
-import { shortened } from "../../shared/terminal/shortened.ts";
 import type { EtcdSource } from "./source.ts";
 import { ImportTarget, MARKER } from "./target.ts";
 

@@ -1,4 +1,6 @@
 import { present } from "../../../base/assert.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError } from "../../../base/program-error.ts";
 import { keyAfter } from "../../../client/arguments/key-bytes.ts";
 import { EtcdError, isEtcdError } from "../../../etcd/protocol/errors.ts";
 import {
@@ -9,8 +11,6 @@ import {
   type ResponseOf,
 } from "../../../etcd/protocol/grpc-client.ts";
 import type { KeyValue } from "../../../etcd/protocol/messages.generated.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { ProgramError } from "../../shared/program/program-error.ts";
 import type { EtcdAccess } from "./access.ts";
 
 /** etcd limits a page only by its number of keys. That number adapts, so that a page has about this many bytes. */

@@ -1,13 +1,13 @@
 import { equalBytes } from "../../../base/bytes.ts";
 import { hasCode } from "../../../base/errors.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
 import { TTL_MS_MAX, TXN_BYTES_MAX, VALUE_BYTES_MAX } from "../../../base/limits.ts";
+import { ProgramError } from "../../../base/program-error.ts";
 import type { TxnDo } from "../../../client/arguments/txn.ts";
 import type { Client } from "../../../client/client.ts";
 import type { KeyValue } from "../../../etcd/protocol/messages.generated.ts";
 import { randomLeaseId } from "../../../etcd/services/key-value.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { ProgramError } from "../../shared/program/program-error.ts";
-import { showKey } from "../../shared/syntax/key-text.ts";
+import { showKey } from "../../../text/key-text.ts";
 
 /** Exists from the first write until the copy is final. */
 export const MARKER = Buffer.from("kvadm-import-etcd");

@@ -1,6 +1,6 @@
-import type { Activity, NodeActivity } from "../../shared/monitor/activity.ts";
-import { formatBytes } from "../../shared/monitor/status-table.ts";
-import { showDuration } from "../../shared/syntax/duration.ts";
+import type { Activity, NodeActivity } from "../../../monitor/activity.ts";
+import { formatBytes } from "../../../monitor/status-table.ts";
+import { showDuration } from "../../../text/duration.ts";
 
 interface Column {
   readonly title: string;

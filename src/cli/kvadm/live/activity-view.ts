@@ -1,8 +1,8 @@
-import { type Activity, activityOf } from "../../shared/monitor/activity.ts";
-import type { GroupSurvey } from "../../shared/monitor/group-survey.ts";
-import { type GroupRates, groupRates, groupTable } from "../../shared/monitor/group-table.ts";
-import type { Surveyed } from "../../shared/monitor/survey.ts";
-import { showDuration } from "../../shared/syntax/duration.ts";
+import { type Activity, activityOf } from "../../../monitor/activity.ts";
+import type { GroupSurvey } from "../../../monitor/group-survey.ts";
+import { type GroupRates, groupRates, groupTable } from "../../../monitor/group-table.ts";
+import type { Surveyed } from "../../../monitor/survey.ts";
+import { showDuration } from "../../../text/duration.ts";
 import { activityText, COLUMN_HELP, SORT_TITLES } from "./activity-table.ts";
 import type { LiveSubject } from "./live-view.ts";
 

@@ -1,7 +1,7 @@
 import { KvdError } from "../../../base/errors.ts";
+import type { ExitCode } from "../../../base/exit-codes.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
 import { SystemTimers } from "../../../io/system-timers.ts";
-import type { ExitCode } from "../../shared/program/exit-codes.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import type { Suspension } from "../../shared/program/signals.ts";
 import { EndSignals, onSignals, onSuspend } from "../../shared/program/signals.ts";
 import type { Terminal } from "../../shared/terminal/terminal.ts";

@@ -1,7 +1,7 @@
 import { toHex } from "../../../base/bytes.ts";
 import { countOf, quantileMs } from "../../../base/time-buckets.ts";
+import type { Surveyed } from "../../../monitor/survey.ts";
 import type { NodeMeasures, PathStatus } from "../../../wire/status-messages.ts";
-import type { Surveyed } from "../../shared/monitor/survey.ts";
 
 /** A member's full status as JSON. Names of times and sizes include their unit. */
 export function jsonMember({

@@ -1,14 +1,14 @@
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
-import type { MemberRole } from "../../../paxos/membership/membership.ts";
-import type { MembersView } from "../../../wire/member-messages.ts";
 import {
   absenceOf,
   bestInformed,
   compareNames,
   leaderNameOf,
   type Surveyed,
-} from "../../shared/monitor/survey.ts";
-import { formatTable } from "../../shared/terminal/table.ts";
+} from "../../../monitor/survey.ts";
+import type { MemberRole } from "../../../paxos/membership/membership.ts";
+import { formatTable } from "../../../text/table.ts";
+import type { MembersView } from "../../../wire/member-messages.ts";
 
 /** One member as a list shows it. */
 export interface MemberRow {

@@ -1,11 +1,11 @@
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError } from "../../../base/program-error.ts";
 import type { Client } from "../../../client/client.ts";
 import { pause } from "../../../io/system-timers.ts";
+import { surveyMembers } from "../../../monitor/survey.ts";
 import type { Member } from "../../../paxos/membership/membership.ts";
 import type { MembersView } from "../../../wire/member-messages.ts";
-import { surveyMembers } from "../../shared/monitor/survey.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { ProgramError } from "../../shared/program/program-error.ts";
 import { namedTimeoutOf } from "../../shared/session/session.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 

@@ -1,8 +1,8 @@
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../base/program-error.ts";
 import { yesOrNo } from "../../../base/yes-no.ts";
 import type { MembersView } from "../../../wire/member-messages.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import { memberOfView } from "./promotion-wait.ts";
 
 /** The names of the outgoing node and its replacement. */

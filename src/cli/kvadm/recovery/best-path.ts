@@ -1,13 +1,13 @@
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError } from "../../../base/program-error.ts";
+import { WholeFile } from "../../../files/whole-file.ts";
 import { SystemCrypto } from "../../../io/system-crypto.ts";
 import { UnequalValuesError } from "../../../paxos/log/salvage.ts";
 import { UnsoundBaseError } from "../../../storage/offline/offline-base.ts";
 import type { SnapshotManifest } from "../../../storage/snapshot.ts";
 import { SnapshotFileError } from "../../../storage/snapshots/snapshot-file.ts";
-import { WholeFile } from "../../shared/files/whole-file.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { type Job, withScratch } from "../../shared/program/job.ts";
-import { ProgramError } from "../../shared/program/program-error.ts";
 import { WrongDigestError, writeRecovered } from "./recovered-snapshot.ts";
 import type { Recovery } from "./recovery-lines.ts";
 import { lastWriteOf, type RecoveryPath, type RecoveryPlan } from "./recovery-plan.ts";

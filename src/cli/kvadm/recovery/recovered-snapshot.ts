@@ -1,6 +1,9 @@
 import { assert } from "../../../base/assert.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
 import { GROUP_ZERO, offsetSlot } from "../../../base/ids.ts";
+import { ProgramError } from "../../../base/program-error.ts";
 import type { Crypto, Fatal } from "../../../base/seams.ts";
+import type { WholeFile } from "../../../files/whole-file.ts";
 import { SystemTimers } from "../../../io/system-timers.ts";
 import { Replay } from "../../../node/state/replay.ts";
 import { ChainDigest } from "../../../paxos/log/digest.ts";
@@ -9,10 +12,7 @@ import { initDataDirectory, openDataDirectory } from "../../../storage/data-dire
 import type { SnapshotManifest } from "../../../storage/snapshot.ts";
 import type { FoundingState } from "../../../storage/state/founding-state.ts";
 import type { Identity, Storage } from "../../../storage/storage.ts";
-import type { WholeFile } from "../../shared/files/whole-file.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import type { Job } from "../../shared/program/job.ts";
-import { ProgramError } from "../../shared/program/program-error.ts";
 import type { RecoveryPath } from "./recovery-plan.ts";
 import { writeSnapshot } from "./snapshot-job.ts";
 import type { StoppedNode } from "./stopped-nodes.ts";

@@ -1,19 +1,19 @@
 import { KvdError } from "../../../base/errors.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
 import { GROUP_ZERO, type Slot, slot } from "../../../base/ids.ts";
 import { LayoutError } from "../../../base/layout.ts";
+import { ProgramError } from "../../../base/program-error.ts";
 import type { Address } from "../../../base/seams.ts";
 import type { Client } from "../../../client/client.ts";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { SystemCrypto } from "../../../io/system-crypto.ts";
+import type { AskedGroup } from "../../../monitor/group-survey.ts";
+import { leaderOf, type Surveyed } from "../../../monitor/survey.ts";
 import { decodeManifest } from "../../../storage/format/snapshot-manifest.ts";
 import type { SnapshotManifest } from "../../../storage/snapshot.ts";
-import type { AskedGroup } from "../../shared/monitor/group-survey.ts";
-import { leaderOf, type Surveyed } from "../../shared/monitor/survey.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import type { Job } from "../../shared/program/job.ts";
 import { print } from "../../shared/program/output.ts";
-import { ProgramError } from "../../shared/program/program-error.ts";
 import { endpointsOf, namedTimeoutOf, timeoutOf } from "../../shared/session/session.ts";
 import type { SnapshotStream } from "./snapshot-job.ts";
 

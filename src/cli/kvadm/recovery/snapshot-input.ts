@@ -1,11 +1,11 @@
 import { statSync } from "node:fs";
+import type { ExitCode } from "../../../base/exit-codes.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError } from "../../../base/program-error.ts";
+import { filePieces } from "../../../files/text-file.ts";
 import type { SnapshotFileCode } from "../../../storage/snapshots/snapshot-file.ts";
 import { SnapshotFileError } from "../../../storage/snapshots/snapshot-file.ts";
-import { filePieces } from "../../shared/files/text-file.ts";
 import type { Run } from "../../shared/program/command.ts";
-import type { ExitCode } from "../../shared/program/exit-codes.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { ProgramError } from "../../shared/program/program-error.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 
 const EXIT_BY_CODE: Readonly<Record<SnapshotFileCode, ExitCode>> = {

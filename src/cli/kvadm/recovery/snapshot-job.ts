@@ -1,7 +1,7 @@
+import type { WholeFile } from "../../../files/whole-file.ts";
 import { SystemCrypto } from "../../../io/system-crypto.ts";
 import type { SnapshotManifest } from "../../../storage/snapshot.ts";
 import { SnapshotFileWriter } from "../../../storage/snapshots/snapshot-file.ts";
-import type { WholeFile } from "../../shared/files/whole-file.ts";
 import type { Job } from "../../shared/program/job.ts";
 
 /** Where the bytes of a snapshot go. */

@@ -1,6 +1,8 @@
 import { join, resolve } from "node:path";
 import { equalBytes } from "../../../base/bytes.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
 import { GROUP_ZERO, slot } from "../../../base/ids.ts";
+import { ProgramError, usageError } from "../../../base/program-error.ts";
 import type { Crypto } from "../../../base/seams.ts";
 import { ownMember } from "../../../node/members/roster.ts";
 import { DataDirectoryError } from "../../../storage/directory/data-directory-error.ts";
@@ -12,8 +14,6 @@ import { type GroupLog, type OfflineLog, readLogOffline } from "../../../storage
 import { readSnapshotsOffline, readStateOffline } from "../../../storage/offline/offline-state.ts";
 import { emptyState, type FoundingState } from "../../../storage/state/founding-state.ts";
 import { dataDirectoryProblem } from "../../shared/program/data-directory-problem.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 
 /** A state that recovery can start from. */
 export interface Base {

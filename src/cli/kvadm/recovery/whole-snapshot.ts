@@ -1,7 +1,7 @@
 import { GROUP_ZERO, type GroupId } from "../../../base/ids.ts";
 import { OwnedShards } from "../../../kv/shards/owned-shards.ts";
+import { surveyMembers } from "../../../monitor/survey.ts";
 import type { SnapshotManifest } from "../../../storage/snapshot.ts";
-import { surveyMembers } from "../../shared/monitor/survey.ts";
 import { withScratch } from "../../shared/program/job.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
 import { fetchParts } from "./fetched-parts.ts";

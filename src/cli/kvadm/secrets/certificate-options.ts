@@ -2,11 +2,11 @@ import { existsSync } from "node:fs";
 import { isIP, isIPv6 } from "node:net";
 import { dirname, join } from "node:path";
 import { domainToASCII } from "node:url";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../base/program-error.ts";
+import { parseDuration } from "../../../text/duration.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
-import { parseDuration } from "../../shared/syntax/duration.ts";
 import { AUTHORITY_KEY_FILE, AUTHORITY_VALID_MS, Authority } from "./authority.ts";
 
 const HOST_NAME = /^(?:\*\.)?[\w-]{1,63}(?:\.[\w-]{1,63})*$/;

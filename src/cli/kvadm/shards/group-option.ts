@@ -1,8 +1,8 @@
 import { present } from "../../../base/assert.ts";
 import { GROUP_ZERO, type GroupId } from "../../../base/ids.ts";
 import type { Client } from "../../../client/client.ts";
-import { type AskedGroup, askGroup, groupSurvey } from "../../shared/monitor/group-survey.ts";
-import { surveyMembers } from "../../shared/monitor/survey.ts";
+import { type AskedGroup, askGroup, groupSurvey } from "../../../monitor/group-survey.ts";
+import { surveyMembers } from "../../../monitor/survey.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
 import { knownGroup, parseGroup } from "./shard-text.ts";

@@ -1,10 +1,10 @@
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
 import { GROUP_ZERO } from "../../../base/ids.ts";
+import { ProgramError } from "../../../base/program-error.ts";
 import type { ShardMap } from "../../../kv/shards/map.ts";
+import { groupName, groupSurvey, lostMajorityAdvice } from "../../../monitor/group-survey.ts";
+import type { Surveyed } from "../../../monitor/survey.ts";
 import type { ShardView } from "../../../wire/clients/shard-codec.ts";
-import { groupName, groupSurvey, lostMajorityAdvice } from "../../shared/monitor/group-survey.ts";
-import type { Surveyed } from "../../shared/monitor/survey.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { ProgramError } from "../../shared/program/program-error.ts";
 import { dueMoves, showMove } from "./moves.ts";
 
 /** An older node would exit when it finds a change of the map in its log. */

@@ -1,4 +1,6 @@
 import { KvdError } from "../../../base/errors.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError } from "../../../base/program-error.ts";
 import type { Client } from "../../../client/client.ts";
 import { pause } from "../../../io/system-timers.ts";
 import {
@@ -15,15 +17,13 @@ import {
   groupName,
   groupSurvey,
   lostMajorityAdvice,
-} from "../../shared/monitor/group-survey.ts";
-import { surveyMembers } from "../../shared/monitor/survey.ts";
+} from "../../../monitor/group-survey.ts";
+import { surveyMembers } from "../../../monitor/survey.ts";
+import { jsonBytes } from "../../../text/key-text.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { print } from "../../shared/program/output.ts";
-import { ProgramError } from "../../shared/program/program-error.ts";
 import type { Json } from "../../shared/program/result.ts";
 import { namedTimeoutOf } from "../../shared/session/session.ts";
-import { jsonBytes } from "../../shared/syntax/key-text.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { showScope, showShards } from "./shard-text.ts";
 

@@ -1,11 +1,11 @@
 import { present } from "../../../base/assert.ts";
 import type { GroupId } from "../../../base/ids.ts";
+import { usageError } from "../../../base/program-error.ts";
 import { groupOf, hasSwitched, isLost, type ShardMap, shardsByGroup } from "../../../kv/shards/map.ts";
 import { changedMap, type MapChange } from "../../../kv/shards/map-change.ts";
 import { lossPlan } from "../../../kv/shards/plans.ts";
-import { groupName, lostMajorityAdvice, type SurveyedGroup } from "../../shared/monitor/group-survey.ts";
+import { groupName, lostMajorityAdvice, type SurveyedGroup } from "../../../monitor/group-survey.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { EDIT_OPTIONS, editMap, type Layout, type Repair } from "./map-edit.ts";
 import { unsafe } from "./map-guards.ts";

@@ -1,8 +1,8 @@
 import { GROUP_ZERO, type GroupId } from "../../../base/ids.ts";
+import { usageError } from "../../../base/program-error.ts";
 import { groupOf, type ShardMap } from "../../../kv/shards/map.ts";
 import { type Scope, SHARD_COUNT, type ShardSet, shardBit, shardsIn } from "../../../kv/shards/shard.ts";
-import { usageError } from "../../shared/program/program-error.ts";
-import { showKey } from "../../shared/syntax/key-text.ts";
+import { showKey } from "../../../text/key-text.ts";
 
 /** Reads `0-99,512`. Throws a usage error. */
 export function parseShards(text: string): ShardSet {

@@ -1,11 +1,11 @@
 import type { ChangeAuthor, KeyChange, WatchEvent } from "../../../client/replies.ts";
 import type { KeyRecord } from "../../../kv/key-record.ts";
 import { textBytes } from "../../../kv/key-text.ts";
+import { jsonBytes, showKey } from "../../../text/key-text.ts";
+import { shortened } from "../../../text/shortened.ts";
+import { columnsOf } from "../../../text/table.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
-import { shortened } from "../../shared/terminal/shortened.ts";
-import { columnsOf } from "../../shared/terminal/table.ts";
 import { jsonRecord } from "./record-text.ts";
 
 /** Includes the `value=` label. */

@@ -2,7 +2,9 @@ import type { Options } from "yargs";
 import { EMPTY_BYTES, prefixEnd } from "../../../base/bytes.ts";
 import { choiceOf } from "../../../base/choice.ts";
 import { KvdError } from "../../../base/errors.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
 import { TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../base/limits.ts";
+import { usageError } from "../../../base/program-error.ts";
 import { keyAfter } from "../../../client/arguments/key-bytes.ts";
 import { parseRequestId } from "../../../client/arguments/request-id.ts";
 import type {
@@ -15,17 +17,15 @@ import type {
   WriteOptions,
 } from "../../../client/options.ts";
 import type { FreshAnswer } from "../../../client/replies.ts";
+import { type InputKind, readBytes, readInput } from "../../../files/text-file.ts";
 import { invalidKeyReason } from "../../../kv/arguments/invalid-reasons.ts";
-import { type InputKind, readBytes, readInput } from "../../shared/files/text-file.ts";
+import { parseDuration } from "../../../text/duration.ts";
+import { refuseReplaced } from "../../../text/key-text.ts";
+import { bytesOfWord } from "../../../text/word-bytes.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { usageError } from "../../shared/program/program-error.ts";
 import type { Json } from "../../shared/program/result.ts";
-import { parseDuration } from "../../shared/syntax/duration.ts";
 import { keyBoundOf } from "../../shared/syntax/key-options.ts";
-import { refuseReplaced } from "../../shared/syntax/key-text.ts";
 import { AT_OPTION } from "../../shared/syntax/moment-option.ts";
-import { bytesOfWord } from "../../shared/syntax/word-bytes.ts";
 
 const LIMIT_MAX = 1_000_000_000;
 

@@ -1,10 +1,10 @@
 import { z } from "zod";
 import { TTL_MS_MAX, TTL_MS_MIN } from "../../../base/limits.ts";
+import { usageError } from "../../../base/program-error.ts";
 import { withoutInvisibleEnds } from "../../../base/saved-text.ts";
+import type { ByteLine } from "../../../files/byte-lines.ts";
+import { lineText } from "../../../files/byte-lines.ts";
 import { type Json, parseJson } from "../../../kv/arguments/json-text.ts";
-import type { ByteLine } from "../../shared/files/byte-lines.ts";
-import { lineText } from "../../shared/files/byte-lines.ts";
-import { usageError } from "../../shared/program/program-error.ts";
 import { ownFields, type RecordSource, type Warn } from "../import/foreign-fields.ts";
 import type { Entry } from "./entry.ts";
 

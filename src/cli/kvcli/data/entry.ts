@@ -1,5 +1,5 @@
 import type { LifetimeOptions } from "../../../client/options.ts";
-import { jsonBytes } from "../../shared/syntax/key-text.ts";
+import { jsonBytes } from "../../../text/key-text.ts";
 
 /** A key, its value, and optionally a TTL or a lease. */
 export type Entry = readonly [key: Uint8Array, value: Uint8Array, lifetime: LifetimeOptions];

@@ -1,11 +1,11 @@
 import { createHash } from "node:crypto";
 import { hasCode, KvdError } from "../../../base/errors.ts";
+import { EXIT_CODES, exitCodeOf } from "../../../base/exit-codes.ts";
+import { ProgramError } from "../../../base/program-error.ts";
 import type { Client } from "../../../client/client.ts";
 import type { FencedOptions, PutOptions } from "../../../client/options.ts";
 import { invalidKeyReason, invalidValueReason } from "../../../kv/arguments/invalid-reasons.ts";
-import { EXIT_CODES, exitCodeOf } from "../../shared/program/exit-codes.ts";
-import { ProgramError } from "../../shared/program/program-error.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import { jsonBytes, showKey } from "../../../text/key-text.ts";
 import type { Warn } from "../import/foreign-fields.ts";
 import type { Entry } from "./entry.ts";
 

@@ -1,9 +1,9 @@
 import type { FreshAnswer, RangePage } from "../../../client/replies.ts";
+import { columnsOf, withShortCells } from "../../../text/table.ts";
 import type { RangeItem } from "../../../wire/reply-messages.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { jsonLine, namedFormat, print } from "../../shared/program/output.ts";
 import type { Json } from "../../shared/program/result.ts";
-import { columnsOf, withShortCells } from "../../shared/terminal/table.ts";
 import { jsonFreshness } from "./data-options.ts";
 
 /** How items of a range are shown, in each format. */

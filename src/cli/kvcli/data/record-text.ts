@@ -1,9 +1,9 @@
 import type { KeyRecord } from "../../../kv/key-record.ts";
+import { jsonBytes, showKey } from "../../../text/key-text.ts";
+import { columnsOf, withShortCells } from "../../../text/table.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { namedFormat, tableText } from "../../shared/program/output.ts";
 import type { Json, Text } from "../../shared/program/result.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
-import { columnsOf, withShortCells } from "../../shared/terminal/table.ts";
 import { quoteBytes } from "../../shared/words/words.ts";
 
 export const RECORD_HEADER = ["KEY", "VALUE", "REV", "VERSION"];

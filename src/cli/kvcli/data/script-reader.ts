@@ -1,4 +1,4 @@
-import { bytesOfWord } from "../../shared/syntax/word-bytes.ts";
+import { bytesOfWord } from "../../../text/word-bytes.ts";
 import { jsonEnd } from "../../shared/words/words.ts";
 
 const ESCAPES: Readonly<Record<string, number>> = { n: 10, r: 13, t: 9, "\\": 92, '"': 34 };

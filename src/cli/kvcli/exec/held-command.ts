@@ -1,11 +1,11 @@
 import { type ChildProcess, fork, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { constants } from "node:os";
+import type { ExitCode } from "../../../base/exit-codes.ts";
+import { EXIT_CODES, passedOn } from "../../../base/exit-codes.ts";
+import { ProgramError } from "../../../base/program-error.ts";
 import { bootMs } from "../../../io/system-clock.ts";
 import { SystemTimers } from "../../../io/system-timers.ts";
-import type { ExitCode } from "../../shared/program/exit-codes.ts";
-import { EXIT_CODES, passedOn } from "../../shared/program/exit-codes.ts";
-import { ProgramError } from "../../shared/program/program-error.ts";
 import type { EndSignals } from "../../shared/program/signals.ts";
 import type { Terminal } from "../../shared/terminal/terminal.ts";
 import type { GuardOrder, GuardReady, GuardReport } from "./held-guard.ts";

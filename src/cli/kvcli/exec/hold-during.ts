@@ -1,10 +1,10 @@
 import { KvdError } from "../../../base/errors.ts";
+import type { ExitCode } from "../../../base/exit-codes.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError } from "../../../base/program-error.ts";
 import type { Client } from "../../../client/client.ts";
 import type { Lock } from "../../../client/locks/lock.ts";
 import type { Run } from "../../shared/program/command.ts";
-import type { ExitCode } from "../../shared/program/exit-codes.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { ProgramError } from "../../shared/program/program-error.ts";
 import { EndSignals } from "../../shared/program/signals.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { runHeld } from "./held-command.ts";

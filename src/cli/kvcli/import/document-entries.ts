@@ -1,5 +1,5 @@
+import { usageError } from "../../../base/program-error.ts";
 import { type Json, parseJson } from "../../../kv/arguments/json-text.ts";
-import { usageError } from "../../shared/program/program-error.ts";
 import type { Entry } from "../data/entry.ts";
 import { entryOfFields, entryOfJson } from "../data/entry-lines.ts";
 import type { RecordSource } from "./foreign-fields.ts";

@@ -1,9 +1,9 @@
 import { unreachable } from "../../../base/assert.ts";
-import { byteLines, utf8Pieces } from "../../shared/files/byte-lines.ts";
-import { joinedUpTo, textIn } from "../../shared/files/text-file.ts";
+import { usageError } from "../../../base/program-error.ts";
+import { byteLines, utf8Pieces } from "../../../files/byte-lines.ts";
+import { joinedUpTo, textIn } from "../../../files/text-file.ts";
+import { printable } from "../../../text/key-text.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { usageError } from "../../shared/program/program-error.ts";
-import { printable } from "../../shared/syntax/key-text.ts";
 import type { Entry } from "../data/entry.ts";
 import { entryOfLine } from "../data/entry-lines.ts";
 import { entriesOfCsv } from "./csv-entries.ts";

@@ -1,6 +1,6 @@
+import { usageError } from "../../../base/program-error.ts";
 import type { Json } from "../../../kv/arguments/json-text.ts";
 import { printJson } from "../../../kv/arguments/json-text.ts";
-import { usageError } from "../../shared/program/program-error.ts";
 
 /** Metadata in kvd's own output, which an import ignores. */
 const KVD_METADATA = [

@@ -1,5 +1,5 @@
+import { usageError } from "../../../base/program-error.ts";
 import { parseJson } from "../../../kv/arguments/json-text.ts";
-import { usageError } from "../../shared/program/program-error.ts";
 
 /** The formats that `import` reads. `export` writes `jsonl`. */
 export const IMPORT_FORMATS = ["jsonl", "json", "consul", "etcd", "csv", "redis", "env"] as const;

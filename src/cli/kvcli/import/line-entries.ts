@@ -1,4 +1,4 @@
-import { usageError } from "../../shared/program/program-error.ts";
+import { usageError } from "../../../base/program-error.ts";
 import type { Entry } from "../data/entry.ts";
 import { entryOfFields } from "../data/entry-lines.ts";
 import type { Warn } from "./foreign-fields.ts";

@@ -2,10 +2,10 @@ import { createHash } from "node:crypto";
 import type { Difference } from "../../../client/replies.ts";
 import { difference } from "../../../console/difference.ts";
 import type { KeyRecord } from "../../../kv/key-record.ts";
+import { jsonBytes, showKey } from "../../../text/key-text.ts";
+import { shortened } from "../../../text/shortened.ts";
+import { textOf } from "../../../text/word-bytes.ts";
 import type { Json } from "../../shared/program/result.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
-import { textOf } from "../../shared/syntax/word-bytes.ts";
-import { shortened } from "../../shared/terminal/shortened.ts";
 import { stampFields, stampWords } from "../data/change-lines.ts";
 
 /** Unless all is asked for, the values of one key show this much. */

@@ -1,7 +1,7 @@
+import { showKey } from "../../../text/key-text.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
-import { showKey } from "../../shared/syntax/key-text.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 
 /** Prints the results of a long walk over keys as they come, with a line of progress below them. */

@@ -1,9 +1,9 @@
 import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import type { KeysOptions, PastPoint } from "../../../client/options.ts";
 import { formatRevisions } from "../../../client/past/revisions.ts";
+import { showKey } from "../../../text/key-text.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { quoteWord } from "../../shared/program/error-report.ts";
-import { showKey } from "../../shared/syntax/key-text.ts";
 
 /** Without them the command might reach another cluster. */
 const CONNECTION_OPTIONS = ["endpoints", "key-file", "context"];

@@ -1,11 +1,11 @@
 import { createInterface, type Interface, type Key } from "node:readline";
 import { choiceOf } from "../../../base/choice.ts";
+import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
+import { usageError } from "../../../base/program-error.ts";
 import { yesOrNo } from "../../../base/yes-no.ts";
 import { Arguments } from "../../shared/program/command.ts";
 import { reportError } from "../../shared/program/error-report.ts";
-import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import type { Program } from "../../shared/program/program.ts";
-import { usageError } from "../../shared/program/program-error.ts";
 import { OUTPUT_FORMATS } from "../../shared/program/result.ts";
 import type { SharedClients } from "../../shared/session/shared-clients.ts";
 import { typedAddress } from "../../shared/syntax/member-address.ts";

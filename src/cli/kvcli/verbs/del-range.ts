@@ -1,16 +1,16 @@
 import type { Options } from "yargs";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
 import { SLOT_KEYS_MAX } from "../../../base/limits.ts";
+import { ProgramError, usageError } from "../../../base/program-error.ts";
 import { yesOrNo } from "../../../base/yes-no.ts";
 import type { Client } from "../../../client/client.ts";
 import type { DeleteRangeOptions, IntervalOptions, Revisions } from "../../../client/options.ts";
+import { jsonBytes, showKey } from "../../../text/key-text.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { print } from "../../shared/program/output.ts";
-import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { keyBoundOf } from "../../shared/syntax/key-options.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import { fencedOptionsOf } from "../data/data-options.ts";
 import { restoreCommandLine } from "../past/restore-command.ts";
 

@@ -1,14 +1,14 @@
 import { KvdError } from "../../../base/errors.ts";
+import { EXIT_CODES, exitCodeOf } from "../../../base/exit-codes.ts";
+import { ProgramError, READ_AGAIN, usageError } from "../../../base/program-error.ts";
 import type { Client } from "../../../client/client.ts";
 import type { WriteOptions } from "../../../client/options.ts";
 import type { DeleteReply } from "../../../client/replies.ts";
+import { jsonBytes, showKey } from "../../../text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
-import { EXIT_CODES, exitCodeOf } from "../../shared/program/exit-codes.ts";
-import { ProgramError, READ_AGAIN, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import { CONDITION_OPTIONS, keyOf, WRITE_OPTIONS, writeOptionsOf } from "../data/data-options.ts";
 import { jsonPrevious, previousLine } from "../data/record-text.ts";
 import { deleteRange, namesRange, RANGE_GUARDS, RANGE_OPTIONS } from "./del-range.ts";

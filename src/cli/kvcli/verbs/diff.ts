@@ -1,12 +1,12 @@
+import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
 import { MOMENT_FORMS } from "../../../base/moment.ts";
+import { usageError } from "../../../base/program-error.ts";
 import type { Diff } from "../../../client/past/diff.ts";
 import { formatRevisions } from "../../../client/past/revisions.ts";
 import type { Difference } from "../../../client/replies.ts";
 import type { KeyRecord } from "../../../kv/key-record.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
-import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printForPeople, printResult, tableText } from "../../shared/program/output.ts";
-import { usageError } from "../../shared/program/program-error.ts";
 import type { Result, Text } from "../../shared/program/result.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";

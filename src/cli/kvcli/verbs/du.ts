@@ -1,13 +1,13 @@
 import { USAGE_DEPTH_MAX, USAGE_LIMIT_MAX } from "../../../base/limits.ts";
+import { usageError } from "../../../base/program-error.ts";
 import type { UsageEntry } from "../../../client/replies.ts";
 import { addUsage, NO_USAGE, type Usage } from "../../../kv/history/usage.ts";
-import { formatBytes } from "../../shared/monitor/status-table.ts";
+import { formatBytes } from "../../../monitor/status-table.ts";
+import { jsonBytes, showKey } from "../../../text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
-import { usageError } from "../../shared/program/program-error.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { READ_OPTIONS, readOptionsOf } from "../data/data-options.ts";
 

@@ -1,7 +1,7 @@
+import type { ExitCode } from "../../../base/exit-codes.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
 import type { RangeItem } from "../../../wire/reply-messages.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
-import type { ExitCode } from "../../shared/program/exit-codes.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";

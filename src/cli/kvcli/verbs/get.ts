@@ -1,13 +1,13 @@
 import { EMPTY_BYTES } from "../../../base/bytes.ts";
+import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
+import { notFound, usageError } from "../../../base/program-error.ts";
 import type { GetReply } from "../../../client/replies.ts";
+import { jsonBytes, showKey } from "../../../text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
-import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { jsonLine } from "../../shared/program/output.ts";
-import { notFound, usageError } from "../../shared/program/program-error.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import {
   jsonFreshness,
   keyOf,

@@ -1,12 +1,12 @@
 import type { Options } from "yargs";
-import { filePieces } from "../../shared/files/text-file.ts";
+import { usageError } from "../../../base/program-error.ts";
+import { filePieces } from "../../../files/text-file.ts";
+import { jsonBytes, showKey } from "../../../text/key-text.ts";
+import { shortened } from "../../../text/shortened.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
-import { usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
-import { shortened } from "../../shared/terminal/shortened.ts";
 import { FENCE_OPTION, fencedOptionsOf } from "../data/data-options.ts";
 import type { Entry } from "../data/entry.ts";
 import type { ImportMode, Tally } from "../data/importer.ts";

@@ -1,12 +1,12 @@
+import { notFound, usageError } from "../../../base/program-error.ts";
 import type { FreshAnswer } from "../../../client/replies.ts";
+import { showDuration } from "../../../text/duration.ts";
+import { jsonBytes, showKey } from "../../../text/key-text.ts";
 import type { LeaseItem } from "../../../wire/reply-messages.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { tableText } from "../../shared/program/output.ts";
-import { notFound, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
-import { showDuration } from "../../shared/syntax/duration.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import {
   changeOptionsOf,
   jsonFreshness,

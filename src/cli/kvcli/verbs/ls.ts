@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
+import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
+import { usageError } from "../../../base/program-error.ts";
+import { jsonBytes, showKey } from "../../../text/key-text.ts";
 import type { RangeItem } from "../../../wire/reply-messages.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
-import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { namedFormat } from "../../shared/program/output.ts";
-import { usageError } from "../../shared/program/program-error.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import { PAGE_OPTIONS, pageOf, READ_OPTIONS, REVISION_OPTION, readOptionsOf } from "../data/data-options.ts";
 import { type ItemView, printItems } from "../data/item-lines.ts";
 import { pagesUpTo } from "../data/pages-up-to.ts";

@@ -1,16 +1,16 @@
 import { EMPTY_BYTES } from "../../../base/bytes.ts";
+import { usageError } from "../../../base/program-error.ts";
 import type { Modification } from "../../../client/arguments/operations.ts";
 import { withStoredValue } from "../../../client/stored-value.ts";
+import { textIn } from "../../../files/text-file.ts";
 import { parseDecimal } from "../../../kv/arguments/decimal.ts";
-import { textIn } from "../../shared/files/text-file.ts";
+import { jsonBytes, showKey } from "../../../text/key-text.ts";
+import { textOf } from "../../../text/word-bytes.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { formatOf } from "../../shared/program/output.ts";
-import { usageError } from "../../shared/program/program-error.ts";
 import type { OutputFormat, Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
-import { textOf } from "../../shared/syntax/word-bytes.ts";
 import {
   fencedOptionsOf,
   keyOf,

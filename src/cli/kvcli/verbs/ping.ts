@@ -1,9 +1,9 @@
 import { present } from "../../../base/assert.ts";
 import type { Client } from "../../../client/client.ts";
+import { formatTable } from "../../../text/table.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";
-import { formatTable } from "../../shared/terminal/table.ts";
 
 /** `kvcli ping`: checks that a node is alive. Needs no quorum. */
 export const pingCommand: Command = {

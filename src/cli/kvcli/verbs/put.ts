@@ -1,12 +1,12 @@
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
 import { SLOT_KEYS_MAX, TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../../base/limits.ts";
-import { filePieces } from "../../shared/files/text-file.ts";
+import { ProgramError, usageError } from "../../../base/program-error.ts";
+import { filePieces } from "../../../files/text-file.ts";
+import { jsonBytes, showKey } from "../../../text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import {
   CHANGE_OPTIONS,
   CONDITION_OPTIONS,

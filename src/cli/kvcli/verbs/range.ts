@@ -1,12 +1,12 @@
 import type { Options } from "yargs";
+import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
+import { usageError } from "../../../base/program-error.ts";
 import type { IntervalOptions } from "../../../client/options.ts";
+import { jsonBytes } from "../../../text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
-import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
-import { usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
-import { jsonBytes } from "../../shared/syntax/key-text.ts";
 import { LIMIT_OPTION, limitOf, READ_OPTIONS, REVISION_OPTION, readOptionsOf } from "../data/data-options.ts";
 import { type ItemView, printItems } from "../data/item-lines.ts";
 import { pagesUpTo } from "../data/pages-up-to.ts";

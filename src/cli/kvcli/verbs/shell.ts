@@ -1,12 +1,12 @@
 import type { Options } from "yargs";
-import { type ByteLine, byteLines, lineText } from "../../shared/files/byte-lines.ts";
-import { filePieces } from "../../shared/files/text-file.ts";
+import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
+import { usageError } from "../../../base/program-error.ts";
+import { type ByteLine, byteLines, lineText } from "../../../files/byte-lines.ts";
+import { filePieces } from "../../../files/text-file.ts";
+import { printable } from "../../../text/key-text.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import type { Program } from "../../shared/program/program.ts";
-import { usageError } from "../../shared/program/program-error.ts";
 import { SharedClients } from "../../shared/session/shared-clients.ts";
-import { printable } from "../../shared/syntax/key-text.ts";
 import { CapturedTerminal } from "../../shared/words/captured-terminal.ts";
 import { Interpreter } from "../prompt/interpreter.ts";
 import { runPrompt } from "../prompt/prompt.ts";

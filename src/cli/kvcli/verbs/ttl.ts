@@ -1,10 +1,10 @@
+import { notFound } from "../../../base/program-error.ts";
+import { showDuration } from "../../../text/duration.ts";
+import { jsonBytes, showKey } from "../../../text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
-import { notFound } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
-import { showDuration } from "../../shared/syntax/duration.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import {
   CHANGE_OPTIONS,
   fencedOptionsOf,

@@ -1,3 +1,6 @@
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../base/program-error.ts";
+import { readTextOrInput } from "../../../files/text-file.ts";
 import { SystemCrypto } from "../../../io/system-crypto.ts";
 import { LabWorld } from "../../../lab/chi/lab-world.ts";
 import { LineError } from "../../../lab/chi/line-error.ts";
@@ -7,11 +10,8 @@ import type { Script } from "../../../lab/chi/script.ts";
 import { ScriptError } from "../../../lab/chi/script-error.ts";
 import { type Step, stepJson, stepText } from "../../../lab/chi/step.ts";
 import { stepEvent, violationEvent } from "../../../lab/chi/step-events.ts";
-import { readTextOrInput } from "../../shared/files/text-file.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
-import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { END_SIGNALS, onSignals } from "../../shared/program/signals.ts";
 import type { Terminal } from "../../shared/terminal/terminal.ts";

@@ -1,8 +1,8 @@
+import type { ExitCode } from "../../../base/exit-codes.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
 import type { Progress, Slices } from "../../../lab/explore/breadth-first.ts";
 import { Replica } from "../../../paxos/replica.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
-import type { ExitCode } from "../../shared/program/exit-codes.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { printForPeople, printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { untilInterrupted } from "../../shared/program/signals.ts";

@@ -1,4 +1,6 @@
 import { closeSync, openSync, writeSync } from "node:fs";
+import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
+import { usageError } from "../../../base/program-error.ts";
 import type { Lesson } from "../../../lab/lessons/lesson.ts";
 import { storyOf } from "../../../lab/lessons/lesson-story.ts";
 import { storyExecution, storyText } from "../../../lab/model/story.ts";
@@ -7,9 +9,7 @@ import { WindowLines } from "../../../lab/report/window.ts";
 import { encodeTraceLine, type TraceLine } from "../../../recorder/trace-line.ts";
 import { GROUP_OPTION, groupOf } from "../../shared/capture/group-option.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
-import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { formatOf, printResult } from "../../shared/program/output.ts";
-import { usageError } from "../../shared/program/program-error.ts";
 import type { Result, Text } from "../../shared/program/result.ts";
 import { onSignals } from "../../shared/program/signals.ts";
 import { namesFile, replayCapture } from "../capture-replay.ts";

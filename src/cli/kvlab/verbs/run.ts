@@ -1,7 +1,7 @@
+import type { ExitCode } from "../../../base/exit-codes.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
 import { type CoverageGroup, coverageOf, eventsOf } from "../../../lab/report/coverage.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
-import type { ExitCode } from "../../shared/program/exit-codes.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { namedFormat, printForPeople, printResult } from "../../shared/program/output.ts";
 import { untilInterrupted } from "../../shared/program/signals.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";

@@ -1,7 +1,7 @@
 import { basename } from "node:path";
+import { usageError } from "../../../base/program-error.ts";
 import { GROUP_OPTION } from "../../shared/capture/group-option.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
-import { usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { readTraces, TRACE_FILES } from "../joint-trace.ts";
 import { PageFile } from "../page-file.ts";

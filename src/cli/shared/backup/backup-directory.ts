@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { createReadStream, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { EXIT_CODES } from "../program/exit-codes.ts";
-import { ProgramError } from "../program/program-error.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError } from "../../../base/program-error.ts";
 import { type BackupRecord, decodeRecord } from "./backup-record.ts";
 
 const FOLDER = /^(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;

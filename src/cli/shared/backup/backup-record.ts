@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { EXIT_CODES } from "../program/exit-codes.ts";
-import { ProgramError } from "../program/program-error.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError } from "../../../base/program-error.ts";
 
 const FORMAT = 1;
 

@@ -1,8 +1,8 @@
 import type { Options } from "yargs";
-import { filePieces, HAND_WRITTEN_BYTES_MAX, readTextOrInput } from "../files/text-file.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../base/program-error.ts";
+import { filePieces, HAND_WRITTEN_BYTES_MAX, readTextOrInput } from "../../../files/text-file.ts";
 import type { Run } from "../program/command.ts";
-import { EXIT_CODES } from "../program/exit-codes.ts";
-import { ProgramError, usageError } from "../program/program-error.ts";
 
 /** Loaded on demand, because its curves take a while to set up. */
 const age = () => import("age-encryption");

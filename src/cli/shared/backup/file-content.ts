@@ -1,9 +1,9 @@
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
 import { LayoutError } from "../../../base/layout.ts";
+import { ProgramError } from "../../../base/program-error.ts";
+import { filePieces } from "../../../files/text-file.ts";
 import { SnapshotFileError } from "../../../storage/snapshots/snapshot-file.ts";
-import { filePieces } from "../files/text-file.ts";
-import { EXIT_CODES } from "../program/exit-codes.ts";
 import type { Job } from "../program/job.ts";
-import { ProgramError } from "../program/program-error.ts";
 import { BackupDamage, type BackupDirectory } from "./backup-directory.ts";
 import type { BackupRecord } from "./backup-record.ts";
 import { decrypted } from "./encryption.ts";

@@ -1,6 +1,6 @@
 import { present } from "../../../base/assert.ts";
-import { EXIT_CODES } from "../program/exit-codes.ts";
-import { ProgramError } from "../program/program-error.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError } from "../../../base/program-error.ts";
 import { BackupDamage, type BackupDirectory, type Folder, orDamage } from "./backup-directory.ts";
 import type { BackupRecord } from "./backup-record.ts";
 

@@ -1,7 +1,7 @@
 import type { Options } from "yargs";
+import { usageError } from "../../../base/program-error.ts";
 import type { Capture } from "../../../recorder/capture.ts";
 import type { Run } from "../program/command.ts";
-import { usageError } from "../program/program-error.ts";
 
 export const GROUP_OPTION: Readonly<Record<string, Options>> = {
   group: { type: "string", describe: "the consensus group [0, or the one that was captured]" },

@@ -1,8 +1,8 @@
+import type { ExitCode } from "../../../base/exit-codes.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError } from "../../../base/program-error.ts";
 import type { DataDirectoryCode } from "../../../storage/directory/data-directory-error.ts";
 import { DataDirectoryError } from "../../../storage/directory/data-directory-error.ts";
-import type { ExitCode } from "./exit-codes.ts";
-import { EXIT_CODES } from "./exit-codes.ts";
-import { ProgramError } from "./program-error.ts";
 
 /** The exit status says whether a restart can help: see `kvd help exit-codes`. */
 const EXIT_BY_CODE: Readonly<Record<DataDirectoryCode, ExitCode>> = {

@@ -1,12 +1,12 @@
 import { KvdError } from "../../../base/errors.ts";
-import { printable } from "../syntax/key-text.ts";
-import { bytesOfWord } from "../syntax/word-bytes.ts";
+import { EXIT_CODES, type ExitCode, exitCodeOf } from "../../../base/exit-codes.ts";
+import { ProgramError, READ_AGAIN } from "../../../base/program-error.ts";
+import { printable } from "../../../text/key-text.ts";
+import { bytesOfWord } from "../../../text/word-bytes.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { quoteBytes } from "../words/words.ts";
 import type { CommandTree } from "./command.ts";
-import { EXIT_CODES, type ExitCode, exitCodeOf } from "./exit-codes.ts";
 import { forErrorScreen } from "./output.ts";
-import { ProgramError, READ_AGAIN } from "./program-error.ts";
 
 interface Reported {
   readonly argv: readonly string[];

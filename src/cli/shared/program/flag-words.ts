@@ -1,7 +1,7 @@
+import { usageError } from "../../../base/program-error.ts";
 import { YES_NO_FORMS, yesOrNo } from "../../../base/yes-no.ts";
 import type { CommandTree } from "./command.ts";
 import { commandOf } from "./command.ts";
-import { usageError } from "./program-error.ts";
 
 const LONG = /^--([^=]+)=(.*)$/s;
 /** In a group of short options the last one takes the value. A number needs no `=`. */

@@ -2,10 +2,10 @@ import { rmSync } from "node:fs";
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { local } from "../files/whole-file.ts";
+import { ProgramError } from "../../../base/program-error.ts";
+import { local } from "../../../files/whole-file.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { Run } from "./command.ts";
-import { ProgramError } from "./program-error.ts";
 import { EndSignals } from "./signals.ts";
 
 /** Long work, which shows its progress and can be interrupted. */

@@ -1,9 +1,9 @@
 import { choiceOf } from "../../../base/choice.ts";
+import { usageError } from "../../../base/program-error.ts";
+import { columnsOf, formatTable } from "../../../text/table.ts";
 import { wrapped } from "../terminal/physical-lines.ts";
-import { columnsOf, formatTable } from "../terminal/table.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { Run } from "./command.ts";
-import { usageError } from "./program-error.ts";
 import type { Json, OutputFormat, Result, Text } from "./result.ts";
 import { OUTPUT_FORMATS } from "./result.ts";
 

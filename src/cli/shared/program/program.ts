@@ -1,6 +1,8 @@
 import type { Argv, Options } from "yargs";
 import { choiceOf } from "../../../base/choice.ts";
-import { VERSION } from "../../version.ts";
+import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../base/program-error.ts";
+import { VERSION } from "../../../base/version.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { completionCommand } from "../words/completion-verb.ts";
 import {
@@ -13,11 +15,9 @@ import {
   type Session,
 } from "./command.ts";
 import { reportError } from "./error-report.ts";
-import { EXIT_CODES, type ExitCode } from "./exit-codes.ts";
 import { type Call, fastCall } from "./fast-call.ts";
 import { placesBehindFlags, withNormalizedFlags } from "./flag-words.ts";
 import { printResult } from "./output.ts";
-import { ProgramError, usageError } from "./program-error.ts";
 import {
   explainMistake,
   isArgumentMissing,

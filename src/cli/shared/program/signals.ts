@@ -1,7 +1,7 @@
 import { closeSync, openSync } from "node:fs";
 import { constants } from "node:os";
+import { EXIT_CODES, type ExitCode, passedOn } from "../../../base/exit-codes.ts";
 import type { Log } from "../../../node/log.ts";
-import { EXIT_CODES, type ExitCode, passedOn } from "./exit-codes.ts";
 
 /** The signals that ask a process to exit. A terminal sends SIGHUP when it is closed. */
 export const END_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;

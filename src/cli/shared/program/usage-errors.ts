@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import type { Argv } from "yargs";
 import { nearestName } from "../../../base/nearest.ts";
+import { usageError } from "../../../base/program-error.ts";
 import { type Command, type CommandTree, commandOf, nameOf } from "./command.ts";
 import { adviceFor, meantBy } from "./foreign-verbs.ts";
-import { usageError } from "./program-error.ts";
 
 /** A noncharacter of Unicode, so that it does not occur in what a user types. */
 const SEPARATOR = "\uffff";

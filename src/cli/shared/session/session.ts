@@ -2,15 +2,15 @@ import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import { EMPTY_BYTES } from "../../../base/bytes.ts";
 import { KvdError } from "../../../base/errors.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../base/program-error.ts";
 import type { Address } from "../../../base/seams.ts";
 import type { Client } from "../../../client/client.ts";
 import { DEFAULT_PORT } from "../../../client/endpoint-text.ts";
 import { openClient } from "../../../client/open.ts";
 import type { ClientOptions, RequestOptions } from "../../../client/options.ts";
+import { parseDuration } from "../../../text/duration.ts";
 import type { Run, Session } from "../program/command.ts";
-import { EXIT_CODES } from "../program/exit-codes.ts";
-import { ProgramError, usageError } from "../program/program-error.ts";
-import { parseDuration } from "../syntax/duration.ts";
 import { typedAddress } from "../syntax/member-address.ts";
 import { accessOf, keyOptionsOf } from "./cluster-access.ts";
 

@@ -1,12 +1,12 @@
 import type { Options } from "yargs";
-import { HAND_WRITTEN_BYTES_MAX, readText } from "../files/text-file.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError } from "../../../base/program-error.ts";
+import { HAND_WRITTEN_BYTES_MAX, readText } from "../../../files/text-file.ts";
+import type { LoadedConfig } from "../../../settings/config.ts";
+import { flagOf, loadConfig, SETTING_KEYS, variableOf } from "../../../settings/config.ts";
+import { mayHaveCertificate } from "../../../settings/tls-config.ts";
+import { checkedPath } from "../../../text/path-text.ts";
 import type { Run } from "../program/command.ts";
-import { EXIT_CODES } from "../program/exit-codes.ts";
-import { ProgramError } from "../program/program-error.ts";
-import { checkedPath } from "../syntax/path-text.ts";
-import type { LoadedConfig } from "./config.ts";
-import { flagOf, loadConfig, SETTING_KEYS, variableOf } from "./config.ts";
-import { mayHaveCertificate } from "./tls-config.ts";
 
 /** `--config` and a flag for every setting. */
 export const SETTING_OPTIONS: Readonly<Record<string, Options>> = {

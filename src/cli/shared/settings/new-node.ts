@@ -1,24 +1,29 @@
 import type { Options } from "yargs";
 import { present } from "../../../base/assert.ts";
 import { equalBytes } from "../../../base/bytes.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../base/program-error.ts";
 import type { Crypto } from "../../../base/seams.ts";
 import { DEFAULT_PORT, formatEndpoint, parseEndpoint } from "../../../client/endpoint-text.ts";
+import {
+  HAND_WRITTEN_BYTES_MAX,
+  type InputKind,
+  readText,
+  readTextOrInput,
+} from "../../../files/text-file.ts";
 import { publicSecret, readPrivateFile, readSavedText, type SavedText } from "../../../io/private-file.ts";
 import { SystemCrypto } from "../../../io/system-crypto.ts";
 import { SystemRandom } from "../../../io/system-random.ts";
 import type { NodeKeys } from "../../../node/access/node-keys.ts";
+import type { ClusterPlan } from "../../../settings/cluster-file.ts";
+import { parseClusterFile, planCluster } from "../../../settings/cluster-file.ts";
+import { type NodePlan, parseNodeFile, plannedMember } from "../../../settings/node-file.ts";
+import { keyOf } from "../../../settings/node-keys-text.ts";
 import type { FoundingIdentity } from "../../../storage/format/identity-record.ts";
-import { HAND_WRITTEN_BYTES_MAX, type InputKind, readText, readTextOrInput } from "../files/text-file.ts";
+import { listenAddress } from "../../../text/listen-address.ts";
+import { checkedPath } from "../../../text/path-text.ts";
 import type { Run } from "../program/command.ts";
-import { EXIT_CODES } from "../program/exit-codes.ts";
-import { ProgramError, usageError } from "../program/program-error.ts";
-import { listenAddress } from "../syntax/listen-address.ts";
-import { checkedPath } from "../syntax/path-text.ts";
-import type { ClusterPlan } from "./cluster-file.ts";
-import { parseClusterFile, planCluster } from "./cluster-file.ts";
 import { configOf } from "./config-options.ts";
-import { type NodePlan, parseNodeFile, plannedMember } from "./node-file.ts";
-import { keyOf } from "./node-keys-text.ts";
 
 const INCARNATION_BYTES = 16;
 

@@ -1,6 +1,6 @@
 import type { Options } from "yargs";
+import { KEY_ENCODINGS, type KeyEncoding, parseKey } from "../../../text/key-text.ts";
 import type { Arguments } from "../program/command.ts";
-import { KEY_ENCODINGS, type KeyEncoding, parseKey } from "./key-text.ts";
 
 export const KEY_OPTIONS: Readonly<Record<string, Options>> = {
   "key-encoding": {

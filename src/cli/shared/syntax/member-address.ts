@@ -1,11 +1,11 @@
 import { lookup } from "node:dns/promises";
 import { isIP, isIPv6 } from "node:net";
+import { usageError } from "../../../base/program-error.ts";
 import type { Address } from "../../../base/seams.ts";
 import { isLoopback } from "../../../client/calls/links.ts";
 import { formatEndpoint, parseEndpoint } from "../../../client/endpoint-text.ts";
+import { withoutLocalhost } from "../../../text/listen-address.ts";
 import type { Run } from "../program/command.ts";
-import { usageError } from "../program/program-error.ts";
-import { withoutLocalhost } from "./listen-address.ts";
 
 interface Placed {
   readonly name: string;

@@ -1,7 +1,7 @@
 import type { Options } from "yargs";
 import { MOMENT_FORMS, momentOf } from "../../../base/moment.ts";
+import { usageError } from "../../../base/program-error.ts";
 import type { Arguments } from "../program/command.ts";
-import { usageError } from "../program/program-error.ts";
 
 export const AT_OPTION: Readonly<Record<string, Options>> = {
   at: { type: "string", describe: `as of this time: ${MOMENT_FORMS}` },

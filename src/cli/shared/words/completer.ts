@@ -1,9 +1,9 @@
 import type { Options } from "yargs";
+import { bytesOfWord } from "../../../text/word-bytes.ts";
 import type { Command, CommandTree } from "../program/command.ts";
 import { nameOf } from "../program/command.ts";
 import type { Known } from "../program/completion.ts";
 import { knownArgument, knownOption } from "../program/completion.ts";
-import { bytesOfWord } from "../syntax/word-bytes.ts";
 import { firstWords, PROMPT_WORDS } from "./built-in-words.ts";
 import type { LinePlace } from "./line-place.ts";
 import { argumentsOf, placeOf } from "./line-place.ts";

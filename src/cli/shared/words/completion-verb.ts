@@ -1,8 +1,8 @@
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { bytesOfWord } from "../../../text/word-bytes.ts";
 import type { Command, CommandTree, Run } from "../program/command.ts";
 import { Arguments } from "../program/command.ts";
 import { completionScript, SHELLS } from "../program/completion.ts";
-import { EXIT_CODES } from "../program/exit-codes.ts";
-import { bytesOfWord } from "../syntax/word-bytes.ts";
 import { CapturedTerminal } from "./captured-terminal.ts";
 import { complete } from "./completer.ts";
 import { Connection } from "./connection.ts";

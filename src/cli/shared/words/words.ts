@@ -1,5 +1,5 @@
-import { usageError } from "../program/program-error.ts";
-import { bytesOfWord, wordOfByte, wordOfBytes } from "../syntax/word-bytes.ts";
+import { usageError } from "../../../base/program-error.ts";
+import { bytesOfWord, wordOfByte, wordOfBytes } from "../../../text/word-bytes.ts";
 
 /** One word of a line, with its position and quoting. */
 export interface Token {

@@ -2,7 +2,7 @@ import t from "tap";
 import { ActivityView } from "../../../../src/cli/kvadm/live/activity-view.ts";
 import { jsonActivity } from "../../../../src/cli/kvadm/verbs/state/top.ts";
 import type { NodeStatus } from "../../../../src/wire/status-messages.ts";
-import { surveyed } from "../../shared/monitor/surveyed.ts";
+import { surveyed } from "../../../monitor/surveyed.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];
 

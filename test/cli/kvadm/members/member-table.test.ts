@@ -1,6 +1,6 @@
 import t from "tap";
 import { knownMembers, memberLines, memberRows } from "../../../../src/cli/kvadm/members/member-table.ts";
-import type { Surveyed } from "../../../../src/cli/shared/monitor/survey.ts";
+import type { Surveyed } from "../../../../src/monitor/survey.ts";
 import { withLearner } from "../../../../src/paxos/membership/membership-step.ts";
 import type { NodeStatus } from "../../../../src/wire/status-messages.ts";
 import { joining, membershipOf } from "../../../paxos/fixtures.ts";

@@ -2,11 +2,11 @@ import t from "tap";
 import { Interpreter } from "../../../../src/cli/kvcli/prompt/interpreter.ts";
 import { runScript } from "../../../../src/cli/kvcli/verbs/shell.ts";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
-import { byteLines } from "../../../../src/cli/shared/files/byte-lines.ts";
 import type { Program } from "../../../../src/cli/shared/program/program.ts";
 import { SharedClients } from "../../../../src/cli/shared/session/shared-clients.ts";
 import { firstWords } from "../../../../src/cli/shared/words/built-in-words.ts";
 import { CapturedTerminal } from "../../../../src/cli/shared/words/captured-terminal.ts";
+import { byteLines } from "../../../../src/files/byte-lines.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 
 /** A program whose verbs need no cluster. */

@@ -1,12 +1,12 @@
 import { resolve } from "node:path";
+import { usageError } from "../../../../base/program-error.ts";
 import { readKeyFile } from "../../../../io/key-file.ts";
+import { formatTable } from "../../../../text/table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { usageError } from "../../../shared/program/program-error.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { endpointsOf } from "../../../shared/session/session.ts";
 import type { Context, Contexts } from "../../../shared/settings/context-file.ts";
 import { contextNamed, readContexts, writeContexts } from "../../../shared/settings/contexts.ts";
-import { formatTable } from "../../../shared/terminal/table.ts";
 
 const NAME = { name: { type: "string", describe: "the context's name" } } as const;
 

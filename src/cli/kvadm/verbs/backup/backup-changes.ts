@@ -1,5 +1,6 @@
 import { hasBytesAt } from "../../../../base/bytes.ts";
 import type { Author } from "../../../../kv/history/authors.ts";
+import { printable } from "../../../../text/key-text.ts";
 import { BackupDirectory } from "../../../shared/backup/backup-directory.ts";
 import { blocksIn, type SavedChange } from "../../../shared/backup/change-file.ts";
 import { IDENTITY_OPTION, identitiesOf } from "../../../shared/backup/encryption.ts";
@@ -10,7 +11,6 @@ import { runJob } from "../../../shared/program/job.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
-import { printable } from "../../../shared/syntax/key-text.ts";
 import { momentOption } from "../../../shared/syntax/moment-option.ts";
 
 export const backupChanges: Command = {

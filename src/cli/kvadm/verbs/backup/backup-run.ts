@@ -1,16 +1,16 @@
 import { KvdError } from "../../../../base/errors.ts";
+import { EXIT_CODES } from "../../../../base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../../base/program-error.ts";
 import { pause } from "../../../../io/system-timers.ts";
+import { formatBytes } from "../../../../monitor/status-table.ts";
+import { parseDuration } from "../../../../text/duration.ts";
 import { BackupDirectory } from "../../../shared/backup/backup-directory.ts";
 import { refuseInvalidRecipients } from "../../../shared/backup/encryption.ts";
-import { formatBytes } from "../../../shared/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
-import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
-import { parseDuration } from "../../../shared/syntax/duration.ts";
 import { BackupWriter } from "../../backup/backup-writer.ts";
 import { type BackupContext, type BackupSettings, type Round, Rounds } from "../../backup/rounds.ts";
 

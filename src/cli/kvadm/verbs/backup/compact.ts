@@ -1,29 +1,29 @@
+import type { ExitCode } from "../../../../base/exit-codes.ts";
+import { EXIT_CODES } from "../../../../base/exit-codes.ts";
 import { GROUP_ZERO } from "../../../../base/ids.ts";
 import { MOMENT_FORMS, momentOf } from "../../../../base/moment.ts";
+import { ProgramError, usageError } from "../../../../base/program-error.ts";
 import type { Address } from "../../../../base/seams.ts";
 import type { Client } from "../../../../client/client.ts";
 import type { Operator } from "../../../../client/operator.ts";
 import { pause } from "../../../../io/system-timers.ts";
-import type { NodeStatus } from "../../../../wire/status-messages.ts";
-import { timeAheadMs } from "../../../shared/monitor/cluster-findings.ts";
-import { answeredOf } from "../../../shared/monitor/findings.ts";
+import { timeAheadMs } from "../../../../monitor/cluster-findings.ts";
+import { answeredOf } from "../../../../monitor/findings.ts";
 import {
   type AskedGroup,
   askGroup,
   groupName,
   groupsInUse,
   surveyGroups,
-} from "../../../shared/monitor/group-survey.ts";
-import { formatBytes } from "../../../shared/monitor/status-table.ts";
-import { leaderOf, type Surveyed } from "../../../shared/monitor/survey.ts";
+} from "../../../../monitor/group-survey.ts";
+import { formatBytes } from "../../../../monitor/status-table.ts";
+import { leaderOf, type Surveyed } from "../../../../monitor/survey.ts";
+import { showDuration } from "../../../../text/duration.ts";
+import type { NodeStatus } from "../../../../wire/status-messages.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import type { ExitCode } from "../../../shared/program/exit-codes.ts";
-import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { printResult, tableText } from "../../../shared/program/output.ts";
-import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
-import { showDuration } from "../../../shared/syntax/duration.ts";
 import { askNamedGroup } from "../../shards/group-option.ts";
 
 /** Applied slots take a few seconds to become durable, and a single node writes a snapshot first. */

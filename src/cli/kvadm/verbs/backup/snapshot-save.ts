@@ -1,13 +1,13 @@
 import { toHex } from "../../../../base/bytes.ts";
-import { WholeFile } from "../../../shared/files/whole-file.ts";
-import { formatBytes } from "../../../shared/monitor/status-table.ts";
+import { EXIT_CODES } from "../../../../base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../../base/program-error.ts";
+import { WholeFile } from "../../../../files/whole-file.ts";
+import { formatBytes } from "../../../../monitor/status-table.ts";
+import { parseDuration } from "../../../../text/duration.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { runJob } from "../../../shared/program/job.ts";
-import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
-import { parseDuration } from "../../../shared/syntax/duration.ts";
 import type { Fetching } from "../../recovery/snapshot-fetch.ts";
 import { snapshotProblem } from "../../recovery/snapshot-input.ts";
 import type { Sink } from "../../recovery/snapshot-job.ts";

@@ -1,6 +1,9 @@
 import { toHex } from "../../../../base/bytes.ts";
+import { usageError } from "../../../../base/program-error.ts";
 import { formatEndpoint } from "../../../../client/endpoint-text.ts";
 import { SystemCrypto } from "../../../../io/system-crypto.ts";
+import { formatBytes } from "../../../../monitor/status-table.ts";
+import { formatNodeKeys } from "../../../../settings/node-keys-text.ts";
 import { initDataDirectory } from "../../../../storage/data-directory.ts";
 import { openSnapshotSource, type SnapshotSource } from "../../../../storage/snapshots/snapshot-source.ts";
 import {
@@ -9,14 +12,11 @@ import {
   restoredClusterId,
   restoredState,
 } from "../../../../storage/state/founding-state.ts";
-import { formatBytes } from "../../../shared/monitor/status-table.ts";
+import { titledText } from "../../../../text/table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { dataDirectoryProblem } from "../../../shared/program/data-directory-problem.ts";
-import { usageError } from "../../../shared/program/program-error.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { NODE_OPTIONS, newNodeOf } from "../../../shared/settings/new-node.ts";
-import { formatNodeKeys } from "../../../shared/settings/node-keys-text.ts";
-import { titledText } from "../../../shared/terminal/table.ts";
 import { shardCommands } from "../../recovery/joined-snapshot.ts";
 import { snapshotPieces, snapshotProblem } from "../../recovery/snapshot-input.ts";
 import { saveSnapshot } from "./snapshot-save.ts";

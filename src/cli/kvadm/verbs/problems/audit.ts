@@ -3,12 +3,12 @@ import type { Client } from "../../../../client/client.ts";
 import type { AuditEntry, AuditOptions, AuditPage } from "../../../../client/reports.ts";
 import { auditEntryJson, auditJson } from "../../../../gateway/v1/report-routes.ts";
 import { AUDIT_KINDS } from "../../../../kv/audit/entry.ts";
+import { printable } from "../../../../text/key-text.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Result, Text } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
-import { printable } from "../../../shared/syntax/key-text.ts";
 import { momentOption } from "../../../shared/syntax/moment-option.ts";
 
 const LIMIT = 50;

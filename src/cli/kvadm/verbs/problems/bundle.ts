@@ -1,9 +1,9 @@
 import { gzipSync } from "node:zlib";
-import { WholeFile } from "../../../shared/files/whole-file.ts";
+import type { ExitCode } from "../../../../base/exit-codes.ts";
+import { EXIT_CODES } from "../../../../base/exit-codes.ts";
+import { usageError } from "../../../../base/program-error.ts";
+import { WholeFile } from "../../../../files/whole-file.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import type { ExitCode } from "../../../shared/program/exit-codes.ts";
-import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
-import { usageError } from "../../../shared/program/program-error.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { type Bundle, gatherBundle } from "../../diagnosis/bundle.ts";

@@ -1,13 +1,13 @@
+import { EXIT_CODES } from "../../../../base/exit-codes.ts";
+import { usageError } from "../../../../base/program-error.ts";
+import { readCapture } from "../../../../files/capture-file.ts";
 import { answerText, requestText } from "../../../../recorder/call-text.ts";
 import type { Capture } from "../../../../recorder/capture.ts";
-import { readCapture } from "../../../shared/capture/capture-file.ts";
+import { showDuration } from "../../../../text/duration.ts";
+import { formatTable } from "../../../../text/table.ts";
 import { coveredMs, missingNotes } from "../../../shared/capture/coverage.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
-import { usageError } from "../../../shared/program/program-error.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
-import { showDuration } from "../../../shared/syntax/duration.ts";
-import { formatTable } from "../../../shared/terminal/table.ts";
 import { captureFor, captureOptions } from "../../diagnosis/gather-capture.ts";
 import { checkHistory, type HistoryVerdict, type RecordedCall } from "../../diagnosis/history-check.ts";
 import type { Contradiction } from "../../diagnosis/key-history.ts";

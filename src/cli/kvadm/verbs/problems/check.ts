@@ -1,9 +1,9 @@
 import { KvdError } from "../../../../base/errors.ts";
+import { EXIT_CODES } from "../../../../base/exit-codes.ts";
 import { GROUP_ZERO, type GroupId, type Slot, slot } from "../../../../base/ids.ts";
 import type { Operator } from "../../../../client/operator.ts";
 import { pause } from "../../../../io/system-timers.ts";
 import { formatStateHash } from "../../../../kv/state-hash.ts";
-import type { HashAnswer } from "../../../../wire/reply-messages.ts";
 import {
   type AskedGroup,
   askGroup,
@@ -12,15 +12,15 @@ import {
   groupsInUse,
   isSharded,
   surveyGroups,
-} from "../../../shared/monitor/group-survey.ts";
-import { type Surveyed, surveyMembers } from "../../../shared/monitor/survey.ts";
+} from "../../../../monitor/group-survey.ts";
+import { type Surveyed, surveyMembers } from "../../../../monitor/survey.ts";
+import { formatTable } from "../../../../text/table.ts";
+import type { HashAnswer } from "../../../../wire/reply-messages.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { print } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { ProgressLine } from "../../../shared/terminal/progress-line.ts";
-import { formatTable } from "../../../shared/terminal/table.ts";
 import { type Comparison, compareStates } from "../../diagnosis/state-comparison.ts";
 import { checkHistoryCommand } from "./check-history.ts";
 

@@ -1,10 +1,14 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { toHex } from "../../../../base/bytes.ts";
+import { EXIT_CODES } from "../../../../base/exit-codes.ts";
 import { formatBallot } from "../../../../base/ids.ts";
+import { usageError } from "../../../../base/program-error.ts";
 import { formatEndpoint } from "../../../../client/endpoint-text.ts";
 import { SystemCrypto } from "../../../../io/system-crypto.ts";
 import type { Command as LoggedCommand, Operation } from "../../../../kv/command.ts";
+import { groupName } from "../../../../monitor/group-survey.ts";
+import { formatBytes } from "../../../../monitor/status-table.ts";
 import { ownMember } from "../../../../node/members/roster.ts";
 import type { LogEntry } from "../../../../paxos/log/log-reader.ts";
 import type { Membership } from "../../../../paxos/membership/membership.ts";
@@ -18,16 +22,12 @@ import {
   readSnapshotsOffline,
   readStateOffline,
 } from "../../../../storage/offline/offline-state.ts";
+import { titledText } from "../../../../text/table.ts";
 import { decodeBatch } from "../../../../wire/commands/command-codec.ts";
-import { groupName } from "../../../shared/monitor/group-survey.ts";
-import { formatBytes } from "../../../shared/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { dataDirectoryProblem } from "../../../shared/program/data-directory-problem.ts";
-import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { tableText } from "../../../shared/program/output.ts";
-import { usageError } from "../../../shared/program/program-error.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
-import { titledText } from "../../../shared/terminal/table.ts";
 import { quoteBytes } from "../../../shared/words/words.ts";
 import {
   snapshotFields,

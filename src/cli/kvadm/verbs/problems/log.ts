@@ -1,13 +1,13 @@
+import { EXIT_CODES } from "../../../../base/exit-codes.ts";
 import { formatBallot, type Slot, slot } from "../../../../base/ids.ts";
+import { ProgramError, usageError } from "../../../../base/program-error.ts";
 import type { Operator } from "../../../../client/operator.ts";
+import { leaderOf, memberNamed, type Surveyed } from "../../../../monitor/survey.ts";
+import { formatTable } from "../../../../text/table.ts";
 import type { LogPage, SlotItem } from "../../../../wire/reply-messages.ts";
-import { leaderOf, memberNamed, type Surveyed } from "../../../shared/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
-import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
-import { formatTable } from "../../../shared/terminal/table.ts";
 import { askNamedGroup, GROUP_OPTION } from "../../shards/group-option.ts";
 
 const SLOTS_SHOWN = 20;

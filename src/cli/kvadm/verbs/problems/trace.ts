@@ -1,14 +1,14 @@
+import { usageError } from "../../../../base/program-error.ts";
+import { encodeCapture } from "../../../../files/capture-file.ts";
+import { refuseExisting, WholeFile } from "../../../../files/whole-file.ts";
+import { formatBytes } from "../../../../monitor/status-table.ts";
 import type { Capture } from "../../../../recorder/capture.ts";
-import { encodeCapture } from "../../../shared/capture/capture-file.ts";
+import { showDuration } from "../../../../text/duration.ts";
+import { formatTable } from "../../../../text/table.ts";
 import { coveredMs, missingNotes } from "../../../shared/capture/coverage.ts";
 import { groupOf, withGroup } from "../../../shared/capture/group-option.ts";
-import { refuseExisting, WholeFile } from "../../../shared/files/whole-file.ts";
-import { formatBytes } from "../../../shared/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { usageError } from "../../../shared/program/program-error.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { showDuration } from "../../../shared/syntax/duration.ts";
-import { formatTable } from "../../../shared/terminal/table.ts";
 import { captureFor, captureOptions } from "../../diagnosis/gather-capture.ts";
 
 const LAST = "60s";

@@ -1,16 +1,16 @@
 import { toHex } from "../../../../base/bytes.ts";
+import type { ExitCode } from "../../../../base/exit-codes.ts";
+import { EXIT_CODES } from "../../../../base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../../base/program-error.ts";
+import { refuseExisting, WholeFile } from "../../../../files/whole-file.ts";
 import { SystemCrypto } from "../../../../io/system-crypto.ts";
+import { formatBytes } from "../../../../monitor/status-table.ts";
 import type { SnapshotManifest } from "../../../../storage/snapshot.ts";
-import { refuseExisting, WholeFile } from "../../../shared/files/whole-file.ts";
-import { formatBytes } from "../../../shared/monitor/status-table.ts";
+import { titledText } from "../../../../text/table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import type { ExitCode } from "../../../shared/program/exit-codes.ts";
-import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { runJob, withScratch } from "../../../shared/program/job.ts";
 import { printResult } from "../../../shared/program/output.ts";
-import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { titledText } from "../../../shared/terminal/table.ts";
 import { contradictionOf, nothingLeft, recoveryOf, writeBestPath } from "../../recovery/best-path.ts";
 import { writeJoined } from "../../recovery/joined-snapshot.ts";
 import {

@@ -1,9 +1,9 @@
+import { EXIT_CODES } from "../../../../base/exit-codes.ts";
+import { ProgramError } from "../../../../base/program-error.ts";
 import { pause } from "../../../../io/system-timers.ts";
-import { disagreements } from "../../../shared/monitor/findings.ts";
-import { memberNamed } from "../../../shared/monitor/survey.ts";
+import { disagreements } from "../../../../monitor/findings.ts";
+import { memberNamed } from "../../../../monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
-import { ProgramError } from "../../../shared/program/program-error.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { askNamedGroup, GROUP_OPTION } from "../../shards/group-option.ts";

@@ -1,6 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { toHex } from "../../../../base/bytes.ts";
+import { EXIT_CODES } from "../../../../base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../../base/program-error.ts";
 import type { Address } from "../../../../base/seams.ts";
 import type { Client } from "../../../../client/client.ts";
 import { DEFAULT_PORT, formatEndpoint } from "../../../../client/endpoint-text.ts";
@@ -8,22 +10,20 @@ import { verifierOf } from "../../../../io/principal-token.ts";
 import { SystemCrypto } from "../../../../io/system-crypto.ts";
 import { SystemRandom } from "../../../../io/system-random.ts";
 import { keyTagOf } from "../../../../kv/access/certified.ts";
-import type { Command, Run } from "../../../shared/program/command.ts";
-import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
-import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
-import type { Result } from "../../../shared/program/result.ts";
-import { withClient } from "../../../shared/session/session.ts";
-import { formatClusterFile, type NamedEndpoint, planCluster } from "../../../shared/settings/cluster-file.ts";
+import { formatClusterFile, type NamedEndpoint, planCluster } from "../../../../settings/cluster-file.ts";
 import {
   ADMIN_KEY_FILE,
   addedClusterSecrets,
   type ClusterSecrets,
   newClusterSecrets,
   nodeFileName,
-} from "../../../shared/settings/cluster-secrets.ts";
-import { formatNodeFile, plannedMember } from "../../../shared/settings/node-file.ts";
-import { keyOf } from "../../../shared/settings/node-keys-text.ts";
-import { withoutLocalhost } from "../../../shared/syntax/listen-address.ts";
+} from "../../../../settings/cluster-secrets.ts";
+import { formatNodeFile, plannedMember } from "../../../../settings/node-file.ts";
+import { keyOf } from "../../../../settings/node-keys-text.ts";
+import { withoutLocalhost } from "../../../../text/listen-address.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { withClient } from "../../../shared/session/session.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../../shared/syntax/member-address.ts";
 import { AUTHORITY_CERT_FILE, Authority } from "../../secrets/authority.ts";
 import { certifiedHost, furtherHostsOf, HOST_OPTION } from "../../secrets/certificate-options.ts";

@@ -1,14 +1,14 @@
 import { durationMs } from "../../../../base/duration.ts";
+import { EXIT_CODES } from "../../../../base/exit-codes.ts";
 import { AUDIT_ENTRIES_MAX, AUDIT_ENTRIES_MIN, LEASE_MS_MAX, LEASE_MS_MIN } from "../../../../base/limits.ts";
+import { ProgramError, usageError } from "../../../../base/program-error.ts";
 import { yesOrNo } from "../../../../base/yes-no.ts";
-import { leaderOf, surveyMembers, whyNoLeader } from "../../../shared/monitor/survey.ts";
+import { leaderOf, surveyMembers, whyNoLeader } from "../../../../monitor/survey.ts";
+import { showDuration } from "../../../../text/duration.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { tableText } from "../../../shared/program/output.ts";
-import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
-import { showDuration } from "../../../shared/syntax/duration.ts";
 
 const SETTINGS = ["lease", "audit"] as const;
 

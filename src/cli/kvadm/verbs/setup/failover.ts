@@ -1,8 +1,9 @@
 import { unreachable } from "../../../../base/assert.ts";
+import { EXIT_CODES, type ExitCode } from "../../../../base/exit-codes.ts";
 import { GROUP_ZERO } from "../../../../base/ids.ts";
+import { ProgramError, usageError } from "../../../../base/program-error.ts";
 import type { Client } from "../../../../client/client.ts";
 import type { Operator } from "../../../../client/operator.ts";
-import type { NodeStatus } from "../../../../wire/status-messages.ts";
 import {
   leaderOf,
   NODE_TIMEOUT_MS,
@@ -10,11 +11,10 @@ import {
   type Surveyed,
   surveyAgain,
   votersOf,
-} from "../../../shared/monitor/survey.ts";
+} from "../../../../monitor/survey.ts";
+import type { NodeStatus } from "../../../../wire/status-messages.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
-import { ProgramError, usageError } from "../../../shared/program/program-error.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { askNamedGroup, GROUP_OPTION, groupOption } from "../../shards/group-option.ts";
 

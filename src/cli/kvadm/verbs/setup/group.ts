@@ -1,10 +1,10 @@
 import { GROUP_ZERO, type GroupId, type NodeId } from "../../../../base/ids.ts";
+import { usageError } from "../../../../base/program-error.ts";
 import { groupOf } from "../../../../kv/shards/map.ts";
 import { leastLoaded, removalPlan, replacementPlan } from "../../../../kv/shards/plans.ts";
-import { nodeName } from "../../../shared/monitor/group-survey.ts";
-import { memberNamed } from "../../../shared/monitor/survey.ts";
+import { nodeName } from "../../../../monitor/group-survey.ts";
+import { memberNamed } from "../../../../monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { usageError } from "../../../shared/program/program-error.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
 import { EDIT_OPTIONS, editMap, type Layout, SIZE_OPTION, withGroupSize } from "../../shards/map-edit.ts";

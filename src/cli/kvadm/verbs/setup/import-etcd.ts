@@ -1,6 +1,6 @@
-import { formatBytes } from "../../../shared/monitor/status-table.ts";
+import { EXIT_CODES } from "../../../../base/exit-codes.ts";
+import { formatBytes } from "../../../../monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";

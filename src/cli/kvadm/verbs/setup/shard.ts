@@ -1,4 +1,5 @@
 import { GROUPS_MAX } from "../../../../base/limits.ts";
+import { usageError } from "../../../../base/program-error.ts";
 import { pause } from "../../../../io/system-timers.ts";
 import {
   groupOf,
@@ -11,17 +12,16 @@ import {
 import { type MapChange, reassigned } from "../../../../kv/shards/map-change.ts";
 import { GROUP_SIZE, spreadPlan, targetGroups } from "../../../../kv/shards/plans.ts";
 import { entryFor, hasPrefix, type ShardSet, shardBit, shardOf } from "../../../../kv/shards/shard.ts";
-import { groupCell, groupSurvey, isSharded } from "../../../shared/monitor/group-survey.ts";
-import { groupRates, groupTable, jsonGroups } from "../../../shared/monitor/group-table.ts";
-import { surveyAgain, surveyMembers } from "../../../shared/monitor/survey.ts";
+import { groupCell, groupSurvey, isSharded } from "../../../../monitor/group-survey.ts";
+import { groupRates, groupTable, jsonGroups } from "../../../../monitor/group-table.ts";
+import { surveyAgain, surveyMembers } from "../../../../monitor/survey.ts";
+import { jsonBytes, showKey } from "../../../../text/key-text.ts";
+import { columnsOf } from "../../../../text/table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { tableText } from "../../../shared/program/output.ts";
-import { usageError } from "../../../shared/program/program-error.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
-import { jsonBytes, showKey } from "../../../shared/syntax/key-text.ts";
-import { columnsOf } from "../../../shared/terminal/table.ts";
 import { EDIT_OPTIONS, editMap, type Layout, SIZE_OPTION, withGroupSize } from "../../shards/map-edit.ts";
 import { jsonMove, moveProgress } from "../../shards/moves.ts";
 import { cancelMoves, REPAIR_OPTIONS } from "../../shards/repairs.ts";

@@ -1,19 +1,19 @@
 import { closeSync, constants, fdatasyncSync, openSync, unlinkSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { KvdError } from "../../../../base/errors.ts";
-import { type ClusterProbe, endpointFindings, probeCluster } from "../../../shared/monitor/cluster-probe.ts";
-import { diagnose, doctorText, type Finding, worstFirst } from "../../../shared/monitor/findings.ts";
-import { groupFindings } from "../../../shared/monitor/group-findings.ts";
-import { isSharded, surveyGroups } from "../../../shared/monitor/group-survey.ts";
-import { memberNamed, outageOf, type Surveyed, surveyMembers } from "../../../shared/monitor/survey.ts";
+import { EXIT_CODES, type ExitCode } from "../../../../base/exit-codes.ts";
+import { ProgramError } from "../../../../base/program-error.ts";
+import { type ClusterProbe, endpointFindings, probeCluster } from "../../../../monitor/cluster-probe.ts";
+import { diagnose, doctorText, type Finding, worstFirst } from "../../../../monitor/findings.ts";
+import { groupFindings } from "../../../../monitor/group-findings.ts";
+import { isSharded, surveyGroups } from "../../../../monitor/group-survey.ts";
+import { memberNamed, outageOf, type Surveyed, surveyMembers } from "../../../../monitor/survey.ts";
+import { columnsOf, formatTable } from "../../../../text/table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { printResult } from "../../../shared/program/output.ts";
-import { ProgramError } from "../../../shared/program/program-error.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { wrapped } from "../../../shared/terminal/physical-lines.ts";
-import { columnsOf, formatTable } from "../../../shared/terminal/table.ts";
 
 /** `kvadm health`: status 7 if there is any finding. */
 export const healthCommand: Command = {

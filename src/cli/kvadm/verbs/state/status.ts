@@ -1,11 +1,13 @@
 import { toHex } from "../../../../base/bytes.ts";
+import { EXIT_CODES, type ExitCode } from "../../../../base/exit-codes.ts";
 import { GROUP_ZERO } from "../../../../base/ids.ts";
+import { ProgramError } from "../../../../base/program-error.ts";
 import type { Client } from "../../../../client/client.ts";
 import { pause } from "../../../../io/system-timers.ts";
-import { disagreements } from "../../../shared/monitor/findings.ts";
-import { type GroupSurvey, groupsInUse, surveyGroups } from "../../../shared/monitor/group-survey.ts";
-import { groupTable, jsonGroups } from "../../../shared/monitor/group-table.ts";
-import { doorOf, statusTable } from "../../../shared/monitor/status-table.ts";
+import { disagreements } from "../../../../monitor/findings.ts";
+import { type GroupSurvey, groupsInUse, surveyGroups } from "../../../../monitor/group-survey.ts";
+import { groupTable, jsonGroups } from "../../../../monitor/group-table.ts";
+import { doorOf, statusTable } from "../../../../monitor/status-table.ts";
 import {
   bestInformed,
   leaderNameOf,
@@ -15,15 +17,13 @@ import {
   type Surveyed,
   surveyMembers,
   whyNoLeader,
-} from "../../../shared/monitor/survey.ts";
+} from "../../../../monitor/survey.ts";
+import { columnsOf } from "../../../../text/table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { formatOf, printResult } from "../../../shared/program/output.ts";
-import { ProgramError } from "../../../shared/program/program-error.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { wrapped } from "../../../shared/terminal/physical-lines.ts";
-import { columnsOf } from "../../../shared/terminal/table.ts";
 import { canShowLive, type LiveSubject, showLive } from "../../live/live-view.ts";
 import { jsonMember } from "../../members/member-json.ts";
 import { askNamedGroup, GROUP_OPTION } from "../../shards/group-option.ts";

@@ -6,13 +6,13 @@ import { present } from "../../../../../src/base/assert.ts";
 import type { Address } from "../../../../../src/base/seams.ts";
 import { reachOf } from "../../../../../src/cli/kvadm/verbs/setup/failover.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
-import type { Surveyed } from "../../../../../src/cli/shared/monitor/survey.ts";
 import { openClient } from "../../../../../src/client/open.ts";
 import { DevCluster } from "../../../../../src/dev/cluster.ts";
+import type { Surveyed } from "../../../../../src/monitor/survey.ts";
 import type { NodeStatus } from "../../../../../src/wire/status-messages.ts";
+import { pathTo, surveyed } from "../../../../monitor/surveyed.ts";
 import { until } from "../../../../until.ts";
 import { runAt } from "../../../run-at.ts";
-import { pathTo, surveyed } from "../../../shared/monitor/surveyed.ts";
 
 interface Seen {
   readonly answers: boolean;

@@ -5,9 +5,9 @@ import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { KVD } from "../../../../../src/cli/kvd.ts";
 import type { Program } from "../../../../../src/cli/shared/program/program.ts";
-import { parseNodeFile } from "../../../../../src/cli/shared/settings/node-file.ts";
 import { DevCluster } from "../../../../../src/dev/cluster.ts";
 import { SystemCrypto } from "../../../../../src/io/system-crypto.ts";
+import { parseNodeFile } from "../../../../../src/settings/node-file.ts";
 import { runAt } from "../../../run-at.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-member-test-"));

@@ -15,8 +15,8 @@ import type { LinkId } from "../../../../../src/transport/service.ts";
 import { encodeRequest } from "../../../../../src/wire/client-codec.ts";
 import { routedPayload } from "../../../../../src/wire/clients/shard-codec.ts";
 import { encodeRest } from "../../../../../src/wire/members/rest-codec.ts";
+import { pathTo, surveyed } from "../../../../monitor/surveyed.ts";
 import { FakeTerminal } from "../../../fake-terminal.ts";
-import { pathTo, surveyed } from "../../../shared/monitor/surveyed.ts";
 
 const PRINCIPAL = { id: "web", secret: new Uint8Array(32).fill(7) };
 const CLIENT = { host: "10.0.0.1", port: 40_000 };

@@ -1,0 +1,134 @@
+import { SKEW_MS_MAX } from "../kv/history/revision-at.ts";
+import { showDuration } from "../text/duration.ts";
+import type { Answered, Finding } from "./findings.ts";
+
+/** The tolerated clock skew, beyond the measurement error. */
+const CLOCK_MS_MAX = 500;
+/** Changes of the leader within ten minutes. */
+const LEADERS_MAX = 4;
+/** As in the alert KvdBackupTooOld. */
+const BACKUP_AGE_MS_MAX = 30 * 60_000;
+
+/** Finds problems by comparing the members with each other. */
+export function clusterFindings(answered: readonly Answered[]): readonly Finding[] {
+  return [
+    ...clocks(answered),
+    ...changeTime(answered),
+    ...drift(answered),
+    ...elections(answered),
+    ...backups(answered),
+  ];
+}
+
+/** Compares each clock with the median, because this host's clock may be wrong too. */
+function clocks(answered: readonly Answered[]): readonly Finding[] {
+  const read = answered.flatMap(({ name, clock }) => (clock === undefined ? [] : [{ name, ...clock }]));
+  const sorted = read.toSorted((left, right) => left.offsetMs - right.offsetMs);
+  const middle = sorted[Math.floor((sorted.length - 1) / 2)];
+  if (middle === undefined) return [];
+  return read.flatMap(({ name, offsetMs, boundMs }): readonly Finding[] => {
+    const apartMs = offsetMs - middle.offsetMs;
+    const doubtMs = boundMs + middle.boundMs;
+    if (Math.abs(apartMs) - doubtMs <= CLOCK_MS_MAX) return [];
+    const way = apartMs > 0 ? "ahead of" : "behind";
+    return [
+      {
+        severity: "warning",
+        subject: name,
+        evidence: `its wall clock is ${seconds(Math.abs(apartMs))} (within ${seconds(doubtMs)}) ${way} that of ${middle.name}`,
+        consequence:
+          "no data is at risk, but journal times do not match, and TTLs run too fast or too slowly while it leads",
+        remedy: "on its host: timedatectl; chronyc tracking, or whatever sets the clock there",
+      },
+    ];
+  });
+}
+
+/** How far the time of changes is ahead of most members' clocks. Undefined if it is not far ahead. */
+export function timeAheadMs(answered: readonly Answered[]): number | undefined {
+  const aheads = answered.flatMap(({ status: { measures } }) => {
+    const changeMs = measures?.figures.get("change_time_ms");
+    return measures === undefined || changeMs === undefined ? [] : [changeMs - measures.wallMs];
+  });
+  const middle = aheads.sort((left, right) => left - right)[Math.floor((aheads.length - 1) / 2)];
+  return middle !== undefined && middle > SKEW_MS_MAX ? middle : undefined;
+}
+
+function changeTime(answered: readonly Answered[]): readonly Finding[] {
+  const aheadMs = timeAheadMs(answered);
+  if (aheadMs === undefined) return [];
+  return [
+    {
+      severity: "warning",
+      subject: "cluster",
+      evidence: `the time of changes is ${showDuration(aheadMs)} ahead of the members' clocks`,
+      consequence: "new changes get a wrong time, so --at cannot find them; revisions still work",
+      remedy:
+        "correct all clocks; then wait that long, or run kvadm compact --reset-time, which discards the history",
+    },
+  ];
+}
+
+function drift(answered: readonly Answered[]): readonly Finding[] {
+  const names = new Set(answered.flatMap(({ status }) => [...(status.measures?.settings.keys() ?? [])]));
+  return [...names].flatMap((setting): readonly Finding[] => {
+    const membersBy = new Map<string, string[]>();
+    for (const { name, status } of answered) {
+      const value = status.measures?.settings.get(setting);
+      if (value !== undefined) membersBy.set(value, [...(membersBy.get(value) ?? []), name]);
+    }
+    if (membersBy.size < 2) return [];
+    const values = [...membersBy].map(([value, members]) => `${value} at ${members.join(", ")}`);
+    return [
+      {
+        severity: "warning",
+        subject: "cluster",
+        evidence: `the setting ${setting} is ${values.join("; ")}`,
+        consequence: "behaviour depends on which member leads, and one member reaches its limits first",
+        remedy:
+          "kvd --print-config on each host shows where it comes from; make them equal, restart one by one",
+      },
+    ];
+  });
+}
+
+function elections(answered: readonly Answered[]): readonly Finding[] {
+  const most = Math.max(
+    0,
+    ...answered.map(({ status }) => status.measures?.figures.get("leaders_lately") ?? 0),
+  );
+  if (most <= LEADERS_MAX) return [];
+  return [
+    {
+      severity: "warning",
+      subject: "cluster",
+      evidence: `the leader changed ${most} times within ten minutes`,
+      consequence: "each change stalls writes for about a second",
+      remedy:
+        "see the reason of stepped_down in journalctl -u kvd: packet loss or delay, a busy host, or a slow disk",
+    },
+  ];
+}
+
+/** Says nothing unless a member has heard of a backup since its start. */
+function backups(answered: readonly Answered[]): readonly Finding[] {
+  const ages = answered.flatMap(({ status: { measures } }) => {
+    const untilMs = measures?.figures.get("backup_until_ms");
+    return measures === undefined || untilMs === undefined ? [] : [measures.wallMs - untilMs];
+  });
+  if (ages.length === 0 || Math.min(...ages) <= BACKUP_AGE_MS_MAX) return [];
+  return [
+    {
+      severity: "warning",
+      subject: "cluster",
+      evidence: `the last good backup is ${showDuration(Math.min(...ages))} old`,
+      consequence:
+        "later changes cannot be restored, and the backup gets a gap once the history has dropped them",
+      remedy: "on the backup's host: journalctl -u kvd-backup; systemctl status kvd-backup.timer",
+    },
+  ];
+}
+
+function seconds(ms: number): string {
+  return ms < 1_000 ? `${ms.toFixed(0)} ms` : `${(ms / 1_000).toFixed(1)} s`;
+}

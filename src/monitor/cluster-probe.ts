@@ -1,0 +1,91 @@
+import { KvdError } from "../base/errors.ts";
+import type { Client } from "../client/client.ts";
+import { formatEndpoint } from "../client/endpoint-text.ts";
+import { pause } from "../io/system-timers.ts";
+import { clusterFindings } from "./cluster-findings.ts";
+import { answeredOf, diagnose, type Finding, worstFirst } from "./findings.ts";
+import { groupFindings } from "./group-findings.ts";
+import { type GroupSurvey, surveyGroups } from "./group-survey.ts";
+import { nodeFindings } from "./node-findings.ts";
+import { pathFindings } from "./path-findings.ts";
+import { MEASURING_MS, NODE_TIMEOUT_MS, type Surveyed, surveyAgain, surveyMembers } from "./survey.ts";
+
+export interface ClusterProbe {
+  readonly members: readonly Surveyed[];
+  readonly groups: GroupSurvey | undefined;
+  /** The worst first. */
+  readonly findings: readonly Finding[];
+}
+
+/** Surveys the members twice, and has them probe their paths in between. */
+export async function probeCluster(client: Client, timeoutMs: number): Promise<ClusterProbe> {
+  const before = await surveyMembers(client, timeoutMs);
+  const limits = { timeoutMs: Math.min(timeoutMs, MEASURING_MS) };
+  const measuring = answeredOf(before).map(({ address }) => client.operator.measurePaths(address, limits));
+  // An older member rejects this request; its other findings are still reported.
+  const measured = await Promise.allSettled(measuring);
+  await pause(MEASURING_MS);
+  const members = await surveyAgain(client, before);
+  const groups = await surveyGroups(client, members);
+  const findings = [
+    ...findingsOf(before, members),
+    ...groupFindings(groups),
+    ...unmeasured(measured),
+    ...(await endpointFindings(client)),
+  ];
+  return { members, groups, findings: worstFirst(findings) };
+}
+
+/** Everything that two successive surveys show, worst first. */
+export function findingsOf(before: readonly Surveyed[], members: readonly Surveyed[]): readonly Finding[] {
+  const answered = answeredOf(members);
+  return worstFirst([
+    ...diagnose(members),
+    ...answered.flatMap(nodeFindings),
+    ...clusterFindings(answered),
+    ...pathFindings(before, members),
+  ]);
+}
+
+/** The problems of the endpoints at which no member is known. */
+export async function endpointFindings(client: Client): Promise<readonly Finding[]> {
+  const own = client.members.map(formatEndpoint);
+  const others = () => client.contacts.filter(({ endpoint, isGiven }) => isGiven && !own.includes(endpoint));
+  const unknown = others().filter(({ obstacle }) => obstacle === undefined);
+  await Promise.allSettled(
+    unknown.map(({ address }) => client.ping(address, { timeoutMs: NODE_TIMEOUT_MS })),
+  );
+  return others().flatMap(({ endpoint, obstacle }): readonly Finding[] => {
+    if (obstacle === undefined) return [];
+    const isRefusal = obstacle.kind === "refusal";
+    return [
+      {
+        severity: isRefusal ? "warning" : "advice",
+        subject: "endpoints",
+        evidence: `${endpoint} ${obstacle.text}`,
+        consequence: isRefusal
+          ? "if the endpoints name two clusters, a command goes to the first one that lets it in"
+          : "a command may lose time on this endpoint before it tries the next",
+        remedy: "name only members of one cluster in --endpoints, KVD_ENDPOINTS or the context",
+      },
+    ];
+  });
+}
+
+function unmeasured(measured: readonly PromiseSettledResult<unknown>[]): readonly Finding[] {
+  for (const outcome of measured) {
+    if (outcome.status === "fulfilled" || !(outcome.reason instanceof KvdError)) continue;
+    const { code, message } = outcome.reason.failure;
+    if (code !== "forbidden") continue;
+    return [
+      {
+        severity: "advice",
+        subject: "cluster",
+        evidence: `the paths between members were not measured: ${message}`,
+        consequence: "loss, and paths that drop large packets, are found only by chance",
+        remedy: "repeat it with an admin's --key-file",
+      },
+    ];
+  }
+  return [];
+}

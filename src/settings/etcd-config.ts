@@ -1,0 +1,60 @@
+import { EXIT_CODES } from "../base/exit-codes.ts";
+import { ProgramError } from "../base/program-error.ts";
+import type { Address } from "../base/seams.ts";
+import { isLoopback } from "../client/calls/links.ts";
+import { formatEndpoint, parseEndpoint } from "../client/endpoint-text.ts";
+import { NO_CERTIFICATE_ADVICE, type TlsPaths } from "./tls-config.ts";
+
+/** The `etcd.*` settings of a door that is on. */
+export interface EtcdSetting {
+  readonly listen: Address;
+  /** Where clients reach the door, if that is not where it listens. */
+  readonly advertise: Address | undefined;
+}
+
+export interface EtcdConfig extends EtcdSetting {
+  /** Undefined: no TLS. */
+  readonly tls: TlsPaths | undefined;
+}
+
+interface EtcdSettings {
+  readonly "etcd.listen": string;
+  readonly "etcd.advertise"?: string | undefined;
+}
+
+const PLAIN_RULE =
+  "without encryption the etcd door listens only on loopback (127.0.0.1 or ::1), because every caller may do " +
+  "everything; kvadm cluster new --out makes an encrypted cluster";
+
+/** Undefined when the door is off. */
+export function etcdSetting(settings: EtcdSettings): EtcdSetting | undefined {
+  const { "etcd.listen": text, "etcd.advertise": advertise } = settings;
+  const listen = text === "off" ? undefined : parseEndpoint(text);
+  return listen && { listen, advertise: advertise === undefined ? undefined : parseEndpoint(advertise) };
+}
+
+export function etcdConflict(
+  settings: EtcdSettings & { readonly security: string },
+): { readonly key: "etcd.listen"; readonly rule: string } | undefined {
+  const listen = etcdSetting(settings)?.listen;
+  const isExposed = listen !== undefined && settings.security === "plain" && !isLoopback(listen);
+  return isExposed ? { key: "etcd.listen", rule: PLAIN_RULE } : undefined;
+}
+
+/** Beyond loopback the door needs principals and TLS. Only the data directory tells whether the node has them. */
+export function etcdOf(
+  setting: EtcdSetting | undefined,
+  hasKeys: boolean,
+  tls: TlsPaths | undefined,
+): EtcdConfig | undefined {
+  if (setting === undefined) return undefined;
+  if (isLoopback(setting.listen) || (hasKeys && tls !== undefined)) return { ...setting, tls };
+  const rule = hasKeys ? `beyond loopback the etcd door needs TLS; ${NO_CERTIFICATE_ADVICE}` : PLAIN_RULE;
+  throw new ProgramError(`etcd.listen: ${rule}`, { exitCode: EXIT_CODES.usage, code: "config" });
+}
+
+/** The URL that etcd's clients are given. A door that listens everywhere is on the host of its `member`. */
+export function doorUrlOf({ listen, advertise, tls }: EtcdConfig, member: Address): string {
+  const host = ["0.0.0.0", "::"].includes(listen.host) ? member.host : listen.host;
+  return `${tls === undefined ? "http" : "https"}://${formatEndpoint(advertise ?? { host, port: listen.port })}`;
+}

@@ -1,0 +1,30 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { CERTIFICATE_FILE, LOG_DIRECTORY } from "../storage/format/schema.ts";
+
+/** The paths of PEM files. They may all name the same one. */
+export interface TlsPaths {
+  readonly cert: string;
+  readonly key: string;
+  /** The authorities of client certificates. Without it, no client is asked for one. */
+  readonly ca?: string | undefined;
+}
+
+/** The `tls.*` settings. `cert` and `key` are set together. */
+export type TlsSetting = { readonly [Name in keyof TlsPaths]-?: string | undefined };
+
+export const NO_CERTIFICATE_ADVICE =
+  "give the running node a certificate with kvadm cert renew first, or set tls.cert and tls.key";
+
+/** The files for the node's TLS ports: those of the settings, or else the one from kvadm. Undefined if it has none. */
+export function tlsOf(config: { readonly data_dir: string; readonly tls: TlsSetting }): TlsPaths | undefined {
+  const { cert, key, ca } = config.tls;
+  if (cert !== undefined && key !== undefined) return { cert, key, ca };
+  const path = join(config.data_dir, CERTIFICATE_FILE);
+  return existsSync(path) ? { cert: path, key: path, ca: ca ?? path } : undefined;
+}
+
+/** Whether a data directory has a certificate from kvadm, or may still get one from `kvd init`. */
+export function mayHaveCertificate(directory: string): boolean {
+  return existsSync(join(directory, CERTIFICATE_FILE)) || !existsSync(join(directory, LOG_DIRECTORY));
+}

@@ -1,0 +1,34 @@
+import t from "tap";
+import { loadConfig } from "../../src/settings/config.ts";
+import { doorUrlOf, etcdOf } from "../../src/settings/etcd-config.ts";
+
+const TLS = { cert: "a.pem", key: "a.pem" };
+const MEMBER = { host: "10.0.0.1", port: 7400 };
+
+const settingOf = (flags: Readonly<Record<string, string>>) =>
+  loadConfig({ file: undefined, environment: {}, flags: { data_dir: "/d", ...flags } }).config.etcd;
+
+t.test("the door is off until it has an address", async (t) => {
+  t.equal(settingOf({}), undefined);
+  t.equal(settingOf({ "etcd.listen": "off", "etcd.advertise": "a:1" }), undefined);
+  t.throws(() => settingOf({ "etcd.listen": "2379" }), /etcd.listen: IP:PORT or off is needed/);
+  t.throws(() => settingOf({ "etcd.advertise": "https://a:1" }), /etcd.advertise: HOST:PORT is needed/);
+});
+
+t.test("beyond loopback the door needs principals and TLS", async (t) => {
+  const everywhere = settingOf({ "etcd.listen": "0.0.0.0:2379" });
+  t.throws(() => settingOf({ "etcd.listen": "0.0.0.0:2379", security: "plain" }), /only on loopback/);
+  t.throws(() => etcdOf(everywhere, false, TLS), /only on loopback/);
+  t.throws(() => etcdOf(everywhere, true, undefined), /needs TLS; .*kvadm cert/);
+  t.equal(etcdOf(everywhere, true, TLS)?.tls, TLS);
+  t.ok(etcdOf(settingOf({ "etcd.listen": "localhost:2379" }), false, undefined));
+});
+
+t.test("clients are told an address that they can reach", async (t) => {
+  const urlOf = (listen: string, more = {}) =>
+    doorUrlOf(etcdOf(settingOf({ "etcd.listen": listen, ...more }), true, TLS)!, MEMBER);
+  t.equal(urlOf("0.0.0.0:2379"), "https://10.0.0.1:2379");
+  t.equal(urlOf("[::]:2379"), "https://10.0.0.1:2379");
+  t.equal(urlOf("[::1]:2379"), "https://[::1]:2379");
+  t.equal(urlOf("0.0.0.0:2379", { "etcd.advertise": "n1.test:443" }), "https://n1.test:443");
+});
