@@ -133,7 +133,7 @@ async function forgetAll(run: Run, groups: readonly AskedGroup[], named: Past): 
   const limits = await Promise.all(
     groups.map(async (group) => ({
       group,
-      revision: "revision" in named ? named.revision : await revisionOf(group, named.ageMs),
+      revision: "revision" in named ? existing(group, named.revision) : await revisionOf(group, named.ageMs),
     })),
   );
   if ("ageMs" in named && limits.every(({ revision }) => revision === 0)) {
@@ -172,9 +172,22 @@ async function forget({ id, operator }: AskedGroup, revision: number, isDry: boo
 }
 
 /** The leader can map an age to a revision, within the retained window and its own uptime. Otherwise it is 0. */
-function revisionOf({ id, operator, members }: AskedGroup, ageMs: number): Promise<number> {
+function revisionOf(group: AskedGroup, ageMs: number): Promise<number> {
+  return group.operator.revisionOfAge(leaderIn(group).address, ageMs);
+}
+
+/** The cluster takes a future revision for the current one, and would discard all history. */
+function existing(group: AskedGroup, revision: number): number {
+  const current = leaderIn(group).status?.revision ?? 0;
+  if (revision <= current) return revision;
+  throw usageError(
+    `--history: nothing was discarded, because revision ${revision} does not exist yet; the current one is ${current}. Write a Unix time as @${revision}`,
+  );
+}
+
+function leaderIn({ id, members }: AskedGroup): Surveyed {
   const leader = leaderOf(members);
-  if (leader !== undefined) return operator.revisionOfAge(leader.address, ageMs);
+  if (leader !== undefined) return leader;
   const message = id === GROUP_ZERO ? "no leader" : `group ${id} has no leader`;
   throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "no_leader" });
 }

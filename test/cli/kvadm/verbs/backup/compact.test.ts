@@ -86,6 +86,7 @@ t.test(
 );
 
 t.test("history is forgotten up to a revision, and the log stays", async (t) => {
+  t.match(await kvadm("compact", "--history", "1798517944"), { status: 2, stderr: /does not exist yet/ });
   const dry = await kvadm("compact", "--history", "40", "--dry-run");
   t.match(dry, { status: 0, stdout: "changes up to revision 40 would be forgotten\n" });
   const done = await kvadm("compact", "--history", "40");
