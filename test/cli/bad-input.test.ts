@@ -97,6 +97,9 @@ const OF_KVADM: readonly Row[] = [
   [["dev", "ls", "--dir", "/no/such"], 9, /\/no\/such/],
   [["key"], 2, /key: a verb is missing; see kvadm key --help/],
   [["key", "creat"], 2, /unknown command 'creat'; did you mean create\?/],
+  [["key", "promote"], 2, /unknown command 'promote'; the choices are create, /],
+  [["promote"], 2, /did you mean kvadm member promote/],
+  [["backup", "restore", "b", "--rev", "3"], 2, /unknown option --rev; see kvadm backup/],
   [["staus"], 2, /did you mean status\?/],
 ];
 

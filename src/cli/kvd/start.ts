@@ -83,7 +83,8 @@ async function makeAndStart(run: Run): Promise<ExitCode> {
   if (run.args.has("init")) {
     // Report invalid settings before creating anything.
     await configOf(run);
-    await initMissing(run, run.args.text("init"));
+    // Here --listen names the socket to bind, and not the member's address, which is in the file.
+    await initMissing({ ...run, args: run.args.with("listen", undefined) }, run.args.text("init"));
   }
   return start(run);
 }

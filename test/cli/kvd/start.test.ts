@@ -86,7 +86,19 @@ t.test("kvd start --init makes the directory once, and needs the file no more af
   const path = join(dir, "init-of-start");
   // A wrong name ends it when the directory is there.
   const begin = () =>
-    kvd("start", "--http-listen", "off", "--data-dir", path, "--name", "other", "--init", file);
+    kvd(
+      "start",
+      "--http-listen",
+      "off",
+      "--data-dir",
+      path,
+      "--name",
+      "other",
+      "--init",
+      file,
+      "--listen",
+      `127.0.0.1:${port}`,
+    );
   t.match(await begin(), { status: 8, stderr: /belongs to node n1/ });
   rmSync(file);
   t.match(await begin(), { status: 8, stderr: /belongs to node n1/ });

@@ -7,7 +7,7 @@ const COMMENT = /[^\S\n]*(?:#[^\n]*)?(?:\n|$)/y;
 /** The name, and the value: in quotes, where it may span lines, or the rest of the line. */
 const SETTING = /[^\S\n]*(?:export[^\S\n]+)?([^\s=#'"]+)[^\S\n]*=[^\S\n]*("[^"]*"|'[^']*'|`[^`]*`|[^\n#]*)/y;
 /** The syntax that a shell and dotenv read differently, by the value's first character. */
-const READ_DIFFERENTLY: Readonly<Record<string, RegExp>> = { "'": /(?!)/, '"': /[$`]|\\[\\"nr\n]/, "`": /^/ };
+const READ_DIFFERENTLY: Readonly<Record<string, RegExp>> = { "'": /(?!)/, '"': /[$`]|\\["nr\n]/, "`": /^/ };
 const SHELL_SYNTAX = /[\s$`\\'";&|<>()]|(?:^|:)~/;
 
 /**
@@ -27,7 +27,10 @@ export function entriesOfEnv(text: string, warn: Warn): readonly Entry[] {
       if (entries.has(key)) warn(`${where}: ${key} is set again, and the last value counts`);
       // A shell ends an assignment at a blank beside its `=`.
       const isSpaced = /^\s*(?:export\s+)?[^\s=]+(?:\s+=|=\s+\S)/.test(whole);
-      if (isSpaced || (READ_DIFFERENTLY[written.charAt(0)] ?? SHELL_SYNTAX).test(written.trimEnd()))
+      const withoutDoubledBackslashes = written.startsWith('"')
+        ? written.replaceAll("\\\\", "")
+        : written.trimEnd();
+      if (isSpaced || (READ_DIFFERENTLY[written.charAt(0)] ?? SHELL_SYNTAX).test(withoutDoubledBackslashes))
         warn(
           `${where}: a shell would read ${key} differently from dotenv; it is imported as dotenv reads it; single quotes avoid that`,
         );
@@ -63,7 +66,9 @@ function refuseDoubtfulEnd(
 }
 
 function envValue(written: string): string {
-  if (written.startsWith('"')) return written.slice(1, -1).replaceAll("\\n", "\n");
+  // dotenv would find a line end in "C:\\new". For a shell, as for the file's author, two backslashes are one.
+  if (written.startsWith('"'))
+    return written.slice(1, -1).replace(/\\[\\n]/g, (escaped) => (escaped === "\\n" ? "\n" : "\\"));
   return /^['`]/.test(written) ? written.slice(1, -1) : written;
 }
 

@@ -18,7 +18,7 @@ export class Arguments {
   }
 
   /** Returns a copy with one argument replaced. */
-  with(name: string, value: string): Arguments {
+  with(name: string, value: string | undefined): Arguments {
     return new Arguments({ ...this.#values, [name]: value }, this.#reveal);
   }
 

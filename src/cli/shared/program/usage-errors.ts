@@ -92,9 +92,13 @@ function explainUnknown(program: CommandTree, argv: readonly string[], { wanted,
     (word) => word.startsWith("-") && word.replace(/^-+/, "").split("=")[0] === wanted,
   );
   if (isFlag) {
-    const flags = flagNames(program);
-    if (flags.includes(wanted)) return `the option ${dashed(wanted)} does not apply to this verb; ${help}`;
-    const nearest = nearestName(wanted, flags);
+    if (flagNames(program, program.commands).includes(wanted))
+      return `the option ${dashed(wanted)} does not apply to this verb; ${help}`;
+    const start = argv.findIndex((word) => commandOf(program.commands, word) !== undefined);
+    const nearest = nearestName(
+      wanted,
+      flagNames(program, pathOf(program.commands, argv.slice(start)).slice(-1)),
+    );
     return `unknown option ${dashed(wanted)}; ${nearest === undefined ? help : `did you mean --${nearest}?`}`;
   }
   if (command !== undefined && command.commands === undefined)
@@ -127,10 +131,13 @@ function explainUnknownVerb(
   if (meant !== undefined) return `unknown command '${wanted}'; use: ${meant}`;
   for (const paths of [allPaths(path.at(-1)?.commands ?? [], path), allPaths(program.commands)]) {
     const nearest = nearestName(wanted.toLowerCase(), [...paths.keys()]);
-    if (nearest !== undefined)
-      return `unknown command '${wanted}'; did you mean ${nearest}? ${usageOf(program, paths.get(nearest) ?? [])}`;
+    if (nearest === undefined) continue;
+    const usage = usageOf(program, paths.get(nearest) ?? []);
+    if (nearest !== wanted) return `unknown command '${wanted}'; did you mean ${nearest}? ${usage}`;
+    if (path.length === 0) return `unknown command '${wanted}'; did you mean ${usage}?`;
   }
-  return `unknown command '${wanted}'; ${help}`;
+  const verbs = path.at(-1)?.commands?.map(nameOf).join(", ");
+  return `unknown command '${wanted}'; ${verbs === undefined ? "" : `the choices are ${verbs}; `}${help}`;
 }
 
 /** Names the missing argument. */
@@ -157,7 +164,8 @@ function dashed(option: string): string {
   return `${option.length === 1 ? "-" : "--"}${option}`;
 }
 
-function flagNames(program: CommandTree): readonly string[] {
+/** The program's own options, and those of `verbs` and the verbs below them. */
+function flagNames(program: CommandTree, verbs: readonly Command[]): readonly string[] {
   const names = new Set(["help", "version", ...Object.keys({ ...program.options, ...program.bareOptions })]);
   const visit = (commands: readonly Command[]): void => {
     for (const command of commands) {
@@ -165,7 +173,7 @@ function flagNames(program: CommandTree): readonly string[] {
       visit(command.commands ?? []);
     }
   };
-  visit(program.commands);
+  visit(verbs);
   return [...names];
 }
 

@@ -39,6 +39,7 @@ t.test("a text is known by its beginning, and read as it is meant", async (t) =>
     ["csv", 'key,value\na,"[\n{}]"\n', ["a=[\n{}]"]],
     ["csv", "key,value\n\u200ba,1\u200b\n\x1a", ["a=1"]],
     ["env", 'A="1" # one\nB=2\u00a0\n', ["A=1", "B=2"]],
+    ["env", String.raw`DIR="C:\\new"`, [String.raw`DIR=C:\new`]],
     ["env", "PORT=80 # web\nNONE= # unset\nLAST=", ["PORT=80", "NONE=", "LAST="]],
     ["env", `A="one\n\ntwo" # c\nB='\n{"a": "#"}\n'\nC=3`, ["A=one\n\ntwo", 'B=\n{"a": "#"}\n', "C=3"]],
     ["redis", '"a","1","b","2"\u200b\n', ["a=1", "b=2"]],
