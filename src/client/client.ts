@@ -188,7 +188,14 @@ export class Client {
     const { timers } = system;
     const token = (): Slot => dispatcher.token;
     this.#leases = new Leases({ caller: this.#caller, token, rights: limits?.rights, clock, timers });
-    this.#past = { caller: this.#caller, dispatcher, shards: this.shards, leases: this.#leases };
+    this.#past = {
+      caller: this.#caller,
+      dispatcher,
+      shards: this.shards,
+      leases: this.#leases,
+      clock,
+      scan: (range) => this.scan(range),
+    };
     this.#lockRequests = lockRequests(this, {
       clock,
       timers,

@@ -330,6 +330,10 @@ export interface DiffOptions extends CompareOptions {
 export interface RestoreOptions extends CompareOptions {
   /** The `seen` of an earlier plan; by default the current state. A key that has changed since then is left. */
   readonly seen?: Revisions;
+  /** Restores only the keys whose last change has one of these revisions, such as "42-45,47": another restore's `written`. */
+  readonly only?: string;
+  /** When a source of records was saved. With it, a restore notices a TTL that has been shortened or removed since. */
+  readonly savedAt?: Date;
   /** Keeps the keys that were created since `from`, instead of deleting them. */
   readonly keepNew?: boolean;
   /** Only brings back deleted keys, and leaves all that exist. */

@@ -123,6 +123,8 @@ const DIFF: Names<DiffOptions> = { ...COMPARE, to: true, keysOnly: "flag", limit
 const RESTORE: Names<RestoreOptions> = {
   ...COMPARE,
   seen: true,
+  only: true,
+  savedAt: true,
   keepNew: "flag",
   ifAbsent: "flag",
   ttlMs: "count",

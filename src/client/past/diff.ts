@@ -23,6 +23,9 @@ import {
   throwMoved,
 } from "./revisions.ts";
 
+/** Whether a source's record matches the stored key beyond its value. It is asked in the order of keys. */
+export type IsAlike = (wanted: RangeItem) => Promise<boolean>;
+
 interface Compared {
   readonly interval: KeyInterval;
   readonly layout: Layout;
@@ -72,9 +75,10 @@ export class Diff implements AsyncIterable<Difference> {
   }
 
   /** With `keysOnly` the records may lack their values. */
-  async *differences(keysOnly: boolean): AsyncGenerator<Difference, void, undefined> {
+  async *differences(keysOnly: boolean, isAlike?: IsAlike): AsyncGenerator<Difference, void, undefined> {
     const { interval, from } = this.#compared;
-    if (typeof from === "function") return yield* against(inOrder(from(), interval), this.#changes(0, false));
+    if (typeof from === "function")
+      return yield* against(inOrder(from(), interval), this.#changes(0, false), isAlike);
     for await (const change of this.#changes(from, keysOnly))
       if (change.previous !== undefined || change.record !== undefined)
         yield differenceOf(change.key, change.previous, change);
@@ -165,13 +169,15 @@ async function* inOrder(
 async function* against(
   records: AsyncIterable<RangeItem>,
   changes: AsyncGenerator<EventItem, void>,
+  isAlike: IsAlike | undefined,
 ): AsyncGenerator<Difference, void, undefined> {
   let change = (await changes.next()).value;
-  for await (const { key, record, timeLeftMs } of records) {
+  for await (const item of records) {
+    const { key, record, timeLeftMs } = item;
     for (; change && compareBytes(change.key, key) < 0; change = (await changes.next()).value)
       if (change.record !== undefined) yield differenceOf(change.key, undefined, change);
     const last = change && compareBytes(change.key, key) === 0 ? change : undefined;
-    if (!haveSameValue(record, last?.record))
+    if (!haveSameValue(record, last?.record) || (isAlike && !(await isAlike(item))))
       yield { ...differenceOf(key, record, last), ...(timeLeftMs !== undefined && { timeLeftMs }) };
     if (last !== undefined) change = (await changes.next()).value;
   }

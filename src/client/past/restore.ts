@@ -1,13 +1,21 @@
+import { present } from "../../base/assert.ts";
+import { compareBytes, equalBytes } from "../../base/bytes.ts";
 import { hasCode, KvdError } from "../../base/errors.ts";
 import { TTL_MS_MIN, TXN_OPERATIONS_MAX } from "../../base/limits.ts";
+import type { Clock } from "../../base/seams.ts";
 import { keyAccess } from "../../kv/access/key-access.ts";
 import { locateTogether } from "../../kv/shards/location.ts";
+import type { RangeItem } from "../../wire/reply-messages.ts";
 import { misuse } from "../arguments/misuse.ts";
+import { wallMsOf } from "../arguments/past.ts";
 import { type TxnDo, txnOperation } from "../arguments/txn.ts";
+import { sectionsOf, sharesOf } from "../calls/sections.ts";
 import type { Leases } from "../locks/leases.ts";
-import type { RestoreOptions, Revisions } from "../options.ts";
+import type { PutOptions, RangeOptions, RestoreOptions, Revisions } from "../options.ts";
 import type { Difference, LeaveReason, RestoreStep } from "../replies.ts";
-import { Diff } from "./diff.ts";
+import { watchedInterval } from "../watches/watches.ts";
+import { Diff, type IsAlike } from "./diff.ts";
+import { RevisionSet } from "./revision-set.ts";
 import { type PastSource, requestOptionsOf } from "./revisions.ts";
 
 /** Each key takes a transaction of its own inside the request, a compare and a write. */
@@ -20,9 +28,13 @@ const IN_FLIGHT_WEIGHT_MAX = 2 * 1024 * 1024;
 const IN_FLIGHT_BATCHES_MAX = 128;
 /** The leases whose state is remembered at a time. */
 const LEASES_MAX = 10_000;
+/** A TTL counts as shortened only if it lost more than this, because the clocks of two machines are compared. */
+const TTL_TOLERANCE_MS = 60_000;
 
 export interface RestoreSource extends PastSource {
   readonly leases: Pick<Leases, "one">;
+  readonly clock: Clock;
+  scan(options: RangeOptions): AsyncIterator<RangeItem, void>;
 }
 
 /** Steps for one request. All its writes are in one place, and their records had the same lease or none. */
@@ -35,12 +47,14 @@ interface Batch {
 export class Restore {
   /** Undefined if the wanted state is a source of records. */
   readonly from: Revisions | undefined;
-  /** The state that the plan is made for. A restore from these revisions undoes this one. */
+  /** The state that the plan is made for. */
   readonly seen: Revisions;
   readonly #source: RestoreSource;
   readonly #diff: Diff;
   readonly #options: RestoreOptions;
   readonly #livingLeases = new Map<number, boolean>();
+  readonly #only: RevisionSet | undefined;
+  readonly #written = new RevisionSet();
   #mayHaveWritten = false;
 
   private constructor(source: RestoreSource, diff: Diff, options: RestoreOptions) {
@@ -49,6 +63,15 @@ export class Restore {
     this.#source = source;
     this.#diff = diff;
     this.#options = options;
+    this.#only = options.only === undefined ? undefined : RevisionSet.parse(options.only);
+  }
+
+  /**
+   * The revisions that `apply` has written. A restore from `seen`, with these as `only`, undoes this one. Undefined if
+   * nothing was written, or if other writes came in between thousands of times.
+   */
+  get written(): string | undefined {
+    return this.#written.text;
   }
 
   /** Fixes both states. It changes nothing yet. */
@@ -97,14 +120,57 @@ export class Restore {
   }
 
   async *#steps(keysOnly: boolean): AsyncGenerator<RestoreStep, void, undefined> {
-    for await (const difference of this.#diff.differences(keysOnly)) {
+    for await (const difference of this.#diff.differences(keysOnly, this.#hasLifetime())) {
+      if (this.#only?.has(this.#groupOf(difference.key), difference.revision) === false) continue;
       const leaseId = difference.before?.leaseId ?? 0;
       const reason =
-        reasonToLeave(difference, this.#options) ??
+        this.#reasonToLeave(difference) ??
         (leaseId === 0 || (await this.#lives(leaseId)) ? undefined : "lease_ended");
       if (reason !== undefined) yield { action: "leave", reason, difference };
       else yield { action: difference.before === undefined ? "delete" : "put", difference };
     }
+  }
+
+  #reasonToLeave({ before, after, author, timeLeftMs }: Difference): LeaveReason | undefined {
+    const { ifAbsent, keepNew, only } = this.#options;
+    if (after === undefined) {
+      // The history does not know the key's TTL, so the key would come back for ever.
+      const hasTimeLeft = this.from === undefined && this.#stillLeftMs(timeLeftMs) > 0;
+      return author?.kind === "expiry" && !hasTimeLeft ? "expired" : undefined;
+    }
+    if (ifAbsent || (keepNew && before === undefined)) return "kept";
+    // It may be a lock that is held now, unless the caller has named the very change that gave it the lease.
+    const isLeased = after.leaseId !== 0 && after.leaseId !== before?.leaseId;
+    return isLeased && only === undefined ? "leased" : undefined;
+  }
+
+  /** A TTL can change without the value. Only a read of the present has TTLs, so such a read runs beside the diff. */
+  #hasLifetime(): IsAlike {
+    const { start, end } = watchedInterval(this.#options);
+    const how = { ...requestOptionsOf(this.#options), consistency: "linearizable", keysOnly: true } as const;
+    const stored = this.#source.scan({ start, ...(end && { end }), ...how });
+    let next: IteratorResult<RangeItem, void> | undefined;
+    return async ({ key, record, timeLeftMs }) => {
+      if (record.leaseId !== 0) return true;
+      next ??= await stored.next();
+      while (!next.done && compareBytes(next.value.key, key) < 0) next = await stored.next();
+      if (next.done || !equalBytes(next.value.key, key)) return false;
+      const leftMs = next.value.timeLeftMs;
+      if (leftMs === undefined) return timeLeftMs === undefined || this.#options.savedAt === undefined;
+      return leftMs + TTL_TOLERANCE_MS >= this.#stillLeftMs(timeLeftMs);
+    };
+  }
+
+  /** What remains now of the TTL in a source's record. It counts as over if the source's age is unknown. */
+  #stillLeftMs(timeLeftMs = Number.POSITIVE_INFINITY): number {
+    const { savedAt = new Date(0) } = this.#options;
+    return wallMsOf(savedAt, "savedAt") + timeLeftMs - this.#source.clock.wallMs();
+  }
+
+  #groupOf(key: Uint8Array): number {
+    const { map } = this.#source.dispatcher.directory.shards;
+    const [share] = sectionsOf(map.prefixes, keyAccess("write", key)).flatMap((one) => sharesOf(map, one));
+    return present(share, "every key lies in a group").group;
   }
 
   async #lives(leaseId: number): Promise<boolean> {
@@ -149,9 +215,11 @@ export class Restore {
       steps.map((step) => (keys.includes(step.difference) ? { ...step, action: "leave", reason } : step));
     try {
       const how = requestOptionsOf(this.#options);
-      const { answers } = await this.#source.caller.change<"txn">(() => txnOperation(request), how);
+      const { answers, revision } = await this.#source.caller.change<"txn">(() => txnOperation(request), how);
       const isWritten = answers.map((answer) => answer.kind === "txn" && answer.succeeded);
       this.#mayHaveWritten = true;
+      const written = writes[isWritten.indexOf(true)];
+      if (written !== undefined) this.#written.add(this.#groupOf(written.key), revision);
       return leave(
         writes.filter((_, index) => !isWritten[index]),
         "changed",
@@ -164,27 +232,24 @@ export class Restore {
   }
 }
 
-function reasonToLeave(
-  { before, after, author }: Difference,
-  options: RestoreOptions,
-): LeaveReason | undefined {
-  // Its TTL is not known, so the key would come back for ever.
-  if (after === undefined) return author?.kind === "expiry" ? "expired" : undefined;
-  if (options.ifAbsent || (options.keepNew && before === undefined)) return "kept";
-  // It may be a lock that is held now.
-  return after.leaseId !== 0 && after.leaseId !== before?.leaseId ? "leased" : undefined;
+function guardedWrite(difference: Difference, options: RestoreOptions): TxnDo {
+  const { key, before, after } = difference;
+  const write =
+    before === undefined
+      ? { delete: key }
+      : { put: key, value: before.value, ...lifetimeOf(difference, options) };
+  return { txn: { if: [{ key, revision: after?.modRevision ?? 0 }], do: [write] } };
 }
 
-function guardedWrite({ key, before, after, timeLeftMs }: Difference, options: RestoreOptions): TxnDo {
-  const isAsSeen = [{ key, revision: after?.modRevision ?? 0 }];
-  if (before === undefined) return { txn: { if: isAsSeen, do: [{ delete: key }] } };
-  const ttlMs =
-    options.ttlMs ?? (timeLeftMs === undefined ? undefined : Math.max(TTL_MS_MIN, Math.ceil(timeLeftMs)));
-  const lifetime =
-    before.leaseId === 0
-      ? { keepTtl: true, ...(ttlMs !== undefined && { ttlMs }) }
-      : { leaseId: before.leaseId };
-  return { txn: { if: isAsSeen, do: [{ put: key, value: before.value, ...lifetime }] } };
+/** A source of records knows each key's TTL. The history does not, so a key that exists keeps its own. */
+function lifetimeOf(
+  { before, after, timeLeftMs }: Difference,
+  options: RestoreOptions,
+): Pick<PutOptions, "leaseId" | "ttlMs" | "keepTtl"> {
+  if (before?.leaseId) return { leaseId: before.leaseId };
+  if (after === undefined && options.ttlMs !== undefined) return { ttlMs: options.ttlMs };
+  if (timeLeftMs !== undefined) return { ttlMs: Math.max(TTL_MS_MIN, Math.ceil(timeLeftMs)) };
+  return typeof options.from === "function" || after?.leaseId ? {} : { keepTtl: true };
 }
 
 /** Drops the request id, because only a new restore can continue. */

@@ -37,6 +37,11 @@ const RESTORED: readonly Parameter[] = [
     kind: "flag",
     describe: "keeps the keys that were created since, instead of deleting them",
   },
+  {
+    name: "only",
+    kind: "text",
+    describe: "only keys whose last change has one of these revisions, such as 42-45,47",
+  },
   { name: "if_absent", kind: "flag", describe: "only brings back deleted keys, and leaves all that exist" },
   {
     name: "ttl",
@@ -55,6 +60,7 @@ const COMPACTED = jsonContent("the history no longer reaches back that far", obj
 const OUTCOME = object({
   from: TEXT,
   seen: TEXT,
+  written: orNull(TEXT),
   put: COUNT,
   delete: COUNT,
   leave: COUNT,
@@ -137,7 +143,7 @@ export const PAST_ROUTES: readonly Route[] = [
     document: {
       tag: "items",
       summary:
-        "Carries out a plan, as new changes. To repeat it does no harm. A restore from seen undoes it.",
+        "Carries out a plan, as new changes. To repeat it does no harm. A restore with from=SEEN and only=WRITTEN undoes it.",
       replies: { 200: jsonContent("what was done, in the form of the plan", OUTCOME), 410: COMPACTED },
     },
     plan: planRestore,
@@ -201,7 +207,13 @@ function planRestore(input: Input): Plan {
   const seen = parseRevisions(query.text("seen") ?? "");
   if (method === "POST" && seen === undefined)
     throw badRequest("get the plan with GET /v1/restore first, and pass its from and seen");
-  const how = { keepNew: query.flag("keep_new"), ifAbsent: query.flag("if_absent"), ...newTtlField(query) };
+  const only = query.text("only");
+  const how = {
+    ...(only !== undefined && { only }),
+    keepNew: query.flag("keep_new"),
+    ifAbsent: query.flag("if_absent"),
+    ...newTtlField(query),
+  };
   const options = { ...optionsOf(keys), from: fromOf(input), ...(seen !== undefined && { seen }), ...how };
   return {
     touches: [{ access: method === "POST" ? "write" : "read", start: keys.start, end: keys.end }],
@@ -215,6 +227,7 @@ function planRestore(input: Input): Plan {
       return answerOf({
         from: formatRevisions(restore.from ?? 0),
         seen: formatRevisions(restore.seen),
+        written: restore.written ?? null,
         ...outcome,
       });
     },

@@ -167,3 +167,35 @@ test("a restore needs named keys, and a revision that the history has", async (t
   await client.compact(from + 1);
   t.match(await failureOf(restored(client, { from })), { code: "compacted", outcome: "not_applied" });
 });
+
+test("a source of records undoes a mistaken TTL, whether or not the value has changed", async (t, client) => {
+  const DAY_MS = 86_400_000;
+  for (const name of ["gone", "going", "same", "touched"]) await client.put(prefix + name, "old");
+  for (const name of ["cut", "cut-gone", "kept", "lifted", "over"])
+    await client.put(prefix + name, "old", { ttlMs: name === "over" ? DAY_MS : 3 * DAY_MS });
+  const records = await all(client.scan({ prefix }));
+  async function* from() {
+    yield* records;
+  }
+  await client.put("app/going", "new", { ttlMs: 600_000 });
+  await client.put("app/lifted", "old");
+  for (const name of ["cut", "touched"]) await client.touch(prefix + name, 600_000);
+  for (const name of ["cut-gone", "gone", "over"]) await client.touch(prefix + name, 100);
+  await until("three keys have expired", async () => (await client.count({ prefix })).count === 6);
+  const how = { from, savedAt: new Date(Date.now() - 2 * DAY_MS) };
+  await restored(client, how);
+  const days = (await all(client.scan({ prefix }))).map(
+    ({ key, timeLeftMs }) => `${keyText(key).slice(4)} ${timeLeftMs ? Math.round(timeLeftMs / DAY_MS) : "-"}`,
+  );
+  t.strictSame(days, [
+    "cut 3",
+    "cut-gone 3",
+    "going -",
+    "gone -",
+    "kept 3",
+    "lifted 3",
+    "same -",
+    "touched -",
+  ]);
+  t.strictSame(await restored(client, how), ["expired app/over"], "a second restore writes nothing");
+});

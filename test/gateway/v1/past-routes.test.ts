@@ -37,12 +37,14 @@ t.test("a restore needs its plan, and leaves what has changed since", async (t) 
     put: 1,
     delete: 1,
     leave: 1,
+    written: "7",
     steps: [{ action: "leave", reason: "changed", key: "a/1" }, { action: "put" }, { action: "delete" }],
   });
   t.match((await ask("GET /v1/kv?prefix=a/")).json, {
     count: 2,
     items: [{ value: "later" }, { value: "old" }],
   });
+  t.match((await ask("GET /v1/restore?prefix=a/&from=5&only=7")).json, { put: 1, delete: 1 }, "its undo");
 });
 
 t.test("a diff or restore that names no past, or no keys, is refused", async (t) => {

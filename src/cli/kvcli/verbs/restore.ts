@@ -45,6 +45,10 @@ export const restoreCommand: Command = {
     ...INTERVAL_OPTIONS,
     ...AT_OPTION,
     rev: { type: "string", describe: "as of this revision" },
+    only: {
+      type: "string",
+      describe: "only keys whose last change has one of these revisions, such as 42-45,47",
+    },
     from: {
       type: "string",
       describe: "take the keys from this directory of kvadm backup run; without --at, from its last moment",
@@ -69,6 +73,7 @@ export const restoreCommand: Command = {
 };
 
 type Counts = Record<RestoreStep["action"], number>;
+type Applied = Counts & { readonly changed: number };
 
 /** The state that the keys are to have again. */
 interface Wanted {
@@ -97,9 +102,15 @@ async function restore(run: Run): Promise<ExitCode> {
 
 async function restoreKeys(run: Run, client: Client, keys: KeysOptions, wanted: Wanted): Promise<ExitCode> {
   const { args } = run;
-  const { from } = wanted;
+  const { from, moment } = wanted;
   const report = new KeyReport(run);
-  const how = { keepNew: args.flag("keep-new"), ifAbsent: args.flag("if-absent"), ...newTtlOf(args) };
+  const how = {
+    keepNew: args.flag("keep-new"),
+    ifAbsent: args.flag("if-absent"),
+    ...newTtlOf(args),
+    ...(args.has("only") && { only: args.text("only") }),
+    ...(moment && { savedAt: moment }),
+  };
   const job = await client.restore({ ...keys, from, ...how, onProgress: (key) => report.onProgress(key) });
   tellRevision(run, from, job.from);
   const planned = await showPlan(run, job, report);
@@ -108,10 +119,17 @@ async function restoreKeys(run: Run, client: Client, keys: KeysOptions, wanted: 
   await confirm(run);
   const again = writes >= LONG_KEYS_MIN ? repeatOption(wanted, job) : undefined;
   if (again !== undefined) print(run, { note: `kvcli: if this is interrupted, repeat it with ${again}\n` });
-  const result = await apply(job, report, writes + planned.leave);
+  const counts = await apply(job, report, writes + planned.leave);
+  const result = appliedResult(job, counts);
   printResult(run, result);
-  print(run, { note: `kvcli: to undo this: ${restoreCommandLine(run, keys, job.seen)}\n` });
+  if (counts.put + counts.delete > 0) tellUndo(run, keys, job);
   return result.status ?? EXIT_CODES.done;
+}
+
+function tellUndo(run: Run, keys: KeysOptions, { seen, written }: Restore): void {
+  const what = written === undefined ? "this, and all other changes of these keys since the plan" : "this";
+  const only = written === undefined ? [] : ["--only", written];
+  print(run, { note: `kvcli: to undo ${what}: ${restoreCommandLine(run, keys, seen, ...only)}\n` });
 }
 
 /** An age, or a backup's last moment, would mean a later time when the command is repeated. */
@@ -170,7 +188,7 @@ async function confirm({ args, terminal }: Run): Promise<void> {
   });
 }
 
-async function apply(job: Restore, report: KeyReport, total: number): Promise<Result> {
+async function apply(job: Restore, report: KeyReport, total: number): Promise<Applied> {
   const counts = { put: 0, delete: 0, leave: 0, changed: 0 };
   const resultOf = (step: RestoreStep): Result | undefined => {
     counts[step.action]++;
@@ -179,10 +197,14 @@ async function apply(job: Restore, report: KeyReport, total: number): Promise<Re
     return stepResult(step);
   };
   await report.each(job.apply(), resultOf, total);
+  return counts;
+}
+
+function appliedResult(job: Restore, counts: Applied): Result {
   const changed = counts.changed === 0 ? "" : ` (${counts.changed} changed since the plan)`;
   return {
     kind: "restore",
-    json: { ...revisionFields(job), ...counts },
+    json: { ...revisionFields(job), written: job.written ?? null, ...counts },
     text: `restored: ${counts.put} put, ${counts.delete} deleted, ${counts.leave} left${changed}\n`,
     value: `${counts.put + counts.delete}\n`,
     status: counts.changed === 0 ? EXIT_CODES.done : EXIT_CODES.negative,

@@ -1,4 +1,4 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import t from "tap";
 import { present } from "../../../../src/base/assert.ts";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
@@ -122,6 +122,30 @@ t.test("a restore shows its plan, and changes nothing without a yes", async (t) 
     stderr: /to undo this: kvcli restore r\/b --rev/,
   });
   t.match(await kvcli(...argv), { status: 0, stdout: /^nothing to restore/ });
+});
+
+t.test("the undo of a restore spares what others wrote before, during and after it", async (t) => {
+  const [revision] = await store({ "u/a": "old", "u/b": "old", "u/c": "old" });
+  await store({ "u/a": "new", "u/b": "new" });
+  const terminal = new FakeTerminal({ KVD_ENDPOINTS: cluster.endpoints().join(","), KVD_TIMEOUT: "30s" });
+  Object.assign(terminal, { typed: "", ask: () => store({ "u/c": "during" }).then(() => "y") });
+  await runProgram(KVCLI, ["restore", "--prefix", "u/", "--rev", revision], terminal);
+  await store({ "u/b": "after", "u/d": "after" });
+  const [, undo = ""] = /to undo this: kvcli (.*)/.exec(terminal.stderr) ?? [];
+  t.match(await kvcli(...undo.split(" "), "--yes"), { status: 0 });
+  t.equal((await kvcli("range", "--prefix", "u/", "-o", "value")).stdout, "new\nafter\nduring\nafter\n");
+  t.match(await kvcli("restore", "u/a", "--rev", revision, "--only", "9-3"), { status: 2, stderr: /42-45/ });
+});
+
+t.test("--at reads the forms of logs, and refuses a local time that occurs twice", async (t) => {
+  await store({ dated: "old" });
+  const at = (time: string) => {
+    const env = { ...process.env, KVD_ENDPOINTS: cluster.endpoints().join(","), TZ: "Europe/Berlin" };
+    const program = new URL("../../../../../bin/kvcli", import.meta.url).pathname;
+    return spawnSync(program, ["get", "dated", "--at", time, "--timeout", "30s"], { env, encoding: "utf8" });
+  };
+  t.match(at(`@${Date.now() / 1000}`), { status: 0, stdout: /old/ });
+  t.match(at("2025-10-26 02:30"), { status: 2, stderr: /occurs twice.*\+02:00 or .*\+01:00/ });
 });
 
 t.test("a range delete prints a command that a shell can run to undo it", async (t) => {
