@@ -18,7 +18,7 @@ import { jsonBytes, showKey } from "../../../../text/key-text.ts";
 import { Endpoint } from "../../../../transport/endpoint.ts";
 import type { PrincipalItem } from "../../../../wire/reply-messages.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { tableText } from "../../../shared/program/output.ts";
+import { print, tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { accessOf } from "../../../shared/session/cluster-access.ts";
 import { endpointsOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
@@ -120,6 +120,8 @@ async function create(run: Run): Promise<Result> {
   const id = run.args.optionalText("id") ?? randomId();
   const role = (run.args.optionalText("role") ?? "read-write") as Role;
   const prefix = keyBoundOf(run.args, run.args.optionalText("prefix") ?? "");
+  if (run.args.optionalText("prefix")?.includes(","))
+    print(run, { note: "kvadm: --prefix is one prefix, and its comma is a part of it\n" });
   const format = namedFormat(run) ?? (await withAdmin(run, newestFormat));
   return issue(run, { id, format, write: createTokenFile, verb: "created" }, (client, verifier) =>
     client.createPrincipal(id, { role, prefix, verifier }),

@@ -85,3 +85,7 @@ t.test("invalid arguments give a usage error, or name their rule", async (t) => 
   t.match(await kvadm("key", "--help"), { status: 0, stdout: /create .*ls /s });
   t.equal(keyCommand.usage.split(" ")[0], "key");
 });
+
+t.test("a prefix that looks like a list gets a warning", async (t) => {
+  t.match(await kvadm("key", "create", "--prefix", "/a/,/b/"), { status: 0, stderr: /is one prefix/ });
+});
