@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import t from "tap";
+import { writeSnapshot } from "../../src/backup/snapshot/snapshot-job.ts";
 import { present } from "../../src/base/assert.ts";
 import { GROUP_ZERO, type GroupId, nodeId } from "../../src/base/ids.ts";
-import { writeSnapshot } from "../../src/cli/kvadm/recovery/snapshot-job.ts";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
@@ -179,7 +179,7 @@ t.test("the verbs of a sharded, encrypted cluster", async (t) => {
       await writeSnapshot(
         { manifest: decodeManifest(new SystemCrypto(), raw.manifest), chunks: raw.chunks() },
         await WholeFile.create(join(directory, `raw-${group}`), false),
-        { signal: new AbortController().signal, onProgress: () => undefined },
+        { signal: new AbortController().signal, onProgress: () => undefined, onNote: () => undefined },
       );
     });
     await Promise.all(refusals);

@@ -153,7 +153,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node:dgram",
     ],
   },
-  text: { folders: ["base"], files: ["src/client/endpoint-text.ts"], outside: ["node:*"] },
+  text: { folders: ["base"], files: ["src/client/endpoint-text.ts", "src/kv/shards/"], outside: ["node:*"] },
   files: { folders: ["base"], files: ["src/recorder/capture.ts"], outside: ["yaml", "zod", "node:*"] },
   settings: {
     folders: [
@@ -173,6 +173,24 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     outside: ["yaml", "zod", "node:*"],
   },
   monitor: { folders: ["base", "paxos", "kv", "wire", "io", "client", "text"] },
+  backup: {
+    rooms: ["snapshot", "format", "restore", "run", "recovery"],
+    folders: [
+      "base",
+      "paxos",
+      "kv",
+      "wire",
+      "storage",
+      "io",
+      "client",
+      "text",
+      "files",
+      "settings",
+      "monitor",
+    ],
+    files: ["src/node/members/roster.ts", "src/node/state/replay.ts"],
+    outside: ["age-encryption", "zod", "node:*"],
+  },
   daemon: {
     folders: [
       "base",
@@ -215,9 +233,10 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "files",
       "settings",
       "monitor",
+      "backup",
     ],
     files: ["src/console/reports.ts", "src/console/difference.ts"],
-    outside: ["@peculiar/*", "age-encryption", "papaparse", "yargs", "yargs/*", "yaml", "zod", "node:*"],
+    outside: ["@peculiar/*", "papaparse", "yargs", "yargs/*", "yaml", "zod", "node:*"],
     // The daemon and its tools must work without the lab.
     exceptions: {
       "src/cli/kvlab/": { folders: ["lab", "view"] },

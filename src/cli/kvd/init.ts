@@ -7,12 +7,12 @@ import { isForExisting } from "../../settings/node-file.ts";
 import { formatNodeKeys } from "../../settings/node-keys-text.ts";
 import { initDataDirectory } from "../../storage/data-directory.ts";
 import { DataDirectoryError } from "../../storage/directory/data-directory-error.ts";
+import { dataDirectoryProblem } from "../../storage/directory/data-directory-problem.ts";
 import { checkDataDirectory } from "../../storage/directory/directory-contents.ts";
 import { replaceFile, secretsPath, writeSecretsOffline } from "../../storage/directory/text-files.ts";
 import { CERTIFICATE_FILE } from "../../storage/format/schema.ts";
 import { readIdentity } from "../../storage/offline/offline-log.ts";
 import type { Command, Run } from "../shared/program/command.ts";
-import { dataDirectoryProblem } from "../shared/program/data-directory-problem.ts";
 import { printResult } from "../shared/program/output.ts";
 import type { Result } from "../shared/program/result.ts";
 import {

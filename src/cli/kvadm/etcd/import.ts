@@ -1,6 +1,7 @@
 import { compareBytes, equalBytes } from "../../../base/bytes.ts";
 import { KvdError } from "../../../base/errors.ts";
 import { EXIT_CODES, exitCodeOf } from "../../../base/exit-codes.ts";
+import type { Job } from "../../../base/job.ts";
 import { EXPIRIES_MAX, LEASE_KEYS_MAX } from "../../../base/limits.ts";
 import { ProgramError } from "../../../base/program-error.ts";
 import type { Client } from "../../../client/client.ts";
@@ -9,7 +10,6 @@ import { invalidKeyReason, invalidValueReason } from "../../../kv/arguments/inva
 import { showKey } from "../../../text/key-text.ts";
 import { shortened } from "../../../text/shortened.ts";
 import type { RangeItem } from "../../../wire/reply-messages.ts";
-import type { Job } from "../../shared/program/job.ts";
 import type { EtcdSource } from "./source.ts";
 import { ImportTarget, MARKER } from "./target.ts";
 

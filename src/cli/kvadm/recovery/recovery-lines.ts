@@ -1,17 +1,17 @@
+import type { Recovery } from "../../../backup/recovery/best-path.ts";
+import type { RecoveredGroups } from "../../../backup/recovery/recovered-groups.ts";
+import type { LastWrite } from "../../../backup/recovery/recovery-plan.ts";
+import { isAmong } from "../../../backup/recovery/recovery-plan.ts";
+import type { StoppedNode } from "../../../backup/recovery/stopped-nodes.ts";
 import { toHex } from "../../../base/bytes.ts";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import type { Scope } from "../../../kv/shards/shard.ts";
+import { groupName } from "../../../monitor/group-survey.ts";
 import { memberOf } from "../../../paxos/membership/membership-step.ts";
+import { jsonBytes } from "../../../text/key-text.ts";
+import { showScope, showShards } from "../../../text/shard-text.ts";
+import type { Json } from "../../shared/program/result.ts";
 import type { TitledLine } from "../diagnosis/state-lines.ts";
-import type { LastWrite, RecoveryPath, RecoveryPlan } from "./recovery-plan.ts";
-import { isAmong } from "./recovery-plan.ts";
-import type { StoppedNode } from "./stopped-nodes.ts";
-
-/** A plan, the selected path, and the time of its last batch. */
-export interface Recovery {
-  readonly plan: RecoveryPlan;
-  readonly path: RecoveryPath;
-  readonly lastWrite: LastWrite | undefined;
-}
 
 /** Describes a recovery as JSON. */
 export function recoveryFields(recovery: Recovery): Readonly<Record<string, unknown>> {
@@ -96,7 +96,7 @@ function acceptedText(chosen: number, end: number): string {
 }
 
 /** One line for each kind of possible loss. A sound majority has every acknowledged write. */
-export function lossesOf({ plan, path }: Recovery): readonly string[] {
+function lossesOf({ plan, path }: Recovery): readonly string[] {
   if (plan.majority !== undefined) return [];
   const names = plan.survivors.map(({ name }) => name).join(" and ");
   const { chosen, end, stop, beyond, chosenBeyond, doubtful } = path;
@@ -127,4 +127,56 @@ function slotsText(from: number, end: number): string {
 
 function timeText(ms: number): string {
   return new Date(ms).toISOString();
+}
+
+/** Describes the groups besides home as text. */
+export function groupLines({ others, parts: { cover } }: RecoveredGroups): readonly TitledLine[] {
+  const named = (scope: Scope): string => `${showScope(scope)} (${showShards(scope.shards)})`;
+  return [
+    ...others.flatMap(({ id, survivors, recovery }): readonly TitledLine[] => [
+      [
+        groupName(id),
+        recovery === undefined
+          ? "no state is left"
+          : `begins with ${recovery.path.base.title}, up to slot ${recovery.path.end - 1}`,
+      ],
+      ...faultsOf(survivors).map((fault) => ["", fault] as const),
+      ...possibleLosses(recovery).map((loss) => ["may be lost", loss] as const),
+    ]),
+    ...cover.standIns.map(
+      (one): TitledLine => [
+        "may be old",
+        `${named(one)}: taken from ${groupName(one.source)}, although the map names ${groupName(one.owner)}`,
+      ],
+    ),
+    ...cover.gaps.map((gap): TitledLine => ["lost", `all keys in ${named(gap)}: no directory has them`]),
+  ];
+}
+
+/** The same as JSON. */
+export function groupFields({ others, parts: { cover } }: RecoveredGroups): Json {
+  const scopeFields = ({ prefix, shards }: Scope): Json => ({
+    ...jsonBytes("prefix", prefix),
+    shards: showShards(shards),
+  });
+  return {
+    groups: others.map(({ id, survivors, recovery }) => ({
+      group: id,
+      nodes: survivors.map(({ name }) => name),
+      base: recovery?.path.base.title ?? null,
+      end: recovery?.path.end ?? null,
+      faults: faultsOf(survivors),
+      may_be_lost: possibleLosses(recovery),
+    })),
+    old_shards: cover.standIns.map((one) => ({ ...scopeFields(one), owner: one.owner, source: one.source })),
+    lost_shards: cover.gaps.map(scopeFields),
+  };
+}
+
+function faultsOf(survivors: readonly StoppedNode[]): readonly string[] {
+  return survivors.flatMap(({ name, faults }) => faults.map((fault) => `${name}: ${fault}`));
+}
+
+function possibleLosses(recovery: Recovery | undefined): readonly string[] {
+  return recovery === undefined ? [] : lossesOf(recovery);
 }

@@ -3,9 +3,9 @@ import { GROUP_ZERO, type GroupId } from "../../../base/ids.ts";
 import type { Client } from "../../../client/client.ts";
 import { type AskedGroup, askGroup, groupSurvey } from "../../../monitor/group-survey.ts";
 import { surveyMembers } from "../../../monitor/survey.ts";
+import { knownGroup, parseGroup } from "../../../text/shard-text.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
-import { knownGroup, parseGroup } from "./shard-text.ts";
 
 export const GROUP_OPTION = {
   group: { type: "string", describe: "in a sharded cluster: the group's number [home]" },

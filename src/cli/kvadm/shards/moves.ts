@@ -20,12 +20,12 @@ import {
 } from "../../../monitor/group-survey.ts";
 import { surveyMembers } from "../../../monitor/survey.ts";
 import { jsonBytes } from "../../../text/key-text.ts";
+import { showScope, showShards } from "../../../text/shard-text.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
 import type { Json } from "../../shared/program/result.ts";
 import { namedTimeoutOf } from "../../shared/session/session.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
-import { showScope, showShards } from "./shard-text.ts";
 
 const POLL_MS = 200;
 /** The time-out of each poll. */

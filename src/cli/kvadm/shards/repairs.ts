@@ -5,12 +5,12 @@ import { groupOf, hasSwitched, isLost, type ShardMap, shardsByGroup } from "../.
 import { changedMap, type MapChange } from "../../../kv/shards/map-change.ts";
 import { lossPlan } from "../../../kv/shards/plans.ts";
 import { groupName, lostMajorityAdvice, type SurveyedGroup } from "../../../monitor/group-survey.ts";
+import { knownGroup, showScope, showShards } from "../../../text/shard-text.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { EDIT_OPTIONS, editMap, type Layout, type Repair } from "./map-edit.ts";
 import { unsafe } from "./map-guards.ts";
 import { dueMoves, showMove } from "./moves.ts";
-import { knownGroup, showScope, showShards } from "./shard-text.ts";
 
 export const REPAIR_OPTIONS = {
   ...EDIT_OPTIONS,

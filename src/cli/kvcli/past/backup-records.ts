@@ -1,12 +1,12 @@
+import { momentMsOf } from "../../../backup/restore/restore-plan.ts";
 import { toHex } from "../../../base/bytes.ts";
 import type { Client } from "../../../client/client.ts";
 import type { KeysOptions, RecordSource } from "../../../client/options.ts";
 import { watchedInterval } from "../../../client/watches/watches.ts";
-import { momentMsOf } from "../../shared/backup/restore-plan.ts";
-import { restoredBackup } from "../../shared/backup/restored.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { runJob } from "../../shared/program/job.ts";
 import { print } from "../../shared/program/output.ts";
+import { restoredBackup } from "../../shared/syntax/backup-options.ts";
 
 /** Stands for a lease of another cluster, whose id may belong to an unrelated lease here. */
 const ENDED_LEASE = Number.MAX_SAFE_INTEGER;

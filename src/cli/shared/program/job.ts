@@ -1,19 +1,9 @@
-import { rmSync } from "node:fs";
-import { mkdtemp } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import type { Job } from "../../../base/job.ts";
 import { ProgramError } from "../../../base/program-error.ts";
-import { local } from "../../../files/whole-file.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { Run } from "./command.ts";
+import { print } from "./output.ts";
 import { EndSignals } from "./signals.ts";
-
-/** Long work, which shows its progress and can be interrupted. */
-export interface Job {
-  readonly signal: AbortSignal;
-  /** `fraction` is the progress of the current stage, 0 to 1, if it is known. */
-  readonly onProgress: (fraction: number | undefined, what: string) => void;
-}
 
 /** Runs a job. After a signal it rejects with `interrupted` and the `consequence`. */
 export async function runJob<T>(run: Run, consequence: string, work: (job: Job) => Promise<T>): Promise<T> {
@@ -22,8 +12,12 @@ export async function runJob<T>(run: Run, consequence: string, work: (job: Job) 
   const onProgress: Job["onProgress"] = (fraction, what) => {
     if (!run.args.flag("quiet")) progress.show(fraction, what);
   };
+  const onNote: Job["onNote"] = (message) => {
+    progress.clear();
+    print(run, { note: `warning: ${message}\n` });
+  };
   try {
-    return await work({ signal: interruption.signal, onProgress });
+    return await work({ signal: interruption.signal, onProgress, onNote });
   } catch (error) {
     const exitCode = interruption.status;
     if (exitCode === undefined) throw error;
@@ -35,23 +29,5 @@ export async function runJob<T>(run: Run, consequence: string, work: (job: Job) 
   } finally {
     progress.clear();
     interruption.release();
-  }
-}
-
-/** Gives `use` a private directory beside `file`, or else among the temporary files, and always removes it. */
-export async function withScratch<T>(
-  file: string | undefined,
-  use: (path: string) => Promise<T>,
-): Promise<T> {
-  const start = `${file ?? join(tmpdir(), "kvd")}.scratch`;
-  const path = await local(start, () => mkdtemp(`${start}-`));
-  const remove = (): void => rmSync(path, { recursive: true, force: true });
-  // A failed commit ends the process at once.
-  process.once("exit", remove);
-  try {
-    return await use(path);
-  } finally {
-    process.off("exit", remove);
-    remove();
   }
 }

@@ -1,5 +1,4 @@
 import type { Options } from "yargs";
-import { present } from "../../../base/assert.ts";
 import { equalBytes } from "../../../base/bytes.ts";
 import { EXIT_CODES } from "../../../base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../base/program-error.ts";
@@ -92,18 +91,6 @@ export async function newNodeOf(run: Run): Promise<NewNode> {
   const { clusterId, genesis } = plan;
   const identity = { clusterId, genesis, node: member.id, incarnation: random.bytes(INCARNATION_BYTES) };
   return { directory, name, identity, keys: undefined };
-}
-
-/** A node that is the only member of a new plain cluster, for a directory that is never started. */
-export function trialIdentity(): FoundingIdentity {
-  const random = new SystemRandom();
-  const { clusterId, genesis } = planSingle(
-    `127.0.0.1:${DEFAULT_PORT}`,
-    random.bytes(32),
-    new SystemCrypto(),
-  );
-  const node = present(genesis.members[0], "the cluster has one member").id;
-  return { clusterId, genesis, node, incarnation: random.bytes(INCARNATION_BYTES) };
 }
 
 /** The node that a plan describes, with a fresh incarnation. */

@@ -1,15 +1,15 @@
+import { BackupDirectory } from "../../../../backup/format/backup-directory.ts";
+import { blocksIn, type SavedChange } from "../../../../backup/format/change-file.ts";
+import { type Reading, withContent } from "../../../../backup/format/file-content.ts";
+import { showSpan, spansOf } from "../../../../backup/restore/restore-plan.ts";
 import { hasBytesAt } from "../../../../base/bytes.ts";
 import type { Author } from "../../../../kv/history/authors.ts";
 import { printable } from "../../../../text/key-text.ts";
-import { BackupDirectory } from "../../../shared/backup/backup-directory.ts";
-import { blocksIn, type SavedChange } from "../../../shared/backup/change-file.ts";
-import { IDENTITY_OPTION, identitiesOf } from "../../../shared/backup/encryption.ts";
-import { type Reading, withContent } from "../../../shared/backup/file-content.ts";
-import { showSpan, spansOf } from "../../../shared/backup/restore-plan.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
+import { IDENTITY_OPTION, identitiesOf } from "../../../shared/syntax/backup-options.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
 import { momentOption } from "../../../shared/syntax/moment-option.ts";
 

@@ -1,18 +1,23 @@
+import { BackupDirectory } from "../../../../backup/format/backup-directory.ts";
+import { refuseInvalidRecipients } from "../../../../backup/format/encryption.ts";
+import { BackupWriter } from "../../../../backup/run/backup-writer.ts";
+import {
+  type BackupContext,
+  type BackupSettings,
+  type Round,
+  Rounds,
+} from "../../../../backup/run/rounds.ts";
 import { KvdError } from "../../../../base/errors.ts";
 import { EXIT_CODES } from "../../../../base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../../base/program-error.ts";
 import { pause } from "../../../../io/system-timers.ts";
 import { formatBytes } from "../../../../monitor/status-table.ts";
 import { parseDuration } from "../../../../text/duration.ts";
-import { BackupDirectory } from "../../../shared/backup/backup-directory.ts";
-import { refuseInvalidRecipients } from "../../../shared/backup/encryption.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { withClient } from "../../../shared/session/session.ts";
-import { BackupWriter } from "../../backup/backup-writer.ts";
-import { type BackupContext, type BackupSettings, type Round, Rounds } from "../../backup/rounds.ts";
+import { withSource } from "./snapshot-save.ts";
 
 const TEN_YEARS = { msMax: 3650 * 24 * 3_600_000 };
 const PERIODS_MAX = 10_000;
@@ -50,15 +55,15 @@ async function backUp(run: Run): Promise<Result> {
     const directory = new BackupDirectory(path);
     await writer.removeUnfinished(directory);
     return await runJob(run, "what was saved before is whole", (job) =>
-      withClient(run, async (client) => {
+      withSource(run, async (source) => {
         // A line of progress would stay between the results of a run that follows.
         const shown = args.flag("follow") ? { ...job, onProgress: () => undefined } : job;
-        const context = { run, client, job: shown, writer, settings };
+        const context = { ...source, job: shown, writer, settings };
         const rounds = new Rounds(context, directory);
         const first = resultOf(path, await rounds.next());
         if (!args.flag("follow")) return first;
         printResult(run, first);
-        return follow(rounds, everyMs, context);
+        return follow(run, rounds, everyMs, context);
       }),
     );
   } finally {
@@ -81,7 +86,12 @@ async function settingsOf({ args }: Run): Promise<BackupSettings> {
 }
 
 /** Outlasts any outage of the cluster. It prints only full copies and outages, because rounds are many. */
-async function follow(rounds: Rounds, everyMs: number, { run, job, writer }: BackupContext): Promise<never> {
+async function follow(
+  run: Run,
+  rounds: Rounds,
+  everyMs: number,
+  { job, writer }: BackupContext,
+): Promise<never> {
   for (let isFailing = false; ; ) {
     await pause(everyMs, job.signal);
     try {

@@ -1,19 +1,19 @@
+import { BackupDamage, BackupDirectory } from "../../../../backup/format/backup-directory.ts";
+import { endsOf, momentMsOf, type Span, showSpan, spansOf } from "../../../../backup/restore/restore-plan.ts";
+import { Verification } from "../../../../backup/restore/verification.ts";
+import { writeSnapshot } from "../../../../backup/snapshot/snapshot-job.ts";
 import { EXIT_CODES } from "../../../../base/exit-codes.ts";
 import { usageError } from "../../../../base/program-error.ts";
+import { withScratch } from "../../../../files/scratch.ts";
 import { refuseExisting, WholeFile } from "../../../../files/whole-file.ts";
 import { formatBytes } from "../../../../monitor/status-table.ts";
 import { printable } from "../../../../text/key-text.ts";
-import { BackupDamage, BackupDirectory } from "../../../shared/backup/backup-directory.ts";
-import { IDENTITY_OPTION, identitiesOf } from "../../../shared/backup/encryption.ts";
-import { endsOf, momentMsOf, type Span, showSpan, spansOf } from "../../../shared/backup/restore-plan.ts";
-import { restoredBackup } from "../../../shared/backup/restored.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { runJob, withScratch } from "../../../shared/program/job.ts";
+import { runJob } from "../../../shared/program/job.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
+import { IDENTITY_OPTION, identitiesOf, restoredBackup } from "../../../shared/syntax/backup-options.ts";
 import { AT_OPTION } from "../../../shared/syntax/moment-option.ts";
-import { Verification } from "../../backup/verification.ts";
-import { writeSnapshot } from "../../recovery/snapshot-job.ts";
 import { backupChanges } from "./backup-changes.ts";
 import { runBackup } from "./backup-run.ts";
 

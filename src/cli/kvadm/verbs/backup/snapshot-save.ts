@@ -1,3 +1,6 @@
+import type { Fetching, Source } from "../../../../backup/snapshot/snapshot-fetch.ts";
+import type { Sink } from "../../../../backup/snapshot/snapshot-job.ts";
+import { type Saved, saveWhole } from "../../../../backup/snapshot/whole-snapshot.ts";
 import { toHex } from "../../../../base/bytes.ts";
 import { EXIT_CODES } from "../../../../base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../../base/program-error.ts";
@@ -7,11 +10,8 @@ import { parseDuration } from "../../../../text/duration.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { withClient } from "../../../shared/session/session.ts";
-import type { Fetching } from "../../recovery/snapshot-fetch.ts";
+import { endpointsOf, namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { snapshotProblem } from "../../recovery/snapshot-input.ts";
-import type { Sink } from "../../recovery/snapshot-job.ts";
-import { type Saved, saveWhole } from "../../recovery/whole-snapshot.ts";
 
 export const saveSnapshot: Command = {
   usage: "save <file>",
@@ -40,13 +40,20 @@ async function save(run: Run): Promise<Result> {
     throw usageError("cannot write a snapshot to a terminal: name a file, or redirect standard output");
   }
   const saving = runJob(run, "nothing was saved", (job) =>
-    withClient(run, (client) => saveTo(file, { run, client, job, maxAgeMs })),
+    withSource(run, (source) => saveTo(run, file, { ...source, job, maxAgeMs })),
   );
   return resultOf(file, await saving.catch((error: unknown) => Promise.reject(snapshotProblem(error, file))));
 }
 
-async function saveTo(file: string, fetching: Fetching): Promise<Saved> {
-  const { run } = fetching;
+/** Gives `use` the cluster that the options name. If they name one endpoint, snapshots come from there. */
+export async function withSource<Value>(run: Run, use: (source: Source) => Promise<Value>): Promise<Value> {
+  const named = run.args.has("endpoints") ? await endpointsOf(run) : [];
+  const sender = named.length === 1 ? named[0] : undefined;
+  const timeouts = { timeoutMs: timeoutOf(run), chunkTimeoutMs: namedTimeoutOf(run) };
+  return withClient(run, (client) => use({ client, sender, ...timeouts }));
+}
+
+async function saveTo(run: Run, file: string, fetching: Fetching): Promise<Saved> {
   const sink = file === "-" ? standardOutput(run) : await WholeFile.create(file, run.args.flag("force"));
   try {
     return await saveWhole(sink, file === "-" ? undefined : file, fetching);

@@ -1,3 +1,4 @@
+import { shardCommands } from "../../../../backup/snapshot/joined-snapshot.ts";
 import { toHex } from "../../../../base/bytes.ts";
 import { usageError } from "../../../../base/program-error.ts";
 import { formatEndpoint } from "../../../../client/endpoint-text.ts";
@@ -5,6 +6,7 @@ import { SystemCrypto } from "../../../../io/system-crypto.ts";
 import { formatBytes } from "../../../../monitor/status-table.ts";
 import { formatNodeKeys } from "../../../../settings/node-keys-text.ts";
 import { initDataDirectory } from "../../../../storage/data-directory.ts";
+import { dataDirectoryProblem } from "../../../../storage/directory/data-directory-problem.ts";
 import { openSnapshotSource, type SnapshotSource } from "../../../../storage/snapshots/snapshot-source.ts";
 import {
   RESTORED_REVISION_GAP,
@@ -14,10 +16,8 @@ import {
 } from "../../../../storage/state/founding-state.ts";
 import { titledText } from "../../../../text/table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { dataDirectoryProblem } from "../../../shared/program/data-directory-problem.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { NODE_OPTIONS, newNodeOf } from "../../../shared/settings/new-node.ts";
-import { shardCommands } from "../../recovery/joined-snapshot.ts";
 import { snapshotPieces, snapshotProblem } from "../../recovery/snapshot-input.ts";
 import { saveSnapshot } from "./snapshot-save.ts";
 

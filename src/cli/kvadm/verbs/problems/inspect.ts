@@ -13,6 +13,7 @@ import { ownMember } from "../../../../node/members/roster.ts";
 import type { LogEntry } from "../../../../paxos/log/log-reader.ts";
 import type { Membership } from "../../../../paxos/membership/membership.ts";
 import { memberOf } from "../../../../paxos/membership/membership-step.ts";
+import { dataDirectoryProblem } from "../../../../storage/directory/data-directory-problem.ts";
 import { refuseSameProcessId } from "../../../../storage/directory/directory-lock.ts";
 import { groupPath } from "../../../../storage/group-directory.ts";
 import { type GroupLog, type OfflineLog, readLogOffline } from "../../../../storage/offline/offline-log.ts";
@@ -25,7 +26,6 @@ import {
 import { titledText } from "../../../../text/table.ts";
 import { decodeBatch } from "../../../../wire/commands/command-codec.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { dataDirectoryProblem } from "../../../shared/program/data-directory-problem.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { quoteBytes } from "../../../shared/words/words.ts";

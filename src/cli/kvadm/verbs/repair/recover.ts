@@ -1,29 +1,36 @@
+import {
+  contradictionOf,
+  nothingLeft,
+  type Recovering,
+  type Recovery,
+  recoveryOf,
+  writeBestPath,
+} from "../../../../backup/recovery/best-path.ts";
+import {
+  haveMajorities,
+  type RecoveredGroups,
+  recoverGroups,
+} from "../../../../backup/recovery/recovered-groups.ts";
+import { hasMap, planRecovery, type RecoveryPlan } from "../../../../backup/recovery/recovery-plan.ts";
+import { openStoppedNodes, type StoppedNode } from "../../../../backup/recovery/stopped-nodes.ts";
+import { writeJoined } from "../../../../backup/snapshot/joined-snapshot.ts";
 import { toHex } from "../../../../base/bytes.ts";
 import type { ExitCode } from "../../../../base/exit-codes.ts";
 import { EXIT_CODES } from "../../../../base/exit-codes.ts";
+import type { Job } from "../../../../base/job.ts";
 import { ProgramError, usageError } from "../../../../base/program-error.ts";
+import { withScratch } from "../../../../files/scratch.ts";
 import { refuseExisting, WholeFile } from "../../../../files/whole-file.ts";
 import { SystemCrypto } from "../../../../io/system-crypto.ts";
 import { formatBytes } from "../../../../monitor/status-table.ts";
 import type { SnapshotManifest } from "../../../../storage/snapshot.ts";
+import { showScope } from "../../../../text/shard-text.ts";
 import { titledText } from "../../../../text/table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { runJob, withScratch } from "../../../shared/program/job.ts";
+import { runJob } from "../../../shared/program/job.ts";
 import { printResult } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { contradictionOf, nothingLeft, recoveryOf, writeBestPath } from "../../recovery/best-path.ts";
-import { writeJoined } from "../../recovery/joined-snapshot.ts";
-import {
-  groupFields,
-  groupLines,
-  haveMajorities,
-  type RecoveredGroups,
-  recoverGroups,
-} from "../../recovery/recovered-groups.ts";
-import { type Recovery, recoveryFields, recoveryLines } from "../../recovery/recovery-lines.ts";
-import { hasMap, planRecovery, type RecoveryPlan } from "../../recovery/recovery-plan.ts";
-import { openStoppedNodes, type StoppedNode } from "../../recovery/stopped-nodes.ts";
-import { showScope } from "../../shards/shard-text.ts";
+import { groupFields, groupLines, recoveryFields, recoveryLines } from "../../recovery/recovery-lines.ts";
 
 /** `kvadm recover`: salvages a snapshot from a cluster that has permanently lost its majority. */
 export const recoverCommand: Command = {
@@ -68,7 +75,7 @@ async function recover(run: Run): Promise<Result | ExitCode> {
     refuseMajority(plan);
     refuseUnasked(run, file);
     const { recovery, manifest } = await runJob(run, "nothing was written", (job) =>
-      writeBestPath(run, plan, file, job),
+      writeBestPath(plan, file, recovering(run, job)),
     );
     return resultOf(recovery, { file, manifest });
   } catch (error) {
@@ -89,7 +96,7 @@ function recoverSharded(
   if (file !== undefined) refuseUnasked(run, file);
   return runJob(run, "nothing was written", (job) =>
     withScratch(out, async (scratch) => {
-      const groups = await recoverGroups(run, { plan, replicas, scratch }, job);
+      const groups = await recoverGroups({ plan, replicas, scratch }, recovering(run, job));
       if (file === undefined) printResult(run, resultOf(groups.home, undefined, groups));
       if (haveMajorities(groups)) refuseMajority(plan);
       if (file === undefined) return EXIT_CODES.done;
@@ -102,6 +109,14 @@ function recoverSharded(
       return resultOf(groups.home, { file, manifest }, groups);
     }),
   );
+}
+
+function recovering({ args, terminal }: Run, job: Job): Recovering {
+  const fatal = (reason: string): never => {
+    terminal.err(`kvadm: ${reason}\n`);
+    return process.exit(EXIT_CODES.local);
+  };
+  return { ...job, mayReplace: args.flag("force"), fatal };
 }
 
 function resultOf(

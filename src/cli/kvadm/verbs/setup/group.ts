@@ -4,12 +4,12 @@ import { groupOf } from "../../../../kv/shards/map.ts";
 import { leastLoaded, removalPlan, replacementPlan } from "../../../../kv/shards/plans.ts";
 import { nodeName } from "../../../../monitor/group-survey.ts";
 import { memberNamed } from "../../../../monitor/survey.ts";
+import { knownGroup, parseGroup } from "../../../../text/shard-text.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
 import { EDIT_OPTIONS, editMap, type Layout, SIZE_OPTION, withGroupSize } from "../../shards/map-edit.ts";
 import { loseGroups, REPAIR_OPTIONS } from "../../shards/repairs.ts";
-import { knownGroup, parseGroup } from "../../shards/shard-text.ts";
 
 const GROUP = { group: { type: "string", describe: "the group's number" } } as const;
 const GROUPS = { groups: { type: "string", array: true, describe: "the numbers of the groups" } } as const;

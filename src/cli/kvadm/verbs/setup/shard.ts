@@ -16,6 +16,7 @@ import { groupCell, groupSurvey, isSharded } from "../../../../monitor/group-sur
 import { groupRates, groupTable, jsonGroups } from "../../../../monitor/group-table.ts";
 import { surveyAgain, surveyMembers } from "../../../../monitor/survey.ts";
 import { jsonBytes, showKey } from "../../../../text/key-text.ts";
+import { knownGroup, parseGroup, parseShards, showShards } from "../../../../text/shard-text.ts";
 import { columnsOf } from "../../../../text/table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { tableText } from "../../../shared/program/output.ts";
@@ -25,7 +26,6 @@ import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
 import { EDIT_OPTIONS, editMap, type Layout, SIZE_OPTION, withGroupSize } from "../../shards/map-edit.ts";
 import { jsonMove, moveProgress } from "../../shards/moves.ts";
 import { cancelMoves, REPAIR_OPTIONS } from "../../shards/repairs.ts";
-import { knownGroup, parseGroup, parseShards, showShards } from "../../shards/shard-text.ts";
 
 /** `ls` counts requests for this long. */
 const SAMPLE_MS = 500;

@@ -9,13 +9,13 @@ import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import t from "tap";
+import { BackupDirectory, recordName } from "../../../../../src/backup/format/backup-directory.ts";
+import { type BackupRecord, encodeRecord } from "../../../../../src/backup/format/backup-record.ts";
+import { blocksIn, encodeBlock } from "../../../../../src/backup/format/change-file.ts";
+import { copyChanges } from "../../../../../src/backup/run/change-feed.ts";
 import { present } from "../../../../../src/base/assert.ts";
-import { copyChanges } from "../../../../../src/cli/kvadm/backup/change-feed.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { KVCLI } from "../../../../../src/cli/kvcli.ts";
-import { BackupDirectory, recordName } from "../../../../../src/cli/shared/backup/backup-directory.ts";
-import { type BackupRecord, encodeRecord } from "../../../../../src/cli/shared/backup/backup-record.ts";
-import { blocksIn, encodeBlock } from "../../../../../src/cli/shared/backup/change-file.ts";
 import { openClient } from "../../../../../src/client/open.ts";
 import { DevCluster } from "../../../../../src/dev/cluster.ts";
 import { newToken, verifierOf } from "../../../../../src/io/principal-token.ts";
@@ -426,7 +426,7 @@ t.test("once clocks that were ahead are set back, a new full copy has the right 
 t.test("a change whose time lies in the future gets that of its round", async (t) => {
   const { revision } = await client.put("future", "");
   const wanted = { from: revision, target: revision + 1, begunMs: Date.now() - HOUR_MS };
-  const job = { signal: new AbortController().signal, onProgress: () => undefined };
+  const job = { signal: new AbortController().signal, onProgress: () => undefined, onNote: t.fail };
   const blocks: Uint8Array[] = [];
   await copyChanges(client, wanted, async (block) => void blocks.push(block), job);
   t.match((await blocksIn(Readable.from(blocks)).next()).value, [{ revision, timeMs: wanted.begunMs }]);

@@ -102,7 +102,11 @@ t.test("with a real etcd", { skip: NO_ETCD, timeout: 600_000 }, async (t) => {
       }
     }
     const source = new Source({ urls: [`http://${plain}`], tls: {}, user: undefined }, {});
-    const job = { signal: new AbortController().signal, onProgress: () => undefined };
+    const job = {
+      signal: new AbortController().signal,
+      onProgress: () => undefined,
+      onNote: () => undefined,
+    };
     return importAll({ source, client, job }, false).finally(() => source.close());
   };
   const interrupted = () => disturbed(VERIFYING, () => Promise.reject(new Error("stop"))).catch(String);

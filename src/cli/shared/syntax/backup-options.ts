@@ -1,0 +1,53 @@
+import type { Options } from "yargs";
+import { BackupDirectory } from "../../../backup/format/backup-directory.ts";
+import { identitiesIn } from "../../../backup/format/encryption.ts";
+import { ReplayedState } from "../../../backup/restore/replayed-state.ts";
+import { planRestore, type RestorePlan } from "../../../backup/restore/restore-plan.ts";
+import type { Job } from "../../../base/job.ts";
+import { withScratch } from "../../../files/scratch.ts";
+import { HAND_WRITTEN_BYTES_MAX, readTextOrInput } from "../../../files/text-file.ts";
+import type { KeyInterval } from "../../../kv/key-record.ts";
+import type { Run } from "../program/command.ts";
+import { momentOption } from "./moment-option.ts";
+
+export const IDENTITY_OPTION: Readonly<Record<string, Options>> = {
+  identity: {
+    type: "string",
+    describe: "the private key of an encrypted backup, as age-keygen wrote it; - reads stdin",
+  },
+};
+
+/** The private keys in the file of `--identity`; none without the option. */
+export async function identitiesOf(run: Run): Promise<readonly string[]> {
+  const path = run.args.optionalText("identity");
+  if (path === undefined) return [];
+  const kind = { name: "a file of keys", bytesMax: HAND_WRITTEN_BYTES_MAX };
+  return identitiesIn(await readTextOrInput(run.terminal, path, kind), path);
+}
+
+export interface Restoring {
+  /** The backup's directory. */
+  readonly path: string;
+  readonly job: Job;
+  /** The state is built beside this file, or else among the temporary files. */
+  readonly beside?: string;
+  readonly interval?: KeyInterval;
+}
+
+/**
+ * Builds the state at `--at`, decrypted with `--identity`, and verifies every file that it needs. The caller closes the
+ * state. Its temporary files have no names any more, so nothing is left however the process ends.
+ */
+export async function restoredBackup(
+  run: Run,
+  { path, beside, ...replaying }: Restoring,
+): Promise<{ readonly state: ReplayedState; readonly plan: RestorePlan }> {
+  const atMs = momentOption(run.args)?.getTime();
+  const identities = await identitiesOf(run);
+  const directory = BackupDirectory.existing(path);
+  const plan = await planRestore(directory, atMs, replaying.job);
+  const state = await withScratch(beside, (scratch) =>
+    ReplayedState.of(plan, { ...replaying, directory, identities, scratch }),
+  );
+  return { state, plan };
+}
