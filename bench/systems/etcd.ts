@@ -1,11 +1,10 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { freePorts } from "../../src/dev/ports.ts";
 import { CACHE, REPOSITORY } from "./checkout.ts";
 import { Cluster } from "./cluster.ts";
-import { endpointsAt } from "./network.ts";
+import { EtcdCluster } from "./etcd-cluster.ts";
 import type { Peer } from "./peer.ts";
-import { type CommandLine, isInstalled, outputOf, scratchDirectory } from "./processes.ts";
+import { isInstalled, outputOf, scratchDirectory } from "./processes.ts";
 
 const GOPATH = "/usr/share/gocode";
 export const ETCD_GENERATOR = join(CACHE, "etcd-generator");
@@ -26,27 +25,14 @@ export const ETCD: Peer = {
   },
 
   async start() {
-    const ports = await freePorts(6, "tcp");
-    const endpoints = endpointsAt(ports.slice(0, 3));
-    const peerUrls = endpointsAt(ports.slice(3)).map((address) => `http://${address}`);
+    const directory = scratchDirectory();
+    const flags = [`--quota-backend-bytes=${QUOTA_BYTES}`];
+    const { endpoints, commands } = await EtcdCluster.plan({ dir: directory, members: 3, flags });
     return Cluster.start({
       name: this.name,
-      directory: scratchDirectory(),
+      directory,
       endpoints,
-      servers: endpoints.map(
-        (endpoint, server): CommandLine => [
-          "etcd",
-          `--name=n${server}`,
-          `--listen-client-urls=http://${endpoint}`,
-          `--advertise-client-urls=http://${endpoint}`,
-          `--listen-peer-urls=${peerUrls[server]}`,
-          `--initial-advertise-peer-urls=${peerUrls[server]}`,
-          `--initial-cluster=${peerUrls.map((url, other) => `n${other}=${url}`).join(",")}`,
-          `--quota-backend-bytes=${QUOTA_BYTES}`,
-          "--logger=zap",
-          "--log-level=error",
-        ],
-      ),
+      servers: commands,
       generator: [ETCD_GENERATOR],
       isLeader: (server) => isEtcdLeader(endpoints[server] as string),
     });

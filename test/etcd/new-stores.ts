@@ -1,9 +1,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { endChild, startChild } from "../../bench/systems/processes.ts";
+import { EtcdCluster } from "../../bench/systems/etcd-cluster.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
-import { freePorts } from "../../src/dev/ports.ts";
 import { GrpcClient } from "../../src/etcd/protocol/grpc-client.ts";
 
 const START_MS_MAX = 120_000;
@@ -27,17 +26,8 @@ export async function newDoor(parent: string): Promise<NewStore> {
 
 export async function newEtcd(parent: string): Promise<NewStore> {
   const dir = mkdtempSync(join(parent, "etcd-"));
-  const [endpoint = "", peer] = (await freePorts(2, "tcp")).map((port) => `127.0.0.1:${port}`);
-  const flags = [
-    `--data-dir=${dir}`,
-    `--listen-client-urls=http://${endpoint}`,
-    `--advertise-client-urls=http://${endpoint}`,
-    `--listen-peer-urls=http://${peer}`,
-    `--initial-advertise-peer-urls=http://${peer}`,
-    `--initial-cluster=default=http://${peer}`,
-  ];
-  const child = startChild(["etcd", ...flags], { stdio: "ignore" });
-  return whenServing(endpoint, dir, () => endChild(child));
+  const cluster = await EtcdCluster.up({ dir });
+  return whenServing(cluster.endpoints[0] ?? "", dir, () => cluster.down());
 }
 
 async function whenServing(endpoint: string, dir: string, end: () => Promise<unknown>): Promise<NewStore> {

@@ -1,9 +1,9 @@
-import { spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
+import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
+import { EtcdCluster } from "../../../../../bench/systems/etcd-cluster.ts";
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../../../../src/base/limits.ts";
 import { importAll } from "../../../../../src/cli/kvadm/etcd/import.ts";
 import { EtcdSource } from "../../../../../src/cli/kvadm/etcd/source.ts";
@@ -49,9 +49,7 @@ t.test("with a real etcd", { skip: NO_ETCD, timeout: 600_000 }, async (t) => {
   const dir = mkdtempSync(join(tmpdir(), "kvd-import-etcd-"));
   const cluster = await DevCluster.up({ dir, nodes: 1, isEncrypted: true });
   const client = await openClient({ ...cluster.access, timeoutMs: 60_000 });
-  const [plain = "", secure = "", peer, nobody] = (await freePorts(4, "tcp")).map(
-    (port) => `127.0.0.1:${port}`,
-  );
+  const [plain = "", secure = "", nobody] = (await freePorts(3, "tcp")).map((port) => `127.0.0.1:${port}`);
   // etcd borrows the node's certificate.
   const [ca, own, admin] = [
     join(dir, "secrets/ca.crt"),
@@ -59,21 +57,15 @@ t.test("with a real etcd", { skip: NO_ETCD, timeout: 600_000 }, async (t) => {
     join(dir, "secrets/admin.pem"),
   ];
   const flags = [
-    `--data-dir=${join(dir, "etcd")}`,
     `--listen-client-urls=http://${plain},https://${secure}`,
-    `--advertise-client-urls=http://${plain}`,
-    `--listen-peer-urls=http://${peer}`,
-    ...[`--cert-file=${own}`, `--key-file=${own}`, `--trusted-ca-file=${ca}`, "--client-cert-auth"],
     ...[`--max-request-bytes=${2 * VALUE_BYTES_MAX}`, "--bcrypt-cost=4"],
   ];
-  const server = spawn("etcd", flags, { stdio: "ignore" });
-  const ended = once(server, "exit");
+  const server = await EtcdCluster.up({ dir, endpoints: [secure], tls: { authority: ca, own }, flags });
   const etcd = new GrpcClient(`http://${plain}`);
   t.teardown(async () => {
     etcd.close();
     client.close();
-    server.kill("SIGKILL");
-    await Promise.all([ended, cluster.down()]);
+    await Promise.all([server.down(), cluster.down()]);
     rmSync(dir, { recursive: true, force: true });
   });
   await until("etcd answers", () => etcd.call("KV.Range", ALL_KEYS).catch(() => undefined));
