@@ -1,4 +1,5 @@
 import { assert } from "../base/assert.ts";
+import { CLUSTER_0_2, CLUSTER_0_3, type ClusterVersion, laterVersion } from "../base/cluster-version.ts";
 import type { Failure } from "../base/errors.ts";
 import type { Ballot } from "../base/ids.ts";
 import { VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../base/limits.ts";
@@ -55,8 +56,8 @@ export interface Batch {
   readonly commands: readonly Command[];
   /** See `bindings.ts`. Absent in a batch without commands, and in one from a leader before 0.3.0. */
   readonly bindings?: Uint8Array;
-  /** Every member understands bindings, so they count from this batch on. */
-  readonly binds?: true;
+  /** Raises the cluster version, beginning with this batch's own commands. */
+  readonly clusterVersion?: ClusterVersion;
   /** For each command the address of its sender, if the audit trail needs it, and else empty. Absent if all are empty. */
   readonly sources?: readonly string[];
 }
@@ -66,7 +67,8 @@ export interface FastCommand extends FastPut {
 }
 
 /** A batch that holds only puts without options, and at least one. */
-export interface FastBatch extends Pick<Batch, "stampMs" | "wallMs" | "stampBallot" | "bindings" | "binds"> {
+export interface FastBatch
+  extends Pick<Batch, "stampMs" | "wallMs" | "stampBallot" | "bindings" | "clusterVersion"> {
   readonly bytes: Uint8Array;
   /** Of `bytes`. */
   readonly view: DataView;
@@ -137,12 +139,12 @@ export function workInKeys(operation: Operation): number {
   return Math.max(declared.changedKeysMax(operation), declared.readKeysMax(operation));
 }
 
-/** Whether a member before 0.3.0 would stop at the operation, or answer it differently. */
-export function needsUpgrade(operation: Operation): boolean {
+/** A member of an earlier version would stop at the operation, or answer it differently. */
+export function versionNeeded(operation: Operation): ClusterVersion {
   const declared = declarationOf(operation);
-  if (declared.needsUpgrade(operation)) return true;
   // Only operations on keys have values. The page of a move is no value, and may be longer than one.
-  return hasLargeBytes(operation) && typeof declared.access(operation) !== "string";
+  const hasLargeValue = hasLargeBytes(operation) && typeof declared.access(operation) !== "string";
+  return laterVersion(declared.versionNeeded(operation), hasLargeValue ? CLUSTER_0_3 : CLUSTER_0_2);
 }
 
 function hasLargeBytes(part: unknown): boolean {

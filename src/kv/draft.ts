@@ -1,5 +1,6 @@
 import { assert } from "../base/assert.ts";
 import { compareBytes, equalBytes } from "../base/bytes.ts";
+import { CLUSTER_0_2, CLUSTER_0_3, type ClusterVersion } from "../base/cluster-version.ts";
 import { VALUE_BYTES_MAX, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../base/limits.ts";
 import type { Principals } from "./access/principals.ts";
 import type { AuditTrail } from "./audit/trail.ts";
@@ -47,8 +48,7 @@ export interface DraftStart {
   readonly compacted: number;
   readonly floor?: number;
   readonly leaderLeaseMs: number;
-  /** Whether the log says that all members run 0.3.0 or later. */
-  readonly isUpgraded?: boolean;
+  readonly clusterVersion?: ClusterVersion;
   /** The serial of a principal that this slot creates. */
   readonly serial?: number | undefined;
   /** Cluster time of the slot, ms. */
@@ -87,7 +87,8 @@ export class Draft {
   readonly ownedShards: OwnedShards;
   readonly inheritResults: DraftStart["inheritResults"];
   readonly timeMs: number;
-  readonly isUpgraded: boolean;
+  /** An operation may have a new effect only from the version on that introduced it. */
+  readonly clusterVersion: ClusterVersion;
   readonly serial: number | undefined;
   /** The time that changes get; 0 while they get neither a time nor an author. Only `resetTime` may lower it. */
   wallMs: number;
@@ -118,7 +119,7 @@ export class Draft {
     this.wallMs = start.wallMs;
     this.#leaderMs = start.leaderMs ?? start.wallMs;
     this.#authors = start.authors;
-    this.isUpgraded = start.isUpgraded === true;
+    this.clusterVersion = start.clusterVersion ?? CLUSTER_0_2;
     this.serial = start.serial;
     this.expiries = start.expiries;
     this.principals = start.principals;
@@ -139,7 +140,7 @@ export class Draft {
 
   /** The greatest length of a value that an operation may compute. */
   get valueBytesMax(): number {
-    return this.isUpgraded ? VALUE_BYTES_MAX : VALUE_BYTES_MAX_BEFORE_UPGRADE;
+    return this.clusterVersion >= CLUSTER_0_3 ? VALUE_BYTES_MAX : VALUE_BYTES_MAX_BEFORE_UPGRADE;
   }
 
   get lastLeaseId(): number {

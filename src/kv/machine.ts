@@ -1,4 +1,5 @@
 import { assert } from "../base/assert.ts";
+import { CLUSTER_0_2, CLUSTER_0_3, type ClusterVersion, laterVersion } from "../base/cluster-version.ts";
 import { failure } from "../base/errors.ts";
 import type { GroupId } from "../base/ids.ts";
 import { BALLOT_ZERO, type Ballot, GROUP_ZERO, type Slot } from "../base/ids.ts";
@@ -83,7 +84,7 @@ export class Machine {
   #compacted: number;
   #floor: number;
   #leaderLeaseMs: number;
-  #binds: boolean;
+  #clusterVersion: ClusterVersion;
   #wallMs: number;
   #sinceMs: number;
 
@@ -108,7 +109,7 @@ export class Machine {
     this.#compacted = recovered.meta.compacted;
     this.#floor = recovered.meta.floor ?? 0;
     this.#leaderLeaseMs = recovered.meta.leaderLeaseMs;
-    this.#binds = recovered.meta.binds === true;
+    this.#clusterVersion = recovered.meta.clusterVersion ?? CLUSTER_0_2;
     this.#wallMs = recovered.meta.wall?.lastMs ?? 0;
     this.#sinceMs = recovered.meta.wall?.sinceMs ?? 0;
     this.#authors = new Authors(recovered.meta.authors);
@@ -163,9 +164,13 @@ export class Machine {
     return this.#stampBallot !== BALLOT_ZERO;
   }
 
-  /** Whether requests belong to their principals. If so, all members run 0.3.0 or later. */
-  get binds(): boolean {
-    return this.#binds;
+  get clusterVersion(): ClusterVersion {
+    return this.#clusterVersion;
+  }
+
+  /** Whether requests belong to their principals. */
+  #usesBindings(): boolean {
+    return this.#clusterVersion >= CLUSTER_0_3;
   }
 
   /** The number of keys. */
@@ -228,10 +233,10 @@ export class Machine {
       principals: this.#principals,
       audit: this.#audit,
       ownedShards: this.ownedShards,
-      isUpgraded: this.#binds,
+      clusterVersion: this.#clusterVersion,
       // The first admin may write before the first batch creates it, so its name must not change then. The time is
       // added because a restored cluster keeps its principals, but counts its slots anew.
-      serial: this.#binds && hasBegun ? slot + this.#timeMs : undefined,
+      serial: this.#usesBindings() && hasBegun ? slot + this.#timeMs : undefined,
       inheritResults: (records) => this.#inherit(slot, records),
     };
     const draft = new Draft(this.#reader, start, batch.commands.length);
@@ -239,9 +244,9 @@ export class Machine {
     if (this.#expiries.first !== undefined) expireDue(draft, SLOT_KEYS_MAX - keysChangedMax(batch));
     const outcomes: CommandOutcome[] = [];
     const bindings = this.#bindingsOf(batch, batch.commands);
-    const isUnbound = this.#binds && bindings.length === 0;
+    const isUnbound = this.#usesBindings() && bindings.length === 0;
     for (const command of batch.commands) {
-      const source = this.#binds ? batch.sources?.[outcomes.length] : undefined;
+      const source = this.#clusterVersion >= CLUSTER_0_3 ? batch.sources?.[outcomes.length] : undefined;
       const outcome = isUnbound ? UNBOUND : this.#answer(slot, command, draft, bindings[outcomes.length]);
       if (source && outcome.kind === "result" && !outcome.repeated)
         this.#note(command, outcome.result, source, draft);
@@ -266,7 +271,7 @@ export class Machine {
   applyFast(slot: Slot, batch: FastBatch, overlay: Overlay): AppliedSlot | undefined {
     const expiryMs = this.#expiries.first?.atMs ?? Number.POSITIVE_INFINITY;
     if (expiryMs <= Math.max(this.#timeMs, batch.stampMs)) return undefined;
-    if (!canSucceed(batch, this.ownedShards) || (this.#binds && batch.bindings === undefined))
+    if (!canSucceed(batch, this.ownedShards) || (this.#usesBindings() && batch.bindings === undefined))
       return undefined;
     this.#advance(slot);
     this.#stamp(batch);
@@ -305,9 +310,9 @@ export class Machine {
     if (this.#notes.length > 0) this.#notes = [];
   }
 
-  #stamp({ stampMs, wallMs, stampBallot, binds }: Batch | FastBatch): void {
-    this.#binds ||= binds === true;
-    if (this.#binds) this.#followWall(wallMs);
+  #stamp({ stampMs, wallMs, stampBallot, clusterVersion }: Batch | FastBatch): void {
+    this.#clusterVersion = laterVersion(this.#clusterVersion, clusterVersion);
+    if (this.#clusterVersion >= CLUSTER_0_3) this.#followWall(wallMs);
     // A smaller stamp is legal, because a new leader's clock may be behind. A stale leader's batch that is recovered
     // after its successor's may be ahead. Its stamp is ignored, or leases granted since would end early.
     if (stampBallot >= this.#stampBallot) this.#timeMs = Math.max(this.#timeMs, stampMs);
@@ -332,7 +337,7 @@ export class Machine {
 
   /** Members before 0.3.0 ignore bindings, so every member ignores them until the log says that all are upgraded. */
   #bindingsOf({ bindings }: Batch | FastBatch, commands: readonly Pick<Command, "identity">[]): Binding[] {
-    return this.#binds && bindings !== undefined ? decodeBindings(bindings, commands) : [];
+    return this.#usesBindings() && bindings !== undefined ? decodeBindings(bindings, commands) : [];
   }
 
   #answer(slot: Slot, command: Command, draft: Draft, binding: Binding | undefined): CommandOutcome {
@@ -375,7 +380,8 @@ export class Machine {
     )
       return false;
     // A record that is bound to a principal is found only by a request that is bound too.
-    this.#binds ||= records.some(({ payloadHash }) => typeof payloadHash === "string");
+    if (records.some(({ payloadHash }) => typeof payloadHash === "string"))
+      this.#clusterVersion = laterVersion(this.#clusterVersion, CLUSTER_0_3);
     for (const record of records) this.#executed.inherit(slot, record, this.#timeMs);
     return true;
   }
@@ -402,7 +408,7 @@ export class Machine {
       principalCount: this.#principals.size,
       compacted: this.#compacted,
       leaderLeaseMs: this.#leaderLeaseMs,
-      ...(this.#binds && { binds: true }),
+      ...(this.#clusterVersion > CLUSTER_0_2 && { clusterVersion: this.#clusterVersion }),
       ...(this.#floor > 0 && { floor: this.#floor }),
       ...(this.#wallMs > 0 && { wall: { sinceMs: this.#sinceMs, lastMs: this.#wallMs } }),
       ...(authors && { authors }),

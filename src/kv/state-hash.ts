@@ -176,7 +176,7 @@ export class StateHash {
     this.#double(meta.principalCount);
     this.#double(meta.compacted);
     this.#double(meta.leaderLeaseMs);
-    if (meta.binds) this.#word(1);
+    if (meta.clusterVersion !== undefined) this.#word(meta.clusterVersion);
     if (meta.floor !== undefined) this.#double(meta.floor);
     if (meta.wall !== undefined) {
       this.#double(meta.wall.sinceMs);

@@ -1,3 +1,4 @@
+import type { ClusterVersion } from "../base/cluster-version.ts";
 import { BALLOT_ZERO, type Ballot } from "../base/ids.ts";
 import type { Principal } from "./access/principal.ts";
 import type { ChangeRecord } from "./history/change-record.ts";
@@ -99,8 +100,8 @@ export interface MachineMeta {
   readonly leaderLeaseMs: number;
   /** The encoded `OwnedShards`; absent in a cluster that was never sharded. */
   readonly sharding?: Uint8Array;
-  /** Requests belong to their principals. This begins when all members run 0.3.0 or later, and never ends. */
-  readonly binds?: true;
+  /** Absent until all members run 0.3.0 or later. */
+  readonly clusterVersion?: ClusterVersion;
   /** Clients of etcd's API may not read below this revision; absent while it is 0. */
   readonly floor?: number;
   /** Absent until changes get a time and an author, which is from the first batch after the upgrade on. */

@@ -1,3 +1,4 @@
+import type { ClusterVersion } from "../base/cluster-version.ts";
 import type { GroupId, NodeId } from "../base/ids.ts";
 import type { ReplicaView } from "../paxos/effects.ts";
 import type { Identity } from "../storage/storage.ts";
@@ -48,7 +49,11 @@ export interface NodeContext extends NodeDeps, MembersView {
 /** What the other parts use of `Members`. Its classes are not named here, since they take the context themselves. */
 export interface MembersView {
   readonly peers: { linkTo(node: NodeId): LinkId | undefined };
-  readonly disks: { readonly areAllUpgraded: boolean; onOpened(group: GroupId, view: ReplicaView): void };
+  readonly disks: {
+    readonly clusterVersion: ClusterVersion;
+    readonly commonVersion: ClusterVersion;
+    onOpened(group: GroupId, view: ReplicaView): void;
+  };
   readonly vouching: { readonly mayVote: boolean };
   readonly founding: { readonly reason: string | undefined };
 }

@@ -1,3 +1,4 @@
+import type { ClusterVersion } from "../base/cluster-version.ts";
 import type { GroupId, NodeId, Slot } from "../base/ids.ts";
 
 export interface LeaderHint {
@@ -76,6 +77,8 @@ export interface NodeStatus {
   readonly startCount: number;
   readonly damaged: number;
   readonly version: string;
+  /** As of `applied`. Absent from nodes before 0.4.0, and until all members run 0.3.0. */
+  readonly clusterVersion?: ClusterVersion;
   readonly alarms: readonly string[];
   /** Names of the members that have a vote, as far as the node knows. */
   readonly voters: readonly string[];

@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 import { present } from "../../src/base/assert.ts";
 import { copyBytes } from "../../src/base/bytes.ts";
+import { CLUSTER_LATEST } from "../../src/base/cluster-version.ts";
 import type { Failure } from "../../src/base/errors.ts";
 import { GROUP_ZERO, NOBODY, type NodeId, nodeId, type Slot } from "../../src/base/ids.ts";
 import type {
@@ -95,7 +96,9 @@ export class World implements Clock, Timers, Random {
   apply(command: Command): ReplyBody {
     const stampMs = this.timeMs + this.#nowMs;
     const bindings = encodeBindings([{ principal: "", hash: hash("sha256", command.payload) }]);
-    const upgrade = this.isUpgraded ? ({ binds: true, bindings, wallMs: stampMs } as const) : {};
+    const upgrade = this.isUpgraded
+      ? ({ clusterVersion: CLUSTER_LATEST, bindings, wallMs: stampMs } as const)
+      : {};
     const slot = this.#slot++ as Slot;
     const { effects, outcomes } = this.#machine.apply(slot, { ...batch(stampMs, command), ...upgrade });
     this.state.add(effects);

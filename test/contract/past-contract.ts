@@ -2,6 +2,7 @@ import { deepStrictEqual } from "node:assert/strict";
 import type { Test } from "tap";
 import { present } from "../../src/base/assert.ts";
 import { EMPTY_BYTES } from "../../src/base/bytes.ts";
+import { CLUSTER_LATEST, type ClusterVersion } from "../../src/base/cluster-version.ts";
 import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
 import type { Operation } from "../../src/kv/command.ts";
 import { EventHistory } from "../../src/kv/history/event-history.ts";
@@ -126,7 +127,7 @@ async function withOldKeysChanged(storage: Storage, isUpgraded: boolean): Promis
   await store.flush();
   store.plan(put(0, 5, 2), del("k1"), put(2, 5, 2));
   store.apply();
-  if (isUpgraded) store.apply({ binds: true });
+  if (isUpgraded) store.apply({ clusterVersion: CLUSTER_LATEST });
   await store.flush();
   return store;
 }
@@ -171,7 +172,7 @@ export class PastStore {
   }
 
   /** Applies the planned operations as one slot. */
-  apply(flags: { readonly binds?: true } = {}): void {
+  apply(flags: { readonly clusterVersion?: ClusterVersion } = {}): void {
     const commands = this.#planned.splice(0).map((one) => command(one, { sequence: ++this.#sequence }));
     const content = { ...batch(0, ...commands), ...flags };
     this.#overlay.add(this.#machine.apply(slot(this.#next), content).effects);

@@ -1,4 +1,5 @@
 import t from "tap";
+import { CLUSTER_LATEST } from "../../src/base/cluster-version.ts";
 import { ballot, nodeId, slot } from "../../src/base/ids.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
@@ -84,14 +85,14 @@ t.test("whatever a slot does to the state shows in the hash, to the bit", async 
   hashes.add(of(0, { ...slotOf(), slot: slot(4) }));
   for (const name of Object.keys(FRESH_META) as Exclude<
     keyof MachineMeta,
-    "sharding" | "binds" | "floor" | "wall" | "authors"
+    "sharding" | "clusterVersion" | "floor" | "wall" | "authors"
   >[]) {
     const changed = name === "stampBallot" ? ballot(1, nodeId(1)) : FRESH_META[name] + 1;
     hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, [name]: changed } }));
   }
   for (const byte of [1, 2])
     hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, sharding: Uint8Array.of(byte) } }));
-  hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, binds: true } }));
+  hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, clusterVersion: CLUSTER_LATEST } }));
   for (const floor of [1, 2]) hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, floor } }));
   t.equal(hashes.size, ROWS.length + 9 + Object.keys(FRESH_META).length);
   for (const hash of hashes) t.ok(Number.isSafeInteger(hash) && hash >= 0);

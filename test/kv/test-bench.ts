@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { CLUSTER_LATEST } from "../../src/base/cluster-version.ts";
 import type { Slot } from "../../src/base/ids.ts";
 import type { Command, Operation } from "../../src/kv/command.ts";
 import { encodeBindings } from "../../src/kv/exactly-once/bindings.ts";
@@ -46,7 +47,11 @@ export class Asker {
     const bindings = encodeBindings([
       { principal: "", hash: createHash("sha256").update(one.payload).digest("binary") },
     ]);
-    const applied = bench.machine.apply(bench.slot++ as Slot, { ...batch(0, one), bindings, binds: true });
+    const applied = bench.machine.apply(bench.slot++ as Slot, {
+      ...batch(0, one),
+      bindings,
+      clusterVersion: CLUSTER_LATEST,
+    });
     bench.state.add(applied.effects);
     return applied.outcomes[0] as CommandOutcome;
   }

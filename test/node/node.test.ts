@@ -1,5 +1,6 @@
 import t from "tap";
 import { present } from "../../src/base/assert.ts";
+import { CLUSTER_LATEST } from "../../src/base/cluster-version.ts";
 import { virtualCluster } from "./virtual-cluster.ts";
 
 /** A follower whose commits take `commitMs`. */
@@ -56,5 +57,5 @@ t.test("a change of the members is not logged or counted as an election", async 
 t.test("a cluster of upgraded members shuts earlier versions out without waiting for a write", async (t) => {
   const { cluster, leader } = virtualCluster(3);
   await cluster.runFor(3000);
-  t.equal(leader().groups[0]?.state.machine.binds, true);
+  t.equal(leader().groups[0]?.state.machine.clusterVersion, CLUSTER_LATEST);
 });

@@ -1,3 +1,4 @@
+import { CLUSTER_0_3 } from "../../base/cluster-version.ts";
 import type { Failure } from "../../base/errors.ts";
 import { ADVANCED_REVISION_MAX } from "../../base/limits.ts";
 import { field } from "../arguments/fields.ts";
@@ -12,7 +13,7 @@ export const advanceRevision = operation({
   result: {},
   // Any write takes an empty store to revision 1, so this step needs only the right to write.
   access: ({ to }) => (to <= 1 ? "leases" : "admin"),
-  needsUpgrade: () => true,
+  versionNeeded: () => CLUSTER_0_3,
   apply({ to }, draft) {
     if (to > draft.revision) draft.takeRevisionAbove(to - 1);
     return { kind: "result", result: { kind: "advance-revision", revision: draft.revision } };

@@ -1,3 +1,4 @@
+import { CLUSTER_0_3 } from "../../base/cluster-version.ts";
 import type { Failure } from "../../base/errors.ts";
 import { AUDIT_ENTRIES_MAX, AUDIT_ENTRIES_MIN } from "../../base/limits.ts";
 import { decodeShape } from "../../base/shape.ts";
@@ -15,7 +16,7 @@ export const auditNote = operation({
   fields: { notes: field("bytes", 1, "notes") },
   result: {},
   access: () => "admin",
-  needsUpgrade: () => true,
+  versionNeeded: () => CLUSTER_0_3,
   apply(operation, { audit, wallMs, revision }) {
     const notes = decodeShape(AUDIT_NOTES, operation.notes);
     if (typeof notes === "string")
@@ -35,7 +36,7 @@ export const limitAudit = operation({
   fields: { entries: field("count", 1, "entries", invalidLimitReason) },
   result: {},
   access: () => "admin",
-  needsUpgrade: () => true,
+  versionNeeded: () => CLUSTER_0_3,
   acts: ({ entries }) => [{ what: "setting", detail: `set audit to ${entries} entries` }],
   apply({ entries }, { audit, revision }) {
     audit.setLimit(entries);

@@ -1,3 +1,4 @@
+import { CLUSTER_0_2, type ClusterVersion } from "../../base/cluster-version.ts";
 import type { Failure } from "../../base/errors.ts";
 import type { Access } from "../access/key-access.ts";
 import type { Fields, StoredFields, ValuesOf } from "../arguments/fields.ts";
@@ -48,8 +49,8 @@ interface Traits<Asked> {
   addsExpiries(operation: Asked): boolean;
   /** Whether it can make the store grow. Only other operations are accepted while the disk is nearly full. */
   needsSpace(operation: Asked): boolean;
-  /** Whether a member before 0.3.0 does not understand it. */
-  needsUpgrade(operation: Asked): boolean;
+  /** The first cluster version whose members understand it. Until then the leader refuses it. */
+  versionNeeded(operation: Asked): ClusterVersion;
   /** Whether it may have acts, so that its batch needs its source. By default true if it declares `acts`. */
   isAudited(operation: Asked): boolean;
 }
@@ -61,7 +62,7 @@ const DEFAULT_TRAITS: Omit<Traits<unknown>, "isAudited"> = {
   namesLease: () => false,
   addsExpiries: () => false,
   needsSpace: () => false,
-  needsUpgrade: () => false,
+  versionNeeded: () => CLUSTER_0_2,
 };
 
 type Asked<Kind, Required extends Fields, Optional extends Fields> = {

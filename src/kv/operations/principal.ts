@@ -1,4 +1,5 @@
 import { ownedBytes } from "../../base/bytes.ts";
+import { CLUSTER_0_3 } from "../../base/cluster-version.ts";
 import { type Failure, failure } from "../../base/errors.ts";
 import { KEY_BYTES_MAX, ROTATION_GRACE_MS_MAX, VERIFIER_BYTES } from "../../base/limits.ts";
 import { type Field, field } from "../arguments/fields.ts";
@@ -33,7 +34,7 @@ export const principalCreate = operation({
     const { principals, revision, serial } = draft;
     if (principals.get(id) !== undefined) return { kind: "failure", failure: exists(id) };
     // Members before 0.3.0 would not do this, and diverge.
-    if (draft.isUpgraded) disownLeases(id, draft);
+    if (draft.clusterVersion >= CLUSTER_0_3) disownLeases(id, draft);
     principals.set(id, {
       role,
       prefix: ownedBytes(prefix),

@@ -1,3 +1,4 @@
+import { CLUSTER_0_3 } from "../../base/cluster-version.ts";
 import { count } from "../arguments/fields.ts";
 import { operation } from "./operation.ts";
 
@@ -12,7 +13,7 @@ export const raiseFloor = operation({
   fields: { revision: count(1, "revision") },
   result: { floor: count(26, "floor"), previousFloor: count(27, "floor") },
   access: () => "all-keys",
-  needsUpgrade: () => true,
+  versionNeeded: () => CLUSTER_0_3,
   acts: (_, { floor, previousFloor }) =>
     floor > previousFloor
       ? [{ what: "compact", detail: `hid the history below revision ${floor} from etcd's clients` }]

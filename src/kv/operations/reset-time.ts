@@ -1,3 +1,4 @@
+import { CLUSTER_0_3 } from "../../base/cluster-version.ts";
 import { badRequest } from "../arguments/invalid-reasons.ts";
 import { operation } from "./operation.ts";
 
@@ -11,7 +12,7 @@ export const resetTime = operation({
   fields: {},
   result: {},
   access: () => "admin",
-  needsUpgrade: () => true,
+  versionNeeded: () => CLUSTER_0_3,
   acts: (_, { revision }) => [
     {
       what: "compact",

@@ -43,8 +43,8 @@ export class Answers implements ClientListener {
   }
 
   /** Whether requests are bound to their principals. That begins when a leader has met all members. */
-  get binds(): boolean {
-    return this.#model.metaAt(this.#model.watermark).binds === true;
+  get usesBindings(): boolean {
+    return this.#model.metaAt(this.#model.watermark).clusterVersion !== undefined;
   }
 
   /** A batch was chosen. */

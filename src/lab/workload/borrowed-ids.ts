@@ -26,7 +26,7 @@ export class BorrowedIds {
   async borrow(): Promise<void> {
     const { random, count, listener } = this.#program.context;
     const last = this.#program.lastRequestId;
-    if (last === undefined || !listener.binds) return;
+    if (last === undefined || !listener.usesBindings) return;
     this.#sequence = Math.max(this.#sequence + 1, last.sequence + random.between(-2, 20));
     const id = { client: last.client, sequence: this.#sequence, deadlineMs: last.deadlineMs };
     const form = random.pick(FORMS);

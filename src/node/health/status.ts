@@ -24,6 +24,7 @@ export class Status {
     return {
       name,
       version: options.version,
+      clusterVersion: machine.clusterVersion,
       leader: replies.head.leader,
       alarms: alarms.texts,
       voters: group.voters,

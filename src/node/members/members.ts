@@ -21,7 +21,7 @@ export class Members {
   constructor(context: Omit<NodeContext, keyof MembersView | "rights" | "sources">, home: GroupCore) {
     const { clock, keys, lookup } = context;
     const pins = keys && new PinnedKeys(clock, keys.memberKeys);
-    this.disks = new PeerDisks(context, () => home.state.machine.binds, pins);
+    this.disks = new PeerDisks(context, () => home.state.machine.clusterVersion, pins);
     this.peers = new PeerLinks(context, this.disks, new HostNames(lookup), pins);
     this.vouching = new Vouching(context, this.disks);
     this.founding = new Founding(context, home.consensus, this.peers, this.disks);

@@ -1,5 +1,13 @@
 import { unreachable } from "../../base/assert.ts";
 import { equalBytes, toHex } from "../../base/bytes.ts";
+import {
+  CLUSTER_0_2,
+  CLUSTER_LATEST,
+  type ClusterVersion,
+  laterVersion,
+  releaseOf,
+  sharedVersion,
+} from "../../base/cluster-version.ts";
 import { GROUP_ZERO, type GroupId, type NodeId } from "../../base/ids.ts";
 import type { ReplicaView } from "../../paxos/effects.ts";
 import type { Message } from "../../paxos/messages.ts";
@@ -33,7 +41,7 @@ interface PeerDisk {
   isUnsaved: boolean;
   /** Its hello on the last link that came up in this process; undefined before the first. */
   met:
-    | { readonly isCopy: boolean; readonly knowsBindings: boolean; readonly doorUrl: string | undefined }
+    | { readonly isCopy: boolean; readonly version: ClusterVersion; readonly doorUrl: string | undefined }
     | undefined;
 }
 
@@ -55,8 +63,7 @@ export type PeerRefusal =
  */
 export class PeerDisks {
   readonly #context: Context;
-  /** Whether home has begun to bind requests to their principals. */
-  readonly #binds: () => boolean;
+  readonly #clusterVersion: () => ClusterVersion;
   /** Absent when links are plain: then members prove nothing. */
   readonly #pins: PinnedKeys | undefined;
   /** Tells this process from any other that runs on the same disk. */
@@ -70,9 +77,9 @@ export class PeerDisks {
   readonly #opened = new Map<GroupId, Pick<ReplicaView, "promised" | "acceptedMax" | "end">>();
   #savedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: Context, binds: () => boolean, pins: PinnedKeys | undefined) {
+  constructor(context: Context, clusterVersion: () => ClusterVersion, pins: PinnedKeys | undefined) {
     this.#context = context;
-    this.#binds = binds;
+    this.#clusterVersion = clusterVersion;
     this.#pins = pins;
     this.#nonce = context.random.bytes(8);
     this.#isCopy = context.marks?.isCopy === true;
@@ -96,13 +103,23 @@ export class PeerDisks {
     return 2 * (copies.length + 1) > others.length + 1;
   }
 
-  /** Whether every member understands bindings. None goes back, since an earlier version refuses its directory. */
-  get areAllUpgraded(): boolean {
+  /** Home's cluster version, which keeps nodes of earlier releases out. */
+  get clusterVersion(): ClusterVersion {
+    return this.#clusterVersion();
+  }
+
+  /** The latest version that every member is known to run. None goes back, since an earlier release refuses its directory. */
+  get commonVersion(): ClusterVersion {
+    if (this.clusterVersion === CLUSTER_LATEST) return CLUSTER_LATEST;
     const { roster, identity } = this.#context;
-    return (
-      this.#binds() ||
-      roster.members.every(({ id }) => id === identity.node || this.#diskOf(id).met?.knowsBindings)
-    );
+    const others = roster.members.filter(({ id }) => id !== identity.node);
+    const versions = others.map(({ id }) => this.versionOf(id));
+    return laterVersion(this.clusterVersion, sharedVersion(Math.min(...versions)));
+  }
+
+  /** The version of another member by its last hello. One that this process has not met counts as the oldest. */
+  versionOf(node: NodeId): ClusterVersion {
+    return this.#diskOf(node).met?.version ?? CLUSTER_0_2;
   }
 
   /** The incarnation of a member's disk, also of this node's, as this node remembers it. */
@@ -133,10 +150,10 @@ export class PeerDisks {
     if (this.#context.roster.isRemoved(hello.node)) return refused("removed", REMOVED_ADVICE);
     const stranger = this.#strangerReason(hello.node, remote);
     if (stranger !== undefined) return stranger;
-    if (!hello.knowsBindings && this.#binds())
+    if ((hello.version ?? CLUSTER_0_2) < this.clusterVersion)
       return refused(
         "version",
-        "all members run kvd 0.3.0 or later, so an earlier version cannot join: upgrade it",
+        `all members run kvd ${releaseOf(this.clusterVersion)} or later, so an earlier version cannot join: upgrade it`,
       );
     // A node of this cluster may be a member by an entry that is not applied here yet.
     const disk = this.#diskOf(hello.node);
@@ -159,10 +176,10 @@ export class PeerDisks {
   }
 
   /** A link to the process that said this hello is up. */
-  onUp({ node, nonce, isCopy, knowsBindings, doorUrl }: PeerHello): void {
+  onUp({ node, nonce, isCopy, version = CLUSTER_0_2, doorUrl }: PeerHello): void {
     const disk = this.#diskOf(node);
     disk.startNonce ??= nonce.slice();
-    disk.met = { isCopy, knowsBindings: knowsBindings === true, doorUrl };
+    disk.met = { isCopy, version, doorUrl };
   }
 
   /** The URL of a member's etcd door, by its last hello. */
@@ -236,7 +253,7 @@ export class PeerDisks {
       witnessAccepted: home?.accepted ?? 0,
       witnessEnd: home?.end ?? 0,
       groupWitnesses: [...witnesses.values()].filter((witness) => witness !== home),
-      knowsBindings: true,
+      version: CLUSTER_LATEST,
       ...(options.doorUrl !== undefined && { doorUrl: options.doorUrl }),
       isCopy: this.#isCopy && this.unmet.length > 0,
     };

@@ -115,6 +115,7 @@ export class PeerLinks {
       if (peer === undefined) continue;
       this.#closeAbandoned(peer, nowMs);
       this.#closeUnproven(peer);
+      this.#closeOutdated(peer);
       const isRenewing = peer.retiring !== undefined && nowMs >= peer.retiring.dialAtMs;
       if (!isRenewing && this.linkTo(id) !== undefined) continue;
       if (peer.dialing !== undefined || nowMs < peer.redialAtMs) continue;
@@ -236,6 +237,12 @@ export class PeerLinks {
       if (link === undefined || pins.problem(peer.id, transport.remoteOf(link)) === undefined) continue;
       this.#close(link, peer);
     }
+  }
+
+  /** Closes the links of an older node that got in before this node had applied the rise of the cluster version. */
+  #closeOutdated(peer: Peer): void {
+    if (this.#disks.versionOf(peer.id) >= this.#disks.clusterVersion) return;
+    for (const link of [peer.incoming, peer.outgoing]) if (link !== undefined) this.#close(link, peer);
   }
 
   /** The links that this hello replaces: all of an earlier process of the peer, or the one in the same direction. */

@@ -1,3 +1,4 @@
+import { CLUSTER_0_3 } from "../../base/cluster-version.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import { FieldWriter } from "../../base/layout.ts";
 import type { Clock, Random } from "../../base/seams.ts";
@@ -26,7 +27,7 @@ interface Waiting {
 }
 
 interface Home {
-  readonly state: { readonly machine: Pick<Machine, "binds"> };
+  readonly state: { readonly machine: Pick<Machine, "clusterVersion"> };
   readonly time: { readonly timeMs: number };
 }
 
@@ -44,7 +45,7 @@ export class AuditNotes {
 
   /** Notes what this node has done for an operator. There is no trail before all members are upgraded. */
   add(note: Omit<AuditNote, "wallMs">): void {
-    if (!this.#home.state.machine.binds) return;
+    if (this.#home.state.machine.clusterVersion < CLUSTER_0_3) return;
     const client = this.#services.random.bytes(CLIENT_BYTES);
     const deadlineMs = Math.ceil(this.#home.time.timeMs) + TRYING_MS;
     this.#queue(

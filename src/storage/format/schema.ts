@@ -7,10 +7,11 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../base/layout.ts";
  * Version 13 added public keys of members, 14 groups and shards, 15 references to large values, 16 the journal,
  * 17 undo rows, 18 references to small values, and 19 request ids that belong to a principal, serials of
  * principals, witnesses in the records of peers, optional fields of a change, the tables `replaced`, `audit` and
- * `tails`, the floor in the mark of a state, and stored answers of ranges and nested transactions. Older records are
- * read as they are.
+ * `tails`, the floor in the mark of a state, and stored answers of ranges and nested transactions.
+ * Version 20 turned a flag in the mark of a state into the cluster version.
+ * Older records are read as they are.
  */
-export const FORMAT_VERSION = 19;
+export const FORMAT_VERSION = 20;
 /** From this version on the log has a row for its journal. */
 export const FORMAT_VERSION_JOURNAL = 16;
 /** The oldest version that this kvd opens. Opening a directory gives it the present version. */

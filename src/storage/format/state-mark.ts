@@ -1,4 +1,5 @@
 import { copyBytes, EMPTY_BYTES } from "../../base/bytes.ts";
+import { CLUSTER_0_2, CLUSTER_VERSIONS } from "../../base/cluster-version.ts";
 import { type Ballot, isBallot, isSlot } from "../../base/ids.ts";
 import { FieldReader, FieldWriter, LayoutError } from "../../base/layout.ts";
 import type { StateMark } from "../snapshot.ts";
@@ -45,10 +46,10 @@ export function writeStateMark(writer: FieldWriter, mark: StateMark): void {
     .safeInteger(mark.counts.eventRows)
     .safeInteger(mark.counts.tombstones);
   writeMembership(writer, mark.membership);
-  // A state with `wall` also has `binds`.
-  const { sharding, binds, floor = 0, wall, authors = EMPTY_BYTES } = mark.machine;
-  if (sharding !== undefined || binds || floor) writer.bytes(sharding ?? EMPTY_BYTES);
-  if (binds || floor) writer.u8(binds ? 1 : 0);
+  // A state with `wall` also has a cluster version.
+  const { sharding, clusterVersion = CLUSTER_0_2, floor = 0, wall, authors = EMPTY_BYTES } = mark.machine;
+  if (sharding !== undefined || clusterVersion || floor) writer.bytes(sharding ?? EMPTY_BYTES);
+  if (clusterVersion || floor) writer.u8(clusterVersion);
   if (floor || wall) writer.safeInteger(floor);
   if (wall) writer.safeInteger(wall.sinceMs).safeInteger(wall.lastMs).bytes(authors);
 }
@@ -81,12 +82,13 @@ export function readStateMark(reader: FieldReader): StateMark {
   if (!isSlot(watermark)) throw new LayoutError("the watermark is not a valid slot");
   const membership = readMembership(reader);
   const sharding = reader.isAtEnd ? EMPTY_BYTES : copyBytes(reader.bytes());
-  const binds = !reader.isAtEnd && reader.u8() === 1;
+  const clusterVersion = reader.isAtEnd ? CLUSTER_0_2 : CLUSTER_VERSIONS[reader.u8()];
+  if (clusterVersion === undefined) throw new LayoutError("the cluster version is that of a later kvd");
   const floor = reader.isAtEnd ? 0 : reader.safeInteger();
   const wall = reader.isAtEnd ? undefined : { sinceMs: reader.safeInteger(), lastMs: reader.safeInteger() };
   const authors = wall === undefined ? EMPTY_BYTES : copyBytes(reader.bytes());
   const optional = {
-    ...(binds && { binds }),
+    ...(clusterVersion > CLUSTER_0_2 && { clusterVersion }),
     ...(floor > 0 && { floor }),
     ...(wall && { wall }),
     ...(authors.length > 0 && { authors }),

@@ -199,8 +199,8 @@ export class SnapshotWriter {
     if (position.kind === "ended") return this.#endTurn();
     const table = ROW_TABLES[position.table];
     const { mark } = this.#parts.state;
-    // Until all members are upgraded, one that does not know the last tables may have to install this snapshot.
-    if (table === undefined || (ADDED_TABLES.has(table) && !mark.machine.binds)) {
+    // Until all members run 0.3.0, one that does not know the last tables may have to install this snapshot.
+    if (table === undefined || (ADDED_TABLES.has(table) && mark.machine.clusterVersion === undefined)) {
       this.#position = { kind: "ended", mark };
       return this.#endTurn();
     }

@@ -1,4 +1,5 @@
 import type protobuf from "protobufjs/minimal.js";
+import { CLUSTER_0_2, sharedVersion } from "../../base/cluster-version.ts";
 import type { GroupId } from "../../base/ids.ts";
 import { TIME_BUCKETS } from "../../base/time-buckets.ts";
 import {
@@ -81,6 +82,7 @@ export function statusField(body: kvd.StatusReply): NodeStatus {
     ...identityPart(body),
     ...logPart(body),
     ...healthPart(body),
+    ...(body.clusterVersion > CLUSTER_0_2 && { clusterVersion: sharedVersion(body.clusterVersion) }),
     ...(body.doorUrl !== "" && { doorUrl: textField(body.doorUrl, TEXT_CHARACTERS_MAX, "URL") }),
     ...(body.groups.length === 0 ? {} : { groups: body.groups.map(groupStatusField) }),
     ...(measures === null || measures === undefined ? {} : { measures: measuresField(measures) }),

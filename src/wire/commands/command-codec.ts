@@ -1,4 +1,5 @@
 import type protobuf from "protobufjs/minimal.js";
+import { CLUSTER_0_2, CLUSTER_VERSIONS } from "../../base/cluster-version.ts";
 import { BATCH_COMMANDS_MAX, RESULT_GRACE_MS } from "../../base/limits.ts";
 import {
   type Batch,
@@ -39,10 +40,16 @@ function decodeAnyCommand(bytes: Uint8Array): Command | string {
 
 /** The value of a slot: stamps of cluster and wall time in ms, and the commands as their clients encoded them. */
 export function encodeBatch(
-  { stampMs, wallMs, stampBallot, bindings, binds, sources = [] }: Omit<Batch, "commands">,
+  { stampMs, wallMs, stampBallot, bindings, clusterVersion, sources = [] }: Omit<Batch, "commands">,
   commands: readonly Uint8Array[],
 ): Uint8Array {
-  const body = { stampMs, wallMs, stampBallot, bindings: bindings ?? null, binds: binds ?? null };
+  const body = {
+    stampMs,
+    wallMs,
+    stampBallot,
+    bindings: bindings ?? null,
+    clusterVersion: clusterVersion ?? null,
+  };
   return encodeBody(kvd.Batch, { ...body, commands: commands as Uint8Array[], sources: sources as string[] });
 }
 
@@ -64,7 +71,10 @@ function readBatch(reader: protobuf.Reader): Batch {
     stampBallot: ballotField(body.stampBallot, "ballot of the stamp"),
     commands: body.commands.map(commandField),
     ...(body.bindings.length > 0 && { bindings: body.bindings }),
-    ...(body.binds && { binds: true }),
+    ...(body.clusterVersion > CLUSTER_0_2 && {
+      clusterVersion:
+        CLUSTER_VERSIONS[body.clusterVersion] ?? malformed("the cluster version is that of a later kvd"),
+    }),
     ...(body.sources.length > 0 && { sources: body.sources }),
   };
 }

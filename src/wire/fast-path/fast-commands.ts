@@ -1,4 +1,5 @@
 import { copyBytes, EMPTY_BYTES, hasBytesAt } from "../../base/bytes.ts";
+import { CLUSTER_LATEST } from "../../base/cluster-version.ts";
 import { isBallot } from "../../base/ids.ts";
 import { BATCH_COMMANDS_MAX, MESSAGE_BYTES_MAX, RESULT_GRACE_MS } from "../../base/limits.ts";
 import {
@@ -18,7 +19,14 @@ import { FAST_WRITER, fieldBytes } from "./fast-writer.ts";
 // Batches and puts without options, each in one pass. Readers return undefined for all other bytes.
 
 /** Numbers and wire types of the fields in kvd.proto, and of those that `put` declares. */
-const BATCH = { stampMs: 9, wallMs: 17, command: 26, stampBallot: 33, bindings: 42, binds: 48 } as const;
+const BATCH = {
+  stampMs: 9,
+  wallMs: 17,
+  command: 26,
+  stampBallot: 33,
+  bindings: 42,
+  clusterVersion: 48,
+} as const;
 const COMMAND = { client: 10, sequence: 17, acknowledged: 25, deadlineMs: 33, payload: 42 } as const;
 const PUT = { key: 10, value: 18 } as const;
 
@@ -62,10 +70,12 @@ export function readFastBatch(
   return { stampMs, wallMs, stampBallot, commands, ...bound };
 }
 
-function readBindings(reader: FastReader): Pick<Batch, "bindings" | "binds"> {
+function readBindings(reader: FastReader): Pick<Batch, "bindings" | "clusterVersion"> {
   const bindings = reader.view(BATCH.bindings);
   const bound = bindings.length > 0 ? { bindings } : {};
-  return reader.has(BATCH.binds, 1) ? { ...bound, binds: true } : bound;
+  return reader.has(BATCH.clusterVersion, CLUSTER_LATEST)
+    ? { ...bound, clusterVersion: CLUSTER_LATEST }
+    : bound;
 }
 
 /**

@@ -1,5 +1,6 @@
 import type protobuf from "protobufjs/minimal.js";
 import { unreachable } from "../../base/assert.ts";
+import { CLUSTER_0_2, sharedVersion } from "../../base/cluster-version.ts";
 import { NODE_ID_MAX } from "../../base/ids.ts";
 import {
   amountField,
@@ -121,7 +122,7 @@ function readPeerHello(reader: protobuf.Reader): PeerHello {
       end: slotField(end ?? 0, "witnessed end"),
     })),
     isCopy: body.isCopy,
-    ...(body.knowsBindings && { knowsBindings: true }),
+    ...(body.version > CLUSTER_0_2 && { version: sharedVersion(body.version) }),
     ...(body.doorUrl !== "" && { doorUrl: textField(body.doorUrl, MESSAGE_CHARACTERS_MAX, "URL") }),
   };
 }

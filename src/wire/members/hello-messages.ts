@@ -1,3 +1,4 @@
+import type { ClusterVersion } from "../../base/cluster-version.ts";
 import type { GroupId, NodeId } from "../../base/ids.ts";
 import type { LeaderHint } from "../status-messages.ts";
 
@@ -29,8 +30,8 @@ export interface PeerHello {
   readonly groupWitnesses: readonly Witness[];
   /** The sender has started from a copy of its directory, and has not met all voters since. */
   readonly isCopy: boolean;
-  /** Absent for a node before 0.3.0, which ignores the bindings of a batch. */
-  readonly knowsBindings?: true;
+  /** The latest cluster version that the sender knows. Absent for a node before 0.3.0. */
+  readonly version?: ClusterVersion;
   /** Where etcd's clients reach the sender, if it has a door. */
   readonly doorUrl?: string;
 }

@@ -1,4 +1,5 @@
 import t from "tap";
+import { CLUSTER_LATEST } from "../../../src/base/cluster-version.ts";
 import type { Slot } from "../../../src/base/ids.ts";
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";
 import type { Command } from "../../../src/kv/command.ts";
@@ -12,9 +13,13 @@ import { batch, command, put, testCrypto } from "../test-state.ts";
 const crypto = new SystemCrypto();
 
 /** Applies a command as a leader of this version proposes it. */
-function send(bench: Bench, principal: string, one: Command, binds = true): CommandOutcome {
+function send(bench: Bench, principal: string, one: Command, isUpgraded = true): CommandOutcome {
   const bindings = encodeBindings([{ principal, hash: crypto.sha256Text(one.payload) }]);
-  const proposed = { ...batch(1, one), bindings, ...(binds && { binds }) };
+  const proposed = {
+    ...batch(1, one),
+    bindings,
+    ...(isUpgraded && ({ clusterVersion: CLUSTER_LATEST } as const)),
+  };
   const { effects, outcomes } = bench.machine.apply(bench.slot++ as Slot, proposed);
   bench.state.add(effects);
   return outcomes[0] as CommandOutcome;
@@ -74,7 +79,7 @@ t.test("bindings outlast a restart", async (t) => {
   bench.one(1, command(put("k", "v"), { sequence: 1 }));
   send(bench, "ada", command(put("k", "v"), { sequence: 2 }));
   const recovered = bench.state.recovered();
-  t.ok(new Machine(bench.state, recovered, testCrypto).binds);
+  t.equal(new Machine(bench.state, recovered, testCrypto).clusterVersion, CLUSTER_LATEST);
   const records = [...recovered.executed()].flatMap((row) => row.records);
   t.same(
     records.map(({ payloadHash }) => typeof payloadHash),

@@ -1,6 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
+import { CLUSTER_LATEST } from "../../../src/base/cluster-version.ts";
 import {
   BALLOT_ZERO,
   ballot,
@@ -158,7 +159,10 @@ function compareBothWays(ownedShards?: OwnedShards): number {
       const binding =
         round % 3 === 0
           ? {}
-          : { bindings: encodeBindings(senders), ...(last > 30 && { binds: true as const }) };
+          : {
+              bindings: encodeBindings(senders),
+              ...(last > 30 && ({ clusterVersion: CLUSTER_LATEST } as const)),
+            };
       const wallMs = 2 ** 40 + stampMs - 500 * round;
       const bytes = new Uint8Array(encodeBatch({ stampMs, wallMs, stampBallot, ...binding }, encoded));
       apply(bytes);

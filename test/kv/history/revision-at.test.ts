@@ -1,6 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
+import { CLUSTER_LATEST } from "../../../src/base/cluster-version.ts";
 import { BALLOT_ZERO, ballot, nodeId, type Slot } from "../../../src/base/ids.ts";
 import type { Batch, Operation } from "../../../src/kv/command.ts";
 import type { Draft } from "../../../src/kv/draft.ts";
@@ -27,7 +28,14 @@ class TimedBench extends Bench {
   batch(wallMs: number, operation: Operation, principal = "", stampMs = 1): Batch {
     const commands = [command(operation, { sequence: ++this.#sequence })];
     const bindings = encodeBindings([{ principal, hash: "0".repeat(16) }]);
-    return { stampMs, wallMs, stampBallot: ballot(1, nodeId(1)), commands, bindings, binds: true };
+    return {
+      stampMs,
+      wallMs,
+      stampBallot: ballot(1, nodeId(1)),
+      commands,
+      bindings,
+      clusterVersion: CLUSTER_LATEST,
+    };
   }
 
   run(batch: Batch, machine = this.machine) {
@@ -47,7 +55,7 @@ class TimedBench extends Bench {
 
 t.test("a change has its leader's time and its author, from the upgrade on", async (t) => {
   const bench = new TimedBench();
-  const { binds: _, ...early } = bench.batch(50, put("a"), "ada");
+  const { clusterVersion: _, ...early } = bench.batch(50, put("a"), "ada");
   t.notOk(bench.run(early).meta.wall, "members of 0.2.0 have the same state");
   bench.run(bench.batch(100.9, put("b", { lifetime: { kind: "ttl", ttlMs: 100 } }), "ada.77"));
   bench.run(bench.batch(90, { kind: "lease-grant", leaseId: 7, ttlMs: 200 }));

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import t from "tap";
+import { CLUSTER_LATEST } from "../../../src/base/cluster-version.ts";
 import type { Slot } from "../../../src/base/ids.ts";
 import type { Operation } from "../../../src/kv/command.ts";
 import { encodeBindings } from "../../../src/kv/exactly-once/bindings.ts";
@@ -11,12 +12,21 @@ const WIPE = delRange("a", "b", { kind: "up-to", keys: 10 });
 
 function trailBench() {
   const bench = new Bench();
-  const ask = (operation: Operation, { sequence = bench.slot, source = "10.0.0.7", binds = true } = {}) => {
+  const ask = (
+    operation: Operation,
+    { sequence = bench.slot, source = "10.0.0.7", isUpgraded = true } = {},
+  ) => {
     const one = command(operation, { sequence });
     const bindings = encodeBindings([
       { principal: "app.3", hash: createHash("sha256").update(one.payload).digest("binary") },
     ]);
-    const sent = { ...batch(0, one), wallMs: 5_000, bindings, sources: [source], ...(binds && { binds }) };
+    const sent = {
+      ...batch(0, one),
+      wallMs: 5_000,
+      bindings,
+      sources: [source],
+      ...(isUpgraded && ({ clusterVersion: CLUSTER_LATEST } as const)),
+    };
     const { effects, outcomes } = bench.machine.apply(bench.slot++ as Slot, sent);
     bench.state.add(effects);
     return outcomes.map(code).join();
@@ -28,7 +38,7 @@ function trailBench() {
 
 t.test("nothing is written before all members are upgraded", async (t) => {
   const { ask, entries } = trailBench();
-  for (const operation of [put("a1", "v"), WIPE]) t.equal(ask(operation, { binds: false }), "result");
+  for (const operation of [put("a1", "v"), WIPE]) t.equal(ask(operation, { isUpgraded: false }), "result");
   t.same(entries(), []);
 });
 

@@ -1,5 +1,6 @@
 import t from "tap";
 import { present } from "../../../src/base/assert.ts";
+import { CLUSTER_LATEST } from "../../../src/base/cluster-version.ts";
 import { MESSAGE_BYTES_MAX } from "../../../src/base/limits.ts";
 import { newToken, verifierOf } from "../../../src/io/principal-token.ts";
 import { Endpoint } from "../../../src/transport/endpoint.ts";
@@ -92,7 +93,10 @@ t.test("a new cluster key ends the links of strangers, and members renew theirs 
     startCount: 1,
     nonce: new Uint8Array(8),
   };
-  const newcomer = encodePayload(MESSAGE_TYPE.peerHello, kvd.PeerHello, { ...identity, knowsBindings: true });
+  const newcomer = encodePayload(MESSAGE_TYPE.peerHello, kvd.PeerHello, {
+    ...identity,
+    version: CLUSTER_LATEST,
+  });
   const strangers = [newcomer, CLIENT_HELLO].map((hello) => linkTo(cluster, hello, n1, keyring));
   await cluster.runFor(2_000);
   t.same(strangers, [["up"], ["up"]]);

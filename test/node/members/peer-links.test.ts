@@ -1,4 +1,10 @@
 import t from "tap";
+import {
+  CLUSTER_0_2,
+  CLUSTER_0_3,
+  CLUSTER_0_4,
+  type ClusterVersion,
+} from "../../../src/base/cluster-version.ts";
 import { BALLOT_ZERO, ballot, GROUP_ZERO, nodeId, slot } from "../../../src/base/ids.ts";
 import { PeerDisks } from "../../../src/node/members/peer-disks.ts";
 import { PeerLinks } from "../../../src/node/members/peer-links.ts";
@@ -73,7 +79,7 @@ function harness(records: readonly PeerRecord[] = []) {
     startCount: 4,
     genesis: GENESIS,
   };
-  const home = { binds: false };
+  const home = { clusterVersion: CLUSTER_0_2 as ClusterVersion };
   const disks = new PeerDisks(
     fakeContext({
       identity,
@@ -83,7 +89,7 @@ function harness(records: readonly PeerRecord[] = []) {
       random: { bytes: () => new Uint8Array(8).fill(9) },
       storage: { peers: records },
     }),
-    () => home.binds,
+    () => home.clusterVersion,
     undefined,
   );
   disks.onOpened(GROUP_ZERO, {
@@ -117,14 +123,28 @@ t.test("nothing that a member says over our own link counts before it is written
   t.equal(links.memberOf(link), nodeId(1));
 });
 
-t.test("once requests are bound, a node of an earlier version is not let in", async (t) => {
-  const { home, links, disks } = harness([KNOWN]);
+t.test("the cluster version keeps a node of an earlier release out", async (t) => {
+  const { home, links } = harness([KNOWN]);
   t.equal(links.judge(hello()).kind, "welcome");
-  t.notOk(disks.areAllUpgraded);
-  home.binds = true;
+  home.clusterVersion = CLUSTER_0_3;
   t.match(links.judge(hello()), { kind: "refused", code: "version" });
-  t.equal(links.judge(hello({ knowsBindings: true })).kind, "welcome");
+  t.equal(links.judge(hello({ version: CLUSTER_0_3 })).kind, "welcome");
+  home.clusterVersion = CLUSTER_0_4;
+  t.match(links.judge(hello({ version: CLUSTER_0_3 })), { code: "version", message: /run kvd 0\.4\.0/ });
+  t.equal(links.judge(hello({ version: CLUSTER_0_4 })).kind, "welcome");
 });
+
+t.test(
+  "the common version is that of the oldest member, and one that was not met counts as oldest",
+  async (t) => {
+    const { disks, roster } = harness([KNOWN]);
+    t.equal(disks.commonVersion, CLUSTER_0_2);
+    for (const { id } of roster.members) disks.onUp(hello({ node: id, version: CLUSTER_0_4 }));
+    t.equal(disks.commonVersion, CLUSTER_0_4);
+    disks.onUp(hello({ version: CLUSTER_0_3 }));
+    t.equal(disks.commonVersion, CLUSTER_0_3);
+  },
+);
 
 t.test("another disk under a known id is refused as amnesia", async (t) => {
   const { links } = harness([KNOWN]);

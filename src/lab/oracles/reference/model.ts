@@ -1,4 +1,10 @@
 import { equalBytes } from "../../../base/bytes.ts";
+import {
+  CLUSTER_0_2,
+  CLUSTER_0_3,
+  type ClusterVersion,
+  laterVersion,
+} from "../../../base/cluster-version.ts";
 import type { Ballot, Slot } from "../../../base/ids.ts";
 import { RESULT_GRACE_MS } from "../../../base/limits.ts";
 import type { Principal } from "../../../kv/access/principal.ts";
@@ -81,7 +87,7 @@ export function executionKey(client: Uint8Array, sequence: number): string {
  */
 export class Model {
   #store = new ReferenceStore();
-  #binds = false;
+  #clusterVersion: ClusterVersion = CLUSTER_0_2;
   #wall: WallSpan | undefined;
   /** The wall clock of the last batch's leader. */
   #leaderMs = 0;
@@ -137,7 +143,7 @@ export class Model {
       principalCount: principals.size,
       compacted,
       leaderLeaseMs,
-      ...(this.#binds && { binds: true }),
+      ...(this.#clusterVersion > CLUSTER_0_2 && { clusterVersion: this.#clusterVersion }),
       ...(floor > 0 && { floor }),
       ...(this.#wall && { wall: this.#wall }),
     });
@@ -236,17 +242,18 @@ export class Model {
     const isStale = batch.stampBallot < this.#store.stampBallot;
     if (!isStale && batch.stampMs > this.#store.timeMs) this.#store.timeMs = batch.stampMs;
     this.#store.stampBallot = Math.max(this.#store.stampBallot, batch.stampBallot);
-    this.#binds ||= batch.binds === true;
-    if (this.#binds) this.#followWall(Math.floor(batch.wallMs), isFirst);
+    this.#clusterVersion = laterVersion(this.#clusterVersion, batch.clusterVersion);
+    if (this.#clusterVersion >= CLUSTER_0_3) this.#followWall(Math.floor(batch.wallMs), isFirst);
     // Expiry comes first, so that no command of the slot sees an expired key.
     const rest = withoutEnded(this.#store, roomOf(batch));
     const keys = [...rest.touchedKeys];
     const hasEnded = rest !== this.#store && keys.length > 0;
     const { ends } = this.#store;
     this.#goOn(slot, rest, (key) => ({ kind: ends.get(key)?.kind === "lease" ? "lease" : "expiry" }));
-    this.#store.isUpgraded = this.#binds;
-    this.#store.serial = this.#binds && !isFirst ? slot + this.#store.timeMs : undefined;
-    if (!this.#binds)
+    this.#store.clusterVersion = this.#clusterVersion;
+    this.#store.serial =
+      this.#clusterVersion >= CLUSTER_0_3 && !isFirst ? slot + this.#store.timeMs : undefined;
+    if (this.#clusterVersion < CLUSTER_0_3)
       for (const command of batch.commands) this.#perform(slot, command, command.identity.client);
     else if (batch.bindings !== undefined)
       for (const [index, { client }] of decodeBindings(batch.bindings, batch.commands).entries())

@@ -1,5 +1,6 @@
 import { unreachable } from "../../../base/assert.ts";
 import { concatBytes, EMPTY_BYTES, equalBytes } from "../../../base/bytes.ts";
+import { CLUSTER_0_3, type ClusterVersion } from "../../../base/cluster-version.ts";
 import { VALUE_BYTES_MAX, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../../../base/limits.ts";
 import { mergeJson } from "../../../kv/arguments/json-merge.ts";
 import { parseJson, printJson } from "../../../kv/arguments/json-text.ts";
@@ -14,10 +15,10 @@ const NUMBER = /^(?:0|-?[1-9][0-9]{0,18})$/;
 export function changedValue(
   change: Change,
   present: KeyRecord | undefined,
-  isUpgraded: boolean,
+  version: ClusterVersion,
 ): Uint8Array | undefined {
   const value = unboundedValue(change, present);
-  const bytesMax = isUpgraded ? VALUE_BYTES_MAX : VALUE_BYTES_MAX_BEFORE_UPGRADE;
+  const bytesMax = version >= CLUSTER_0_3 ? VALUE_BYTES_MAX : VALUE_BYTES_MAX_BEFORE_UPGRADE;
   if (value !== undefined && value.length > bytesMax) throw new Refused("bad_value");
   return value;
 }

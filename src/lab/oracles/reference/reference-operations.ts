@@ -1,5 +1,6 @@
 import { AssertionError, unreachable } from "../../../base/assert.ts";
 import { compareBytes, EMPTY_BYTES, equalBytes } from "../../../base/bytes.ts";
+import { CLUSTER_0_3 } from "../../../base/cluster-version.ts";
 import { SLOT_KEYS_MAX } from "../../../base/limits.ts";
 import type {
   Choice,
@@ -187,7 +188,7 @@ function deleteRange(store: ReferenceStore, operation: OperationOf<"delete-range
 function modify(store: ReferenceStore, operation: OperationOf<"modify">): Result {
   const { key, returnsValue } = operation;
   const previous = store.get(key);
-  const value = changedValue(operation.change, previous, store.isUpgraded);
+  const value = changedValue(operation.change, previous, store.clusterVersion);
   const record = value === undefined ? previous : store.put(key, value, store.ends.get(keyText(key))).record;
   if (record === undefined) throw new Error("a change that keeps the value needs a record");
   return {
@@ -237,7 +238,7 @@ function stepAnswer(store: ReferenceStore, before: ReferenceStore, step: TxnStep
     case "modify": {
       const { key, newTtlMs } = step;
       const previous = store.get(key);
-      const value = changedValue(step.change, previous, store.isUpgraded);
+      const value = changedValue(step.change, previous, store.clusterVersion);
       const end = endOf(store, key, { kind: "kept", newTtlMs });
       const record = value === undefined ? previous : store.put(key, value, end).record;
       if (record === undefined) throw new Error("a change that keeps the value needs a record");
@@ -333,7 +334,7 @@ function setPrincipal(
     if (present !== undefined) throw new Refused("principal_exists");
     const { role, prefix, verifier } = operation;
     for (const [leaseId, { owner, ...unowned }] of [...store.leases])
-      if (store.isUpgraded && owner === id && unowned.expiresMs > store.timeMs)
+      if (store.clusterVersion >= CLUSTER_0_3 && owner === id && unowned.expiresMs > store.timeMs)
         store.setLease(leaseId, unowned);
     const serial = store.serial === undefined ? {} : { serial: store.serial };
     return store.setPrincipal(id, { role, prefix, verifier, former: undefined, ...serial });

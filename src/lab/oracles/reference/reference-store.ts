@@ -1,3 +1,4 @@
+import { CLUSTER_0_2, type ClusterVersion } from "../../../base/cluster-version.ts";
 import type { Principal } from "../../../kv/access/principal.ts";
 import type { KeyInterval, KeyRecord } from "../../../kv/key-record.ts";
 import { keyText } from "../../../kv/key-text.ts";
@@ -52,8 +53,7 @@ export class ReferenceStore {
   compacted: number;
   floor: number;
   leaderLeaseMs: number;
-  /** Whether a batch has said that all members run 0.3.0 or later. */
-  isUpgraded: boolean;
+  clusterVersion: ClusterVersion;
   /** The serial of a principal that the current slot creates. */
   serial: number | undefined;
 
@@ -68,7 +68,7 @@ export class ReferenceStore {
     this.timeMs = from?.timeMs ?? 0;
     this.stampBallot = from?.stampBallot ?? 0;
     this.lastLeaseId = from?.lastLeaseId ?? 0;
-    this.isUpgraded = from?.isUpgraded ?? false;
+    this.clusterVersion = from?.clusterVersion ?? CLUSTER_0_2;
     this.serial = from?.serial;
     this.compacted = from?.compacted ?? 0;
     this.floor = from?.floor ?? 0;

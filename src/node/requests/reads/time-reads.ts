@@ -1,3 +1,4 @@
+import { CLUSTER_0_3, laterVersion } from "../../../base/cluster-version.ts";
 import { type Failure, failure } from "../../../base/errors.ts";
 import { badRequest } from "../../../kv/arguments/invalid-reasons.ts";
 import { changesAround, firstChangeFrom, SKEW_MS_MAX } from "../../../kv/history/revision-at.ts";
@@ -54,7 +55,7 @@ function wrongClockReason(atMs: number, nextMs: number, clockMs: number): Failur
 
 /** Why the changes of this group get no time yet. */
 export function untimedReason({ state, disks }: Pick<GroupContext, "state" | "disks">): Failure | undefined {
-  if (state.machine.binds || disks.areAllUpgraded) return undefined;
+  if (laterVersion(state.machine.clusterVersion, disks.commonVersion) >= CLUSTER_0_3) return undefined;
   return badRequest(
     "changes have no time until all members run kvd 0.3.0 or later; name a revision, or finish the upgrade, which kvadm status shows",
   );

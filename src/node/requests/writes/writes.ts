@@ -1,4 +1,11 @@
 import { EMPTY_BYTES } from "../../../base/bytes.ts";
+import {
+  CLUSTER_0_3,
+  CLUSTER_LATEST,
+  type ClusterVersion,
+  laterVersion,
+  releaseOf,
+} from "../../../base/cluster-version.ts";
 import { type Failure, failure } from "../../../base/errors.ts";
 import { GROUP_ZERO, type Slot } from "../../../base/ids.ts";
 import {
@@ -12,7 +19,7 @@ import {
 import type { Principal } from "../../../kv/access/principal.ts";
 import { badRequest, tooLarge } from "../../../kv/arguments/invalid-reasons.ts";
 import type { Batch, Command, Operation } from "../../../kv/command.ts";
-import { addsExpiries, invalidReason, isAudited, needsSpace, needsUpgrade } from "../../../kv/command.ts";
+import { addsExpiries, invalidReason, isAudited, needsSpace, versionNeeded } from "../../../kv/command.ts";
 import { encodeBindings } from "../../../kv/exactly-once/bindings.ts";
 import { encodeBatch } from "../../../wire/commands/command-codec.ts";
 import type { NodeKeys } from "../../access/node-keys.ts";
@@ -25,11 +32,6 @@ import type { Admitted, Proposals, ProposedBatch } from "./proposals.ts";
 
 /** Results kept for repeats, over all clients; beyond it new mutations are refused with `overloaded`. */
 const EXECUTED_RECORDS_MAX = 2_000_000;
-
-const NOT_UPGRADED = badRequest(
-  `this request has a value above ${VALUE_BYTES_MAX_BEFORE_UPGRADE} bytes or something else that is new in kvd 0.3.0, ` +
-    "and a member runs an earlier version or has not connected yet; finish the upgrade, which kvadm status shows",
-);
 
 /** The least time between two empty batches. */
 const EMPTY_BATCH_MS = 100;
@@ -77,7 +79,7 @@ export class Writes {
 
   /** Admits a command, or answers why not. */
   admit(origin: Origin, { bytes, command, principal, source }: EncodedCommand): void {
-    const { state, time, space, replies, disks } = this.#context;
+    const { state, time, space, replies } = this.#context;
     const { machine } = state;
     this.#turnTimeMs ??= time.timeMs;
     const refusal = admissionRefusal(command, {
@@ -87,7 +89,7 @@ export class Writes {
       results: machine.tableSize,
       expiries: machine.expiries.size,
       principals: machine.principals.size,
-      isUpgraded: disks.areAllUpgraded,
+      clusterVersion: this.#usableVersion(),
       noSpace: space.refusal(this.#context.group),
     });
     if (refusal !== undefined) return replies.refuse(origin, refusal);
@@ -189,9 +191,10 @@ export class Writes {
   #isEmptyBatchDue(): boolean {
     const { clock, state, time } = this.#context;
     if (!this.#emptyBatches.isTime(clock.nowMs(), state.applied)) return false;
-    // Home's log keeps members of earlier versions out. And after an upgrade or a restore, a group can be read by the
-    // clock only from its first batch on. Neither must wait for a write.
-    if (this.#beginsToBind() || !state.machine.hasBegun) return true;
+    // Record an upgrade now, so that older nodes are refused.
+    if (this.#usableVersion() > state.machine.clusterVersion) return true;
+    // A restored group can be read by the clock only from its first batch on.
+    if (!state.machine.hasBegun) return true;
     if (this.#isTimeAwaited()) return true;
     const { ownedShards, timeMs: stampedMs, dueMs } = state.machine;
     if (ownedShards.map.groups.length > 0 && time.timeMs >= stampedMs + HOME_STAMP_MS) return true;
@@ -230,29 +233,42 @@ export class Writes {
       stampBallot,
       commands,
       ...this.#bindingsOf(admitted),
+      ...this.#raisedVersion(commands),
       ...sourcesOf(admitted),
     };
     return { batch, origins, bytes: encodeBatch(batch, encoded) };
   }
 
   /** Every batch has its bindings, because an earlier slot that is not applied yet may make them count. */
-  #bindingsOf(admitted: readonly Admitted[]): Pick<Batch, "bindings" | "binds"> {
-    if (admitted.length === 0) return this.#beginsToBind() ? { binds: true } : {};
-    const { crypto, state } = this.#context;
+  #bindingsOf(admitted: readonly Admitted[]): Pick<Batch, "bindings"> {
+    if (admitted.length === 0) return {};
+    const { crypto } = this.#context;
     const bindings = encodeBindings(
       admitted.map(({ principal = "", command }) => ({
         principal,
         hash: crypto.sha256Text(command.payload),
       })),
     );
-    // A member may have been added since a command was admitted. It must not get in with an earlier version.
-    const isNeeded = !state.machine.binds && admitted.some(({ command }) => needsUpgrade(command.operation));
-    return isNeeded || this.#beginsToBind() ? { bindings, binds: true } : { bindings };
+    return { bindings };
   }
 
-  #beginsToBind(): boolean {
-    const { state, disks } = this.#context;
-    return !state.machine.binds && disks.areAllUpgraded;
+  /** The cluster version that this batch begins, if any. */
+  #raisedVersion(commands: readonly Command[]): Pick<Batch, "clusterVersion"> {
+    const current = this.#context.state.machine.clusterVersion;
+    if (current === CLUSTER_LATEST) return {};
+    let clusterVersion = this.#usableVersion();
+    // A member may have been added since a command was admitted. It must not get in with an earlier version.
+    for (const { operation } of commands)
+      clusterVersion = laterVersion(clusterVersion, versionNeeded(operation));
+    return clusterVersion > current ? { clusterVersion } : {};
+  }
+
+  /** The version of the next batch. Other groups wait for home, because only its version keeps older nodes out. */
+  #usableVersion(): ClusterVersion {
+    const { group, state, disks } = this.#context;
+    return group === GROUP_ZERO
+      ? disks.commonVersion
+      : laterVersion(state.machine.clusterVersion, disks.clusterVersion);
   }
 }
 
@@ -282,8 +298,8 @@ export interface Load {
   readonly results: number;
   readonly expiries: number;
   readonly principals: number;
-  /** Whether every member is known to run 0.3.0 or later. */
-  readonly isUpgraded: boolean;
+  /** The version under which the command would be executed. */
+  readonly clusterVersion: ClusterVersion;
   /** Why writes that need room on the disk are refused; undefined while there is room. */
   readonly noSpace: Failure | undefined;
 }
@@ -292,7 +308,8 @@ export interface Load {
 export function admissionRefusal({ identity, operation }: Command, load: Load): Failure | undefined {
   const invalid = invalidReason(operation);
   if (invalid !== undefined) return invalid;
-  if (!load.isUpgraded && needsUpgrade(operation)) return NOT_UPGRADED;
+  if (load.clusterVersion < CLUSTER_LATEST && load.clusterVersion < versionNeeded(operation))
+    return notUpgraded(versionNeeded(operation));
   // No message could carry its slot, and all later slots would wait for it.
   if (load.commandBytes > COMMAND_BYTES_MAX)
     return tooLarge("encoded request", load.commandBytes, COMMAND_BYTES_MAX, "txn_bytes_max");
@@ -313,6 +330,17 @@ export function admissionRefusal({ identity, operation }: Command, load: Load): 
     );
   }
   return undefined;
+}
+
+function notUpgraded(needed: ClusterVersion): Failure {
+  const what =
+    needed === CLUSTER_0_3
+      ? `a value above ${VALUE_BYTES_MAX_BEFORE_UPGRADE} bytes or something else`
+      : "something";
+  return badRequest(
+    `this request has ${what} that is new in kvd ${releaseOf(needed)}, ` +
+      "and a member runs an earlier version or has not connected yet; finish the upgrade, which kvadm status shows",
+  );
 }
 
 function overloaded(message: string): Failure {

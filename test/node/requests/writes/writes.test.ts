@@ -1,4 +1,5 @@
 import t from "tap";
+import { CLUSTER_0_2, CLUSTER_LATEST } from "../../../../src/base/cluster-version.ts";
 import { failure } from "../../../../src/base/errors.ts";
 import { slot } from "../../../../src/base/ids.ts";
 import {
@@ -34,7 +35,7 @@ const IDLE: Load = {
   results: 0,
   expiries: 0,
   principals: 0,
-  isUpgraded: true,
+  clusterVersion: CLUSTER_LATEST,
   noSpace: undefined,
 };
 const PUT = {
@@ -103,7 +104,7 @@ t.test("what a member of 0.2.0 does not understand is refused until all are upgr
     txnOperation({ else: [{ put: "a", keepValue: true }] }),
     txnOperation({ do: [{ txn: { do: [{ get: "a" }] } }] }),
   ];
-  const before = { ...IDLE, isUpgraded: false };
+  const before: Load = { ...IDLE, clusterVersion: CLUSTER_0_2 };
   for (const operation of fresh) {
     const refusal = admissionRefusal(command(operation), before);
     t.match(refusal, { code: "bad_request", outcome: "not_applied", message: /finish the upgrade/ });

@@ -1,0 +1,27 @@
+/**
+ * The release whose rules all members follow. It rises through the log once every member runs that release, and never
+ * falls. The numbers are stored and hashed. Release 0.3.0 has a flag in their place, so it is 1.
+ */
+export type ClusterVersion = (typeof CLUSTER_VERSIONS)[number];
+
+/** Also covers the releases before 0.2.0. */
+export const CLUSTER_0_2 = 0;
+export const CLUSTER_0_3 = 1;
+export const CLUSTER_0_4 = 2;
+export const CLUSTER_LATEST = CLUSTER_0_4;
+
+export const CLUSTER_VERSIONS = [CLUSTER_0_2, CLUSTER_0_3, CLUSTER_0_4] as const;
+const RELEASES = ["0.2.0", "0.3.0", "0.4.0"] as const;
+
+export function releaseOf(version: ClusterVersion): string {
+  return RELEASES[version];
+}
+
+export function laterVersion(one: ClusterVersion, other: ClusterVersion = CLUSTER_0_2): ClusterVersion {
+  return other > one ? other : one;
+}
+
+/** The latest version that this release has in common with a node that announces `number`. */
+export function sharedVersion(number: number): ClusterVersion {
+  return CLUSTER_VERSIONS[number] ?? CLUSTER_LATEST;
+}
