@@ -10,7 +10,7 @@ const runOnce = (target: MicroCase): Promise<void> =>
   });
 
 for (const [name, open] of Object.entries(SUITES)) {
-  t.test(`each case of the ${name} benchmark does its work, again and again`, async (t) => {
+  t.test(`each case of the ${name} benchmark can be repeated without an error`, async (t) => {
     const suite = await open();
     try {
       t.equal(suite.name, name);

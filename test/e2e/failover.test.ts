@@ -2,7 +2,7 @@ import t from "tap";
 import { measureFailover } from "../torture/failover.ts";
 import { withCluster } from "./with-cluster.ts";
 
-t.test("writes resume soon after the leader is killed", { timeout: 300_000 }, async (t) => {
+t.test("no write fails when the leader is killed", { timeout: 300_000 }, async (t) => {
   await withCluster(async (cluster) => {
     const trials = await measureFailover(cluster, 3, () => undefined);
     const gaps = trials.map(({ gapMs }) => Math.round(gapMs)).sort((left, right) => left - right);

@@ -100,7 +100,7 @@ t.test("the verdict names the answer that cannot be", async (t) => {
   t.match(verdict, { kind: "impossible", operation: lost, states: [{ tag: "b", version: 2 }] });
 });
 
-t.test("a few unknown outcomes on one key are cheap to check", async (t) => {
+t.test("a long history with a few unknown outcomes gets a verdict", async (t) => {
   const operations: Operation[] = [];
   let at = 0;
   for (let count = 0; count < 5; count++) operations.push(unknownPut(++at, ++at, `u${count}`));
