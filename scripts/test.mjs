@@ -3,6 +3,7 @@
 //   npm test -- kv/ wire/fields     files whose path contains one of these words
 //   npm run test:long               only the long ones
 //   npm test -- --all               both
+//   npm test -- --no-skips          a skipped test fails its file
 import { availableParallelism, constants } from "node:os";
 import { chosenFiles, estimate, jobsOf, saveSeconds, sharesClusters } from "./test-runner/plan.mjs";
 import { TestProcess } from "./test-runner/test-process.mjs";
@@ -10,7 +11,8 @@ import { TestProcess } from "./test-runner/test-process.mjs";
 /** More than the cores, because tests of real clusters mostly wait. */
 const LANES = Math.min(availableParallelism() + 2, 8);
 
-const words = process.argv.slice(2);
+const allowsSkips = !process.argv.includes("--no-skips");
+const words = process.argv.slice(2).filter((word) => word !== "--no-skips");
 const files = chosenFiles(words);
 if (files.length === 0) {
   console.error(`no test file has ${words.join(" or ")} in its path; \`npm run build\` makes the files`);
@@ -51,7 +53,9 @@ async function lane() {
 await Promise.all(Array.from({ length: LANES }, lane));
 saveSeconds(results);
 const skipped = results.flatMap(({ file, skips }) => skips.map((skip) => `skipped: ${file}: ${skip}`));
-const failed = results.filter(({ isPassed }) => !isPassed).map(({ file }) => `failed: ${file}`);
+const failed = results
+  .filter(({ isPassed, skips }) => !isPassed || (!allowsSkips && skips.length > 0))
+  .map(({ file }) => `failed: ${file}`);
 for (const line of [...skipped, ...failed]) console.log(line);
 console.log(`finished in ${Math.round(process.uptime())} s`);
 console.log(`${files.length - failed.length} passed, ${failed.length} failed`);

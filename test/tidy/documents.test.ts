@@ -5,7 +5,7 @@ import { REPOSITORY, type SourceFile, sourceFiles } from "./source-files.ts";
 
 const DOCUMENTS: readonly SourceFile[] = [
   ...["docs", "src", "test", "bench", "examples"].flatMap((folder) => sourceFiles(folder, [".md"])),
-  ...["README.md", "CONTRIBUTING.md", "CHANGELOG.md"].map((path) => ({
+  ...["README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md"].map((path) => ({
     path,
     text: readFileSync(join(REPOSITORY, path), "utf8"),
   })),

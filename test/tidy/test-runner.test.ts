@@ -38,6 +38,12 @@ t.test("a word narrows what a flag selects", async (t) => {
   t.match(stdout, /^1 passed, 0 failed/m);
 });
 
+t.test("a skipped test fails the run only with --no-skips", async (t) => {
+  const files = { skips: 't.pass(); t.test("one", { skip: "no tool" }, async () => {});' };
+  t.match(await start(t, files).ended, { status: 0 });
+  t.match(await start(t, files, "--no-skips").ended, { status: 1, stdout: /^failed: skips/m });
+});
+
 t.test("every way to fail is reported, and so are skipped tests", async (t) => {
   const later = "await new Promise((resolve) => setTimeout(resolve, 20));";
   const { status, stdout } = await start(t, {

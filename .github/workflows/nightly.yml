@@ -1,0 +1,50 @@
+name: Long checks
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  check:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    strategy:
+      fail-fast: false
+      matrix:
+        command:
+          - bin/kvlab run --seeds 1..500
+          - npm run check -- torture
+          - npm run check -- rolling
+          - npm run check -- disk-faults
+          - npm run check -- soak
+          - npm run check -- mutants
+          - npm run check -- fuzz
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - run: npm ci
+      - run: sudo env "PATH=$PATH" ${{ matrix.command }}
+  etcd:
+    runs-on: ubuntu-24.04
+    # These checks expect Debian's packages of etcd and Patroni.
+    container:
+      image: node:24-bookworm
+      options: --privileged --init
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        check: [etcd-compare, etcd-go-tests, etcd-programs]
+    steps:
+      - uses: actions/checkout@v5
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: programs
+          create-args: -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34 traefik
+      - run: .ci/install-programs --long
+      - run: npm ci
+      - run: npm run check -- ${{ matrix.check }}
+        shell: micromamba-shell {0}

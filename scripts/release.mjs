@@ -1,0 +1,38 @@
+// Builds the tarball, the Debian package and their checksums into build/release: `npm run release -- [TAG]`.
+import { execFileSync } from "node:child_process";
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+
+process.chdir(join(import.meta.dirname, ".."));
+const TARGET = "build/release";
+const { version } = JSON.parse(readFileSync("package.json", "utf8"));
+const [tag] = process.argv.slice(2);
+
+function fail(message) {
+  console.error(`release: ${message}`);
+  process.exit(1);
+}
+
+function outputOf(program, words, cwd = ".") {
+  try {
+    return execFileSync(program, words, { cwd, encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] });
+  } catch (error) {
+    return fail(error.message);
+  }
+}
+
+if (tag !== undefined) {
+  if (tag !== `v${version}`) fail(`the tag is ${tag}, but package.json asks for v${version}`);
+  if (!readFileSync("CHANGELOG.md", "utf8").includes(`\n## ${version}\n`))
+    fail(`CHANGELOG.md needs the heading "## ${version}", without "not released yet"`);
+}
+
+rmSync(TARGET, { recursive: true, force: true });
+mkdirSync(TARGET, { recursive: true });
+console.error("building the tarball");
+outputOf("npm", ["pack", "--loglevel=warn", "--pack-destination", TARGET]);
+console.error("building the Debian package");
+const debian = outputOf(process.execPath, ["scripts/deb/make.mjs"]).trim();
+renameSync(debian, join(TARGET, basename(debian)));
+writeFileSync(join(TARGET, "SHA256SUMS"), outputOf("sha256sum", readdirSync(TARGET), TARGET));
+for (const name of readdirSync(TARGET)) console.log(join(TARGET, name));
