@@ -117,6 +117,12 @@ export class FieldWriter {
     return this;
   }
 
+  i64(value: bigint): this {
+    const offset = this.#reserve(8);
+    this.#view.setBigInt64(offset, value);
+    return this;
+  }
+
   /** Any number, 8 bytes. */
   double(value: number): this {
     const offset = this.#reserve(8);

@@ -3,8 +3,10 @@ import { assert } from "./assert.ts";
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** Keys have 1..1,024 bytes. An LMDB key holds 1,978; the rest is room for kvd's own prefixes. */
-export const KEY_BYTES_MAX = 1024;
+/** An LMDB key holds 1,978 bytes; the rest is room for kvd's own prefixes. */
+export const KEY_BYTES_MAX = 1920;
+/** The limit of 0.3.0, which holds until every member runs a later release. */
+export const KEY_BYTES_MAX_BEFORE_0_4 = 1024;
 /** As much as etcd takes in one request. */
 export const VALUE_BYTES_MAX = 1536 * KIB;
 /** The limit of 0.2.0, which holds until every member is upgraded. */

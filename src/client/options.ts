@@ -112,6 +112,8 @@ export interface GrantOptions extends ChangeOptions {
   readonly ttlMs: number;
   /** A positive, unused id. By default the cluster picks one that it has never picked before. */
   readonly leaseId?: number;
+  /** For the etcd door: the 64-bit id from which it derived `leaseId`. */
+  readonly wideLeaseId?: string;
 }
 
 export interface CreatePrincipalOptions extends ChangeOptions {

@@ -1,8 +1,14 @@
 import { assert } from "../base/assert.ts";
-import { CLUSTER_0_2, CLUSTER_0_3, type ClusterVersion, laterVersion } from "../base/cluster-version.ts";
+import {
+  CLUSTER_0_2,
+  CLUSTER_0_3,
+  CLUSTER_0_4,
+  type ClusterVersion,
+  laterVersion,
+} from "../base/cluster-version.ts";
 import type { Failure } from "../base/errors.ts";
 import type { Ballot } from "../base/ids.ts";
-import { VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../base/limits.ts";
+import { KEY_BYTES_MAX_BEFORE_0_4, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../base/limits.ts";
 import { keyAccess } from "./access/key-access.ts";
 import { badRequest, invalidKeyReason, invalidValueReason } from "./arguments/invalid-reasons.ts";
 import type { Fence } from "./arguments/operation-parts.ts";
@@ -141,10 +147,16 @@ export function workInKeys(operation: Operation): number {
 
 /** A member of an earlier version would stop at the operation, or answer it differently. */
 export function versionNeeded(operation: Operation): ClusterVersion {
+  if (keysOfOperation(operation).some(hasLongBound)) return CLUSTER_0_4;
   const declared = declarationOf(operation);
   // Only operations on keys have values. The page of a move is no value, and may be longer than one.
   const hasLargeValue = hasLargeBytes(operation) && typeof declared.access(operation) !== "string";
   return laterVersion(declared.versionNeeded(operation), hasLargeValue ? CLUSTER_0_3 : CLUSTER_0_2);
+}
+
+/** The interval of a single key ends at that key plus one byte. */
+function hasLongBound({ start, end = start }: KeyInterval): boolean {
+  return Math.max(start.length, end.length) > KEY_BYTES_MAX_BEFORE_0_4 + 1;
 }
 
 function hasLargeBytes(part: unknown): boolean {

@@ -10,6 +10,7 @@ import { arrivalNote, type ChangeRecord, touchNote } from "./history/change-reco
 import { cutEvents } from "./history/event-rows.ts";
 import type { KeyInterval, KeyRecord } from "./key-record.ts";
 import { keyText } from "./key-text.ts";
+import { wideIdOf } from "./lease-id.ts";
 import { KeyIndex, keyHash, NOWHERE, type NumberedKeys } from "./memtable/key-index.ts";
 import type { OwnedShards } from "./shards/owned-shards.ts";
 import type { MovedRow } from "./shards/page.ts";
@@ -249,6 +250,7 @@ export class Draft {
       modRevision: revision,
       version: (previous?.version ?? 0) + 1,
       leaseId: expiry?.kind === "lease" ? expiry.leaseId : 0,
+      ...(expiry?.kind === "lease" && wideIdOf(this.expiries.lease(expiry.leaseId))),
     };
     this.#noteUndo(key, changed);
     if (expiry !== undefined || this.expiries.keyCount > 0) this.expiries.set(keyText(key), expiry);

@@ -1,11 +1,12 @@
-/** A key's current state. Revisions count from 1. `leaseId` is 0 without a lease. */
-export interface KeyRecord {
+import type { LeaseIds } from "./lease-id.ts";
+
+/** A key's current state. Revisions count from 1. */
+export interface KeyRecord extends LeaseIds {
   readonly value: Uint8Array;
   readonly createRevision: number;
   readonly modRevision: number;
   /** 1 when created, +1 with each put; starts again after a delete. */
   readonly version: number;
-  readonly leaseId: number;
 }
 
 /** The part of a record that the next put of its key depends on. */

@@ -6,6 +6,7 @@ import type { FieldTypes, StoredType } from "./arguments/fields.ts";
 import type { StepAnswer } from "./arguments/operation-parts.ts";
 import type { Result } from "./command.ts";
 import type { KeyRecord } from "./key-record.ts";
+import { LEASE_IDS } from "./lease-id.ts";
 import { OPERATIONS } from "./operations/all.ts";
 
 /** Results of executed commands as they lie in the exactly-once rows. Readers throw LayoutError; arrays are views. */
@@ -57,7 +58,9 @@ export function readResult(reader: FieldReader): Result {
 
 function writeKeyRecord(writer: FieldWriter, record: KeyRecord): void {
   writer.safeInteger(record.createRevision).safeInteger(record.modRevision);
-  writer.safeInteger(record.version).safeInteger(record.leaseId).bytes(record.value);
+  writer.safeInteger(record.version);
+  LEASE_IDS.write(writer, record);
+  writer.bytes(record.value);
 }
 
 function readKeyRecord(reader: FieldReader): KeyRecord {
@@ -65,7 +68,7 @@ function readKeyRecord(reader: FieldReader): KeyRecord {
     createRevision: reader.safeInteger(),
     modRevision: reader.safeInteger(),
     version: reader.safeInteger(),
-    leaseId: reader.safeInteger(),
+    ...LEASE_IDS.read(reader),
     value: reader.bytes(),
   };
 }

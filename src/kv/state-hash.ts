@@ -145,6 +145,7 @@ export class StateHash {
     this.#double(lease.ttlMs);
     this.#double(lease.expiresMs);
     this.#text(lease.owner ?? "");
+    if (lease.wideLeaseId !== undefined) this.#text(lease.wideLeaseId);
   }
 
   #expiry(expiry: Expiry | undefined): void {

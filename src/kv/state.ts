@@ -11,6 +11,8 @@ export interface Lease {
   readonly expiresMs: number;
   /** The principal that granted it, if that principal has a prefix. */
   readonly owner?: string;
+  /** As in `LeaseIds`. The records of its keys repeat it, because they outlive the lease in the history. */
+  readonly wideLeaseId?: string;
 }
 
 /** When a key expires: at a point in cluster time, or with its lease. */

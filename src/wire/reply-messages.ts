@@ -47,6 +47,8 @@ export interface EventItem extends Omit<ChangeRecord, "author"> {
 /** A lease as a node sees it; times in ms. */
 export interface LeaseItem {
   readonly id: number;
+  /** The id that etcd's clients see, in decimal, if it differs. */
+  readonly wideLeaseId?: string;
   readonly ttlMs: number;
   /** The ms until the lease expires without a keep-alive, by the node's estimate of cluster time. */
   readonly timeLeftMs: number;

@@ -317,8 +317,8 @@ t.test("keys and values beyond the limits are refused with the limit's name, not
   const client = world.client();
   t.match((await failureOf(client.put("", "1"))).failure, { code: "bad_request", outcome: "not_applied" });
   t.match(
-    (await failureOf(client.put("k".repeat(1_025), "1"))).failure.message,
-    /1025 bytes.*1024.*key_bytes_max/,
+    (await failureOf(client.put("k".repeat(1_921), "1"))).failure.message,
+    /1921 bytes.*1920.*key_bytes_max/,
   );
   const large = new Uint8Array(1536 * 1024 + 1);
   t.match(

@@ -84,9 +84,9 @@ t.test(
         t.match(value.failure, { code: "too_large", outcome: "not_applied" });
         t.match(value.message, /1572865.*1572864.*value_bytes_max|1572864.*1572865/);
       }
-      const key = await refusalOf({ kind: "delete", key: new Uint8Array(1_025), previous: false }, 2);
+      const key = await refusalOf({ kind: "delete", key: new Uint8Array(1_921), previous: false }, 2);
       t.ok(
-        key instanceof KvdError && key.failure.code === "too_large" && /1024/.test(key.message),
+        key instanceof KvdError && key.failure.code === "too_large" && /1920/.test(key.message),
         "the key is refused",
       );
       caller.close();

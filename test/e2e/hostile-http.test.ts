@@ -31,7 +31,7 @@ const HOSTILE: Readonly<Record<string, readonly [sent: string, status: number, s
   "a whole address, as a proxy hands it on": [get("http://localhost/v1/kv/no%2520key"), 404, /no%20key/],
   "no key": [get("/kv/get"), 400, /no key is named/],
   "an empty key": [get("/kv/get?key="), 400, /at least 1 byte/],
-  "a key of 1,025 bytes": [get(`/kv/get?key=${"a".repeat(1025)}`), 413, /limit is 1024/],
+  "a key of 1,921 bytes": [get(`/kv/get?key=${"a".repeat(1921)}`), 413, /limit is 1920/],
   "two keys": [get("/kv/get?key=a&key=b"), 400, /is given twice/],
   "a key as text and as base64": [get("/kv/get?key=a&key_b64=YQ=="), 400, /exclude each other/],
   "a misspelt parameter": [get("/kv/get?kye=a"), 400, /did you mean key/],

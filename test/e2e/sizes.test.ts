@@ -87,7 +87,7 @@ t.test("one byte too much is refused with the limit and its setting", { timeout:
     t.match(value.message, /1572865.*1572864.*value_bytes_max/);
     const key = await refusal(client.put(new Uint8Array(KEY_BYTES_MAX + 1), "v"));
     t.match(key.failure, { code: "too_large", outcome: "not_applied", retryable: false });
-    t.match(key.message, /1025.*1024.*key_bytes_max/);
+    t.match(key.message, /1921.*1920.*key_bytes_max/);
     t.match((await refusal(client.put("", "v"))).failure, { code: "bad_request", outcome: "not_applied" });
     t.equal((await client.get("k")).record, undefined);
   }, 1);

@@ -89,8 +89,8 @@ t.test("slots are applied one after the other (I14)", async (t) => {
 
 t.test("an operation that cannot be is answered so and recorded", async (t) => {
   const bench = new Bench();
-  const long = command(put("k".repeat(1025), ""), { sequence: 1 });
-  t.match(bench.one(0, long), { failure: { code: "too_large", message: /1025 bytes.*1024.*key_bytes_max/ } });
+  const long = command(put("k".repeat(1921), ""), { sequence: 1 });
+  t.match(bench.one(0, long), { failure: { code: "too_large", message: /1921 bytes.*1920.*key_bytes_max/ } });
   t.equal(code(bench.one(0, command(put("", ""), { sequence: 2 }))), "bad_request not_applied");
   t.equal(code(bench.one(0, command(put("a", ""), { sequence: 2 }))), "sequence_reused not_applied");
   t.equal(

@@ -94,6 +94,7 @@ const step = orNested(orNested(plainStep));
 const FIELDS: { readonly [Type in keyof FieldTypes]: fc.Arbitrary<FieldTypes[Type]> } = {
   ...STORED,
   bytes: fc.oneof(shortBytes, bytes({ maxLength: 1300 })),
+  wideLeaseId: fc.constantFrom("-1", `${2n ** 62n}`),
   principalId: name,
   owner: fc.constantFrom("ada", "zoe"),
   role: fc.constantFrom(...ROLES),

@@ -15,7 +15,7 @@ export interface SavedChange {
   readonly put: SavedPut | undefined;
 }
 
-interface SavedPut extends Omit<KeyRecord, "modRevision"> {
+interface SavedPut extends Omit<KeyRecord, "modRevision" | "wideLeaseId"> {
   /** For how long the key or its lease had to live at the put; undefined for a permanent key. */
   readonly timeLeftMs: number | undefined;
 }

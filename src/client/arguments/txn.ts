@@ -2,9 +2,11 @@ import { assert } from "../../base/assert.ts";
 import { prefixEnd } from "../../base/bytes.ts";
 import { KvdError } from "../../base/errors.ts";
 import { TXN_DEPTH_MAX } from "../../base/limits.ts";
+import { invalidWideIdReason } from "../../kv/arguments/invalid-reasons.ts";
 import type { Choice, Compare, RecordTest, Relation, TxnStep } from "../../kv/arguments/operation-parts.ts";
 import type { OperationOf } from "../../kv/command.ts";
 import type { KeyInterval } from "../../kv/key-record.ts";
+import { type LeaseIds, wideIdOf } from "../../kv/lease-id.ts";
 import { NESTED_TOO_DEEPLY } from "../../kv/operations/invalid-txn-reason.ts";
 import type { Bytes, IntervalOptions, LifetimeOptions } from "../options.ts";
 import { bytesOf, intervalOf } from "./key-bytes.ts";
@@ -23,7 +25,7 @@ export type TxnTest =
   | { readonly version: number; readonly is?: Relation }
   | { readonly revision: number; readonly is?: Relation }
   | { readonly createRevision: number; readonly is?: Relation }
-  | { readonly leaseId: number; readonly is?: Relation };
+  | (LeaseIds & { readonly is?: Relation });
 
 /** One operation of a list. Those that run may not change a key twice; a read sees what came before it. */
 export type TxnDo =
@@ -69,7 +71,7 @@ const TARGETS = {
   leaseId: true,
 } as const;
 const SUBJECTS = { key: true, range: true } as const;
-const COMPARE = { ...SUBJECTS, is: true, ...TARGETS } as const;
+const COMPARE = { ...SUBJECTS, is: true, ...TARGETS, wideLeaseId: true } as const;
 const RELATIONS: readonly Relation[] = ["=", "!=", "<", ">"];
 const INTERVAL: Names<Pick<IntervalOptions, "start" | "end">> = { start: true, end: true };
 const RANGE: Names<IntervalOptions> = { ...INTERVAL, prefix: true };
@@ -134,10 +136,9 @@ function oneOf<Name extends string>(
   throw misuse(`${what} needs exactly one of ${all.join(", ")}; ${found}`);
 }
 
-interface CompareParts {
+interface CompareParts extends Partial<LeaseIds> {
   readonly key?: Bytes;
   readonly range?: IntervalOptions;
-  readonly leaseId?: number;
   readonly exists?: boolean;
   readonly value?: Bytes;
   readonly version?: number;
@@ -167,7 +168,11 @@ function testOf(compare: CompareParts): RecordTest {
   if (version !== undefined) return { target: "version", relation, number: wholeNumber(version, "version") };
   if (revision !== undefined)
     return { target: "mod-revision", relation, number: wholeNumber(revision, "revision") };
-  if (leaseId !== undefined) return { target: "lease", relation, number: wholeNumber(leaseId, "leaseId") };
+  if (leaseId !== undefined) {
+    const invalid = invalidWideIdReason({ ...compare, leaseId });
+    if (invalid !== undefined) throw misuse(invalid.message);
+    return { target: "lease", relation, number: wholeNumber(leaseId, "leaseId"), ...wideIdOf(compare) };
+  }
   assert(createRevision !== undefined, "one of a compare's targets is named");
   return { target: "create-revision", relation, number: wholeNumber(createRevision, "createRevision") };
 }

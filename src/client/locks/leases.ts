@@ -3,6 +3,7 @@ import type { Slot } from "../../base/ids.ts";
 import { LEASES_PAGE_MAX } from "../../base/limits.ts";
 import type { Clock, Timers } from "../../base/seams.ts";
 import { leaseOwner, mayRead, type Rights } from "../../kv/access/rights.ts";
+import { wideIdOf } from "../../kv/lease-id.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts";
 import { refuseUnfit, wholeNumber } from "../arguments/misuse.ts";
@@ -41,7 +42,7 @@ export class Leases {
   grant(options: GrantOptions): Promise<GrantReply> {
     return this.#source.caller.change(() => {
       const { ttlMs, leaseId = 0 } = options;
-      return { kind: "lease-grant", leaseId, ttlMs };
+      return { kind: "lease-grant", leaseId, ttlMs, ...wideIdOf(options) };
     }, options);
   }
 

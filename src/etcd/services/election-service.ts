@@ -10,11 +10,11 @@ import { Queue } from "./queue.ts";
 /** etcd's elections. The candidates queue under the election's name, and the first in the queue leads. */
 export function electionService(door: Door): Service<"Election"> {
   return {
-    async Campaign({ name, lease, value }, call) {
-      const { key, createRevision, leaseId, revision } = await new Queue(name, door, call).win(lease, value);
+    async Campaign({ name, lease: named, value }, call) {
+      const { key, createRevision, lease, revision } = await new Queue(name, door, call).win(named, value);
       return {
         header: call.header(revision),
-        leader: { name, key, rev: createRevision, lease: BigInt(leaseId) },
+        leader: { name, key, rev: createRevision, lease },
       };
     },
 

@@ -1,3 +1,4 @@
+import { leaseIdsOf } from "../../kv/lease-id.ts";
 import { etcdError, isEtcdError } from "../protocol/errors.ts";
 import type {
   CompactionRequest,
@@ -11,7 +12,6 @@ import type {
 import type { Sparse } from "../protocol/schema.ts";
 import type { Call, Door, Service } from "../protocol/service.ts";
 import { boundsOf, intervalOf } from "./intervals.ts";
-import { leaseIdOf } from "./key-value.ts";
 import { ListCounts } from "./list-counts.ts";
 import { range } from "./range.ts";
 import { checkKey, checkPut, checkTxn } from "./request-checks.ts";
@@ -37,8 +37,7 @@ export function kvService(door: Door): Service<"KV"> {
 async function put(request: PutRequest, call: Call): Promise<Sparse<PutResponse>> {
   checkPut(request);
   const { key, value, lease } = request;
-  const leaseId = leaseIdOf(lease);
-  if (lease !== 0n && leaseId === undefined) throw etcdError("leaseNotFound");
+  const leaseId = lease === 0n ? undefined : leaseIdsOf(lease).leaseId;
   if (request.prevKv || request.ignoreValue || request.ignoreLease) return putInTxn(request, leaseId, call);
   const options = leaseId === undefined ? call.options : { ...call.options, leaseId };
   return { header: call.header((await call.client.put(key, value, options)).revision) };

@@ -1,7 +1,8 @@
 import { Readable } from "node:stream";
 import { hasCode } from "../../base/errors.ts";
 import { TTL_MS_MAX } from "../../base/limits.ts";
-import { EtcdError, etcdError } from "../protocol/errors.ts";
+import { etcdLeaseId, leaseIdsOf } from "../../kv/lease-id.ts";
+import { etcdError } from "../protocol/errors.ts";
 import type {
   LeaseGrantRequest,
   LeaseGrantResponse,
@@ -17,7 +18,7 @@ import type {
 import type { Sparse } from "../protocol/schema.ts";
 import type { Call, Service } from "../protocol/service.ts";
 import { readable } from "./floor.ts";
-import { leaseIdOf, randomLeaseId, UNKNOWN_LEASE_ID } from "./key-value.ts";
+import { randomLeaseId } from "./key-value.ts";
 
 /** etcd's bounds: it raises a shorter time to live, and refuses a longer one. */
 const TTL_SECONDS_MIN = 2;
@@ -47,14 +48,10 @@ async function grant(
 ): Promise<Sparse<LeaseGrantResponse>> {
   if (request.TTL > TTL_SECONDS_MAX) throw etcdError("leaseTtlTooLarge");
   const ttlMs = Math.min(Math.max(request.TTL, TTL_SECONDS_MIN) * 1000, TTL_MS_MAX);
-  const leaseId = request.ID === 0n ? nextId() : leaseIdOf(request.ID);
-  if (leaseId === undefined || leaseId === UNKNOWN_LEASE_ID) {
-    const reason = `a lease id must be from 1 to ${UNKNOWN_LEASE_ID - 1}; pass 0, and the server picks one`;
-    throw new EtcdError("InvalidArgument", `kvd: ${reason}`);
-  }
+  const ID = request.ID || BigInt(nextId());
   try {
-    const { revision } = await call.client.grantLease({ ...call.options, ttlMs, leaseId });
-    return { header: call.header(revision), ID: BigInt(leaseId), TTL: ttlMs / 1000 };
+    const { revision } = await call.client.grantLease({ ...call.options, ttlMs, ...leaseIdsOf(ID) });
+    return { header: call.header(revision), ID, TTL: ttlMs / 1000 };
   } catch (error) {
     if (request.ID === 0n && hasCode(error, "lease_exists")) return grant(request, call, nextId);
     throw error;
@@ -62,16 +59,16 @@ async function grant(
 }
 
 async function revoke({ ID }: LeaseRevokeRequest, call: Call): Promise<LeaseRevokeResponse> {
-  const leaseId = leaseIdOf(ID);
-  if (leaseId === undefined) throw etcdError("leaseNotFound");
+  const { leaseId } = leaseIdsOf(ID);
+  if (leaseId === 0) throw etcdError("leaseNotFound");
   return { header: call.header((await call.client.revokeLease(leaseId, call.options)).revision) };
 }
 
 /** A time to live of 0 says that there is no such lease. */
 async function renew({ ID }: LeaseKeepAliveRequest, call: Call): Promise<LeaseKeepAliveResponse> {
-  const leaseId = leaseIdOf(ID);
+  const { leaseId } = leaseIdsOf(ID);
   try {
-    if (leaseId !== undefined) {
+    if (leaseId !== 0) {
       const { revision, ttlMs } = await call.client.keepLeaseAlive(leaseId, call.options);
       return { header: call.header(revision), ID, TTL: secondsOf(ttlMs) };
     }
@@ -86,8 +83,7 @@ async function timeToLive(
   { ID, keys }: LeaseTimeToLiveRequest,
   call: Call,
 ): Promise<Sparse<LeaseTimeToLiveResponse>> {
-  // No lease has the id 0.
-  const { lease, revision } = await call.client.lease(leaseIdOf(ID) ?? 0, call.options);
+  const { lease, revision } = await call.client.lease(leaseIdsOf(ID).leaseId, call.options);
   const header = call.header(revision);
   if (lease === undefined) return { header, ID, TTL: -1 };
   const TTL = Math.floor(lease.timeLeftMs / 1000);
@@ -99,7 +95,9 @@ async function list(call: Call): Promise<LeaseLeasesResponse> {
   for (let from = 0; ; ) {
     const page = await call.client.leases({ ...call.options, from });
     call.hold(page.leases.length * LISTED_BYTES);
-    leases.push(...page.leases.map(({ id }) => ({ ID: BigInt(id) })));
+    leases.push(
+      ...page.leases.map(({ id, wideLeaseId }) => ({ ID: etcdLeaseId({ leaseId: id, wideLeaseId }) })),
+    );
     const last = page.leases.at(-1);
     if (!page.more || last === undefined) return { header: call.header(page.revision), leases };
     from = last.id + 1;

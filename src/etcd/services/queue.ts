@@ -4,10 +4,11 @@ import { bytesOf, keyAfter } from "../../client/arguments/key-bytes.ts";
 import { pause } from "../../client/calls/pause.ts";
 import type { WatchOptions } from "../../client/options.ts";
 import type { KeyChange } from "../../client/replies.ts";
+import { leaseIdsOf } from "../../kv/lease-id.ts";
 import type { RangeItem } from "../../wire/reply-messages.ts";
-import { EtcdError, etcdError } from "../protocol/errors.ts";
+import { EtcdError } from "../protocol/errors.ts";
 import type { Call, Door } from "../protocol/service.ts";
-import { leaseIdOf, randomLeaseId } from "./key-value.ts";
+import { randomLeaseId } from "./key-value.ts";
 
 /** etcd grants a lease of this length to a contender that names none. */
 const DEFAULT_TTL_MS = 60_000;
@@ -17,7 +18,7 @@ const RETRY_MS = 250;
 export interface Place {
   readonly key: Uint8Array;
   readonly createRevision: number;
-  readonly leaseId: number;
+  readonly lease: bigint;
 }
 
 /**
@@ -78,22 +79,20 @@ export class Queue {
     }
   }
 
-  async #join(lease: bigint, value: Uint8Array | undefined): Promise<Place> {
+  async #join(named: bigint, value: Uint8Array | undefined): Promise<Place> {
     const { client, options } = this.#call;
-    const leaseId =
-      lease === 0n
-        ? (await client.grantLease({ ...options, ttlMs: DEFAULT_TTL_MS, leaseId: randomLeaseId() })).leaseId
-        : leaseIdOf(lease);
-    if (leaseId === undefined) throw etcdError("leaseNotFound");
-    const key = concatBytes([this.prefix, bytesOf(leaseId.toString(16))]);
+    const lease = named || BigInt(randomLeaseId());
+    const { leaseId } = leaseIdsOf(lease);
+    if (named === 0n) await client.grantLease({ ...options, ttlMs: DEFAULT_TTL_MS, leaseId });
+    const key = concatBytes([this.prefix, bytesOf(lease.toString(16))]);
     for (;;) {
       const { record } = await client.get(key, this.#call.options);
       const createRevision = record?.createRevision ?? 0;
       if (record !== undefined && (value === undefined || equalBytes(value, record.value)))
-        return { key, createRevision, leaseId };
+        return { key, createRevision, lease };
       const put = { if: [{ key, createRevision }], do: [{ put: key, value: value ?? "", leaseId }] };
       const { succeeded, revision } = await client.txn(put, this.#call.options);
-      if (succeeded) return { key, createRevision: createRevision || revision, leaseId };
+      if (succeeded) return { key, createRevision: createRevision || revision, lease };
     }
   }
 

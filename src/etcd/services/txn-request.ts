@@ -3,10 +3,10 @@ import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { TxnRequest as StoreTxn, TxnCompare, TxnDo } from "../../client/arguments/txn.ts";
 import type { Relation } from "../../kv/arguments/operation-parts.ts";
 import type { KeyInterval } from "../../kv/key-record.ts";
+import { leaseIdsOf } from "../../kv/lease-id.ts";
 import { related } from "../../kv/operations/compare.ts";
 import type { Compare, PutRequest, RequestOp, TxnRequest } from "../protocol/messages.generated.ts";
 import { boundsOf, intervalOf, overlap } from "./intervals.ts";
-import { leaseIdOf, UNKNOWN_LEASE_ID } from "./key-value.ts";
 import { writeOf } from "./request-checks.ts";
 
 const RELATIONS: Record<Compare["result"], Relation> = {
@@ -62,7 +62,7 @@ function putStep({ key, value, lease, ignoreValue, ignoreLease }: PutRequest): T
     put: key,
     ...(ignoreValue ? { keepValue: true } : { value }),
     ...(ignoreLease && { keepLease: true }),
-    ...(lease !== 0n && { leaseId: leaseIdOf(lease) ?? UNKNOWN_LEASE_ID }),
+    ...(lease !== 0n && { leaseId: leaseIdsOf(lease).leaseId }),
   };
 }
 
@@ -80,14 +80,15 @@ function comparesOf(compare: Compare): TxnCompare[] {
   }
   const { version: VERSION, createRevision: CREATE, modRevision: MOD, lease: LEASE } = compare;
   const number = Number({ VERSION, CREATE, MOD, LEASE }[target] ?? 0);
-  // An empty range compares as zero. A number that kvd cannot represent lies on the same side of all that it can.
-  if (keys === undefined || number < 0 || !Number.isSafeInteger(number))
-    return constant(related(-number, is));
+  // An empty range compares as zero.
+  if (keys === undefined) return constant(related(-number, is));
+  if (target === "LEASE") return [{ ...keys, ...leaseIdsOf(LEASE ?? 0n), is }];
+  // A number that kvd cannot represent lies on the same side of all that it can.
+  if (number < 0 || !Number.isSafeInteger(number)) return constant(related(-number, is));
   const property = {
     VERSION: { version: number },
     CREATE: { createRevision: number },
     MOD: { revision: number },
-    LEASE: { leaseId: number },
   }[target];
   return [{ ...keys, ...property, is }];
 }

@@ -100,7 +100,7 @@ function revisionHeader(text: string | readonly string[] | undefined): number | 
   throw badRequest(`Kvd-Min-Revision: ${text}: a revision is needed, a whole number from 0`);
 }
 
-export const KEY: Parameter = { name: "key", kind: "bytes", describe: "the key, 1 to 1,024 bytes" };
+export const KEY: Parameter = { name: "key", kind: "bytes", describe: "the key, 1 to 1,920 bytes" };
 
 export const LIFETIME_PARAMETERS: readonly Parameter[] = [
   {

@@ -1,5 +1,6 @@
 import { LEASES_PAGE_MAX, TTL_MS_MAX, TTL_MS_MIN } from "../../base/limits.ts";
 import type { LeasesPage } from "../../client/replies.ts";
+import { parseLeaseId } from "../../kv/lease-id.ts";
 import { json } from "../http/answer.ts";
 import { CHANGE_PARAMETERS, READ_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
@@ -199,8 +200,8 @@ function planKeepAlive({ query, segments }: Input): Plan {
 
 function leaseId(segments: Input["segments"]): number {
   const text = segments["id"] ?? "";
-  const id = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
-  if (Number.isSafeInteger(id) && id > 0) return id;
+  const id = parseLeaseId(text)?.leaseId ?? 0;
+  if (id > 0) return id;
   throw badRequest(`'${text.slice(0, 40)}' is not the id of a lease: a whole number from 1`);
 }
 

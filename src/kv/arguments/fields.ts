@@ -35,6 +35,8 @@ export interface FieldTypes {
   readonly principalId: string;
   /** Absent when it is empty. */
   readonly owner: string;
+  /** As in `LeaseIds`. */
+  readonly wideLeaseId: string;
   readonly role: Role;
   readonly condition: Condition;
   readonly lifetime: Lifetime;

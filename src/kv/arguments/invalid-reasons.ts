@@ -3,6 +3,7 @@ import { compareBytes } from "../../base/bytes.ts";
 import { type Failure, failure } from "../../base/errors.ts";
 import { KEY_BYTES_MAX, TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../base/limits.ts";
 import type { KeyInterval } from "../key-record.ts";
+import { isWideLeaseId, type LeaseIds, leaseIdsOf } from "../lease-id.ts";
 import { parseDecimal } from "./decimal.ts";
 import { parseJson } from "./json-text.ts";
 import type { Change, Lifetime } from "./operation-parts.ts";
@@ -75,6 +76,12 @@ export function invalidTtlReason(ttlMs: number): Failure | undefined {
 export function invalidLeaseIdReason(leaseId: number): Failure | undefined {
   if (Number.isSafeInteger(leaseId) && leaseId > 0) return undefined;
   return badRequest(`${leaseId} is not a lease id: ids are positive integers`);
+}
+
+export function invalidWideIdReason({ leaseId, wideLeaseId }: LeaseIds): Failure | undefined {
+  if (wideLeaseId === undefined) return undefined;
+  if (isWideLeaseId(wideLeaseId) && leaseIdsOf(BigInt(wideLeaseId)).leaseId === leaseId) return undefined;
+  return badRequest(`${wideLeaseId} is not a wide id of lease ${leaseId}; leave it out`);
 }
 
 /** Why a change of a value is refused, whatever the value is. */

@@ -65,6 +65,8 @@ export type RecordTest =
       readonly target: "version" | "create-revision" | "mod-revision" | "lease";
       readonly relation: Relation;
       readonly number: number;
+      /** For the target `lease`, as in `LeaseIds`. */
+      readonly wideLeaseId?: string;
     };
 
 /** One operation of a transaction. A range is deleted whole. */

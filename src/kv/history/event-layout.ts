@@ -1,5 +1,6 @@
 import { FieldReader, FieldWriter, putSafeInteger, putU48 } from "../../base/layout.ts";
 import type { KeyRecord } from "../key-record.ts";
+import { LEASE_IDS } from "../lease-id.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import type { FastChange, FastPut } from "./fast-puts.ts";
 
@@ -71,7 +72,8 @@ export function writeEvent(writer: FieldWriter, change: ChangeRecord): void {
   if (timeLeftMs !== undefined) writer.u48(timeLeftMs);
   if (record === undefined) return;
   writer.safeInteger(record.createRevision).safeInteger(record.version);
-  writer.safeInteger(record.leaseId).bytes(record.value);
+  LEASE_IDS.write(writer, record);
+  writer.bytes(record.value);
 }
 
 /** Like `writeEvent`, at an offset and up to the length of the value. `source` is the batch. */
@@ -221,6 +223,6 @@ function optionalBytes(flags: number): number {
 function readRecord(reader: FieldReader, modRevision: number): KeyRecord {
   const createRevision = reader.safeInteger();
   const version = reader.safeInteger();
-  const leaseId = reader.safeInteger();
-  return { value: reader.bytes(), createRevision, modRevision, version, leaseId };
+  const leaseIds = LEASE_IDS.read(reader);
+  return { value: reader.bytes(), createRevision, modRevision, version, ...leaseIds };
 }

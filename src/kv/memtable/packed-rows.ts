@@ -134,8 +134,7 @@ export class PackedKeyRow implements KeyRow {
   get record(): KeyRecord | undefined {
     const record = readEventRecord(this.#change());
     if (record === undefined) return undefined;
-    const { value, createRevision, modRevision, version, leaseId } = record;
-    return { value: newCopy(value), createRevision, modRevision, version, leaseId };
+    return { ...record, value: newCopy(record.value) };
   }
 
   /** Unlike `record`, this copies no value. */

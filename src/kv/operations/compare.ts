@@ -2,6 +2,7 @@ import { unreachable } from "../../base/assert.ts";
 import { compareBytes } from "../../base/bytes.ts";
 import type { RecordTest, Relation } from "../arguments/operation-parts.ts";
 import type { KeyRecord } from "../key-record.ts";
+import { etcdLeaseId } from "../lease-id.ts";
 
 /** Whether a transaction's comparison is true of a key. */
 export function holds(compare: RecordTest, present: KeyRecord | undefined): boolean {
@@ -18,8 +19,13 @@ export function holds(compare: RecordTest, present: KeyRecord | undefined): bool
       return related((present?.createRevision ?? 0) - compare.number, compare.relation);
     case "mod-revision":
       return related((present?.modRevision ?? 0) - compare.number, compare.relation);
-    case "lease":
-      return related((present?.leaseId ?? 0) - compare.number, compare.relation);
+    case "lease": {
+      const { number: leaseId, wideLeaseId, relation } = compare;
+      if (leaseId === present?.leaseId) return related(0, relation);
+      // Leases are in the order of the ids that etcd's clients see.
+      const own = present === undefined ? 0n : etcdLeaseId(present);
+      return related(Number(own - etcdLeaseId({ leaseId, wideLeaseId })), relation);
+    }
     default:
       return unreachable(compare);
   }

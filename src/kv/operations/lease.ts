@@ -1,6 +1,9 @@
+import { CLUSTER_0_2, CLUSTER_0_4 } from "../../base/cluster-version.ts";
 import { failure } from "../../base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
 import { count, field, flag, leaseId, owner, ttl } from "../arguments/fields.ts";
+import { invalidWideIdReason } from "../arguments/invalid-reasons.ts";
+import { wideIdOf } from "../lease-id.ts";
 import { endLease, newAllowance } from "./expire.ts";
 import { foundLease, leaseNotFound } from "./lifetime.ts";
 import { operation } from "./operation.ts";
@@ -14,20 +17,23 @@ export const leaseGrant = operation({
   type: 8,
   // `leaseId` 0: the machine chooses one that it has never chosen before.
   fields: { leaseId: count(1, "lease id"), ttlMs: ttl(2) },
-  options: { owner: owner(3) },
+  options: { owner: owner(3), wideLeaseId: field("wideLeaseId", 4, "wide lease id") },
   result: GRANTED,
+  invalidReason: invalidWideIdReason,
   access: () => "leases",
   namesLease: () => true,
   addsExpiries: () => true,
   needsSpace: () => true,
-  apply({ leaseId: wanted, ttlMs, owner }, draft) {
+  versionNeeded: ({ wideLeaseId }) => (wideLeaseId === undefined ? CLUSTER_0_2 : CLUSTER_0_4),
+  apply(grant, draft) {
+    const { leaseId: wanted, ttlMs, owner } = grant;
     const { expiries, timeMs, revision } = draft;
     const leaseId = wanted === 0 ? draft.nextLeaseId() : wanted;
     if (expiries.lease(leaseId) !== undefined) {
       const message = `lease ${leaseId} already exists; choose another id, or leave it out`;
       return { kind: "failure", failure: failure("lease_exists", "not_applied", message) };
     }
-    const lease = { ttlMs, expiresMs: timeMs + ttlMs };
+    const lease = { ttlMs, expiresMs: timeMs + ttlMs, ...wideIdOf(grant) };
     expiries.setLease(leaseId, owner === undefined ? lease : { ...lease, owner });
     return { kind: "result", result: { kind: "lease-grant", revision, leaseId, ttlMs } };
   },

@@ -1,7 +1,12 @@
 import { ownedBytes } from "../../base/bytes.ts";
-import { CLUSTER_0_3 } from "../../base/cluster-version.ts";
+import { CLUSTER_0_2, CLUSTER_0_3, CLUSTER_0_4 } from "../../base/cluster-version.ts";
 import { type Failure, failure } from "../../base/errors.ts";
-import { KEY_BYTES_MAX, ROTATION_GRACE_MS_MAX, VERIFIER_BYTES } from "../../base/limits.ts";
+import {
+  KEY_BYTES_MAX,
+  KEY_BYTES_MAX_BEFORE_0_4,
+  ROTATION_GRACE_MS_MAX,
+  VERIFIER_BYTES,
+} from "../../base/limits.ts";
 import { type Field, field } from "../arguments/fields.ts";
 import { badRequest, tooLarge } from "../arguments/invalid-reasons.ts";
 import type { Draft } from "../draft.ts";
@@ -27,6 +32,7 @@ export const principalCreate = operation({
   result: {},
   access: () => "admin",
   needsSpace: () => true,
+  versionNeeded: ({ prefix }) => (prefix.length > KEY_BYTES_MAX_BEFORE_0_4 ? CLUSTER_0_4 : CLUSTER_0_2),
   acts: ({ id, role, prefix }) => [
     { what: "key", detail: `created ${id}, ${role}${prefix.length === 0 ? "" : ` for ${shownKey(prefix)}`}` },
   ],

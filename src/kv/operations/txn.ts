@@ -1,4 +1,4 @@
-import { CLUSTER_0_2, CLUSTER_0_3 } from "../../base/cluster-version.ts";
+import { CLUSTER_0_2, CLUSTER_0_3, CLUSTER_0_4 } from "../../base/cluster-version.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
 import { fence, field, flag, owner } from "../arguments/fields.ts";
 import type { Choice, Lifetime, StepAnswer, TxnStep } from "../arguments/operation-parts.ts";
@@ -31,11 +31,13 @@ export const txn = operation({
     ),
   needsSpace: (operation) =>
     stepsOf(operation).some(({ kind }) => kind === "put" || kind === "update" || kind === "modify"),
-  versionNeeded: (operation) =>
-    operation.compares.some((compare) => "range" in compare || compare.target === "lease") ||
-    stepsOf(operation).some(({ kind }) => kind === "update" || kind === "range" || kind === "txn")
-      ? CLUSTER_0_3
-      : CLUSTER_0_2,
+  versionNeeded(operation) {
+    if (comparesOf(operation).some((compare) => "wideLeaseId" in compare)) return CLUSTER_0_4;
+    const isExtended =
+      operation.compares.some((compare) => "range" in compare || compare.target === "lease") ||
+      stepsOf(operation).some(({ kind }) => kind === "update" || kind === "range" || kind === "txn");
+    return isExtended ? CLUSTER_0_3 : CLUSTER_0_2;
+  },
   isAudited: (operation) => stepsOf(operation).some(({ kind }) => kind === "delete-range"),
   acts: (operation, result) => actsOf(operation, result, result.revision),
   apply(operation, draft) {

@@ -2,6 +2,7 @@ import { BOOLEAN, BYTES, checked, listOf, optional, type Shape, struct, WHOLE } 
 import { invalidKeyReason, invalidValueReason } from "../arguments/invalid-reasons.ts";
 import { WALL_MS_MAX } from "../history/event-layout.ts";
 import type { KeyRecord } from "../key-record.ts";
+import type { LeaseIds } from "../lease-id.ts";
 
 /** Keys in one page. A page is applied in one slot, so this bounds the pause that a move causes. */
 export const PAGE_ROWS_MAX = 1_000;
@@ -32,7 +33,7 @@ export interface CopyCursor {
 export interface MovedRow {
   readonly key: Uint8Array;
   /** Undefined: it was deleted since the copy began. */
-  readonly record: Omit<KeyRecord, "leaseId"> | undefined;
+  readonly record: Omit<KeyRecord, keyof LeaseIds> | undefined;
   /** In cluster time, which all groups share; undefined for a permanent key. */
   readonly expiresMs: number | undefined;
 }

@@ -11,6 +11,7 @@ import {
 import { newBytes } from "../../base/new-bytes.ts";
 import { type Principal, ROLES } from "../../kv/access/principal.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
+import { joinLeaseId, LEASE_IDS, wideIdOf } from "../../kv/lease-id.ts";
 import type { Expiry, Lease } from "../../kv/state.ts";
 
 // The bodies of the records of keys, leases, expiries, tombstones and principals. Decoders throw LayoutError.
@@ -27,7 +28,8 @@ export function encodeKeyRecord(record: KeyRecord, start = 0): Uint8Array {
   putNumber(bytes, start + AT.createRevision, record.createRevision);
   putNumber(bytes, start + AT.modRevision, record.modRevision);
   putNumber(bytes, start + AT.version, record.version);
-  putNumber(bytes, start + AT.leaseId, record.leaseId);
+  if (record.leaseId === 0) putNumber(bytes, start + AT.leaseId, 0);
+  else LEASE_IDS.write(new FieldWriter(bytes, start + AT.leaseId), record);
   putU32(bytes, start + AT.length, record.value.length);
   bytes.set(record.value, start + AT.value);
   return bytes;
@@ -42,7 +44,7 @@ export function decodeKeyRecord(bytes: Uint8Array, start = 0): KeyRecord {
     createRevision: getNumber(bytes, start + AT.createRevision),
     modRevision: getNumber(bytes, start + AT.modRevision),
     version: getNumber(bytes, start + AT.version),
-    leaseId: getNumber(bytes, start + AT.leaseId),
+    ...joinLeaseId(getU32(bytes, start + AT.leaseId), getU32(bytes, start + AT.leaseId + 4)),
   };
 }
 
@@ -55,20 +57,22 @@ function getNumber(bytes: Uint8Array, at: number): number {
   return joinHalves(getU32(bytes, at), getU32(bytes, at + 4), at);
 }
 
-export function encodeLease({ ttlMs, expiresMs, owner }: Lease): Uint8Array {
-  return new FieldWriter(20)
+export function encodeLease({ ttlMs, expiresMs, owner, wideLeaseId }: Lease): Uint8Array {
+  const writer = new FieldWriter(20)
     .safeInteger(ttlMs)
     .double(expiresMs)
-    .text(owner ?? "")
-    .finish();
+    .text(owner ?? "");
+  if (wideLeaseId !== undefined) writer.i64(BigInt(wideLeaseId));
+  return writer.finish();
 }
 
 export function decodeLease(body: Uint8Array): Lease {
   const reader = new FieldReader(body);
   const lease = { ttlMs: reader.safeInteger(), expiresMs: reader.double() };
   const owner = reader.text();
+  const wide = reader.isAtEnd ? undefined : wideIdOf(LEASE_IDS.read(reader));
   reader.finish();
-  return owner === "" ? lease : { ...lease, owner };
+  return { ...lease, ...(owner !== "" && { owner }), ...wide };
 }
 
 export function encodeExpiry(expiry: Expiry): Uint8Array {

@@ -9,6 +9,7 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../base/layout.ts";
  * principals, witnesses in the records of peers, optional fields of a change, the tables `replaced`, `audit` and
  * `tails`, the floor in the mark of a state, and stored answers of ranges and nested transactions.
  * Version 20 turned a flag in the mark of a state into the cluster version.
+ * It also has longer keys, and wide ids in the records of keys and leases.
  * Older records are read as they are.
  */
 export const FORMAT_VERSION = 20;

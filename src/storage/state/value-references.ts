@@ -57,8 +57,8 @@ export class ValueReferences {
 
   /** The whole record, in new memory. */
   resolve(key: Uint8Array, sealed: Uint8Array): KeyRecord {
-    const { value, createRevision, modRevision, version, leaseId } = this.#record(key, sealed);
-    return { value: newCopy(value), createRevision, modRevision, version, leaseId };
+    const record = this.#record(key, sealed);
+    return { ...record, value: newCopy(record.value) };
   }
 
   /** Any row as a snapshot has it. */

@@ -9,6 +9,7 @@ import type { AnswerOf, RangeItem } from "../reply-messages.ts";
 import type { Request, RequestOf } from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
 import type { ReplyHead } from "./common-fields.ts";
+import { wideIdField } from "./lease-fields.ts";
 import { principalIdField } from "./principal-fields.ts";
 import { consistencyBody, consistencyField, type FreshnessBody, intervalBody } from "./read-fields.ts";
 import { shapeField } from "./shard-codec.ts";
@@ -65,6 +66,7 @@ export function recordBody(
     modRevision: record?.modRevision ?? 0,
     version: record?.version ?? 0,
     leaseId: record?.leaseId ?? 0,
+    wideLeaseId: record?.wideLeaseId ?? null,
     value: record?.value ?? EMPTY_BYTES,
     ends: timeLeftMs !== undefined,
     timeLeftMs: timeLeftMs ?? 0,
@@ -176,5 +178,6 @@ function presentRecord(body: kvd.Record.$Properties): KeyRecord {
     modRevision,
     version: positiveField(body.version ?? 0, "version"),
     leaseId: countField(body.leaseId ?? 0, "lease id"),
+    ...wideIdField(body.wideLeaseId),
   };
 }

@@ -1,5 +1,6 @@
 import type protobuf from "protobufjs/minimal.js";
 import type { Lifetime } from "../../kv/arguments/operation-parts.ts";
+import { isWideLeaseId, wideIdOf } from "../../kv/lease-id.ts";
 import { amountField, bytesField, countField, malformed, positiveField, textField } from "../fields.ts";
 import type { AnswerOf, LeaseItem } from "../reply-messages.ts";
 import type { Request, RequestOf } from "../request-messages.ts";
@@ -53,7 +54,7 @@ export function leasesField({ leases, more }: kvd.LeasesReply): AnswerOf<"leases
 
 function leaseBody(item: LeaseItem): kvd.LeaseItem.$Properties {
   const { id, ttlMs, timeLeftMs, keyCount, keys, owner = "" } = item;
-  return { id, ttlMs, timeLeftMs, keyCount, keys: [...keys], owner };
+  return { id, ttlMs, timeLeftMs, keyCount, keys: [...keys], owner, ...wideIdOf(item) };
 }
 
 function leaseField(body: kvd.LeaseItem.$Properties): LeaseItem {
@@ -64,6 +65,7 @@ function leaseField(body: kvd.LeaseItem.$Properties): LeaseItem {
     keyCount: countField(body.keyCount ?? 0, "count of keys"),
     keys: (body.keys ?? []).map(bytesField),
     ...ownerField(body.owner),
+    ...wideIdField(body.wideLeaseId),
   };
 }
 
@@ -98,4 +100,11 @@ export function lifetimeField(
 export function ownerField(owner: string | null | undefined): { readonly owner?: string } {
   if (owner === null || owner === undefined || owner === "") return NO_OWNER;
   return { owner: textField(owner, OWNER_CHARACTERS_MAX, "owner") };
+}
+
+/** The wide id of a lease, if there is one, as a property. */
+export function wideIdField(text: string | null | undefined): { readonly wideLeaseId: string } | undefined {
+  if (!text) return undefined;
+  if (!isWideLeaseId(text)) malformed("a wide lease id is not a 64-bit integer outside the safe range");
+  return { wideLeaseId: text };
 }

@@ -4,7 +4,7 @@ import { ROLES } from "../../kv/access/principal.ts";
 import type { FieldTypes } from "../../kv/arguments/fields.ts";
 import type { Condition, Extent } from "../../kv/arguments/operation-parts.ts";
 import { recordField } from "../clients/key-fields.ts";
-import { lifetimeBody, lifetimeField, ownerField } from "../clients/lease-fields.ts";
+import { lifetimeBody, lifetimeField, ownerField, wideIdField } from "../clients/lease-fields.ts";
 import { principalIdField } from "../clients/principal-fields.ts";
 import { bytesField, countField, malformed, positiveField, wordField, wordNumber } from "../fields.ts";
 import {
@@ -86,6 +86,11 @@ export const CODECS: { readonly [Type in keyof FieldTypes]: Codec<FieldTypes[Typ
     [TEXT],
     (value) => [value],
     ([value]) => ownerField(value).owner,
+  ),
+  wideLeaseId: codec(
+    [TEXT],
+    (value) => [value],
+    ([value]) => wideIdField(value)?.wideLeaseId,
   ),
   role: codec(
     [UINT32],

@@ -7,8 +7,9 @@ import type {
   TxnStep,
 } from "../../kv/arguments/operation-parts.ts";
 import type { KeyInterval } from "../../kv/key-record.ts";
+import { wideIdOf } from "../../kv/lease-id.ts";
 import { recordField } from "../clients/key-fields.ts";
-import { lifetimeBody, lifetimeField } from "../clients/lease-fields.ts";
+import { lifetimeBody, lifetimeField, wideIdField } from "../clients/lease-fields.ts";
 import { bytesField, countField, malformed, positiveField, wordField, wordNumber } from "../fields.ts";
 import type { kvd } from "../schema.generated.js";
 import { changeBody, changeField } from "./change-fields.ts";
@@ -54,10 +55,14 @@ export function compareBody(compare: Compare): kvd.Compare.$Properties {
   return { ...intervalBody(compare.range), target: target + OVER_RANGE, ...testBody(compare) };
 }
 
-function testBody(test: RecordTest): Pick<kvd.Compare.$Properties, "relation" | "value" | "number"> {
+function testBody(
+  test: RecordTest,
+): Pick<kvd.Compare.$Properties, "relation" | "value" | "number" | "wideLeaseId"> {
   if (test.target === "exists") return { number: test.exists ? 1 : 0 };
   const relation = wordNumber(RELATIONS, test.relation);
-  return test.target === "value" ? { relation, value: test.value } : { relation, number: test.number };
+  return test.target === "value"
+    ? { relation, value: test.value }
+    : { relation, number: test.number, ...wideIdOf(test) };
 }
 
 export function compareField(body: kvd.Compare.$Properties): Compare {
@@ -75,7 +80,7 @@ function testField(body: kvd.Compare.$Properties, targetNumber: number): RecordT
   }
   const relation = wordField(RELATIONS, body.relation ?? 0, "relation");
   if (target === "value") return { target, relation, value: bytesField(body.value) };
-  return { target, relation, number };
+  return { target, relation, number, ...wideIdField(body.wideLeaseId) };
 }
 
 /**

@@ -55,7 +55,8 @@ export function writeFastReply(reply: Reply): Uint8Array | undefined {
   if (body.kind !== "record" || body.record === undefined || body.timeLeftMs !== undefined) return undefined;
   if (freshness === undefined || freshness.level === "sequential") return undefined;
   const { level, ageMs } = freshness;
-  const { value, createRevision, modRevision, version, leaseId } = body.record;
+  const { value, createRevision, modRevision, version, leaseId, wideLeaseId } = body.record;
+  if (wideLeaseId !== undefined) return undefined;
   const writer = writeHead(MESSAGE_TYPE.recordReply, reply, value.length)
     .byte(RECORD.found)
     .byte(1)

@@ -41,7 +41,7 @@ export const LEFT_OUT: Reasons = [
 ];
 
 /** These run, but fail where the manual says that kvd differs. */
-export const DIFFERENCES: Reasons = [["chooses lease ids that kvd refuses", /^TestV3LeaseNegativeID$/]];
+export const DIFFERENCES: Reasons = [];
 
 /**
  * These tests need a new store, because they name revisions. A watch that reconnects would also get the deletes that

@@ -30,7 +30,7 @@ t.test("a bad put gets the error that etcd names first, and writes nothing", asy
     [{ key, lease: 1n, ignoreValue: true }, "requested lease not found"],
     [{ key, lease: 2n ** 62n }, "requested lease not found"],
     [{ key, ignoreLease: true }, "key not found"],
-    [{ key: new Uint8Array(1025) }, "request is too large"],
+    [{ key: new Uint8Array(1921) }, "request is too large"],
   ] as const)
     await t.rejects(door.ask("KV.Put", request), { message: `etcdserver: ${message}` }, message);
   t.same(await door.contents(), []);

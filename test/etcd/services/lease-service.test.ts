@@ -22,11 +22,26 @@ t.test("a grant reports the time to live that it got, and picks an id with large
   t.match(await door.ask("Lease.LeaseGrant", { ID: 5n, TTL: 9e9 }), { ID: 5n, TTL: 3650 * 86_400 });
   await t.rejects(door.ask("Lease.LeaseGrant", { ID: 5n }), /lease already exists/);
   await t.rejects(door.ask("Lease.LeaseGrant", { TTL: 9e9 + 1 }), /too large lease TTL/);
-  for (const unfit of [-1n, 2n ** 53n - 1n, 2n ** 60n])
-    await t.rejects(door.ask("Lease.LeaseGrant", { ID: unfit }), {
-      code: "InvalidArgument",
-      message: /pass 0/,
-    });
+});
+
+t.test("an id keeps all 64 bits in lists, keys, compares and the history", async (t) => {
+  const door = await SimulatedDoor.with(t);
+  const key = bytes("a");
+  for (const ID of [-1n, 1n - 2n ** 63n, 2n ** 53n - 1n, 2n ** 53n, 2n ** 63n - 1n]) {
+    t.equal((await door.ask("Lease.LeaseGrant", { ID, TTL: 60 })).ID, ID);
+    t.same((await door.ask("Lease.LeaseLeases", {})).leases, [{ ID }]);
+    t.same(await renew(door, [ID, ID - 1n]), [`${ID}:60`, `${ID - 1n}:0`]);
+    const { header } = await door.ask("KV.Put", { key, lease: ID });
+    const compare = [
+      { key, target: "LEASE", result: "EQUAL", lease: ID },
+      { key, target: "LEASE", result: "GREATER", lease: ID - 1n },
+      { key, target: "LEASE", result: ID < 0n ? "LESS" : "GREATER", lease: 0n },
+    ] as const;
+    t.ok((await door.ask("KV.Txn", { compare })).succeeded);
+    t.equal((await door.ask("KV.Range", { key })).kvs[0]?.lease, ID);
+    await door.ask("Lease.LeaseRevoke", { ID });
+    t.equal((await door.ask("KV.Range", { key, revision: header?.revision })).kvs[0]?.lease, ID);
+  }
 });
 
 t.test("a lease lives while it is renewed, and is unknown once it has ended", async (t) => {

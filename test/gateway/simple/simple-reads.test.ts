@@ -85,11 +85,11 @@ for (const [line, detail] of [
   });
 }
 
-t.test("the key's limit is 1,024 bytes", async (t) => {
+t.test("the key's limit is 1,920 bytes", async (t) => {
   const { ask } = simulatedGateway(t);
-  t.match(await ask(`GET /kv/get?key=${"k".repeat(1024)}`), { status: 404 });
-  const told = await ask(`GET /kv/get?key=${"k".repeat(1025)}`);
-  t.match(told, { status: 413, json: { code: "too_large", limit: 1024, actual: 1025 } });
+  t.match(await ask(`GET /kv/get?key=${"k".repeat(1920)}`), { status: 404 });
+  const told = await ask(`GET /kv/get?key=${"k".repeat(1921)}`);
+  t.match(told, { status: 413, json: { code: "too_large", limit: 1920, actual: 1921 } });
 });
 
 t.test("HEAD tells whether there is a key", async (t) => {

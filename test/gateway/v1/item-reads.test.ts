@@ -78,8 +78,8 @@ t.test("a path names every key, byte for byte", async (t) => {
   t.equal((await ask("GET /v1/kv/a/b?raw")).text, "2", "a slash and its code are the same");
   t.match(await ask("GET /v1/kv/%zz"), { status: 400, json: { detail: /two hexadecimal digits/ } });
   t.match(await ask("GET /v1/kv/"), { status: 400, json: { detail: /key is empty/ } });
-  t.match(await ask(`GET /v1/kv/${"%ff".repeat(1025)}`), {
+  t.match(await ask(`GET /v1/kv/${"%ff".repeat(1921)}`), {
     status: 413,
-    json: { limit: 1024, actual: 1025 },
+    json: { limit: 1920, actual: 1921 },
   });
 });

@@ -7,25 +7,25 @@ import {
 
 const KEY = Uint8Array.of(0);
 
-t.test("a key has 1 to 1,024 bytes, and a refusal names limit, actual size and setting", async (t) => {
+t.test("a key has 1 to 1,920 bytes, and a refusal names limit, actual size and setting", async (t) => {
   t.match(invalidKeyReason(new Uint8Array(0)), { code: "bad_request", outcome: "not_applied" });
   t.equal(invalidKeyReason(new Uint8Array(1)), undefined);
-  t.equal(invalidKeyReason(new Uint8Array(1024)), undefined);
-  t.match(invalidKeyReason(new Uint8Array(1025)), {
+  t.equal(invalidKeyReason(new Uint8Array(1920)), undefined);
+  t.match(invalidKeyReason(new Uint8Array(1921)), {
     code: "too_large",
-    message: /1025.*1024.*key_bytes_max/,
+    message: /1921.*1920.*key_bytes_max/,
   });
 });
 
 t.test("an interval may begin before every key, its bounds at most a byte longer than keys", async (t) => {
   t.equal(invalidIntervalReason(new Uint8Array(0), undefined), undefined);
   t.equal(
-    invalidIntervalReason(new Uint8Array(1025), new Uint8Array(1025)),
+    invalidIntervalReason(new Uint8Array(1921), new Uint8Array(1921)),
     undefined,
     "after the longest key",
   );
-  t.match(invalidIntervalReason(new Uint8Array(1026), undefined), { code: "too_large", message: /start/ });
-  t.match(invalidIntervalReason(KEY, new Uint8Array(1026)), { code: "too_large", message: /end/ });
+  t.match(invalidIntervalReason(new Uint8Array(1922), undefined), { code: "too_large", message: /start/ });
+  t.match(invalidIntervalReason(KEY, new Uint8Array(1922)), { code: "too_large", message: /end/ });
 });
 
 t.test("a range that ends before it starts is a mistake, an open one is not", async (t) => {
@@ -37,5 +37,5 @@ t.test("a range that ends before it starts is a mistake, an open one is not", as
       message: /exclusive/,
     });
   }
-  t.match(invalidRangeReason({ start: KEY, end: new Uint8Array(1026) }), { code: "too_large" });
+  t.match(invalidRangeReason({ start: KEY, end: new Uint8Array(1922) }), { code: "too_large" });
 });

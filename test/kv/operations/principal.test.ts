@@ -100,8 +100,8 @@ t.test("an id is a name that a token, a header and a shell read as one", async (
 
 t.test("verifiers have their size, prefixes fit a key, graces end", async (t) => {
   const prefix = (length: number) => ({ ...created, prefix: new Uint8Array(length) });
-  t.equal(invalidReason(prefix(1024)), undefined);
-  t.match(invalidReason(prefix(1025)), { code: "too_large" });
+  t.equal(invalidReason(prefix(1920)), undefined);
+  t.match(invalidReason(prefix(1921)), { code: "too_large" });
   t.match(invalidReason({ ...prefix(0), verifier: new Uint8Array(31) }), { code: "bad_request" });
   for (const graceMs of [0, ROTATION_GRACE_MS_MAX])
     t.equal(invalidReason({ ...rotated, graceMs }), undefined);

@@ -35,7 +35,7 @@ t.test("a node that is down answers nothing, and that is certain", async (t) => 
 });
 
 t.test("a key that is too long is refused before it leaves", async (t) => {
-  const { lines } = await runInLab(`${THREE}set -n node-1 -k ${"k".repeat(1025)} -v 11`);
+  const { lines } = await runInLab(`${THREE}set -n node-1 -k ${"k".repeat(1921)} -v 11`);
   t.match(lines.at(-1), /error too_large \(not applied\)/);
 });
 

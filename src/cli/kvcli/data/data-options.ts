@@ -19,6 +19,7 @@ import type {
 import type { FreshAnswer } from "../../../client/replies.ts";
 import { type InputKind, readBytes, readInput } from "../../../files/text-file.ts";
 import { invalidKeyReason } from "../../../kv/arguments/invalid-reasons.ts";
+import { type LeaseIds, parseLeaseId } from "../../../kv/lease-id.ts";
 import { parseDuration } from "../../../text/duration.ts";
 import { refuseReplaced } from "../../../text/key-text.ts";
 import { bytesOfWord } from "../../../text/word-bytes.ts";
@@ -169,10 +170,19 @@ export function fencedOptionsOf(args: Arguments): FencedOptions {
   return { ...changeOptionsOf(args), fence };
 }
 
+/** Parses the id of a lease, as kvcli or etcdctl prints it. */
+export function leaseIdsIn(text: string): LeaseIds {
+  const ids = parseLeaseId(text);
+  if (ids !== undefined && ids.leaseId !== 0) return ids;
+  throw usageError(
+    `'${text}' is not a lease id: ids are positive integers, or hexadecimal as etcdctl prints them; see kvcli lease ls`,
+  );
+}
+
 /** Parses `--ttl`, `--lease` and `--keep-ttl`. */
 export function lifetimeOptionsOf(args: Arguments): LifetimeOptions {
   const ttl = args.optionalText("ttl");
-  const leaseId = args.integer("lease", 1, Number.MAX_SAFE_INTEGER);
+  const leaseId = args.has("lease") ? leaseIdsIn(args.text("lease")).leaseId : undefined;
   if (ttl !== undefined && leaseId !== undefined)
     throw usageError("--ttl and --lease exclude each other; name one");
   const keepTtl = args.flag("keep-ttl");

@@ -47,6 +47,6 @@ export function jsonMetadata(record: KeyRecord): Json {
   return { create_revision: createRevision, mod_revision: modRevision, version, ...jsonLeaseId(record) };
 }
 
-export function jsonLeaseId({ leaseId }: KeyRecord): Json {
-  return leaseId === 0 ? {} : { lease: leaseId };
+export function jsonLeaseId({ leaseId, wideLeaseId }: KeyRecord): Json {
+  return leaseId === 0 ? {} : { lease: leaseId, ...(wideLeaseId && { etcd_lease: wideLeaseId }) };
 }

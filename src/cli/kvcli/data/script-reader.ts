@@ -1,3 +1,4 @@
+import { type LeaseIds, parseLeaseId } from "../../../kv/lease-id.ts";
 import { bytesOfWord } from "../../../text/word-bytes.ts";
 import { jsonEnd } from "../../shared/words/words.ts";
 
@@ -87,6 +88,14 @@ export class ScriptReader {
     if (digits === undefined) throw this.error("expected a whole number");
     this.#at += digits.length;
     return Number(digits);
+  }
+
+  takeLeaseIds(): LeaseIds {
+    const word = /^[^\s;&]*/.exec(this.#text.slice(this.#at))?.[0] ?? "";
+    const ids = parseLeaseId(word);
+    if (ids === undefined) throw this.error("expected a whole number, or a lease id as etcdctl prints it");
+    this.#at += word.length;
+    return ids;
   }
 
   takeFlag(flag: string): boolean {

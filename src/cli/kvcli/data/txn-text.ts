@@ -104,7 +104,7 @@ function testOf(reader: ScriptReader, contentOf: ContentOf, target: string): Txn
     case "create":
       return { createRevision: reader.takeNumber(), is };
     case "lease":
-      return { leaseId: reader.takeNumber(), is };
+      return { ...reader.takeLeaseIds(), is };
     default:
       throw reader.error(`'${target}' is not one of rev, create, version, value, lease, exists, absent`);
   }
@@ -211,7 +211,7 @@ function lifetimeOf(reader: ScriptReader): LifetimeOptions {
   if (isKept || reader.takeFlag("--keep-ttl")) return { ...ttl, keepTtl: true };
   if (ttl.ttlMs !== undefined || !reader.takeFlag("--lease")) return ttl;
   reader.skipSpaces();
-  const leaseId = reader.takeNumber();
+  const { leaseId } = reader.takeLeaseIds();
   if (leaseId === 0) throw reader.error("lease ids start at 1");
   return { leaseId };
 }

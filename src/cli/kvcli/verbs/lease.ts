@@ -1,22 +1,26 @@
-import { notFound, usageError } from "../../../base/program-error.ts";
+import { notFound } from "../../../base/program-error.ts";
 import type { FreshAnswer } from "../../../client/replies.ts";
+import { etcdLeaseId, showEtcdLeaseId } from "../../../kv/lease-id.ts";
 import { showDuration } from "../../../text/duration.ts";
 import { jsonBytes, showKey } from "../../../text/key-text.ts";
 import type { LeaseItem } from "../../../wire/reply-messages.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { tableText } from "../../shared/program/output.ts";
-import type { Result } from "../../shared/program/result.ts";
+import type { Json, Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 import {
   changeOptionsOf,
   jsonFreshness,
+  leaseIdsIn,
   READ_OPTIONS,
   REPEAT_OPTIONS,
   readOptionsOf,
   ttlOf,
 } from "../data/data-options.ts";
 
-const ID = { id: { type: "string", describe: "the lease's id" } } as const;
+const ID = {
+  id: { type: "string", describe: "the lease's id, also in hexadecimal as etcdctl prints it" },
+} as const;
 
 /** `kvcli lease grant|keep-alive|revoke|ls|show`. */
 export const leaseCommand: Command = {
@@ -64,16 +68,10 @@ export const leaseCommand: Command = {
   ],
 };
 
-function idOf(text: string): number {
-  const id = /^[0-9]{1,16}$/.test(text) ? Number(text) : 0;
-  if (Number.isSafeInteger(id) && id > 0) return id;
-  throw usageError(`'${text}' is not a lease id: ids are positive integers; see kvcli lease ls`);
-}
-
 async function grant(run: Run): Promise<Result> {
   const ttlMs = ttlOf(run.args.text("ttl"), "<ttl>");
   const wanted = run.args.optionalText("id");
-  const id = wanted === undefined ? {} : { leaseId: idOf(wanted) };
+  const id = wanted === undefined ? {} : leaseIdsIn(wanted);
   const options = { ...changeOptionsOf(run.args), ttlMs, ...id };
   const { leaseId, revision, servedBy } = await withClient(run, (client) => client.grantLease(options));
   return {
@@ -85,7 +83,7 @@ async function grant(run: Run): Promise<Result> {
 }
 
 async function keepAlive(run: Run): Promise<Result> {
-  const id = idOf(run.args.text("id"));
+  const id = leaseIdsIn(run.args.text("id")).leaseId;
   const options = changeOptionsOf(run.args);
   const reply = await withClient(run, (client) => client.keepLeaseAlive(id, options));
   const { ttlMs, revision, servedBy } = reply;
@@ -98,7 +96,7 @@ async function keepAlive(run: Run): Promise<Result> {
 }
 
 async function revoke(run: Run): Promise<Result> {
-  const id = idOf(run.args.text("id"));
+  const id = leaseIdsIn(run.args.text("id")).leaseId;
   const options = changeOptionsOf(run.args);
   const reply = await withClient(run, (client) => client.revokeLease(id, options));
   const { revision, count, more, servedBy } = reply;
@@ -131,13 +129,13 @@ async function list(run: Run): Promise<Result> {
       leases: leases.map(jsonLease),
       ...jsonFreshness(...answers),
     },
-    text: tableText(run, ["LEASE", "TTL", "LEFT", "KEYS"], leases.map(leaseRow)),
+    text: leaseTable(run, leases),
     value: leases.map(({ id }) => `${id}\n`).join(""),
   };
 }
 
 async function show(run: Run): Promise<Result> {
-  const id = idOf(run.args.text("id"));
+  const id = leaseIdsIn(run.args.text("id")).leaseId;
   const answer = await withClient(run, (client) => client.lease(id, readOptionsOf(run)));
   const { lease } = answer;
   if (lease === undefined) {
@@ -151,18 +149,30 @@ async function show(run: Run): Promise<Result> {
       more: lease.keys.length < lease.keyCount,
       ...jsonFreshness(answer),
     },
-    text: [
-      tableText(run, ["LEASE", "TTL", "LEFT", "KEYS"], [leaseRow(lease)]),
-      lease.keys.map((key) => `${showKey(key)}\n`).join(""),
-    ],
+    text: [leaseTable(run, [lease]), lease.keys.map((key) => `${showKey(key)}\n`).join("")],
     value: `${lease.timeLeftMs}\n`,
   };
 }
 
-function leaseRow({ id, ttlMs, timeLeftMs, keyCount }: LeaseItem): readonly string[] {
-  return [`${id}`, showDuration(ttlMs), showDuration(timeLeftMs), `${keyCount}`];
+/** Has a column for the ids that etcdctl prints, if any lease has another id there. */
+function leaseTable(run: Run, leases: readonly LeaseItem[]): ReturnType<typeof tableText> {
+  const hasWideIds = leases.some(({ wideLeaseId }) => wideLeaseId !== undefined);
+  const rows = leases.map(({ id, ttlMs, timeLeftMs, keyCount, wideLeaseId }) => [
+    `${id}`,
+    showDuration(ttlMs),
+    showDuration(timeLeftMs),
+    `${keyCount}`,
+    ...(hasWideIds ? [showEtcdLeaseId(etcdLeaseId({ leaseId: id, wideLeaseId }))] : []),
+  ]);
+  return tableText(run, ["LEASE", "TTL", "LEFT", "KEYS", ...(hasWideIds ? ["ETCD"] : [])], rows);
 }
 
-function jsonLease({ id, ttlMs, timeLeftMs, keyCount }: LeaseItem): Readonly<Record<string, number>> {
-  return { id, ttl_ms: ttlMs, time_left_ms: timeLeftMs, key_count: keyCount };
+function jsonLease({ id, ttlMs, timeLeftMs, keyCount, wideLeaseId }: LeaseItem): Json {
+  return {
+    id,
+    ttl_ms: ttlMs,
+    time_left_ms: timeLeftMs,
+    key_count: keyCount,
+    ...(wideLeaseId && { etcd_id: wideLeaseId }),
+  };
 }

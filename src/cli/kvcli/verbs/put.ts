@@ -28,7 +28,7 @@ export const putCommand: Command = {
   aliases: ["set"],
   describe: "store a value under a key",
   positionals: {
-    key: { type: "string", describe: "the key, 1 to 1,024 bytes" },
+    key: { type: "string", describe: "the key, 1 to 1,920 bytes" },
     value: {
       type: "string",
       describe: "the value; - reads stdin, @FILE a file (pipe a value that starts with @ itself)",

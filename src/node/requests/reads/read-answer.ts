@@ -14,6 +14,7 @@ import {
 } from "../../../kv/arguments/invalid-reasons.ts";
 import { AUDIT_ANSWER, auditPage } from "../../../kv/audit/page.ts";
 import { keyText } from "../../../kv/key-text.ts";
+import { wideIdOf } from "../../../kv/lease-id.ts";
 import type { Machine } from "../../../kv/machine.ts";
 import { readRange } from "../../../kv/read-range.ts";
 import type { Move, ShardMap } from "../../../kv/shards/map.ts";
@@ -165,7 +166,7 @@ function leasesAnswer(request: LeasesRead, source: ReadSource): ReplyBody {
     // Other principals may have attached keys to the lease that this one may not see.
     const keys = rights === undefined ? held : held.filter((key) => mayRead(rights, key));
     const timeLeftMs = timeLeft(lease.expiresMs, source);
-    const item = { id, ttlMs, timeLeftMs, keyCount: expiries.keysHeld(id), keys };
+    const item = { id, ttlMs, timeLeftMs, keyCount: expiries.keysHeld(id), keys, ...wideIdOf(lease) };
     leases.push(owner === undefined ? item : { ...item, owner });
   }
   return { kind: "leases", leases, more: false };

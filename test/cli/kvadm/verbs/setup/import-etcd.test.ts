@@ -188,7 +188,7 @@ t.test("with a real etcd", { skip: NO_ETCD, timeout: 600_000 }, async (t) => {
     await put("k".repeat(KEY_BYTES_MAX + 1));
     await put("value", "v".repeat(VALUE_BYTES_MAX + 1));
     const stderr =
-      /^kvadm: 'k+\.\.\.': the key has 1025 bytes.*\nkvadm: 'value': the value has .*\nkvadm: nothing was copied/;
+      /^kvadm: 'k+\.\.\.': the key has 1921 bytes.*\nkvadm: 'value': the value has .*\nkvadm: nothing was copied/;
     t.match(await copy(plain), { status: 5, stderr });
     t.equal((await client.floor()).revision, revision);
   });
