@@ -1,141 +1,181 @@
-import { type Cell, median } from "../cluster/cell.ts";
-import { CONNECTIONS_MAX, OUTSTANDING_MAX, SCHEDULE_OPTIONS, scheduleOf } from "../cluster/options.ts";
-import { memoryOf } from "../cluster/process-usage.ts";
-import { measureRounds, type Schedule } from "../cluster/rounds.ts";
-import { choices, commandLine, runCommand, whole } from "../command-line.ts";
-import { KEYS_MAX } from "../load/keys.ts";
-import { DEFAULT_LOAD, type Load } from "../load/load.ts";
-import { cellTable, warningsOf } from "../report/cell-tables.ts";
+import { join } from "node:path";
+import { present } from "../../src/base/assert.ts";
+import { mtuOf, NETWORK_OPTIONS } from "../cluster/options.ts";
+import { usageOf } from "../cluster/process-usage.ts";
+import { choices, commandLine, positive, runCommand } from "../command-line.ts";
+import { type BystanderResult, USERS_LOADS, type UsersLoad } from "../load/etcd-users.ts";
+import type { LoadResult, Timing } from "../load/load.ts";
 import { Report } from "../report/report.ts";
+import { textOf } from "../report/table.ts";
+import { REPOSITORY } from "../systems/checkout.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { startDoor } from "../systems/door.ts";
-import { ETCD } from "../systems/etcd.ts";
+import { ETCD, ETCD_GENERATOR, startEtcd } from "../systems/etcd.ts";
+import { Generator } from "../systems/generator.ts";
+import { type Kvd, prepareKvd } from "../systems/kvd.ts";
+import { enterNetwork, onClientHost } from "../systems/network.ts";
+import { type CommandLine, outputOf } from "../systems/processes.ts";
 
-const PARTS = ["get", "list", "put", "watch"] as const;
-const PAGE_KEYS = 500;
-/** The door's lists get no faster after this many. */
-const WARM_LISTS = 6;
+const SYSTEMS = ["kvd", "etcd"] as const;
+const NAMES = USERS_LOADS.map(({ name }) => name);
+const SETTLE_MS_MAX = 30_000;
 
-/** One figure of both systems. */
-interface Row {
-  readonly figure: string;
-  readonly door: number;
-  readonly etcd: number;
-  readonly ratio: number;
+/** A running system, with the clients that it has besides its generator. */
+interface Contender {
+  readonly cluster: Cluster;
+  readonly bystander: CommandLine;
+  readonly library?: CommandLine;
+}
+
+interface Result extends LoadResult {
+  readonly system: string;
+  readonly of: UsersLoad;
+  readonly rate: number;
+  readonly cpuUsPerCall: number;
+  readonly bystander: BystanderResult | undefined;
 }
 
 await runCommand(async () => {
-  const options = commandLine(
-    "door",
-    "kvd's etcd door beside etcd, three servers each, with the same Go client.",
-  )
-    .options(SCHEDULE_OPTIONS)
-    .default({ seconds: 5, "warm-up": 6 })
-    .option("only", { type: "string", default: PARTS.join(","), describe: "the parts to measure" })
-    .option("outstanding", { type: "number", default: 64, describe: "requests in flight" })
-    .option("connections", { type: "number", default: 8, describe: "connections of the client" })
-    .option("keys", { type: "number", default: 20_000, describe: "keys, which a list reads in pages of 500" })
-    .option("watchers", { type: "number", describe: "watches of one key each; half of the keys by default" })
-    .example("$0 --seconds 0.5 --rounds 1 --warm-up 0 --keys 2000", "a quick look")
+  const options = commandLine("door", "kvd beside etcd on the loads of etcd's users: three servers each, with TLS.")
+    .options(NETWORK_OPTIONS)
+    .option("only", { type: "string", describe: `some of the loads: ${NAMES.join(", ")}` })
+    .option("systems", { type: "string", default: SYSTEMS.join(), describe: "the systems to measure" })
+    .option("seconds", { type: "number", default: 6, describe: "the length of a measured window" })
+    .option("warm-up", { type: "number", default: 6, describe: "the unrecorded seconds before each window" })
+    .example("$0 --mtu 1500", "the tables of the manual, in about seven minutes")
+    .example("$0 --systems kvd --only update,update-burst", "one burst, and the load to compare it with")
     .parseSync();
-  const schedule = scheduleOf(options);
-  const parts = choices("only", options.only, PARTS);
-  const load: Load = {
-    ...DEFAULT_LOAD,
-    keys: whole("keys", options.keys, KEYS_MAX),
-    outstanding: whole("outstanding", options.outstanding, OUTSTANDING_MAX),
-    connections: whole("connections", options.connections, CONNECTIONS_MAX),
-  };
-  const watched = {
-    ...load,
-    watchers: whole("watchers", options.watchers ?? Math.ceil(load.keys / 2), load.keys),
+  const names = choices("only", options.only ?? NAMES.join(), NAMES);
+  const systems = choices("systems", options.systems, SYSTEMS);
+  const timing = {
+    warmUpMs: Math.ceil(1000 * positive("warm-up", options["warm-up"])),
+    windowMs: Math.ceil(1000 * positive("seconds", options.seconds)),
   };
   if (!ETCD.isInstalled()) throw new Error(`etcd or its client is missing: apt-get install ${ETCD.packages}`);
-  const report = new Report(`kvd's etcd door beside etcd ${await ETCD.prepare()} (both plain)`, options);
-  const clusters = [await startDoor(), await ETCD.start()];
-  const rows: Row[] = [];
-  const cells: Cell[] = [];
-  const measure = async (figure: string, trial: Load, plan = schedule): Promise<void> => {
-    const pair = await measureRounds(
-      clusters.map((cluster) => ({ cluster, load: trial })),
-      plan,
-    );
-    cells.push(...pair);
-    rows.push(
-      rowOf(
-        figure,
-        pair.map(({ opsPerSecond }) => opsPerSecond),
-      ),
-    );
-    if (trial.watchers > 0)
-      rows.push(
-        rowOf(
-          "events for each put",
-          pair.map((cell) => cell.watchEventsPerOp),
-        ),
-      );
-  };
-  // Writes grow the memory of both systems, and slow the reads of etcd 3.4. So they come last.
-  if (parts.includes("watch")) rows.push(...(await watchCost(clusters, watched)));
-  if (parts.includes("get"))
-    await measure("gets/s", { ...load, op: "get" }, { ...schedule, seconds: schedule.seconds / 2 });
-  if (parts.includes("list")) rows.push(await listTime(clusters, load, schedule));
-  if (parts.includes("put")) await measure("puts/s", load);
-  if (parts.includes("watch")) {
-    for (const cluster of clusters) await cluster.fill(load);
-    for (const cluster of clusters) await ask(cluster, "watch", watched);
-    await measure(`puts/s with ${watched.watchers} watches`, watched, { ...schedule, rounds: 1 });
-  }
-  for (const cluster of clusters) await cluster.remove();
-  const columns = { figure: "figure", door: "door", etcd: "etcd", ratio: "ratio" };
-  report.add({ title: "The door and etcd", notes: warningsOf(cells), columns, rows });
-  if (cells.length > 0) report.add(cellTable(cells, schedule));
+  await enterNetwork(mtuOf(options));
+  const report = new Report(`kvd beside etcd ${await ETCD.prepare()}`, options);
+  const kvd = await prepareKvd({});
+  const contenders: Contender[] = [];
+  for (const system of systems) contenders.push(await (system === "kvd" ? kvdContender(kvd) : etcdContender(kvd)));
+  const results: Result[] = [];
+  for (const load of USERS_LOADS.filter(({ name }) => names.includes(name)))
+    for (const contender of contenders.filter(({ library }) => library || !load.isLibrary)) {
+      const result = await measure(contender, load, timing);
+      console.error(`${load.name} at ${result.system}: ${textOf(result.rate)} a second, ${result.errors} errors`);
+      results.push(result);
+      const { cluster } = contender;
+      // The other system must not pay for writes that this one has put off.
+      if (contenders.length > 1)
+        await cluster.waitFor(async () => !(await cluster.system.hasDeferredWork?.()), SETTLE_MS_MAX);
+    }
+  report.add(loadTable(results));
+  if (results.some(({ bystander }) => bystander)) report.add(burstTable(results));
 });
 
-function rowOf(figure: string, [door = Number.NaN, etcd = Number.NaN]: readonly number[]): Row {
-  return { figure, door, etcd, ratio: door / etcd };
+async function kvdContender(kvd: Kvd): Promise<Contender> {
+  const cluster = await startDoor(kvd);
+  const certificate = join(kvd.directory, "bystander.pem");
+  const create = ["key", "create", "--id", "bystander", "--role", "read-write", "--cert", certificate];
+  await outputOf([process.execPath, join(REPOSITORY, "bin/kvadm"), ...create], {
+    env: { KVD_ENDPOINTS: kvd.endpoints.join(), KVD_KEY_FILE: kvd.keyFile, KVD_TIMEOUT: "60s" },
+  });
+  const { authority } = present(kvd.certificates, "the nodes are encrypted");
+  return { cluster, bystander: [ETCD_GENERATOR, authority, certificate], library: kvd.generator };
 }
 
-/** Runs a command of the generator against the leader, and returns its answer. */
-async function ask(cluster: Cluster, command: "list" | "watch" | "unwatch", load: Load): Promise<string> {
-  const leader = cluster.system.endpoints[await cluster.leader()] as string;
-  cluster.generator.send(command, { ...load, leader, pageKeys: PAGE_KEYS });
-  return cluster.generator.read();
+/** etcd's members run on the hosts of kvd's nodes, so they use the same certificates. */
+async function etcdContender({ certificates }: Kvd): Promise<Contender> {
+  const cluster = await startEtcd(certificates);
+  return { cluster, bystander: cluster.system.generator };
 }
 
-async function watchCost(clusters: readonly Cluster[], load: Load): Promise<readonly Row[]> {
-  const totals: number[] = [];
-  const growths: number[] = [];
-  const timesMs: number[] = [];
-  for (const cluster of clusters) {
-    console.error(`opening ${load.watchers} watches: ${cluster.system.name}`);
-    const pids = cluster.pidsOf(await cluster.leader());
-    const residentMiB = (): number => pids.reduce((sum, pid) => sum + memoryOf(pid).residentMiB, 0);
-    const beforeMiB = residentMiB();
-    const startMs = performance.now();
-    await ask(cluster, "watch", load);
-    timesMs.push(performance.now() - startMs);
-    totals.push(residentMiB());
-    growths.push(residentMiB() - beforeMiB);
-    await ask(cluster, "unwatch", load);
-  }
+async function measure(contender: Contender, of: UsersLoad, calmTiming: Timing): Promise<Result> {
+  const { cluster } = contender;
+  const { name: system, directory } = cluster.system;
+  const endpoints = cluster.system.endpoints.join();
+  const start = (command: CommandLine) => new Generator(onClientHost(command), directory);
+  const isBurst = of.calm !== undefined;
+  // The start is the hardest part of a burst, so all of it is recorded.
+  const timing = isBurst ? { warmUpMs: 0, windowMs: calmTiming.warmUpMs + calmTiming.windowMs } : calmTiming;
+  if (of.load.op !== "put") await cluster.fill({ ...of.load, op: "put" });
+  const bystander = isBurst ? start(contender.bystander) : undefined;
+  bystander?.send("bystand", { endpoints });
+  await bystander?.read();
+  const library = of.isLibrary && contender.library && start(contender.library);
+  const generator = library ?? cluster.generator;
+  generator.send("window", { ...of.load, ...timing, endpoints });
+  await generator.read(timing.warmUpMs);
+  const before = usageOf(cluster.pids());
+  await generator.read(timing.windowMs);
+  const cpuUs = usageOf(cluster.pids()).cpuUs - before.cpuUs;
+  const result: LoadResult = JSON.parse(await generator.read());
+  bystander?.mark();
+  const seen: BystanderResult | undefined = bystander && JSON.parse(await bystander.read());
+  await Promise.all([bystander?.stop(), library?.stop()]);
+  return { ...result, system, of, rate: result.ops / result.secs, cpuUsPerCall: cpuUs / result.ops, bystander: seen };
+}
+
+function loadTable(results: readonly Result[]) {
+  const rows = [...new Set(results.map(({ of }) => of))].map((load) => {
+    const [kvd, etcd] = SYSTEMS.map((name) => results.find(({ system, of }) => system === name && of === load));
+    return {
+      load: load.title,
+      kvd: kvd?.rate,
+      etcd: etcd?.rate,
+      ratio: kvd && etcd && kvd.rate / etcd.rate,
+      kvdP50: kvd?.p50,
+      etcdP50: etcd?.p50,
+      kvdP99: kvd?.p99,
+      etcdP99: etcd?.p99,
+      kvdCpuUs: kvd?.cpuUsPerCall,
+      etcdCpuUs: etcd?.cpuUsPerCall,
+    };
+  });
+  return {
+    title: "Successful calls a second",
+    notes: results.flatMap(warningsOf),
+    columns: {
+      load: "load",
+      kvd: "kvd",
+      etcd: "etcd",
+      ratio: "ratio",
+      kvdP99: "kvd p99 ms",
+      etcdP99: "etcd p99 ms",
+      kvdCpuUs: "kvd CPU µs",
+      etcdCpuUs: "etcd CPU µs",
+    },
+    rows,
+  };
+}
+
+/** Failed calls, and watchers that fall behind, make a rate look better than it is. */
+function warningsOf({ system, of, errors, errorsByCode = {}, ops, watchEvents = 0 }: Result): string[] {
+  const codes = Object.entries(errorsByCode).map(([code, count]) => `, ${textOf(count)} with ${code}`);
+  const percent = Math.round((100 * watchEvents) / (ops * of.load.watchers));
   return [
-    rowOf(`MiB of a server with ${load.watchers} watches`, totals),
-    rowOf("MiB that the watches added", growths),
-    rowOf("ms to open the watches", timesMs),
-  ];
+    ...(errors > 0 ? [`${textOf(errors)} calls failed${codes.join("")}`] : []),
+    ...(percent < 90 ? [`the watchers got only ${percent} % of the changes within the window`] : []),
+  ].map((warning) => `${system}, "${of.title}": ${warning}.`);
 }
 
-async function listTime(clusters: readonly Cluster[], load: Load, schedule: Schedule): Promise<Row> {
-  const medians: number[] = [];
-  for (const cluster of clusters) {
-    console.error(`listing: ${cluster.system.name}`);
-    await cluster.fill(load);
-    for (let left = schedule.warmUpSeconds > 0 ? WARM_LISTS : 0; left > 0; left--)
-      await ask(cluster, "list", load);
-    const timesMs: number[] = [];
-    while (timesMs.length < schedule.rounds) timesMs.push(Number(await ask(cluster, "list", load)));
-    medians.push(median(timesMs));
-  }
-  return rowOf(`ms for ${load.keys} keys in pages of ${PAGE_KEYS}`, medians);
+function burstTable(results: readonly Result[]) {
+  const rows = results.flatMap(({ system, of, rate, bystander }) => {
+    if (bystander === undefined) return [];
+    const calm = results.find((other) => other.system === system && other.of.name === of.calm);
+    return { burst: of.title, system, share: calm && rate / calm.rate, ...bystander };
+  });
+  return {
+    title: "During the bursts",
+    columns: {
+      burst: "burst",
+      system: "system",
+      share: "rate, to that at 64 in flight",
+      leasesLost: "leases lost",
+      leadersChanged: "leaders changed",
+      ops: "bystander: successes",
+      errors: "failures",
+      p99: "p99 ms",
+    },
+    rows,
+  };
 }

@@ -22,15 +22,16 @@ import { cellTable, floorTable, warningsOf } from "../report/cell-tables.ts";
 import { Report } from "../report/report.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { limitDisks } from "../systems/disk-limit.ts";
-import { DOOR, startDoor } from "../systems/door.ts";
+import { startDoor } from "../systems/door.ts";
 import { ETCD } from "../systems/etcd.ts";
-import { startKvd } from "../systems/kvd.ts";
+import { prepareKvd, startKvd } from "../systems/kvd.ts";
 import { enterNetwork } from "../systems/network.ts";
 import type { Peer } from "../systems/peer.ts";
 import { SKELETON, startSkeleton } from "../systems/skeleton.ts";
 import { ZOOKEEPER } from "../systems/zookeeper.ts";
 
 const PEERS = [ETCD, ZOOKEEPER];
+const DOOR = "kvd's door";
 const PEER_NAMES = PEERS.map(({ name }) => name);
 /** Gets run first, because a burst of writes slows the reads of etcd 3.4 until it restarts. */
 const OPS = ["get", "put"] as const;
@@ -146,7 +147,7 @@ await runCommand(async () => {
     const floor = await measureFloor();
     const clusters: Cluster[] = [];
     for (const start of starts) clusters.push(await start());
-    if (options.door) clusters.push(await startDoor({ isEncrypted: true }));
+    if (options.door) clusters.push(await startDoor(await prepareKvd({ name: DOOR })));
     if (options.skeleton) clusters.push(await startSkeleton());
     if (diskWrites !== undefined) for (const cluster of clusters) await limitDisks(cluster, diskWrites);
     const comparisons: Comparison[] = [];

@@ -8,6 +8,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/json"
 	"fmt"
 	"log"
 	"math/rand"
@@ -26,11 +27,19 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/status"
 )
 
 // Reads of etcd 3.4 get slower with the largest batch written so far, so the fill writes gently.
 const fillOutstanding = 8
 const fillTries = 20
+
+// The page of Kubernetes' lists, and the pause of clientv3 before a retry.
+const pageKeys = 500
+const retryPause = 25 * time.Millisecond
+
+const bystanderPause = 50 * time.Millisecond
+const leaseSeconds = 3
 
 var stdin = bufio.NewScanner(os.Stdin)
 var background = context.Background()
@@ -48,8 +57,27 @@ func (c command) number(name string) int { return must(strconv.Atoi(c.Get(name))
 
 func (c command) sleep(name string) { time.Sleep(time.Duration(c.number(name)) * time.Millisecond) }
 
-func (c command) dial() *grpc.ClientConn {
-	return must(grpc.Dial(c.Get("leader"), security(), grpc.WithBlock()))
+func (c command) endpoints() []string {
+	if c.Has("leader") {
+		return c.Values["leader"]
+	}
+	return strings.Split(c.Get("endpoints"), ",")
+}
+
+// dial opens connections to all endpoints in turn.
+func (c command) dial(count int) (opened []*grpc.ClientConn) {
+	endpoints := c.endpoints()
+	unlimited := grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1 << 30))
+	for index := 0; index < count; index++ {
+		opened = append(opened, must(grpc.Dial(endpoints[index%len(endpoints)], security(), grpc.WithBlock(), unlimited)))
+	}
+	return
+}
+
+func closeAll(opened []*grpc.ClientConn) {
+	for _, connection := range opened {
+		connection.Close()
+	}
 }
 
 func security() grpc.DialOption {
@@ -64,15 +92,12 @@ func security() grpc.DialOption {
 
 // Connections stay open from one window to the next, because a thousand handshakes take seconds.
 var connections []*grpc.ClientConn
+var connectedTo string
 
 func (c command) stubs() (stubs []pb.KVClient) {
-	count := c.number("connections")
-	for len(connections) > count || len(connections) > 0 && connections[0].Target() != c.Get("leader") {
-		connections[0].Close()
-		connections = connections[1:]
-	}
-	for len(connections) < count {
-		connections = append(connections, c.dial())
+	if to := fmt.Sprint(c.endpoints()); len(connections) != c.number("connections") || connectedTo != to {
+		closeAll(connections)
+		connections, connectedTo = c.dial(c.number("connections")), to
 	}
 	for _, connection := range connections {
 		stubs = append(stubs, pb.NewKVClient(connection))
@@ -80,12 +105,17 @@ func (c command) stubs() (stubs []pb.KVClient) {
 	return
 }
 
+// Each value size has its own keys.
+func (c command) key(index int) []byte {
+	return []byte(fmt.Sprintf("key:%04s%08d", strconv.FormatInt(int64(c.number("valueBytes")), 36), index))
+}
+
+func (c command) interval() (start, end []byte) { return c.key(0), c.key(c.number("keys")) }
+
 func (c command) data() (keys [][]byte, value []byte) {
 	keys = make([][]byte, c.number("keys"))
-	// Each value size has its own keys.
-	size := strconv.FormatInt(int64(c.number("valueBytes")), 36)
 	for index := range keys {
-		keys[index] = []byte(fmt.Sprintf("key:%04s%08d", size, index))
+		keys[index] = c.key(index)
 	}
 	value = make([]byte, c.number("valueBytes"))
 	rand.Read(value)
@@ -103,7 +133,7 @@ func startLanes(count int, work func(lane int)) *sync.WaitGroup {
 
 func fill(c command) {
 	keys, value := c.data()
-	connection := c.dial()
+	connection := c.dial(1)[0]
 	defer connection.Close()
 	stub := pb.NewKVClient(connection)
 	startLanes(fillOutstanding, func(lane int) {
@@ -121,79 +151,60 @@ func fill(c command) {
 	fmt.Println(len(keys))
 }
 
-func window(c command) {
+// operation returns the function that makes one call of the load, for the key with this index.
+func (c command) operation(first pb.KVClient) func(stub pb.KVClient, index int) error {
 	keys, value := c.data()
-	stubs := c.stubs()
-	isPut := c.Get("op") == "put"
-	succeeds := func(stub pb.KVClient, key []byte) bool {
-		if isPut {
-			_, err := stub.Put(background, &pb.PutRequest{Key: key, Value: value})
-			return err == nil
+	start, end := c.interval()
+	switch c.Get("op") {
+	case "put":
+		return func(stub pb.KVClient, index int) error {
+			_, err := stub.Put(background, &pb.PutRequest{Key: keys[index], Value: value})
+			return err
 		}
-		reply, err := stub.Range(background, &pb.RangeRequest{Key: key})
-		return err == nil && len(reply.Kvs) == 1 && len(reply.Kvs[0].Value) == len(value)
+	case "update":
+		known := must(first.Range(background, &pb.RangeRequest{Key: start, RangeEnd: end, KeysOnly: true})).Kvs
+		return func(stub pb.KVClient, index int) error {
+			return update(stub, keys[index], value, &known[index].ModRevision)
+		}
+	case "list":
+		return func(stub pb.KVClient, _ int) error { return list(stub, start, end, len(keys)) }
 	}
-	var hasBegun, isOver atomic.Bool
-	var ops, errors atomic.Int64
-	laneMs := make([][]float64, c.number("outstanding"))
-	lanes := startLanes(len(laneMs), func(lane int) {
-		for {
-			sent := time.Now()
-			isGood := succeeds(stubs[lane%len(stubs)], keys[rand.Intn(len(keys))])
-			switch {
-			case !hasBegun.Load():
-			case isGood:
-				laneMs[lane] = append(laneMs[lane], time.Since(sent).Seconds()*1000)
-			default:
-				errors.Add(1)
-			}
-			if isOver.Load() {
-				return
-			}
-			if isGood && hasBegun.Load() {
-				ops.Add(1)
-			}
+	return func(stub pb.KVClient, index int) error {
+		reply, err := stub.Range(background, &pb.RangeRequest{Key: keys[index]})
+		if err == nil && (len(reply.Kvs) != 1 || len(reply.Kvs[0].Value) != len(value)) {
+			log.Fatal("etcd's load generator: a key that was written has no value")
 		}
-	})
-	c.sleep("warmUpMs")
-	fmt.Println("START")
-	start := time.Now()
-	hasBegun.Store(true)
-	watchEvents.Store(0)
-	c.sleep("windowMs")
-	isOver.Store(true)
-	events := watchEvents.Load()
-	seconds := time.Since(start).Seconds()
-	fmt.Println("END")
-	lanes.Wait()
-	printResult(seconds, ops.Load(), errors.Load(), events, laneMs)
+		return err
+	}
 }
 
-func printResult(seconds float64, ops, errors, events int64, laneMs [][]float64) {
-	var ms []float64
-	for _, lane := range laneMs {
-		ms = append(ms, lane...)
-	}
-	sort.Float64s(ms)
-	at := func(permille int) float64 {
-		if len(ms) == 0 {
-			return 0
+// update is Kubernetes' transaction: it puts the key if that is unchanged, and otherwise reads it and tries again.
+func update(stub pb.KVClient, key, value []byte, revision *int64) error {
+	for {
+		reply, err := stub.Txn(background, &pb.TxnRequest{
+			Compare: []*pb.Compare{{Key: key, Target: pb.Compare_MOD, TargetUnion: &pb.Compare_ModRevision{ModRevision: *revision}}},
+			Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: key, Value: value}}}},
+			Failure: []*pb.RequestOp{{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: key}}}},
+		})
+		if err != nil {
+			return err
 		}
-		return ms[(len(ms)*permille-1)/1000]
+		if reply.Succeeded {
+			*revision = reply.Header.Revision
+			return nil
+		}
+		*revision = reply.Responses[0].GetResponseRange().Kvs[0].ModRevision
 	}
-	fmt.Printf(`{"secs":%f,"ops":%d,"errors":%d,"watchEvents":%d,"p50":%f,"p99":%f,"p999":%f,"max":%f}`+"\n",
-		seconds, ops, errors, events, at(500), at(990), at(999), at(1000))
 }
 
 // list reads all keys in pages of one revision, as Kubernetes does.
-func list(c command) {
-	connection := c.dial()
-	defer connection.Close()
-	request := &pb.RangeRequest{Key: []byte("key:"), RangeEnd: []byte("key;"), Limit: int64(c.number("pageKeys"))}
-	start := time.Now()
-	left := c.number("keys")
-	for left > 0 {
-		page := must(pb.NewKVClient(connection).Range(background, request))
+func list(stub pb.KVClient, start, end []byte, keys int) error {
+	request := &pb.RangeRequest{Key: start, RangeEnd: end, Limit: pageKeys}
+	for left := keys; left > 0; {
+		page, err := stub.Range(background, request)
+		if err != nil {
+			return err
+		}
 		if page.Count != int64(left) {
 			log.Fatalf("etcd's load generator: a page counts %d keys instead of %d", page.Count, left)
 		}
@@ -203,47 +214,168 @@ func list(c command) {
 			request.Revision = page.Header.Revision
 		}
 	}
-	fmt.Println(time.Since(start).Seconds() * 1000)
+	return nil
 }
 
-// Set while watches are open.
-var watchConnection *grpc.ClientConn
-var watchEvents atomic.Int64
+// watch gives each watcher a connection, on which it watches all keys with their previous values.
+func (c command) watch(events *atomic.Int64) []*grpc.ClientConn {
+	start, end := c.interval()
+	create := &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: start, RangeEnd: end, PrevKv: true}}
+	watchers := c.dial(c.number("watchers"))
+	for _, connection := range watchers {
+		stream := must(pb.NewWatchClient(connection).Watch(background))
+		must(0, stream.Send(&pb.WatchRequest{RequestUnion: create}))
+		must(stream.Recv())
+		go func() {
+			for response, err := stream.Recv(); err == nil; response, err = stream.Recv() {
+				events.Add(int64(len(response.Events)))
+			}
+		}()
+	}
+	return watchers
+}
 
-// watch opens a watch for each of the first keys. They share one stream, as those of clientv3 do.
-func watch(c command) {
-	keys, _ := c.data()
-	watchConnection = c.dial()
-	stream := must(pb.NewWatchClient(watchConnection).Watch(background))
-	count := c.number("watchers")
-	go func() {
-		for _, key := range keys[:count] {
-			create := &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: key}}
-			must(0, stream.Send(&pb.WatchRequest{RequestUnion: create}))
-		}
-	}()
-	for created := 0; created < count; created++ {
-		if response := must(stream.Recv()); response.Canceled {
-			log.Fatal("etcd's load generator: a watch was refused: ", response.CancelReason)
+// tally has the latencies of the calls that succeeded, and the gRPC codes of the others.
+type tally struct {
+	sync.Mutex
+	ms    []float64
+	codes []string
+}
+
+func (t *tally) add(sent time.Time, err error) {
+	t.Lock()
+	defer t.Unlock()
+	if err == nil {
+		t.ms = append(t.ms, time.Since(sent).Seconds()*1000)
+	} else {
+		t.codes = append(t.codes, status.Code(err).String())
+	}
+}
+
+func (t *tally) print(result map[string]any) {
+	sort.Float64s(t.ms)
+	for name, permille := range map[string]int{"p50": 500, "p99": 990, "p999": 999, "max": 1000} {
+		result[name] = 0
+		if len(t.ms) > 0 {
+			result[name] = t.ms[(len(t.ms)*permille-1)/1000]
 		}
 	}
-	go func() {
-		for response, err := stream.Recv(); err == nil; response, err = stream.Recv() {
-			watchEvents.Add(int64(len(response.Events)))
-		}
-	}()
-	fmt.Println(count)
+	byCode := map[string]int{}
+	for _, code := range t.codes {
+		byCode[code]++
+	}
+	result["errors"], result["errorsByCode"] = len(t.codes), byCode
+	must(0, json.NewEncoder(os.Stdout).Encode(result))
 }
 
-func unwatch(command) {
-	watchConnection.Close()
+func window(c command) {
+	stubs := c.stubs()
+	call := c.operation(stubs[0])
+	keys, outstanding, rate := c.number("keys"), c.number("outstanding"), c.number("rate")
+	var hasBegun, isOver atomic.Bool
+	var ops, events atomic.Int64
+	var calls tally
+	defer closeAll(c.watch(&events))
+	first := time.Now()
+	lanes := startLanes(outstanding, func(lane int) {
+		for turn := lane; !isOver.Load(); turn += outstanding {
+			sent := time.Now()
+			if rate > 0 {
+				sent = first.Add(time.Duration(turn) * time.Second / time.Duration(rate))
+				time.Sleep(time.Until(sent))
+			}
+			index := rand.Intn(keys)
+			if c.Get("op") == "update" {
+				// Each lane has its own keys, so that updates do not conflict.
+				index = lane + outstanding*rand.Intn(keys/outstanding)
+			}
+			stub := stubs[lane%len(stubs)]
+			if len(stubs) > outstanding {
+				stub = stubs[turn%len(stubs)]
+			}
+			err := call(stub, index)
+			if hasBegun.Load() {
+				calls.add(sent, err)
+			}
+			if err == nil {
+				ops.Add(1)
+			} else {
+				time.Sleep(retryPause)
+			}
+		}
+	})
+	c.sleep("warmUpMs")
+	fmt.Println("START")
+	start := time.Now()
+	hasBegun.Store(true)
+	ops.Store(0)
+	events.Store(0)
+	c.sleep("windowMs")
+	isOver.Store(true)
+	result := map[string]any{"secs": time.Since(start).Seconds(), "ops": ops.Load(), "watchEvents": events.Load()}
 	fmt.Println("END")
+	lanes.Wait()
+	calls.print(result)
+}
+
+// keepsLease renews a lease three times in each TTL, as clientv3 does, and tells whether it still exists at the end.
+func keepsLease(stub pb.LeaseClient, id int64, isOver *atomic.Bool) bool {
+	for ; ; time.Sleep(leaseSeconds * time.Second / 3) {
+		isLast := isOver.Load()
+		stream, err := stub.LeaseKeepAlive(background)
+		if err != nil || stream.Send(&pb.LeaseKeepAliveRequest{ID: id}) != nil {
+			continue
+		}
+		reply, err := stream.Recv()
+		stream.CloseSend()
+		if err == nil && (isLast || reply.TTL <= 0) {
+			return reply.TTL > 0
+		}
+	}
+}
+
+func bystand(c command) {
+	servers := c.dial(len(c.endpoints()))
+	defer closeAll(servers)
+	var leases []int64
+	// Each new leader has a new term.
+	terms := map[uint64]bool{}
+	for _, server := range servers {
+		lease := must(pb.NewLeaseClient(server).LeaseGrant(background, &pb.LeaseGrantRequest{TTL: leaseSeconds}))
+		leases, terms[lease.Header.RaftTerm] = append(leases, lease.ID), true
+	}
+	var isOver atomic.Bool
+	var lost atomic.Int64
+	holders := startLanes(len(servers), func(lane int) {
+		if !keepsLease(pb.NewLeaseClient(servers[lane]), leases[lane], &isOver) {
+			lost.Add(1)
+		}
+	})
+	fmt.Println("START")
+	go func() { stdin.Scan(); isOver.Store(true) }()
+	var calls tally
+	key := []byte("bystander")
+	for turn, isLast := 0, false; !isLast; turn++ {
+		isLast = isOver.Load()
+		stub, sent := pb.NewKVClient(servers[turn%len(servers)]), time.Now()
+		_, err := stub.Put(background, &pb.PutRequest{Key: key})
+		calls.add(sent, err)
+		sent = time.Now()
+		reply, err := stub.Range(background, &pb.RangeRequest{Key: key})
+		calls.add(sent, err)
+		if err == nil {
+			terms[reply.Header.RaftTerm] = true
+		}
+		time.Sleep(bystanderPause)
+	}
+	holders.Wait()
+	calls.print(map[string]any{"ops": len(calls.ms), "leasesLost": lost.Load(), "leadersChanged": len(terms) - 1})
 }
 
 func probe(c command) {
 	quiet := zap.NewProductionConfig()
 	quiet.Level.SetLevel(zap.FatalLevel)
-	client := must(clientv3.New(clientv3.Config{Endpoints: strings.Split(c.Get("endpoints"), ","), LogConfig: &quiet}))
+	client := must(clientv3.New(clientv3.Config{Endpoints: c.endpoints(), LogConfig: &quiet}))
 	defer client.Close()
 	must(client.Put(background, "probe", ""))
 	fmt.Println("START")
@@ -267,7 +399,7 @@ func probe(c command) {
 func main() {
 	// The generator shares the processors with the servers, so it trades memory for time.
 	debug.SetGCPercent(1000)
-	commands := map[string]func(command){"fill": fill, "window": window, "probe": probe, "list": list, "watch": watch, "unwatch": unwatch}
+	commands := map[string]func(command){"fill": fill, "window": window, "probe": probe, "bystand": bystand}
 	for stdin.Scan() {
 		c := command{must(url.ParseQuery(stdin.Text()))}
 		commands[c.Get("command")](c)

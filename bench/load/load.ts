@@ -54,6 +54,8 @@ export interface LoadResult {
   readonly secs: number;
   readonly ops: number;
   readonly errors: number;
+  /** Only etcd's generator tells them apart. */
+  readonly errorsByCode?: Readonly<Record<string, number>>;
   readonly p50: number;
   readonly p99: number;
   readonly p999: number;

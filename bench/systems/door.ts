@@ -1,20 +1,17 @@
 import { freePorts } from "../../src/dev/ports.ts";
 import { Cluster } from "./cluster.ts";
 import { ETCD_GENERATOR } from "./etcd.ts";
-import { prepareKvd } from "./kvd.ts";
+import { type Kvd } from "./kvd.ts";
 import { endpointsAt } from "./network.ts";
 import type { CommandLine } from "./processes.ts";
 
-export const DOOR = "kvd's door";
-
 /**
- * Three nodes with their etcd doors open. It needs etcd's generator, so `ETCD.prepare` comes first. The doors of encrypted
- * nodes have TLS, and the generator shows them the admin's certificate.
+ * Starts prepared nodes with their etcd doors open. It needs etcd's generator, so `ETCD.prepare` comes first. The doors of
+ * encrypted nodes have TLS, and the generator shows them the admin's certificate.
  */
-export async function startDoor({ isEncrypted = false } = {}): Promise<Cluster> {
-  const kvd = await prepareKvd({ name: DOOR, isEncrypted });
+export async function startDoor(kvd: Kvd): Promise<Cluster> {
   const endpoints = endpointsAt(await freePorts(kvd.servers.length, "tcp"));
-  const files = kvd.certificateFiles;
+  const files = kvd.certificates;
   return Cluster.start({
     ...kvd,
     endpoints,

@@ -18,8 +18,8 @@ export interface EtcdOptions {
   readonly endpoints?: readonly string[];
   /** By default the etcd on the PATH. */
   readonly program?: string;
-  /** The files of the authority that clients need a certificate of, and of the members' certificate with its key. */
-  readonly tls?: { readonly authority: string; readonly own: string };
+  /** The files of the authority that clients need a certificate of, and of the members' certificate with its key: one for all, or one each. */
+  readonly tls?: { readonly authority: string; readonly own: string | readonly string[] };
   readonly flags?: readonly string[];
 }
 
@@ -29,16 +29,17 @@ export class EtcdCluster {
   readonly urls: readonly string[];
   readonly #options: EtcdOptions;
   readonly #peerUrls: readonly string[];
-  /** These answer /health without a certificate or a password. */
-  readonly #healthUrls: readonly string[];
+  /** These answer /health and /metrics without a certificate or a password. */
+  readonly healthUrls: readonly string[];
   readonly #running = new Map<number, ChildProcess>();
 
   private constructor(options: EtcdOptions, clients: Addresses, peers: Addresses, health: Addresses) {
     this.#options = options;
     this.endpoints = clients;
-    this.urls = clients.map((address) => `${options.tls ? "https" : "http"}://${address}`);
-    this.#peerUrls = peers.map((address) => `http://${address}`);
-    this.#healthUrls = health.map((address) => `http://${address}`);
+    const scheme = options.tls ? "https" : "http";
+    this.urls = clients.map((address) => `${scheme}://${address}`);
+    this.#peerUrls = peers.map((address) => `${scheme}://${address}`);
+    this.healthUrls = health.map((address) => `http://${address}`);
   }
 
   /** Chooses the addresses, and starts nothing. */
@@ -57,15 +58,16 @@ export class EtcdCluster {
   /** For a caller that runs the members itself. */
   get commands(): readonly CommandLine[] {
     const { program = "etcd", tls, flags = [] } = this.#options;
+    const ownOf = (member: number) => (typeof tls?.own === "string" ? tls.own : tls?.own[member]);
     return this.urls.map((url, member) => [
       program,
       ...this.#identity(member),
       `--listen-client-urls=${url}`,
       `--advertise-client-urls=${url}`,
       `--listen-peer-urls=${this.#peerUrls[member]}`,
-      `--listen-metrics-urls=${this.#healthUrls[member]}`,
-      ...(tls ? [`--cert-file=${tls.own}`, `--key-file=${tls.own}`] : []),
-      ...(tls ? [`--trusted-ca-file=${tls.authority}`, "--client-cert-auth"] : []),
+      `--listen-metrics-urls=${this.healthUrls[member]}`,
+      ...(tls ? [`--cert-file=${ownOf(member)}`, `--key-file=${ownOf(member)}`] : []),
+      ...(tls ? [`--trusted-ca-file=${tls.authority}`, "--client-cert-auth", "--peer-auto-tls"] : []),
       "--logger=zap",
       "--log-level=error",
       ...flags,
@@ -108,7 +110,7 @@ export class EtcdCluster {
   async untilServing(): Promise<void> {
     const signal = AbortSignal.timeout(START_MS_MAX);
     for (const [member, child] of this.#running) {
-      while (!(await fetch(`${this.#healthUrls[member]}/health`, { signal }).catch(() => undefined))?.ok) {
+      while (!(await fetch(`${this.healthUrls[member]}/health`, { signal }).catch(() => undefined))?.ok) {
         if (signal.aborted || child.exitCode !== null)
           throw new Error(`etcd does not serve: ${readFileSync(this.#logOf(member), "utf8").slice(-2000)}`);
         await sleep(POLL_MS);

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { CACHE, REPOSITORY } from "./checkout.ts";
 import { Cluster } from "./cluster.ts";
 import { EtcdCluster } from "./etcd-cluster.ts";
+import type { Certificates } from "./kvd.ts";
 import type { Peer } from "./peer.ts";
 import { isInstalled, outputOf, scratchDirectory } from "./processes.ts";
 
@@ -24,26 +25,32 @@ export const ETCD: Peer = {
     return /[\d.]+/.exec(await outputOf(["etcd", "--version"]))?.[0] ?? "";
   },
 
-  async start() {
-    const directory = scratchDirectory();
-    const flags = [`--quota-backend-bytes=${QUOTA_BYTES}`];
-    const { endpoints, commands } = await EtcdCluster.plan({ dir: directory, members: 3, flags });
-    return Cluster.start({
-      name: this.name,
-      directory,
-      endpoints,
-      servers: commands,
-      generator: [ETCD_GENERATOR],
-      isLeader: (server) => isEtcdLeader(endpoints[server] as string),
-    });
-  },
+  start: () => startEtcd(),
 };
 
-/** Asks etcd's JSON gateway. Rejects while the member knows no leader. */
-async function isEtcdLeader(endpoint: string): Promise<boolean> {
-  const request = { method: "POST", body: "{}", signal: AbortSignal.timeout(2000) };
-  const response = await fetch(`http://${endpoint}/v3/maintenance/status`, request);
-  const { leader, header } = (await response.json()) as { leader?: string; header: { member_id: string } };
-  if (leader === undefined) throw new Error("the member knows no leader");
-  return leader === header.member_id;
+/** With `certificates`, the clients and the members use TLS. */
+export async function startEtcd(certificates?: Certificates): Promise<Cluster> {
+  const directory = scratchDirectory();
+  const { endpoints, commands, healthUrls } = await EtcdCluster.plan({
+    dir: directory,
+    members: 3,
+    // The gateway would try for ever to log in with the member's certificate, which is only for a server.
+    flags: [`--quota-backend-bytes=${QUOTA_BYTES}`, "--enable-grpc-gateway=false"],
+    ...(certificates && { tls: { authority: certificates.authority, own: certificates.servers } }),
+  });
+  return Cluster.start({
+    name: ETCD.name,
+    directory,
+    endpoints,
+    servers: commands,
+    generator: [ETCD_GENERATOR, ...(certificates ? [certificates.authority, certificates.admin] : [])],
+    isLeader: (server) => isEtcdLeader(healthUrls[server] as string),
+  });
+}
+
+/** Rejects while the member knows no leader. */
+async function isEtcdLeader(url: string): Promise<boolean> {
+  const metrics = await (await fetch(`${url}/metrics`, { signal: AbortSignal.timeout(2000) })).text();
+  if (!/^etcd_server_has_leader 1$/m.test(metrics)) throw new Error("the member knows no leader");
+  return /^etcd_server_is_leader 1$/m.test(metrics);
 }

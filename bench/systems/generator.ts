@@ -14,11 +14,11 @@ const ANSWER_MS_MAX = 120_000;
  * - `probe` prints START, then sends a put every 5 ms. It prints END when a put succeeds that it sent after
  *   reading the line `mark`.
  *
- * kvd's generator also ends a closed loop's window at `mark`, and a fill after `limitMs`. The peers'
- * generators run only closed loops of puts or gets over uniform keys. The generator of etcd has three more commands:
+ * kvd's generator also ends a closed loop's window at `mark`, and a fill after `limitMs`. ZooKeeper's runs only closed
+ * loops of puts or gets over uniform keys. That of etcd also runs the loads of `load/etcd-users.ts`, and has one more command:
  *
- * - `list` reads all keys in pages, and prints the time in ms.
- * - `watch` opens the watches of a load, and prints their number. `unwatch` closes them, and prints END.
+ * - `bystand` takes a lease at each server and prints START. Until `mark` it renews them and makes single calls. Then it
+ *   prints a BystanderResult as JSON.
  */
 export class Generator {
   readonly #child: ChildProcess;
@@ -36,7 +36,7 @@ export class Generator {
   }
 
   send(
-    command: "fill" | "window" | "probe" | "list" | "watch" | "unwatch",
+    command: "fill" | "window" | "probe" | "bystand",
     fields: Readonly<Record<string, string | number>>,
   ): void {
     const query = new URLSearchParams({ command });

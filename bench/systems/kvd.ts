@@ -3,7 +3,7 @@ import { pathToFileURL } from "node:url";
 import type { Address } from "../../src/base/seams.ts";
 import { parseEndpoint } from "../../src/client/endpoint-text.ts";
 import type { Client } from "../../src/client/open.ts";
-import type { DevCluster } from "../../src/dev/cluster.ts";
+import { CERTIFICATE_FILE } from "../../src/storage/format/schema.ts";
 import { freePorts } from "../../src/dev/ports.ts";
 import { CLIENT_LIBRARY, REPOSITORY } from "./checkout.ts";
 import { Cluster, type System } from "./cluster.ts";
@@ -33,11 +33,18 @@ export interface KvdOptions {
   readonly program?: string;
 }
 
+/** The paths of PEM files. All but the authority's also hold the private key. */
+export interface Certificates {
+  readonly authority: string;
+  readonly admin: string;
+  readonly servers: readonly string[];
+}
+
 export interface Kvd extends System {
   readonly addresses: readonly Address[];
   /** Undefined for a plain cluster. */
   readonly keyFile: string | undefined;
-  readonly certificateFiles: DevCluster["certificateFiles"];
+  readonly certificates: Certificates | undefined;
   /** For requests beside the load. */
   readonly client: Client;
 }
@@ -67,7 +74,7 @@ export async function prepareKvd(options: KvdOptions): Promise<Kvd> {
     directory,
     addresses,
     keyFile,
-    certificateFiles,
+    certificates: certificateFiles && { ...certificateFiles, servers: made.list().map(({ dir }) => join(dir, CERTIFICATE_FILE)) },
     client,
     endpoints,
     servers: made
