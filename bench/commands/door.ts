@@ -36,7 +36,10 @@ interface Result extends LoadResult {
 }
 
 await runCommand(async () => {
-  const options = commandLine("door", "kvd beside etcd on the loads of etcd's users: three servers each, with TLS.")
+  const options = commandLine(
+    "door",
+    "kvd beside etcd on the loads of etcd's users: three servers each, with TLS.",
+  )
     .options(NETWORK_OPTIONS)
     .option("only", { type: "string", describe: `some of the loads: ${NAMES.join(", ")}` })
     .option("systems", { type: "string", default: SYSTEMS.join(), describe: "the systems to measure" })
@@ -56,12 +59,15 @@ await runCommand(async () => {
   const report = new Report(`kvd beside etcd ${await ETCD.prepare()}`, options);
   const kvd = await prepareKvd({});
   const contenders: Contender[] = [];
-  for (const system of systems) contenders.push(await (system === "kvd" ? kvdContender(kvd) : etcdContender(kvd)));
+  for (const system of systems)
+    contenders.push(await (system === "kvd" ? kvdContender(kvd) : etcdContender(kvd)));
   const results: Result[] = [];
   for (const load of USERS_LOADS.filter(({ name }) => names.includes(name)))
     for (const contender of contenders.filter(({ library }) => library || !load.isLibrary)) {
       const result = await measure(contender, load, timing);
-      console.error(`${load.name} at ${result.system}: ${textOf(result.rate)} a second, ${result.errors} errors`);
+      console.error(
+        `${load.name} at ${result.system}: ${textOf(result.rate)} a second, ${result.errors} errors`,
+      );
       results.push(result);
       const { cluster } = contender;
       // The other system must not pay for writes that this one has put off.
@@ -112,12 +118,21 @@ async function measure(contender: Contender, of: UsersLoad, calmTiming: Timing):
   bystander?.mark();
   const seen: BystanderResult | undefined = bystander && JSON.parse(await bystander.read());
   await Promise.all([bystander?.stop(), library?.stop()]);
-  return { ...result, system, of, rate: result.ops / result.secs, cpuUsPerCall: cpuUs / result.ops, bystander: seen };
+  return {
+    ...result,
+    system,
+    of,
+    rate: result.ops / result.secs,
+    cpuUsPerCall: cpuUs / result.ops,
+    bystander: seen,
+  };
 }
 
 function loadTable(results: readonly Result[]) {
   const rows = [...new Set(results.map(({ of }) => of))].map((load) => {
-    const [kvd, etcd] = SYSTEMS.map((name) => results.find(({ system, of }) => system === name && of === load));
+    const [kvd, etcd] = SYSTEMS.map((name) =>
+      results.find(({ system, of }) => system === name && of === load),
+    );
     return {
       load: load.title,
       kvd: kvd?.rate,

@@ -1,7 +1,7 @@
 import { freePorts } from "../../src/dev/ports.ts";
 import { Cluster } from "./cluster.ts";
 import { ETCD_GENERATOR } from "./etcd.ts";
-import { type Kvd } from "./kvd.ts";
+import type { Kvd } from "./kvd.ts";
 import { endpointsAt } from "./network.ts";
 import type { CommandLine } from "./processes.ts";
 

@@ -3,8 +3,8 @@ import { pathToFileURL } from "node:url";
 import type { Address } from "../../src/base/seams.ts";
 import { parseEndpoint } from "../../src/client/endpoint-text.ts";
 import type { Client } from "../../src/client/open.ts";
-import { CERTIFICATE_FILE } from "../../src/storage/format/schema.ts";
 import { freePorts } from "../../src/dev/ports.ts";
+import { CERTIFICATE_FILE } from "../../src/storage/format/schema.ts";
 import { CLIENT_LIBRARY, REPOSITORY } from "./checkout.ts";
 import { Cluster, type System } from "./cluster.ts";
 import { endpointsAt } from "./network.ts";
@@ -74,7 +74,10 @@ export async function prepareKvd(options: KvdOptions): Promise<Kvd> {
     directory,
     addresses,
     keyFile,
-    certificates: certificateFiles && { ...certificateFiles, servers: made.list().map(({ dir }) => join(dir, CERTIFICATE_FILE)) },
+    certificates: certificateFiles && {
+      ...certificateFiles,
+      servers: made.list().map(({ dir }) => join(dir, CERTIFICATE_FILE)),
+    },
     client,
     endpoints,
     servers: made

@@ -1,4 +1,5 @@
 import { compareBytes, equalBytes, prefixEnd } from "../../base/bytes.ts";
+import { KEY_BYTES_MAX } from "../../base/limits.ts";
 import type { KeyInterval } from "../key-record.ts";
 
 /** The keys that a request reads or writes. */
@@ -15,6 +16,12 @@ export function keyAccess(access: KeyAccess["access"], key: Uint8Array): KeyAcce
   const end = new Uint8Array(key.length + 1);
   end.set(key);
   return { access, start: key, end };
+}
+
+/** Whether the interval starts with a possible key, and can hold no other. */
+export function isOneKey({ start, end }: KeyInterval): boolean {
+  if (start.length === 0 || start.length > KEY_BYTES_MAX) return false;
+  return end?.length === start.length + 1 && end.at(-1) === 0 && equalBytes(start, end.subarray(0, -1));
 }
 
 /** Whether all keys of the interval start with the prefix. */

@@ -1,7 +1,10 @@
 import { unreachable } from "../../base/assert.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
-import { type KeyAccess, keyAccess } from "../access/key-access.ts";
+import { isOneKey, type KeyAccess, keyAccess } from "../access/key-access.ts";
 import type { Change, Choice, Compare, TxnStep } from "../arguments/operation-parts.ts";
+
+/** The work of finding the first key of a range, in keys. The search may have to pass many that were just deleted. */
+const SEARCH_KEYS = SLOT_KEYS_MAX / 32;
 
 /** The steps of both lists, and those of the transactions in them. */
 export function stepsOf({ steps, otherwise }: Pick<Choice, "steps" | "otherwise">): readonly TxnStep[] {
@@ -26,6 +29,22 @@ function changedBy(step: TxnStep): number {
   // How many keys a range holds is known only when it is done.
   if (step.kind === "delete-range") return SLOT_KEYS_MAX;
   return step.kind === "get" || step.kind === "range" ? 0 : 1;
+}
+
+/** Keys that a transaction reads at most in ranges, or the equal of that work. */
+export function readByChoice({ compares, steps, otherwise }: Choice): number {
+  if (compares.some((compare) => "range" in compare)) return SLOT_KEYS_MAX;
+  const sum = (list: readonly TxnStep[]): number => list.reduce((keys, step) => keys + readBy(step), 0);
+  return Math.min(SLOT_KEYS_MAX, Math.max(sum(steps), sum(otherwise)));
+}
+
+function readBy(step: TxnStep): number {
+  if (step.kind === "txn") return readByChoice(step);
+  // A kept value is written again, and may be far larger than the request.
+  if (step.kind === "update" && step.value === undefined) return SLOT_KEYS_MAX;
+  if (step.kind !== "range") return 0;
+  if (isOneKey(step)) return 1;
+  return step.limit === 0 && !step.counts ? SEARCH_KEYS : SLOT_KEYS_MAX;
 }
 
 /** The step's own keys and values, without those of a transaction in it. */

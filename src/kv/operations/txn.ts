@@ -1,12 +1,11 @@
 import { CLUSTER_0_2, CLUSTER_0_3, CLUSTER_0_4 } from "../../base/cluster-version.ts";
-import { SLOT_KEYS_MAX } from "../../base/limits.ts";
 import { fence, field, flag, owner } from "../arguments/fields.ts";
 import type { Choice, Lifetime, StepAnswer, TxnStep } from "../arguments/operation-parts.ts";
 import { type Act, deletionActs } from "../audit/entry.ts";
 import { invalidTxnReason } from "./invalid-txn-reason.ts";
 import { operation } from "./operation.ts";
 import { runTxn } from "./txn-run.ts";
-import { changedByChoice, choiceAccess, comparesOf, stepsOf } from "./txn-steps.ts";
+import { changedByChoice, choiceAccess, comparesOf, readByChoice, stepsOf } from "./txn-steps.ts";
 
 /** Runs `steps` if all compares hold, and else `otherwise`. The list runs in order and atomically. */
 export const txn = operation({
@@ -24,7 +23,7 @@ export const txn = operation({
   access: choiceAccess,
   namesLease: (operation) => stepsOf(operation).some((step) => lifetimeOf(step)?.kind === "lease"),
   changedKeysMax: changedByChoice,
-  readKeysMax: (operation) => (readsMuch(operation) ? SLOT_KEYS_MAX : 0),
+  readKeysMax: readByChoice,
   addsExpiries: (operation) =>
     stepsOf(operation).some(
       (step) => lifetimeOf(step) !== undefined || (step.kind === "modify" && step.newTtlMs > 0),
@@ -64,12 +63,4 @@ function actsOf(
 
 function lifetimeOf(step: TxnStep): Lifetime | undefined {
   return step.kind === "put" || step.kind === "update" ? step.lifetime : undefined;
-}
-
-/** Whether a few bytes of request may cost the work of a whole slot. */
-function readsMuch(txn: Choice): boolean {
-  return (
-    comparesOf(txn).some((compare) => "range" in compare) ||
-    stepsOf(txn).some((step) => step.kind === "range" || (step.kind === "update" && step.value === undefined))
-  );
 }

@@ -1,3 +1,4 @@
+import { isOneKey } from "../access/key-access.ts";
 import type { Draft } from "../draft.ts";
 import type { KeyInterval, KeyRecord } from "../key-record.ts";
 import { keyText, textBytes } from "../key-text.ts";
@@ -31,6 +32,12 @@ export class WalkedRanges {
 
   /** Yields what `Draft.range` would. */
   *range(interval: KeyInterval): Items {
+    // A walk would look at every key that the slot has changed, and many such transactions share a slot.
+    if (isOneKey(interval)) {
+      const record = this.#draft.get(interval.start);
+      if (record !== undefined) yield [interval.start, record];
+      return;
+    }
     const [start, end] = textsOf(interval);
     for (let index = 0, at = start; at < end; index++) {
       const next = this.#parts[index];
