@@ -87,6 +87,7 @@ export class Machine {
   #clusterVersion: ClusterVersion;
   #wallMs: number;
   #sinceMs: number;
+  #mustSkip: boolean;
 
   constructor(
     reader: MachineReader,
@@ -112,6 +113,7 @@ export class Machine {
     this.#clusterVersion = recovered.meta.clusterVersion ?? CLUSTER_0_2;
     this.#wallMs = recovered.meta.wall?.lastMs ?? 0;
     this.#sinceMs = recovered.meta.wall?.sinceMs ?? 0;
+    this.#mustSkip = recovered.meta.mustSkip === true;
     this.#authors = new Authors(recovered.meta.authors);
   }
 
@@ -162,6 +164,11 @@ export class Machine {
   /** Whether any batch was applied since the cluster was founded or restored. */
   get hasBegun(): boolean {
     return this.#stampBallot !== BALLOT_ZERO;
+  }
+
+  /** Whether the revision may still be below one that clients know from before a restore. */
+  get mustSkip(): boolean {
+    return this.#mustSkip;
   }
 
   get clusterVersion(): ClusterVersion {
@@ -313,10 +320,19 @@ export class Machine {
   #stamp({ stampMs, wallMs, stampBallot, clusterVersion }: Batch | FastBatch): void {
     this.#clusterVersion = laterVersion(this.#clusterVersion, clusterVersion);
     if (this.#clusterVersion >= CLUSTER_0_3) this.#followWall(wallMs);
+    if (this.#mustSkip) this.#skipTo(firstUnusedAt(wallMs));
     // A smaller stamp is legal, because a new leader's clock may be behind. A stale leader's batch that is recovered
     // after its successor's may be ahead. Its stamp is ignored, or leases granted since would end early.
     if (stampBallot >= this.#stampBallot) this.#timeMs = Math.max(this.#timeMs, stampMs);
     if (stampBallot > this.#stampBallot) this.#stampBallot = stampBallot;
+  }
+
+  /** The revision itself is not compacted, so that clients can watch from it. */
+  #skipTo(unused: number): void {
+    this.#revision = Math.max(this.#revision, unused);
+    this.#compacted = this.#revision - 1;
+    this.#lastLeaseId = Math.max(this.#lastLeaseId, this.#revision);
+    this.#mustSkip = false;
   }
 
   #followWall(leaderMs: number): void {
@@ -412,10 +428,20 @@ export class Machine {
       ...(this.#floor > 0 && { floor: this.#floor }),
       ...(this.#wallMs > 0 && { wall: { sinceMs: this.#sinceMs, lastMs: this.#wallMs } }),
       ...(authors && { authors }),
+      ...(this.#mustSkip && { mustSkip: true }),
     };
     const sharding = this.ownedShards.encoded;
     return { slot, fast, rows, meta: sharding === undefined ? meta : { ...meta, sharding } };
   }
+}
+
+/**
+ * A revision and lease id that no earlier cluster has reached by this time, unless it averaged 250,000 writes a second.
+ * A fixed distance from the snapshot would not do, because a snapshot can be restored twice. The number is above
+ * ADVANCED_REVISION_MAX, and keeps to the 15 digits that released programs read.
+ */
+export function firstUnusedAt(wallMs: number): number {
+  return Math.min(250 * Math.floor(wallMs), 9e14);
 }
 
 function isRepeat(verdict: Verdict): boolean {

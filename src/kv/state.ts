@@ -110,6 +110,8 @@ export interface MachineMeta {
   readonly wall?: WallSpan;
   /** The encoded `Authors`; absent until a principal has changed a key. */
   readonly authors?: Uint8Array;
+  /** Set in a restored cluster until its first batch has skipped the revisions that the lost one may have used. */
+  readonly mustSkip?: true;
 }
 
 /** The wall-clock times that the history covers, in ms since 1970. */

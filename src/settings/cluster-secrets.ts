@@ -27,7 +27,7 @@ export interface ClusterSecrets {
  */
 export function newClusterSecrets(
   members: readonly NamedEndpoint[],
-  deps: { readonly crypto: Crypto; readonly random: Random },
+  deps: Pick<Parts, "crypto" | "random" | "founder">,
 ): ClusterSecrets {
   const { crypto, random } = deps;
   const pairs = members.map(({ key }) => (key === undefined ? newKeyPair(random) : undefined));

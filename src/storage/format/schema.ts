@@ -10,6 +10,7 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../base/layout.ts";
  * `tails`, the floor in the mark of a state, and stored answers of ranges and nested transactions.
  * Version 20 turned a flag in the mark of a state into the cluster version.
  * It also has longer keys, and wide ids in the records of keys and leases.
+ * It added `mustSkip` to that mark.
  * Older records are read as they are.
  */
 export const FORMAT_VERSION = 20;

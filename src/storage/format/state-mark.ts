@@ -46,12 +46,20 @@ export function writeStateMark(writer: FieldWriter, mark: StateMark): void {
     .safeInteger(mark.counts.eventRows)
     .safeInteger(mark.counts.tombstones);
   writeMembership(writer, mark.membership);
-  // A state with `wall` also has a cluster version.
-  const { sharding, clusterVersion = CLUSTER_0_2, floor = 0, wall, authors = EMPTY_BYTES } = mark.machine;
+  // A state with `mustSkip` also has `wall`, and one with `wall` has a cluster version.
+  const {
+    sharding,
+    clusterVersion = CLUSTER_0_2,
+    floor = 0,
+    wall,
+    authors = EMPTY_BYTES,
+    mustSkip,
+  } = mark.machine;
   if (sharding !== undefined || clusterVersion || floor) writer.bytes(sharding ?? EMPTY_BYTES);
   if (clusterVersion || floor) writer.u8(clusterVersion);
   if (floor || wall) writer.safeInteger(floor);
   if (wall) writer.safeInteger(wall.sinceMs).safeInteger(wall.lastMs).bytes(authors);
+  if (mustSkip) writer.u8(1);
 }
 
 export function decodeStateMark(body: Uint8Array): StateMark {
@@ -87,10 +95,12 @@ export function readStateMark(reader: FieldReader): StateMark {
   const floor = reader.isAtEnd ? 0 : reader.safeInteger();
   const wall = reader.isAtEnd ? undefined : { sinceMs: reader.safeInteger(), lastMs: reader.safeInteger() };
   const authors = wall === undefined ? EMPTY_BYTES : copyBytes(reader.bytes());
+  const mustSkip = !reader.isAtEnd && reader.u8() === 1;
   const optional = {
     ...(clusterVersion > CLUSTER_0_2 && { clusterVersion }),
     ...(floor > 0 && { floor }),
     ...(wall && { wall }),
+    ...(mustSkip && { mustSkip }),
     ...(authors.length > 0 && { authors }),
     ...(sharding.length > 0 && { sharding }),
   };

@@ -1,4 +1,5 @@
 import { concatBytes } from "../../base/bytes.ts";
+import { CLUSTER_LATEST } from "../../base/cluster-version.ts";
 import { BALLOT_ZERO, GROUP_ZERO, type NodeId, slot } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { OwnedShards } from "../../kv/shards/owned-shards.ts";
@@ -11,11 +12,8 @@ import type { SnapshotManifest, StateMark } from "../snapshot.ts";
 import { SnapshotFileError } from "../snapshots/snapshot-file.ts";
 import type { SnapshotSource } from "../snapshots/snapshot-source.ts";
 
-/**
- * The revisions of a restored cluster begin this far above the snapshot's. So a revision that a client got
- * from the old cluster after the snapshot never means another change here.
- */
-export const RESTORED_REVISION_GAP = 1_000_000;
+/** A restored cluster skips revisions by its leader's clock (`firstUnusedAt`). Even with a wrong clock it skips this many. */
+const SKIPPED_REVISIONS_MIN = 1_000_000;
 
 /** A new cluster does not take over the old one's requests, nor its history of changes and deleted keys. */
 const LEFT_OUT: ReadonlySet<RowTable> = new Set(["executed", "events", "tombstones", "replaced"]);
@@ -51,14 +49,23 @@ export function restoredState(source: SnapshotSource, membership: Membership): F
   const { hash, stateHash } = source.manifest;
   const { sharding: _, ...machine } = source.manifest.machine;
   refusePartial(source.manifest);
-  const revision = machine.revision + RESTORED_REVISION_GAP;
+  const revision = machine.revision + SKIPPED_REVISIONS_MIN;
   return {
     mark: {
       watermark: slot(2),
       digest: new DataView(hash.buffer, hash.byteOffset, hash.length).getUint32(0),
       stateHash,
       membership,
-      machine: { ...machine, revision, compacted: revision, stampBallot: BALLOT_ZERO },
+      machine: {
+        ...machine,
+        revision,
+        compacted: revision - 1,
+        stampBallot: BALLOT_ZERO,
+        clusterVersion: CLUSTER_LATEST,
+        // A snapshot of 0.2.0 has no times. The first batch sets them.
+        wall: machine.wall ?? { sinceMs: 1, lastMs: 1 },
+        mustSkip: true,
+      },
       counts: { eventRows: 0, tombstones: 0 },
     },
     async *rows() {

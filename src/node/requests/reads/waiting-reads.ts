@@ -40,11 +40,11 @@ export interface Floor {
 /** How far the state is. */
 interface Progress {
   readonly applied: Slot;
-  readonly machine: Pick<Machine, "revision" | "hasPassed">;
+  readonly machine: Pick<Machine, "revision" | "hasPassed" | "mustSkip">;
 }
 
 export function isReached({ applied, revision, atMs }: Floor, state: Progress): boolean {
-  if (applied > state.applied || revision > state.machine.revision) return false;
+  if (applied > state.applied || revision > state.machine.revision || state.machine.mustSkip) return false;
   return atMs === undefined || state.machine.hasPassed(atMs);
 }
 

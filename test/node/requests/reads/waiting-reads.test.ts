@@ -36,7 +36,7 @@ function floor(applied: number): Floor {
 
 const stateAt = (applied: number, revision: number) => ({
   applied: slot(applied),
-  machine: { revision, hasPassed: () => true },
+  machine: { revision, mustSkip: false, hasPassed: () => true },
 });
 
 t.test("reads of one turn share one question, later ones take another", async (t) => {

@@ -8,12 +8,7 @@ import { formatNodeKeys } from "../../../../settings/node-keys-text.ts";
 import { initDataDirectory } from "../../../../storage/data-directory.ts";
 import { dataDirectoryProblem } from "../../../../storage/directory/data-directory-problem.ts";
 import { openSnapshotSource, type SnapshotSource } from "../../../../storage/snapshots/snapshot-source.ts";
-import {
-  RESTORED_REVISION_GAP,
-  refusePartial,
-  restoredClusterId,
-  restoredState,
-} from "../../../../storage/state/founding-state.ts";
+import { refusePartial, restoredClusterId, restoredState } from "../../../../storage/state/founding-state.ts";
 import { titledText } from "../../../../text/table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
@@ -120,7 +115,7 @@ async function restore(run: Run): Promise<Result> {
     json: fields,
     text:
       `${directory}: node ${name} of the new cluster ${restored.clusterId.slice(0, 16)}, ${keyCount} keys; ` +
-      `revisions continue above ${revision}, ${RESTORED_REVISION_GAP} later than in the snapshot\n` +
+      `revisions continue above ${revision}, and above all that the lost cluster has used\n` +
       (commands.length === 0 ? "" : `${advice}\n`),
   };
 }

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { toHex } from "../../../../base/bytes.ts";
@@ -6,7 +7,8 @@ import { ProgramError, usageError } from "../../../../base/program-error.ts";
 import type { Address } from "../../../../base/seams.ts";
 import type { Client } from "../../../../client/client.ts";
 import { DEFAULT_PORT, formatEndpoint } from "../../../../client/endpoint-text.ts";
-import { verifierOf } from "../../../../io/principal-token.ts";
+import { parseToken, type Token, verifierOf } from "../../../../io/principal-token.ts";
+import { readPrivateFile } from "../../../../io/private-file.ts";
 import { SystemCrypto } from "../../../../io/system-crypto.ts";
 import { SystemRandom } from "../../../../io/system-random.ts";
 import { keyTagOf } from "../../../../kv/access/certified.ts";
@@ -55,11 +57,20 @@ const newCommand: Command = {
       type: "string",
       describe: "where to write the file of a plain cluster [cluster.yaml]",
     },
+    replaces: {
+      type: "string",
+      describe:
+        "for a restore: keep the authority and the admin's key of the lost cluster, from this directory",
+    },
     ...CERTIFICATE_OPTIONS,
   },
   examples: [
     ["$0 cluster new n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3 --out prod", "three machines, encrypted"],
     ["$0 cluster new n1=10.0.0.1=PUBLIC-KEY ... --out prod", "n1 made its own key pair with kvd key new"],
+    [
+      "$0 cluster new n1=10.0.0.1 ... --replaces prod --out restored",
+      "clients keep their keys and certificates",
+    ],
     ["$0 cluster new n1=127.0.0.1:7401 n2=127.0.0.1:7402 n3=127.0.0.1:7403", "three plain nodes on one host"],
   ],
   run: (run) => (run.args.has("out") ? createEncrypted(run) : createPlain(run)),
@@ -94,7 +105,7 @@ export const clusterCommand: Command = {
 };
 
 async function createPlain(run: Run): Promise<Result> {
-  if (run.args.has("host") || run.args.has("ca"))
+  if (["host", "ca", "replaces"].some((option) => run.args.has(option)))
     throw usageError("only an encrypted cluster has certificates: add --out DIR");
   const path = run.args.optionalPath("file") ?? "cluster.yaml";
   const members = await Promise.all(
@@ -127,12 +138,17 @@ async function createEncrypted(run: Run): Promise<Result> {
   const directory = run.args.optionalPath("out") ?? "";
   if (run.args.has("file"))
     throw usageError("--file cannot be used with --out, which writes a file for each node");
+  const lost = run.args.optionalPath("replaces");
   // Host names stay unresolved: this machine may resolve one to an address that the others cannot use.
   const members = run.args.texts("members").map((text) => {
     const member = parseMember(text);
     return { ...member, ...withoutLocalhost(member) };
   });
-  const deps = { crypto: new SystemCrypto(), random: new SystemRandom() };
+  const deps = {
+    crypto: new SystemCrypto(),
+    random: new SystemRandom(),
+    ...(lost && { founder: adminIn(lost) }),
+  };
   const secrets = orUsage(() => newClusterSecrets(members, deps));
   const { clusterId } = secrets;
   await writeSecretDirectory(directory, await withCertificates(run, secrets));
@@ -150,6 +166,7 @@ async function createEncrypted(run: Run): Promise<Result> {
 
   const names = members.map(({ name }) => name).join(", ");
   const [first] = members;
+  const create = lost === undefined ? "kvd init" : "kvadm snapshot restore SNAPSHOT --node-file";
   return {
     kind: "cluster",
     json: {
@@ -165,9 +182,11 @@ async function createEncrypted(run: Run): Promise<Result> {
       "next, on each machine, with its own file:\n",
       told.map(
         ({ endpoint, file }) =>
-          `  ${endpoint}  kvd init ${basename(file)} --data-dir DIR && kvd start --data-dir DIR\n`,
+          `  ${endpoint}  ${create} ${basename(file)} --data-dir DIR && kvd start --data-dir DIR\n`,
       ),
-      "  or, with the package: copy the file to /etc/kvd/, then systemctl enable --now kvd\n",
+      lost === undefined
+        ? "  or, with the package: copy the file to /etc/kvd/, then systemctl enable --now kvd\n"
+        : "",
       first === undefined
         ? ""
         : `then, here: kvcli -E ${shortEndpoint(first)} --key-file ${keyFile} put a 1\n`,
@@ -175,9 +194,21 @@ async function createEncrypted(run: Run): Promise<Result> {
   };
 }
 
+function adminIn(directory: string): Token {
+  const path = join(directory, ADMIN_KEY_FILE);
+  const token = existsSync(path) ? parseToken(readPrivateFile(path).trim()) : undefined;
+  if (token !== undefined) return token;
+  throw usageError(
+    `--replaces: there is no access key in '${path}'; if it is lost, use --ca instead, which makes a new one`,
+  );
+}
+
 /** The same files with an authority, and with certificates for the first admin and the nodes. */
 async function withCertificates(run: Run, secrets: ClusterSecrets): Promise<ReadonlyMap<string, string>> {
-  const [source, further = []] = [run.args.optionalPath("ca"), furtherHostsOf(run)];
+  const [source, further = []] = [
+    run.args.optionalPath("ca") ?? run.args.optionalPath("replaces"),
+    furtherHostsOf(run),
+  ];
   const authority = source === undefined ? await Authority.create() : Authority.read(source);
   const files = new Map([...secrets.files, ...authority.files]);
   // A member that made its own key pair wants no private key from another machine.
