@@ -42,6 +42,18 @@ export interface RequestOptions {
   readonly timeoutMs?: number;
   /** Ends the wait; a change under way may still be executed. */
   readonly signal?: AbortSignal;
+  /** Only for a gateway or a door, which asks for others. */
+  readonly requester?: Requester | undefined;
+}
+
+/** The caller for which a gateway or a door asks. Callers share a busy client fairly. */
+export interface Requester {
+  /** Its principal, or else its address. */
+  readonly sender: string;
+  /** Any value that is the same for all calls on one connection. */
+  readonly connection: unknown;
+  /** Whether it has stopped waiting. A request that still waits for its turn is then dropped. */
+  readonly isOver: boolean;
 }
 
 /** `requestId` and `identity` are mutually exclusive. */

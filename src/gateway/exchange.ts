@@ -103,11 +103,19 @@ function restOf(request: FastifyRequest): string {
 
 function contextOf(input: Input, scope: RequestScope, change: FencedOptions): Context {
   const timeoutMs = input.query.duration("timeout", TIMEOUT_MS_MAX);
-  const timeLimit = timeoutMs === undefined ? {} : { timeoutMs };
+  const { principal, reply } = scope;
+  const requester = {
+    sender: principal.rights?.id ?? reply.request.ip,
+    connection: reply.request.socket,
+    isOver: false,
+  };
+  const common = timeoutMs === undefined ? { requester } : { requester, timeoutMs };
   const gone = new AbortController();
-  scope.reply.raw.once("close", () => gone.abort());
-  const timing: RequestOptions = { ...timeLimit, signal: gone.signal };
-  const { principal } = scope;
+  reply.raw.once("close", () => {
+    requester.isOver = true;
+    gone.abort();
+  });
+  const timing: RequestOptions = { ...common, signal: gone.signal };
   const ending = new AbortController();
   const end = (): void => ending.abort();
   scope.stopping.addEventListener("abort", end, { signal: gone.signal });
@@ -117,8 +125,8 @@ function contextOf(input: Input, scope: RequestScope, change: FencedOptions): Co
     rights: principal.rights,
     timers: scope.timers,
     timing,
-    // A change continues after its caller disconnects: aborting it would only make its outcome unknown.
-    change: { ...timeLimit, ...change },
+    // A change that has begun continues after its caller disconnects: aborting it would only make its outcome unknown.
+    change: { ...common, ...change },
     read: (byDefault: ReadLevel): ReadOptions => ({ ...timing, ...readOptionsOf(input, byDefault) }),
     gone: gone.signal,
     stopping: ending.signal,

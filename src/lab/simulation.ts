@@ -8,6 +8,8 @@ import type { RunSize, SwarmPlan } from "./world/swarm-plan.ts";
 
 /** Expected alarm of a member whose state was damaged on purpose. */
 const STATE_LOST = /^the state is lost/;
+/** Expected alarm while a slow disk or network lets requests pile up. */
+const OVERLOADED = /^overloaded by /;
 /** Expected alarms of a member whose disk was filled. */
 const NO_ROOM = /free on the disk|no room/;
 /**
@@ -153,6 +155,7 @@ function judge(world: SwarmWorld, size: RunSize): void {
   for (const member of world.members) {
     const alarm = [...member.alarms].find(
       (text) =>
+        !OVERLOADED.test(text) &&
         !STALE_HELLO.test(text) &&
         !isAboutReplaced(world, text) &&
         !(member.storage.wasFilled && NO_ROOM.test(text)) &&

@@ -156,9 +156,22 @@ function ownFindings(member: Answered, answered: readonly Answered[]): readonly 
 function alarms({ name, status }: Answered): readonly Finding[] {
   const others = status.alarms.filter((text) => !DISAGREEMENT.test(text));
   return others.map((text) => {
+    if (text.startsWith("overloaded by ")) return overloaded(name, text);
     const fence = /^(?:group (\d+): )?fenced: /.exec(text);
     return fence === null ? alarm(name, text) : fenced(name, text, fence[1]);
   });
+}
+
+function overloaded(subject: string, evidence: string): Finding {
+  return {
+    severity: "warning",
+    subject,
+    evidence,
+    consequence:
+      "that sender's requests wait or are refused; other senders keep their share, and leases are renewed",
+    remedy:
+      "kvadm top shows what it sends; have it send fewer requests at once, or give the nodes faster machines",
+  };
 }
 
 function fenced(subject: string, evidence: string, group: string | undefined): Finding {

@@ -130,6 +130,12 @@ export class Loop {
     if (this.#received !== "work") this.#received = urgent ?? "work";
   }
 
+  /** Nothing can be answered over this link any more. */
+  onLinkDown(link: LinkId): void {
+    this.#parts.router.entrance.onLinkDown(link);
+    for (const { queries } of this.#groups.all) queries.onLinkDown(link);
+  }
+
   /** Ends a rest, also at the other members, so that they can replace a leader that has died meanwhile. */
   wake(): void {
     this.#ticker.wake();
@@ -203,13 +209,15 @@ export class Loop {
   }
 
   #endTurn(): void {
+    const { entrance } = this.#parts.router;
+    entrance.run();
     const hasMore = this.#groups.endTurn();
     const hasAsked = this.#mover.run();
     this.#parts.members.peers.followRoster();
     // Accepts leave before this node's write begins. The commit queue holds the messages that must wait for it.
     this.#context.transport.flush(this.#context.clock.nowMs());
     this.#logWriter.begin();
-    if (hasMore || hasAsked) this.#turns.schedule();
+    if (hasMore || hasAsked || entrance.isReady) this.#turns.schedule();
   }
 }
 

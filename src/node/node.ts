@@ -214,7 +214,7 @@ export class KvdNode {
         onDown: (link, reason, detail) => {
           this.#context.sources.onDown(link);
           this.#members.handshakes.onDown(link, reason, detail);
-          for (const { queries } of this.#groups.all) queries.onLinkDown(link);
+          this.#loop.onLinkDown(link);
         },
       },
     });

@@ -19,6 +19,8 @@ export interface Origin {
   readonly onAnswer?: AnswerObserver | undefined;
   /** Counts the bytes of the answer, if a client has sent the request to this node. */
   readonly meter?: Meter | undefined;
+  /** The entrance sets this while it holds the request. It gets the reply, and its encoded size. */
+  onReplied?: ((reply: Reply, bytes: number) => void) | undefined;
 }
 
 /** The fields of every reply besides its body. The group keeps them up to date. */
@@ -60,12 +62,10 @@ export class Replies {
 
   /** Gives a client the answer of the leader to which its request was forwarded. */
   passOn(origin: Origin, { body, applied, revision, leader, freshness }: Reply): void {
-    const { name: servedBy, transport } = this.#context;
+    const { name: servedBy } = this.#context;
     this.#measure(origin, body);
     if (origin.link === OWN_LINK) return;
-    const reply = encodeReply({ id: origin.id, body, applied, revision, leader, servedBy, freshness });
-    origin.meter?.addBytes(reply.length);
-    transport.sendMessage(origin.link, reply);
+    this.#transmit(origin, { id: origin.id, body, applied, revision, leader, servedBy, freshness });
   }
 
   /** False when the link takes no answer at all. */
@@ -78,12 +78,19 @@ export class Replies {
   }
 
   /** False when the link has no room for it, or is gone. */
-  #isSent({ link, id, meter }: Origin, body: ReplyBody, freshness?: Freshness): boolean {
+  #isSent(origin: Origin, body: ReplyBody, freshness?: Freshness): boolean {
     const { applied, revision, leader } = this.head;
-    const { name: servedBy, transport } = this.#context;
-    const payload = encodeReply({ id, body, applied, revision, leader, servedBy, freshness });
+    const { name: servedBy } = this.#context;
+    return this.#transmit(origin, { id: origin.id, body, applied, revision, leader, servedBy, freshness });
+  }
+
+  #transmit({ link, meter, onReplied }: Origin, reply: Reply): boolean {
+    const payload = encodeReply(reply);
+    const urgency = reply.body.kind === "chunk" ? "background" : "prompt";
+    const isSent = this.#context.transport.sendMessage(link, payload, undefined, urgency);
     meter?.addBytes(payload.length);
-    return transport.sendMessage(link, payload, undefined, body.kind === "chunk" ? "background" : "prompt");
+    onReplied?.(reply, payload.length);
+    return isSent;
   }
 
   #measure({ timed, onAnswer }: Origin, body: ReplyBody): void {

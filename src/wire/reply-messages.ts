@@ -119,7 +119,13 @@ export type ReplyBody =
     }
   | { readonly kind: "status"; readonly status: NodeStatus }
   /** `prefix`: the key prefix to which the asking principal is confined, if any. */
-  | { readonly kind: "pong"; readonly vote?: ReadVote; readonly prefix?: Uint8Array }
+  | {
+      readonly kind: "pong";
+      readonly vote?: ReadVote;
+      readonly prefix?: Uint8Array;
+      /** The node still works on this link's requests from this id on, so the client should not repeat them. */
+      readonly heldFrom?: number;
+    }
   | { readonly kind: "handed-over"; readonly to: string }
   /** The node drops the slots below this one as soon as its state on disk covers them. */
   | { readonly kind: "shortening"; readonly below: Slot }

@@ -33,7 +33,7 @@ export interface Routing {
   readonly group?: GroupId;
   /** Restricts a range or a watch to these shards. The group answers `moved` unless it has all of them. */
   readonly scope?: Scope;
-  /** The principal for which a gateway or a door reads. It is used only to count the load. */
+  /** The principal for which a gateway or a door reads. It is used only to count and share the load. */
   readonly reader?: string;
   /** A get or a range reads the store as of this wall-clock time, and a watch with `from: 0` starts after it. */
   readonly atMs?: number;
@@ -146,10 +146,16 @@ type Question =
       readonly question: LoadQuestion;
     }
   | { readonly kind: "status"; readonly id: number }
-  | { readonly kind: "ping"; readonly id: number; readonly wantsVote?: true }
+  | {
+      readonly kind: "ping";
+      readonly id: number;
+      readonly wantsVote?: true;
+      /** Requests wait too long at the client, most of them from this sender. Empty: from the client itself. */
+      readonly overloadedBy?: string;
+    }
   /** Asks the node to send some packets to each member, so that its figures of the paths are current. */
   | { readonly kind: "measure"; readonly id: number }
-  /** Cancels the watch request `id`. The client expects no answer to either request. */
+  /** Cancels the request `id`, if it is a watch or still waits for its turn. The client expects no answer to either request. */
   | { readonly kind: "cancel"; readonly id: number }
   /** Asks the leader to hand over, to the named node or, when empty, to the best. */
   | { readonly kind: "hand-over"; readonly id: number; readonly timeoutMs: number; readonly to: string }

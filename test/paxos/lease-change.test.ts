@@ -107,13 +107,13 @@ t.test("leadership never goes to a learner, for a faster disk or on request", as
   const leading = leasing();
   leading.step({ kind: "propose", bytes: batch("x").bytes });
   const notices = [];
-  for (let beats = 0; beats < 4; beats++) {
+  for (let beats = 0; beats < 50; beats++) {
     for (const effects of leading.run(50)) {
       for (const { message } of effects.messages)
         if (message.kind === "heartbeat") leading.round = message.round;
     }
     for (const voter of [2, 4]) {
-      const writeAgeMs = voter === 2 ? 500 : 1;
+      const writeAgeMs = voter === 2 ? 5000 : 1;
       const ack = { kind: "heartbeat-ack", ballot: leading.ballot, round: leading.round } as const;
       const answer = { ...ack, digest: 0, granted: false, progress: { ...progress(2), writeAgeMs } };
       notices.push(...leading.receive(voter, answer).notices.filter(({ kind }) => kind === "slow-disk"));

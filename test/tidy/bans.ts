@@ -17,7 +17,7 @@ const MACHINE = ["io", "files", "monitor", "backup", "dev", "daemon", "cli"];
 /** The console runs in a browser, and polls with its timers. */
 const BROWSER = "console";
 /** The pure folders: every event is an input, so no microtask may hide an order. */
-const PURE = ["base", "paxos", "kv", "transport"];
+const PURE = ["base", "paxos", "kv", "transport", "admission"];
 
 export const BANS: readonly Ban[] = [
   {

@@ -46,6 +46,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     folders: ["base", "paxos", "kv", "transport"],
     outside: ["protobufjs", "protobufjs/*"],
   },
+  admission: { folders: ["base", "kv", "transport", "wire"] },
   storage: {
     rooms: ["format", "directory", "lmdb", "log", "snapshots", "state", "offline"],
     folders: ["base", "paxos", "kv", "wire"],
@@ -82,7 +83,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     },
   },
   node: {
-    folders: ["base", "paxos", "kv", "transport", "wire"],
+    folders: ["base", "paxos", "kv", "transport", "wire", "admission"],
     files: ["src/storage/storage.ts", "src/storage/snapshot.ts"],
   },
   recorder: {
@@ -91,7 +92,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   client: {
     rooms: ["arguments", "calls", "ranges", "watches", "locks", "past"],
-    folders: ["base", "kv", "transport", "wire"],
+    folders: ["base", "kv", "transport", "wire", "admission"],
     exceptions: { "src/client/open.ts": { folders: ["io"] } },
   },
   gateway: {

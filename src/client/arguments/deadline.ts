@@ -1,12 +1,13 @@
 import { failure, KvdError } from "../../base/errors.ts";
 import type { Clock, Timer, Timers } from "../../base/seams.ts";
-import type { RequestOptions } from "../options.ts";
+import type { Requester, RequestOptions } from "../options.ts";
 
 /** A timeout and an abort signal that span several requests. */
 export class Deadline {
   readonly #clock: Clock;
   readonly #over = new AbortController();
   readonly #outer: AbortSignal | undefined;
+  readonly #requester: Requester | undefined;
   readonly #endMs: number;
   readonly #timeoutMs: number | undefined;
   readonly #timer: Timer | undefined;
@@ -15,6 +16,7 @@ export class Deadline {
   /** Without `timeoutMs` it lasts until `signal` ends it. */
   constructor(options: RequestOptions, deps: { readonly clock: Clock; readonly timers: Timers }) {
     const { timeoutMs, signal } = options;
+    this.#requester = options.requester;
     this.#clock = deps.clock;
     this.#timeoutMs = timeoutMs;
     this.#endMs = timeoutMs === undefined ? Number.POSITIVE_INFINITY : deps.clock.nowMs() + timeoutMs;
@@ -31,9 +33,9 @@ export class Deadline {
 
   /** Options that limit one request to the remaining time. */
   get request(): RequestOptions {
-    const { signal } = this.#over;
-    if (this.#timeoutMs === undefined) return { signal };
-    return { signal, timeoutMs: Math.max(1, this.#endMs - this.#clock.nowMs()) };
+    const common = { signal: this.#over.signal, ...(this.#requester && { requester: this.#requester }) };
+    if (this.#timeoutMs === undefined) return common;
+    return { ...common, timeoutMs: Math.max(1, this.#endMs - this.#clock.nowMs()) };
   }
 
   /** The same for one of many requests at once. Node warns of a leak when they all listen to one signal. */

@@ -37,7 +37,7 @@ import type {
 import { misuse, type Names, objectOf, type Rule, refuseUnfit, wholeNumber } from "./misuse.ts";
 import { CLIENT_BYTES } from "./request-id.ts";
 
-const REQUEST: Names<RequestOptions> = { timeoutMs: "timeout", signal: "signal" };
+const REQUEST: Names<RequestOptions> = { timeoutMs: "timeout", signal: "signal", requester: true };
 const IDENTITY: Names<ChosenIdentity> = { client: true, sequence: true, repeatableMs: "timeout" };
 const CHANGE: Names<ChangeOptions> = { ...REQUEST, requestId: true, identity: true };
 const FENCED: Names<FencedOptions> = { ...CHANGE, fence: true };

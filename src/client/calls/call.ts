@@ -1,8 +1,11 @@
+import type { Job, Place } from "../../admission/fair-queue.ts";
 import { type ErrorCode, type Failure, failure } from "../../base/errors.ts";
 import { GROUP_ZERO, type GroupId, type Slot } from "../../base/ids.ts";
 import type { Random } from "../../base/seams.ts";
+import type { Operation } from "../../kv/command.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
+import type { Requester } from "../options.ts";
 import type { KnownNode } from "./directory.ts";
 import type { Target } from "./target.ts";
 import type { IdOptions } from "./writer.ts";
@@ -14,6 +17,8 @@ const BACK_OFF_MS_MAX = 250;
 export type CallPhase =
   /** Waits for a link to a suitable node. */
   | { readonly kind: "parked" }
+  /** Waits in the backlog for its turn. */
+  | { readonly kind: "queued" }
   | { readonly kind: "backing-off"; readonly untilMs: number }
   | {
       readonly kind: "sent";
@@ -40,6 +45,9 @@ export interface CallOptions {
   readonly lastingCode?: ErrorCode | undefined;
   /** The principal for which a gateway or a door asks. */
   readonly reader?: string | undefined;
+  readonly requester?: Requester | undefined;
+  /** The operation of a write. */
+  readonly operation?: Operation;
   /** The request of one attempt; every attempt of a write carries the same command. */
   request(id: number, timeoutMs: number): Request;
   /** Whether the next attempt will carry a new request, to which this refusal does not apply. */
@@ -66,9 +74,18 @@ export interface Call {
   avoid: KnownNode | undefined;
   /** Earlier attempts, whose late answers still count. */
   abandoned: readonly number[];
+  /** Only a request for data has one. It gives the place up while it waits for a link or a leader. */
+  place: Place<Attempt> | undefined;
+}
+
+/** An attempt as the backlog sees it. */
+export interface Attempt extends Job {
+  readonly call: Call;
+  readonly group: GroupId;
 }
 
 export const PARKED: CallPhase = { kind: "parked" };
+export const QUEUED: CallPhase = { kind: "queued" };
 export const SETTLED: CallPhase = { kind: "settled" };
 const NO_ATTEMPTS: readonly number[] = [];
 
@@ -84,6 +101,7 @@ export function newCall(options: CallOptions): Call {
     lastFailure: undefined,
     avoid: undefined,
     abandoned: NO_ATTEMPTS,
+    place: undefined,
   };
 }
 

@@ -38,6 +38,8 @@ export interface KnownNode {
   /** When it was last heard of, or when the oldest wait began, whichever is later: silence counts from here. */
   quietSinceMs: number;
   probedMs: number;
+  /** Its last answer to a probe: when it came, and the first attempt on which the node still worked. */
+  held: { readonly atMs: number; readonly from: number | undefined };
   /** How many times in a row the node has refused this client's key or handshake. */
   refusals: number;
   /** Why the node does not serve this client, if that is known. The text follows its address in a sentence. */
@@ -116,6 +118,7 @@ export class Directory {
       longPolls: 0,
       quietSinceMs: 0,
       probedMs: 0,
+      held: { atMs: 0, from: undefined },
       refusals: 0,
       obstacle: undefined,
       fullUntilMs: 0,

@@ -1,3 +1,4 @@
+import { wasServed } from "../../admission/cost.ts";
 import { assert, unreachable } from "../../base/assert.ts";
 import type { Failure } from "../../base/errors.ts";
 import { failure } from "../../base/errors.ts";
@@ -12,8 +13,9 @@ import { routedPayload } from "../../wire/clients/shard-codec.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import { LINEARIZABLE } from "../../wire/request-messages.ts";
 import type { ClientOptions } from "../options.ts";
-import type { Call, CallOptions } from "./call.ts";
-import { backOffMs, newCall, PARKED, SETTLED, timeUp, verdict } from "./call.ts";
+import { Backlog } from "./backlog.ts";
+import type { Call, CallOptions, CallPhase } from "./call.ts";
+import { backOffMs, newCall, PARKED, QUEUED, SETTLED, timeUp, verdict } from "./call.ts";
 import { ClusterTime } from "./cluster-time.ts";
 import type { KnownNode } from "./directory.ts";
 import { Directory } from "./directory.ts";
@@ -32,17 +34,22 @@ const LATE_TICK_MS = 90;
 const REST_MS = 250;
 /** A client without links has no work for ticks. */
 const UNLINKED_REST_MS = 60_000;
-/** An attempt that a live node leaves unanswered this long is retried elsewhere. The time-out doubles each time. */
+/** After this long an attempt is retried elsewhere, unless its node still holds it. The time-out doubles each time. */
 const ATTEMPT_TIMEOUT_MS = 2_000;
 /** The time-out at a node that forwards the request is shorter, because its leader may be dead. */
 const FORWARD_TIMEOUT_MS = 500;
 /** The time-out at a replica that is behind the session's token, as after a restart. Another may answer sooner. */
 const LAGGING_TIMEOUT_MS = 500;
+/** A node's word that it holds an attempt is good for this long. */
+const HELD_MS = 200;
+/** Added to the back-off after `overloaded`, because a quick retry only adds to the load. */
+const OVERLOADED_MS = 250;
 const REDIRECTS_MAX = 2;
 
 /** With this many replica reads in one sweep, it is worth opening a link to every member. */
 const SPREAD_READS_MIN = 4;
 
+const GONE = "the caller has gone";
 const SHARDED =
   "this request touches a sharded prefix, and only unsharded keys are served here; " +
   "narrow it, or use kvcli for those keys (kvadm shard ls lists the prefixes)";
@@ -61,6 +68,7 @@ export class Dispatcher implements LinksHandler {
   readonly #isOnlyUnsharded: boolean;
   /** By attempt id; an abandoned attempt stays until its call is settled. */
   readonly #attempts = new SerialMap<Call>();
+  readonly #backlog: Backlog;
   #parked: Call[] = [];
   #backingOff: Call[] = [];
   #lastId = 0;
@@ -83,6 +91,10 @@ export class Dispatcher implements LinksHandler {
     this.links = new Links({ directory: this.directory, time: this.time, handler: this }, system);
     const { directory } = this;
     this.quorumReads = new QuorumReads({ clock: system.clock, directory, start: (call) => this.start(call) });
+    this.#backlog = new Backlog(system.clock, {
+      start: (call) => this.#onTurn(call),
+      refuse: (call, reason) => this.#onBacklogRefusal(call, reason),
+    });
     this.#lastSweepMs = system.clock.nowMs();
     this.#ticker = new Ticker(system, (lateMs) => this.#tick(lateMs));
     this.#ticker.start();
@@ -123,7 +135,7 @@ export class Dispatcher implements LinksHandler {
     this.links.close();
   }
 
-  onReply(reply: Reply, node: KnownNode): void {
+  onReply(reply: Reply, node: KnownNode, bytes: number): void {
     if (reply.applied > this.token) this.token = reply.applied;
     if (reply.applied > 0) {
       node.applied = reply.applied;
@@ -136,6 +148,7 @@ export class Dispatcher implements LinksHandler {
       this.#learnLeader(call.group, reply, node);
     if (call === undefined) return;
     const isCurrent = call.phase.kind === "sent" && call.phase.id === reply.id;
+    if (isCurrent && wasServed(reply)) this.#backlog.leave(call, bytes);
     if (reply.body.kind !== "failure") {
       this.#finish(call);
       call.options.settle(reply);
@@ -147,6 +160,7 @@ export class Dispatcher implements LinksHandler {
   }
 
   onFlush(): void {
+    this.#backlog.run();
     this.quorumReads.ask();
   }
 
@@ -197,9 +211,31 @@ export class Dispatcher implements LinksHandler {
     }
   }
 
-  /** Tells a node that holds a request open to drop it. */
-  #cancel({ phase, options, group }: Call): void {
-    if (phase.kind !== "sent" || !options.waitMs || this.#isClosed) return;
+  /** The call has waited in the backlog, and may be sent now. */
+  #onTurn(call: Call): void {
+    if (call.options.requester?.isOver) this.abandon(call, GONE);
+    else this.#dispatch(call, this.#system.clock.nowMs());
+  }
+
+  /** A gateway or a door passes the refusal on at once. Any other caller has asked this client to keep trying. */
+  #onBacklogRefusal(call: Call, refusal: Failure): void {
+    this.#backlog.leave(call);
+    if (call.options.requester === undefined) this.#retryLater(call, refusal);
+    else this.#fail(call, verdict(call, refusal));
+  }
+
+  /** After `overloaded` a call keeps its place, or the whole backlog would follow it and be refused too. */
+  #retryLater(call: Call, refusal: Failure): void {
+    call.lastFailure = refusal;
+    call.retries += 1;
+    const untilMs = this.#system.clock.nowMs() + OVERLOADED_MS + backOffMs(call.retries, this.#random);
+    call.phase = { kind: "backing-off", untilMs };
+    this.#backingOff.push(call);
+  }
+
+  /** Tells a node to drop a request that it holds open, or that may wait in its queue. */
+  #cancel({ phase, options, group, place }: Call): void {
+    if (phase.kind !== "sent" || !(options.waitMs || place) || this.#isClosed) return;
     const { id, node } = phase;
     if (node.phase.kind !== "up") return;
     this.links.send(
@@ -211,6 +247,7 @@ export class Dispatcher implements LinksHandler {
   }
 
   #park(call: Call): void {
+    this.#backlog.leave(call);
     call.phase = PARKED;
     this.#parked.push(call);
   }
@@ -227,13 +264,20 @@ export class Dispatcher implements LinksHandler {
       this.#backOff(call, node.fullUntilMs);
       return;
     }
-    this.#lastId += 1;
-    const id = this.#lastId;
+    const id = this.#lastId + 1;
     const remainingMs = Math.max(1, Math.ceil(call.options.giveUpMs - nowMs));
     const { group, options } = call;
     const { target, waitMs = 0, reader } = options;
     const { scope } = target;
-    const payload = routedPayload(encodeRequest(options.request(id, remainingMs)), { group, scope, reader });
+    const request = options.request(id, remainingMs);
+    const turn = this.#backlog.enter(call, request, nowMs);
+    if (turn === "later") {
+      call.phase = QUEUED;
+      return;
+    }
+    if (turn !== "now") return this.#onBacklogRefusal(call, turn);
+    this.#lastId = id;
+    const payload = routedPayload(encodeRequest(request), { group, scope, reader });
     if (!this.links.send(node, link, payload, nowMs)) {
       this.#backOff(call, node.fullUntilMs);
       return;
@@ -250,6 +294,7 @@ export class Dispatcher implements LinksHandler {
   }
 
   #backOff(call: Call, untilMs: number): void {
+    this.#backlog.leave(call);
     call.phase = { kind: "backing-off", untilMs };
     this.#backingOff.push(call);
   }
@@ -284,6 +329,7 @@ export class Dispatcher implements LinksHandler {
     }
     call.lastFailure = refusal;
     call.avoid = node;
+    if (refusal.code === "overloaded") return this.#retryLater(call, refusal);
     if (isMoved) return this.#backOff(call, nowMs + MOVED_RETRY_MS);
     // If no node reaches the group, the map may have changed, so fetch it again.
     if (call.group !== GROUP_ZERO && call.retries > 0) this.#fetchMap(nowMs);
@@ -349,6 +395,7 @@ export class Dispatcher implements LinksHandler {
       leave(call);
     }
     for (const id of call.abandoned) this.#attempts.delete(id);
+    this.#backlog.leave(call);
     call.phase = SETTLED;
     this.#unsettled -= 1;
   }
@@ -367,6 +414,7 @@ export class Dispatcher implements LinksHandler {
     if (this.#wasLate) this.#lastSweepMs = nowMs;
     if (lateMs > LATE_TICK_MS) this.#forgive(lateMs - LATE_TICK_MS, nowMs);
     this.#wakeBackedOff(nowMs);
+    this.#backlog.tick(nowMs, (sender) => this.links.reportOverload(sender, nowMs));
     this.quorumReads.tick(nowMs);
     if (nowMs - this.#lastSweepMs >= SWEEP_MS) {
       this.#lastSweepMs = nowMs;
@@ -402,16 +450,25 @@ export class Dispatcher implements LinksHandler {
   #sweep(nowMs: number): void {
     for (const call of this.#unsettledCalls()) {
       if (nowMs >= call.options.giveUpMs) this.#fail(call, timeUp(call, this.#silenceReason(call)));
-      else if (call.phase.kind === "sent") {
-        const timeoutMs = this.#isHeldUpByLag(call)
-          ? doubled(LAGGING_TIMEOUT_MS, call)
-          : call.phase.timeoutMs;
-        if (nowMs - call.phase.atMs >= timeoutMs) this.#tryElsewhere(call, call.phase.node, nowMs);
-      }
+      else if (call.phase.kind === "sent") this.#retryIfLost(call, call.phase, nowMs);
+      else if (call.phase.kind === "queued" && call.options.requester?.isOver) this.abandon(call, GONE);
     }
     this.links.watchSilence(nowMs);
     this.#dispatchParked(nowMs);
     this.#spread(nowMs);
+  }
+
+  /** Retries an attempt that is overdue. A request for data may only be waiting for its turn, so its node is asked first. */
+  #retryIfLost(call: Call, phase: Extract<CallPhase, { kind: "sent" }>, nowMs: number): void {
+    const { node, id, atMs, timeoutMs } = phase;
+    const isLagging = this.#isHeldUpByLag(call);
+    if (nowMs - atMs < (isLagging ? doubled(LAGGING_TIMEOUT_MS, call) : timeoutMs)) return;
+    if (call.place !== undefined) {
+      const { held } = node;
+      if (nowMs - held.atMs > HELD_MS) return this.links.probe(node, nowMs);
+      if (held.from !== undefined && held.from <= id) return;
+    }
+    this.#tryElsewhere(call, node, nowMs);
   }
 
   /**
@@ -435,7 +492,7 @@ export class Dispatcher implements LinksHandler {
   }
 
   #unsettledCalls(): readonly Call[] {
-    const calls: Call[] = [];
+    const calls = [...this.#backlog.calls];
     for (const [id, call] of this.#attempts.entries()) {
       if (call.phase.kind === "sent" && call.phase.id === id) calls.push(call);
     }

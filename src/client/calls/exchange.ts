@@ -1,9 +1,9 @@
 import { type ErrorCode, type Failure, failure, KvdError } from "../../base/errors.ts";
-import { isAudited, type Result } from "../../kv/command.ts";
+import { isAudited, type Operation, type Result } from "../../kv/command.ts";
 import type { Reply, ReplyBody } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import { LINEARIZABLE, STALE } from "../../wire/request-messages.ts";
-import type { RequestOptions } from "../options.ts";
+import type { Requester, RequestOptions } from "../options.ts";
 import type { Answered } from "../replies.ts";
 import { type Call, type CallOptions, verdictOnRepeat } from "./call.ts";
 import type { Dispatcher } from "./dispatcher.ts";
@@ -47,6 +47,7 @@ abstract class Exchange<Answer> implements CallOptions {
   readonly timeoutMs: number;
   readonly waitMs: number;
   readonly lastingCode: ErrorCode | undefined;
+  readonly requester: Requester | undefined;
   giveUpMs = 0;
   protected readonly context: ExchangeContext;
   readonly #signal: AbortSignal | undefined;
@@ -60,6 +61,7 @@ abstract class Exchange<Answer> implements CallOptions {
     this.timeoutMs = options.timeoutMs ?? context.timeoutMs;
     this.waitMs = options.waitMs ?? 0;
     this.lastingCode = options.lastingCode;
+    this.requester = options.requester;
     this.#signal = options.signal;
   }
 
@@ -185,6 +187,10 @@ export class Change extends Exchange<Result & Answered> {
     super(context, target, options);
     this.#mutation = mutation;
     this.#named = options;
+  }
+
+  get operation(): Operation {
+    return this.#mutation.operation;
   }
 
   request(id: number, timeoutMs: number): Request {

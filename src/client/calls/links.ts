@@ -43,7 +43,9 @@ const REFUSED_MS = 2_000;
 const FULL_MS = 10;
 const OTHER_CLUSTER =
   "belongs to another cluster than the one that this client has used; if the cluster was restored or made anew, start the client again";
-const PROBE = encodeRequest({ kind: "ping", id: 0 });
+/** No attempt has this id. */
+const PROBE_ID = 0;
+const PROBE = encodeRequest({ kind: "ping", id: PROBE_ID });
 /** A burst of requests is flushed in parts of this many. */
 const PART = 64;
 /**
@@ -72,7 +74,8 @@ export interface ClientSystem {
 
 /** Receives the events of the links. */
 export interface LinksHandler {
-  onReply(reply: Reply, node: KnownNode): void;
+  /** `bytes` is the size of the encoded reply. */
+  onReply(reply: Reply, node: KnownNode, bytes: number): void;
   /** The requests of this turn are about to leave. */
   onFlush(): void;
   /** A link came up: requests that waited for one may leave. */
@@ -218,6 +221,20 @@ export class Links implements LinkHandler {
     }
   }
 
+  /** Asks the node which attempts it still holds, unless it was asked just now. */
+  probe(node: KnownNode, nowMs: number): void {
+    if (node.phase.kind !== "up" || nowMs - node.probedMs < PRESSING.probeMs) return;
+    node.probedMs = nowMs;
+    this.send(node, node.phase.link, PROBE, nowMs);
+  }
+
+  /** Tells the nodes that have work of this client that more of it waits here, so that they can tell their operators. */
+  reportOverload(overloadedBy: string, nowMs: number): void {
+    const report = encodeRequest({ kind: "ping", id: PROBE_ID, overloadedBy });
+    for (const [link, node] of this.#byLink)
+      if (node.outstanding > node.longPolls) this.send(node, link, report, nowMs);
+  }
+
   /** Call after a pause of this process. That time is no node's silence, because answers may still be unread. */
   forgiveSilence(pauseMs: number, nowMs: number): void {
     const moved = (sinceMs: number): number => Math.min(nowMs, sinceMs + pauseMs);
@@ -268,7 +285,9 @@ export class Links implements LinkHandler {
     }
     const { body } = reply;
     if (body.kind === "failure" && body.failure.code === "forbidden" && this.#takeNewKey()) return;
-    this.#handler.onReply(reply, node);
+    if (body.kind === "pong" && reply.id === PROBE_ID)
+      node.held = { atMs: this.#system.clock.nowMs(), from: body.heldFrom };
+    this.#handler.onReply(reply, node, payload.length);
   }
 
   onDown(link: LinkId, reason: DownReason, detail: Uint8Array): void {

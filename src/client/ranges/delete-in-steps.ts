@@ -45,6 +45,7 @@ export async function deleteInSteps(
         : { kind: "exactly", keys: expectedCount };
     const stepOptions: ChangeOptions = {
       timeoutMs: Math.max(1, endMs - nowMs()),
+      requester: options.requester,
       ...(options.signal === undefined ? {} : { signal: options.signal }),
       ...(requestId === undefined ? {} : { requestId }),
       ...(identity === undefined ? {} : { identity }),

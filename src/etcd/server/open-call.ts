@@ -1,6 +1,7 @@
 import { once, setMaxListeners } from "node:events";
 import type { Clock } from "../../base/seams.ts";
 import type { Client } from "../../client/client.ts";
+import type { Requester } from "../../client/options.ts";
 import type { Fields } from "../protocol/codec.ts";
 import { EtcdError, etcdError, invalid } from "../protocol/errors.ts";
 import type { ResponseHeader } from "../protocol/messages.generated.ts";
@@ -24,7 +25,7 @@ const VIEWS = new WeakMap<Exchange["peer"], { readonly of: Client; readonly view
 const incomplete = (): EtcdError => invalid("the request is incomplete");
 
 /** A call from its first header until its last byte was read: its requests, its responses and the memory of both. */
-export class OpenCall implements Call {
+export class OpenCall implements Call, Requester {
   readonly exchange: Exchange;
   readonly deadlineMs: number | undefined;
   caller: Caller;
@@ -76,10 +77,18 @@ export class OpenCall implements Call {
     return signal;
   }
 
-  get options(): { readonly timeoutMs: number } {
-    if (this.deadlineMs === undefined) return { timeoutMs: REQUEST_MS };
+  get sender(): string {
+    return this.caller.principal.rights?.id ?? this.exchange.peer.remoteAddress;
+  }
+
+  get connection(): unknown {
+    return this.exchange.peer;
+  }
+
+  get options(): Call["options"] {
+    if (this.deadlineMs === undefined) return { timeoutMs: REQUEST_MS, requester: this };
     const leftMs = Math.ceil(this.deadlineMs - this.#context.clock.nowMs());
-    return { timeoutMs: Math.max(1, Math.min(REQUEST_MS, leftMs)) };
+    return { timeoutMs: Math.max(1, Math.min(REQUEST_MS, leftMs)), requester: this };
   }
 
   header(revision: number): ResponseHeader {

@@ -180,6 +180,12 @@ const FAMILIES = [
     help: `${what} of the clients of this node, by principal; all after the first 32 count as (others)`,
     label: "principal",
   })),
+  {
+    prefix: "overloaded_seconds_",
+    name: "kvd_overloaded_seconds_total",
+    help: "seconds in which requests waited too long, by the principal or address that sent the most",
+    label: "sender",
+  },
   { prefix: "", name: "kvd_events_total", help: "events of the node's life, by name", label: "event" },
 ] as const;
 

@@ -91,10 +91,10 @@ export class Queries {
 
   /** At the end of a turn: answers what can be answered; true when there is more to do. */
   run(): boolean {
-    this.#reads.answerReached();
+    const isReading = this.#reads.answerReached();
     const isBehind = this.#watches.run(this.#context.clock.nowMs());
     const isSearching = this.#pastReads.run();
-    return isBehind || isSearching;
+    return isReading || isBehind || isSearching;
   }
 
   /** Refuses the requests whose time is up. */

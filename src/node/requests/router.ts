@@ -1,7 +1,9 @@
+import { costOf } from "../../admission/cost.ts";
 import { failure } from "../../base/errors.ts";
 import { GROUP_ZERO, type GroupId, NOBODY } from "../../base/ids.ts";
 import { encodeShape } from "../../base/shape.ts";
 import { narrowed, type Rights } from "../../kv/access/rights.ts";
+import type { Command } from "../../kv/command.ts";
 import { groupOf, type ShardGroup } from "../../kv/shards/map.ts";
 import { movedAway } from "../../kv/shards/owned-shards.ts";
 import { COPY_PAGE } from "../../kv/shards/page.ts";
@@ -21,13 +23,18 @@ import type { Status } from "../health/status.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { AnswerObserver } from "../node-recorder.ts";
 import type { Origin } from "../replies.ts";
+import { Entrance, type Entrant } from "./entrance.ts";
 import { OperatorRequests } from "./operator/operator-requests.ts";
 import { ReadVotes } from "./reads/read-votes.ts";
 import { untimedReason } from "./reads/time-reads.ts";
 import type { Relay } from "./relay.ts";
 import { type EncodedCommand, encodedCommand } from "./writes/encoded-command.ts";
 
-type MutateRequest = Extract<Request, { kind: "mutate" }>;
+/** A request to write, and its command if that has been decoded. */
+interface Write {
+  readonly request: Extract<Request, { kind: "mutate" }>;
+  readonly command?: Command | undefined;
+}
 
 /** What all requests of one packet share. */
 export interface Arrival {
@@ -43,6 +50,7 @@ const TIMED = new Set<Request["kind"]>(["mutate", "get", "range", "leases", "his
 
 /** Takes the requests that arrive: checks the rights of the asker, and hands each to the part that answers it. */
 export class Router {
+  readonly entrance: Entrance;
   readonly #context: NodeContext;
   readonly #groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage">;
   readonly #relay: Relay;
@@ -62,6 +70,7 @@ export class Router {
     this.#groups = groups;
     this.#relay = relay;
     this.#status = status;
+    this.entrance = new Entrance(context, relay, (entrant) => this.#resume(entrant));
     this.#readVotes = new ReadVotes(context.self, groups.home.consensus);
   }
 
@@ -75,11 +84,31 @@ export class Router {
     const request = decodeRequest(payload);
     if (typeof request === "string") return counters.add("request_malformed");
     counters.addRequest(request.kind);
-    const origin = this.#originOf(arrival, request, this.#count(arrival, request, payload.length));
+    const principal = this.#principalOf(arrival, request);
+    const origin = this.#originOf(arrival, request, this.#count(arrival, request, principal, payload.length));
     const { rights } = arrival;
     const forbidden = rights && forbiddenRequest(rights, request);
-    if (forbidden === undefined) this.#route(origin, request, rights);
-    else this.#relay.refuse(origin, request, forbidden);
+    if (forbidden !== undefined) return this.#relay.refuse(origin, request, forbidden);
+    const decoded = request.kind === "mutate" ? decodeCommand(request.command) : undefined;
+    const command = typeof decoded === "string" ? undefined : decoded;
+    const cost = costOf(request, command?.operation);
+    // A link without rights is refused at once, and must not get the answer to its principal's write.
+    const isStranger = rights !== undefined && rights.role === undefined;
+    if (cost === undefined || isStranger || !("timeoutMs" in request) || !this.#isHere(request))
+      return this.#route(origin, request, rights, command);
+    const write = request.kind === "mutate" ? request : undefined;
+    const entrant = {
+      origin,
+      request,
+      command,
+      author: write && this.#context.rights.senderOf(rights, write.principal),
+      sender: principal || (arrival.client ?? write?.source ?? "(members)"),
+      connection: arrival.link,
+      cost: write === undefined ? cost + payload.length : cost,
+      bytes: payload.length,
+      deadlineMs: arrival.nowMs + request.timeoutMs,
+    };
+    if (this.entrance.enter(entrant, arrival.nowMs)) this.#route(origin, request, rights, command);
   }
 
   /** Makes a request of this node itself, which has all rights. */
@@ -98,13 +127,32 @@ export class Router {
   tick(): void {
     const { clock } = this.#context;
     this.#relay.tick(clock.nowMs());
+    this.entrance.tick(clock.nowMs());
     for (const [id, operator] of this.#operators) {
       operator.tick();
       if (id !== GROUP_ZERO && !operator.isWaiting) this.#operators.delete(id);
     }
   }
 
-  #route(origin: Origin, request: Request, rights: Rights | undefined): void {
+  /** A request for a group that is elsewhere waits at the entrance of a member of that group. */
+  #isHere({ group = GROUP_ZERO }: Request): boolean {
+    return (
+      group === GROUP_ZERO || groupOf(this.#groups.map, group)?.members.includes(this.#context.self) === true
+    );
+  }
+
+  /** Goes on with a request that has waited. It may have lost its rights meanwhile, and it has less time left. */
+  #resume({ origin, request, command, deadlineMs }: Entrant): void {
+    const rights = this.#context.rights.of(origin.link);
+    const forbidden = rights && forbiddenRequest(rights, request);
+    if (forbidden !== undefined) return this.#relay.refuse(origin, request, forbidden);
+    // A read counts its time from its arrival, but a write may be forwarded.
+    const timeoutMs = Math.max(1, Math.floor(deadlineMs - this.#context.clock.nowMs()));
+    this.#route(origin, request.kind === "mutate" ? { ...request, timeoutMs } : request, rights, command);
+  }
+
+  /** `command` is that of a write, if it has been decoded. */
+  #route(origin: Origin, request: Request, rights: Rights | undefined, command?: Command): void {
     const { roster } = this.#context;
     const groups = this.#groups;
     const { group: id = GROUP_ZERO } = request;
@@ -123,7 +171,7 @@ export class Router {
     if (request.atMs !== undefined && !this.#willPass(group, origin, request, request.atMs)) return;
     switch (request.kind) {
       case "mutate":
-        return this.#write(group, origin, request, rights);
+        return this.#write(group, origin, { request, command }, rights);
       case "get":
       case "range":
       case "history":
@@ -143,8 +191,10 @@ export class Router {
       case "load":
         return this.#tellLoad(origin, request);
       case "cancel":
+        this.entrance.cancel(origin);
         return group.queries.cancelWatch(origin);
       case "ping":
+        if (request.overloadedBy !== undefined) this.#noteOverload(origin, request.overloadedBy, rights);
         return group.replies.answer(origin, this.#pong(origin, request, rights));
       default:
         return this.#operatorOf(group).begin(origin, request);
@@ -176,6 +226,13 @@ export class Router {
     this.#groups.home.replies.answer(origin, { kind: "report", content });
   }
 
+  /** Only a link with all rights may blame another sender. */
+  #noteOverload({ link }: Origin, named: string, rights: Rights | undefined): void {
+    const { sources, clock } = this.#context;
+    const sender = rights === undefined ? named || sources.of(link) : rights.role && rights.id;
+    if (sender !== undefined) this.entrance.overload.report(sender, clock.nowMs());
+  }
+
   #pong(
     { link }: Origin,
     { wantsVote }: Extract<Request, { kind: "ping" }>,
@@ -185,11 +242,17 @@ export class Router {
     const isGiven = wantsVote && this.#context.vouching.mayVote;
     const vote = isGiven && this.#readVotes.askedAt(link, this.#context.clock.nowMs());
     if (vote) return { kind: "pong", vote };
-    return rights?.prefix.length ? { kind: "pong", prefix: rights.prefix } : { kind: "pong" };
+    const heldFrom = this.entrance.heldFrom(link);
+    return {
+      kind: "pong",
+      ...(rights?.prefix.length && { prefix: rights.prefix }),
+      ...(heldFrom && { heldFrom }),
+    };
   }
 
   /** `linkRights`: those of the sender, which may be a member that forwards the command for a principal. */
-  #write(group: Group, origin: Origin, request: MutateRequest, linkRights: Rights | undefined): void {
+  #write(group: Group, origin: Origin, write: Write, linkRights: Rights | undefined): void {
+    const { request } = write;
     const { rights: known } = this.#context;
     const { forwarded, principal } = request;
     const { role, leader } = group.consensus.view;
@@ -208,7 +271,7 @@ export class Router {
     const sender = known.senderOf(linkRights, principal);
     const source = this.#context.sources.of(origin.link, request.source);
     if (isLeading) {
-      const permitted = this.#permitted(origin, request, rights);
+      const permitted = this.#permitted(origin, write, rights);
       if (origin.link !== OWN_LINK) group.requests++;
       if (
         permitted !== undefined &&
@@ -221,7 +284,7 @@ export class Router {
           principal: sender,
           source,
         });
-    } else if (this.#mayPass(origin, request, rights))
+    } else if (this.#mayPass(origin, write, rights))
       this.#relay.send(
         origin,
         { ...request, forwarded: true, principal: sender ?? "", source: source ?? "" },
@@ -265,12 +328,13 @@ export class Router {
     if (request.kind !== "mutate") return this.#relay.send(origin, request);
     const principal = this.#context.rights.senderOf(rights, request.principal) ?? "";
     const source = this.#context.sources.of(origin.link, request.source) ?? "";
-    if (this.#mayPass(origin, request, rights)) this.#relay.send(origin, { ...request, principal, source });
+    if (this.#mayPass(origin, { request }, rights))
+      this.#relay.send(origin, { ...request, principal, source });
   }
 
-  /** Without limits to its rights, a command that goes on to another node need not be decoded here. */
-  #mayPass(origin: Origin, request: MutateRequest, rights: Rights | undefined): boolean {
-    return rights === undefined || this.#permitted(origin, request, rights) !== undefined;
+  /** Without limits to its rights, a command that goes on to another node need not be checked here. */
+  #mayPass(origin: Origin, write: Write, rights: Rights | undefined): boolean {
+    return rights === undefined || this.#permitted(origin, write, rights) !== undefined;
   }
 
   #operatorOf(group: Group): OperatorRequests {
@@ -280,9 +344,10 @@ export class Router {
   }
 
   /** The command, restricted to what these rights allow; undefined when it was refused. */
-  #permitted(origin: Origin, request: MutateRequest, rights: Rights | undefined): EncodedCommand | undefined {
+  #permitted(origin: Origin, write: Write, rights: Rights | undefined): EncodedCommand | undefined {
+    const { request } = write;
     const bytes = request.command;
-    const command = decodeCommand(bytes);
+    const command = write.command ?? decodeCommand(bytes);
     if (typeof command === "string") {
       const message = `the command is malformed: ${command}`;
       this.#relay.refuse(origin, request, failure("bad_request", "not_applied", message));
@@ -299,12 +364,16 @@ export class Router {
     return allowed === operation ? { bytes, command } : encodedCommand(identity, allowed);
   }
 
-  /** Counts a client's request as load. Only a link with all rights may name another principal. */
-  #count({ rights, client, nowMs }: Arrival, request: Request, bytes: number): Meter | undefined {
+  /** Empty if the request needs none. Only a link with all rights may name another principal. */
+  #principalOf({ rights }: Arrival, request: Request): string {
+    const named = this.#context.keyring && (request.kind === "mutate" ? request.principal : request.reader);
+    return rights?.id ?? named?.split(".")[0] ?? "";
+  }
+
+  /** Counts a client's request as load. */
+  #count({ client, nowMs }: Arrival, request: Request, principal: string, bytes: number): Meter | undefined {
     if (client === undefined || !isDataRequest(request)) return undefined;
-    const { keyring, load } = this.#context;
-    const named = keyring && (request.kind === "mutate" ? request.principal : request.reader);
-    const meter = load.add(request, rights?.id ?? named?.split(".")[0] ?? "", client, nowMs);
+    const meter = this.#context.load.add(request, principal, client, nowMs);
     meter.addBytes(bytes);
     return meter;
   }
@@ -313,8 +382,8 @@ export class Router {
   #originOf({ link, nowMs }: Arrival, request: Request, meter: Meter | undefined): Origin {
     const { id, kind } = request;
     const isForwarded = kind === "mutate" && request.forwarded;
-    if (isForwarded || !TIMED.has(kind)) return { link, id, meter };
+    if (isForwarded || !TIMED.has(kind)) return { link, id, meter, onReplied: undefined };
     const onAnswer = this.#context.recorder?.onRequest(request.group ?? GROUP_ZERO, link, request);
-    return { link, id, timed: { kind, sinceMs: nowMs }, onAnswer, meter };
+    return { link, id, timed: { kind, sinceMs: nowMs }, onAnswer, meter, onReplied: undefined };
   }
 }

@@ -7,10 +7,17 @@ export const SLOW_WRITE_MS = ELECTION_TIMEOUT_MS_MIN / 4;
  * circles where all disks are slow.
  */
 const AGAIN_MS = 60_000;
+/** A disk must be worse for this long. Under load any disk has a slow write now and then. */
+export const LASTING_MS = 2_000;
+/** The evidence begins anew after this long without a slow write. */
+const GAP_MS = 400;
 
 /** Decides whether a leader should hand over because its disk is slower than another member's. */
 export class SlowDisk {
   private _handedOverMs = Number.NEGATIVE_INFINITY;
+  /** The first and the last time of the present run of slow writes. */
+  private _slowSinceMs = Number.NEGATIVE_INFINITY;
+  private _slowUntilMs = Number.NEGATIVE_INFINITY;
 
   /** Call after every hand-over, whatever its reason. */
   onHandOver(nowMs: number): void {
@@ -18,11 +25,17 @@ export class SlowDisk {
   }
 
   /**
-   * `writeAgeMs` is the age of this node's outstanding write, `theirsMs` the time that the other member
-   * reports for its own.
+   * Call for each report of a member. `writeAgeMs` is the age of this node's outstanding write, `theirsMs` the time
+   * that the member reports for its own.
    */
   isWorse(writeAgeMs: number, theirsMs: number, nowMs: number): boolean {
     if (writeAgeMs <= SLOW_WRITE_MS || theirsMs >= writeAgeMs / 2) return false;
-    return nowMs - this._handedOverMs >= AGAIN_MS;
+    if (nowMs - this._slowUntilMs > GAP_MS) this._slowSinceMs = nowMs;
+    this._slowUntilMs = nowMs;
+    return this.hasLasted && nowMs - this._handedOverMs >= AGAIN_MS;
+  }
+
+  get hasLasted(): boolean {
+    return this._slowUntilMs - this._slowSinceMs >= LASTING_MS;
   }
 }

@@ -32,18 +32,29 @@ const MEASURES_LIST_MAX = 256;
 
 type StatusBody = Omit<kvd.StatusReply.$Properties, "id" | "applied" | "revision" | "servedBy" | "leader">;
 
-export function pingBody({ id, wantsVote }: RequestOf<"ping">): kvd.PingRequest.$Properties {
+/** It appears in an alarm and in the name of a counter. */
+const SENDER = /^[!-~]{0,96}$/;
+
+export function pingBody({ id, wantsVote, overloadedBy }: RequestOf<"ping">): kvd.PingRequest.$Properties {
+  if (overloadedBy !== undefined) return { id, overloaded: true, overloadedBy };
   return wantsVote ? { id, wantsStanding: true } : { id };
 }
 
 export function readPing(reader: protobuf.Reader): Request {
   const body = kvd.PingRequest.decode(reader);
   const id = countField(body.id, "id");
+  if (body.overloaded) {
+    if (!SENDER.test(body.overloadedBy)) malformed("the sender is neither a principal nor an address");
+    return { kind: "ping", id, overloadedBy: body.overloadedBy };
+  }
   return body.wantsStanding ? { kind: "ping", id, wantsVote: true } : { kind: "ping", id };
 }
 
-export function pongBody(head: ReplyHead, { vote, prefix }: AnswerOf<"pong">): kvd.PongReply.$Properties {
-  if (vote === undefined) return prefix === undefined ? head : { ...head, prefix };
+export function pongBody(
+  head: ReplyHead,
+  { vote, prefix, heldFrom }: AnswerOf<"pong">,
+): kvd.PongReply.$Properties {
+  if (vote === undefined) return { ...head, prefix: prefix ?? null, heldFrom: heldFrom ?? null };
   const { id, applied, revision, servedBy, leader } = head;
   const { ballot, epoch, index = 0 } = vote;
   return { id, applied, revision, servedBy, leader, ballot, epoch, index };
@@ -51,7 +62,11 @@ export function pongBody(head: ReplyHead, { vote, prefix }: AnswerOf<"pong">): k
 
 export function pongField(body: kvd.PongReply): AnswerOf<"pong"> {
   if (body.ballot === 0)
-    return { kind: "pong", ...(body.prefix.length > 0 && { prefix: bytesField(body.prefix) }) };
+    return {
+      kind: "pong",
+      ...(body.prefix.length > 0 && { prefix: bytesField(body.prefix) }),
+      ...(body.heldFrom !== 0 && { heldFrom: countField(body.heldFrom, "id") }),
+    };
   const ballot = usedBallotField(body.ballot, "ballot");
   const index = body.index === 0 ? undefined : slotField(body.index, "index");
   return { kind: "pong", vote: { ballot, epoch: countField(body.epoch, "epoch"), index } };

@@ -1,6 +1,7 @@
 import t from "tap";
 import type { Ballot, Slot } from "../../../src/base/ids.ts";
 import type { Effects } from "../../../src/paxos/effects.ts";
+import { LASTING_MS } from "../../../src/paxos/leader/slow-disk.ts";
 import { Bench, messagesOf, s } from "../fixtures.ts";
 
 function leading(): { bench: Bench; ballot: Ballot } {
@@ -86,10 +87,14 @@ const accepted = (ballot: Ballot, at: Slot, writeAgeMs: number) =>
 
 t.test("a leader whose write lags hands over to a voter whose disk keeps up, and to no other", async (t) => {
   const { bench, ballot } = withSlowDisk();
-  const slow = bench.receive(3, accepted(ballot, s(2), 45));
+  for (let ms = 0; ms < LASTING_MS; ms += 100) {
+    t.same(bench.receive(2, accepted(ballot, s(2), 5)).notices, [], "not before it has lasted");
+    bench.run(100);
+  }
+  const slow = bench.receive(3, accepted(ballot, s(2), 1045));
   t.same(slow.notices, [], "whose own takes more than half as long");
   const quick = bench.receive(2, accepted(ballot, s(2), 5));
-  t.match(quick.notices, [{ kind: "slow-disk", ballot, target: 2, writeAgeMs: 80 }]);
+  t.match(quick.notices, [{ kind: "slow-disk", ballot, target: 2, writeAgeMs: 2080 }]);
   t.equal(bench.replica.canPropose(0), false);
   const told = bench.receive(2, accepted(ballot, s(2), 5));
   t.same(told.notices, [], "once");
@@ -100,6 +105,8 @@ t.test("a write that waits because the process did says nothing of the disk", as
   bench.receive(2, accepted(ballot, s(1), 0));
   bench.durable(99);
   bench.step({ kind: "propose", bytes: new Uint8Array(8) });
-  bench.nowMs += 140;
-  t.same(bench.receive(2, accepted(ballot, s(2), 0)).notices, []);
+  for (let ms = 0; ms < 2 * LASTING_MS; ms += 140) {
+    bench.nowMs += 140;
+    t.same(bench.receive(2, accepted(ballot, s(2), 0)).notices, []);
+  }
 });

@@ -4,17 +4,31 @@ import { SlowDisk } from "../../../src/paxos/leader/slow-disk.ts";
 import { Cluster, type Node } from "../cluster.ts";
 import { membershipOf, SeededRandom } from "../fixtures.ts";
 
-t.test("a disk is worse when a write is older than 75 ms and the other's takes less than half", async (t) => {
+/** The verdict after the same report has come every 100 ms. */
+function isWorseAfter(forMs: number, ownMs: number, theirsMs: number, slowDisk = new SlowDisk()): boolean {
+  for (let nowMs = 0; nowMs < forMs; nowMs += 100) slowDisk.isWorse(ownMs, theirsMs, nowMs);
+  return slowDisk.isWorse(ownMs, theirsMs, forMs);
+}
+
+t.test(
+  "a disk is worse when for two seconds its writes take over 75 ms, and twice the other's",
+  async (t) => {
+    t.equal(isWorseAfter(2000, 76, 37), true);
+    t.equal(isWorseAfter(1999, 76, 37), false);
+    t.equal(isWorseAfter(2000, 75, 0), false);
+    t.equal(isWorseAfter(2000, 76, 38), false);
+  },
+);
+
+t.test("a slow write now and then is no evidence", async (t) => {
   const slowDisk = new SlowDisk();
-  t.equal(slowDisk.isWorse(75, 0, 1000), false);
-  t.equal(slowDisk.isWorse(76, 37, 1000), true);
-  t.equal(slowDisk.isWorse(76, 38, 1000), false);
+  t.notOk(Array.from({ length: 100 }, (_, index) => slowDisk.isWorse(188, 1, 500 * index)).includes(true));
 });
 
 t.test("leadership stays for a minute after a hand-over, whatever the disks do", async (t) => {
   const slowDisk = new SlowDisk();
   slowDisk.onHandOver(1000);
-  t.equal(slowDisk.isWorse(5000, 0, 60_999), false);
+  t.equal(isWorseAfter(60_999, 5000, 0, slowDisk), false);
   t.equal(slowDisk.isWorse(5000, 0, 61_000), true);
 });
 

@@ -13,6 +13,8 @@ import { revisionAt } from "./time-reads.ts";
 import { type Floor, isReached, type ReadRequest, type WaitingRead, WaitingReads } from "./waiting-reads.ts";
 
 const LINEARIZABLE: Freshness = { level: "linearizable" };
+/** A turn begins no further read of keys after this long, so that heartbeats and renewals get their turn. */
+const TURN_MS = 10;
 
 /**
  * The reads that a node was asked for, until they are answered. A linearizable one gets a confirmed index and waits
@@ -27,6 +29,8 @@ export class Reads {
   readonly #staleness = new Staleness();
   /** The state goes on ageing while the machine is suspended. */
   readonly #ageClock: SuspensionClock;
+  /** The time that answers have taken in this turn. */
+  #spentMs = 0;
 
   constructor(context: GroupContext, pastReads: Pick<PastReads, "add">) {
     this.#context = context;
@@ -92,11 +96,17 @@ export class Reads {
     }
   }
 
-  /** Answers the reads that waited for what may have been applied since the last call. */
-  answerReached(): void {
+  /** Answers the reads that waited for what may have been applied since the last call. True if the turn was too short. */
+  answerReached(): boolean {
+    this.#spentMs = 0;
     this.#staleness.onApplied(this.#context.state.applied);
     for (const { read, isConfirmed } of this.#waiting.takeReached(this.#context.state))
-      this.#answer(read, isConfirmed);
+      this.#answerInTurn(read, isConfirmed);
+    return this.isTurnSpent;
+  }
+
+  get isTurnSpent(): boolean {
+    return this.#spentMs >= TURN_MS;
   }
 
   /** Refuses each read for which `refusal` returns a failure. */
@@ -129,7 +139,18 @@ export class Reads {
     if (refusal !== undefined) return this.#context.replies.refuse(read.origin, refusal);
     if (!isReached(floor, this.#context.state)) return this.#waiting.waitFor(floor, [read]);
     this.#staleness.onApplied(applied);
-    this.#answer(read, floor.isConfirmed);
+    this.#answerInTurn(read, floor.isConfirmed);
+  }
+
+  /** Leaves a read of keys to the next turn if this one has taken long enough. */
+  #answerInTurn(read: WaitingRead, isConfirmed: boolean): void {
+    const { clock, state } = this.#context;
+    const { kind } = read.request;
+    if (this.isTurnSpent && (kind === "get" || kind === "range"))
+      return this.#waiting.waitFor({ applied: state.applied, revision: 0, isConfirmed }, [read]);
+    const startMs = clock.nowMs();
+    this.#answer(read, isConfirmed);
+    this.#spentMs += clock.nowMs() - startMs;
   }
 
   /** Checks the age here, right before the state is read: the read may have waited, or the whole node paused. */

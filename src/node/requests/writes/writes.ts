@@ -85,7 +85,8 @@ export class Writes {
     const refusal = admissionRefusal(command, {
       commandBytes: bytes.length,
       timeMs: this.#turnTimeMs,
-      isFull: this.#proposals.isFull || !state.hasRoom,
+      // A renewal counts from the time of its slot, however late that is applied.
+      isFull: this.#proposals.isFull || (!state.hasRoom && command.operation.kind !== "lease-keep-alive"),
       results: machine.tableSize,
       expiries: machine.expiries.size,
       principals: machine.principals.size,

@@ -1,0 +1,52 @@
+import { SLOT_KEYS_MAX } from "../base/limits.ts";
+import { type Operation, workInKeys } from "../kv/command.ts";
+import type { Reply } from "../wire/reply-messages.ts";
+import type { Request } from "../wire/request-messages.ts";
+
+// Cost is counted in bytes. Other work counts as the bytes that take about as long to handle.
+
+/** The cost of the smallest request. */
+export const REQUEST_COST = 1024;
+/** A request that walks over keys may have to visit thousands, and only its answer tells. */
+const WALK_COST = 32 * REQUEST_COST;
+
+/** The operations of operators and the renewals of leases are missing here, because they must not wait behind data. */
+const DATA_OPERATIONS = new Set<Operation["kind"]>([
+  "put",
+  "put-all",
+  "delete",
+  "delete-range",
+  "delete-shards",
+  "modify",
+  "txn",
+  "touch",
+  "lease-grant",
+  "lease-revoke",
+]);
+
+/**
+ * The cost of a request without its answer. `operation` is that of a write. Undefined for a request that never waits:
+ * one that keeps the cluster or a lease alive, and a watch, which the node paces by itself.
+ */
+export function costOf(request: Request, operation: Operation | undefined): number | undefined {
+  switch (request.kind) {
+    case "mutate": {
+      if (operation === undefined || !DATA_OPERATIONS.has(operation.kind)) return undefined;
+      const walkCost = Math.floor(WALK_COST * Math.min(1, workInKeys(operation) / SLOT_KEYS_MAX));
+      return REQUEST_COST + request.command.length + walkCost;
+    }
+    case "get":
+      return REQUEST_COST;
+    case "range":
+    case "history":
+    case "leases":
+      return "counts" in request ? WALK_COST : Math.min(WALK_COST, (1 + request.limit) * REQUEST_COST);
+    default:
+      return undefined;
+  }
+}
+
+/** False if the request was turned away, which says nothing about the cost of serving it. */
+export function wasServed({ body }: Reply): boolean {
+  return body.kind !== "failure" || !body.failure.retryable;
+}

@@ -1,0 +1,219 @@
+import { type Failure, failure } from "../base/errors.ts";
+import type { Clock } from "../base/seams.ts";
+import { REQUEST_COST } from "./cost.ts";
+import { Share } from "./share.ts";
+import { type Cohort, Window } from "./window.ts";
+
+/** The most that may wait. One sender gets half of it, so that there is always room for the others. */
+export const WAITING_COST_MAX = 256 * 2 ** 20;
+/** The rate of service is measured over this time. */
+const PERIOD_MS = 1_000;
+/** The waiting requests are checked at this interval. */
+const SWEEP_MS = 50;
+/** A refusal leaves this long before the deadline, so that the caller learns that nothing has happened. */
+const NOTICE_MS = 2 * SWEEP_MS;
+/** A wait of this length counts as overload. */
+const OVERLOAD_MS = 500;
+/** A sender's only request starts at once, unless it costs more than this. */
+const LIGHT_COST_MAX = 8 * REQUEST_COST;
+/**
+ * The bytes of the requests that may be refused early, in each period and in one go. Many senders repeat a refused
+ * request at once, and receiving it over and over would take the time of those that can be served.
+ */
+const EARLY_REFUSALS = { bytes: 256 * REQUEST_COST, bytesMax: 2048 * REQUEST_COST };
+
+const TOO_MUCH = failure(
+  "overloaded",
+  "not_applied",
+  "more requests wait than the cluster can serve in time; try again later, or send fewer at once",
+);
+
+/** A request as the queue sees it. */
+export interface Job {
+  /** Its principal, or else the address of its client. */
+  readonly sender: string;
+  /** Any value that is the same for the requests of one connection. */
+  readonly connection: unknown;
+  readonly cost: number;
+  /** The bytes that its sender has to send again after a refusal. */
+  readonly bytes: number;
+  readonly deadlineMs: number;
+}
+
+/** A job's place in the queue, and then in the window. Only the queue changes it. */
+export interface Place<Work> {
+  readonly job: Work;
+  readonly cost: number;
+  readonly share: Share<Place<Work>>;
+  state: "waiting" | "started" | "ended";
+  sinceMs: number;
+  cohort: Cohort | undefined;
+}
+
+/** Gets the jobs that had to wait. Only `run` and `tick` call it. */
+export interface JobHandler<Work> {
+  start(job: Work): void;
+  refuse(job: Work, reason: Failure): void;
+}
+
+/** Lets a bounded amount of work begin, and keeps the rest waiting in a fair order. See the README of this folder. */
+export class FairQueue<Work extends Job> {
+  readonly #clock: Pick<Clock, "nowMs">;
+  readonly #handler: JobHandler<Work>;
+  readonly #root = new Share<Place<Work>>();
+  readonly #window = new Window();
+  #period: Period;
+  #sweptMs = Number.NEGATIVE_INFINITY;
+  /** The cost that is served in one ms. Infinite until requests have waited for a whole period. */
+  #rate = Number.POSITIVE_INFINITY;
+  #refusableBytes = EARLY_REFUSALS.bytesMax;
+
+  constructor(clock: Pick<Clock, "nowMs">, handler: JobHandler<Work>) {
+    this.#clock = clock;
+    this.#handler = handler;
+    this.#period = newPeriod(clock.nowMs());
+  }
+
+  /** Whether `run` would start a job. */
+  get isReady(): boolean {
+    return this.#root.waitingCost > 0 && this.#window.hasRoom;
+  }
+
+  /** Takes a job, or says why not. If its place is `started`, the caller begins the work itself. Each place needs an `end`. */
+  add(job: Work, nowMs: number): Place<Work> | Failure {
+    const { cost } = job;
+    const sender = this.#root.child(job.sender);
+    const share = sender.child(job.connection);
+    const place: Place<Work> = { job, cost, share, state: "waiting", sinceMs: nowMs, cohort: undefined };
+    const isFree = this.#root.waitingCost === 0 && this.#window.hasRoom;
+    if (isFree || (sender.open === 0 && cost <= LIGHT_COST_MAX)) {
+      share.count(1, 0);
+      this.#start(place, nowMs);
+      return place;
+    }
+    this.#period.wasFull = true;
+    const costAhead = share.costUntil(share.waitingCost + cost);
+    if (this.#root.waitingCost + costAhead > WAITING_COST_MAX || this.#refusesEarly(job, costAhead, nowMs))
+      return TOO_MUCH;
+    share.count(1, cost);
+    share.push(place);
+    return place;
+  }
+
+  /** Gives a place up, unless that has happened. `answerBytes` is undefined if its job was not served. */
+  end(place: Place<Work>, answerBytes?: number): void {
+    const { state, cost, share, cohort } = place;
+    if (state === "ended") return;
+    place.state = "ended";
+    if (cohort === undefined) return share.count(-1, -cost);
+    share.count(-1, 0);
+    this.#window.leave(cohort, cost);
+    if (answerBytes === undefined) return;
+    const isWanted = this.#root.waitingCost > 0;
+    if (isWanted) share.charge(answerBytes);
+    this.#window.adapt(cost, answerBytes, this.#clock.nowMs() - place.sinceMs, isWanted);
+  }
+
+  /** Starts the jobs for which there is room now. */
+  run(): void {
+    while (this.isReady) {
+      const place = this.#root.shift();
+      if (place?.state !== "waiting") continue;
+      const nowMs = this.#clock.nowMs();
+      // In a long queue every job would begin just before its deadline, and all work would be in vain.
+      const neededMs = Math.min(2 * this.#window.latencyMs, nowMs - place.sinceMs);
+      if (nowMs + neededMs >= place.job.deadlineMs) {
+        this.#refuse(place);
+        continue;
+      }
+      place.share.count(0, -place.cost);
+      this.#start(place, nowMs);
+      this.#handler.start(place.job);
+    }
+  }
+
+  /** Call often. Once in each second of overload, returns the sender with the most waiting work. */
+  tick(nowMs: number): string | undefined {
+    const period = this.#period;
+    if (this.#root.waitingCost === 0) period.wasEmpty = true;
+    else if (nowMs - this.#sweptMs >= SWEEP_MS) this.#sweep(nowMs);
+    if (nowMs - period.sinceMs < PERIOD_MS) return undefined;
+    this.#turnOver(nowMs);
+    return period.wasSlow ? this.#heaviestSender() : undefined;
+  }
+
+  #start(place: Place<Work>, nowMs: number): void {
+    place.state = "started";
+    place.sinceMs = nowMs;
+    place.cohort = this.#window.enter(place.cost);
+    this.#period.startedCost += place.cost;
+  }
+
+  #refuse(place: Place<Work>): void {
+    if (place.state !== "waiting") return;
+    this.end(place);
+    this.#handler.refuse(place.job, TOO_MUCH);
+  }
+
+  /** Whether to refuse a job now, because its turn would come too late. Counts the refusal. */
+  #refusesEarly({ deadlineMs, bytes }: Work, costAhead: number, nowMs: number): boolean {
+    if (nowMs + costAhead / this.#rate <= deadlineMs || this.#refusableBytes <= 0) return false;
+    this.#refusableBytes -= REQUEST_COST + bytes;
+    this.#period.wasSlow = true;
+    return true;
+  }
+
+  #sweep(nowMs: number): void {
+    this.#sweptMs = nowMs;
+    this.#period.wasFull = true;
+    const late: Place<Work>[] = [];
+    for (const sender of this.#root.children.values())
+      for (const { items } of sender.children.values()) {
+        let costAhead = 0;
+        items.filter((place) => {
+          if (place.state !== "waiting") return false;
+          const waitedMs = nowMs - place.sinceMs;
+          if (waitedMs >= OVERLOAD_MS) this.#period.wasSlow = true;
+          const isOver = nowMs + Math.min(NOTICE_MS, waitedMs) >= place.job.deadlineMs;
+          // A job that has a place keeps it, unless even twice the rate would not do.
+          const isLate = isOver || this.#refusesEarly(place.job, costAhead / 2, nowMs);
+          if (isLate) late.push(place);
+          else costAhead += place.cost;
+          return !isLate;
+        });
+      }
+    for (const place of late) this.#refuse(place);
+  }
+
+  #turnOver(nowMs: number): void {
+    const { sinceMs, startedCost, wasEmpty, wasFull } = this.#period;
+    // One bad second, as during an election, says little about the next.
+    const rateMin = Number.isFinite(this.#rate) ? 0.75 * this.#rate : 0;
+    const isMeasured = !wasEmpty && startedCost > 0;
+    this.#rate = isMeasured ? Math.max(rateMin, startedCost / (nowMs - sinceMs)) : Number.POSITIVE_INFINITY;
+    this.#refusableBytes = Math.min(EARLY_REFUSALS.bytesMax, this.#refusableBytes + EARLY_REFUSALS.bytes);
+    this.#window.turnOver(wasFull);
+    this.#root.prune();
+    this.#period = newPeriod(nowMs);
+  }
+
+  #heaviestSender(): string | undefined {
+    const waiting = [...this.#root.children].filter(([, { waitingCost }]) => waitingCost > 0);
+    const [heaviest] = waiting.sort(([, left], [, right]) => right.waitingCost - left.waitingCost);
+    return heaviest && String(heaviest[0]);
+  }
+}
+
+/** What has happened since the rate was measured last. */
+interface Period {
+  readonly sinceMs: number;
+  startedCost: number;
+  /** Whether at some time no job waited, whether one did, and whether one waited too long. */
+  wasEmpty: boolean;
+  wasFull: boolean;
+  wasSlow: boolean;
+}
+
+function newPeriod(sinceMs: number): Period {
+  return { sinceMs, startedCost: 0, wasEmpty: false, wasFull: false, wasSlow: false };
+}

@@ -1,0 +1,104 @@
+import { Heap } from "../kv/heap.ts";
+import { Fifo } from "../transport/fifo.ts";
+
+/**
+ * A node of the tree that decides whose turn it is: the whole queue, a sender, or one connection of a sender. Only
+ * connections hold items. The children of a share get equal parts of its service, by weighted fair queueing: the next
+ * turn goes to the child that would finish first if all were served at once.
+ */
+export class Share<Item extends { readonly cost: number }> {
+  readonly parent: Share<Item> | undefined;
+  readonly children = new Map<unknown, Share<Item>>();
+  readonly items = new Fifo<Item>();
+  /** The cost of the items that wait here or below. */
+  waitingCost = 0;
+  /** The items here or below that wait or are under way. */
+  open = 0;
+  /** The children that have items. */
+  readonly #turns = new Heap<Share<Item>>((left, right) => left.#finish < right.#finish);
+  #hasTurn = false;
+  /** The service that a child would have got if it had always been waiting. */
+  #virtualTime = 0;
+  /** On the parent's scale: the service so far, and the same after the next item. */
+  #served = 0;
+  #finish = 0;
+
+  constructor(parent?: Share<Item>) {
+    this.parent = parent;
+  }
+
+  child(key: unknown): Share<Item> {
+    const known = this.children.get(key);
+    if (known !== undefined) return known;
+    const child = new Share(this);
+    this.children.set(key, child);
+    return child;
+  }
+
+  /** Adds to `open` and `waitingCost`, here and above. */
+  count(open: number, waitingCost: number): void {
+    this.open += open;
+    this.waitingCost += waitingCost;
+    this.parent?.count(open, waitingCost);
+  }
+
+  push(item: Item): void {
+    this.items.push(item);
+    this.#join();
+  }
+
+  /** Removes and charges the item whose turn it is. Undefined if that turn belonged to items that were removed. */
+  shift(): Item | undefined {
+    const child = this.#turns.pop();
+    if (child === undefined) return this.items.shift();
+    const item = child.shift();
+    const cost = item?.cost ?? 0;
+    child.#served += cost;
+    this.#virtualTime += cost / (this.#turns.size + 1);
+    child.#hasTurn = false;
+    if (child.items.length + child.#turns.size > 0) this.#schedule(child);
+    return item;
+  }
+
+  /** Charges a cost that has shown only after the item's turn. */
+  charge(cost: number): void {
+    const { parent } = this;
+    if (parent === undefined) return;
+    this.#served += cost;
+    parent.#virtualTime += cost / (parent.#turns.size + (this.#hasTurn ? 0 : 1));
+    parent.charge(cost);
+  }
+
+  /** The most that the whole tree serves of its waiting items while this share gets `cost`. */
+  costUntil(cost: number): number {
+    const { parent } = this;
+    if (parent === undefined) return cost;
+    return parent.costUntil(
+      Math.min(parent.waitingCost, cost * (parent.#turns.size + (this.#hasTurn ? 0 : 1))),
+    );
+  }
+
+  /** Forgets the shares below that have no open item. */
+  prune(): void {
+    if (this.waitingCost === 0) while (this.#turns.size > 0) this.shift();
+    for (const [key, child] of this.children) {
+      if (child.open === 0) this.children.delete(key);
+      else child.prune();
+    }
+  }
+
+  #join(): void {
+    const { parent } = this;
+    if (parent === undefined || this.#hasTurn) return;
+    // Idle time earns no credit.
+    this.#served = Math.max(this.#served, parent.#virtualTime);
+    parent.#schedule(this);
+    parent.#join();
+  }
+
+  #schedule(child: Share<Item>): void {
+    child.#hasTurn = true;
+    child.#finish = child.#served + ((child.#turns.first ?? child).items.peek()?.cost ?? 0);
+    this.#turns.push(child);
+  }
+}

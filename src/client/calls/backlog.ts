@@ -1,0 +1,78 @@
+import { costOf } from "../../admission/cost.ts";
+import { FairQueue, type JobHandler } from "../../admission/fair-queue.ts";
+import type { Failure } from "../../base/errors.ts";
+import type { GroupId } from "../../base/ids.ts";
+import type { Clock } from "../../base/seams.ts";
+import type { Request } from "../../wire/request-messages.ts";
+import type { Attempt, Call } from "./call.ts";
+
+/**
+ * The calls that wait until earlier ones are answered. This is how a sender feels back pressure, and it keeps the links
+ * free for what is urgent. Each group has its own queue, so that one without a majority holds up no other.
+ */
+export class Backlog {
+  readonly calls = new Set<Call>();
+  readonly #clock: Clock;
+  readonly #handler: JobHandler<Attempt>;
+  readonly #queues = new Map<GroupId, FairQueue<Attempt>>();
+
+  constructor(clock: Clock, handler: JobHandler<Call>) {
+    this.#clock = clock;
+    this.#handler = {
+      start: ({ call }) => {
+        this.calls.delete(call);
+        handler.start(call);
+      },
+      refuse: ({ call }, reason) => handler.refuse(call, reason),
+    };
+  }
+
+  /** Whether the call may send this request now, has to wait for the handler, or is refused. */
+  enter(call: Call, request: Request, nowMs: number): "now" | "later" | Failure {
+    if (call.place !== undefined) return "now";
+    const { group, options } = call;
+    const cost = costOf(request, options.operation);
+    if (cost === undefined) return "now";
+    const { requester, giveUpMs: deadlineMs } = options;
+    const sender = requester?.sender ?? "";
+    const bytes = request.kind === "mutate" ? request.command.length : 0;
+    const attempt = { call, group, sender, connection: requester?.connection, cost, bytes, deadlineMs };
+    const place = this.#queueOf(group).add(attempt, nowMs);
+    if ("code" in place) return place;
+    call.place = place;
+    if (place.state === "started") return "now";
+    this.calls.add(call);
+    return "later";
+  }
+
+  /** Gives up the call's place, if it has one. `answerBytes` is undefined unless it was served. */
+  leave(call: Call, answerBytes?: number): void {
+    const { place } = call;
+    if (place === undefined) return;
+    call.place = undefined;
+    if (place.state !== "started") this.calls.delete(call);
+    this.#queueOf(place.job.group).end(place, answerBytes);
+  }
+
+  /** Starts the calls for which there is room now. */
+  run(): void {
+    if (this.calls.size > 0) for (const queue of this.#queues.values()) queue.run();
+  }
+
+  /** `onOverload` gets the sender with the most waiting work, once in each second of overload. */
+  tick(nowMs: number, onOverload: (sender: string) => void): void {
+    for (const queue of this.#queues.values()) {
+      const heaviest = queue.tick(nowMs);
+      if (heaviest !== undefined) onOverload(heaviest);
+    }
+    this.run();
+  }
+
+  #queueOf(group: GroupId): FairQueue<Attempt> {
+    const known = this.#queues.get(group);
+    if (known !== undefined) return known;
+    const queue = new FairQueue(this.#clock, this.#handler);
+    this.#queues.set(group, queue);
+    return queue;
+  }
+}

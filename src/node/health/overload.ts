@@ -1,0 +1,47 @@
+import type { NodeContext } from "../node-context.ts";
+import { COUNTED_PRINCIPALS_MAX } from "./load.ts";
+
+/** Queues report once a second. The alarm outlasts one missing report. */
+const LASTS_MS = 2_500;
+/** Reports of several queues about the same second count once. */
+const REPEAT_MS = 900;
+const NAMED_MAX = 3;
+const OTHERS = "(others)";
+const SUBJECT = "overload";
+
+/** Tells operators who overloads this node: an alarm while it lasts, and a count of the seconds. */
+export class Overload {
+  readonly #context: Pick<NodeContext, "alarms" | "counters">;
+  /** The present senders of too much, each with the time of its last report. */
+  readonly #reportedMs = new Map<string, number>();
+  /** The senders that have their own counter. */
+  readonly #counted = new Set<string>();
+
+  constructor(context: Pick<NodeContext, "alarms" | "counters">) {
+    this.#context = context;
+  }
+
+  /** Requests wait too long in the queue of this node or of a client, and most of their cost is this sender's. */
+  report(sender: string, nowMs: number): void {
+    const lastMs = this.#reportedMs.get(sender);
+    if (lastMs === undefined ? this.#reportedMs.size >= NAMED_MAX : nowMs - lastMs < REPEAT_MS) return;
+    this.#reportedMs.set(sender, nowMs);
+    if (this.#counted.size < COUNTED_PRINCIPALS_MAX) this.#counted.add(sender);
+    this.#context.counters.add(`overloaded_seconds_${this.#counted.has(sender) ? sender : OTHERS}`);
+    this.#tell();
+  }
+
+  tick(nowMs: number): void {
+    for (const [sender, reportedMs] of this.#reportedMs) {
+      if (nowMs - reportedMs < LASTS_MS) continue;
+      this.#reportedMs.delete(sender);
+      this.#tell();
+    }
+  }
+
+  #tell(): void {
+    const { alarms } = this.#context;
+    if (this.#reportedMs.size === 0) alarms.clear(SUBJECT);
+    else alarms.raise(SUBJECT, `overloaded by ${[...this.#reportedMs.keys()].join(" and ")}`);
+  }
+}
