@@ -59,7 +59,8 @@ security: auto
 # How much history is kept for watches and past reads. Changes beyond either limit are discarded.
 # The leader's settings apply, so use the same on all nodes.
 # history:
-  # The age of the oldest change. Changes may stay about 1 % longer.
+  # The age of the oldest change. Changes may stay about 1 % longer. If a member has an etcd door, they also stay
+  # until one of etcd's clients compacts them, or space is short.
   # A duration from 1s to 87600h; by default 1h.
   # age: 1h
 

@@ -16,6 +16,8 @@ const HEAP_MIB_MAX = 1024;
 const [RESTART_MS_MIN, RESTART_MS_MAX] = [100, 5_000];
 /** A door asks for a view twice a second. Seconds are counted, not measured, because the node may have been frozen. */
 const SILENT_SECONDS_MAX = 30;
+/** A door that was silent for longer than this is reported as frozen. */
+const FROZEN_SECONDS = 3;
 const STOP_MS = 3_000;
 const LAST_WORDS_MAX = 4_000;
 
@@ -56,8 +58,11 @@ export class DoorSupervisor {
   /** For the node's status. The door's own counts begin again with each process. */
   get figures(): ReadonlyMap<string, number> {
     const life = this.#life;
+    const isListening = life?.isListening === true;
+    const isFrozen = isListening && life.seconds - life.heardSeconds > FROZEN_SECONDS;
     return new Map(life?.figures)
-      .set("etcd_up", Number(life?.isListening ?? false))
+      .set("etcd_up", Number(isListening && !isFrozen))
+      .set("etcd_frozen", Number(isFrozen))
       .set("etcd_restarts", this.#restarts);
   }
 

@@ -51,6 +51,7 @@ export function nodeFindings(member: Answered): readonly Finding[] {
     ...filling(member, measures),
     ...oldSnapshot(member, measures),
     ...longLog(member, measures),
+    ...frozenDoor(member, measures),
     ...endedDoor(member, measures),
     ...expiries(member, measures),
   ];
@@ -195,6 +196,20 @@ function expiries({ name }: Answered, { figures, wallMs }: NodeMeasures): readon
       "after that date, clients cannot connect over TLS; members, kvcli and the library are not affected";
     return [{ severity: "warning", subject: name, evidence: `${what} ${when}`, consequence, remedy }];
   });
+}
+
+function frozenDoor({ name }: Answered, { figures }: NodeMeasures): readonly Finding[] {
+  if (figures.get("etcd_frozen") !== 1) return [];
+  return [
+    {
+      severity: "warning",
+      subject: name,
+      evidence: "its etcd door is frozen: the process exists, but has not answered for several seconds",
+      consequence: "etcd's clients get no answer there; the node replaces the door after 30 s of silence",
+      remedy:
+        "on its host: see whether the process kvd-etcd-door is stopped, or lacks memory or processor time",
+    },
+  ];
 }
 
 function endedDoor({ name }: Answered, { figures }: NodeMeasures): readonly Finding[] {

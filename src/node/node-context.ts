@@ -52,6 +52,7 @@ export interface MembersView {
   readonly disks: {
     readonly clusterVersion: ClusterVersion;
     readonly commonVersion: ClusterVersion;
+    doorUrlOf(node: NodeId): string | undefined;
     onOpened(group: GroupId, view: ReplicaView): void;
   };
   readonly vouching: { readonly mayVote: boolean };

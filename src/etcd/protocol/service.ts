@@ -1,6 +1,6 @@
 import type { Clock, Timers } from "../../base/seams.ts";
 import type { Client } from "../../client/client.ts";
-import type { RequestOptions } from "../../client/options.ts";
+import type { ReadLevel, RequestOptions } from "../../client/options.ts";
 import type { ResponseHeader, Signatures } from "./messages.generated.ts";
 import type { Sparse } from "./schema.ts";
 
@@ -27,6 +27,8 @@ export interface Call {
   readonly deadlineMs: number | undefined;
   /** For the next request to the store: the time until the deadline, or the door's own limit if that is less. */
   readonly options: RequestOptions & { readonly timeoutMs: number };
+  /** The level of a read that etcd answers from the member's own state. It needs no leader. */
+  readonly serializable: ReadLevel;
   header(revision: number): ResponseHeader;
   /**
    * Counts bytes of a response that is being built against the memory that all calls share, until that response is sent

@@ -1,13 +1,17 @@
-import type { Address } from "../../base/seams.ts";
+import type { Address, Timers } from "../../base/seams.ts";
+import { pause } from "../../client/calls/pause.ts";
 import type { Client } from "../../client/client.ts";
 import { type Admission, ANONYMOUS, type Credentials, type Principal } from "../../gateway/access/access.ts";
 import { Authenticator, bearerOf } from "../../gateway/access/authenticator.ts";
-import { EtcdError, etcdError } from "../protocol/errors.ts";
+import { EtcdError, etcdError, isEtcdError } from "../protocol/errors.ts";
 import type { Door } from "../protocol/service.ts";
 import type { LocalNode, NodeView } from "./local-node.ts";
 
 /** The time limit for confirming that the node's table of principals is current. */
 const CONFIRM_MS = 2_000;
+
+/** How often a call that waits for that confirmation checks whether it should still wait. */
+const RECHECK_MS = 100;
 
 /** While the table is this fresh, a caller that it has admitted is not checked again. */
 const TRUSTED_MS = 400;
@@ -27,6 +31,7 @@ export class Callers {
   readonly stranger: Caller;
   readonly #client: Client;
   readonly #node: LocalNode;
+  readonly #timers: Timers;
   /** Undefined for a plain cluster, where everyone may do everything. */
   readonly #authenticator: Authenticator | undefined;
   readonly #confirm: () => Promise<unknown>;
@@ -44,6 +49,7 @@ export class Callers {
   ) {
     this.#client = client;
     this.#node = node;
+    this.#timers = timers;
     let confirming: Promise<unknown> | undefined;
     const confirm = async (): Promise<void> => {
       await client.principals({ endpoint: address, timeoutMs: CONFIRM_MS });
@@ -79,8 +85,8 @@ export class Callers {
     if (token === undefined && peer.subject === undefined) throw etcdError("userEmpty");
     let admission = await this.#authenticate({ ...peer, headers, isForStatus });
     if (admission.kind === "refused") {
-      // The principal may be newer than the door's copy of the table.
-      await this.#confirm().catch(() => undefined);
+      // The principal may be newer than the door's copy of the table. Clients take a refusal as final, so it must be certain.
+      await this.#confirm().catch(() => Promise.reject(etcdError("noLeader")));
       admission = await this.#authenticate({ ...peer, headers, isForStatus });
     }
     if (admission.kind === "refused") {
@@ -93,6 +99,26 @@ export class Callers {
     this.#view = this.#node.view;
     this.#admitted.set(token ?? peer, caller);
     return caller;
+  }
+
+  /** Admits the caller by a table that a leader has confirmed. Undefined if `shouldWait` turns false first. */
+  async admitConfirmed(
+    peer: Peer,
+    token: string | undefined,
+    shouldWait: () => boolean,
+  ): Promise<Caller | undefined> {
+    let attempt: Promise<Caller | undefined> | undefined;
+    while (shouldWait()) {
+      attempt ??= this.admit(peer, token).catch(async (error: unknown) => {
+        if (!isEtcdError(error, "noLeader")) throw error;
+        await pause(this.#timers, RECHECK_MS);
+        attempt = undefined;
+        return undefined;
+      });
+      const caller = await Promise.race([attempt, pause(this.#timers, RECHECK_MS)]);
+      if (caller !== undefined) return caller;
+    }
+    return undefined;
   }
 
   close(): void {

@@ -1,6 +1,7 @@
 import type { Clock } from "../../base/seams.ts";
 import type { Fields } from "../protocol/codec.ts";
-import { type EtcdError, etcdError, toEtcdError } from "../protocol/errors.ts";
+import { type EtcdError, etcdError, isEtcdError, toEtcdError } from "../protocol/errors.ts";
+import type { RangeRequest } from "../protocol/messages.generated.ts";
 import type { Call, Services } from "../protocol/service.ts";
 import type { Callers } from "./callers.ts";
 import type { Exchange } from "./exchange.ts";
@@ -82,11 +83,12 @@ export class Calls {
     const [nowMs, isLeaderless] = [clock.nowMs(), node.isLeaderless];
     const isCrowded =
       Math.max(this.#open.size / CALLS_MAX, this.#context.heldBytes / HELD_BYTES_MAX) > CROWDED_SHARE;
+    if (node.isSilent) this.#endStreams();
     for (const call of this.#open) {
       // A unary call may have made its change, and "no leader" would deny that.
       const { needsLeader, method } = call.exchange;
       if (isLeaderless && needsLeader)
-        this.#fail(call, etcdError(method.streams === "none" ? "timeout" : "noLeader"));
+        this.#fail(call, method.streams === "none" ? etcdError("timeout") : this.#noLeader(call.exchange));
       call.expire(nowMs, isCrowded);
     }
   }
@@ -94,6 +96,10 @@ export class Calls {
   /** Ends the streams and refuses new calls. Unary calls go on. */
   stop(): void {
     this.#isStopping = true;
+    this.#endStreams();
+  }
+
+  #endStreams(): void {
     for (const call of this.#open)
       if (call.exchange.method.streams !== "none") call.end(etcdError("stopped"));
   }
@@ -105,20 +111,36 @@ export class Calls {
     try {
       const handler = this.#handlerOf(exchange);
       const isOpen = OPEN_METHODS.has(method.name);
+      const known = isOpen ? callers.stranger : callers.known(peer, token);
       if (isOpen) this.#addStranger(call);
-      else
-        call.caller =
-          callers.known(peer, token) ?? (await callers.admit(peer, token, STATUS_METHODS.has(method.name)));
+      call.caller = known ?? (await callers.admit(peer, token, true));
       if (!firstRevision.isSpent) await firstRevision.spend();
       if (call.isOver) return;
       const reader = exchange.reader(isOpen ? OPEN_MESSAGE_BYTES_MAX : MESSAGE_BYTES_MAX);
       const requests = method.streams === "both" ? call.requests(reader) : await call.request(reader);
+      if (known === undefined && !STATUS_METHODS.has(method.name)) await this.#confirmCaller(call, requests);
       if (method.streams === "none") call.end(await (handler(requests, call) as Promise<Fields>));
       else await this.#stream(call, handler(requests, call) as AsyncIterable<Fields>);
     } catch (error) {
       if (!call.isOver) this.#fail(call, this.#explained(error, call));
       if (call.caller === callers.stranger) this.#addStranger(call);
     }
+  }
+
+  /**
+   * The table that admitted the caller may be old. A node without a leader cannot do better, so it serves its own state by that
+   * table. Any other request waits for a leader's confirmation, because the principal may have been revoked.
+   */
+  async #confirmCaller(call: OpenCall, request: unknown): Promise<void> {
+    const { callers, node, clock } = this.#options;
+    const { method, peer, token } = call.exchange;
+    const isExempt = (): boolean => !node.hasLeader && isLocal(method.name, request);
+    const endMs =
+      method.streams === "none" ? clock.nowMs() + call.options.timeoutMs : Number.POSITIVE_INFINITY;
+    const shouldWait = (): boolean => !call.isOver && clock.nowMs() < endMs && !isExempt();
+    const caller = await callers.admitConfirmed(peer, token, shouldWait);
+    if (call.isOver || (caller === undefined && !isExempt())) throw etcdError("noLeader");
+    call.caller = caller ?? call.caller;
   }
 
   #addStranger(call: OpenCall): void {
@@ -134,7 +156,7 @@ export class Calls {
     const services = this.#options.services as Readonly<Record<string, Readonly<Record<string, Handler>>>>;
     const handler = services[method.service]?.[method.name];
     if (handler === undefined) throw unimplemented(method.path);
-    if (this.#isStopping) throw etcdError("stopped");
+    if (this.#isStopping || this.#options.node.isSilent) throw etcdError("stopped");
     if (this.#open.size > CALLS_MAX) throw etcdError("tooManyRequests");
     if (needsLeader && this.#options.node.isLeaderless) throw etcdError("noLeader");
     return handler;
@@ -150,16 +172,31 @@ export class Calls {
     call.end(undefined);
   }
 
-  #explained(error: unknown, { deadlineMs = Number.POSITIVE_INFINITY }: OpenCall): EtcdError {
+  #explained(error: unknown, { deadlineMs = Number.POSITIVE_INFINITY, exchange }: OpenCall): EtcdError {
     const told = toEtcdError(error);
     if (told.code === "Internal") this.#options.onFault(error);
-    return told.code === "Unavailable" && this.#options.clock.nowMs() >= deadlineMs
-      ? deadlineExceeded()
+    if (told.code === "Unavailable" && this.#options.clock.nowMs() >= deadlineMs) return deadlineExceeded();
+    return isEtcdError(told, "noLeader") && exchange.method.streams !== "none"
+      ? this.#noLeader(exchange)
       : told;
+  }
+
+  /**
+   * Go's client gives up a stream's watches at "no leader", and resumes them after a timeout. etcd says "no leader" only to a
+   * stream that asks for one, and never while it starts, because it serves nobody before its first leader.
+   */
+  #noLeader({ needsLeader }: Exchange): EtcdError {
+    const { isLeaderless, hasHadLeader } = this.#options.node;
+    return etcdError(needsLeader && isLeaderless && hasHadLeader ? "noLeader" : "timeout");
   }
 
   #fail(call: OpenCall, error: EtcdError): void {
     if (!call.isOver) this.#failed.set(error.code, (this.#failed.get(error.code) ?? 0) + 1);
     call.end(error);
   }
+}
+
+/** Whether etcd answers the request from the member's own state. */
+function isLocal(method: string, request: unknown): boolean {
+  return method === "Watch" || (method === "Range" && (request as RangeRequest).serializable);
 }

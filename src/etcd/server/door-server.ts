@@ -88,6 +88,8 @@ export class DoorServer {
     this.#node.tick(TICK_MS);
     // If this fails, the next tick tries again, and each call reports the reason.
     if (!this.#firstRevision.isSpent) this.#firstRevision.spend().catch(() => undefined);
+    // The door of a frozen node would answer pings, so its clients would never leave by themselves.
+    this.#listener.setAccepting(!this.#node.isSilent);
     this.#calls.sweep();
     this.#listener.sweep();
   }

@@ -44,6 +44,7 @@ export class Listener {
   /** When the client certificate of each connection expires. */
   readonly #expiries = new Map<Socket, number>();
   #dropped = 0;
+  #isAccepting = true;
 
   constructor(tls: TlsPair | undefined, { clock, timers }: Omit<Door, "client">, options: JsonOptions) {
     this.#options = options;
@@ -85,11 +86,19 @@ export class Listener {
   /** Takes no more connections, and tells the callers to go elsewhere. Calls that are under way go on. */
   close(): void {
     this.#port.close();
+    this.setAccepting(false);
+  }
+
+  /** While the door does not accept, it resets new connections, and closes the others after their last call. */
+  setAccepting(isAccepting: boolean): void {
+    this.#isAccepting = isAccepting;
+    if (isAccepting) return;
     this.#http.closeIdleConnections();
     for (const session of this.#sessions) session.close();
   }
 
   #accept(socket: Socket): void {
+    if (!this.#isAccepting) return void socket.resetAndDestroy();
     this.#sockets.add(socket);
     const opening = this.#timers.after(OPENING_MS, () => socket.destroy());
     socket.on("error", () => socket.destroy());

@@ -3,7 +3,7 @@ import { SuspensionClock } from "../../base/suspension-clock.ts";
 import type { Principal, PrincipalTable } from "../../kv/access/principal.ts";
 import type { NodeStatus } from "../../wire/status-messages.ts";
 import type { ResponseHeader } from "../protocol/messages.generated.ts";
-import { LEADERLESS_MS } from "./limits.ts";
+import { LEADERLESS_MS, SILENT_MS } from "./limits.ts";
 
 export interface DoorMember {
   readonly id: number;
@@ -35,8 +35,10 @@ export class LocalNode {
   #askedMs = 0;
   #asking: Promise<NodeView> | undefined;
   #principals: ReadonlyMap<string, Principal> = new Map();
-  /** Counted in ticks, so that a door that has itself stood still does not blame the node. */
+  /** Both are counted in ticks, so that a door that has itself stood still does not blame the node. */
   #leaderlessMs = 0;
+  #silentMs = 0;
+  #hasHadLeader = false;
   #identity = { clusterId: 0n, memberId: 0n, raftTerm: 0 };
 
   constructor(ask: () => Promise<NodeView>, clock: Clock) {
@@ -61,7 +63,8 @@ export class LocalNode {
   }
 
   tick(periodMs: number): void {
-    this.#leaderlessMs += periodMs;
+    if (this.#asking !== undefined) this.#silentMs += periodMs;
+    else this.#leaderlessMs += periodMs;
     void this.look();
   }
 
@@ -71,7 +74,21 @@ export class LocalNode {
     return this.look();
   }
 
-  /** Whether the node has had no leader for a while. A node that does not answer has none. */
+  /** Whether the node has not answered for a while: it is frozen, or still opens its storage. */
+  get isSilent(): boolean {
+    return this.#silentMs >= SILENT_MS;
+  }
+
+  get hasLeader(): boolean {
+    return this.#view !== undefined && hasLeader(this.#view.status);
+  }
+
+  /** Whether the node has had a leader at any time since the door started. */
+  get hasHadLeader(): boolean {
+    return this.#hasHadLeader;
+  }
+
+  /** Whether the node has been saying for a while that it has no leader. */
   get isLeaderless(): boolean {
     return this.#leaderlessMs > LEADERLESS_MS;
   }
@@ -96,6 +113,8 @@ export class LocalNode {
     this.#view = view;
     this.#askedMs = askedMs;
     this.#principals = view.principals ?? this.#principals;
+    this.#silentMs = 0;
+    this.#hasHadLeader ||= hasLeader(status);
     if (hasLeader(status)) this.#leaderlessMs = 0;
     this.#identity = {
       clusterId: Buffer.from(status.clusterId).readBigUInt64BE(),

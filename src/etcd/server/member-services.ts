@@ -67,6 +67,7 @@ function alarmsOf({ isFull, status }: NodeView): readonly { memberID: bigint; al
   return isFull ? [{ memberID: BigInt(status.id), alarm: "NOSPACE" }] : [];
 }
 
+/** A node without a leader checks a password against the principals that it last knew. */
 export function authService(node: LocalNode, callers: Callers): Service<"Auth"> {
   const revision = (): number => node.view?.status.revision ?? 0;
   return {
@@ -74,9 +75,11 @@ export function authService(node: LocalNode, callers: Callers): Service<"Auth"> 
     Authenticate: async ({ name, password }, call) => {
       if (!callers.needsPrincipal) throw etcdError("authNotEnabled");
       const token = password.startsWith(`${name}.`) ? password : `${name}.${password}`;
-      await callers.admit({ encrypted: true, remoteAddress: "" }, token).catch((error: EtcdError) => {
-        throw error.code === "Unauthenticated" ? etcdError("authFailed") : error;
-      });
+      await callers
+        .admit({ encrypted: true, remoteAddress: "" }, token, !node.hasLeader)
+        .catch((error: EtcdError) => {
+          throw error.code === "Unauthenticated" ? etcdError("authFailed") : error;
+        });
       return { header: call.header(revision()), token };
     },
     AuthStatus: async (_request, call) => ({

@@ -1,7 +1,7 @@
 import { once, setMaxListeners } from "node:events";
 import type { Clock } from "../../base/seams.ts";
 import type { Client } from "../../client/client.ts";
-import type { Requester } from "../../client/options.ts";
+import type { ReadLevel, Requester } from "../../client/options.ts";
 import type { Fields } from "../protocol/codec.ts";
 import { EtcdError, etcdError, invalid } from "../protocol/errors.ts";
 import type { ResponseHeader } from "../protocol/messages.generated.ts";
@@ -89,6 +89,11 @@ export class OpenCall implements Call, Requester {
     if (this.deadlineMs === undefined) return { timeoutMs: REQUEST_MS, requester: this };
     const leftMs = Math.ceil(this.deadlineMs - this.#context.clock.nowMs());
     return { timeoutMs: Math.max(1, Math.min(REQUEST_MS, leftMs)), requester: this };
+  }
+
+  /** A sequential read waits for the door's last write, which a node without a leader may never learn of. */
+  get serializable(): ReadLevel {
+    return this.#context.node.hasLeader ? "sequential" : "stale";
   }
 
   header(revision: number): ResponseHeader {

@@ -5,6 +5,7 @@ import { EtcdError, etcdError } from "../protocol/errors.ts";
 import type { LeaderKey } from "../protocol/messages.generated.ts";
 import type { Call, Door, Service } from "../protocol/service.ts";
 import { keyValueOf } from "./key-value.ts";
+import { throughOutages } from "./outages.ts";
 import { Queue } from "./queue.ts";
 
 /** etcd's elections. The candidates queue under the election's name, and the first in the queue leads. */
@@ -42,7 +43,7 @@ export function electionService(door: Door): Service<"Election"> {
     async *Observe({ name }, call) {
       const queue = new Queue(name, door, call);
       while (!call.signal.aborted) {
-        const { item, revision } = await queue.first();
+        const { item, revision } = await throughOutages(() => queue.first(), door.timers, call.signal);
         if (item !== undefined)
           yield { header: call.header(revision), kv: keyValueOf(item.key, item.record) };
         // In an empty queue, the first key that arrives leads.

@@ -11,11 +11,15 @@ import type {
 } from "../protocol/messages.generated.ts";
 import type { Sparse } from "../protocol/schema.ts";
 import type { Call, Door, Service } from "../protocol/service.ts";
-import { boundsOf, intervalOf } from "./intervals.ts";
+import { readable } from "./floor.ts";
+import { boundsOf, intervalOf, isOneKey } from "./intervals.ts";
 import { ListCounts } from "./list-counts.ts";
 import { range } from "./range.ts";
 import { checkKey, checkPut, checkTxn } from "./request-checks.ts";
 import { txn } from "./txn.ts";
+
+/** The time for all steps of a range's delete. It is enough for many millions of keys, or for an outage in between. */
+const DELETE_MS = 600_000;
 
 export function kvService(door: Door): Service<"KV"> {
   const lists = new ListCounts(door.client);
@@ -65,12 +69,14 @@ async function deleteRange(request: DeleteRangeRequest, call: Call): Promise<Spa
     const { header, responseDeleteRange } = await alone({ requestDeleteRange: request }, call);
     return { ...responseDeleteRange, header };
   }
-  if (request.rangeEnd.length === 0) {
+  if (isOneKey(request)) {
     const { revision, deleted } = await call.client.delete(request.key, call.options);
     return { header: call.header(revision), deleted: deleted ? 1 : 0 };
   }
+  // etcd deletes all keys or none. So a delete begins only if the cluster answers in time, and then outlives its call.
+  await readable(call);
   const { revision, count } = await call.auditedClient.deleteRange({
-    ...call.options,
+    timeoutMs: DELETE_MS,
     ...boundsOf(interval),
   });
   return { header: call.header(revision), deleted: count };

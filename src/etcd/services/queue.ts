@@ -1,7 +1,6 @@
 import { concatBytes, equalBytes } from "../../base/bytes.ts";
-import { hasCode, KvdError } from "../../base/errors.ts";
+import { hasCode } from "../../base/errors.ts";
 import { bytesOf, keyAfter } from "../../client/arguments/key-bytes.ts";
-import { pause } from "../../client/calls/pause.ts";
 import type { WatchOptions } from "../../client/options.ts";
 import type { KeyChange } from "../../client/replies.ts";
 import { leaseIdsOf } from "../../kv/lease-id.ts";
@@ -9,10 +8,10 @@ import type { RangeItem } from "../../wire/reply-messages.ts";
 import { EtcdError } from "../protocol/errors.ts";
 import type { Call, Door } from "../protocol/service.ts";
 import { randomLeaseId } from "./key-value.ts";
+import { throughOutages } from "./outages.ts";
 
 /** etcd grants a lease of this length to a contender that names none. */
 const DEFAULT_TTL_MS = 60_000;
-const RETRY_MS = 250;
 
 /** A contender's place in a queue. */
 export interface Place {
@@ -100,15 +99,10 @@ export class Queue {
   async #awaitTurn(place: Place): Promise<number> {
     const { signal } = this.#call;
     while (!signal.aborted) {
-      try {
-        const { before, revision } = await this.#predecessorOf(place);
-        if (before === undefined) return revision;
-        for await (const { kind } of this.changes({ key: before.key }, revision))
-          if (kind === "delete") break;
-      } catch (error) {
-        if (!(error instanceof KvdError) || !error.failure.retryable) throw error;
-        await pause(this.#door.timers, RETRY_MS, signal);
-      }
+      const look = () => this.#predecessorOf(place);
+      const { before, revision } = await throughOutages(look, this.#door.timers, signal);
+      if (before === undefined) return revision;
+      for await (const { kind } of this.changes({ key: before.key }, revision)) if (kind === "delete") break;
     }
     throw new EtcdError("Canceled", "context canceled");
   }

@@ -1,9 +1,8 @@
 import { keyAfter } from "../../client/arguments/key-bytes.ts";
-import type { ReadLevel } from "../../client/options.ts";
 import type { RangeRequest, RangeResponse } from "../protocol/messages.generated.ts";
 import type { Call } from "../protocol/service.ts";
 import { readable, revisionError } from "./floor.ts";
-import { intervalOf } from "./intervals.ts";
+import { intervalOf, isOneKey } from "./intervals.ts";
 import { keyValueOf } from "./key-value.ts";
 import type { ListCounts } from "./list-counts.ts";
 import { isFiltered, isInKeyOrder, select } from "./selection.ts";
@@ -11,14 +10,14 @@ import { View } from "./view.ts";
 
 /** Answers a Range. The header has the store's revision, also when an earlier one is read. */
 export function range(request: RangeRequest, call: Call, lists: ListCounts): Promise<RangeResponse> {
-  const { rangeEnd, revision, keysOnly, countOnly } = request;
-  const isGet = rangeEnd.length === 0 && revision <= 0 && !keysOnly && !countOnly && !isFiltered(request);
+  const { revision, keysOnly, countOnly } = request;
+  const isGet = isOneKey(request) && revision <= 0 && !keysOnly && !countOnly && !isFiltered(request);
   return isGet ? get(request, call) : read(request, call, lists);
 }
 
 async function get(request: RangeRequest, call: Call): Promise<RangeResponse> {
   const { key, serializable } = request;
-  const options = serializable ? { ...call.options, consistency: levelOf(request) } : call.options;
+  const options = serializable ? { ...call.options, consistency: call.serializable } : call.options;
   const { record, revision } = await call.client.get(key, options);
   call.hold(record?.value.length ?? 0);
   const kvs = record === undefined ? [] : [keyValueOf(key, record)];
@@ -26,7 +25,7 @@ async function get(request: RangeRequest, call: Call): Promise<RangeResponse> {
 }
 
 async function read(request: RangeRequest, call: Call, lists: ListCounts): Promise<RangeResponse> {
-  const consistency = levelOf(request);
+  const consistency = request.serializable ? call.serializable : "linearizable";
   const interval = intervalOf(request);
   const isPast = request.revision > 0;
   const revisions = isPast || interval === undefined ? await readable(call, consistency) : undefined;
@@ -44,8 +43,4 @@ async function read(request: RangeRequest, call: Call, lists: ListCounts): Promi
   if (more && last !== undefined && isInKeyOrder(request))
     lists.remember(rest(keyAfter(last.key)), count - kvs.length);
   return { header: call.header(revisions?.revision ?? view.revision), kvs, more, count };
-}
-
-function levelOf({ serializable }: RangeRequest): ReadLevel {
-  return serializable ? "sequential" : "linearizable";
 }

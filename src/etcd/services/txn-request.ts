@@ -1,12 +1,13 @@
 import { assert } from "../../base/assert.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { KEY_BYTES_MAX } from "../../base/limits.ts";
 import type { TxnRequest as StoreTxn, TxnCompare, TxnDo } from "../../client/arguments/txn.ts";
 import type { Relation } from "../../kv/arguments/operation-parts.ts";
 import type { KeyInterval } from "../../kv/key-record.ts";
 import { leaseIdsOf } from "../../kv/lease-id.ts";
 import { related } from "../../kv/operations/compare.ts";
 import type { Compare, PutRequest, RequestOp, TxnRequest } from "../protocol/messages.generated.ts";
-import { boundsOf, intervalOf, overlap } from "./intervals.ts";
+import { boundsOf, intervalOf, isOneKey, overlap } from "./intervals.ts";
 import { writeOf } from "./request-checks.ts";
 
 const RELATIONS: Record<Compare["result"], Relation> = {
@@ -52,8 +53,7 @@ function simpleStep(operation: RequestOp, deleted: readonly KeyInterval[]): TxnD
   // The range is read afterwards. This step makes the store check the right to read it before anything is written.
   if (requestRange !== undefined) return { range: boundsOf(interval), limit: 0 };
   // Only ranges may delete a key twice. They are costlier, because the store reserves a whole slot for them.
-  const isAlone =
-    keys.rangeEnd.length === 0 && deleted.filter((other) => overlap(interval, other)).length === 1;
+  const isAlone = isOneKey(keys) && deleted.filter((other) => overlap(interval, other)).length === 1;
   return isAlone ? { delete: keys.key } : { deleteRange: boundsOf(interval) };
 }
 
@@ -68,11 +68,12 @@ function putStep({ key, value, lease, ignoreValue, ignoreLease }: PutRequest): T
 
 /** No compare at all if the result is true whatever the store holds. */
 function comparesOf(compare: Compare): TxnCompare[] {
-  const { key, rangeEnd, target, value = EMPTY_BYTES } = compare;
+  const { key, target, value = EMPTY_BYTES } = compare;
   const is = RELATIONS[compare.result];
-  const constant = (holds: boolean): TxnCompare[] => (holds ? [] : [{ key, version: 0, is: "<" }]);
+  const constant = (holds: boolean): TxnCompare[] =>
+    holds ? [] : [{ key: key.subarray(0, KEY_BYTES_MAX), version: 0, is: "<" }];
   const interval = intervalOf(compare);
-  const keys = rangeEnd.length === 0 ? { key } : interval && { range: boundsOf(interval) };
+  const keys = isOneKey(compare) ? { key } : interval && { range: boundsOf(interval) };
   if (target === "VALUE") {
     if (keys === undefined) return constant(false);
     // In etcd no comparison of a value holds for an absent key. In kvd "!=" does.

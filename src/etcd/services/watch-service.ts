@@ -18,6 +18,6 @@ export function watchService(door: Door, limits = LIMITS): Service<"Watch"> {
   const feeds = new Feeds(door);
   return {
     Watch: (requests, call) =>
-      new WatchStream(door, feeds, limits, call).run(checkedRequests(requests, call)),
+      new WatchStream(door, feeds, limits, call).run(checkedRequests(requests, call, door.timers)),
   };
 }

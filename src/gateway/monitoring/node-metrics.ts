@@ -140,7 +140,7 @@ const GROUP_FIGURES: readonly Figure<GroupStatus & { readonly node: string }>[] 
  * several names, and the rest becomes the label's value.
  */
 const DOOR_FIGURES = [
-  { figure: "etcd_up", name: "up", help: "1 while the etcd door listens" },
+  { figure: "etcd_up", name: "up", help: "1 while the etcd door listens and is not frozen" },
   { figure: "etcd_restarts", name: "restarts_total", help: "times that the door ended unexpectedly" },
   { figure: "etcd_connections", name: "connections", help: "open connections" },
   {

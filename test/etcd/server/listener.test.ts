@@ -320,6 +320,7 @@ t.test("without a leader, only the calls that ask for one end", async (t) => {
   node.tick(LEADERLESS_MS);
   calls.sweep();
   t.equal(ended(), 0, "an election is no reason");
+  await node.look();
   node.tick(1);
   calls.sweep();
   t.equal(ended(), 2);

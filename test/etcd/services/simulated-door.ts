@@ -57,6 +57,7 @@ export class SimulatedDoor {
       signal: new AbortController().signal,
       deadlineMs: undefined,
       options: { timeoutMs: 7000 },
+      serializable: "sequential",
       header: (revision) => ({ clusterId: 1n, memberId: 1n, raftTerm: 1, revision }),
       hold: (count) => {
         this.heldBytes += count;

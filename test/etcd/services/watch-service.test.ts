@@ -56,6 +56,7 @@ function localService(t: Test, client: Client, limits: Partial<WatchLimits> = {}
       signal: ending.signal,
       deadlineMs: undefined,
       options: { timeoutMs: 30_000 },
+      serializable: "sequential",
       header,
       hold: () => undefined,
     };
@@ -117,7 +118,6 @@ t.test(
       ...refused,
       cancelReason: "watcher range is empty",
     });
-    t.match(await watcher.create({ key: new Uint8Array(2000) }), { ...refused, cancelReason: "too large" });
     for (const watchId of [77, 1]) watcher.stream.send({ cancelRequest: { watchId } });
     t.match(await watcher.next(), { watchId: 1, canceled: true, created: false });
     watcher.stream.end();

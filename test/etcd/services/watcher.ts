@@ -21,8 +21,8 @@ export class Watcher {
   readonly stream: GrpcStream<"Watch.Watch">;
   readonly #responses: AsyncIterator<WatchResponse>;
 
-  constructor(etcd: GrpcClient) {
-    this.stream = etcd.stream("Watch.Watch");
+  constructor(etcd: GrpcClient, metadata = {}) {
+    this.stream = etcd.stream("Watch.Watch", { metadata });
     this.#responses = this.stream[Symbol.asyncIterator]();
   }
 

@@ -6,8 +6,9 @@ import { WAIT_MS } from "../../../client/watches/watch-poll.ts";
 import { IntervalIndex } from "../../../kv/interval-index.ts";
 import { keyText } from "../../../kv/key-text.ts";
 import type { Door } from "../../protocol/service.ts";
+import { RETRY_MS } from "../outages.ts";
 import type { Cursor, Scope } from "./cursor.ts";
-import { asKvdError, LAG_MS, RETRY_MS, readPage } from "./pages.ts";
+import { asKvdError, LAG_MS, readPage } from "./pages.ts";
 import { RecentChanges } from "./recent-changes.ts";
 
 export interface FeedListener {

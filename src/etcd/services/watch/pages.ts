@@ -5,8 +5,6 @@ import type { ChangesPage } from "../../../client/replies.ts";
 import { boundsOf } from "../intervals.ts";
 import type { Scope } from "./cursor.ts";
 
-/** The pause after a failed request. The library has retried it for seconds already. */
-export const RETRY_MS = 250;
 /** The pause after an empty page from a node that has not applied the wanted revision yet. */
 export const LAG_MS = 5;
 

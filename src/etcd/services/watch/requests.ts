@@ -1,9 +1,11 @@
 import { Readable } from "node:stream";
 import { copyBytes } from "../../../base/bytes.ts";
 import { KvdError } from "../../../base/errors.ts";
+import type { Timers } from "../../../base/seams.ts";
 import type { WatchCreateRequest, WatchRequest } from "../../protocol/messages.generated.ts";
 import type { Call } from "../../protocol/service.ts";
 import { boundsOf, intervalOf } from "../intervals.ts";
+import { throughOutages } from "../outages.ts";
 import type { Scope } from "./cursor.ts";
 import { asKvdError } from "./pages.ts";
 
@@ -32,13 +34,14 @@ export type CheckedRequest =
 export function checkedRequests(
   requests: AsyncIterable<WatchRequest>,
   call: Call,
+  timers: Timers,
 ): AsyncIterator<CheckedRequest> {
   return Readable.from(requests)
-    .map((request) => check(request, call), { concurrency: CHECKS_AT_ONCE })
+    .map((request) => check(request, call, timers), { concurrency: CHECKS_AT_ONCE })
     [Symbol.asyncIterator]();
 }
 
-function check(request: WatchRequest, call: Call): CheckedRequest | Promise<Creation> {
+function check(request: WatchRequest, call: Call, timers: Timers): CheckedRequest | Promise<Creation> {
   const { createRequest, cancelRequest, progressRequest } = request;
   if (cancelRequest !== undefined) return { kind: "cancel", watchId: cancelRequest.watchId };
   if (createRequest === undefined) return { kind: progressRequest === undefined ? "empty" : "progress" };
@@ -49,13 +52,14 @@ function check(request: WatchRequest, call: Call): CheckedRequest | Promise<Crea
     rangeEnd: copyBytes(rangeEnd),
   });
   const scope = interval && { ...interval, previous: prevKv };
-  return askNode({ ...settings, filters: [...new Set(filters)] }, scope, call);
+  const kept = { ...settings, filters: [...new Set(filters)] };
+  return throughOutages(() => askNode(kept, scope, call), timers, call.signal);
 }
 
 async function askNode(settings: Settings, scope: Scope | undefined, call: Call): Promise<Creation> {
   const { client, signal } = call;
   // As in etcd, a watch begins at the node's revision and needs no leader.
-  const local = { consistency: "sequential", signal } as const;
+  const local = { consistency: call.serializable, signal };
   // The feed has every right. So one key is read with the caller's rights, which also finds a sharded range.
   const trial =
     scope &&

@@ -6,10 +6,11 @@ import type { Event, WatchCreateRequest, WatchResponse } from "../../protocol/me
 import type { Sparse } from "../../protocol/schema.ts";
 import type { Call, Door } from "../../protocol/service.ts";
 import { keyValueOf } from "../key-value.ts";
+import { RETRY_MS, throughOutages } from "../outages.ts";
 import { catchUpBatch, pastBatch, recentBatch } from "./batch.ts";
 import { type Change, Cursor, changeBytes } from "./cursor.ts";
 import type { Feeds } from "./feeds.ts";
-import { asKvdError, RETRY_MS } from "./pages.ts";
+import { asKvdError } from "./pages.ts";
 import type { CheckedRequest, Creation } from "./requests.ts";
 
 /** The id in a response that concerns no single watch. */
@@ -246,7 +247,8 @@ export class WatchStream {
    */
   async *#reportProgress(): Responses {
     const { client, signal } = this.#call;
-    const target = Math.max((await client.floor({ signal })).revision, this.#revision);
+    const { revision } = await throughOutages(() => client.floor({ signal }), this.#door.timers, signal);
+    const target = Math.max(revision, this.#revision);
     await this.#reach(target);
     for (const watch of [...this.#due]) {
       const { id, cursor } = watch;

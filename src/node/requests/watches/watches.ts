@@ -315,11 +315,13 @@ export class Watches {
 
   #answer(watch: Watch): void {
     this.#takeOut(watch);
-    const { origin, page } = watch;
+    const { origin, page, request } = watch;
     const { state, replies, consensus } = this.#context;
     const { compacted: forgotten } = state.events;
     if (!page.isEmpty) return replies.answer(origin, page.answer());
     if (page.revision <= forgotten) return replies.refuse(origin, compacted(page.revision, forgotten + 1));
+    // A poll that only reads the past learns something true from any node.
+    if (request.waitMs === 0 && page.revision > request.from) return replies.answer(origin, page.answer());
     // A node that is stalled or cut off would answer for ever that nothing has changed.
     if (this.#isStalled()) {
       const stalled = "this node waits for disk space or a snapshot, and may miss changes; try another node";

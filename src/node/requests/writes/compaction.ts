@@ -48,11 +48,12 @@ export class Compaction {
 
   /**
    * The greatest revision that is to be forgotten now; undefined when it is not time to check, or all up to there is
-   * forgotten (`compacted`). `nowMs` is monotonic, `store` the present store.
+   * forgotten (`compacted`). `nowMs` is monotonic, `store` the present store. From `store.keptFrom` on, age is no
+   * reason to forget a change.
    */
   due(
     nowMs: number,
-    store: StoreTime,
+    store: StoreTime & { readonly keptFrom?: number },
     compacted: number,
     transfers: readonly Transfer[] = [],
   ): number | undefined {
@@ -63,7 +64,9 @@ export class Compaction {
     let tooMany = store.revision - this.#window.revisions;
     // Revisions that arriving shards have skipped are no changes.
     for (const { revision, skipped } of transfers.toReversed()) if (revision > tooMany) tooMany -= skipped;
-    const revision = Math.max(tooMany, this.lastBefore(store.timeMs - this.#window.ageMs));
+    const { timeMs, keptFrom = Number.POSITIVE_INFINITY } = store;
+    const tooOld = Math.min(this.lastBefore(timeMs - this.#window.ageMs), keptFrom - 1);
+    const revision = Math.max(tooMany, tooOld);
     return revision > compacted ? revision : undefined;
   }
 

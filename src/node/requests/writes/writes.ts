@@ -9,6 +9,7 @@ import {
 import { type Failure, failure } from "../../../base/errors.ts";
 import { GROUP_ZERO, type Slot } from "../../../base/ids.ts";
 import {
+  ADVANCED_REVISION_MAX,
   COMMAND_BYTES_MAX,
   DEADLINE_AHEAD_MS_MAX,
   EXPIRIES_MAX,
@@ -114,7 +115,9 @@ export class Writes {
   prepare(): void {
     this.#becomeReady();
     this.#turnTimeMs = undefined;
-    if (this.#context.time.isLeading) this.#compact();
+    if (!this.#context.time.isLeading) return;
+    this.#compact();
+    this.#leaveCompactedRevision();
   }
 
   /** The batch to propose now, if any. */
@@ -181,11 +184,32 @@ export class Writes {
   /** Queues a compaction of the changes that are older than the retained window. */
   #compact(): void {
     const { clock, state, time } = this.#context;
-    const { revision, compacted, ownedShards } = state.machine;
+    const { revision, compacted, floor, ownedShards } = state.machine;
     const { timeMs } = time;
-    const upTo = this.#compaction.due(clock.nowMs(), { timeMs, revision }, compacted, ownedShards.transfers);
+    // etcd's clients resume a watch at its last event, however old that is, unless one of them has compacted it.
+    const keptFrom = this.#servesEtcd() ? floor : Number.POSITIVE_INFINITY;
+    const upTo = this.#compaction.due(
+      clock.nowMs(),
+      { timeMs, revision, keptFrom },
+      compacted,
+      ownedShards.transfers,
+    );
     if (upTo === undefined || this.#proposals.isFull) return;
     this.#proposals.enqueue(this.#ownCommand({ kind: "compact", revision: upTo }));
+  }
+
+  /** etcd's clients watch from the revision of an answer. So if all history is gone, the store takes an empty revision. */
+  #leaveCompactedRevision(): void {
+    const { revision, compacted, clusterVersion } = this.#context.state.machine;
+    if (compacted === 0 || compacted < revision) return;
+    if (clusterVersion < CLUSTER_0_3 || revision >= ADVANCED_REVISION_MAX) return;
+    if (this.#proposals.isEmpty && this.#servesEtcd())
+      this.#proposals.enqueue(this.#ownCommand({ kind: "advance-revision", to: revision + 1 }));
+  }
+
+  #servesEtcd(): boolean {
+    const { group, roster, disks } = this.#context;
+    return group === GROUP_ZERO && roster.members.some(({ id }) => disks.doorUrlOf(id) !== undefined);
   }
 
   /** Whether an empty batch is needed: to move cluster time because something is to end, to finish an upgrade, or for a read. */
