@@ -41,10 +41,8 @@ export async function pullSnapshot(
   const request = (id: number, timeoutMs: number): Request => {
     return { kind: "snapshot", id, timeoutMs, least, maxAgeMs };
   };
-  // A full disk will not clear within the timeout, so `no_space` is not retried.
-  const asking = { ...timing, lastingCode: "no_space" } as const;
   for (;;) {
-    const reply = await caller.ask(target, request, asking);
+    const reply = await caller.ask(target, request, timing);
     const { offered } = expectBody(reply, "snapshot");
     if (offered !== undefined) {
       const { manifest } = offered;

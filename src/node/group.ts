@@ -8,6 +8,7 @@ import type { GroupClock } from "./cluster-clock.ts";
 import type { Consensus } from "./consensus.ts";
 import { type GroupContext, type GroupCore, groupContext } from "./group-context.ts";
 import { Notices } from "./health/notices.ts";
+import { Reclaimer } from "./health/reclaimer.ts";
 import { Agreement } from "./members/agreement.ts";
 import { PeerSender } from "./members/peer-sender.ts";
 import type { NodeContext } from "./node-context.ts";
@@ -32,6 +33,7 @@ export class Group {
   readonly writes: Writes;
   readonly queries: Queries;
   readonly snapshots: Snapshots;
+  readonly reclaimer: Reclaimer;
   readonly peerSender: PeerSender;
   /** The reads and writes that this node has taken for the group. */
   requests = 0;
@@ -57,6 +59,7 @@ export class Group {
     this.#notices = new Notices(context);
     this.peerSender = new PeerSender(context, this.#agreement);
     this.writes = new Writes(context);
+    this.reclaimer = new Reclaimer(context);
     this.queries = new Queries(context);
     this.snapshots = new Snapshots(context, this.peerSender, this.#notices);
     this.#applier = new Applier(context, this.queries, this.snapshots);
@@ -158,6 +161,7 @@ export class Group {
     this.snapshots.tick(nowMs);
     this.#install();
     this.#keepLog(nowMs);
+    this.reclaimer.tick();
     const turn = flushTurn(this.context.groupRoster.members, this.context.self, this.consensus.view.leader);
     this.state.flush(nowMs, this.#onFlushed, turn);
     this.state.trim();
@@ -199,6 +203,8 @@ export class Group {
 
   #propose(): void {
     this.writes.prepare();
+    const expendable = this.reclaimer.compactionDue();
+    if (expendable !== undefined) this.writes.compactTo(expendable);
     while (this.consensus.canPropose) {
       const batch = this.writes.next();
       if (batch === undefined) return;

@@ -174,7 +174,7 @@ export class KvdNode {
     return {
       members: roster.members.map((member) => ({ ...member, doorUrl: disks.doorUrlOf(member.id) })),
       principals: this.#groups.home.state.machine.principals,
-      isFull: space.refusal(GROUP_ZERO) !== undefined,
+      isFull: space.refusal(GROUP_ZERO)?.code === "no_space",
     };
   }
 

@@ -30,6 +30,8 @@ export interface PeerRecord {
   readonly startCount: number;
   /** The nonce of the process that had this start count, and what was heard of its disk. Formats below 19 have neither. */
   readonly heard?: { readonly nonce: Uint8Array; readonly witnesses: readonly Witness[] };
+  /** The URL of its etcd door at that start. It is stored only with `heard`. */
+  readonly doorUrl?: string;
 }
 
 /** What a data directory knows about itself besides its log. */

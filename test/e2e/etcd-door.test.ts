@@ -31,11 +31,8 @@ function openFilesOf(pid: number): Promise<readonly string[]> {
 }
 
 t.test("the door of a plain node", async (t) => {
-  const { cluster, etcd, client, url, endpoint } = await ownDoors(t, {
-    startArguments: ["--disk-quota", "2MiB"],
-  });
+  const { cluster, etcd, url, endpoint } = await ownDoors(t);
   const node = cluster.list()[0]!;
-  const health = async (): Promise<unknown> => (await fetch(`${url}/health`)).json();
 
   await t.test("it describes its node as etcd would", async (t) => {
     const status = await etcd.call("Maintenance.Status", {});
@@ -65,17 +62,6 @@ t.test("the door of a plain node", async (t) => {
     t.match(stdout, new RegExp(`ETCD .*\nn1 .* ${url} `));
     const doctor = await runProgram("kvadm", ["doctor", "--endpoints", node.endpoint, "--timeout", "60s"]);
     t.match(doctor.stdout, /n1: its etcd door has ended once since the node started, and is up again/);
-  });
-
-  await t.test("a full node has the alarm NOSPACE", async (t) => {
-    let count = 0;
-    const { alarms } = await until("the alarm", async () => {
-      await client.put(`big/${count++}`, new Uint8Array(2 ** 19), { timeoutMs: 200 }).catch(() => undefined);
-      const answer = await etcd.call("Maintenance.Alarm", {});
-      return answer.alarms.length > 0 && answer;
-    });
-    t.same(alarms, [{ memberID: 1n, alarm: "NOSPACE" }]);
-    t.match(await health(), { health: "false" });
   });
 
   await t.test("it ends with its node, and a node whose door has no port does not start", async (t) => {

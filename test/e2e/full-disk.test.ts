@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
+import { present } from "../../src/base/assert.ts";
 import { KvdError } from "../../src/base/errors.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { InnerProgram } from "../hosts/inner-program.ts";
@@ -43,40 +44,58 @@ t.test("a start on a full disk says so", { skip }, (t) =>
   }),
 );
 
-const START_ON_SMALL_DISK = `
-  mount -t tmpfs -o size=24m tmpfs "$2" && cp -a "$1" "$2/data" || exit
-  exec "$3" "$4" start --data-dir "$2/data" --security plain --http-listen off`;
+const startOnDisk = (size: string, flags = "") => `
+  mount -t tmpfs -o size=${size} tmpfs "$2" && cp -a "$1" "$2/data" || exit
+  exec "$3" "$4" start --data-dir "$2/data" --security plain --http-listen off ${flags}`;
 
-t.test(
-  "a single node refuses writes before its disk is full, and takes them again after deletes",
-  { skip, timeout: 600_000 },
-  (t) =>
-    withDirectory(async (directory) => {
-      const { cluster, command } = await oneNode(directory, START_ON_SMALL_DISK);
-      const node = new InnerProgram(["unshare", "--fork", "--kill-child", ...command]);
-      let lastWords: string | undefined;
-      const ended = node.ended.then(({ stderr }) => {
-        lastWords = stderr;
-      });
-      await withClient(cluster, async (client) => {
-        const patient = { timeoutMs: 60_000 };
-        const put = (key: string): Promise<string> => {
-          if (lastWords !== undefined) throw new Error(`the node has ended: ${lastWords}`);
-          // The client repeats a refused put until its time is up, so the time is short.
-          return client.put(key, new Uint8Array(256 * 1024), { timeoutMs: 2_000 }).then(
-            () => "taken",
-            (error: unknown) => (error instanceof KvdError ? error.failure.code : String(error)),
+const SMALL_DISKS = [
+  { what: "a small disk", script: startOnDisk("24m"), compact: "compact" },
+  // Even an empty store leaves little more than the reserve free. Raising the floor is etcd's Compact.
+  {
+    what: "a disk that is mostly reserve",
+    script: startOnDisk("280m", "--disk-reserve 256MiB"),
+    compact: "raiseFloor",
+  },
+] as const;
+
+for (const { what, script, compact } of SMALL_DISKS)
+  t.test(
+    `a single node refuses writes before ${what} is full, and takes them again after deletes`,
+    { skip, timeout: 600_000 },
+    (t) =>
+      withDirectory(async (directory) => {
+        const { cluster, command } = await oneNode(directory, script);
+        const node = new InnerProgram(["unshare", "--fork", "--kill-child", ...command]);
+        let lastWords: string | undefined;
+        const ended = node.ended.then(({ stderr }) => {
+          lastWords = stderr;
+        });
+        await withClient(cluster, async (client) => {
+          const patient = { timeoutMs: 60_000 };
+          const put = (key: string): Promise<string> => {
+            if (lastWords !== undefined) throw new Error(`the node has ended: ${lastWords}`);
+            return client.put(key, new Uint8Array(256 * 1024), patient).then(
+              () => "taken",
+              (error: unknown) => (error instanceof KvdError ? error.failure.code : String(error)),
+            );
+          };
+          await client.put("kept", "1", patient);
+          let count = 0;
+          await until("a put is refused", async () => (await put(`filler/${count++}`)) === "no_space");
+          await client[compact](
+            (await client.deleteRange({ prefix: "filler/", ...patient })).revision,
+            patient,
           );
-        };
-        await client.put("kept", "1", patient);
-        let count = 0;
-        await until("a put is refused", async () => (await put(`filler/${count++}`)) === "no_space");
-        await client.compact((await client.deleteRange({ prefix: "filler/", ...patient })).revision, patient);
-        await until("a put is taken again", async () => (await put("last")) === "taken");
-        t.match(await client.get("kept", patient), { record: { version: 1 } });
-      }).finally(() => {
-        node.signal("SIGKILL");
-        return ended;
-      });
-    }),
-);
+          t.equal(await put("last"), "taken");
+          const address = present(cluster.addresses()[0], "the node has an address");
+          await until(
+            "the alarm ends",
+            async () => !(await client.status(address, patient)).alarms.join().includes("refused"),
+          );
+          t.match(await client.get("kept", patient), { record: { version: 1 } });
+        }).finally(() => {
+          node.signal("SIGKILL");
+          return ended;
+        });
+      }),
+  );

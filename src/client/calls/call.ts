@@ -41,8 +41,6 @@ export interface CallOptions {
   readonly giveUpMs: number;
   /** How long the node may wait before it answers; 0 by default. */
   readonly waitMs?: number;
-  /** A retryable refusal that ends the call anyway, because it would outlast any time-out. */
-  readonly lastingCode?: ErrorCode | undefined;
   /** The principal for which a gateway or a door asks. */
   readonly reader?: string | undefined;
   readonly requester?: Requester | undefined;

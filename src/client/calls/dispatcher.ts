@@ -322,7 +322,8 @@ export class Dispatcher implements LinksHandler {
     if (
       !refusal.retryable ||
       (isMoved && typeof call.options.target.group !== "function") ||
-      refusal.code === call.options.lastingCode
+      // A full store outlasts any time-out. Only a write that may have been applied still has something to learn.
+      (refusal.code === "no_space" && !(call.options.changes && call.isDoubtful))
     ) {
       this.#fail(call, verdict(call, refusal));
       return;

@@ -1,4 +1,4 @@
-import { type ErrorCode, type Failure, failure, KvdError } from "../../base/errors.ts";
+import { type Failure, failure, KvdError } from "../../base/errors.ts";
 import { isAudited, type Operation, type Result } from "../../kv/command.ts";
 import type { Reply, ReplyBody } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
@@ -14,8 +14,6 @@ import type { IdOptions, Mutation, Writer } from "./writer.ts";
 export interface AskOptions extends RequestOptions {
   /** For how long the node may wait before it answers; 0 by default. */
   readonly waitMs?: number;
-  /** A retryable refusal that ends the request all the same. */
-  readonly lastingCode?: ErrorCode;
   /** The request changes something outside the store, so a lost attempt leaves its outcome unknown. */
   readonly changes?: boolean;
 }
@@ -46,7 +44,6 @@ abstract class Exchange<Answer> implements CallOptions {
   readonly target: Target;
   readonly timeoutMs: number;
   readonly waitMs: number;
-  readonly lastingCode: ErrorCode | undefined;
   readonly requester: Requester | undefined;
   giveUpMs = 0;
   protected readonly context: ExchangeContext;
@@ -60,7 +57,6 @@ abstract class Exchange<Answer> implements CallOptions {
     this.target = target;
     this.timeoutMs = options.timeoutMs ?? context.timeoutMs;
     this.waitMs = options.waitMs ?? 0;
-    this.lastingCode = options.lastingCode;
     this.requester = options.requester;
     this.#signal = options.signal;
   }

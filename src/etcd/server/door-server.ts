@@ -5,6 +5,7 @@ import type { Door } from "../protocol/service.ts";
 import { Callers } from "./callers.ts";
 import { Calls } from "./calls.ts";
 import { FirstRevision } from "./first-revision.ts";
+import type { HealthChecks } from "./health.ts";
 import { Listener } from "./listener.ts";
 import { LocalNode, type NodeView } from "./local-node.ts";
 import { openServices } from "./services.ts";
@@ -48,7 +49,7 @@ export class DoorServer {
     const calls = new Calls({ services, callers, node, firstRevision, clock, onFault: options.onFault });
     this.#listener = new Listener(options.tls, door, {
       calls,
-      illness: (isLocal) => this.#illness(isLocal),
+      healthProblem: (checks) => this.#healthProblem(checks),
     });
     this.#door = door;
     this.#address = options.address;
@@ -94,15 +95,16 @@ export class DoorServer {
     this.#listener.sweep();
   }
 
-  async #illness(isLocal: boolean): Promise<string | undefined> {
+  async #healthProblem({ quorum, space }: HealthChecks): Promise<string | undefined> {
     const { client } = this.#door;
     try {
       await client.ping(this.#address, { timeoutMs: PROBE_MS });
-      if (isLocal) return undefined;
+      if (space && this.#node.view?.isFull) return "ALARM NOSPACE";
+      if (!quorum) return undefined;
       if (this.#node.isLeaderless) return "RAFT NO LEADER";
       await client.principals({ endpoint: this.#address, timeoutMs: PROBE_MS });
       if (!this.#firstRevision.isSpent) await this.#firstRevision.spend();
-      return this.#node.view?.isFull ? "ALARM NOSPACE" : undefined;
+      return undefined;
     } catch {
       return "RANGE ERROR: the node cannot serve a read";
     }

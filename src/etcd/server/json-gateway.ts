@@ -8,6 +8,7 @@ import type { Method } from "../protocol/schema.ts";
 import type { Peer } from "./callers.ts";
 import type { Calls } from "./calls.ts";
 import { type Exchange, type RequestReader, timeoutMsOf } from "./exchange.ts";
+import { type HealthChecks, healthChecksOf } from "./health.ts";
 import { PARTS_MAX } from "./limits.ts";
 import { ETCD_VERSION } from "./member-services.ts";
 import { unimplemented } from "./unimplemented.ts";
@@ -33,8 +34,8 @@ const HTTP_STATUSES: Partial<Record<GrpcCode, number>> = {
 
 export interface JsonOptions {
   readonly calls: Calls;
-  /** Resolves to what is wrong, or to undefined. `isLocal` asks only whether the node answers. */
-  readonly illness: (isLocal: boolean) => Promise<string | undefined>;
+  /** Resolves to what is wrong, or to undefined. */
+  readonly healthProblem: (checks: HealthChecks) => Promise<string | undefined>;
 }
 
 /** Serves one request of HTTP/1.1: a method below `/v3`, the version, or a check of health. */
@@ -47,13 +48,14 @@ export function serveJson(
   const [path = "", query = ""] = (request.url ?? "").split("?");
   const below = /^\/v3(?:alpha|beta)?(\/.*)$/.exec(path)?.[1];
   const method = BY_PATH.get(below ?? "");
+  const checks = healthChecksOf(path, query);
   // Any web page could otherwise write to a door on loopback.
   if (request.headers.origin !== undefined)
     refuse(response, new EtcdError("PermissionDenied", "kvd: the etcd door does not serve web pages"));
   else if (path === "/version")
     answer(response, 200, { etcdserver: ETCD_VERSION, etcdcluster: ETCD_VERSION.replace(/\d+$/, "0") });
-  else if (path === "/health" || path === "/readyz" || path === "/livez")
-    void options.illness(path === "/livez" || query.includes("serializable=true")).then((reason) => {
+  else if (checks !== undefined)
+    void options.healthProblem(checks).then((reason) => {
       answer(response, reason === undefined ? 200 : 503, {
         health: `${reason === undefined}`,
         reason: reason ?? "",

@@ -11,7 +11,7 @@ export interface DoorMember {
   /** Its UDP address, `HOST:PORT`. */
   readonly endpoint: string;
   readonly isLearner: boolean;
-  /** The URL of its door. Undefined if it has none, or has been down ever since this node started. */
+  /** The URL of its door. Undefined if it has none, or has never been up. */
   readonly url: string | undefined;
 }
 

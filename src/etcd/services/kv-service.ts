@@ -88,7 +88,7 @@ async function alone(operation: RequestOp, call: Call) {
   return { header, ...responses?.[0] };
 }
 
-/** Moves only the floor, so kvd's own clients keep their history. The settings `history.*` free the space. */
+/** Moves only the floor, so kvd's own clients keep their history for as long as there is space for it. */
 async function compact({ revision: wanted }: CompactionRequest, call: Call): Promise<CompactionResponse> {
   if (wanted < 0) throw etcdError("compacted");
   if (!Number.isSafeInteger(wanted)) throw etcdError("futureRevision");

@@ -3,8 +3,8 @@ import { count } from "../arguments/fields.ts";
 import { operation } from "./operation.ts";
 
 /**
- * Raises the floor: the revision below which clients of etcd's API may not read. The store only keeps the number, so
- * this frees nothing and takes no revision.
+ * Raises the floor: the revision below which clients of etcd's API may not read. It takes no revision. The
+ * history below it stays, but is the first to go when space is short.
  */
 export const raiseFloor = operation({
   kind: "raise-floor",

@@ -75,11 +75,12 @@ export class Groups {
     this.#chosenAtStart = home.consensus.view.chosen;
     for (const id of context.storage.groups) this.#open(id);
     context.space.watch(() =>
-      this.all.map(({ id, state, writes, snapshots }) => ({
+      this.all.map(({ id, state, writes, snapshots, reclaimer }) => ({
         ...state.space,
         group: id,
         proposedBytes: writes.pendingBytes,
         snapshotBytes: snapshots.unwrittenBytes,
+        reclaimer,
       })),
     );
   }
@@ -321,10 +322,11 @@ export class Groups {
 
   /** Scrubs the states, also of resting groups, and gives up the tail of a log that would stop the writes. */
   #lookAfterDisk(nowMs: number): void {
+    const { space } = this.#context;
     this.#diskTickedMs = nowMs;
     for (const group of this.all) {
       group.state.scrub?.tick(nowMs);
-      if (this.#context.space.isLogInTheWay(group.id)) group.step({ kind: "shorten-log", keep: 0 });
+      if (space.isLogLarge || space.isLogInTheWay(group.id)) group.step({ kind: "shorten-log", keep: 0 });
     }
   }
 }

@@ -3,6 +3,7 @@ import type { GroupId } from "../../base/ids.ts";
 import type { Clock, DiskSpace } from "../../base/seams.ts";
 import type { StateRoom } from "../../storage/storage.ts";
 import type { Alarms } from "./alarms.ts";
+import { FreeSpaceTrail, type PastSpace } from "./free-space-trail.ts";
 
 const LOOK_MS = 1_000;
 /** A follower admits nothing, so it looks sooner when writes at this rate could use up its room before that. */
@@ -13,14 +14,40 @@ const PAGE_FACTOR = 2;
 /** Kept free on the disk by default, unless the disk is small. */
 const RESERVE_BYTES = 256 * 1024 * 1024;
 const RESERVE_PART = 1 / 20;
-/** Once the disk was low, this multiple of the reserve must be free, so that the state does not flap. */
-const CLEARANCE = 1.25;
+/** An alarm outlasts its cause by this time, so that it does not flap. A margin in bytes might never be reached. */
+const ALARM_LINGER_MS = 3_000;
+/** Bridges the pauses between the steps that free space: compaction, flush, snapshot and truncation. */
+const FREEING_LINGER_MS = 1_000;
+/** Space is short once log and state use this part of what they may. */
+const SHORT_PART = 0.7;
+/** Writes stop waiting for space if none was freed for this long. */
+const FREEING_MS_MAX = 10_000;
+/** Writes do not wait for a log or a flush that is smaller. */
+export const FREED_BYTES_MIN = 256 * 1024;
+/** Truncating the log may cost a snapshot, so the log must be at least this part of the quota. */
+const LARGE_LOG_PART = 1 / 16;
 /** Below this part of the reserve no entry is accepted: the rest is for promises, truncation and flushes. */
 const EXHAUSTED_PART = 1 / 4;
+/** A node accepts entries again at this multiple of that part, so that it does not flap. */
+const CLEARANCE = 1.25;
 /** Parts of the quota that raise an alarm. */
-const QUOTA_WARNINGS = [0.85, 0.7];
-/** Part of the quota below which writes are taken again. */
-const QUOTA_CLEARANCE = 0.98;
+const QUOTA_WARNINGS = [0.85, SHORT_PART];
+
+const DISK_FULL = failure(
+  "no_space",
+  "not_applied",
+  "the leader's disk is nearly full; delete keys and compact, or free space on it",
+);
+const QUOTA_USED_UP = failure(
+  "no_space",
+  "not_applied",
+  "the leader's quota is used up; delete keys and compact, or raise disk.quota",
+);
+const FREEING = failure(
+  "overloaded",
+  "not_applied",
+  "the leader is short of space, and is freeing some; try again",
+);
 
 export interface SpaceLimits {
   /** Bytes of the disk to be kept free; undefined: a twentieth of the disk and room for a slice, at most 256 MiB. */
@@ -38,6 +65,7 @@ export interface GroupSpace extends StateRoom {
   readonly unflushedBytes: number;
   /** The rest of a snapshot that is being written. */
   readonly snapshotBytes: number;
+  readonly reclaimer: { readonly canFree: boolean };
 }
 
 /** Bytes in use in the files of a node. */
@@ -57,7 +85,7 @@ export interface SeenSpace {
 /**
  * Keeps room on the disk. Below the reserve, or above the quota, writes that need room are refused before they are
  * proposed, and deletes pass. Below a quarter of the reserve this node accepts no entry at all. It all ends by itself
- * when there is room again.
+ * when there is room again. Clients do not retry `no_space`, so they get `overloaded` while the node can still free space.
  */
 export class Space {
   readonly #limits: SpaceLimits;
@@ -77,14 +105,24 @@ export class Space {
   /** The room that was promised to writes since the last look. */
   #admittedBytes = 0;
   #isLow = false;
-  #isFull = false;
   #isExhausted = false;
+  readonly #diskAlarm = new Lingering(ALARM_LINGER_MS);
+  readonly #quotaAlarm = new Lingering(ALARM_LINGER_MS);
+  readonly #freeing = new Lingering(FREEING_LINGER_MS);
+  #isShort = false;
+  #isAtLimit = false;
+  #isLogLarge = false;
+  #isFreeing = false;
+  #usedBytes = 0;
+  /** The last look at which the used space had fallen, or no write had to wait for that; and the peak since. */
+  #progress: { atMs: number; usedBytes: number };
 
   constructor(limits: SpaceLimits, clock: Clock, alarms: Alarms, disk: () => DiskSpace) {
     this.#limits = limits;
     this.#clock = clock;
     this.#alarms = alarms;
     this.#disk = disk;
+    this.#progress = { atMs: clock.nowMs(), usedBytes: 0 };
   }
 
   /** Call before the first look. The groups are made after this object, because they use it. */
@@ -104,20 +142,32 @@ export class Space {
 
   /** Why a write to this group that needs room is refused; undefined while there is room. */
   refusal(group: GroupId): Failure | undefined {
-    // The free pages of another group may be all the room there is. This group may then use half of the reserve.
-    const isShort = this.#roomOf(group) - this.#admittedBytes < this.#reserveBytes() / 2;
-    if (this.#isLow || (isShort && this.#seen !== undefined))
-      return failure(
-        "no_space",
-        "not_applied",
-        "the leader's disk is nearly full; delete keys and compact, or free space on it",
-      );
-    if (!this.#isFull) return undefined;
-    return failure(
-      "no_space",
-      "not_applied",
-      "the leader's quota is used up; delete keys and compact, or raise disk.quota",
-    );
+    const isDiskFull = this.#isLow || this.#lacksRoom(group);
+    if (!isDiskFull && this.#quotaLeftBytes() > 0)
+      return this.#lacksRoom(group, this.#admittedBytes) ? FREEING : undefined;
+    // A client may have compacted since the last look.
+    if (this.#isFreeing || (!this.#hasStalled() && this.#canFreeHistory())) return FREEING;
+    return isDiskFull ? DISK_FULL : QUOTA_USED_UP;
+  }
+
+  /** Whether the limit is so near that expendable history should go. */
+  get isShort(): boolean {
+    return this.#isShort;
+  }
+
+  /** Whether some group has no space for writes. */
+  get isAtLimit(): boolean {
+    return this.#isAtLimit;
+  }
+
+  /** Whether the node is at its limit, and expects to get space back by itself. */
+  get isFreeing(): boolean {
+    return this.#isFreeing;
+  }
+
+  /** Whether the log takes more of the quota than is left, so that it should be truncated. */
+  get isLogLarge(): boolean {
+    return this.#isLogLarge;
   }
 
   /** Call with the size of each command that is admitted. It will be in the log and in the state. */
@@ -161,23 +211,46 @@ export class Space {
 
   /** Whether it is time to look at the disk again. */
   get isDue(): boolean {
-    const marginBytes = (this.#seen?.freeBytes ?? 0) - this.#reserveBytes();
-    const periodMs =
-      marginBytes < 0 ? LOOK_MS : Math.min(LOOK_MS, LOOK_MS_MIN + marginBytes / BYTES_PER_MS_MAX);
-    return (
-      this.#clock.nowMs() - this.#lookedMs >= periodMs || this.#admittedBytes > Math.abs(marginBytes) / 2
-    );
+    const marginBytes = this.#isAtLimit ? 0 : this.#marginBytes();
+    const periodMs = Math.min(LOOK_MS, LOOK_MS_MIN + marginBytes / BYTES_PER_MS_MAX);
+    return this.#clock.nowMs() - this.#lookedMs >= periodMs || this.#admittedBytes > marginBytes / 2;
   }
 
   /** Looks at the disk. `used`: by this node's files. */
   look(used: UsedSpace): void {
     this.#lookedMs = this.#clock.nowMs();
+    const wasRefusing = this.#isAtLimit && !this.#isFreeing;
     this.#lookAtDisk(used);
-    this.#lookAtQuota(used);
+    this.#lookAtLimits(used);
+    this.#lookAtFreeing(used, wasRefusing);
+    this.#reportDisk();
+    this.#reportQuota();
+  }
+
+  /** The free pages of another group may be all the room there is. This group may then use half of the reserve. */
+  #lacksRoom(group: GroupId, admittedBytes = 0): boolean {
+    return this.#seen !== undefined && this.#roomOf(group) - admittedBytes < this.#reserveBytes() / 2;
+  }
+
+  #canFreeHistory(): boolean {
+    return this.#groups().some(({ reclaimer }) => reclaimer.canFree);
+  }
+
+  #hasStalled(): boolean {
+    return this.#lookedMs - this.#progress.atMs >= FREEING_MS_MAX;
   }
 
   #reserveBytes(): number {
     return this.#seen?.reserveBytes ?? 0;
+  }
+
+  /** The bytes that are left until the reserve or the quota is reached. */
+  #marginBytes(): number {
+    return Math.min((this.#seen?.freeBytes ?? 0) - this.#reserveBytes(), this.#quotaLeftBytes());
+  }
+
+  #quotaLeftBytes(): number {
+    return (this.#limits.quotaBytes ?? Number.POSITIVE_INFINITY) - this.#usedBytes;
   }
 
   /** A write needs room in the log too. The log is truncated as it grows, so it needs only half as much. */
@@ -220,24 +293,62 @@ export class Space {
       this.#limits.reserveBytes ?? Math.min(RESERVE_BYTES, totalBytes * RESERVE_PART + rewritten);
     this.#seen = { freeBytes, totalBytes, reserveBytes: reserve };
     this.#trail.note(freeBytes, this.#lookedMs);
-    this.#isLow = freeBytes < (this.#isLow ? reserve * CLEARANCE : reserve);
+    this.#isLow = freeBytes < reserve;
     const floor = reserve * EXHAUSTED_PART;
     this.#isExhausted = freeBytes < (this.#isExhausted ? floor * CLEARANCE : floor);
-    if (!this.#isLow) return this.#alarms.clear("disk");
-    const what = this.#isExhausted
+  }
+
+  #lookAtLimits({ logBytes, stateBytes }: UsedSpace): void {
+    const usedBytes = logBytes + stateBytes;
+    this.#usedBytes = usedBytes;
+    const leftBytes = this.#quotaLeftBytes();
+    this.#isAtLimit =
+      this.#isLow ||
+      leftBytes <= 0 ||
+      [...this.#stateSpareBytes.keys()].some((group) => this.#lacksRoom(group));
+    this.#isShort = this.#isAtLimit || usedBytes >= SHORT_PART * (usedBytes + this.#marginBytes());
+    this.#isLogLarge =
+      logBytes > Math.max(leftBytes, (this.#limits.quotaBytes ?? 0) * LARGE_LOG_PART, FREED_BYTES_MIN);
+  }
+
+  /** Once writes are refused, only a compaction makes them wait again, since flushes and snapshots go on all the time. */
+  #lookAtFreeing({ logBytes }: UsedSpace, wasRefusing: boolean): void {
+    const canFree =
+      this.#isAtLimit && (this.#canFreeHistory() || (!wasRefusing && this.#canFreeFiles(logBytes)));
+    this.#freeing.note(canFree, this.#lookedMs);
+    const isWaiting = this.#isAtLimit && this.#freeing.isOn;
+    if (!isWaiting || this.#usedBytes < this.#progress.usedBytes - FREED_BYTES_MIN)
+      this.#progress = { atMs: this.#lookedMs, usedBytes: this.#usedBytes };
+    this.#progress.usedBytes = Math.max(this.#progress.usedBytes, this.#usedBytes);
+    this.#isFreeing = isWaiting && !this.#hasStalled();
+  }
+
+  /** Pending writes count with more than they will take, a new snapshot replaces the old one, and the log can be truncated. */
+  #canFreeFiles(logBytes: number): boolean {
+    if (this.#quotaLeftBytes() <= 0) return this.#isLogLarge;
+    return this.#groups().some(({ group, proposedBytes, unflushedBytes, snapshotBytes }) => {
+      const truncatedBytes = this.isLogInTheWay(group) ? logBytes : 0;
+      return snapshotBytes > 0 || proposedBytes + unflushedBytes + truncatedBytes > FREED_BYTES_MIN;
+    });
+  }
+
+  #reportDisk(): void {
+    this.#diskAlarm.note(this.#isLow && !this.#isFreeing, this.#lookedMs);
+    if (!this.#diskAlarm.isOn && !this.isExhausted) return this.#alarms.clear("disk");
+    const what = this.isExhausted
       ? "writes are refused, and this node accepts no more log entries"
       : "writes are refused while this node leads";
     // The text does not say how much is free now, since each change of it is a line in the log.
-    this.#alarms.raise("disk", `less than ${mebibytes(reserve)} are free on the disk: ${what}`);
+    this.#alarms.raise("disk", `less than ${mebibytes(this.#reserveBytes())} are free on the disk: ${what}`);
   }
 
-  #lookAtQuota({ logBytes, stateBytes }: UsedSpace): void {
+  #reportQuota(): void {
     const quota = this.#limits.quotaBytes;
     if (quota === undefined) return;
-    const part = (logBytes + stateBytes) / quota;
-    this.#isFull = part >= (this.#isFull ? QUOTA_CLEARANCE : 1);
+    const part = this.#usedBytes / quota;
+    this.#quotaAlarm.note(part >= 1 && !this.#isFreeing, this.#lookedMs);
     const warning = QUOTA_WARNINGS.find((least) => part >= least);
-    if (this.#isFull)
+    if (this.#quotaAlarm.isOn)
       this.#alarms.raise(
         "quota",
         `the quota of ${mebibytes(quota)} is used up: writes are refused while this node leads`,
@@ -248,45 +359,26 @@ export class Space {
   }
 }
 
+/** A condition that stays on for some time after it last held. */
+class Lingering {
+  isOn = false;
+  #heldMs = Number.NEGATIVE_INFINITY;
+  readonly #lingerMs: number;
+
+  constructor(lingerMs: number) {
+    this.#lingerMs = lingerMs;
+  }
+
+  note(holds: boolean, nowMs: number): void {
+    if (holds) this.#heldMs = nowMs;
+    this.isOn = nowMs - this.#heldMs < this.#lingerMs;
+  }
+}
+
 function sum(groups: readonly GroupSpace[], bytesOf: (group: GroupSpace) => number): number {
   return groups.reduce((bytes, group) => bytes + bytesOf(group), 0);
 }
 
 function mebibytes(bytes: number): string {
   return `${Math.ceil(bytes / 2 ** 20)} MiB`;
-}
-
-const STEP_MS = 5 * 60_000;
-/** The notes of one day. */
-const NOTES_MAX = (24 * 3_600_000) / STEP_MS + 1;
-
-/** The free space at some time in the past. */
-export interface PastSpace {
-  readonly freeBytes: number;
-  readonly ageMs: number;
-}
-
-interface Note {
-  readonly freeBytes: number;
-  readonly atMs: number;
-}
-
-/** The free space of a disk every five minutes of the last day, from which one sees how fast it fills. */
-export class FreeSpaceTrail {
-  /** Ascending by time. */
-  readonly #notes: Note[] = [];
-
-  /** Call whenever the free space is known; it keeps one note every five minutes. */
-  note(freeBytes: number, nowMs: number): void {
-    const last = this.#notes.at(-1);
-    if (last !== undefined && nowMs - last.atMs < STEP_MS) return;
-    this.#notes.push({ freeBytes, atMs: nowMs });
-    if (this.#notes.length > NOTES_MAX) this.#notes.shift();
-  }
-
-  /** The oldest note that is not older than `ageMsMax`, if any. */
-  within(ageMsMax: number, nowMs: number): PastSpace | undefined {
-    const note = this.#notes.find(({ atMs }) => nowMs - atMs <= ageMsMax);
-    return note && { freeBytes: note.freeBytes, ageMs: nowMs - note.atMs };
-  }
 }

@@ -13,7 +13,13 @@ import type { ReplicaView } from "../../paxos/effects.ts";
 import type { Message } from "../../paxos/messages.ts";
 import type { PeerRecord } from "../../storage/storage.ts";
 import type { Remote } from "../../transport/handshake/keyring.ts";
-import type { HelloReply, PeerHello, RefusalCode, Witness } from "../../wire/members/hello-messages.ts";
+import type {
+  HelloReply,
+  MemberDoor,
+  PeerHello,
+  RefusalCode,
+  Witness,
+} from "../../wire/members/hello-messages.ts";
 import type { Received } from "../../wire/members/received.ts";
 import type { PinnedKeys } from "../access/pinned-keys.ts";
 import type { NodeContext } from "../node-context.ts";
@@ -24,6 +30,9 @@ const REMOVED_ADVICE =
 
 /** An old copy lacks the latest votes, so those of a few groups reveal it. A hello has no room for all groups. */
 const WITNESSED_GROUPS_MAX = 8;
+/** The room in a hello for the URLs of doors, and what each takes besides its text. */
+const DOORS_BYTES_MAX = 400;
+const DOOR_FIXED_BYTES = 10;
 /** New witnesses go to disk at most this often, so that they add little to the commits of a busy node. */
 const SAVE_MS = 100;
 
@@ -40,9 +49,7 @@ interface PeerDisk {
   readonly witnesses: Map<GroupId, Witness>;
   isUnsaved: boolean;
   /** Its hello on the last link that came up in this process; undefined before the first. */
-  met:
-    | { readonly isCopy: boolean; readonly version: ClusterVersion; readonly doorUrl: string | undefined }
-    | undefined;
+  met: { readonly isCopy: boolean; readonly version: ClusterVersion } | undefined;
 }
 
 type Context = Pick<NodeContext, "identity" | "roster" | "commits" | "storage" | "marks" | "random"> & {
@@ -75,6 +82,8 @@ export class PeerDisks {
   readonly #records: ReadonlyMap<NodeId, PeerRecord>;
   /** What each group's log held when this process opened it. Later writes must not hide what an old copy lacked. */
   readonly #opened = new Map<GroupId, Pick<ReplicaView, "promised" | "acceptedMax" | "end">>();
+  /** The doors that members have reported of each other. They count for a member that this node has never met. */
+  readonly #reportedDoors = new Map<NodeId, string>();
   #savedMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: Context, clusterVersion: () => ClusterVersion, pins: PinnedKeys | undefined) {
@@ -176,16 +185,19 @@ export class PeerDisks {
   }
 
   /** A link to the process that said this hello is up. */
-  onUp({ node, nonce, isCopy, version = CLUSTER_0_2, doorUrl }: PeerHello): void {
+  onUp({ node, nonce, isCopy, version = CLUSTER_0_2, otherDoors = [] }: PeerHello): void {
     const disk = this.#diskOf(node);
     disk.startNonce ??= nonce.slice();
-    disk.met = { isCopy, version, doorUrl };
+    disk.met = { isCopy, version };
+    for (const door of otherDoors) this.#reportedDoors.set(door.node, door.url);
   }
 
-  /** The URL of a member's etcd door, by its last hello. */
+  /** The URL of a member's etcd door, also while the member is down. */
   doorUrlOf(node: NodeId): string | undefined {
     const { identity, options } = this.#context;
-    return node === identity.node ? options.doorUrl : this.#disks.get(node)?.met?.doorUrl;
+    if (node === identity.node) return options.doorUrl;
+    const { pending, record = pending } = this.#diskOf(node);
+    return record === undefined ? this.#reportedDoors.get(node) : record.doorUrl;
   }
 
   /** The identity of a member is on disk: from now on its messages count. */
@@ -255,6 +267,7 @@ export class PeerDisks {
       groupWitnesses: [...witnesses.values()].filter((witness) => witness !== home),
       version: CLUSTER_LATEST,
       ...(options.doorUrl !== undefined && { doorUrl: options.doorUrl }),
+      otherDoors: this.#doorsFor(node),
       isCopy: this.#isCopy && this.unmet.length > 0,
     };
   }
@@ -278,6 +291,18 @@ export class PeerDisks {
     disk.startNonce = undefined;
     disk.witnesses.clear();
     return true;
+  }
+
+  /** The doors of third members, as many as fit into a hello beside this node's own. */
+  #doorsFor(recipient: NodeId): readonly MemberDoor[] {
+    const { roster, identity, options } = this.#context;
+    let leftBytes = DOORS_BYTES_MAX - (options.doorUrl?.length ?? 0);
+    return roster.members.flatMap(({ id: node }) => {
+      const url = this.doorUrlOf(node);
+      if (url === undefined || node === recipient || node === identity.node) return [];
+      leftBytes -= DOOR_FIXED_BYTES + url.length;
+      return leftBytes < 0 ? [] : [{ node, url }];
+    });
   }
 
   #strangerReason(node: NodeId, remote: Remote | undefined): PeerRefusal | undefined {
@@ -326,11 +351,18 @@ export class PeerDisks {
   #isRemembered(disk: PeerDisk, hello: PeerHello): boolean {
     const isFirstMeeting = disk.record === undefined;
     const isNewStart = disk.record === undefined || hello.startCount > disk.record.startCount;
-    if (isNewStart && disk.pending?.startCount !== hello.startCount) {
+    const { startCount, doorUrl } = hello;
+    // A record from before format 20 has no URL.
+    if ((isNewStart || doorUrl !== disk.record?.doorUrl) && disk.pending?.startCount !== hello.startCount) {
       // Noted together with the start: until a link is up, the same process may say hello many times.
       disk.startNonce = hello.nonce.slice();
       const record = withHeard(
-        { node: disk.id, incarnation: hello.incarnation.slice(), startCount: hello.startCount },
+        {
+          node: disk.id,
+          incarnation: hello.incarnation.slice(),
+          startCount,
+          ...(doorUrl !== undefined && { doorUrl }),
+        },
         disk,
       );
       if (isFirstMeeting) disk.pending = record;

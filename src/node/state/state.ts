@@ -104,7 +104,7 @@ export class State {
   }
 
   /** The state's part in what its group needs of the disk. */
-  get space(): Omit<GroupSpace, "group" | "proposedBytes" | "snapshotBytes"> {
+  get space(): Omit<GroupSpace, "group" | "proposedBytes" | "snapshotBytes" | "reclaimer"> {
     const { disk, overlay } = this.#loaded;
     return { unflushedBytes: overlay.bytes, ...(disk.room ?? { spareBytes: 0, rewrittenBytes: 0 }) };
   }

@@ -28,12 +28,16 @@ export function decodeIdentity(body: Uint8Array): FoundingIdentity {
   return joined === undefined ? founding : { ...founding, joined };
 }
 
+/** Stands in the place of a group, and ends the witnesses. */
+const URL_FOLLOWS = 0xffff_ffff;
+
 export function encodePeer(peer: PeerRecord): Uint8Array {
   const writer = new FieldWriter().u32(peer.node).safeInteger(peer.startCount).bytes(peer.incarnation);
   if (peer.heard === undefined) return writer.finish();
   writer.bytes(peer.heard.nonce);
   for (const { group, promised, accepted, end } of peer.heard.witnesses)
     writer.u32(group).safeInteger(promised).safeInteger(accepted).safeInteger(end);
+  if (peer.doorUrl !== undefined) writer.u32(URL_FOLLOWS).text(peer.doorUrl);
   return writer.finish();
 }
 
@@ -49,8 +53,10 @@ export function decodePeer(body: Uint8Array): PeerRecord {
   const nonce = reader.bytes().slice();
   const witnesses: Witness[] = [];
   while (!reader.isAtEnd) {
+    const group = reader.u32();
+    if (group === URL_FOLLOWS) return { ...peer, heard: { nonce, witnesses }, doorUrl: reader.text() };
     witnesses.push({
-      group: reader.u32() as GroupId,
+      group: group as GroupId,
       promised: reader.safeInteger(),
       accepted: reader.safeInteger(),
       end: reader.safeInteger(),

@@ -11,6 +11,7 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../base/layout.ts";
  * Version 20 turned a flag in the mark of a state into the cluster version.
  * It also has longer keys, and wide ids in the records of keys and leases.
  * It added `mustSkip` to that mark.
+ * It added the URL of the etcd door to the record of a peer.
  * Older records are read as they are.
  */
 export const FORMAT_VERSION = 20;

@@ -42,6 +42,7 @@ export function encodeHello(hello: Hello): Uint8Array {
       return encodePayload(MESSAGE_TYPE.peerHello, kvd.PeerHello, {
         ...hello,
         groupWitnesses: [...hello.groupWitnesses],
+        otherDoors: [...(hello.otherDoors ?? [])],
       });
     case "client":
       return encodePayload(MESSAGE_TYPE.clientHello, kvd.ClientHello, hello);
@@ -124,6 +125,12 @@ function readPeerHello(reader: protobuf.Reader): PeerHello {
     isCopy: body.isCopy,
     ...(body.version > CLUSTER_0_2 && { version: sharedVersion(body.version) }),
     ...(body.doorUrl !== "" && { doorUrl: textField(body.doorUrl, MESSAGE_CHARACTERS_MAX, "URL") }),
+    ...(body.otherDoors.length > 0 && {
+      otherDoors: body.otherDoors.map(({ node, url }) => ({
+        node: nodeField(node ?? 0, "node"),
+        url: textField(url ?? "", MESSAGE_CHARACTERS_MAX, "URL"),
+      })),
+    }),
   };
 }
 

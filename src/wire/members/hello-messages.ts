@@ -34,6 +34,13 @@ export interface PeerHello {
   readonly version?: ClusterVersion;
   /** Where etcd's clients reach the sender, if it has a door. */
   readonly doorUrl?: string;
+  /** The doors of third members, for a recipient that has joined while they were down. */
+  readonly otherDoors?: readonly MemberDoor[];
+}
+
+export interface MemberDoor {
+  readonly node: NodeId;
+  readonly url: string;
 }
 
 /** A client's first message. An empty `clusterId` accepts any cluster. */

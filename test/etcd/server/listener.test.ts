@@ -91,7 +91,7 @@ async function openDoor(t: Test, { hasKeys = false, tls = undefined as TlsPair |
     clock,
     onFault: (error) => world.faults.push(error),
   });
-  const listener = new Listener(tls, { clock, timers }, { calls, illness: async () => undefined });
+  const listener = new Listener(tls, { clock, timers }, { calls, healthProblem: async () => undefined });
   await listener.listen(address);
   const url = `http://${address.host}:${address.port}`;
   const etcd = new GrpcClient(url);

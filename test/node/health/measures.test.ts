@@ -1,8 +1,9 @@
 import t from "tap";
 import { slot } from "../../../src/base/ids.ts";
 import { countOf, quantileMs } from "../../../src/base/time-buckets.ts";
+import type { PastSpace } from "../../../src/node/health/free-space-trail.ts";
 import { Measures, RecentTimes, Timings } from "../../../src/node/health/measures.ts";
-import type { PastSpace, SeenSpace } from "../../../src/node/health/space.ts";
+import type { SeenSpace } from "../../../src/node/health/space.ts";
 
 function measured() {
   const now = { ms: 1_000 };

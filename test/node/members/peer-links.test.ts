@@ -146,6 +146,16 @@ t.test(
   },
 );
 
+t.test("an older node that is connected when the cluster version rises is cut off", async (t) => {
+  const { home, links, closed } = harness([KNOWN]);
+  links.onUp(7 as LinkId, hello({ version: CLUSTER_0_3 }), false);
+  links.tick(0);
+  t.same(closed, []);
+  home.clusterVersion = CLUSTER_0_4;
+  links.tick(1);
+  t.same(closed, [7]);
+});
+
 t.test("another disk under a known id is refused as amnesia", async (t) => {
   const { links } = harness([KNOWN]);
   t.match(links.judge(hello({ incarnation: OTHER_DISK, startCount: 9 })), {

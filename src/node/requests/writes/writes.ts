@@ -99,6 +99,11 @@ export class Writes {
     this.#proposals.enqueue({ origin, bytes, principal, source, command });
   }
 
+  /** Queues a compaction of the leader's own, unless the queue is full. */
+  compactTo(revision: number): void {
+    if (!this.#proposals.isFull) this.#proposals.enqueue(this.#ownCommand({ kind: "compact", revision }));
+  }
+
   /** Proposes empty batches until the machine has passed this wall-clock time, or says why not. */
   passTime(atMs: number): Failure | undefined {
     const refusal = this.#unreachableReason(atMs);
@@ -194,8 +199,7 @@ export class Writes {
       compacted,
       ownedShards.transfers,
     );
-    if (upTo === undefined || this.#proposals.isFull) return;
-    this.#proposals.enqueue(this.#ownCommand({ kind: "compact", revision: upTo }));
+    if (upTo !== undefined) this.compactTo(upTo);
   }
 
   /** etcd's clients watch from the revision of an answer. So if all history is gone, the store takes an empty revision. */

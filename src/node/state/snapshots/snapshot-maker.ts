@@ -65,6 +65,11 @@ export class SnapshotMaker {
     return !this.#context.space.hasRoomFor(this.#bytes) && this.#bytes > 2 * this.bytesMax;
   }
 
+  /** Whether the last snapshot is much larger than a new one would be, as it is after many deletes. */
+  get isOversized(): boolean {
+    return (this.#context.snapshotStorage.latest?.bytes ?? 0) > 2 * this.bytesMax;
+  }
+
   /** Begins a snapshot if one is due. The log begins at `firstKept`. */
   tick(nowMs: number, firstKept: Slot): void {
     const { snapshotStorage, space, clock } = this.#context;

@@ -38,11 +38,11 @@ export class Snapshots {
     return this.#context.snapshotStorage.isWriting;
   }
 
-  /** The room that the snapshot being written may still take. */
+  /** The room that the snapshot being written may still take. It is 0 only if none is being written. */
   get unwrittenBytes(): number {
     const { snapshotStorage } = this.#context;
     return snapshotStorage.isWriting
-      ? Math.max(0, this.#maker.bytesMax - (snapshotStorage.writtenBytes ?? 0))
+      ? Math.max(1, this.#maker.bytesMax - (snapshotStorage.writtenBytes ?? 0))
       : 0;
   }
 
@@ -89,10 +89,11 @@ export class Snapshots {
   tick(nowMs: number): void {
     // The state that is being installed must stay until it is in place.
     if (this.#isInstalling) return;
-    const { consensus, state } = this.#context;
+    const { consensus, state, space } = this.#context;
     this.#fetch.tick(this.#isFenced() ? undefined : consensus.view.needed, nowMs);
     if (state.isLost) this.#reportLost(nowMs);
-    if (this.#context.space.isLogShort || this.#maker.savesRoom) this.#freeLog();
+    if (space.isLogShort || space.isLogLarge || this.#maker.savesRoom) this.#freeLog();
+    if (space.isAtLimit && this.#maker.isOversized) this.#maker.want(state.durable);
     // A snapshot that is being fetched is not replaced, and none is half written when another state is installed.
     const isServed = this.#server.isFetched(nowMs) || this.savers.isSaving(nowMs);
     if (this.ready === undefined && !isServed && !state.isLost)
