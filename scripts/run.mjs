@@ -33,6 +33,7 @@ const PROGRAMS = {
     "etcd-go-tests": ["test/etcd/go-tests/command.ts", "runs etcd's own Go tests against the door"],
     paths: ["test/paths/command.ts", "measures kvd and TCP on networks that lose and delay packets"],
     hosts: ["test/hosts/command.ts", "operates the Debian package on several booted systems (as root)"],
+    "etcd-move": ["test/migration/command.ts", "moves random and large stores from etcd to kvd and back"],
     "etcd-programs": ["test/etcd-programs/command.ts", "runs Kubernetes, Patroni and other clients of etcd"],
     systemd: ["test/systemd/run.sh", "installs, upgrades and purges the Debian package (as root)"],
     containers: ["test/containers/run.sh", "runs the compose file with podman (as root)"],

@@ -7,6 +7,8 @@ export interface DoorSetup {
   readonly config: EtcdConfig;
   /** The node's UDP address. */
   readonly address: Address;
+  /** The door keeps a temporary file there while it sends a snapshot. */
+  readonly dataDirectory: string;
   /** The token with which the door authenticates to its node. Undefined for a plain node. */
   readonly key: string | undefined;
 }

@@ -1,4 +1,5 @@
 // The process of the etcd door. The node starts it, and `door-supervisor.ts` is the other end of its messages.
+
 import { closeSync, readdirSync, readlinkSync, writeFileSync } from "node:fs";
 import { unreachable } from "../base/assert.ts";
 import { ProgramError } from "../base/program-error.ts";
@@ -8,6 +9,7 @@ import { DoorServer } from "../etcd/server/door-server.ts";
 import type { NodeView } from "../etcd/server/local-node.ts";
 import { SystemClock } from "../io/system-clock.ts";
 import { SystemTimers } from "../io/system-timers.ts";
+import { snapshotMethod } from "../migration/snapshot/snapshot-service.ts";
 import type { Log } from "../node/log.ts";
 import type { DoorSetup, FromDoor, ToDoor } from "./door-messages.ts";
 import { paceCollections } from "./memory.ts";
@@ -20,7 +22,7 @@ let onView: ((view: NodeView) => void) | undefined;
 const send = (message: FromDoor): unknown => process.send?.(message, undefined, undefined, () => {});
 const log: Log = (...line) => void send({ kind: "log", line });
 
-async function open({ config, address, key }: DoorSetup): Promise<void> {
+async function open({ config, address, dataDirectory, key }: DoorSetup): Promise<void> {
   const tls = config.tls && readTls(config.tls);
   const client = await openClient({
     endpoints: [address],
@@ -37,7 +39,7 @@ async function open({ config, address, key }: DoorSetup): Promise<void> {
   const hasKeys = key !== undefined;
   server = new DoorServer(
     { client, clock: new SystemClock(), timers },
-    { address, hasKeys, tls, askNode, onFault },
+    { address, hasKeys, tls, askNode, onFault, snapshot: snapshotMethod({ address, dataDirectory }) },
   );
   await server.listen(config.listen);
   const paths = config.tls;

@@ -95,6 +95,11 @@ export class Expiries {
     this.#expect({ kind: "lease", atMs: lease.expiresMs, id });
   }
 
+  postponeLeases(byMs: number): void {
+    for (const { id, lease } of [...this.leasesFrom(0, 0)])
+      this.setLease(id, { ...lease, expiresMs: lease.expiresMs + byMs });
+  }
+
   /** Removes a lease that holds no key any more. */
   removeLease(id: number): void {
     assert(this.keysHeld(id) === 0, "I25: a lease ends after its keys");

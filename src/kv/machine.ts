@@ -1,5 +1,11 @@
 import { assert } from "../base/assert.ts";
-import { CLUSTER_0_2, CLUSTER_0_3, type ClusterVersion, laterVersion } from "../base/cluster-version.ts";
+import {
+  CLUSTER_0_2,
+  CLUSTER_0_3,
+  CLUSTER_0_4,
+  type ClusterVersion,
+  laterVersion,
+} from "../base/cluster-version.ts";
 import { failure } from "../base/errors.ts";
 import type { GroupId } from "../base/ids.ts";
 import { BALLOT_ZERO, type Ballot, GROUP_ZERO, type Slot } from "../base/ids.ts";
@@ -222,9 +228,12 @@ export class Machine {
 
   /** Executes a batch; slots come ascending, without a gap (I14). */
   apply(slot: Slot, batch: Batch): AppliedSlot {
-    const { hasBegun } = this;
+    const { hasBegun, timeMs, clusterVersion } = this;
     this.#advance(slot);
     this.#stamp(batch);
+    // A state from etcd has leases before its time begins.
+    if (!hasBegun && timeMs === 0 && clusterVersion >= CLUSTER_0_4)
+      this.#expiries.postponeLeases(this.#timeMs);
     const start: DraftStart = {
       revision: this.#revision,
       keyCount: this.#keyCount,

@@ -10,6 +10,9 @@ import { nodeFindings } from "./node-findings.ts";
 import { pathFindings } from "./path-findings.ts";
 import { MEASURING_MS, NODE_TIMEOUT_MS, type Surveyed, surveyAgain, surveyMembers } from "./survey.ts";
 
+/** This key exists from the first write of `kvadm import-etcd` until its copy is final. */
+export const IMPORT_MARKER = "kvadm-import-etcd";
+
 export interface ClusterProbe {
   readonly members: readonly Surveyed[];
   readonly groups: GroupSurvey | undefined;
@@ -32,6 +35,7 @@ export async function probeCluster(client: Client, timeoutMs: number): Promise<C
     ...groupFindings(groups),
     ...unmeasured(measured),
     ...(await endpointFindings(client)),
+    ...(await importFindings(client)),
   ];
   return { members, groups, findings: worstFirst(findings) };
 }
@@ -70,6 +74,21 @@ export async function endpointFindings(client: Client): Promise<readonly Finding
       },
     ];
   });
+}
+
+async function importFindings(client: Client): Promise<readonly Finding[]> {
+  // Without a quorum or the right to read the key, the other findings still count.
+  const reply = await client.get(IMPORT_MARKER, { timeoutMs: NODE_TIMEOUT_MS }).catch(() => undefined);
+  if (reply?.record === undefined) return [];
+  return [
+    {
+      severity: "warning",
+      subject: "cluster",
+      evidence: `an import from etcd was interrupted or is still running: the key ${IMPORT_MARKER} exists`,
+      consequence: "some of etcd's keys may be missing or outdated",
+      remedy: `stop etcd's clients and repeat kvadm import-etcd, or accept the copy with kvcli del ${IMPORT_MARKER}`,
+    },
+  ];
 }
 
 function unmeasured(measured: readonly PromiseSettledResult<unknown>[]): readonly Finding[] {

@@ -102,7 +102,8 @@ export async function initDataDirectory(
     disk.sync(path);
     syncParents(path, firstMade, disk);
   } catch (error) {
-    if (error instanceof SnapshotFileError) removeUnfinished(path, disk);
+    const isInterrupted = error instanceof Error && error.name === "AbortError";
+    if (error instanceof SnapshotFileError || isInterrupted) removeUnfinished(path, disk);
     throw fileSystemError(path, error);
   } finally {
     await lock.release();

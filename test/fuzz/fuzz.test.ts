@@ -3,7 +3,8 @@ import { fuzz } from "./fuzz.ts";
 import { openTargets } from "./targets.ts";
 
 t.test("nothing that reads bytes from outside throws over damaged ones, and each takes some", async (t) => {
-  const { taken, failure } = fuzz(openTargets(), 1, 90_000);
+  const targets = openTargets();
+  const { taken, failure } = fuzz(targets, 1, 10_000 * targets.length);
   t.equal(failure, undefined, failure ?? "nothing thrown");
   for (const [name, [took, given]] of taken) {
     const isDatagrams = name.startsWith("datagrams");

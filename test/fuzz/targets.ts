@@ -20,6 +20,7 @@ import { LossyWorld, numbered } from "../transport/lossy-world.ts";
 import { reply, request } from "../wire/arbitraries.ts";
 import { hello, helloReply } from "../wire/hello-arbitraries.ts";
 import { message } from "../wire/message-arbitraries.ts";
+import { ETCD_FILE_TARGET } from "./etcd-file-target.ts";
 
 /** A reader of untrusted bytes. It may refuse them, but must not throw or retain them. */
 export interface Target {
@@ -148,6 +149,7 @@ export function openTargets(): readonly Target[] {
     endpointTarget("encrypted"),
     lyingPeerTarget(),
     payloadTarget(),
+    ETCD_FILE_TARGET,
     decoderTarget("messages of members", decodePeer, peers),
     decoderTarget("requests", decodeRequest, requests),
     decoderTarget("replies", decodeReply, replies),

@@ -130,7 +130,12 @@ async function start(run: Run): Promise<ExitCode> {
   const ofNode = askingLater(() => node);
   const localPrincipal = newLocalPrincipal(random);
   const key = keys && localPrincipal.key;
-  const { http, door } = await openPorts(httpConfig, etcd, { storage, network, log, ...ofNode, key, loop });
+  const { http, door } = await openPorts(
+    httpConfig,
+    etcd,
+    { storage, network, log, ...ofNode, key, loop },
+    config.data_dir,
+  );
   const settings = sharedSettings(config, { keys, http: httpConfig });
   const machine = machineFigures(network, loop);
   const node = new KvdNode(
@@ -332,13 +337,18 @@ async function openPorts(
   http: HttpConfig | undefined,
   etcd: EtcdConfig | undefined,
   { storage, network, loop, ...options }: HttpParts,
+  dataDirectory: string,
 ): Promise<{ readonly http: HttpService | undefined; readonly door: DoorSupervisor | undefined }> {
   const address = reachable(network.local);
   let door: DoorSupervisor | undefined;
   try {
     if (etcd !== undefined) {
       const { DoorSupervisor } = await import("../../daemon/door-supervisor.ts");
-      door = new DoorSupervisor({ config: etcd, address, key: options.key }, new SystemTimers(), options.log);
+      door = new DoorSupervisor(
+        { config: etcd, address, dataDirectory, key: options.key },
+        new SystemTimers(),
+        options.log,
+      );
       await door.open();
     }
     if (http === undefined) return { http, door };

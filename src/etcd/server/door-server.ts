@@ -1,7 +1,7 @@
 import type { Address, Timer } from "../../base/seams.ts";
 import type { TlsPair } from "../../gateway/server.ts";
 import { pause } from "../../io/system-timers.ts";
-import type { Door } from "../protocol/service.ts";
+import type { Door, Service } from "../protocol/service.ts";
 import { Callers } from "./callers.ts";
 import { Calls } from "./calls.ts";
 import { FirstRevision } from "./first-revision.ts";
@@ -24,6 +24,8 @@ export interface DoorOptions {
   /** Whether the cluster is encrypted. Then each caller needs a principal. */
   readonly hasKeys: boolean;
   readonly tls: TlsPair | undefined;
+  /** The door gets this method from outside, because it knows nothing of the storage. */
+  readonly snapshot: Service<"Maintenance">["Snapshot"];
   readonly askNode: () => Promise<NodeView>;
   /** Gets each error that is a bug. */
   readonly onFault: (error: unknown) => void;
@@ -45,7 +47,7 @@ export class DoorServer {
     const node = new LocalNode(options.askNode, clock);
     const firstRevision = new FirstRevision(client, node);
     const callers = new Callers(door, node, options);
-    const services = openServices(door, node, callers);
+    const services = openServices(door, node, callers, options.snapshot);
     const calls = new Calls({ services, callers, node, firstRevision, clock, onFault: options.onFault });
     this.#listener = new Listener(options.tls, door, {
       calls,

@@ -25,7 +25,7 @@ export function clusterService(node: LocalNode): Service<"Cluster"> {
 }
 
 /** Each answer describes the local node, and needs no leader. */
-export function maintenanceService(node: LocalNode): Service<"Maintenance"> {
+export function maintenanceService(node: LocalNode): Omit<Service<"Maintenance">, "Snapshot"> {
   return {
     Status: async (_request, call) => {
       const view = await node.look();

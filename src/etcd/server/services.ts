@@ -1,4 +1,4 @@
-import type { Door, Services } from "../protocol/service.ts";
+import type { Door, Service, Services } from "../protocol/service.ts";
 import { electionService } from "../services/election-service.ts";
 import { kvService } from "../services/kv-service.ts";
 import { leaseService } from "../services/lease-service.ts";
@@ -9,7 +9,12 @@ import type { LocalNode } from "./local-node.ts";
 import { authService, clusterService, healthService, maintenanceService } from "./member-services.ts";
 
 /** Every service of the door. */
-export function openServices(door: Door, node: LocalNode, callers: Callers): Services {
+export function openServices(
+  door: Door,
+  node: LocalNode,
+  callers: Callers,
+  Snapshot: Service<"Maintenance">["Snapshot"],
+): Services {
   return {
     KV: kvService(door),
     Lease: leaseService(),
@@ -17,7 +22,7 @@ export function openServices(door: Door, node: LocalNode, callers: Callers): Ser
     Lock: lockService(door),
     Election: electionService(door),
     Cluster: clusterService(node),
-    Maintenance: maintenanceService(node),
+    Maintenance: { ...maintenanceService(node), Snapshot },
     Auth: authService(node, callers),
     Health: healthService(node),
   };

@@ -227,6 +227,6 @@ export function damaged(why: string): SnapshotFileError {
 function notASnapshot(): SnapshotFileError {
   return new SnapshotFileError(
     "not_a_snapshot",
-    "this is not a snapshot of kvd: name a file that kvadm snapshot save wrote",
+    "this is not a snapshot of kvd: name a file that kvadm snapshot save or etcdctl snapshot save wrote",
   );
 }

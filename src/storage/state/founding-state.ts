@@ -25,6 +25,10 @@ export interface FoundingState {
   rows(): AsyncIterable<readonly StoredRow[]>;
 }
 
+interface RestoredSource extends Pick<SnapshotSource, "rows"> {
+  readonly manifest: Pick<SnapshotManifest, "hash" | "stateHash" | "machine">;
+}
+
 /** Whether the node is the only member, so that no other member can replace what it loses. */
 export function isAlone({ members }: Membership, node: NodeId): boolean {
   return members.every(({ id }) => id === node);
@@ -45,7 +49,7 @@ export function emptyState(membership: Membership): FoundingState {
  * restored from different snapshots are told apart. All keys are in home. Throws SnapshotFileError for the snapshot
  * of one group among several.
  */
-export function restoredState(source: SnapshotSource, membership: Membership): FoundingState {
+export function restoredState(source: RestoredSource, membership: Membership): FoundingState {
   const { hash, stateHash } = source.manifest;
   const { sharding: _, ...machine } = source.manifest.machine;
   refusePartial(source.manifest);
@@ -91,7 +95,7 @@ export function refusePartial({ machine: { sharding } }: Pick<StateMark, "machin
 export function restoredClusterId(
   crypto: Pick<Crypto, "sha256">,
   clusterId: Uint8Array,
-  { hash }: SnapshotManifest,
+  { hash }: Pick<SnapshotManifest, "hash">,
 ): Uint8Array {
   return crypto.sha256(concatBytes([clusterId, hash]));
 }

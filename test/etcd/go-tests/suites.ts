@@ -19,7 +19,7 @@ export const SUITES: readonly Suite[] = [
   {
     name: "client",
     folder: "clientv3/integration",
-    files: /^(kv|lease|leasing|mirror|namespace|txn|watch|watch_fragment)_test\.go$/,
+    files: /^(kv|lease|leasing|maintenance|mirror|namespace|txn|watch|watch_fragment)_test\.go$/,
   },
 ];
 
@@ -27,8 +27,10 @@ export type Reasons = readonly (readonly [reason: string, names: RegExp])[];
 
 /** The tests of those files that cannot run against a door. */
 export const LEFT_OUT: Reasons = [
-  ["asks for a hash of etcd's storage", /^TestV3Hash/],
+  ["asks for a hash of etcd's storage", /^TestV3Hash|^TestMaintenanceHashKV$/],
   ["takes the quorum away, and all members here are one node", /RequireLeader$|^TestV3LeaseFailover$/],
+  ["needs several members", /^TestMaintenance(MoveLeader|Status)$/],
+  ["writes into a member's file", /^TestMaintenanceSnapshotErrorInflight$/],
   ["changes the members", /Learner$/],
   ["starts etcd with TLS", /^TestTLS/],
   [

@@ -44,6 +44,24 @@ export async function* snapshotPieces(
   }
 }
 
+/** Reads at least `bytes`, unless the input ends first. `pieces` is the whole input, including that start. */
+export async function peeked(
+  input: AsyncGenerator<Uint8Array, void>,
+  bytes: number,
+): Promise<{ readonly start: Buffer; readonly pieces: AsyncIterable<Uint8Array> }> {
+  const first: Uint8Array[] = [];
+  while (Buffer.concat(first).length < bytes) {
+    const next = await input.next();
+    if (next.done) break;
+    first.push(next.value);
+  }
+  async function* all(): AsyncGenerator<Uint8Array> {
+    yield* first;
+    yield* input;
+  }
+  return { start: Buffer.concat(first), pieces: all() };
+}
+
 function nameOf(file: string): string {
   return file === "-" ? "standard input" : file;
 }

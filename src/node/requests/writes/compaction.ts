@@ -34,7 +34,8 @@ export class Compaction {
 
   constructor(window: HistoryWindow, { timeMs, revision }: StoreTime) {
     this.#window = window;
-    this.#marks = [{ timeMs, revision }];
+    // A state from etcd has a history before its time begins. That history ages from the first batch on.
+    this.#marks = [{ timeMs, revision: timeMs === 0 ? 0 : revision }];
   }
 
   /** A slot was applied. */

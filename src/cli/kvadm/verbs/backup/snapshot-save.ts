@@ -1,3 +1,5 @@
+import { tmpdir } from "node:os";
+import { dirname } from "node:path";
 import type { Fetching, Source } from "../../../../backup/snapshot/snapshot-fetch.ts";
 import type { Sink } from "../../../../backup/snapshot/snapshot-job.ts";
 import { type Saved, saveWhole } from "../../../../backup/snapshot/whole-snapshot.ts";
@@ -5,6 +7,7 @@ import { toHex } from "../../../../base/bytes.ts";
 import { EXIT_CODES } from "../../../../base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../../base/program-error.ts";
 import { WholeFile } from "../../../../files/whole-file.ts";
+import { saveForEtcd } from "../../../../migration/snapshot/etcd-save.ts";
 import { formatBytes } from "../../../../monitor/status-table.ts";
 import { parseDuration } from "../../../../text/duration.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
@@ -22,12 +25,18 @@ export const saveSnapshot: Command = {
       type: "string",
       describe: "reuse an existing snapshot if it has every change older than this",
     },
+    format: {
+      type: "string",
+      choices: ["kvd", "etcd"],
+      describe: "etcd: a file that etcd's tools restore, too [kvd]",
+    },
     force: { type: "boolean", describe: "overwrite an existing file" },
   },
   examples: [
     ["$0 snapshot save kvd.snap", "save all acknowledged writes, from a follower"],
     ["$0 snapshot save -E 127.0.0.1:7402 kvd.snap", "from that node"],
     ["$0 snapshot save - --max-age 1h | gzip > kvd.snap.gz", "accept a snapshot up to an hour old"],
+    ["$0 snapshot save etcd.db --format etcd", "to move back to etcd"],
   ],
   run: save,
 };
@@ -56,6 +65,8 @@ export async function withSource<Value>(run: Run, use: (source: Source) => Promi
 async function saveTo(run: Run, file: string, fetching: Fetching): Promise<Saved> {
   const sink = file === "-" ? standardOutput(run) : await WholeFile.create(file, run.args.flag("force"));
   try {
+    if (run.args.optionalText("format") === "etcd")
+      return await saveForEtcd(sink, file === "-" ? tmpdir() : dirname(file), fetching);
     return await saveWhole(sink, file === "-" ? undefined : file, fetching);
   } finally {
     await sink.abandon();

@@ -1,41 +1,61 @@
+import { existsSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname } from "node:path";
 import { shardCommands } from "../../../../backup/snapshot/joined-snapshot.ts";
 import { toHex } from "../../../../base/bytes.ts";
 import { usageError } from "../../../../base/program-error.ts";
 import { formatEndpoint } from "../../../../client/endpoint-text.ts";
 import { SystemCrypto } from "../../../../io/system-crypto.ts";
+import { isBolt, META } from "../../../../migration/bolt/bolt-layout.ts";
+import type { EtcdStore } from "../../../../migration/snapshot/etcd-store.ts";
+import { stateFromEtcd } from "../../../../migration/snapshot/etcd-to-kvd.ts";
 import { formatBytes } from "../../../../monitor/status-table.ts";
 import { formatNodeKeys } from "../../../../settings/node-keys-text.ts";
 import { initDataDirectory } from "../../../../storage/data-directory.ts";
 import { dataDirectoryProblem } from "../../../../storage/directory/data-directory-problem.ts";
 import { openSnapshotSource, type SnapshotSource } from "../../../../storage/snapshots/snapshot-source.ts";
-import { refusePartial, restoredClusterId, restoredState } from "../../../../storage/state/founding-state.ts";
+import {
+  type FoundingState,
+  refusePartial,
+  restoredClusterId,
+  restoredState,
+} from "../../../../storage/state/founding-state.ts";
 import { titledText } from "../../../../text/table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { NODE_OPTIONS, newNodeOf } from "../../../shared/settings/new-node.ts";
-import { snapshotPieces, snapshotProblem } from "../../recovery/snapshot-input.ts";
+import { type NewNode, NODE_OPTIONS, newNodeOf } from "../../../shared/settings/new-node.ts";
+import { peeked, snapshotPieces, snapshotProblem } from "../../recovery/snapshot-input.ts";
+import { etcdStoreResult, withEtcdStore } from "./etcd-snapshot.ts";
 import { saveSnapshot } from "./snapshot-save.ts";
 
 const FILE = {
-  file: { type: "string", describe: "a file that snapshot save wrote; - reads stdin" },
+  file: {
+    type: "string",
+    describe: "a snapshot of kvd or etcd, or a stopped etcd's member/snap/db; - reads stdin",
+  },
 } as const;
 
 const inspectSnapshot: Command = {
   usage: "inspect <file>",
-  describe: "show a snapshot's manifest without reading the whole file",
+  describe: "show what a snapshot holds; of kvd's own, it reads only the manifest",
   positionals: FILE,
   examples: [["$0 snapshot inspect kvd.snap", "cluster, revision, keys, members"]],
-  run: async (run) => {
-    const file = run.args.text("file");
-    return resultOf("snapshot", await reading(run, file, "reading", async (source) => source), {});
-  },
+  run: (run) =>
+    reading(run, {
+      doing: "reading",
+      kvd: async (source) => resultOf("snapshot", source, {}),
+      etcd: async (store) => etcdStoreResult("snapshot", store),
+    }),
 };
 
 const verifySnapshot: Command = {
   usage: "verify <file>",
   describe: "read a whole snapshot and check every chunk, every record and the overall hash",
   positionals: FILE,
-  examples: [["$0 snapshot verify kvd.snap", "status 7 if it is damaged"]],
+  examples: [
+    ["$0 snapshot verify kvd.snap", "status 7 if it is damaged"],
+    ["$0 snapshot verify etcd.db", "also name what is beyond kvd's limits, with status 5"],
+  ],
   run: verify,
 };
 
@@ -43,13 +63,23 @@ const restoreSnapshot: Command = {
   usage: "restore <file>",
   describe: "create a node's data directory from a snapshot; do so for each node to form a new cluster",
   positionals: FILE,
-  options: NODE_OPTIONS,
+  options: {
+    ...NODE_OPTIONS,
+    "after-loss": {
+      type: "boolean",
+      describe: "skip the revisions that were used after etcd's file was saved; kvd's own files always do",
+    },
+  },
   examples: [
     [
       "$0 snapshot restore kvd.snap --cluster cluster.yaml --node n1 --data-dir /var/lib/kvd",
       "one node of several; restore the others from the same file",
     ],
     ["$0 snapshot restore kvd.snap --node-file n1.node --data-dir /var/lib/kvd", "the same, encrypted"],
+    [
+      "$0 snapshot restore etcd.db --node-file n1.node --data-dir /var/lib/kvd",
+      "continue an etcd, with its revisions, leases and users",
+    ],
     [
       "$0 snapshot restore kvd.snap --single --listen 127.0.0.1:7410 --data-dir /tmp/kvd",
       "a single-node cluster, to examine the data",
@@ -65,75 +95,106 @@ export const snapshotCommand: Command = {
   commands: [saveSnapshot, inspectSnapshot, verifySnapshot, restoreSnapshot],
 };
 
-async function verify(run: Run): Promise<Result> {
-  const file = run.args.text("file");
-  let rows = 0;
-  const verified = await reading(run, file, "verified", async (source) => {
-    refusePartial(source.manifest);
-    for await (const some of source.rows()) rows += some.length;
-    return source;
+function verify(run: Run): Promise<Result> {
+  return reading(run, {
+    doing: "verified",
+    async kvd(source) {
+      refusePartial(source.manifest);
+      let rows = 0;
+      for await (const some of source.rows()) rows += some.length;
+      return resultOf("snapshot_verify", source, { rows });
+    },
+    async etcd(store) {
+      store.census.demandFit();
+      return etcdStoreResult("snapshot_verify", store);
+    },
   });
-  return resultOf("snapshot_verify", verified, { rows });
 }
 
 async function restore(run: Run): Promise<Result> {
-  const file = run.args.text("file");
-  const crypto = new SystemCrypto();
-  const { directory, name, identity, keys, tls } = await newNodeOf(run);
-  if (identity.joined !== undefined)
+  const node = await newNodeOf(run);
+  const { genesis, joined } = node.identity;
+  if (joined !== undefined)
     throw usageError("--node-file: a node that joins a cluster gets its state from there");
-  const restored = await reading(run, file, "restored", async (source) => {
-    const clusterId = restoredClusterId(crypto, identity.clusterId, source.manifest);
-    const founding = restoredState(source, identity.genesis);
-    try {
-      const secrets = keys && formatNodeKeys(keys);
-      await initDataDirectory(directory, { ...identity, clusterId }, crypto, { founding, secrets, tls });
-    } catch (error) {
-      throw dataDirectoryProblem(error);
-    }
-    return {
-      clusterId: toHex(clusterId),
-      machine: founding.mark.machine,
-      commands: shardCommands(source.manifest),
-    };
+  return reading(run, {
+    doing: "restored",
+    directory: nearestDirectory(node.directory),
+    kvd: (source) =>
+      createNode(node, restoredState(source, genesis), source.manifest.hash, shardCommands(source.manifest)),
+    etcd(store) {
+      const crypto = new SystemCrypto();
+      const state = stateFromEtcd(store, genesis, crypto);
+      if (!run.args.flag("after-loss")) return createNode(node, state, store.hash);
+      // A node that was restored without the option must not join these.
+      const hash = crypto.sha256(store.hash);
+      return createNode(node, restoredState({ ...state, manifest: { ...state.mark, hash } }, genesis), hash);
+    },
   });
-  const { keyCount, revision } = restored.machine;
-  const { commands } = restored;
+}
+
+/** `hash` identifies the snapshot, and `commands` would restore its shards. */
+async function createNode(
+  node: NewNode,
+  founding: FoundingState,
+  hash: Uint8Array,
+  commands: readonly string[] = [],
+): Promise<Result> {
+  const { directory, name, identity, keys, tls } = node;
+  const crypto = new SystemCrypto();
+  const clusterId = restoredClusterId(crypto, identity.clusterId, { hash });
+  try {
+    const secrets = keys && formatNodeKeys(keys);
+    await initDataDirectory(directory, { ...identity, clusterId }, crypto, { founding, secrets, tls });
+  } catch (error) {
+    throw dataDirectoryProblem(error);
+  }
+  const { keyCount, revision, mustSkip } = founding.mark.machine;
   const advice = ["all keys are in home; once the cluster runs, spread them again:", ...commands].join(
     "\n  ",
   );
-  const fields = {
+  const json = {
     data_dir: directory,
     node: name,
-    cluster_id: restored.clusterId,
+    cluster_id: toHex(clusterId),
     keys: keyCount,
     revision,
     ...(commands.length > 0 && { shard_commands: commands }),
   };
-  return {
-    kind: "snapshot_restore",
-    json: fields,
-    text:
-      `${directory}: node ${name} of the new cluster ${restored.clusterId.slice(0, 16)}, ${keyCount} keys; ` +
-      `revisions continue above ${revision}, and above all that the lost cluster has used\n` +
-      (commands.length === 0 ? "" : `${advice}\n`),
-  };
+  const why = mustSkip
+    ? "and above all that the lost cluster has used"
+    : "the file's own; if clients have seen later ones, restore with --after-loss";
+  const text =
+    `${directory}: node ${name} of the new cluster ${json.cluster_id.slice(0, 16)}, ${keyCount} keys; ` +
+    `revisions continue above ${revision}, ${why}\n` +
+    (commands.length === 0 ? "" : `${advice}\n`);
+  return { kind: "snapshot_restore", json, text };
 }
 
-/** Opens the snapshot file for the duration of `use`. */
-async function reading<Result>(
-  run: Run,
-  file: string,
-  doing: string,
-  use: (source: SnapshotSource) => Promise<Result>,
-): Promise<Result> {
-  const pieces = snapshotPieces(run, file, doing);
+/** The system's temporary directory may be in memory, so a restore uses the disk that it writes to. */
+function nearestDirectory(path: string): string {
+  return existsSync(path) ? path : nearestDirectory(dirname(path));
+}
+
+/** What a verb does with a file of either format. */
+interface Reading {
+  readonly doing: string;
+  /** For temporary files. */
+  readonly directory?: string;
+  kvd(source: SnapshotSource): Promise<Result>;
+  etcd(store: EtcdStore): Promise<Result>;
+}
+
+async function reading(run: Run, { doing, directory = tmpdir(), kvd, etcd }: Reading): Promise<Result> {
+  const path = run.args.text("file");
+  const input = snapshotPieces(run, path, doing);
   try {
-    return await use(await openSnapshotSource(new SystemCrypto(), pieces));
+    const { start, pieces } = await peeked(input, META.end);
+    if (isBolt(start)) return await withEtcdStore(run, { path, pieces, directory }, etcd);
+    return await kvd(await openSnapshotSource(new SystemCrypto(), pieces));
   } catch (error) {
-    throw snapshotProblem(error, file);
+    throw snapshotProblem(error, path);
   } finally {
-    await pieces.return();
+    await input.return();
   }
 }
 

@@ -1,10 +1,10 @@
 import { EXIT_CODES } from "../../../../base/exit-codes.ts";
+import type { Imported } from "../../../../migration/import/import.ts";
 import { formatBytes } from "../../../../monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
-import type { Imported } from "../../etcd/import.ts";
 
 /** For each request. A large page takes a busy etcd several seconds. */
 const TIMEOUT_MS = 30_000;
@@ -34,9 +34,9 @@ async function importEtcd(given: Run): Promise<Result> {
   const run = { ...given, args: given.args.with("timeout", `${timeoutMs}ms`) };
   const isDryRun = run.args.flag("dry-run");
   // Other verbs should not pay for loading HTTP/2 and TLS.
-  const { etcdAccessOf } = await import("../../etcd/access.ts");
-  const { EtcdSource } = await import("../../etcd/source.ts");
-  const { importAll } = await import("../../etcd/import.ts");
+  const { etcdAccessOf } = await import("./etcd-options.ts");
+  const { EtcdSource } = await import("../../../../migration/import/source.ts");
+  const { importAll } = await import("../../../../migration/import/import.ts");
   const access = await etcdAccessOf(run);
   const imported = await withClient(run, async (client) => {
     // A wrong address should not take the long timeout.
@@ -49,10 +49,20 @@ async function importEtcd(given: Run): Promise<Result> {
   return resultOf(imported);
 }
 
-function resultOf({ etcdRevision, keys, bytes, leases, copy }: Imported): Result {
+function resultOf({ etcdRevision, keys, bytes, leases, leftBehind, copy }: Imported): Result {
   const content = `${keys} keys (${formatBytes(bytes)}) and ${leases} leases from etcd's revision ${etcdRevision}`;
-  const json = { dry_run: copy === undefined, etcd_revision: etcdRevision, keys, bytes, leases };
-  if (copy === undefined) return { kind: "import_etcd", json, text: `would copy ${content}\n` };
+  const json = {
+    dry_run: copy === undefined,
+    etcd_revision: etcdRevision,
+    keys,
+    bytes,
+    leases,
+    left_behind: leftBehind,
+  };
+  const lacking = {
+    note: `kvadm: not copied: ${leftBehind.join("; ")}\nkvadm: to keep these, use kvadm snapshot restore with a snapshot of etcd\n`,
+  };
+  if (copy === undefined) return { kind: "import_etcd", json, text: [`would copy ${content}\n`, lacking] };
   const { revision, expired, hasEtcdChanged } = copy;
   const note =
     "kvadm: etcd changed during the copy, and kvd lacks those changes; stop etcd's clients, and repeat the command\n";
@@ -62,6 +72,7 @@ function resultOf({ etcdRevision, keys, bytes, leases, copy }: Imported): Result
     text: [
       `copied and verified ${content}${expired === 0 ? "" : `; ${expired} of the keys have expired since`}\n`,
       hasEtcdChanged ? { note } : `kvd continues from revision ${revision}\n`,
+      lacking,
     ],
     status: hasEtcdChanged ? EXIT_CODES.negative : EXIT_CODES.done,
   };

@@ -5,14 +5,15 @@ import { join } from "node:path";
 import t from "tap";
 import { EtcdCluster } from "../../../../../bench/systems/etcd-cluster.ts";
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../../../../src/base/limits.ts";
-import { importAll } from "../../../../../src/cli/kvadm/etcd/import.ts";
-import { EtcdSource } from "../../../../../src/cli/kvadm/etcd/source.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { openClient } from "../../../../../src/client/open.ts";
 import { DevCluster } from "../../../../../src/dev/cluster.ts";
 import { freePorts } from "../../../../../src/dev/ports.ts";
 import { GrpcClient } from "../../../../../src/etcd/protocol/grpc-client.ts";
+import { importAll } from "../../../../../src/migration/import/import.ts";
+import { EtcdSource } from "../../../../../src/migration/import/source.ts";
+import { probeCluster } from "../../../../../src/monitor/cluster-probe.ts";
 import { until } from "../../../../until.ts";
 import { FakeTerminal } from "../../../fake-terminal.ts";
 
@@ -142,6 +143,16 @@ t.test("with a real etcd", { skip: NO_ETCD, timeout: 600_000 }, async (t) => {
     t.ok(floor > etcdRevision + 1, "a watch that resumes after etcd's revision is below the floor");
     t.equal(result.revision, revision);
     t.match(await copy(plain), { status: 5, stderr: /already has keys, such as '\\x00'; import into a new/ });
+  });
+
+  t.test("doctor shows an interrupted import, and a complete one names what it left behind", async (t) => {
+    const evidence = async () =>
+      (await probeCluster(client, 60_000)).findings.map((one) => one.evidence).join();
+    await grant(1000);
+    await interrupted();
+    t.match(await evidence(), /an import from etcd was interrupted/);
+    t.match(await copy(plain), { status: 0, stderr: /not copied: .*history; 1 leases without keys/ });
+    t.notMatch(await evidence(), /import/);
   });
 
   t.test("keys keep their leases, which have new ids and the remaining time", async (t) => {

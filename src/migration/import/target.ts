@@ -1,16 +1,16 @@
-import { equalBytes } from "../../../base/bytes.ts";
-import { hasCode } from "../../../base/errors.ts";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { TTL_MS_MAX, TXN_BYTES_MAX, VALUE_BYTES_MAX } from "../../../base/limits.ts";
-import { ProgramError } from "../../../base/program-error.ts";
-import type { TxnDo } from "../../../client/arguments/txn.ts";
-import type { Client } from "../../../client/client.ts";
-import type { KeyValue } from "../../../etcd/protocol/messages.generated.ts";
-import { randomLeaseId } from "../../../etcd/services/key-value.ts";
-import { showKey } from "../../../text/key-text.ts";
+import { equalBytes } from "../../base/bytes.ts";
+import { hasCode } from "../../base/errors.ts";
+import { EXIT_CODES } from "../../base/exit-codes.ts";
+import { TTL_MS_MAX, TXN_BYTES_MAX, VALUE_BYTES_MAX } from "../../base/limits.ts";
+import { ProgramError } from "../../base/program-error.ts";
+import type { TxnDo } from "../../client/arguments/txn.ts";
+import type { Client } from "../../client/client.ts";
+import type { KeyValue } from "../../etcd/protocol/messages.generated.ts";
+import { randomLeaseId } from "../../etcd/services/key-value.ts";
+import { IMPORT_MARKER } from "../../monitor/cluster-probe.ts";
+import { showKey } from "../../text/key-text.ts";
 
-/** Exists from the first write until the copy is final. */
-export const MARKER = Buffer.from("kvadm-import-etcd");
+export const MARKER = Buffer.from(IMPORT_MARKER);
 const MARKER_VALUE = "This copy of etcd is not complete. Repeat kvadm import-etcd.";
 const BATCH_KEYS = 500;
 /** A batch is written once it has this many bytes, so one more value always fits its transaction. */

@@ -1,20 +1,15 @@
-import { compareBytes, equalBytes } from "../../../base/bytes.ts";
-import { KvdError } from "../../../base/errors.ts";
-import { EXIT_CODES, exitCodeOf } from "../../../base/exit-codes.ts";
-import type { Job } from "../../../base/job.ts";
-import { EXPIRIES_MAX, LEASE_KEYS_MAX } from "../../../base/limits.ts";
-import { ProgramError } from "../../../base/program-error.ts";
-import type { Client } from "../../../client/client.ts";
-import type { KeyValue } from "../../../etcd/protocol/messages.generated.ts";
-import { invalidKeyReason, invalidValueReason } from "../../../kv/arguments/invalid-reasons.ts";
-import { showKey } from "../../../text/key-text.ts";
-import { shortened } from "../../../text/shortened.ts";
-import type { RangeItem } from "../../../wire/reply-messages.ts";
+import { compareBytes, equalBytes } from "../../base/bytes.ts";
+import { KvdError } from "../../base/errors.ts";
+import { EXIT_CODES, exitCodeOf } from "../../base/exit-codes.ts";
+import type { Job } from "../../base/job.ts";
+import { ProgramError } from "../../base/program-error.ts";
+import type { Client } from "../../client/client.ts";
+import type { KeyValue } from "../../etcd/protocol/messages.generated.ts";
+import { showKey } from "../../text/key-text.ts";
+import type { RangeItem } from "../../wire/reply-messages.ts";
+import { Census } from "../census.ts";
 import type { EtcdSource } from "./source.ts";
 import { ImportTarget, MARKER } from "./target.ts";
-
-const SHOWN_MISFITS = 20;
-const SHOWN_KEY_CHARACTERS = 200;
 
 export interface Importing {
   readonly source: EtcdSource;
@@ -31,6 +26,8 @@ interface Content {
   readonly bytes: number;
   /** Only those that have keys. */
   readonly leases: number;
+  /** What the copy lacks, in words. */
+  readonly leftBehind: readonly string[];
 }
 
 /** The number of keys of each lease. Lease 0 stands for the keys without one. */
@@ -88,38 +85,35 @@ async function* read(
 /** Counts etcd's content, and throws if any of it is beyond kvd's limits. */
 async function survey(importing: Importing): Promise<{ content: Content; keysOfLease: KeysOfLease }> {
   const { revision: etcdRevision, count: keys } = await importing.source.state();
-  const keysOfLease = new Map<bigint, number>();
-  const shown: string[] = [];
-  let [bytes, leasedKeys, misfits] = [0, 0, 0];
+  const census = new Census();
   for await (const item of read(importing, { etcdRevision, keys }, "checked")) {
-    bytes += item.key.length + item.value.length;
-    if (item.lease !== 0n) {
-      keysOfLease.set(item.lease, (keysOfLease.get(item.lease) ?? 0) + 1);
-      if (++leasedKeys + keysOfLease.size > EXPIRIES_MAX)
-        throw tooLarge([
-          `etcd has more than ${EXPIRIES_MAX} leases and keys with a lease, which is kvd's limit`,
-        ]);
-    }
-    const reason = misfitReason(item, keysOfLease.get(item.lease));
-    if (reason !== undefined && ++misfits <= SHOWN_MISFITS)
-      shown.push(`'${shortened(showKey(item.key), SHOWN_KEY_CHARACTERS)}': ${reason}`);
+    census.addKey(item);
+    if (equalBytes(item.key, MARKER)) census.addMisfit(item.key, "this key marks an incomplete import");
   }
-  if (misfits > shown.length) shown.push(`and ${misfits - shown.length} more keys`);
-  if (misfits > 0) throw tooLarge(shown);
-  const content = { etcdRevision, keys, leasedKeys, bytes, leases: keysOfLease.size };
+  census.demandFit();
+  const { leasedKeys, bytes, keysOfLease } = census;
+  const leases = keysOfLease.size;
+  const content = {
+    etcdRevision,
+    keys,
+    leasedKeys,
+    bytes,
+    leases,
+    leftBehind: await leftBehind(importing.source, leases),
+  };
   return { content, keysOfLease: keysOfLease.set(0n, keys - leasedKeys) };
 }
 
-function misfitReason({ key, value, lease }: KeyValue, keysOfLease: number | undefined): string | undefined {
-  if (equalBytes(key, MARKER)) return "this key marks an incomplete import";
-  if (keysOfLease === LEASE_KEYS_MAX + 1)
-    return `its lease ${lease.toString(16)} has more than ${LEASE_KEYS_MAX} keys, which is the limit`;
-  return (invalidKeyReason(key) ?? invalidValueReason(value))?.message;
-}
-
-function tooLarge(lines: readonly string[]): ProgramError {
-  const advice = "nothing was copied; delete or shorten these keys in etcd, and repeat the command";
-  return new ProgramError([...lines, advice].join("\n"), { exitCode: EXIT_CODES.refused, code: "too_large" });
+async function leftBehind(source: EtcdSource, copiedLeases: number): Promise<readonly string[]> {
+  const leases = await source.leaseCount();
+  return [
+    "the keys' revisions, versions and history",
+    copiedLeases > 0 && `the ids of ${copiedLeases} leases`,
+    leases === undefined
+      ? "any leases without keys"
+      : leases > copiedLeases && `${leases - copiedLeases} leases without keys`,
+    "any users and roles",
+  ].filter((part) => part !== false);
 }
 
 /** Reads both stores again, and compares every key, value and lease. Returns how many keys have expired. */

@@ -1,17 +1,16 @@
-import { present } from "../../../base/assert.ts";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { ProgramError } from "../../../base/program-error.ts";
-import { keyAfter } from "../../../client/arguments/key-bytes.ts";
-import { EtcdError, isEtcdError } from "../../../etcd/protocol/errors.ts";
+import { present } from "../../base/assert.ts";
+import { EXIT_CODES } from "../../base/exit-codes.ts";
+import { ProgramError } from "../../base/program-error.ts";
+import { keyAfter } from "../../client/arguments/key-bytes.ts";
+import { EtcdError, isEtcdError } from "../../etcd/protocol/errors.ts";
 import {
   GrpcClient,
   type GrpcOptions,
   type MethodName,
   type RequestOf,
   type ResponseOf,
-} from "../../../etcd/protocol/grpc-client.ts";
-import type { KeyValue } from "../../../etcd/protocol/messages.generated.ts";
-import type { EtcdAccess } from "./access.ts";
+} from "../../etcd/protocol/grpc-client.ts";
+import type { KeyValue } from "../../etcd/protocol/messages.generated.ts";
 
 /** etcd limits a page only by its number of keys. That number adapts, so that a page has about this many bytes. */
 const PAGE_BYTES = 4 * 2 ** 20;
@@ -20,6 +19,15 @@ const PAGE_BYTES_MAX = 16 * 2 ** 20;
 const FIRST_PAGE_KEYS = 16;
 const PAGE_KEYS_MAX = 2000;
 const ALL_KEYS = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
+
+/** How to reach an etcd cluster. */
+export interface EtcdAccess {
+  /** At least one. */
+  readonly urls: readonly string[];
+  /** PEM texts. */
+  readonly tls: { readonly ca?: string; readonly cert?: string; readonly key?: string };
+  readonly user: { readonly name: string; readonly password: string } | undefined;
+}
 
 /** Reads a running etcd, and goes on at another endpoint if one fails. Methods reject with a `ProgramError`. */
 export class EtcdSource {
@@ -68,6 +76,11 @@ export class EtcdSource {
   async timeLeftMs(ID: bigint): Promise<number | undefined> {
     const { TTL, grantedTTL } = await this.#call("Lease.LeaseTimeToLive", { ID }).catch(explain);
     return TTL < 0 ? undefined : 1000 * Math.min(TTL + 1, grantedTTL);
+  }
+
+  /** Undefined if etcd does not tell this user. */
+  async leaseCount(): Promise<number | undefined> {
+    return (await this.#call("Lease.LeaseLeases", {}).catch(() => undefined))?.leases.length;
   }
 
   close(): void {

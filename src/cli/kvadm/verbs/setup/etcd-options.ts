@@ -1,22 +1,14 @@
 import { X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { ProgramError, usageError } from "../../../base/program-error.ts";
-import { HAND_WRITTEN_BYTES_MAX, readText } from "../../../files/text-file.ts";
-import type { Run } from "../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../../base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../../base/program-error.ts";
+import { HAND_WRITTEN_BYTES_MAX, readText } from "../../../../files/text-file.ts";
+import type { EtcdAccess } from "../../../../migration/import/source.ts";
+import type { Run } from "../../../shared/program/command.ts";
 
 const ETCD_PORT = 2379;
 const ENDPOINT = /^(?:(https?):\/\/)?([\w.-]+|\[[\da-f:.]+\])(?::(\d+))?\/?$/i;
 const PEM_FILE = { name: "a certificate or key", bytesMax: 4 * HAND_WRITTEN_BYTES_MAX };
-
-/** How to reach an etcd cluster. */
-export interface EtcdAccess {
-  /** At least one. */
-  readonly urls: readonly string[];
-  /** PEM texts. */
-  readonly tls: { readonly ca?: string; readonly cert?: string; readonly key?: string };
-  readonly user: { readonly name: string; readonly password: string } | undefined;
-}
 
 /** Reads the options and variables that etcdctl has for the same purpose. Throws a usage error. */
 export async function etcdAccessOf(run: Run): Promise<EtcdAccess> {

@@ -1,0 +1,64 @@
+import { statSync } from "node:fs";
+import { openEtcdFile, receiveEtcdFile } from "../../../../migration/snapshot/etcd-file.ts";
+import { type EtcdStore, readEtcdStore } from "../../../../migration/snapshot/etcd-store.ts";
+import { ScratchFile } from "../../../../migration/snapshot/scratch-file.ts";
+import { formatBytes } from "../../../../monitor/status-table.ts";
+import { titledText } from "../../../../text/table.ts";
+import type { Run } from "../../../shared/program/command.ts";
+import { runJob } from "../../../shared/program/job.ts";
+import type { Result } from "../../../shared/program/result.ts";
+
+export interface EtcdInput {
+  readonly path: string;
+  /** Used if `path` is no regular file. */
+  readonly pieces: AsyncIterable<Uint8Array>;
+  /** For temporary files. */
+  readonly directory: string;
+}
+
+/** Reads a file of etcd, and keeps it open for the duration of `use`. */
+export async function withEtcdStore<Value>(
+  run: Run,
+  { path, pieces, directory }: EtcdInput,
+  use: (store: EtcdStore) => Promise<Value>,
+): Promise<Value> {
+  const isSeekable = path !== "-" && statSync(path).isFile();
+  const file = await (isSeekable ? openEtcdFile(path) : receiveEtcdFile(pieces, directory));
+  return runJob(run, "nothing was made", (job) =>
+    ScratchFile.during(directory, async (scratch) =>
+      use(await readEtcdStore(file, scratch, job).finally(file.demandUnchanged)),
+    ),
+  ).finally(() => file.close());
+}
+
+/** What `inspect` and `verify` print. */
+export function etcdStoreResult(kind: string, store: EtcdStore): Result {
+  const { file, hash, hasHash, raftIndex, keys, leases, census } = store;
+  const json = {
+    format: "etcd",
+    raft_index: raftIndex,
+    revision: keys.revision,
+    compacted: keys.compacted,
+    keys: census.keys,
+    leases: leases.size,
+    bytes: file.bytes,
+    hash: hash.toString("hex"),
+    hash_verified: hasHash,
+  };
+  const text = titledText([
+    [
+      "format",
+      hasHash ? "a snapshot of etcd" : "the database of a member of etcd, which has no hash to check",
+    ],
+    ["raft index", `${raftIndex}`],
+    ["revision", `${json.revision}, changes known above ${json.compacted}`],
+    ["keys", `${json.keys}`],
+    ["leases", `${json.leases}`],
+    [
+      "size",
+      `${formatBytes(json.bytes)}, of which the current keys and values have ${formatBytes(census.bytes)}`,
+    ],
+    ["hash", json.hash],
+  ]);
+  return { kind, json, text };
+}

@@ -1,0 +1,84 @@
+import type { Job } from "../../base/job.ts";
+import { TTL_MS_MAX } from "../../base/limits.ts";
+import { leaseIdsOf, showEtcdLeaseId, wideIdOf } from "../../kv/lease-id.ts";
+import type { Lease } from "../../kv/state.ts";
+import { damaged, SnapshotFileError } from "../../storage/snapshots/snapshot-file.ts";
+import { BoltReader, type FoundRow } from "../bolt/bolt-reader.ts";
+import { Census } from "../census.ts";
+import { COMPACTION_ROWS, decodeRow, readRevisionKey } from "./buckets.ts";
+import { type EtcdFile, verifiedHash } from "./etcd-file.ts";
+import { EtcdKeys } from "./etcd-keys.ts";
+import type { ScratchFile } from "./scratch-file.ts";
+
+/** What a file of etcd holds. It is valid while the file and the scratch file are open. */
+export interface EtcdStore {
+  readonly file: EtcdFile;
+  /** Of the file without the hash at its end. */
+  readonly hash: Buffer;
+  readonly hasHash: boolean;
+  /** The last entry of etcd's log that the file includes. It is 0 in a file that kvd wrote. */
+  readonly raftIndex: number;
+  /** The revision of etcd's last compaction. */
+  readonly floor: number;
+  readonly keys: EtcdKeys;
+  /** Their time counts from 0, as in a cluster whose time has not begun. */
+  readonly leases: ReadonlyMap<number, Lease>;
+  readonly census: Census;
+}
+
+/** Reads and checks the whole file. Rejects with SnapshotFileError, and with a ProgramError if it has far too many leases. */
+export async function readEtcdStore(file: EtcdFile, scratch: ScratchFile, job: Job): Promise<EtcdStore> {
+  const hash = await verifiedHash(file, job);
+  const bolt = new BoltReader(file);
+  const [meta, changes] = [bolt.bucket("meta"), bolt.bucket("key")];
+  if (meta === undefined || changes === undefined)
+    throw new SnapshotFileError(
+      "not_a_snapshot",
+      "this is a bbolt file without etcd's buckets: name a snapshot of etcd",
+    );
+  const { floor, raftIndex } = readMeta(meta);
+  const census = new Census();
+  const leases = readLeases(bolt.bucket("lease") ?? [], census);
+  const keys = new EtcdKeys(file, scratch, job);
+  await keys.read(changes, floor);
+  let orphans = 0;
+  for await (const item of keys.current("checked")) {
+    const isOrphan = item.lease !== 0n && !census.keysOfLease.has(item.lease);
+    if (isOrphan) orphans++;
+    census.addKey(isOrphan ? { ...item, lease: 0n } : item);
+  }
+  if (orphans > 0)
+    job.onNote(`${orphans} keys name a lease that the file lacks; as in etcd, they never expire`);
+  return { file, hash, hasHash: bolt.hasHash, raftIndex, floor, keys, leases, census };
+}
+
+function readMeta(rows: Iterable<FoundRow>): Pick<EtcdStore, "floor" | "raftIndex"> {
+  let [floor, raftIndex] = [0, 0];
+  for (const { key, value } of rows) {
+    const name = key.toString();
+    if (COMPACTION_ROWS.some((row) => row === name)) floor = Math.max(floor, readRevisionKey(value).revision);
+    if (name === "consistent_index" && value.length === 8) raftIndex = Number(value.readBigUInt64BE());
+  }
+  return { floor, raftIndex };
+}
+
+function readLeases(rows: Iterable<FoundRow>, census: Census): EtcdStore["leases"] {
+  const leases = new Map<number, Lease>();
+  for (const row of rows) {
+    const { ID, TTL, RemainingTTL } = decodeRow("StoredLease", row);
+    if (ID === 0n) throw damaged(`the lease at byte ${row.offset} has no id`);
+    const ids = leaseIdsOf(ID);
+    if (leases.has(ids.leaseId))
+      census.addMisfit(
+        Buffer.from(showEtcdLeaseId(ID)),
+        `this lease and another would both be kvd's lease ${ids.leaseId}`,
+      );
+    census.addLease(ID);
+    leases.set(ids.leaseId, { ttlMs: msOf(TTL), expiresMs: msOf(RemainingTTL || TTL), ...wideIdOf(ids) });
+  }
+  return leases;
+}
+
+function msOf(seconds: number): number {
+  return Math.min(Math.max(seconds, 1) * 1000, TTL_MS_MAX);
+}

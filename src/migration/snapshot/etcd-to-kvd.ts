@@ -1,0 +1,107 @@
+import { CLUSTER_0_4 } from "../../base/cluster-version.ts";
+import { GROUP_ZERO, slot } from "../../base/ids.ts";
+import type { Crypto } from "../../base/seams.ts";
+import type { KeyValue } from "../../etcd/protocol/messages.generated.ts";
+import type { ChangeRecord } from "../../kv/history/change-record.ts";
+import { cutEvents } from "../../kv/history/event-rows.ts";
+import type { KeyRecord } from "../../kv/key-record.ts";
+import { textBytes } from "../../kv/key-text.ts";
+import { leaseIdsOf } from "../../kv/lease-id.ts";
+import { FRESH_META, type MachineMeta, type ReplacedRow, type StateRow } from "../../kv/state.ts";
+import type { Membership } from "../../paxos/membership/membership.ts";
+import type { StoredRow } from "../../storage/format/snapshot-chunks.ts";
+import { stateOperation } from "../../storage/format/state-operation.ts";
+import type { FoundingState } from "../../storage/state/founding-state.ts";
+import { sizeProblem } from "../census.ts";
+import type { EtcdChange, EtcdKeys } from "./etcd-keys.ts";
+import type { EtcdStore } from "./etcd-store.ts";
+
+/** The rows of one commit. */
+const BATCH_BYTES = 4 * 2 ** 20;
+const BATCH_ROWS = 10_000;
+
+/**
+ * The state of a new cluster that continues an etcd at its revision. It depends only on the file, so all members get the same.
+ * Throws a ProgramError if anything is beyond kvd's limits.
+ */
+export function stateFromEtcd(store: EtcdStore, membership: Membership, crypto: Crypto): FoundingState {
+  store.census.demandFit();
+  const counts = { eventRows: 0, tombstones: 0 };
+  for (const { table } of historyRows(store.keys)) {
+    if (table === "events") counts.eventRows++;
+    if (table === "tombstones") counts.tombstones++;
+  }
+  // As in `restoredState`, the state stands for slot 1, and its digest tells members with different files apart.
+  const start = { watermark: slot(2), digest: store.hash.readUInt32BE(), stateHash: 0 };
+  return {
+    mark: { ...start, membership, machine: metaOf(store), counts },
+    rows: () => batches(stateRows(store), crypto),
+  };
+}
+
+function metaOf({ keys, leases, census, floor }: EtcdStore): MachineMeta {
+  return {
+    ...FRESH_META,
+    clusterVersion: CLUSTER_0_4,
+    revision: keys.revision,
+    compacted: keys.compacted,
+    keyCount: census.keys,
+    expiryCount: census.leasedKeys,
+    leaseCount: leases.size,
+    ...(floor > 0 && { floor }),
+  };
+}
+
+async function* stateRows({ file, keys, leases, census }: EtcdStore): AsyncGenerator<StateRow | ReplacedRow> {
+  for (const [id, lease] of leases) yield { table: "leases", id, lease };
+  for await (const item of keys.current("restored")) {
+    const { key } = item;
+    const hasLease = census.keysOfLease.has(item.lease);
+    const record = recordOf(hasLease ? item : { ...item, lease: 0n });
+    yield { table: "keys", key, record };
+    if (hasLease) yield { table: "expiries", key, expiry: { kind: "lease", leaseId: record.leaseId } };
+  }
+  yield* historyRows(keys);
+  await file.demandUnchanged?.();
+}
+
+function* historyRows(keys: EtcdKeys): Generator<StateRow | ReplacedRow> {
+  const latest = new Map<string, Pick<EtcdChange, "revision" | "isDelete">>();
+  for (const [key, span] of keys.replaced) {
+    const item = keys.at(span);
+    latest.set(key, { revision: item.modRevision, isDelete: false });
+    if (sizeProblem(item) === undefined) yield { table: "replaced", key: item.key, record: recordOf(item) };
+  }
+  const events: ChangeRecord[] = [];
+  for (const [index, change] of keys.history.entries()) {
+    const { revision, isDelete, span } = change;
+    const item = keys.at(span);
+    const previousRevision = latest.get(change.key)?.revision ?? 0;
+    events.push({ key: item.key, revision, previousRevision, record: isDelete ? undefined : recordOf(item) });
+    latest.set(change.key, change);
+    if (keys.history[index + 1]?.revision !== revision) yield* cutEvents(events.splice(0));
+  }
+  for (const [key, { revision, isDelete }] of latest)
+    if (isDelete) yield { table: "tombstones", key: textBytes(key), revision };
+}
+
+function recordOf({ value, createRevision, modRevision, version, lease }: KeyValue): KeyRecord {
+  return { value, createRevision, modRevision, version, ...leaseIdsOf(lease) };
+}
+
+async function* batches(
+  rows: AsyncIterable<StateRow | ReplacedRow>,
+  crypto: Crypto,
+): AsyncGenerator<StoredRow[]> {
+  const batch: StoredRow[] = [];
+  let bytes = 0;
+  for await (const row of rows) {
+    const { key, value } = stateOperation(crypto, GROUP_ZERO, row);
+    batch.push({ table: row.table, key, value });
+    bytes += key.length + (value?.length ?? 0);
+    if (bytes < BATCH_BYTES && batch.length < BATCH_ROWS) continue;
+    yield batch.splice(0);
+    bytes = 0;
+  }
+  yield batch;
+}

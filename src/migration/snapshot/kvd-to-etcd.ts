@@ -1,0 +1,80 @@
+import type { SnapshotStream } from "../../backup/snapshot/snapshot-job.ts";
+import { equalBytes } from "../../base/bytes.ts";
+import { EXIT_CODES } from "../../base/exit-codes.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
+import type { Job } from "../../base/job.ts";
+import { ProgramError } from "../../base/program-error.ts";
+import { SystemCrypto } from "../../io/system-crypto.ts";
+import { OwnedShards } from "../../kv/shards/owned-shards.ts";
+import type { Row } from "../../kv/slot-effects.ts";
+import type { ReplacedRow } from "../../kv/state.ts";
+import type { RowTable } from "../../storage/format/schema.ts";
+import { STREAM_START } from "../../storage/format/snapshot-chunks.ts";
+import { decodeStoredRow } from "../../storage/format/stored-row.ts";
+import { damaged } from "../../storage/snapshots/snapshot-file.ts";
+import { joinChunks } from "../../storage/snapshots/state-build.ts";
+import { type Buckets, type NewRow, newRow } from "../bolt/bolt-writer.ts";
+import { COMPACTION_ROWS, revisionKey } from "./buckets.ts";
+import { KeyBucket } from "./key-bucket.ts";
+import { LeaseBucket } from "./lease-bucket.ts";
+import type { ScratchFile } from "./scratch-file.ts";
+
+const TABLES: readonly RowTable[] = ["keys", "events", "replaced", "leases", "expiries"];
+
+/** etcd's tools expect these, and fill them when they restore the file. */
+const EMPTY_BUCKETS = { alarm: [], cluster: [], members: [], members_removed: [] };
+
+type Progress = Omit<Job, "onNote">;
+
+/** Converts a snapshot of home. The buckets are valid while the scratch file is open, which grows to about the snapshot's size. */
+export async function etcdBuckets(
+  snapshot: SnapshotStream,
+  scratch: ScratchFile,
+  job: Progress,
+): Promise<Buckets> {
+  const { machine } = snapshot.manifest;
+  if (!new OwnedShards(GROUP_ZERO, machine.sharding).isWhole) {
+    const message =
+      "etcd's file has one series of revisions, and this cluster has shards in groups with their own; save kvd's own format with kvadm snapshot save";
+    throw new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "sharded" });
+  }
+  const keys = new KeyBucket(machine, scratch, job.signal);
+  const leases = new LeaseBucket(machine.timeMs);
+  for await (const row of rowsOf(snapshot, job)) {
+    if (row.table === "leases" || row.table === "expiries") leases.add(row);
+    else if (row.table === "keys" || row.table === "events" || row.table === "replaced") await keys.add(row);
+  }
+  job.onProgress(undefined, "the keys are being sorted");
+  await keys.finish((key, leaseId) => leases.newLeaseOf(key, leaseId));
+  return { ...EMPTY_BUCKETS, key: keys, lease: leases, meta: { [Symbol.iterator]: () => metaRows(keys) } };
+}
+
+/** The writer reads this bucket after `key`. */
+function* metaRows({ compacted }: KeyBucket): Generator<NewRow> {
+  if (compacted > 0)
+    for (const name of COMPACTION_ROWS) yield newRow(Buffer.from(name), revisionKey(compacted));
+}
+
+async function* rowsOf(
+  { manifest, chunks }: SnapshotStream,
+  job: Progress,
+): AsyncGenerator<Row | ReplacedRow> {
+  const crypto = new SystemCrypto();
+  let progress = STREAM_START;
+  for await (const chunk of chunks) {
+    job.signal.throwIfAborted();
+    const joined = joinChunks(crypto, {
+      progress,
+      chunks: [chunk],
+      tables: TABLES,
+      compacted: manifest.machine.compacted,
+    });
+    if (joined === undefined) throw damaged(`chunk ${progress.chunks} fails its check`);
+    progress = joined.progress;
+    // Only compacted changes are ever removed, and those do no harm.
+    for (const row of joined.rows)
+      if (row.table !== "events" || row.value !== undefined) yield decodeStoredRow(crypto, row);
+    job.onProgress(progress.chunks / manifest.chunks, `${progress.chunks} of ${manifest.chunks} chunks read`);
+  }
+  if (!equalBytes(progress.chain, manifest.chain)) throw damaged("its hash does not match its content");
+}

@@ -1,0 +1,91 @@
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import t from "tap";
+import { KEY_BYTES_MAX } from "../../../../../src/base/limits.ts";
+import { KVADM } from "../../../../../src/cli/kvadm.ts";
+import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
+import { newRow } from "../../../../../src/migration/bolt/bolt-writer.ts";
+import { encodeRow, revisionKey } from "../../../../../src/migration/snapshot/buckets.ts";
+import { snapshotOf } from "../../../../migration/bolt/bolt-files.ts";
+import { FakeTerminal } from "../../../fake-terminal.ts";
+
+const LONG = "k".repeat(KEY_BYTES_MAX + 1);
+
+function put(revision: number, key: string, lease = 0n) {
+  const numbers = { createRevision: revision, modRevision: revision, version: 1, lease };
+  return newRow(revisionKey(revision), encodeRow("KeyValue", { key: Buffer.from(key), ...numbers }));
+}
+
+const remove = (revision: number, key: string) =>
+  newRow(revisionKey(revision, 0, true), encodeRow("KeyValue", { key: Buffer.from(key) }));
+
+/** `made` has the names that the verb left beside the file. */
+async function run(verb: string, content: Buffer, ...more: string[]) {
+  const dir = mkdtempSync(join(tmpdir(), "kvd-etcd-snapshot-"));
+  writeFileSync(join(dir, "db"), content);
+  const terminal = new FakeTerminal();
+  const node = verb === "restore" ? ["--single", "--data-dir", join(dir, "node")] : [];
+  const status = await runProgram(KVADM, ["snapshot", verb, join(dir, "db"), ...node, ...more], terminal);
+  const made =
+    readdirSync(dir)
+      .filter((name) => name !== "db")
+      .join() || "nothing";
+  rmSync(dir, { recursive: true });
+  return { status, stdout: terminal.stdout, stderr: terminal.stderr, made };
+}
+
+t.test("a damaged or cut file is refused with its cause, and nothing is made", async (t) => {
+  const whole = await snapshotOf({ meta: [], key: [put(2, "a")] });
+  const changed = (at: number) => Buffer.from(whole).fill(0x55, at, at + 1);
+  const leaf = 3 * 4096;
+  for (const [content, stderr] of [
+    [whole.subarray(0, 40), /cut off after 40 bytes/],
+    [whole.subarray(0, leaf), /cut off after 12288 of 24576 bytes/],
+    [whole.subarray(0, -1), /its end is cut off/],
+    [changed(leaf + 51), /its hash does not match/],
+    [changed(4096 + 32), /meta page at byte 4096 fails its check/],
+    [changed(leaf).subarray(0, -32), /page at byte 12288 is malformed/],
+    [await snapshotOf({ meta: [], key: [put(3, "a"), put(2, "b")] }), /out of order/],
+    [await snapshotOf({ meta: [], key: [{ ...put(3, "a"), key: revisionKey(2) }] }), /impossible revisions/],
+    [await snapshotOf({ logs: [] }), /a bbolt file without etcd's buckets/],
+  ] as const)
+    t.match(await run("restore", content), { status: 7, stderr, made: "nothing" });
+});
+
+t.test("a key beyond the limit is named, and only shortens the history once it is deleted", async (t) => {
+  const file = await snapshotOf({ meta: [], key: [put(2, LONG)] });
+  for (const verb of ["verify", "restore"])
+    t.match(await run(verb, file), {
+      status: 5,
+      stderr: /'k+\.\.\.': the key has 1921 bytes/,
+      made: "nothing",
+    });
+  const deleted = await snapshotOf({ meta: [], key: [put(2, LONG), remove(3, LONG), put(4, "a")] });
+  t.match(await run("verify", deleted), {
+    status: 0,
+    stdout: /revision +4, changes known above 3\nkeys +1\n/,
+  });
+});
+
+t.test("the revision stays, even above the last row, unless the cluster was lost", async (t) => {
+  const file = await snapshotOf({
+    meta: [newRow(Buffer.from("scheduledCompactRev"), revisionKey(9))],
+    key: [put(2, "a")],
+  });
+  t.match(await run("restore", file), {
+    status: 0,
+    stdout: /1 keys; revisions continue above 9,/,
+    made: "node",
+  });
+  t.match(await run("restore", file, "--after-loss"), { status: 0, stdout: /above 1000009, and above all/ });
+});
+
+t.test("a key whose lease is missing stays, with a note", async (t) => {
+  const file = await snapshotOf({ meta: [], key: [put(2, "a", 7n)] });
+  t.match(await run("restore", file), {
+    status: 0,
+    stdout: /1 keys/,
+    stderr: /1 keys name a lease that the file lacks/,
+  });
+});

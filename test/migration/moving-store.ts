@@ -1,0 +1,90 @@
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { EtcdCluster } from "../../bench/systems/etcd-cluster.ts";
+import { type CommandLine, isInstalled, outputOf } from "../../bench/systems/processes.ts";
+import { DevCluster } from "../../src/dev/cluster.ts";
+import { GrpcClient } from "../../src/etcd/protocol/grpc-client.ts";
+import { REPOSITORY } from "../tidy/source-files.ts";
+import { until } from "../until.ts";
+
+export const KVADM = [process.execPath, join(REPOSITORY, "bin/kvadm")] as const;
+const WAIT_MS_MAX = 120_000;
+
+/** One member of etcd and one node of kvd, which take turns with the same data. It begins on an empty etcd. */
+export class MovingStore {
+  readonly etcd: EtcdCluster;
+  readonly kvd: DevCluster;
+  /** The last snapshot. */
+  readonly file: string;
+  /** Of the server that has the data now. */
+  client: GrpcClient;
+
+  private constructor(etcd: EtcdCluster, kvd: DevCluster) {
+    this.etcd = etcd;
+    this.kvd = kvd;
+    this.file = join(kvd.dir, "snapshot.db");
+    this.client = new GrpcClient(etcd.urls.join());
+  }
+
+  static async up(dir: string): Promise<MovingStore> {
+    const kvd = await DevCluster.create({ dir, names: ["n1"] });
+    await kvd.openDoors();
+    const flags = [`--quota-backend-bytes=${2 ** 33}`, "--heartbeat-interval=20", "--election-timeout=200"];
+    return new MovingStore(await EtcdCluster.up({ dir, flags }), kvd);
+  }
+
+  /** `run` runs `kvadm snapshot restore`. */
+  async toKvd(
+    source: "snapshot" | "member",
+    run: (line: CommandLine) => Promise<unknown> = outputOf,
+  ): Promise<void> {
+    if (source === "snapshot") await this.save(this.etcd.urls);
+    this.client.close();
+    await this.etcd.kill(0, "SIGTERM");
+    const file = source === "snapshot" ? this.file : join(this.etcd.dataDir(0), "member/snap/db");
+    const { dir } = this.kvd;
+    rmSync(join(dir, "n1"), { recursive: true });
+    await run([
+      ...KVADM,
+      "snapshot",
+      "restore",
+      file,
+      `--cluster=${dir}/cluster.yaml`,
+      "--node=n1",
+      `--data-dir=${dir}/n1`,
+    ]);
+    this.kvd.start("n1");
+    this.client = new GrpcClient(this.kvd.doorUrls().join());
+    await until(
+      "the door serves",
+      () => this.client.call("KV.Range", { key: Uint8Array.of(0) }).catch(() => undefined),
+      WAIT_MS_MAX,
+    );
+  }
+
+  async save(urls: readonly string[]): Promise<void> {
+    await outputOf([
+      "etcdctl",
+      `--endpoints=${urls}`,
+      `--dial-timeout=${WAIT_MS_MAX}ms`,
+      "snapshot",
+      "save",
+      this.file,
+    ]);
+  }
+
+  /** Starts etcd on `file`, after etcd's own check of all its pages. */
+  async toEtcd(): Promise<void> {
+    this.client.close();
+    await this.kvd.down();
+    await outputOf([isInstalled("etcdutl") ? "etcdutl" : "etcdctl", "snapshot", "status", this.file]);
+    await this.etcd.restore(this.file);
+    await this.etcd.startAll();
+    this.client = new GrpcClient(this.etcd.urls.join());
+  }
+
+  async down(): Promise<void> {
+    this.client.close();
+    await Promise.all([this.etcd.down(), this.kvd.down()]);
+  }
+}
