@@ -82,7 +82,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the {{ $labels.of }}'s certificate expires soon, or has expired"
       - alert: KvdBackupTooOld
-        # A node forgets the last backup when it restarts, so the rule looks back. It is silent where none was ever made.
+        # The rule looks back, so that it also fires for a cluster that was restored. It is silent where none was ever made.
         expr: time() - max(max_over_time(kvd_backup_time_seconds{job="kvd"}[7d])) > 30 * 60
         labels: { severity: warning }
         annotations:

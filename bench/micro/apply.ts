@@ -33,6 +33,7 @@ class Applier {
       expiries: () => [],
       principals: () => [],
       audit: () => [],
+      side: () => [],
     },
     CRYPTO,
   );

@@ -1,5 +1,6 @@
 import type { Slot } from "../base/ids.ts";
 import type { Address, Timers } from "../base/seams.ts";
+import type { SidePage } from "../kv/side-log.ts";
 import type { MemberStep, MembersView } from "../wire/member-messages.ts";
 import type { HashAnswer, LogPage } from "../wire/reply-messages.ts";
 import type { ChangeKeysRequest, KeyChange, Request } from "../wire/request-messages.ts";
@@ -17,6 +18,7 @@ import {
   type ClusterLoad,
   clusterLoad,
   type LoadOptions,
+  sideLogPage,
 } from "./reports.ts";
 import { type PulledSnapshot, pullSnapshot, type SnapshotOptions } from "./snapshot-pull.ts";
 
@@ -140,6 +142,22 @@ export class Operator {
     refuseUnfit("option", options, REQUEST_NAMES);
     const request = (id: number): Request => ({ kind: "backup", id, untilMs: until.getTime() });
     expectBody(await this.#caller.ask(nodeAt(address), request, options), "pong");
+  }
+
+  /** Like `reportBackup`, but the whole cluster stores the time. */
+  async noteBackup(until: Date, options: ChangeOptions = {}): Promise<void> {
+    await this.#caller.change(() => ({ kind: "note-backup", untilMs: until.getTime() }), options);
+  }
+
+  /** Adds an entry to the side log, which from then on records the changes that a watch does not show. */
+  async markSideLog(options: ChangeOptions = {}): Promise<void> {
+    await this.#caller.change(() => ({ kind: "note-backup", untilMs: 0 }), options);
+  }
+
+  /** The entries of the side log from an id on; with 0, only the newest. */
+  async sideLog(from: number, options: RequestOptions = {}): Promise<SidePage> {
+    refuseUnfit("option", options, REQUEST_NAMES);
+    return sideLogPage(this.#caller, wholeNumber(from, "from"), options);
   }
 
   /** Makes a fenced node replace its state with another member's. */

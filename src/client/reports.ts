@@ -16,6 +16,7 @@ import { AUDIT_KINDS, type AuditKind, type AuditEntry as StoredEntry } from "../
 import { AUDIT_ANSWER } from "../kv/audit/page.ts";
 import type { KeyInterval } from "../kv/key-record.ts";
 import { keyText, shownKey, textBytes } from "../kv/key-text.ts";
+import { SIDE_PAGE, type SidePage } from "../kv/side-log.ts";
 import { LOAD_REPORT } from "../wire/clients/report-codec.ts";
 import type { Reply } from "../wire/reply-messages.ts";
 import { LINEARIZABLE, type Request } from "../wire/request-messages.ts";
@@ -26,7 +27,7 @@ import type { Caller } from "./calls/caller.ts";
 import { type AskOptions, expectBody } from "./calls/exchange.ts";
 import type { Bytes, RequestOptions } from "./options.ts";
 
-// The reports for admins: the audit trail, and who makes the load.
+// The reports for admins: the audit trail, the side log, and who makes the load.
 
 /** Selects entries of the audit trail. */
 export interface AuditOptions extends RequestOptions {
@@ -125,6 +126,13 @@ export async function auditPage(caller: Caller, options: AuditOptions): Promise<
   };
   const answer = await report(caller.ask(REPLICA, request, options), AUDIT_ANSWER);
   return { ...answer, entries: answer.entries.map(entryOf) };
+}
+
+export function sideLogPage(caller: Caller, from: number, options: RequestOptions): Promise<SidePage> {
+  const request = (id: number, timeoutMs: number): Request => {
+    return { kind: "side-log", id, timeoutMs, question: { from }, consistency: LINEARIZABLE };
+  };
+  return report(caller.ask(REPLICA, request, options), SIDE_PAGE);
 }
 
 function entryOf({ id, wallMs, who, source, what, detail, deleted, droppedBefore }: StoredEntry): AuditEntry {

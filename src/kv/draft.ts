@@ -15,6 +15,7 @@ import { KeyIndex, keyHash, NOWHERE, type NumberedKeys } from "./memtable/key-in
 import type { OwnedShards } from "./shards/owned-shards.ts";
 import type { MovedRow } from "./shards/page.ts";
 import { isInScope } from "./shards/shard.ts";
+import type { SideLog } from "./side-log.ts";
 import type { ChangeReader, Expiry, KeyRow, StateReader, StateRow, TombstoneRow } from "./state.ts";
 
 /** A key's row of the slot. */
@@ -62,6 +63,7 @@ export interface DraftStart {
   readonly authors: Authors;
   readonly expiries: Expiries;
   readonly audit: AuditTrail;
+  readonly sideLog: SideLog;
   readonly principals: Principals;
   readonly ownedShards: OwnedShards;
   /** Merges encoded records of another group into the exactly-once table. False when they are malformed. */
@@ -84,6 +86,7 @@ export class Draft {
   readonly #events: ChangeRecord[] = [];
   readonly expiries: Expiries;
   readonly audit: AuditTrail;
+  readonly sideLog: SideLog;
   readonly principals: Principals;
   readonly ownedShards: OwnedShards;
   readonly inheritResults: DraftStart["inheritResults"];
@@ -125,6 +128,7 @@ export class Draft {
     this.expiries = start.expiries;
     this.principals = start.principals;
     this.audit = start.audit;
+    this.sideLog = start.sideLog;
     this.ownedShards = start.ownedShards;
     this.inheritResults = start.inheritResults;
   }
@@ -284,7 +288,7 @@ export class Draft {
 
   /** Sets the time at which a key ends. */
   touch(key: Uint8Array, expiresMs: number): void {
-    this.expiries.set(keyText(key), { kind: "ttl", expiresMs });
+    this.expiries.touch(keyText(key), expiresMs, this.timeMs);
     const { part } = this.ownedShards;
     if (part?.kind === "offered" && isInScope(key, part.move))
       this.#addEvent(touchNote(key, this.#takeRevision()));

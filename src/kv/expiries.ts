@@ -2,7 +2,7 @@ import { assert } from "../base/assert.ts";
 import { Heap } from "./heap.ts";
 import { keyText, textBytes } from "./key-text.ts";
 import { SortedKeys } from "./sorted-keys.ts";
-import type { Expiry, ExpiryRows, Lease, StateRow } from "./state.ts";
+import type { Expiry, ExpiryRow, ExpiryRows, Lease, LeaseRow, StateRow } from "./state.ts";
 
 /** An entry in the queue of expiries. It is stale, and is skipped, when its time has changed since. */
 export type Due =
@@ -16,6 +16,9 @@ interface HeldLease {
   /** The lease's keys when it began to expire, descending. No key is added later, but some may have been detached. */
   ending: string[] | undefined;
 }
+
+/** Renewals of a lease or TTL that is at most this long are too frequent for the side log. */
+export const BRIEF_TTL_MS = 60_000;
 
 /** Stale entries are swept out only when they outnumber the live ones, with this margin. */
 const STALE_MIN = 64;
@@ -33,12 +36,15 @@ export class Expiries {
   #suspended: Due[] = [];
   readonly #changedKeys = new Set<string>();
   readonly #changedLeases = new Set<number>();
+  /** The leases, by id, and the keys, by text, whose changes belong into the side log. */
+  readonly #notable = new Set<number | string>();
 
   constructor(recovered: ExpiryRows) {
     for (const { id, lease } of recovered.leases()) this.setLease(id, lease);
     for (const { key, expiry } of recovered.expiries()) this.set(keyText(key), expiry);
     this.#changedKeys.clear();
     this.#changedLeases.clear();
+    this.#notable.clear();
   }
 
   /** Keys that expire. */
@@ -76,6 +82,14 @@ export class Expiries {
     held.keys.add(text);
   }
 
+  /** Sets the end of a key whose record stays as it is. */
+  touch(text: string, expiresMs: number, timeMs: number): void {
+    const before = this.#keys.get(text);
+    const isBrief = before?.kind === "ttl" && Math.max(before.expiresMs, expiresMs) <= timeMs + BRIEF_TTL_MS;
+    if (!isBrief) this.#notable.add(text);
+    this.set(text, { kind: "ttl", expiresMs });
+  }
+
   /** The lease with this id, even if it is overdue. */
   lease(id: number): Lease | undefined {
     return this.#leases.get(id)?.lease;
@@ -91,6 +105,8 @@ export class Expiries {
     const held = this.#leases.get(id);
     this.#leases.set(id, { lease, keys: held?.keys ?? new Set(), ending: undefined });
     if (held === undefined) this.#order.add(idText(id));
+    const isRenewal = held !== undefined && lease.expiresMs > 0 && lease.owner === held.lease.owner;
+    if (!isRenewal || lease.ttlMs > BRIEF_TTL_MS) this.#notable.add(id);
     this.#changedLeases.add(id);
     this.#expect({ kind: "lease", atMs: lease.expiresMs, id });
   }
@@ -105,6 +121,7 @@ export class Expiries {
     assert(this.keysHeld(id) === 0, "I25: a lease ends after its keys");
     this.#leases.delete(id);
     this.#order.remove(idText(id));
+    this.#notable.add(id);
     this.#changedLeases.add(id);
   }
 
@@ -179,6 +196,18 @@ export class Expiries {
       rows.push({ table: "expiries", key: textBytes(text), expiry: this.#keys.get(text) });
     this.#changedLeases.clear();
     this.#changedKeys.clear();
+    return rows;
+  }
+
+  /** Those of the changed rows that belong into the side log. */
+  takeNotableRows(): (LeaseRow | ExpiryRow)[] {
+    if (this.#notable.size === 0) return [];
+    const rows = [...this.#notable].map((id): LeaseRow | ExpiryRow =>
+      typeof id === "number"
+        ? { table: "leases", id, lease: this.lease(id) }
+        : { table: "expiries", key: textBytes(id), expiry: this.#keys.get(id) },
+    );
+    this.#notable.clear();
     return rows;
   }
 

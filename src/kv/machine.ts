@@ -34,6 +34,7 @@ import { expireDue } from "./operations/expire.ts";
 import type { CommandOutcome } from "./outcome.ts";
 import { OwnedShards } from "./shards/owned-shards.ts";
 import { writeRefusal } from "./shards/write-refusal.ts";
+import { SideLog, type UnversionedRow } from "./side-log.ts";
 import type { ExecutedRecord, Row, SlotEffects } from "./slot-effects.ts";
 import type { ChangeReader, ExpiryRows, MachineMeta } from "./state.ts";
 
@@ -45,6 +46,8 @@ export interface RecoveredMachine extends ExpiryRows {
   principals(): Iterable<{ readonly id: string; readonly principal: Principal }>;
   /** Ascending by id. */
   audit(): Iterable<{ readonly id: number; readonly body: Uint8Array }>;
+  /** Ascending by id. */
+  side(): Iterable<{ readonly id: number; readonly body: Uint8Array }>;
 }
 
 type MachineReader = DraftReader & Pick<ChangeReader, "eventRows">;
@@ -79,6 +82,7 @@ export class Machine {
   readonly #expiries: Expiries;
   readonly #principals: Principals;
   readonly #audit: AuditTrail;
+  readonly #sideLog: SideLog;
   #notes: AuditNote[] = [];
   readonly #authors: Authors;
   #lastSlot: Slot | undefined;
@@ -108,6 +112,7 @@ export class Machine {
     this.#expiries = new Expiries(recovered);
     this.#principals = new Principals(recovered.principals());
     this.#audit = new AuditTrail(recovered.audit());
+    this.#sideLog = new SideLog(recovered.side());
     this.#timeMs = recovered.meta.timeMs;
     this.#stampBallot = recovered.meta.stampBallot;
     this.#revision = recovered.meta.revision;
@@ -216,6 +221,11 @@ export class Machine {
     return this.#audit;
   }
 
+  /** It is empty outside of home. */
+  get sideLog(): Pick<SideLog, "page" | "backupUntilMs"> {
+    return this.#sideLog;
+  }
+
   /** What the last slot of another group has done that belongs into home's audit trail. */
   get notes(): readonly AuditNote[] {
     return this.#notes;
@@ -248,6 +258,7 @@ export class Machine {
       expiries: this.#expiries,
       principals: this.#principals,
       audit: this.#audit,
+      sideLog: this.#sideLog,
       ownedShards: this.ownedShards,
       clusterVersion: this.#clusterVersion,
       // The first admin may write before the first batch creates it, so its name must not change then. The time is
@@ -419,8 +430,11 @@ export class Machine {
       rows.push({ table: "executed", slot: dropped, records: undefined });
     }
     for (const row of this.#expiries.takeRows()) rows.push(row);
-    for (const row of this.#principals.takeRows()) rows.push(row);
-    for (const row of this.#audit.takeRows()) rows.push(row);
+    const unversioned: UnversionedRow[] = [...this.#principals.takeRows(), ...this.#audit.takeRows()];
+    for (const row of unversioned) rows.push(row);
+    for (const row of this.#expiries.takeNotableRows()) unversioned.push(row);
+    const end = { revision: this.#revision, wallMs: this.#wallMs, timeMs: Math.floor(this.#timeMs) };
+    for (const row of this.#sideLog.closeSlot(unversioned, end, this.#compacted)) rows.push(row);
     const authors = this.#authors.encoded;
     const meta: MachineMeta = {
       revision: this.#revision,

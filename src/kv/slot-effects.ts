@@ -3,6 +3,7 @@ import type { Slot } from "../base/ids.ts";
 import type { AuditRow } from "./audit/trail.ts";
 import type { Result } from "./command.ts";
 import type { FastChanges } from "./history/fast-puts.ts";
+import type { SideRow } from "./side-log.ts";
 import type { MachineMeta, StateRow } from "./state.ts";
 
 /** The outcome of an executed command, as it is kept for a repeat. */
@@ -30,6 +31,7 @@ export interface ExecutedRecord {
 export type Row =
   | StateRow
   | AuditRow
+  | SideRow
   | {
       readonly table: "executed";
       readonly slot: Slot;

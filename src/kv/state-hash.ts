@@ -84,6 +84,7 @@ export class StateHash {
         this.#text(row.id);
         return this.#principal(row.principal);
       case "audit":
+      case "side":
         // The body has words for people, which another version may choose differently.
         this.#double(row.id);
         return this.#word(row.body === undefined ? 0 : 1);

@@ -1,3 +1,4 @@
+import { CLUSTER_0_4 } from "../base/cluster-version.ts";
 import { SKEW_MS_MAX } from "../kv/history/revision-at.ts";
 import { showDuration } from "../text/duration.ts";
 import type { Answered, Finding } from "./findings.ts";
@@ -110,13 +111,23 @@ function elections(answered: readonly Answered[]): readonly Finding[] {
   ];
 }
 
-/** Says nothing unless a member has heard of a backup since its start. */
+const NO_BACKUP: Finding = {
+  severity: "advice",
+  subject: "cluster",
+  evidence: "kvadm backup run has never saved this cluster",
+  consequence: "unless you save snapshots, nothing can be restored after the loss of all disks",
+  remedy: "kvadm backup run --to DIR, or systemctl enable --now kvd-backup.timer",
+};
+
 function backups(answered: readonly Answered[]): readonly Finding[] {
   const ages = answered.flatMap(({ status: { measures } }) => {
     const untilMs = measures?.figures.get("backup_until_ms");
     return measures === undefined || untilMs === undefined ? [] : [measures.wallMs - untilMs];
   });
-  if (ages.length === 0 || Math.min(...ages) <= BACKUP_AGE_MS_MAX) return [];
+  // A cluster of an earlier version forgets its last backup in a restart.
+  if (ages.length === 0)
+    return answered.some(({ status }) => (status.clusterVersion ?? 0) >= CLUSTER_0_4) ? [NO_BACKUP] : [];
+  if (Math.min(...ages) <= BACKUP_AGE_MS_MAX) return [];
   return [
     {
       severity: "warning",

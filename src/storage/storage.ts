@@ -76,6 +76,8 @@ export interface RecoveredState extends ExpiryRows {
   principals(): Iterable<{ readonly id: string; readonly principal: Principal }>;
   /** The rows of the audit trail, ascending by id. */
   audit(): Iterable<{ readonly id: number; readonly body: Uint8Array }>;
+  /** The same for the side log. */
+  side(): Iterable<{ readonly id: number; readonly body: Uint8Array }>;
 }
 
 /** Verifies the rows of a state that nothing else reads. It treats damage as a read does. */

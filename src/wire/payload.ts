@@ -23,6 +23,7 @@ export const MESSAGE_TYPE = {
   "chunk-ask": 22,
   chunk: 23,
   rest: 24,
+  sideLogRequest: 31,
   mutateRequest: 32,
   getRequest: 33,
   rangeRequest: 34,
@@ -91,7 +92,7 @@ export function payloadKind(payload: Uint8Array): PayloadKind | undefined {
   if (type >= MESSAGE_TYPE.prepare && type <= MESSAGE_TYPE["read-index-reply"]) return "peer";
   if (type >= MESSAGE_TYPE["snapshot-ask"] && type <= MESSAGE_TYPE.chunk) return "snapshot";
   if (type === MESSAGE_TYPE.rest) return "rest";
-  if (type >= MESSAGE_TYPE.mutateRequest && type <= MESSAGE_TYPE.backupRequest) return "request";
+  if (type >= MESSAGE_TYPE.sideLogRequest && type <= MESSAGE_TYPE.backupRequest) return "request";
   if (type >= MESSAGE_TYPE.resultReply && type <= MESSAGE_TYPE.reportReply) return "reply";
   return undefined;
 }

@@ -131,6 +131,14 @@ type Question =
       readonly timeoutMs: number;
       readonly consistency: Consistency;
     }
+  /** Asks home for a page of the side log. */
+  | {
+      readonly kind: "side-log";
+      readonly id: number;
+      readonly timeoutMs: number;
+      readonly question: { readonly from: number };
+      readonly consistency: Consistency;
+    }
   /** Asks home for a page of the audit trail. */
   | {
       readonly kind: "audit";

@@ -14,7 +14,14 @@ import {
   readChangeKeys,
   readPrincipals,
 } from "./clients/principal-fields.ts";
-import { auditBody, loadBody, readAudit, readLoad } from "./clients/report-codec.ts";
+import {
+  auditBody,
+  loadBody,
+  readAudit,
+  readLoad,
+  readSideLog,
+  sideLogBody,
+} from "./clients/report-codec.ts";
 import { copyPageBody, readCopyPageRequest, readMapRequest } from "./clients/shard-codec.ts";
 import { pingBody, readPing } from "./clients/status-fields.ts";
 import {
@@ -103,6 +110,7 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
     adminRefusal,
   ),
   audit: converted(TYPE.auditRequest, [kvd.ReportRequest, auditBody], readAudit, adminRefusal),
+  "side-log": converted(TYPE.sideLogRequest, [kvd.ReportRequest, sideLogBody], readSideLog, adminRefusal),
   load: converted(TYPE.loadRequest, [kvd.ReportRequest, loadBody], readLoad, adminRefusal),
   measure: direct(TYPE.measureRequest, kvd.MeasureRequest, readIdOnly("measure"), adminRefusal),
   members: direct(TYPE.membersRequest, kvd.MembersRequest, readTimed("members"), adminRefusal),

@@ -380,6 +380,7 @@ export class FakeNode {
       case "measure":
         return { kind: "pong" };
       case "audit":
+      case "side-log":
       case "load":
       case "members":
       case "change-members":

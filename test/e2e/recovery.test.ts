@@ -153,7 +153,7 @@ t.test("over shards, a revision is refused, and the past ends at a key's last mo
   });
 });
 
-/** Destroys all nodes, and makes new ones from a snapshot, as OPERATIONS.md says. Returns the new admin's key. */
+/** Destroys all nodes, and makes new ones from a snapshot. Returns the new admin's key. */
 async function replaceNodes(snapshot: () => Promise<string>): Promise<string> {
   const nodes = cluster.list();
   await Promise.all(nodes.map(({ id }) => cluster.kill(id)));

@@ -10,6 +10,7 @@ import { Authors } from "../../src/kv/history/authors.ts";
 import type { ChangeRecord } from "../../src/kv/history/change-record.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
 import { OwnedShards } from "../../src/kv/shards/owned-shards.ts";
+import { SideLog } from "../../src/kv/side-log.ts";
 import type { Row } from "../../src/kv/slot-effects.ts";
 import { TestState } from "./test-state.ts";
 
@@ -48,6 +49,7 @@ function draftOver(keys: Readonly<Record<string, string>>) {
     expiries: new Expiries(state.recovered()),
     principals: new Principals([]),
     audit: new AuditTrail([]),
+    sideLog: new SideLog([]),
   });
   return { state, draft };
 }

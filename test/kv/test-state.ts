@@ -26,6 +26,7 @@ export class TestState implements AppliedState {
   readonly expiries = new Map<string, Expiry>();
   readonly principals = new Map<string, Principal>();
   readonly audit = new Map<number, Uint8Array>();
+  readonly side = new Map<number, Uint8Array>();
   readonly deleted = new Map<string, number>();
   readonly events: EventRow[] = [];
   meta: MachineMeta = FRESH_META;
@@ -37,6 +38,7 @@ export class TestState implements AppliedState {
       else if (row.table === "expiries") setRow(this.expiries, keyText(row.key), row.expiry);
       else if (row.table === "principals") setRow(this.principals, row.id, row.principal);
       else if (row.table === "audit") setRow(this.audit, row.id, row.body);
+      else if (row.table === "side") setRow(this.side, row.id, row.body);
       else if (row.table === "tombstones") setRow(this.deleted, keyText(row.key), row.revision);
       else if (row.table === "events") this.events.push(row);
       else if (row.table === "keys")
@@ -98,6 +100,7 @@ export class TestState implements AppliedState {
       expiries: () => [...this.expiries].map(([key, expiry]) => ({ key: textBytes(key), expiry })),
       audit: () =>
         [...this.audit].sort(([left], [right]) => left - right).map(([id, body]) => ({ id, body })),
+      side: () => [...this.side].sort(([left], [right]) => left - right).map(([id, body]) => ({ id, body })),
       principals: () => [...this.principals].map(([id, principal]) => ({ id, principal })),
     };
   }

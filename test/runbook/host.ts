@@ -17,7 +17,7 @@ const BIN = join(REPOSITORY, "bin");
 const UDP_PORTS = [7401, 7402, 7403, 7404, 7410, 7411, 7412, 7413];
 const TCP_PORTS = [7480, 7481, 7482, 7483, 7484];
 /** The document's system paths, which are moved below the test's directory. */
-const PLACES = /(?<![\w/])\/(?:var\/lib\/kvd|etc\/kvd|tmp\/look)(?=\/|\s|$)/g;
+const PLACES = /(?<![\w/])\/(?:var\/lib\/kvd|etc\/kvd|tmp\/look|srv\/kvd[\w-]*)(?=\/|\s|$)/g;
 /** The document's machines 10.0.0.1 to 10.0.0.4, with or without their HTTP port. Here they are ports of loopback. */
 const MACHINES = /\b10\.0\.0\.([1-4])\b(:7480)?/g;
 const OTHER_HOST = /\b(?!127\.)\d+\.\d+\.\d+\.\d+\b|\.example\b/;

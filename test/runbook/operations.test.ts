@@ -13,6 +13,8 @@ import { rowOf, rows, treatmentOf } from "./treatments.ts";
 const textOf = (path: string): string => readFileSync(join(REPOSITORY, path), "utf8");
 const GUIDE = "docs/OPERATIONS.md";
 const TROUBLESHOOTING = "docs/TROUBLESHOOTING.md";
+const RECOVERY = "docs/RECOVERY.md";
+const BESIDES_RESTORES = /^.*?(?=\n## A lost cluster)|\n## Space and load.*/gs;
 const INCIDENT = /^## What just happened\?.*?(?=^## )/ms;
 const PLAIN_CLUSTER = /^## A plain cluster on one host\n.*/ms;
 
@@ -25,9 +27,11 @@ const placed = (path: string, text: string): readonly Placed[] =>
 
 const guide = textOf(GUIDE);
 const plainStart = guide.search(PLAIN_CLUSTER);
-/** The commands for three machines, in the order in which a reader of both documents meets them. */
+/** The commands for three machines, in the order in which a reader of the documents meets them. */
 const ENCRYPTED = distinct([
   ...placed(GUIDE, guide.slice(0, plainStart)),
+  // test/e2e/recovery.test.ts follows the sections on undo and backups.
+  ...placed(RECOVERY, textOf(RECOVERY).replace(BESIDES_RESTORES, blank)),
   // test/e2e/incident.test.ts takes the steps of this section, after an incident of its own.
   ...placed(TROUBLESHOOTING, textOf(TROUBLESHOOTING).replace(INCIDENT, blank)),
 ]);

@@ -67,6 +67,15 @@ function joins(name: string) {
   };
 }
 
+/** The principal `late` is newer than the full copy. Its certificate must work after the restore. */
+async function backUpAndStop(host: Host): Promise<void> {
+  await done(host, "mkdir -p /srv/kvd");
+  await done(host, "kvadm backup run --to /srv/kvd");
+  await done(host, "kvadm key create --id late --role read-only --out late.key --cert late.pem");
+  await done(host, "kvadm backup run --to /srv/kvd");
+  await stopAll(host);
+}
+
 /** Restores the other two machines like the first, and starts all three. */
 async function restoreOthers(host: Host): Promise<void> {
   for (const name of ["n2", "n3"]) {
@@ -150,7 +159,7 @@ const LIVE = /^kvadm (?:status -w|top)(?: |$)/;
 const HARMLESS = /^(?:kvadm|kvcli|kvd|kvlab|curl|mkdir|printf|export|until) /;
 
 /**
- * The commands of docs/OPERATIONS.md and docs/TROUBLESHOOTING.md that do not simply run and succeed, by their text or its
+ * The commands of the documents that do not simply run and succeed, by their text or its
  * beginning (`...`). All others run in the test, unless they could harm this machine.
  */
 const TABLE: Readonly<Record<string, Treatment>> = {
@@ -214,7 +223,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "for i in 1 2 3; do ...": inBlock("Several nodes on one host"),
   "chgrp kvd ...": inBlock("Several nodes on one host"),
   "systemctl enable --now kvd@n1 kvd@n2 kvd@n3": inBlock("Several nodes on one host"),
-  "systemctl stop kvd": inside("systemctl stop kvd"),
+  "systemctl stop": inside("systemctl stop kvd"),
   "systemctl status kvd": inside("systemctl status --no-pager"),
   "journalctl -u kvd ...": inside("journalctl --no-pager -u"),
   "kvadm member update ...": { kind: "seen", by: "test/e2e/moved-members.test.ts", as: '"member", "update"' },
@@ -289,10 +298,17 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "smartctl -H": { kind: "untried", why: "it asks a disk of its own" },
 
   // Backup and restore.
-  "mv /var/lib/kvd/main /var/lib/kvd/old": { kind: "runs", before: stopAll },
+  "kvadm backup restore ...": { kind: "runs", before: backUpAndStop },
+  "mv /var/lib/kvd/main /var/lib/kvd/old": RUNS,
   "kvadm snapshot restore kvd.snap --node-file ...": { kind: "runs", after: restoreOthers },
   "chown -R kvd: ...": { kind: "untried", why: "it needs root, and the user kvd" },
-  "kvcli get greeting": { kind: "runs", before: (host) => ready(host, ...FOUNDERS), shows: /hello/ },
+  "kvcli get greeting": {
+    kind: "runs",
+    before: (host) => ready(host, ...FOUNDERS),
+    shows: /hello/,
+    after: (host) =>
+      done(host, "curl -f --cacert prod/ca.crt --cert late.pem 'https://10.0.0.1:7480/kv/get?key=greeting'"),
+  },
   "kvd start --data-dir /tmp/look ...": { kind: "starts", node: "look" },
   "kvadm recover /var/lib/kvd/main --dry-run": {
     kind: "runs",

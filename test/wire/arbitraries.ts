@@ -190,6 +190,13 @@ export const request: fc.Arbitrary<Request> = fc.oneof(
     consistency,
   }),
   shape({
+    kind: fc.constant("side-log" as const),
+    id: count,
+    timeoutMs: amount,
+    consistency: fc.constant(LINEARIZABLE),
+    question: shape({ from: count }),
+  }),
+  shape({
     kind: fc.constant("audit" as const),
     id: count,
     timeoutMs: amount,

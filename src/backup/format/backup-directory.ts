@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
-import { createReadStream, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { EXIT_CODES } from "../../base/exit-codes.ts";
-import { ProgramError } from "../../base/program-error.ts";
-import { type BackupRecord, decodeRecord } from "./backup-record.ts";
+import { ProgramError, usageError } from "../../base/program-error.ts";
+import { type BackupDisk, SYSTEM_BACKUP_DISK } from "../disk.ts";
+import { type BackupRecord, continues, decodeRecord } from "./backup-record.ts";
 
 const FOLDER = /^(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
 const FILE = /^(\d{8})\.(json|snap|changes)(?:\.age)?$/;
@@ -36,27 +36,37 @@ export class BackupDamage extends ProgramError {
 /** The folders of a backup as they were when this object was made. Reading needs no lock and no key. */
 export class BackupDirectory {
   readonly path: string;
-  /** Oldest first. They include missing folders that the newest full copy lists. */
+  readonly #disk: BackupDisk;
+  /** Oldest first. They include missing folders that the newest full copy lists, except those in `removed`. */
   readonly folders: readonly Folder[];
+  /** The oldest folders, if they are gone. That is how an operator makes room, and nothing later needs them. */
+  readonly removed: readonly string[];
 
-  constructor(path: string) {
+  constructor(path: string, disk = SYSTEM_BACKUP_DISK) {
     this.path = path;
-    const names = listed(path).filter((name) => FOLDER.test(name));
+    this.#disk = disk;
+    const names = listed(disk, path).filter((name) => FOLDER.test(name));
     const newest = names.toSorted(byNumber).at(-1);
     const full = newest === undefined ? undefined : orDamage(() => this.record(newest, 0));
     const earlier = (full instanceof BackupDamage ? undefined : full?.earlier) ?? {};
-    this.folders = [...new Set([...names, ...Object.keys(earlier).filter((name) => FOLDER.test(name))])]
-      .sort(byNumber)
-      .map((name) => {
-        const files = new Set(names.includes(name) ? listed(join(path, name)) : []);
-        const count = Math.max(earlier[name] ?? 1, recordCount(files, name === newest));
-        const begunMs = Date.parse(name.replace(FOLDER, "$2-$3-$4T$5:$6:$7Z"));
-        return { name, number: Number.parseInt(name, 10), begunMs, count, files };
-      });
+    const all = [...new Set([...names, ...Object.keys(earlier).filter((name) => FOLDER.test(name))])].sort(
+      byNumber,
+    );
+    this.removed = all.splice(
+      0,
+      all.findIndex((name) => names.includes(name)),
+    );
+    this.folders = all.map((name) => {
+      const files = new Set(names.includes(name) ? listed(disk, join(path, name)) : []);
+      const count = Math.max(earlier[name] ?? 1, recordCount(files, name === newest));
+      const begunMs = Date.parse(name.replace(FOLDER, "$2-$3-$4T$5:$6:$7Z"));
+      return { name, number: Number.parseInt(name, 10), begunMs, count, files };
+    });
   }
 
   /** Like the constructor, but throws if the directory has no backup. */
   static existing(path: string): BackupDirectory {
+    refuseUrl(path);
     const directory = new BackupDirectory(path);
     if (directory.folders.length > 0) return directory;
     const message = `'${path}' has no backup: name the directory of kvadm backup run --to`;
@@ -68,7 +78,7 @@ export class BackupDirectory {
     const path = join(this.path, folder, recordName(index));
     let text: string;
     try {
-      text = readFileSync(path, "utf8");
+      text = new TextDecoder().decode(this.#disk.read(path));
     } catch (error) {
       throw unreadable(path, error);
     }
@@ -94,18 +104,51 @@ export class BackupDirectory {
     return join(this.path, record.folder, dataName(record));
   }
 
-  /** Reads that file, and rejects with BackupDamage unless it has the record's hash. */
-  async check(record: BackupRecord, signal: AbortSignal): Promise<void> {
+  /** That file as it is stored. Throws BackupDamage. */
+  async *pieces(record: BackupRecord): AsyncGenerator<Uint8Array> {
     const path = this.pathOf(record);
-    const hash = createHash("sha256");
     try {
-      for await (const piece of createReadStream(path, { signal })) hash.update(piece);
+      yield* this.#disk.pieces(path);
     } catch (error) {
-      signal.throwIfAborted();
       throw unreadable(path, error);
     }
-    if (hash.digest("hex") !== record.sha256) throw new BackupDamage(path, "is damaged");
   }
+
+  /** Reads that file, and rejects with BackupDamage unless it has the record's hash. */
+  async check(record: BackupRecord, signal: AbortSignal): Promise<void> {
+    const hash = createHash("sha256");
+    for await (const piece of this.pieces(record)) {
+      signal.throwIfAborted();
+      hash.update(piece);
+    }
+    if (hash.digest("hex") !== record.sha256) throw new BackupDamage(this.pathOf(record), "is damaged");
+  }
+
+  /** A folder's records in order. Throws BackupDamage at the first that is out of line, or whose file has a wrong size. */
+  *records({ name, count }: Folder): Generator<BackupRecord> {
+    let before: BackupRecord | undefined;
+    for (let index = 0; index < count; index++) {
+      const record = this.record(name, index);
+      const path = this.pathOf(record);
+      if (!this.#disk.exists(path)) throw new BackupDamage(path, "is missing");
+      if (this.#disk.size(path) !== record.bytes) throw new BackupDamage(path, "is damaged");
+      if (before !== undefined && !continues(before, record)) throw this.brokenChain(record);
+      yield record;
+      before = record;
+    }
+  }
+
+  brokenChain(record: BackupRecord): BackupDamage {
+    return new BackupDamage(this.pathOf(record), "does not continue the file before it");
+  }
+}
+
+/** Throws a usage error for an address such as `s3://bucket`. */
+export function refuseUrl(path: string): void {
+  if (!/^[a-z][\w+.-]+:\/\//i.test(path)) return;
+  throw usageError(
+    `'${path}' is a URL, but a backup is a local directory: name one, and copy it with a tool such as rclone`,
+  );
 }
 
 export function folderName(number: number, begunMs: number): string {
@@ -125,9 +168,14 @@ export function orDamage<Value>(read: () => Value): Value | BackupDamage {
   try {
     return read();
   } catch (error) {
-    if (error instanceof BackupDamage) return error;
-    throw error;
+    return asDamage(error);
   }
+}
+
+/** Throws every other error again. */
+export function asDamage(error: unknown): BackupDamage {
+  if (error instanceof BackupDamage) return error;
+  throw error;
 }
 
 function stemOf(index: number): string {
@@ -154,9 +202,9 @@ function byNumber(left: string, right: string): number {
   return Number.parseInt(left, 10) - Number.parseInt(right, 10);
 }
 
-function listed(path: string): readonly string[] {
+function listed(disk: BackupDisk, path: string): readonly string[] {
   try {
-    return readdirSync(path);
+    return disk.list(path);
   } catch (cause) {
     const message = `cannot read '${path}': ${(cause as NodeJS.ErrnoException).code}; name a readable directory`;
     throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause });

@@ -3,7 +3,8 @@ import { z } from "zod";
 import { EXIT_CODES } from "../../base/exit-codes.ts";
 import { ProgramError } from "../../base/program-error.ts";
 
-const FORMAT = 1;
+/** Format 2 added the side log. */
+export const BACKUP_FORMAT = 2;
 
 const whole = z.int().min(0);
 /** Where a watch of all keys goes on: at a revision, or at a cursor once the cluster is sharded. */
@@ -16,6 +17,7 @@ const RECORD = z.object({
   cluster_id: z.string(),
   from: position,
   to: position,
+  side: z.object({ from: z.string(), to: z.string() }).optional(),
   until_ms: whole,
   cluster_time_ms: whole,
   revision: whole,
@@ -27,6 +29,8 @@ const RECORD = z.object({
   sha256: z.string(),
   folder_changes: whole,
   folder_bytes: whole,
+  keep: z.object({ ms: whole, days: whole, weeks: whole }).optional(),
+  after_gap: z.boolean().optional(),
   reason: z.string().optional(),
   earlier: z.record(z.string(), whole).optional(),
 });
@@ -34,20 +38,27 @@ const RECORD = z.object({
 const SEALED = z.object({ format: z.int(), check: z.string(), record: z.unknown() });
 
 /** Describes one file of a backup. Index 0 of a folder is a full copy, and the others have changes. */
-export type BackupRecord = Readonly<z.infer<typeof RECORD>>;
+export type BackupRecord = Readonly<z.infer<typeof RECORD> & { format: number }>;
 export type Position = BackupRecord["to"];
 
-export function encodeRecord(record: BackupRecord): Uint8Array {
-  return Buffer.from(`${JSON.stringify({ format: FORMAT, check: checkOf(FORMAT, record), record })}\n`);
+export function encodeRecord({ format, ...record }: BackupRecord): Uint8Array {
+  return Buffer.from(`${JSON.stringify({ format, check: checkOf(format, record), record })}\n`);
 }
 
 /** Undefined if the text is not what was written. Throws for the record of a later version. */
 export function decodeRecord(text: string, path: string): BackupRecord | undefined {
   const sealed = SEALED.safeParse(jsonOf(text)).data;
   if (sealed === undefined || sealed.check !== checkOf(sealed.format, sealed.record)) return undefined;
-  if (sealed.format === FORMAT) return RECORD.safeParse(sealed.record).data;
-  const message = `'${path}' has format ${sealed.format}, and this kvd knows ${FORMAT}: use the version that wrote it`;
+  const record = RECORD.safeParse(sealed.record).data;
+  if (sealed.format <= BACKUP_FORMAT) return record && { ...record, format: sealed.format };
+  const message = `'${path}' has format ${sealed.format}, and this kvd knows up to ${BACKUP_FORMAT}: use the version that wrote it`;
   throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "other_format" });
+}
+
+/** Whether no change is missing between two records. */
+export function continues(before: BackupRecord, next: BackupRecord): boolean {
+  if (next.after_gap === true || before.to !== next.from) return false;
+  return before.side === undefined || before.side.to === next.side?.from;
 }
 
 /** Stands for a principal with its present key and rights, and does not reveal its name. */

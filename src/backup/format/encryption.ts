@@ -1,6 +1,5 @@
 import { EXIT_CODES } from "../../base/exit-codes.ts";
 import { ProgramError, usageError } from "../../base/program-error.ts";
-import { filePieces } from "../../files/text-file.ts";
 
 /** Loaded on demand, because its curves take a while to set up. */
 const age = () => import("age-encryption");
@@ -52,12 +51,16 @@ export async function encrypting(
 }
 
 /** The content of an encrypted file. */
-export async function* decrypted(path: string, identities: readonly string[]): AsyncGenerator<Uint8Array> {
+export async function* decrypted(
+  path: string,
+  stored: AsyncIterable<Uint8Array>,
+  identities: readonly string[],
+): AsyncGenerator<Uint8Array> {
   if (identities.length === 0)
     throw usageError(`'${path}' is encrypted: name the file of its private key with --identity`);
   const decrypter = new (await age()).Decrypter();
   for (const identity of identities) decrypter.addIdentity(identity);
-  const pieces = filePieces(path);
+  const pieces = stored[Symbol.asyncIterator]();
   const file = new ReadableStream<Uint8Array>({
     async pull(controller) {
       const next = await pieces.next();
@@ -71,6 +74,6 @@ export async function* decrypted(path: string, identities: readonly string[]): A
       throw new ProgramError(message, { exitCode: EXIT_CODES.usage, code: "wrong_identity", cause });
     });
   } finally {
-    await pieces.return();
+    await pieces.return?.();
   }
 }

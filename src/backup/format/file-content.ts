@@ -2,7 +2,6 @@ import { EXIT_CODES } from "../../base/exit-codes.ts";
 import type { Job } from "../../base/job.ts";
 import { LayoutError } from "../../base/layout.ts";
 import { ProgramError } from "../../base/program-error.ts";
-import { filePieces } from "../../files/text-file.ts";
 import { SnapshotFileError } from "../../storage/snapshots/snapshot-file.ts";
 import { BackupDamage, type BackupDirectory } from "./backup-directory.ts";
 import type { BackupRecord } from "./backup-record.ts";
@@ -21,8 +20,9 @@ export async function withContent<Result>(
   use: (pieces: AsyncIterable<Uint8Array>) => Promise<Result>,
 ): Promise<Result> {
   const path = directory.pathOf(record);
+  const stored = directory.pieces(record);
   try {
-    return await use(record.recipients.length > 0 ? decrypted(path, identities) : filePieces(path));
+    return await use(record.recipients.length > 0 ? decrypted(path, stored, identities) : stored);
   } catch (error) {
     if (error instanceof SnapshotFileError && error.code === "other_format")
       throw new ProgramError(`'${path}': ${error.message}`, {

@@ -9,15 +9,20 @@ import { TTL_MS_MIN } from "../../base/limits.ts";
 import { local } from "../../files/whole-file.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import { keyTagOf } from "../../kv/access/certified.ts";
-import type { KeyInterval } from "../../kv/key-record.ts";
-import type { Expiry, StateRow } from "../../kv/state.ts";
-import { readLeaseId, readUserKey } from "../../storage/format/schema.ts";
+import { BRIEF_TTL_MS } from "../../kv/expiries.ts";
+import type { KeyInterval, KeyRecord } from "../../kv/key-record.ts";
+import { keyText, textBytes } from "../../kv/key-text.ts";
+import { changedRow, type SideEntry } from "../../kv/side-log.ts";
+import type { Row } from "../../kv/slot-effects.ts";
+import type { Expiry, Lease, StateRow } from "../../kv/state.ts";
+import { type RowTable, readLeaseId, readUserKey, userKey } from "../../storage/format/schema.ts";
 import type { StoredRow } from "../../storage/format/snapshot-chunks.ts";
 import { stateOperation } from "../../storage/format/state-operation.ts";
 import { decodeStoredRow } from "../../storage/format/stored-row.ts";
 import { JoinedRows } from "../../storage/offline/offline-join.ts";
 import type { SnapshotManifest } from "../../storage/snapshot.ts";
 import { openSnapshotSource } from "../../storage/snapshots/snapshot-source.ts";
+import { PAST_TABLES } from "../../storage/state/founding-state.ts";
 import type { RangeItem } from "../../wire/reply-messages.ts";
 import { type BackupRecord, principalTag } from "../format/backup-record.ts";
 import { blocksIn, type SavedChange } from "../format/change-file.ts";
@@ -25,15 +30,6 @@ import { type Reading, withContent } from "../format/file-content.ts";
 import { momentMsOf, type RestorePlan } from "./restore-plan.ts";
 
 const crypto = new SystemCrypto();
-/** A full copy's history and stored answers end before the changes, so they are left out. */
-const PAST_TABLES: ReadonlySet<StoredRow["table"]> = new Set([
-  "executed",
-  "events",
-  "tombstones",
-  "replaced",
-]);
-/** The backup does not know all leases that were granted after its full copy, so a restored cluster skips this many ids. */
-const SKIPPED_LEASE_IDS = 2 ** 32;
 
 export interface Replaying extends Reading {
   /** A temporary directory, which needs room for the keys. */
@@ -46,13 +42,15 @@ export interface Replaying extends Reading {
 export interface RestoredSnapshot {
   readonly manifest: SnapshotManifest;
   readonly chunks: Iterable<Uint8Array>;
-  /** The principals that are left out, because they were revoked or got another key later. */
+  /** The principals of that moment that were revoked, or got another key, later. */
   readonly revoked: readonly string[];
+  /** Whether the snapshot has them. */
+  readonly hasRevoked: boolean;
   /** How many of the cluster's last principals the snapshot lacks. */
   readonly lacking: number;
 }
 
-/** A full copy with later changes applied to it, in a temporary directory. Its memory grows only with the leases. */
+/** A full copy with later changes applied to it, in a temporary directory. Its memory grows only with leases and TTLs. */
 export class ReplayedState {
   readonly #replaying: Replaying;
   readonly #path: string;
@@ -60,13 +58,24 @@ export class ReplayedState {
   readonly #base: SnapshotManifest;
   /** The cluster time of the moment that is restored. */
   readonly #nowMs: number;
+  /** False if the cluster had no side log. Its leases are then inferred from the puts. */
+  readonly #hasSideLog: boolean;
   readonly #copiedLeases = new Set<number>();
+  /** Each key's last touch, by its text. Touches are applied last, because a later file may have an earlier put. */
+  readonly #touches = new Map<string, { readonly revision: number; readonly expiry: Expiry }>();
 
-  private constructor(replaying: Replaying, path: string, base: SnapshotManifest, nowMs: number) {
+  private constructor(
+    replaying: Replaying,
+    path: string,
+    base: SnapshotManifest,
+    plan: Omit<RestorePlan, "newest">,
+  ) {
     this.#replaying = replaying;
     this.#path = path;
     this.#rows = new JoinedRows(join(path, "rows"), crypto);
     this.#base = base;
+    this.#hasSideLog = plan.full.side !== undefined;
+    const nowMs = clusterTimeOf(momentMsOf(plan), plan.changes.at(-1) ?? plan.full);
     this.#nowMs = Math.max(base.machine.timeMs, nowMs);
   }
 
@@ -75,12 +84,11 @@ export class ReplayedState {
     const { full, changes, atMs } = plan;
     const { scratch, job } = replaying;
     const path = await local(scratch, () => mkdtemp(join(scratch, "state-")));
-    const nowMs = clusterTimeOf(momentMsOf(plan), changes.at(-1) ?? full);
     let state: ReplayedState | undefined;
     try {
       const loaded = await withContent(full, replaying, async (pieces) => {
         const source = await openSnapshotSource(crypto, pieces);
-        state = new ReplayedState(replaying, path, source.manifest, nowMs);
+        state = new ReplayedState(replaying, path, source.manifest, plan);
         await state.#load(source.rows());
         return state;
       });
@@ -89,6 +97,7 @@ export class ReplayedState {
         await replaying.directory.check(record, job.signal);
         await loaded.apply(record, atMs);
       }
+      await loaded.#applyTouches();
       return loaded;
     } catch (error) {
       await state?.close();
@@ -100,25 +109,28 @@ export class ReplayedState {
     return this.#rows.count("keys");
   }
 
-  /** Applies a checked file's changes up to a moment. Each has the whole record, so one that the copy has does no harm. */
+  /** Applies a checked file's changes up to a moment. */
   apply(record: BackupRecord, atMs = Number.POSITIVE_INFINITY): Promise<void> {
     return withContent(record, this.#replaying, async (pieces) => {
-      for await (const block of blocksIn(pieces)) {
-        const wanted = block.filter(({ key, timeMs }) => timeMs <= atMs && this.#wants(key));
+      for await (const { changes, side } of blocksIn(pieces)) {
+        const wanted = changes.filter((one) => one.timeMs <= atMs && this.#wants(one.key) && !this.#has(one));
+        if (this.#touches.size > 0) for (const change of wanted) this.#forgetTouch(change);
         await this.#put(
           wanted.flatMap((change) => this.#rowsOf(change, clusterTimeOf(change.timeMs, record))),
         );
+        if (this.#hasSideLog) await this.#applySide(side.filter(({ wallMs }) => wallMs <= atMs));
       }
     });
   }
 
-  /** A hash of all keys with their values, revisions and leases. */
-  async digest(): Promise<string> {
+  /** A hash of all rows in these tables. */
+  async digest(tables: readonly RowTable[]): Promise<string> {
     const hash = createHash("sha256");
-    for (const page of this.#rows.pages("keys")) {
-      for (const { key, value = "" } of page) hash.update(key).update(value);
-      await this.#pause();
-    }
+    for (const table of tables)
+      for (const page of this.#rows.pages(table)) {
+        for (const { key, value = "" } of page) hash.update(key).update(value);
+        await this.#pause();
+      }
     return hash.digest("hex");
   }
 
@@ -136,11 +148,20 @@ export class ReplayedState {
     }
   }
 
-  /** Call it once, after the last change. `newest` decides the principals and the lowest revision. */
-  async snapshot(plan: RestorePlan): Promise<RestoredSnapshot> {
+  /** Call it once, after the last change. */
+  async snapshot(plan: RestorePlan, { withoutRevoked = false } = {}): Promise<RestoredSnapshot> {
     const { full, changes, newest } = plan;
     await this.#settleLeases();
-    const revoked = await this.#removeRevoked(new Set(newest.principals));
+    const revoked = this.#principalsBesides(new Set(newest.principals));
+    const lacking = newest.principals.length - (this.#rows.count("principals") - revoked.length);
+    // Without a side log, they may have been revoked before the moment.
+    const hasRevoked = this.#hasSideLog && !withoutRevoked;
+    if (!hasRevoked)
+      await this.#put(revoked.map((id) => ({ table: "principals", id, principal: undefined })));
+    if (!this.#hasSideLog)
+      this.#replaying.job.onNote(
+        `${full.folder} is from before the upgrade to 0.4.0: it lacks later principals and audit entries, and its leases are estimates`,
+      );
     const principalCount = this.#rows.count("principals");
     const revision = Math.max(this.#base.machine.revision, newest.revision);
     const lastMs = Math.max(this.#base.machine.wall?.lastMs ?? 0, momentMsOf(plan));
@@ -151,14 +172,12 @@ export class ReplayedState {
       timeMs: this.#nowMs,
       wall: { sinceMs: lastMs, lastMs },
       leaseCount: this.#rows.count("leases"),
-      lastLeaseId: this.#base.machine.lastLeaseId + SKIPPED_LEASE_IDS,
       principalCount,
       leaderLeaseMs: (changes.at(-1) ?? full).leader_lease_ms,
     };
     this.#replaying.job.onProgress(undefined, "making the snapshot");
     const manifest = await this.#rows.manifest({ ...this.#base, machine }, () => this.#pause());
-    const lacking = newest.principals.length - principalCount;
-    return { manifest, chunks: this.#rows.chunks(manifest), revoked, lacking };
+    return { manifest, chunks: this.#rows.chunks(manifest), revoked, hasRevoked, lacking };
   }
 
   async close(): Promise<void> {
@@ -188,6 +207,55 @@ export class ReplayedState {
     });
   }
 
+  /** Whether the full copy has this change already. To apply it again would undo a later touch. */
+  #has({ key, revision, put }: SavedChange): boolean {
+    const record = revision <= this.#base.machine.revision ? this.#recordOf(key) : undefined;
+    if (record === undefined) return false;
+    return (
+      record.modRevision > revision ||
+      (record.modRevision === revision &&
+        put !== undefined &&
+        equalBytes(record.value, put.value) &&
+        record.version === put.version)
+    );
+  }
+
+  #recordOf(key: Uint8Array): KeyRecord | undefined {
+    return decoded([this.#rows.get("keys", userKey(GROUP_ZERO, key))], "keys")[0]?.record;
+  }
+
+  #applySide(entries: readonly SideEntry[]): Promise<void> {
+    const rows: Row[] = [];
+    for (const entry of entries) {
+      const { revision, timeMs } = entry;
+      const row = changedRow(entry);
+      if (row === undefined) continue;
+      if (row.table !== "expiries") rows.push(row);
+      else if (row.expiry?.kind === "ttl" && this.#wants(row.key))
+        this.#touches.set(keyText(row.key), {
+          revision,
+          expiry: this.#ttl(timeMs, row.expiry.expiresMs - timeMs),
+        });
+    }
+    return this.#put(rows);
+  }
+
+  #forgetTouch({ key, revision }: SavedChange): void {
+    const text = keyText(key);
+    if ((this.#touches.get(text)?.revision ?? 0) < revision) this.#touches.delete(text);
+  }
+
+  #applyTouches(): Promise<void> {
+    const rows = [...this.#touches].flatMap(([text, { revision, expiry }]): Row[] => {
+      const key = textBytes(text);
+      const record = this.#recordOf(key);
+      return record?.leaseId === 0 && record.modRevision <= revision
+        ? [{ table: "expiries", key, expiry }]
+        : [];
+    });
+    return this.#put(rows);
+  }
+
   /** `putMs` is the cluster time of the change. */
   #rowsOf({ key, revision, author, put }: SavedChange, putMs: number): readonly StateRow[] {
     const record = put && { ...put, modRevision: revision };
@@ -198,7 +266,7 @@ export class ReplayedState {
     const { leaseId = 0, timeLeftMs } = put ?? {};
     if (leaseId === 0) return rows(timeLeftMs === undefined ? undefined : this.#ttl(putMs, timeLeftMs));
     const leased = rows({ kind: "lease", leaseId });
-    if (this.#copiedLeases.has(leaseId)) return leased;
+    if (this.#hasSideLog || this.#copiedLeases.has(leaseId)) return leased;
     // The grant of a lease is no change of a key, so only the puts tell of it. A principal with a prefix can use
     // only a lease that it owns, and the others ignore the owner.
     const ttlMs = Math.max(TTL_MS_MIN, timeLeftMs ?? 0);
@@ -210,36 +278,42 @@ export class ReplayedState {
     return [...leased, { table: "leases", id: leaseId, lease }];
   }
 
-  /** A key that has outlived its TTL was touched, which is no change. It gets the time again that it was last known to have. */
+  /** If the key has outlived its TTL, the backup has missed a touch. The TTL then starts again. */
   #ttl(seenMs: number, leftMs: number): Expiry {
     const fromMs = seenMs + leftMs > this.#nowMs ? seenMs : this.#nowMs;
     return { kind: "ttl", expiresMs: fromMs + Math.max(0, leftMs) };
   }
 
-  /** A lease that has outlived its time was kept alive if it still has keys, and has ended otherwise. */
   async #settleLeases(): Promise<void> {
     const used = new Set<number>();
     for (const { expiry } of this.#table("expiries")) if (expiry?.kind === "lease") used.add(expiry.leaseId);
     for (const page of this.#rows.pages("leases")) {
-      const settled = decoded(page, "leases").flatMap((row): StateRow[] => {
-        const { id, lease } = row;
-        // A revoked lease has the end 0 while its last keys are deleted.
-        if (lease === undefined || lease.expiresMs > this.#nowMs || lease.expiresMs === 0) return [];
-        return [
-          { ...row, lease: used.has(id) ? { ...lease, expiresMs: this.#nowMs + lease.ttlMs } : undefined },
-        ];
-      });
-      await this.#put(settled);
+      const rows = decoded(page, "leases");
+      await this.#put(
+        rows.map((row) => ({ ...row, lease: row.lease && this.#settled(row.lease, used.has(row.id)) })),
+      );
+      for (const { id } of rows) used.delete(id);
     }
+    // While a wrong clock gives all changes one time, a lease's end may be saved one file before the deletes of its keys.
+    await this.#put(
+      [...used].map((id) => ({ table: "leases", id, lease: { ttlMs: TTL_MS_MIN, expiresMs: 0 } })),
+    );
   }
 
-  async #removeRevoked(tags: ReadonlySet<string>): Promise<readonly string[]> {
-    const revoked = [...this.#table("principals")].filter(
-      ({ id, principal: one }) =>
-        one && !tags.has(principalTag(id, one.role, one.prefix, keyTagOf(one.verifier))),
+  /** Restarts a lease whose last renewal the backup may have missed. */
+  #settled(lease: Lease, hasKeys: boolean): Lease | undefined {
+    // A revoked lease has the end 0 while its last keys are deleted.
+    if (lease.expiresMs === 0) return lease;
+    const renewed = { ...lease, expiresMs: this.#nowMs + lease.ttlMs };
+    if (this.#hasSideLog) return lease.ttlMs <= BRIEF_TTL_MS ? renewed : lease;
+    if (lease.expiresMs > this.#nowMs) return lease;
+    return hasKeys ? renewed : undefined;
+  }
+
+  #principalsBesides(tags: ReadonlySet<string>): readonly string[] {
+    return [...this.#table("principals")].flatMap(({ id, principal: one }) =>
+      one && !tags.has(principalTag(id, one.role, one.prefix, keyTagOf(one.verifier))) ? [id] : [],
     );
-    await this.#put(revoked.map((row) => ({ ...row, principal: undefined })));
-    return revoked.map(({ id }) => id);
   }
 
   *#table<Table extends StateRow["table"]>(table: Table): Generator<RowOf<Table>, undefined> {
@@ -251,7 +325,7 @@ export class ReplayedState {
     return (!start || compareBytes(key, start) >= 0) && (!end || compareBytes(key, end) < 0);
   }
 
-  #put(rows: readonly StateRow[]): Promise<void> {
+  #put(rows: readonly Row[]): Promise<void> {
     return this.#add(rows.map(encoded));
   }
 
@@ -267,7 +341,7 @@ export class ReplayedState {
 
 type RowOf<Table> = Extract<StateRow, { table: Table }>;
 
-function encoded(row: StateRow): StoredRow {
+function encoded(row: Row): StoredRow {
   return { ...stateOperation(crypto, GROUP_ZERO, row), table: row.table };
 }
 

@@ -2,8 +2,10 @@ import { present } from "../../base/assert.ts";
 import { EXIT_CODES } from "../../base/exit-codes.ts";
 import type { Job } from "../../base/job.ts";
 import { ProgramError } from "../../base/program-error.ts";
-import { BackupDamage, type BackupDirectory, type Folder, orDamage } from "../format/backup-directory.ts";
+import { asDamage, BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
+import { continues } from "../format/backup-record.ts";
+import { contentsOf, showSpan } from "./contents.ts";
 
 /** The files that make up the state of one moment. */
 export interface RestorePlan {
@@ -16,12 +18,6 @@ export interface RestorePlan {
   readonly newest: BackupRecord;
 }
 
-/** A stretch of time in which the backup has every moment. */
-export interface Span {
-  readonly fromMs: number;
-  readonly untilMs: number;
-}
-
 /**
  * Chooses the files for a moment, by default for the last one. A damaged full copy is replaced by an earlier one, if
  * the changes in between are there. Rejects with BackupDamage, or if the backup lacks the moment.
@@ -29,28 +25,45 @@ export interface Span {
 export async function planRestore(
   directory: BackupDirectory,
   atMs: number | undefined,
-  { signal, onNote }: Job,
+  job: Job,
 ): Promise<RestorePlan> {
   let damage: BackupDamage | undefined;
   for (const folder of directory.folders.toReversed()) {
     if (atMs !== undefined && folder.begunMs > atMs) continue;
-    const full = directory.record(folder.name, 0);
+    const full = orDamage(() => directory.record(folder.name, 0));
+    if (full instanceof BackupDamage) {
+      damage ??= full;
+      continue;
+    }
     if (atMs !== undefined && full.until_ms > atMs) continue;
-    const changes = changesAfter(directory, full, atMs);
+    const changes = await changesFor(directory, full, atMs, job);
     if (changes === undefined) break;
-    try {
-      await directory.check(full, signal);
-    } catch (error) {
-      if (!(error instanceof BackupDamage)) throw error;
-      damage ??= error;
+    const flaw = await directory.check(full, job.signal).catch(asDamage);
+    if (flaw instanceof BackupDamage) {
+      damage ??= flaw;
       continue;
     }
     if (damage !== undefined)
-      onNote(`'${damage.file}' ${damage.flaw}, so an earlier full copy takes its place`);
-    const newest = directory.newestRecord(({ file, flaw }) => onNote(`'${file}' ${flaw}, but is not needed`));
-    return { full, changes, atMs, newest: present(newest, "the full copy has a record") };
+      job.onNote(`'${damage.file}' ${damage.flaw}, so an earlier full copy takes its place`);
+    return planOf(directory, { full, changes, atMs }, job);
   }
   throw damage ?? uncovered(directory, present(atMs, "the newest full copy reaches the last moment"));
+}
+
+function planOf(
+  directory: BackupDirectory,
+  { full, changes, atMs }: Omit<RestorePlan, "newest">,
+  { onNote }: Job,
+): RestorePlan {
+  const newest = directory.newestRecord(({ file, flaw }) => onNote(`'${file}' ${flaw}, but is not needed`));
+  const last = changes.at(-1);
+  if (last === undefined)
+    onNote(
+      `no changes follow the full copy ${full.folder}, so what was written while it was made may be missing`,
+    );
+  // A file also has some changes from after its time. In format 1 these may have been acknowledged before the run.
+  const lastMs = last !== undefined && last.format > 1 ? last.until_ms : undefined;
+  return { full, changes, atMs: atMs ?? lastMs, newest: present(newest, "the full copy has a record") };
 }
 
 /** The moment that a plan restores. */
@@ -58,63 +71,53 @@ export function momentMsOf({ full, changes, atMs }: Omit<RestorePlan, "newest">)
   return atMs ?? (changes.at(-1) ?? full).until_ms;
 }
 
-/** The moments that the backup has, oldest first, judged by the first and the last record of each folder. */
-export function spansOf(directory: BackupDirectory): readonly Span[] {
-  const spans: Span[] = [];
-  let before: BackupRecord | undefined;
-  for (const folder of directory.folders) {
-    const ends = endsOf(directory, folder);
-    if (ends instanceof BackupDamage) continue;
-    const { full, last } = ends;
-    const joined = before?.to === full.from && last.index > 0 ? spans.pop() : undefined;
-    spans.push({ fromMs: joined?.fromMs ?? full.until_ms, untilMs: last.until_ms });
-    before = last;
-  }
-  return spans;
-}
-
-/** The first and the last record of a folder. */
-export function endsOf(
+/** Like `changesUpTo`. But if the moment is that of the full copy, the copy alone is better than nothing. */
+async function changesFor(
   directory: BackupDirectory,
-  { name, count }: Folder,
-): { readonly full: BackupRecord; readonly last: BackupRecord } | BackupDamage {
-  return orDamage(() => ({ full: directory.record(name, 0), last: directory.record(name, count - 1) }));
+  full: BackupRecord,
+  atMs: number | undefined,
+  { signal }: Job,
+): Promise<readonly BackupRecord[] | undefined> {
+  if (atMs !== full.until_ms) return changesUpTo(directory, full, atMs);
+  try {
+    const changes = changesUpTo(directory, full, atMs) ?? [];
+    for (const record of changes) await directory.check(record, signal);
+    return changes;
+  } catch (error) {
+    if (error instanceof BackupDamage) return [];
+    throw error;
+  }
 }
 
-export function showSpan({ fromMs, untilMs }: Span): string {
-  const [from, until] = [fromMs, untilMs].map((ms) => new Date(ms).toISOString());
-  return fromMs === untilMs ? `${from}` : `${from} to ${until}`;
-}
-
-/** Undefined if the changes end, or have a gap, before the moment. */
-function changesAfter(
+/**
+ * Undefined if the changes end, or have a gap, before the moment. Even the moment of the full copy needs the first
+ * file, which has what was written while the copy was made.
+ */
+function changesUpTo(
   directory: BackupDirectory,
   full: BackupRecord,
   atMs: number | undefined,
 ): readonly BackupRecord[] | undefined {
   const changes: BackupRecord[] = [];
-  const isReached = (): boolean => atMs !== undefined && (changes.at(-1) ?? full).until_ms >= atMs;
   const { folders } = directory;
   for (const { name, count } of folders.slice(folders.findIndex(({ name }) => name === full.folder))) {
-    for (let index = 0; index < count && !isReached(); index++) {
+    for (let index = name === full.folder ? 1 : 0; index < count; index++) {
       const record = directory.record(name, index);
-      if (record.from !== (changes.at(-1) ?? full).to) {
+      if (!continues(changes.at(-1) ?? full, record)) {
         if (index === 0) return undefined;
-        throw brokenChain(directory, record);
+        throw directory.brokenChain(record);
       }
+      if (index === 0) continue;
       // A day has some 30,000 records, and each may list 1,000 principals.
-      if (index > 0) changes.push({ ...record, principals: [] });
+      changes.push({ ...record, principals: [] });
+      if (atMs !== undefined && record.until_ms >= atMs) return changes;
     }
   }
-  return atMs === undefined || isReached() ? changes : undefined;
-}
-
-export function brokenChain(directory: BackupDirectory, record: BackupRecord): BackupDamage {
-  return new BackupDamage(directory.pathOf(record), "does not continue the file before it");
+  return atMs === undefined ? changes : undefined;
 }
 
 function uncovered(directory: BackupDirectory, atMs: number): ProgramError {
-  const spans = spansOf(directory);
+  const { spans } = contentsOf(directory);
   const nearest = [spans.findLast(({ fromMs }) => fromMs <= atMs), spans.find(({ fromMs }) => fromMs > atMs)];
   const offer = nearest.flatMap((span) => (span === undefined ? [] : [showSpan(span)])).join(", and ");
   const message = `the backup lacks ${new Date(atMs).toISOString()}; the nearest that it has is ${offer}: name such a moment, or leave out --at for the last one`;

@@ -12,9 +12,9 @@ import { openSnapshotSource } from "../../storage/snapshots/snapshot-source.ts";
 import { restoredState } from "../../storage/state/founding-state.ts";
 import { BackupDamage, type Folder } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
+import { continues } from "../format/backup-record.ts";
 import { writeSnapshot } from "../snapshot/snapshot-job.ts";
 import { ReplayedState, type Replaying } from "./replayed-state.ts";
-import { brokenChain } from "./restore-plan.ts";
 
 export interface Verdict {
   readonly damages: readonly BackupDamage[];
@@ -93,8 +93,8 @@ export class Verification {
     const { directory, job } = this.#replaying;
     await directory.check(record, job.signal);
     this.#files++;
-    if (this.#last !== undefined && this.#last.to !== record.from) {
-      if (record.index > 0) throw brokenChain(directory, record);
+    if (this.#last !== undefined && !continues(this.#last, record)) {
+      if (record.index > 0) throw directory.brokenChain(record);
       await this.#dropStates();
     }
     this.#last = record;
@@ -128,7 +128,10 @@ export class Verification {
     await current?.state.apply(record);
     if (current === undefined || former === undefined) return;
     await former.state.apply(record);
-    if ((await former.state.digest()) !== (await current.state.digest())) {
+    // Leases are left out, because the side log lacks brief renewals.
+    const tables =
+      former.full.side === undefined ? (["keys"] as const) : (["keys", "principals", "audit"] as const);
+    if ((await former.state.digest(tables)) !== (await current.state.digest(tables))) {
       const path = this.#replaying.directory.pathOf(current.full);
       this.#damages.push(
         new BackupDamage(path, `differs from what the files of ${former.full.folder} lead to`),

@@ -1,14 +1,12 @@
 import { createHash } from "node:crypto";
-import { existsSync } from "node:fs";
-import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { EXIT_CODES } from "../../base/exit-codes.ts";
 import { ProgramError } from "../../base/program-error.ts";
-import { local, WholeFile } from "../../files/whole-file.ts";
+import { local } from "../../files/whole-file.ts";
 import { dataDirectoryProblem } from "../../storage/directory/data-directory-problem.ts";
-import { KernelLock } from "../../storage/directory/kernel-lock.ts";
-import { type BackupDirectory, dataName, type Folder, recordName } from "../format/backup-directory.ts";
-import { type BackupRecord, encodeRecord } from "../format/backup-record.ts";
+import type { BackupDisk } from "../disk.ts";
+import { BackupDirectory, dataName, type Folder, recordName, refuseUrl } from "../format/backup-directory.ts";
+import { BACKUP_FORMAT, type BackupRecord, encodeRecord } from "../format/backup-record.ts";
 import { type ByteOutput, encrypting } from "../format/encryption.ts";
 
 const UNFINISHED_FOLDER = /^\d{6,}-\d{8}T\d{6}Z\.part$/;
@@ -23,54 +21,55 @@ export type FilePlace = Pick<BackupRecord, "folder" | "index" | "recipients"> & 
 /** Writes the content of a file, and returns the rest of its record. */
 export type Fill = (
   write: ByteOutput["write"],
-) => Promise<Omit<BackupRecord, keyof FilePlace | "bytes" | "sha256" | "folder_bytes">>;
+) => Promise<Omit<BackupRecord, keyof FilePlace | "format" | "bytes" | "sha256" | "folder_bytes">>;
 
 /** The one process that may change a backup's directory. What is unfinished has a name that ends in `.part`. */
 export class BackupWriter {
   readonly path: string;
-  readonly #lock: KernelLock;
+  readonly #disk: BackupDisk;
+  readonly #lock: { release(): void };
 
-  private constructor(path: string, lock: KernelLock) {
+  private constructor(path: string, disk: BackupDisk) {
     this.path = path;
-    this.#lock = lock;
+    this.#disk = disk;
+    this.#lock = locked(path, disk);
   }
 
   /** Makes the directory if its parent exists, and locks it. */
-  static async open(path: string): Promise<BackupWriter> {
-    if (!existsSync(path)) {
-      await local(path, () => mkdir(path, { mode: 0o700 }));
-      await syncDirectory(dirname(path));
-    }
-    let lock: KernelLock | undefined;
-    try {
-      lock = KernelLock.take(path);
-    } catch (error) {
-      throw dataDirectoryProblem(error);
-    }
-    if (lock !== undefined) return new BackupWriter(path, lock);
-    const message = `another backup is running in '${path}': wait for it, or name another directory`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "in_use" });
+  static async open(path: string, disk: BackupDisk): Promise<BackupWriter> {
+    refuseUrl(path);
+    await local(path, async () => {
+      if (!disk.exists(path)) disk.makeDirectory(path);
+      // An earlier run may have been killed right after it made the directory.
+      if (disk.list(path).length === 0) disk.sync(dirname(path));
+    });
+    return new BackupWriter(path, disk);
   }
 
-  /** Removes what a killed run has left. */
-  async removeUnfinished({ folders }: BackupDirectory): Promise<void> {
-    for (const name of await readdir(this.path)) if (UNFINISHED_FOLDER.test(name)) await this.#remove(name);
-    const { name = "", count = 0, files = [] } = folders.at(-1) ?? {};
+  /** The directory as it is now. */
+  read(): BackupDirectory {
+    return new BackupDirectory(this.path, this.#disk);
+  }
+
+  /** Removes what a killed run has left, and makes durable what it has finished. */
+  async removeUnfinished(): Promise<void> {
+    const { name = "", count = 0, files = [] } = this.read().folders.at(-1) ?? {};
+    for (const folder of this.#disk.list(this.path))
+      if (UNFINISHED_FOLDER.test(folder)) await this.#remove(folder);
     // The file of an unfinished record goes first, because without that record it would look like damage.
     const left = [...files].filter((file) => Number.parseInt(file, 10) >= count && file.includes(".changes"));
     for (const file of [...left, ...[...files].filter((one) => UNFINISHED_FILE.test(one))])
       await this.#remove(join(name, file));
+    await this.#sync("");
   }
 
   /** Adds a folder with a full copy. It gets its name when it is complete. */
   async addFolder(place: FilePlace, fill: Fill): Promise<BackupRecord> {
     const unfinished = `${place.folder}.part`;
-    const path = join(this.path, unfinished);
-    await local(path, () => mkdir(path, { mode: 0o700 }));
+    await this.#change(unfinished, (path) => this.#disk.makeDirectory(path));
     try {
-      const record = await writePair(path, place, fill);
-      await local(path, () => rename(path, join(this.path, place.folder)));
-      await syncDirectory(this.path);
+      const record = await this.#addPair(unfinished, place, fill);
+      await this.#rename(unfinished, place.folder);
       return record;
     } finally {
       await this.#remove(unfinished);
@@ -78,7 +77,7 @@ export class BackupWriter {
   }
 
   addChanges(place: FilePlace, fill: Fill): Promise<BackupRecord> {
-    return writePair(join(this.path, place.folder), place, fill);
+    return this.#addPair(place.folder, place, fill);
   }
 
   /** Removes the records and files of the folders that `kept` does not count. An interruption leaves each folder whole. */
@@ -86,7 +85,7 @@ export class BackupWriter {
     for (const { name, files } of folders) {
       const count = kept[name];
       if (count === undefined) {
-        await local(this.path, () => rename(join(this.path, name), join(this.path, `${name}.part`)));
+        await this.#rename(name, `${name}.part`);
         await this.#remove(`${name}.part`);
         continue;
       }
@@ -95,6 +94,7 @@ export class BackupWriter {
         (file) => /^\d{8}\./.test(file) && Number.parseInt(file, 10) >= count,
       );
       for (const file of thinned.sort().reverse()) await this.#remove(join(name, file));
+      if (thinned.length > 0) await this.#sync(name);
     }
   }
 
@@ -102,55 +102,64 @@ export class BackupWriter {
     this.#lock.release();
   }
 
-  #remove(name: string): Promise<void> {
-    return local(this.path, () => rm(join(this.path, name), { recursive: true, force: true }));
+  /** The record is begun before its file gets its name. So a file with no record at all proves that the record was lost. */
+  async #addPair(folder: string, { bytesBefore, ...place }: FilePlace, fill: Fill): Promise<BackupRecord> {
+    const [data, json] = [join(folder, dataName(place)), join(folder, recordName(place.index))];
+    try {
+      const filled = await this.#fill(`${data}.part`, place.recipients, fill);
+      const record = { format: BACKUP_FORMAT, ...place, ...filled, folder_bytes: bytesBefore + filled.bytes };
+      await this.#change(`${json}.part`, (path) => this.#disk.overwrite(path, [encodeRecord(record)]));
+      for (const name of [data, json]) await this.#sync(`${name}.part`);
+      for (const name of [data, json]) await this.#rename(`${name}.part`, name);
+      return record;
+    } catch (error) {
+      if (!this.#disk.exists(join(this.path, json)))
+        for (const name of [data, `${data}.part`, `${json}.part`]) await this.#remove(name);
+      throw error;
+    }
   }
-}
 
-/** The record is begun before its file gets its name. So a file with no record at all proves that the record was lost. */
-async function writePair(
-  folderPath: string,
-  { bytesBefore, ...place }: FilePlace,
-  fill: Fill,
-): Promise<BackupRecord> {
-  const dataPath = join(folderPath, dataName(place));
-  const recordPath = join(folderPath, recordName(place.index));
-  const data = await WholeFile.create(dataPath, false);
-  let recordFile: WholeFile | undefined;
-  try {
+  async #fill(name: string, recipients: readonly string[], fill: Fill) {
     const hash = createHash("sha256");
     let bytes = 0;
-    const output = await encrypting(place.recipients, (piece) => {
+    await this.#change(name, (path) => this.#disk.overwrite(path, []));
+    const output = await encrypting(recipients, (piece) => {
       hash.update(piece);
       bytes += piece.length;
-      return data.write(piece);
+      return this.#change(name, (path) => this.#disk.append(path, piece));
     });
     const facts = await fill(output.write);
     await output.end();
-    const record = {
-      ...place,
-      ...facts,
-      bytes,
-      sha256: hash.digest("hex"),
-      folder_bytes: bytesBefore + bytes,
-    };
-    recordFile = await WholeFile.create(recordPath, false);
-    await recordFile.write(encodeRecord(record));
-    await data.finish();
-    await recordFile.finish();
-    return record;
-  } catch (error) {
-    if (!existsSync(recordPath)) await rm(dataPath, { force: true });
-    throw error;
-  } finally {
-    await data.abandon();
-    await recordFile?.abandon();
+    return { ...facts, bytes, sha256: hash.digest("hex") };
+  }
+
+  async #rename(from: string, to: string): Promise<void> {
+    await this.#change(to, (path) => this.#disk.rename(join(this.path, from), path));
+    await this.#sync(dirname(to));
+  }
+
+  #sync(name: string): Promise<void> {
+    return this.#change(name, (path) => this.#disk.syncInBackground(path));
+  }
+
+  #remove(name: string): Promise<void> {
+    return this.#change(name, (path) => this.#disk.removeInBackground(path));
+  }
+
+  /** Gives `act` the path of a name in the directory, and turns its failure into a program error. */
+  #change(name: string, act: (path: string) => void | Promise<void>): Promise<void> {
+    const path = join(this.path, name);
+    return local(path, async () => act(path));
   }
 }
 
-function syncDirectory(path: string): Promise<void> {
-  return local(path, async () => {
-    const directory = await open(path, "r");
-    await directory.sync().finally(() => directory.close());
-  });
+function locked(path: string, disk: BackupDisk): { release(): void } {
+  try {
+    const lock = disk.tryLock(path);
+    if (lock !== undefined) return lock;
+  } catch (error) {
+    throw dataDirectoryProblem(error);
+  }
+  const message = `another backup is running in '${path}': wait for it, or name another directory`;
+  throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "in_use" });
 }

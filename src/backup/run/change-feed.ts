@@ -7,7 +7,6 @@ import { parseCursor } from "../../client/watches/watch-cursor.ts";
 import { type Mark, nextRevisionOf, type WatchPosition } from "../../client/watches/watch-position.ts";
 import type { Position } from "../format/backup-record.ts";
 import { encodeBlock, type SavedChange } from "../format/change-file.ts";
-import { timeCorrection } from "./clocks.ts";
 
 const ALL_KEYS = { start: EMPTY_BYTES, end: undefined };
 const BLOCK_BYTES = 256 * 1024;
@@ -19,6 +18,29 @@ const CHANGES_PER_CHECK = 1000;
 /** The cluster cannot tell all changes since a position. The message says why. */
 export class HistoryGap extends Error {
   override readonly name = "HistoryGap";
+}
+
+/** Where a round gets its changes, and where it puts them. */
+export interface Feed {
+  readonly client: Client;
+  readonly job: Job;
+  readonly write: (block: Uint8Array) => Promise<void>;
+  /** Gives the time with which a change is stored. */
+  readonly corrected: (timeMs: number) => number;
+}
+
+/**
+ * Resolves once no further change can get this time. Returns false if the history begins later. A cluster whose clocks
+ * are wrong refuses to wait, and the backup goes on all the same.
+ */
+export async function passTime(client: Client, wallMs: number, signal: AbortSignal): Promise<boolean> {
+  try {
+    await client.revisions({ at: new Date(wallMs), signal });
+  } catch (error) {
+    if (hasCode(error, "compacted")) return false;
+    if (!hasCode(error, "bad_request")) throw error;
+  }
+  return true;
 }
 
 /** A position after every change that is acknowledged by now. */
@@ -50,16 +72,14 @@ export function hasReached(position: Position, target: Position): boolean {
  * HistoryGap, or with a KvdError when the cluster does not answer.
  */
 export async function copyChanges(
-  client: Client,
-  { from, target, begunMs }: { readonly from: Position; readonly target: Position; readonly begunMs: number },
-  write: (block: Uint8Array) => Promise<void>,
-  { signal, onProgress }: Job,
+  from: Position,
+  target: Position,
+  { client, job: { signal, onProgress }, write, corrected }: Feed,
 ): Promise<{ readonly to: Position; readonly count: number }> {
   if (hasReached(from, target)) return { to: from, count: 0 };
   const start = typeof from === "number" ? { from } : { cursor: from };
   const watch = client.watch({ ...start, progress: true, signal, onOutage: rethrow });
   const wanted = marksOf(target);
-  const corrected = timeCorrection(begunMs);
   let block: SavedChange[] = [];
   let [bytes, count, checkedAt] = [0, 0, 0];
   try {
@@ -70,7 +90,7 @@ export async function copyChanges(
         count++;
         bytes += CHANGE_BYTES + change.key.length + (change.put?.value.length ?? 0);
         if (bytes >= BLOCK_BYTES) {
-          await write(encodeBlock(block));
+          await write(encodeBlock({ changes: block, side: [] }));
           [block, bytes] = [[], 0];
           onProgress(undefined, `${count} changes copied`);
         }
@@ -80,7 +100,7 @@ export async function copyChanges(
       }
       const to = watch.cursor ?? event.revision + 1;
       if (!hasReached(to, target)) continue;
-      if (block.length > 0) await write(encodeBlock(block));
+      if (block.length > 0) await write(encodeBlock({ changes: block, side: [] }));
       return { to, count };
     }
   } catch (error) {
@@ -96,15 +116,8 @@ function savedChange(change: KeyChange, corrected: (timeMs: number) => number): 
   const { key, revision, time, author } = change;
   if (time === undefined) throw new HistoryGap("changes have no time until all members run 0.3.0 or later");
   const timeMs = corrected(time.getTime());
-  if (change.kind === "delete") return { key, revision, timeMs, author, put: undefined };
-  const { value, createRevision, version, leaseId } = change.record;
-  return {
-    key,
-    revision,
-    timeMs,
-    author,
-    put: { value, createRevision, version, leaseId, timeLeftMs: change.timeLeftMs },
-  };
+  const put = change.kind === "delete" ? undefined : { ...change.record, timeLeftMs: change.timeLeftMs };
+  return { key, revision, timeMs, author, put };
 }
 
 function marksOf(position: Position): WatchPosition {

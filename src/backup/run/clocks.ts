@@ -1,3 +1,5 @@
+import type { Clock } from "../../base/seams.ts";
+
 /** Clocks that are further apart than this cannot both be right. */
 export const CLOCK_ERROR_MS = 60_000;
 
@@ -11,9 +13,8 @@ export function believedMs(leaderMs: number, membersMs: readonly number[]): numb
  * Corrects the times of the changes that a round copies, beginning now, at `begunMs`. After a leader whose clock was
  * ahead they lie in the future, and a restore of any earlier moment would leave them out.
  */
-export function timeCorrection(begunMs: number): (timeMs: number) => number {
-  const startMs = performance.now();
+export function timeCorrection(begunMs: number, clock: Clock): (timeMs: number) => number {
+  const startMs = clock.nowMs();
   const latestMs = begunMs + CLOCK_ERROR_MS;
-  return (timeMs) =>
-    timeMs > latestMs && timeMs > latestMs + performance.now() - startMs ? begunMs : timeMs;
+  return (timeMs) => (timeMs > latestMs && timeMs > latestMs + clock.nowMs() - startMs ? begunMs : timeMs);
 }

@@ -1,8 +1,10 @@
 import { toHex } from "../../base/bytes.ts";
+import { CLUSTER_0_4 } from "../../base/cluster-version.ts";
 import { failure, KvdError } from "../../base/errors.ts";
 import { EXIT_CODES } from "../../base/exit-codes.ts";
 import type { Job } from "../../base/job.ts";
 import { ProgramError, usageError } from "../../base/program-error.ts";
+import type { Clock } from "../../base/seams.ts";
 import {
   leaderOf,
   NODE_TIMEOUT_MS,
@@ -10,21 +12,23 @@ import {
   surveyMembers,
   whyNoLeader,
 } from "../../monitor/survey.ts";
-import {
-  BackupDamage,
-  BackupDirectory,
-  dataName,
-  folderName,
-  recordName,
-} from "../format/backup-directory.ts";
+import { asDamage, type BackupDirectory, type Folder, folderName } from "../format/backup-directory.ts";
 import { type BackupRecord, type Position, principalTag } from "../format/backup-record.ts";
-import { endsOf } from "../restore/restore-plan.ts";
+import type { Chain } from "../restore/contents.ts";
 import type { Source } from "../snapshot/snapshot-fetch.ts";
 import { saveWhole } from "../snapshot/whole-snapshot.ts";
 import type { BackupWriter } from "./backup-writer.ts";
-import { copyChanges, HistoryGap, hasReached, presentPosition, revisionBefore } from "./change-feed.ts";
-import { believedMs, CLOCK_ERROR_MS } from "./clocks.ts";
-import { type KeepRule, keptRecords } from "./thinning.ts";
+import {
+  copyChanges,
+  HistoryGap,
+  hasReached,
+  passTime,
+  presentPosition,
+  revisionBefore,
+} from "./change-feed.ts";
+import { believedMs, CLOCK_ERROR_MS, timeCorrection } from "./clocks.ts";
+import { copySideLog, isQuiet, presentSidePosition, sidePageAt } from "./side-feed.ts";
+import { type KeepRule, keepRuleOf, keptRecords } from "./thinning.ts";
 
 /** While nothing changes, a run that follows writes a record only this often. */
 const IDLE_MS = 60_000;
@@ -32,16 +36,20 @@ const IDLE_MS = 60_000;
 const FULL_COPY_PAUSE_MS = 5 * 60_000;
 /** A restore must apply all changes of a folder. So they may not outgrow both this and twice the full copy. */
 const CHANGES_BYTES_MIN = 256 * 2 ** 20;
+/** A run that follows spends at most this share of its time on checking its files again. */
+const CHECK_SHARE = 0.02;
 const FIRST = "it is the first";
 
 export interface BackupSettings {
   readonly recipients: readonly string[];
   readonly fullEveryMs: number;
-  readonly keep: KeepRule;
+  /** The parts of the rule that this run changes. The directory remembers the others. */
+  readonly keep: Partial<KeepRule>;
 }
 
 export interface BackupContext extends Source {
   readonly job: Job;
+  readonly clock: Clock;
   readonly writer: BackupWriter;
   readonly settings: BackupSettings;
 }
@@ -52,18 +60,15 @@ export interface Round {
   readonly full: BackupRecord | undefined;
   readonly last: BackupRecord;
   readonly changes: number;
-}
-
-/** The first and the last record of the newest folder. */
-interface Chain {
-  readonly full: BackupRecord;
-  readonly last: BackupRecord;
+  /** The folders that it has removed, and those of which it has kept only the full copy. */
+  readonly removed: readonly string[];
+  readonly thinned: readonly string[];
 }
 
 /** The fields of a record that describe the cluster at one moment. */
 type Facts = Pick<
   BackupRecord,
-  "cluster_id" | "until_ms" | "cluster_time_ms" | "principals" | "leader_lease_ms"
+  "cluster_id" | "until_ms" | "cluster_time_ms" | "principals" | "leader_lease_ms" | "keep"
 >;
 
 /** Brings a directory up to date with a cluster, round by round. */
@@ -71,48 +76,81 @@ export class Rounds {
   readonly #context: BackupContext;
   /** The directory's last readable record when the run began. */
   readonly #found: BackupRecord | undefined;
+  readonly #keep: KeepRule;
   /** What the next changes continue, or why they cannot. */
-  #chain: Chain | string;
+  #chain: Chain | string = FIRST;
   #isFirstRound = true;
+  /** When the files of the chain are checked next, by the monotonic clock. */
+  #checkDueMs = Number.NEGATIVE_INFINITY;
   /** The members that answered the last survey. */
   #answering: readonly Surveyed[] = [];
   /** The cluster's wall clock at the last survey. */
   #clockMs = 0;
+  /** Whether all members ran 0.4.0 or later at the last survey. */
+  #hasSideLog = false;
+  #reportedMs = 0;
 
   /** Throws if the run would add plain files to an encrypted backup. */
-  constructor(context: BackupContext, directory: BackupDirectory) {
+  constructor(context: BackupContext) {
+    const { writer, settings } = context;
     this.#context = context;
-    this.#found = directory.newestRecord(() => undefined);
-    this.#chain = chainIn(directory, context.settings.recipients);
-    if (context.settings.recipients.length === 0 && (this.#found?.recipients.length ?? 0) > 0)
+    this.#found = writer.read().newestRecord(() => undefined);
+    this.#keep = keepRuleOf(this.#found?.keep, settings.keep);
+    if (settings.recipients.length === 0 && (this.#found?.recipients.length ?? 0) > 0)
       throw usageError(
-        `the backup in '${directory.path}' is encrypted: pass --encrypt-to, or name another directory`,
+        `the backup in '${writer.path}' is encrypted: pass --encrypt-to, or name another directory`,
       );
   }
 
   /** Saves every change that is acknowledged by now, and a full copy if one is due. */
   async next(): Promise<Round> {
+    const { job, writer } = this.#context;
+    if (this.#isFirstRound) await writer.removeUnfinished();
+    await this.#checkFiles();
     const saved = await this.#catchUp(this.#isFirstRound);
     const due = this.#reasonForCopy();
-    this.#isFirstRound = false;
-    if (typeof this.#chain === "string" && due !== FIRST)
-      this.#context.job.onNote(`the backup has a gap, because ${due}`);
+    if (typeof this.#chain === "string" && due !== FIRST) job.onNote(`the backup has a gap, because ${due}`);
     const full = due === undefined ? undefined : await this.#copy(due);
     const changes = full === undefined ? saved : saved + (await this.#catchUp(true));
-    if (typeof this.#chain !== "string") return this.#reported({ full, last: this.#chain.last, changes });
-    const message = `a full copy is saved, but no later change, because ${this.#chain}: see the alert KvdBackupTooOld in TROUBLESHOOTING.md`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "compacted" });
+    const removals = full === undefined ? { removed: [], thinned: [] } : await this.#thin(full);
+    if (this.#isFirstRound && !this.#hasSideLog)
+      job.onNote(
+        "until all members run 0.4.0, only full copies have the exact leases, principals and audit trail",
+      );
+    this.#isFirstRound = false;
+    if (typeof this.#chain === "string") {
+      const message = `a full copy is saved, but no later change, because ${this.#chain}: see the alert KvdBackupTooOld in TROUBLESHOOTING.md`;
+      throw new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "compacted" });
+    }
+    const { last } = this.#chain;
+    await this.#report(last.until_ms);
+    return { full, last, changes, ...removals };
   }
 
-  /** Tells the members how far the backup reaches. One that is down misses it, and the others make up for that. */
-  async #reported(round: Round): Promise<Round> {
-    const { client } = this.#context;
-    const until = new Date(round.last.until_ms);
+  /** Every later moment needs all files of the newest folder, so a run builds only on files that it has checked. */
+  async #checkFiles(): Promise<void> {
+    const { clock, writer, settings, job } = this.#context;
+    const startMs = clock.nowMs();
+    if (startMs < this.#checkDueMs) return;
+    this.#chain = await chainIn(writer.read(), settings.recipients, job);
+    this.#checkDueMs = startMs + (clock.nowMs() - startMs) / CHECK_SHARE;
+  }
+
+  /** Tells the cluster how far the backup reaches. The backup is good even if that fails. */
+  async #report(untilMs: number): Promise<void> {
+    if (untilMs === this.#reportedMs) return;
+    this.#reportedMs = untilMs;
+    const {
+      client,
+      job: { signal },
+    } = this.#context;
+    const until = new Date(untilMs);
     const limits = { timeoutMs: NODE_TIMEOUT_MS };
     await Promise.allSettled(
-      this.#answering.map(({ address }) => client.operator.reportBackup(address, until, limits)),
+      this.#hasSideLog
+        ? [client.operator.noteBackup(until, { signal })]
+        : this.#answering.map(({ address }) => client.operator.reportBackup(address, until, limits)),
     );
-    return round;
   }
 
   #reasonForCopy(): string | undefined {
@@ -124,23 +162,33 @@ export class Rounds {
     if (ageMs >= this.#context.settings.fullEveryMs) return "the last one is older than --full-every";
     if (last.folder_bytes - full.bytes > Math.max(CHANGES_BYTES_MIN, 2 * full.bytes))
       return "the changes have outgrown the last one";
-    // Only a full copy has the verifiers of the secrets.
+    if (this.#hasSideLog)
+      return last.side === undefined ? "the last one is from before the upgrade to 0.4.0" : undefined;
+    // Without a side log, only a full copy has the verifiers of the secrets.
     const hasNewKey = last.principals.some((tag) => !full.principals.includes(tag));
     if (hasNewKey && (this.#isFirstRound || ageMs >= FULL_COPY_PAUSE_MS))
       return "a principal is new, or has a new key";
     return undefined;
   }
 
-  /** The position is taken before the snapshot, so the changes that follow overlap with it and none is missed. */
+  /** The positions are taken before the snapshot, so the changes that follow overlap with it and none is missed. */
   async #copy(reason: string): Promise<BackupRecord> {
     const { client, job, writer, settings } = this.#context;
     const { facts: before } = await this.#survey();
-    const position =
-      typeof this.#chain === "string" ? await presentPosition(client, job.signal) : this.#chain.last.to;
-    const { folders } = new BackupDirectory(writer.path);
-    const existing = folders.filter(({ files }) => files.size > 0);
-    // One clock that is far ahead must not make everything look old.
-    const earlier = keptRecords(existing, settings.keep, Math.min(before.until_ms, Date.now()));
+    const last = typeof this.#chain === "string" ? undefined : this.#chain.last;
+    const side = this.#hasSideLog && (last?.side?.to ?? (await presentSidePosition(this.#context)));
+    const position = last?.to ?? (await presentPosition(client, job.signal));
+    const start = {
+      from: position,
+      to: position,
+      ...(side && { side: { from: side, to: side } }),
+      after_gap: last === undefined,
+    };
+    const { folders } = writer.read();
+    const earlier = this.#kept(
+      folders.filter(({ files }) => files.size > 0),
+      before.until_ms,
+    );
     const folder = folderName((folders.at(-1)?.number ?? 0) + 1, before.until_ms);
     const place = { folder, index: 0, recipients: [...settings.recipients], bytesBefore: 0 };
     const full = await writer.addFolder(place, async (write) => {
@@ -153,40 +201,46 @@ export class Rounds {
       const { revision, keyCount: keys } = manifest.machine;
       // A principal that was created meanwhile may be missing in the snapshot.
       const facts = { ...(await this.#survey()).facts, principals: before.principals };
-      return { ...facts, from: position, to: position, revision, keys, folder_changes: 0, reason, earlier };
+      return { ...facts, ...start, revision, keys, folder_changes: 0, reason, earlier };
     });
     this.#chain = { full, last: full };
-    await writer.thin(existing, earlier);
     return full;
+  }
+
+  /** How many records each folder keeps. */
+  #kept(folders: readonly Folder[], clusterMs: number): Record<string, number> {
+    const { clock, job, settings } = this.#context;
+    const isRuleKnown = this.#found?.keep !== undefined || Object.keys(settings.keep).length > 0;
+    // One clock that is far ahead must not make everything look old.
+    if (isRuleKnown || !this.#isFirstRound || folders.length === 0)
+      return keptRecords(folders, this.#keep, Math.min(clusterMs, clock.wallMs()));
+    job.onNote(
+      "the directory does not say what it keeps, so nothing is removed now; the next full copy applies the defaults, unless a run sets --keep, --keep-daily or --keep-weekly",
+    );
+    return Object.fromEntries(folders.map(({ name, count }) => [name, count]));
+  }
+
+  async #thin({ folder, earlier = {} }: BackupRecord): Promise<Pick<Round, "removed" | "thinned">> {
+    const { writer } = this.#context;
+    const older = writer.read().folders.filter(({ name }) => name !== folder);
+    await writer.thin(older, earlier);
+    return {
+      removed: older.filter(({ name }) => earlier[name] === undefined).map(({ name }) => name),
+      thinned: older.filter(({ name, count }) => (earlier[name] ?? count) < count).map(({ name }) => name),
+    };
   }
 
   /** Returns the number of changes that it has saved. A gap ends the chain. */
   async #catchUp(needsRecord: boolean): Promise<number> {
     if (typeof this.#chain === "string") return 0;
-    const { client, job, writer } = this.#context;
     const { full, last } = this.#chain;
     const { facts: surveyed, leader } = await this.#survey();
     const facts = { ...surveyed, until_ms: Math.max(last.until_ms, surveyed.until_ms) };
-    const { target, keys } = await this.#target(leader);
-    const isIdle = hasReached(last.to, target) && facts.principals.join() === last.principals.join();
-    if (isIdle && !needsRecord && facts.until_ms - last.until_ms < IDLE_MS) return 0;
-    const { folder, recipients } = last;
-    const place = { folder, index: last.index + 1, recipients, bytesBefore: last.folder_bytes };
     try {
-      const record = await writer.addChanges(place, async (write) => {
-        const wanted = { from: last.to, target, begunMs: facts.until_ms };
-        const { to, count } = await copyChanges(client, wanted, write, job);
-        const revision = Math.max(last.revision, revisionBefore(to));
-        const counted = to === target && keys !== undefined && { keys };
-        return {
-          ...facts,
-          from: last.to,
-          to,
-          revision,
-          ...counted,
-          folder_changes: last.folder_changes + count,
-        };
-      });
+      const hasChanged =
+        (await this.#hasChangedSince(last)) || facts.principals.join() !== last.principals.join();
+      if (!hasChanged && !needsRecord && facts.until_ms - last.until_ms < IDLE_MS) return 0;
+      const record = await this.#addChanges(last, facts, leader);
       this.#chain = { full, last: record };
       return record.folder_changes - last.folder_changes;
     } catch (error) {
@@ -194,6 +248,40 @@ export class Rounds {
       this.#chain = error.message;
       return 0;
     }
+  }
+
+  /** Rejects with HistoryGap unless the cluster continues the history of this record. */
+  async #hasChangedSince({ side, to, until_ms }: BackupRecord): Promise<boolean> {
+    const { client, job } = this.#context;
+    const now = await presentPosition(client, job.signal);
+    if (side !== undefined && this.#hasSideLog)
+      return !isQuiet(await sidePageAt(side.to, this.#context)) || !hasReached(to, now);
+    // Without a mark the evidence is weaker: a cluster that was made anew has no history of the record's time.
+    if (side === undefined && hasReached(now, to) && (await passTime(client, until_ms, job.signal)))
+      return !hasReached(to, now);
+    throw new HistoryGap("the cluster's history does not reach back to the last backup");
+  }
+
+  async #addChanges(last: BackupRecord, facts: Facts, leader: Surveyed): Promise<BackupRecord> {
+    const { client, clock, job, writer } = this.#context;
+    const corrected = timeCorrection(facts.until_ms, clock);
+    await passTime(client, facts.until_ms, job.signal);
+    const { target, keys } = await this.#target(leader);
+    const { folder, recipients } = last;
+    const place = { folder, index: last.index + 1, recipients, bytesBefore: last.folder_bytes };
+    return writer.addChanges(place, async (write) => {
+      const feed = { client, job, write, corrected };
+      const { to, count } = await copyChanges(last.to, target, feed);
+      return {
+        ...facts,
+        from: last.to,
+        to,
+        ...(last.side && { side: { from: last.side.to, to: await copySideLog(last.side.to, feed) } }),
+        revision: Math.max(last.revision, revisionBefore(to)),
+        ...(to === target && keys !== undefined && { keys }),
+        folder_changes: last.folder_changes + count,
+      };
+    });
   }
 
   /** Where a round ends. Without shards the leader also tells how many keys there are at that position. */
@@ -223,30 +311,44 @@ export class Rounds {
     const { principals } = await client.principals({ signal: job.signal });
     const clocksMs = members.flatMap((member) => member.status?.measures?.wallMs ?? []);
     this.#clockMs = believedMs(status.measures.wallMs, clocksMs);
+    this.#hasSideLog = (status.clusterVersion ?? 0) >= CLUSTER_0_4;
+    // An earlier leader, or that of another group, may have stamped changes with a clock that is a little ahead.
+    const changesMs = members.flatMap(
+      (member) => member.status?.measures?.figures.get("change_time_ms") ?? [],
+    );
     const facts = {
       cluster_id: clusterId,
-      until_ms: this.#clockMs,
+      until_ms: Math.max(this.#clockMs, ...changesMs.filter((ms) => ms <= this.#clockMs + CLOCK_ERROR_MS)),
       cluster_time_ms: Math.floor(status.timeMs),
       principals: principals.map(({ id, role, prefix, keyTag = "" }) =>
         principalTag(id, role, prefix, keyTag),
       ),
       leader_lease_ms: status.leaderLeaseMs,
+      keep: this.#keep,
     };
     return { facts, leader };
   }
 }
 
 /** The newest folder's records, or the reason why it cannot be continued. */
-function chainIn(directory: BackupDirectory, recipients: readonly string[]): Chain | string {
+async function chainIn(
+  directory: BackupDirectory,
+  recipients: readonly string[],
+  job: Job,
+): Promise<Chain | string> {
   const folder = directory.folders.at(-1);
   if (folder === undefined) return FIRST;
-  const ends = endsOf(directory, folder);
-  if (ends instanceof BackupDamage) return `'${ends.file}' ${ends.flaw}`;
-  if (recipients.join() !== ends.full.recipients.join()) return "the keys of --encrypt-to have changed";
-  for (let index = 0; index < folder.count; index++) {
-    const names = [recordName(index), dataName({ index, recipients: ends.full.recipients })];
-    const missing = names.find((name) => !folder.files.has(name));
-    if (missing !== undefined) return `'${folder.name}/${missing}' is missing`;
+  try {
+    const full = directory.record(folder.name, 0);
+    if (recipients.join() !== full.recipients.join()) return "the keys of --encrypt-to have changed";
+    let last = full;
+    for (last of directory.records(folder)) {
+      job.onProgress(last.index / folder.count, `${last.index} of ${folder.count} files checked`);
+      await directory.check(last, job.signal);
+    }
+    return { full, last };
+  } catch (error) {
+    const { file, flaw } = asDamage(error);
+    return `'${file}' ${flaw}`;
   }
-  return ends;
 }

@@ -249,7 +249,7 @@ function addExpiries(registry: Registry, { measures }: NodeStatus): void {
   }
 }
 
-/** A node that no backup has reported to since its start has no such series. */
+/** A cluster without a backup has no such series. */
 function addBackup(registry: Registry, { measures }: NodeStatus): void {
   const help = "the last good backup has all changes up to this time, seconds since 1970";
   const gauge = new Gauge({ name: "kvd_backup_time_seconds", help, registers: [registry] });

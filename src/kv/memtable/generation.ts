@@ -31,6 +31,7 @@ export class Generation {
   readonly #expiries = new Map<string, Row>();
   readonly #principals = new Map<string, Row>();
   readonly #audit = new Map<number, Row>();
+  readonly #side = new Map<number, Row>();
   readonly #tombstones = new Map<string, TombstoneRow>();
   #watermark: Slot;
   #meta: MachineMeta | undefined;
@@ -64,7 +65,8 @@ export class Generation {
       this.#leases.size +
       this.#expiries.size +
       this.#principals.size +
-      this.#audit.size;
+      this.#audit.size +
+      this.#side.size;
     // Changes are appended to their table, which costs less than rows all over it, so they count apart.
     const isLong = keys.length + others > SLICE_ROWS_MAX || rows.revisions.length > SLICE_ROWS_MAX;
     return isLong || this.bytes > SLICE_BYTES_MAX;
@@ -83,7 +85,7 @@ export class Generation {
     const meta = this.#meta;
     assert(meta !== undefined, "I14: a slice holds at least one slot");
     const rows: Row[] = this.#executed.values().map(({ row }) => row);
-    for (const table of [this.#leases, this.#expiries, this.#principals, this.#audit])
+    for (const table of [this.#leases, this.#expiries, this.#principals, this.#audit, this.#side])
       for (const row of table.values()) rows.push(row);
     this.#addTombstones(rows, meta.compacted);
 
@@ -116,8 +118,9 @@ export class Generation {
       case "principals":
         return this.#set(this.#principals, row.id, row);
       case "audit":
+      case "side":
         this.#bytes += row.body?.length ?? 0;
-        return this.#set(this.#audit, row.id, row);
+        return this.#set(row.table === "audit" ? this.#audit : this.#side, row.id, row);
       case "tombstones":
         return this.#set(this.#tombstones, keyText(row.key), { ...row, key: copyBytes(row.key) });
       default:

@@ -6,6 +6,7 @@ import { deleteKey } from "./delete.ts";
 import { deleteRange } from "./delete-range.ts";
 import { leaseGrant, leaseKeepAlive, leaseRevoke } from "./lease.ts";
 import { modify } from "./modify.ts";
+import { noteBackup } from "./note-backup.ts";
 import { principalCreate, principalRevoke, principalRotate } from "./principal.ts";
 import { put } from "./put.ts";
 import { putAll } from "./put-all.ts";
@@ -40,5 +41,6 @@ export const OPERATIONS = [
   raiseFloor,
   auditNote,
   limitAudit,
+  noteBackup,
   resetTime,
 ] as const;

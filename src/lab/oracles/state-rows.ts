@@ -28,6 +28,7 @@ export class StateRows implements AppliedState {
   readonly expiries = new Map<string, Expiry>();
   readonly principals = new Map<string, Principal>();
   readonly audit = new Map<number, Uint8Array>();
+  readonly side = new Map<number, Uint8Array>();
   /** The revision of each key's tombstone. */
   readonly deleted = new Map<string, number>();
   /** Ascending. */
@@ -46,6 +47,7 @@ export class StateRows implements AppliedState {
     for (const { key, expiry } of recovered.expiries()) rows.expiries.set(keyText(key), expiry);
     for (const { id, principal } of recovered.principals()) rows.principals.set(id, principal);
     for (const { id, body } of recovered.audit()) rows.audit.set(id, body);
+    for (const { id, body } of recovered.side()) rows.side.set(id, body);
     return rows;
   }
 
@@ -55,6 +57,7 @@ export class StateRows implements AppliedState {
       watermark: this.watermark,
       meta: this.meta,
       audit: () => ascending(this.audit).map(([id, body]) => ({ id, body })),
+      side: () => ascending(this.side).map(([id, body]) => ({ id, body })),
       executed: () => ascending(this.executed).map(([slot, records]) => ({ slot, records })),
       leases: () => ascending(this.leases).map(([id, lease]) => ({ id, lease })),
       expiries: () => ascending(this.expiries).map(([text, expiry]) => ({ key: textBytes(text), expiry })),
@@ -78,7 +81,8 @@ export class StateRows implements AppliedState {
       case "principals":
         return setRow(this.principals, row.id, row.principal);
       case "audit":
-        return setRow(this.audit, row.id, row.body);
+      case "side":
+        return setRow(this[row.table], row.id, row.body);
       case "tombstones":
         return setRow(this.deleted, keyText(row.key), row.revision);
       case "events":

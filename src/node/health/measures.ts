@@ -66,7 +66,7 @@ export class Measures {
     this.#leadersMs = [...this.#recentLeaders(nowMs), nowMs].slice(-LEADERS_MAX);
   }
 
-  /** A backup has all changes up to this wall-clock time. The node remembers it until it restarts. */
+  /** A backup has all changes up to this wall-clock time. Only a backup that cannot use the side log reports here. */
   onBackup(untilMs: number): void {
     this.#backupUntilMs = untilMs;
   }

@@ -71,6 +71,9 @@ export class Status {
       .set("audit_dropped", dropped)
       .set("change_time_ms", Math.max(...groups.all.map(({ state }) => state.machine.wallMs)))
       .set("links", this.#context.sources.count);
+    const { backupUntilMs } = groups.home.state.machine.sideLog;
+    if (backupUntilMs !== undefined && backupUntilMs > (figures.get("backup_until_ms") ?? 0))
+      figures.set("backup_until_ms", backupUntilMs);
     const counters = new Map([...plain.counters, ...this.#context.load.counters()]);
     const status = {
       ...plain,

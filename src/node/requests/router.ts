@@ -180,6 +180,7 @@ export class Router {
       case "floor":
       case "principals":
       case "audit":
+      case "side-log":
       case "copy-page":
         return group.queries.read(origin, request);
       case "leases":

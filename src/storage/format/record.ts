@@ -44,6 +44,7 @@ export const RECORD_TYPE = {
   undo: 22,
   keyReference: 23,
   audit: 24,
+  side: 25,
 } as const;
 
 export type RecordType = (typeof RECORD_TYPE)[keyof typeof RECORD_TYPE];

@@ -2,8 +2,8 @@ import { LayoutError } from "../../base/layout.ts";
 import { EMPTY_ROW_BYTES } from "../../kv/history/event-layout.ts";
 import type { KeyHead } from "../../kv/key-record.ts";
 import type { ChangePlace } from "../../kv/memtable/packed-rows.ts";
+import { decodeKeyRecord } from "../../kv/row-bodies.ts";
 import { RECORD_HEADER_BYTES, RECORD_TYPE, typeOf, unsealedRecord } from "./record.ts";
-import { decodeKeyRecord } from "./row-bodies.ts";
 import { readChunk, readRevision } from "./schema.ts";
 
 // A reference is six varints, because the more rows share a page, the fewer pages a slice dirties:

@@ -10,8 +10,8 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../base/layout.ts";
  * `tails`, the floor in the mark of a state, and stored answers of ranges and nested transactions.
  * Version 20 turned a flag in the mark of a state into the cluster version.
  * It also has longer keys, and wide ids in the records of keys and leases.
- * It added `mustSkip` to that mark.
  * It added the URL of the etcd door to the record of a peer.
+ * It added `mustSkip` to the mark, and the table `side`.
  * Older records are read as they are.
  */
 export const FORMAT_VERSION = 20;
@@ -40,15 +40,17 @@ export const ROW_TABLES = [
   "tombstones",
   "replaced",
   "audit",
+  "side",
 ] as const;
 export type RowTable = (typeof ROW_TABLES)[number];
 export const STATE_TABLES = ["meta", ...ROW_TABLES] as const;
 /**
- * The tables that format 19 added. `replaced` has the same rows as `keys`, without references. A row of `audit` has an
+ * The tables that formats 19 and 20 added. `side` holds the side log (`kv/side-log.ts`).
+ * `replaced` has the same rows as `keys`, without references. A row of `audit` has an
  * entry of the audit trail under its id, or the trail's setting under 0. No mark counts these rows. An older state gets the
  * tables when it is opened for writing. Version 0.2.0 refuses a snapshot with such rows.
  */
-export const ADDED_TABLES: ReadonlySet<string> = new Set<RowTable>(["replaced", "audit"]);
+export const ADDED_TABLES: ReadonlySet<string> = new Set<RowTable>(["replaced", "audit", "side"]);
 /**
  * Holds the ends of large rows of `events`, under the same keys (`lmdb/row-tails.ts`). Format 19 added it in the same way.
  * Readers of an environment see only whole rows, so no snapshot has this table.

@@ -3,11 +3,17 @@ import { GROUP_ZERO, type GroupId, type Slot } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { encodeExecuted } from "../../kv/exactly-once/executed-layout.ts";
 import { encodeEvents } from "../../kv/history/event-layout.ts";
+import {
+  encodeCount,
+  encodeExpiry,
+  encodeKeyRecord,
+  encodeLease,
+  encodePrincipal,
+} from "../../kv/row-bodies.ts";
 import type { Row } from "../../kv/slot-effects.ts";
 import type { ReplacedRow } from "../../kv/state.ts";
 import type { RowOperation } from "./record.ts";
 import { addChecksum, labelRecord, RECORD_HEADER_BYTES, RECORD_TYPE, unsealedRecord } from "./record.ts";
-import { encodeCount, encodeExpiry, encodeKeyRecord, encodeLease, encodePrincipal } from "./row-bodies.ts";
 import { eventKey, leaseKey, principalKey, type RowTable, slotKey, userKey } from "./schema.ts";
 import { RECORD_TYPES } from "./stored-row.ts";
 
@@ -61,6 +67,7 @@ export function unsealedOperation(group: GroupId, row: Row | ReplacedRow): RowOp
       return operationOf(row.table, userKey(group, row.key), body);
     }
     case "audit":
+    case "side":
       return operationOf(row.table, slotKey(group, row.id as Slot), row.body);
     default:
       return unreachable(row);

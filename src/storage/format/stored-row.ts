@@ -3,10 +3,16 @@ import { LayoutError } from "../../base/layout.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { decodeExecuted } from "../../kv/exactly-once/executed-layout.ts";
 import { decodeEvents } from "../../kv/history/event-layout.ts";
+import {
+  decodeCount,
+  decodeExpiry,
+  decodeKeyRecord,
+  decodeLease,
+  decodePrincipal,
+} from "../../kv/row-bodies.ts";
 import type { Row } from "../../kv/slot-effects.ts";
 import type { ReplacedRow } from "../../kv/state.ts";
 import { isSoundRecord, openRecord, RECORD_TYPE, type RecordType } from "./record.ts";
-import { decodeCount, decodeExpiry, decodeKeyRecord, decodeLease, decodePrincipal } from "./row-bodies.ts";
 import {
   type RowTable,
   readChunk,
@@ -28,6 +34,7 @@ export const RECORD_TYPES: Readonly<Record<RowTable, RecordType>> = {
   tombstones: RECORD_TYPE.tombstone,
   replaced: RECORD_TYPE.key,
   audit: RECORD_TYPE.audit,
+  side: RECORD_TYPE.side,
 };
 
 /** Whether the row is a removal, or is what was written under its key. */
@@ -58,6 +65,7 @@ export function decodeStoredRow(crypto: Crypto, stored: StoredRow): Row | Replac
     case "tombstones":
       return { table, key: readUserKey(key), revision: body && decodeCount(body) };
     case "audit":
+    case "side":
       return { table, id: readSlot(key), body };
     case "events":
       if (body === undefined) throw new LayoutError("a row of changes has no body");

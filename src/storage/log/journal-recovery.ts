@@ -1,9 +1,9 @@
 import { equalBytes } from "../../base/bytes.ts";
 import type { Crypto } from "../../base/seams.ts";
+import { encodeCount } from "../../kv/row-bodies.ts";
 import { fileSystemError, hasCode } from "../directory/data-directory-error.ts";
 import type { Disk, EnvironmentOptions } from "../disk.ts";
 import { makeRecord, RECORD_TYPE, type RowOperation } from "../format/record.ts";
-import { encodeCount } from "../format/row-bodies.ts";
 import { JOURNAL_KEY } from "../format/schema.ts";
 import type { Sizes } from "../sizes.ts";
 import type { Identity } from "../storage.ts";

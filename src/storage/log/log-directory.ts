@@ -2,6 +2,7 @@ import { present } from "../../base/assert.ts";
 import { GROUP_ZERO, type GroupId, type NodeId } from "../../base/ids.ts";
 import { FieldReader, FieldWriter } from "../../base/layout.ts";
 import type { Crypto } from "../../base/seams.ts";
+import { decodeCount, encodeCount } from "../../kv/row-bodies.ts";
 import { DataDirectoryError, REPLACE_NODE_ADVICE } from "../directory/data-directory-error.ts";
 import { FIRST_STATE } from "../directory/directory-contents.ts";
 import type { Disk, Environment } from "../disk.ts";
@@ -15,7 +16,6 @@ import {
   type RecordType,
   type RowOperation,
 } from "../format/record.ts";
-import { decodeCount, encodeCount } from "../format/row-bodies.ts";
 import {
   FORMAT_KEY,
   FORMAT_VERSION,

@@ -35,6 +35,10 @@ export class JoinedRows {
     if (rows.length > 0) await this.#environment.commit(rows);
   }
 
+  get(table: RowTable, key: Uint8Array): StoredRow {
+    return { table, key, value: this.#environment.get(table, key) };
+  }
+
   count(table: RowTable): number {
     return this.#environment.rows(table);
   }

@@ -140,7 +140,7 @@ export class SnapshotFileReader {
   #takeManifest(): SnapshotFileItem | undefined {
     const bytes = this.#rest;
     const isBegun = MAGIC.subarray(0, bytes.length).every((byte, at) => byte === bytes[at]);
-    if (!isBegun) throw notASnapshot();
+    if (!isBegun) throw notASnapshot(bytes);
     if (bytes.length < HEADER_BYTES) return undefined;
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     const layout = view.getUint32(8);
@@ -224,9 +224,20 @@ export function damaged(why: string): SnapshotFileError {
   return new SnapshotFileError("damaged", `the snapshot is damaged: ${why}; use another copy`);
 }
 
-function notASnapshot(): SnapshotFileError {
-  return new SnapshotFileError(
-    "not_a_snapshot",
-    "this is not a snapshot of kvd: name a file that kvadm snapshot save or etcdctl snapshot save wrote",
-  );
+/** How wrapped snapshots begin, and how to unwrap them. */
+const WRAPPINGS = [
+  ["age-encryption.org/", "encrypted with age", "age -d -i KEY-FILE"],
+  ["-----BEGIN AGE ", "encrypted with age", "age -d -i KEY-FILE"],
+  ["\x1f\x8b", "compressed with gzip", "gzip -dc"],
+  ["\x28\xb5\x2f\xfd", "compressed with zstd", "zstd -dc"],
+] as const;
+
+function notASnapshot(bytes: Uint8Array): SnapshotFileError {
+  const start = String.fromCharCode(...bytes.subarray(0, HEADER_BYTES));
+  const [, how, command] = WRAPPINGS.find(([magic]) => start.startsWith(magic)) ?? [];
+  const message =
+    how === undefined
+      ? "this is not a snapshot of kvd: name a file that kvadm snapshot save or etcdctl snapshot save wrote"
+      : `this file is ${how}: pipe it through '${command}', and name - as the file`;
+  return new SnapshotFileError("not_a_snapshot", message);
 }

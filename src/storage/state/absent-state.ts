@@ -24,6 +24,7 @@ export class AbsentState implements StateStorage {
       expiries: () => [],
       principals: () => [],
       audit: () => [],
+      side: () => [],
     };
   }
 

@@ -16,7 +16,13 @@ import type { SnapshotSource } from "../snapshots/snapshot-source.ts";
 const SKIPPED_REVISIONS_MIN = 1_000_000;
 
 /** A new cluster does not take over the old one's requests, nor its history of changes and deleted keys. */
-const LEFT_OUT: ReadonlySet<RowTable> = new Set(["executed", "events", "tombstones", "replaced"]);
+export const PAST_TABLES: ReadonlySet<RowTable> = new Set([
+  "executed",
+  "events",
+  "tombstones",
+  "replaced",
+  "side",
+]);
 
 /** The state with which a new cluster begins. Its log begins at the state's watermark. */
 export interface FoundingState {
@@ -73,7 +79,7 @@ export function restoredState(source: RestoredSource, membership: Membership): F
       counts: { eventRows: 0, tombstones: 0 },
     },
     async *rows() {
-      for await (const rows of source.rows()) yield rows.filter(({ table }) => !LEFT_OUT.has(table));
+      for await (const rows of source.rows()) yield rows.filter(({ table }) => !PAST_TABLES.has(table));
     },
   };
 }

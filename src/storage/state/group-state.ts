@@ -77,7 +77,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
       leases: () => this.leases(),
       expiries: () => this.expiries(),
       principals: () => this.principals(),
-      audit: () => this.audit(),
+      audit: () => this.numbered("audit"),
+      side: () => this.numbered("side"),
     };
   }
 

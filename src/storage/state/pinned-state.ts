@@ -6,12 +6,12 @@ import type { Principal } from "../../kv/access/principal.ts";
 import { decodeExecuted } from "../../kv/exactly-once/executed-layout.ts";
 import { decodeEvents } from "../../kv/history/event-layout.ts";
 import type { KeyHead, KeyRecord, ListedHead } from "../../kv/key-record.ts";
+import { decodeCount, decodeExpiry, decodeLease, decodePrincipal } from "../../kv/row-bodies.ts";
 import type { ExecutedRecord } from "../../kv/slot-effects.ts";
 import type { AppliedState, EventRow, Expiry, Lease } from "../../kv/state.ts";
 import { type Environment, PAGE_BYTES, type RangeBounds, type ReadTransaction, type Row } from "../disk.ts";
 import { isIntact, openRecord } from "../format/record.ts";
 import { isReference } from "../format/reference-rows.ts";
-import { decodeCount, decodeExpiry, decodeLease, decodePrincipal } from "../format/row-bodies.ts";
 import {
   eventKey,
   groupKey,
@@ -225,8 +225,8 @@ export class PinnedState implements AppliedState {
       yield { id: readPrincipalId(key), principal: decodePrincipal(body) };
   }
 
-  *audit(): Generator<{ id: number; body: Uint8Array }> {
-    for (const { key, body } of this.bodies("audit")) yield { id: readSlot(key), body };
+  *numbered(table: "audit" | "side"): Generator<{ id: number; body: Uint8Array }> {
+    for (const { key, body } of this.bodies(table)) yield { id: readSlot(key), body };
   }
 
   /** The range of the rows whose user keys are in [start, end). */

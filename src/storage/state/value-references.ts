@@ -11,10 +11,10 @@ import {
   placeOf,
   type RowPlaces,
 } from "../../kv/memtable/packed-rows.ts";
+import { decodeKeyRecord, encodeKeyRecord } from "../../kv/row-bodies.ts";
 import type { RowOperation } from "../format/record.ts";
 import { isSoundRecord, makeRecord, RECORD_TYPE, type RecordType, typeOf } from "../format/record.ts";
 import { decodeReference, encodeReference, isReference, type Reference } from "../format/reference-rows.ts";
-import { decodeKeyRecord, encodeKeyRecord } from "../format/row-bodies.ts";
 import { eventKey, type RowTable, userKey } from "../format/schema.ts";
 import type { StoredRow } from "../format/snapshot-chunks.ts";
 import { unsealedOperation } from "../format/state-operation.ts";

@@ -23,7 +23,7 @@ import { LINEARIZABLE, type Request, type RequestOf } from "../request-messages.
 import { kvd } from "../schema.generated.js";
 import { shapeField } from "./shard-codec.ts";
 
-// The requests for the audit trail and for a node's load. Their questions and answers travel as shapes.
+// The requests for the audit trail, the side log and a node's load. Their questions and answers travel as shapes.
 
 const LOAD_QUESTION = struct<LoadQuestion>({
   node: TEXT,
@@ -32,6 +32,8 @@ const LOAD_QUESTION = struct<LoadQuestion>({
   sort: oneOf(LOAD_ORDERS),
   limit: WHOLE,
 });
+
+const SIDE_QUESTION = struct<{ from: number }>({ from: WHOLE });
 
 const USAGE_FIELDS = { reads: WHOLE, writes: WHOLE, bytes: WHOLE };
 
@@ -50,6 +52,18 @@ export function auditBody({ id, timeoutMs, question }: RequestOf<"audit">): kvd.
 
 export function loadBody({ id, timeoutMs, question }: RequestOf<"load">): kvd.ReportRequest.$Properties {
   return { id, timeoutMs, question: encodeShape(LOAD_QUESTION, question) };
+}
+
+export function sideLogBody({
+  id,
+  timeoutMs,
+  question,
+}: RequestOf<"side-log">): kvd.ReportRequest.$Properties {
+  return { id, timeoutMs, question: encodeShape(SIDE_QUESTION, question) };
+}
+
+export function readSideLog(reader: protobuf.Reader): Request {
+  return { kind: "side-log", ...readQuestion(reader, SIDE_QUESTION), consistency: LINEARIZABLE };
 }
 
 export function readAudit(reader: protobuf.Reader): Request {

@@ -2,7 +2,7 @@ import t from "tap";
 import { keptRecords } from "../../../src/backup/run/thinning.ts";
 
 const DAY_MS = 24 * 3_600_000;
-const RULE = { momentsMs: 2 * DAY_MS, days: 4, weeks: 3 };
+const RULE = { ms: 2 * DAY_MS, days: 4, weeks: 3 };
 /** A Monday. */
 const START_MS = Date.parse("2026-06-01T00:00:00Z");
 
@@ -23,7 +23,7 @@ function keptAfter(days: readonly number[]): Record<string, number> {
 t.test("the last days keep every moment, earlier days and weeks their first full copy", async (t) => {
   const twiceADay = Array.from({ length: 55 }, (_, half) => half / 2);
   t.strictSame(keptAfter(twiceADay), {
-    ...{ "day 7": 1, "day 14": 1, "day 21": 1, "day 23": 1, "day 24": 1 },
+    ...{ "day 7": 2, "day 14": 2, "day 21": 2, "day 23": 2, "day 24": 2 },
     ...{ "day 25": 100, "day 25.5": 100, "day 26": 100, "day 26.5": 100, "day 27": 100 },
   });
 });
@@ -31,6 +31,6 @@ t.test("the last days keep every moment, earlier days and weeks their first full
 t.test(
   "a long pause, or a clock that jumps ahead, keeps the last changes and the daily copies",
   async (t) => {
-    t.strictSame(keptAfter([0, 1, 2, 1000]), { "day 0": 1, "day 1": 1, "day 2": 100, "day 1000": 100 });
+    t.strictSame(keptAfter([0, 1, 2, 1000]), { "day 0": 2, "day 1": 2, "day 2": 100, "day 1000": 100 });
   },
 );

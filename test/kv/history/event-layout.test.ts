@@ -7,7 +7,7 @@ import {
   placedEvents,
   readEventRecord,
 } from "../../../src/kv/history/event-layout.ts";
-import { decodeCount } from "../../../src/storage/format/row-bodies.ts";
+import { decodeCount } from "../../../src/kv/row-bodies.ts";
 
 const EVENTS = [
   {

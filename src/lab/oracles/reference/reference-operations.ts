@@ -100,6 +100,7 @@ function resultOf(store: ReferenceStore, operation: Operation): Result {
       return { kind: operation.kind, revision: store.revision };
     case "audit-note":
     case "limit-audit":
+    case "note-backup":
       return { kind: operation.kind, revision: store.revision };
     case "configure":
       store.leaderLeaseMs = operation.leaderLeaseMs;
@@ -141,6 +142,7 @@ export function keysMaxOf(operation: Operation): number {
     case "configure":
     case "audit-note":
     case "limit-audit":
+    case "note-backup":
     case "principal-create":
     case "principal-rotate":
     case "principal-revoke":

@@ -29,6 +29,7 @@ type DataKind =
   | "range"
   | "principals"
   | "audit"
+  | "side-log"
   | "load"
   | "history"
   | "leases"

@@ -21,6 +21,7 @@ import type { Move, ShardMap } from "../../../kv/shards/map.ts";
 import { COPY_PAGE } from "../../../kv/shards/page.ts";
 import { PageMaker, type SourceState } from "../../../kv/shards/page-maker.ts";
 import { hasPrefix } from "../../../kv/shards/shard.ts";
+import { SIDE_PAGE } from "../../../kv/side-log.ts";
 import type { AppliedState, Expiry } from "../../../kv/state.ts";
 import { SHARD_VIEW } from "../../../wire/clients/shard-codec.ts";
 import type { LeaseItem, PrincipalItem, ReplyBody } from "../../../wire/reply-messages.ts";
@@ -31,7 +32,8 @@ export interface ReadSource {
   readonly state: AppliedState;
   /** The store's revision. */
   readonly revision: number;
-  readonly machine: SourceState["machine"] & Pick<Machine, "floor" | "compacted" | "principals" | "audit">;
+  readonly machine: SourceState["machine"] &
+    Pick<Machine, "floor" | "compacted" | "principals" | "audit" | "sideLog">;
   /** Cluster time. It is read only for what expires. */
   readonly time: { readonly timeMs: number };
 }
@@ -53,6 +55,7 @@ export function invalidReadReason(request: ReadRequest): Failure | undefined {
     case "floor":
     case "leases":
     case "audit":
+    case "side-log":
     case "principals":
     case "map":
     case "copy-page":
@@ -77,6 +80,11 @@ export function readAnswer(request: PresentRequest, source: ReadSource): ReplyBo
       return {
         kind: "report",
         content: encodeShape(AUDIT_ANSWER, auditPage(source.machine.audit, request.question)),
+      };
+    case "side-log":
+      return {
+        kind: "report",
+        content: encodeShape(SIDE_PAGE, source.machine.sideLog.page(request.question.from)),
       };
     case "map":
       return { kind: "shards", content: mapContent(request, source.machine.ownedShards.map) };

@@ -9,7 +9,18 @@ import type { Origin } from "../../replies.ts";
 export type ReadRequest =
   | Extract<
       Request,
-      { kind: "get" | "range" | "floor" | "principals" | "audit" | "watch" | "history" | "copy-page" }
+      {
+        kind:
+          | "get"
+          | "range"
+          | "floor"
+          | "principals"
+          | "audit"
+          | "side-log"
+          | "watch"
+          | "history"
+          | "copy-page";
+      }
     >
   | (Extract<Request, { kind: "map" }> & {
       readonly members: readonly Member[];

@@ -1,4 +1,4 @@
-import { BackupDirectory } from "../../../../backup/format/backup-directory.ts";
+import { SYSTEM_BACKUP_DISK } from "../../../../backup/disk.ts";
 import { refuseInvalidRecipients } from "../../../../backup/format/encryption.ts";
 import { BackupWriter } from "../../../../backup/run/backup-writer.ts";
 import {
@@ -10,6 +10,7 @@ import {
 import { KvdError } from "../../../../base/errors.ts";
 import { EXIT_CODES } from "../../../../base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../../base/program-error.ts";
+import { SystemClock } from "../../../../io/system-clock.ts";
 import { pause } from "../../../../io/system-timers.ts";
 import { formatBytes } from "../../../../monitor/status-table.ts";
 import { parseDuration } from "../../../../text/duration.ts";
@@ -31,7 +32,10 @@ export const runBackup: Command = {
     every: { type: "string", describe: "with --follow: the pause between two rounds [3s]" },
     "encrypt-to": { type: "string", describe: "encrypt the files to these public keys of age: KEY[,KEY...]" },
     "full-every": { type: "string", describe: "make a new full copy after this time [1d]" },
-    keep: { type: "string", describe: "keep every moment for this long [3d]" },
+    keep: {
+      type: "string",
+      describe: "keep every moment for this long; the directory remembers each --keep option [3d]",
+    },
     "keep-daily": { type: "string", describe: "keep a full copy of each of the last so many days [7]" },
     "keep-weekly": { type: "string", describe: "keep a full copy of each of the last so many weeks [4]" },
   },
@@ -50,16 +54,14 @@ async function backUp(run: Run): Promise<Result> {
   if (args.has("every") && !args.flag("follow")) throw usageError("--every requires --follow");
   const everyMs = parseDuration(args.optionalText("every") ?? "3s", "--every");
   const settings = await settingsOf(run);
-  const writer = await BackupWriter.open(path);
+  const writer = await BackupWriter.open(path, SYSTEM_BACKUP_DISK);
   try {
-    const directory = new BackupDirectory(path);
-    await writer.removeUnfinished(directory);
     return await runJob(run, "what was saved before is whole", (job) =>
       withSource(run, async (source) => {
         // A line of progress would stay between the results of a run that follows.
         const shown = args.flag("follow") ? { ...job, onProgress: () => undefined } : job;
-        const context = { ...source, job: shown, writer, settings };
-        const rounds = new Rounds(context, directory);
+        const context = { ...source, job: shown, clock: new SystemClock(), writer, settings };
+        const rounds = new Rounds(context);
         const first = resultOf(path, await rounds.next());
         if (!args.flag("follow")) return first;
         printResult(run, first);
@@ -74,13 +76,14 @@ async function backUp(run: Run): Promise<Result> {
 async function settingsOf({ args }: Run): Promise<BackupSettings> {
   const recipients = (args.optionalText("encrypt-to")?.split(",") ?? []).map((key) => key.trim()).sort();
   await refuseInvalidRecipients(recipients);
+  const [days, weeks] = ["keep-daily", "keep-weekly"].map((name) => args.integer(name, 0, PERIODS_MAX));
   return {
     recipients,
     fullEveryMs: parseDuration(args.optionalText("full-every") ?? "1d", "--full-every", TEN_YEARS),
     keep: {
-      momentsMs: parseDuration(args.optionalText("keep") ?? "3d", "--keep", TEN_YEARS),
-      days: args.integer("keep-daily", 0, PERIODS_MAX) ?? 7,
-      weeks: args.integer("keep-weekly", 0, PERIODS_MAX) ?? 4,
+      ...(args.has("keep") && { ms: Math.ceil(parseDuration(args.text("keep"), "--keep", TEN_YEARS)) }),
+      ...(days !== undefined && { days }),
+      ...(weeks !== undefined && { weeks }),
     },
   };
 }
@@ -111,7 +114,7 @@ function isOutage(error: unknown): error is Error {
   return error instanceof ProgramError && error.exitCode === EXIT_CODES.notApplied;
 }
 
-function resultOf(directory: string, { full, last, changes }: Round): Result {
+function resultOf(directory: string, { full, last, changes, removed, thinned }: Round): Result {
   const until = new Date(last.until_ms).toISOString();
   const copy = full && { keys: full.keys, bytes: full.bytes, reason: full.reason };
   const copied =
@@ -119,7 +122,14 @@ function resultOf(directory: string, { full, last, changes }: Round): Result {
     `${directory}: a full copy of ${full.keys} keys, ${formatBytes(full.bytes)}, because ${full.reason}\n`;
   return {
     kind: "backup_run",
-    json: { directory, folder: last.folder, full_copy: copy ?? null, changes, until },
-    text: `${copied ?? ""}${directory}: ${changes} ${changes === 1 ? "change" : "changes"} saved; the backup reaches ${until}\n`,
+    json: { directory, folder: last.folder, full_copy: copy ?? null, changes, until, removed, thinned },
+    text: [
+      copied ?? "",
+      ...removed.map((name) => `${directory}: removed ${name}, which is older than --keep\n`),
+      ...thinned.map(
+        (name) => `${directory}: kept only the full copy of ${name}, which is older than --keep\n`,
+      ),
+      `${directory}: ${changes} ${changes === 1 ? "change" : "changes"} saved; the backup reaches ${until}\n`,
+    ],
   };
 }

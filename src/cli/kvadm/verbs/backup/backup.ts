@@ -1,5 +1,6 @@
-import { BackupDamage, BackupDirectory } from "../../../../backup/format/backup-directory.ts";
-import { endsOf, momentMsOf, type Span, showSpan, spansOf } from "../../../../backup/restore/restore-plan.ts";
+import { type BackupDamage, BackupDirectory } from "../../../../backup/format/backup-directory.ts";
+import { contentsOf, type Span, showSpan } from "../../../../backup/restore/contents.ts";
+import { momentMsOf } from "../../../../backup/restore/restore-plan.ts";
 import { Verification } from "../../../../backup/restore/verification.ts";
 import { writeSnapshot } from "../../../../backup/snapshot/snapshot-job.ts";
 import { EXIT_CODES } from "../../../../base/exit-codes.ts";
@@ -26,7 +27,7 @@ const listBackup: Command = {
   aliases: ["list"],
   describe: "show the full copies, and the moments that can be restored; needs no key",
   positionals: DIRECTORY,
-  examples: [["$0 backup ls /srv/kvd-backup", "reads only the first and last record of each folder"]],
+  examples: [["$0 backup ls /srv/kvd-backup", "status 7 if a file is missing or cut short"]],
   run: list,
 };
 
@@ -54,6 +55,10 @@ const restoreBackup: Command = {
   options: {
     ...AT_OPTION,
     ...IDENTITY_OPTION,
+    "without-revoked": {
+      type: "boolean",
+      describe: "leave out the principals whose keys were revoked or rotated later",
+    },
     out: { type: "string", describe: "the snapshot file to write" },
     force: { type: "boolean", describe: "overwrite an existing file" },
   },
@@ -73,14 +78,11 @@ export const backupCommand: Command = {
 
 async function list(run: Run): Promise<Result> {
   const directory = BackupDirectory.existing(run.args.text("directory"));
-  const all = directory.folders.map((folder) => endsOf(directory, folder));
-  const damages = all.filter((ends) => ends instanceof BackupDamage);
-  const folders = all.flatMap((ends) => {
-    if (ends instanceof BackupDamage) return [];
-    const { full, last } = ends;
+  const { chains, spans, damages } = contentsOf(directory);
+  const folders = chains.map(({ full, last }) => {
     return {
       folder: full.folder,
-      ...spanJson({ fromMs: full.until_ms, untilMs: last.until_ms }),
+      ...spanJson({ fromMs: full.until_ms, untilMs: last.until_ms, isExact: last.index > 0 }),
       cluster_id: full.cluster_id,
       keys: full.keys,
       changes: last.folder_changes,
@@ -92,13 +94,18 @@ async function list(run: Run): Promise<Result> {
   const rows = folders.map(({ folder, keys, changes, bytes, encrypted, reason = "" }) => {
     return [folder, `${keys}`, `${changes}`, formatBytes(bytes), encrypted ? "yes" : "no", printable(reason)];
   });
-  const spans = spansOf(directory);
   return {
     kind: "backup_list",
-    json: { folders, spans: spans.map(spanJson), damaged: damages.map(damageJson) },
+    json: {
+      folders,
+      spans: spans.map(spanJson),
+      damaged: damages.map(damageJson),
+      removed: directory.removed,
+    },
     text: [
       tableText(run, ["FULL COPY", "KEYS", "CHANGES", "SIZE", "ENCRYPTED", "MADE BECAUSE"], rows),
       "\n",
+      ...directory.removed.map(removedLine),
       ...spans.map(spanLine),
       ...damages.map((damage) => damageLine(damage)),
     ],
@@ -118,7 +125,7 @@ async function verify(run: Run): Promise<Result> {
         new Verification({ directory, identities, scratch, job }, restores).run(),
       ),
   );
-  const spans = damages.length > 0 ? [] : spansOf(directory);
+  const spans = damages.length > 0 ? [] : contentsOf(directory).spans;
   const restored =
     restoredKeys === undefined
       ? "the last moment was not restored"
@@ -131,10 +138,12 @@ async function verify(run: Run): Promise<Result> {
       restored_keys: restoredKeys ?? null,
       spans: spans.map(spanJson),
       damaged: damages.map(damageJson),
+      removed: directory.removed,
     },
     text: [
       ...damages.map((damage) => damageLine(damage, reachedMs.get(damage))),
       `${files} files are sound, ${comparisons} states were compared, and ${restored}\n`,
+      ...directory.removed.map(removedLine),
       ...spans.map(spanLine),
     ],
     status: damages.length > 0 ? EXIT_CODES.unhealthy : EXIT_CODES.done,
@@ -146,43 +155,64 @@ async function restore(run: Run): Promise<Result> {
   if (file === undefined) throw usageError("--out is missing: name the snapshot file to write");
   const mayReplace = run.args.flag("force");
   if (!mayReplace) refuseExisting(file);
-  const { at, manifest, revoked, lacking } = await runJob(run, "no snapshot was written", async (job) => {
-    const { state, plan } = await restoredBackup(run, {
-      path: run.args.text("directory"),
-      beside: file,
-      job,
-    });
-    try {
-      const snapshot = await state.snapshot(plan);
-      await writeSnapshot(snapshot, await WholeFile.create(file, mayReplace), job);
-      return { ...snapshot, at: new Date(momentMsOf(plan)).toISOString() };
-    } finally {
-      await state.close();
-    }
-  });
+  const { at, manifest, revoked, hasRevoked, lacking } = await runJob(
+    run,
+    "no snapshot was written",
+    async (job) => {
+      const { state, plan } = await restoredBackup(run, {
+        path: run.args.text("directory"),
+        beside: file,
+        job,
+      });
+      try {
+        const snapshot = await state.snapshot(plan, { withoutRevoked: run.args.flag("without-revoked") });
+        await writeSnapshot(snapshot, await WholeFile.create(file, mayReplace), job);
+        return { ...snapshot, at: new Date(momentMsOf(plan)).toISOString() };
+      } finally {
+        await state.close();
+      }
+    },
+  );
   const keys = manifest.machine.keyCount;
+  const names = printable(revoked.join(", "));
+  if (hasRevoked && revoked.length > 0)
+    run.terminal.err(
+      `warning: these access keys work again, although they were revoked or rotated later: ${names}; --without-revoked leaves them out\n`,
+    );
   return {
     kind: "backup_restore",
-    json: { file, at, keys, revoked_principals: revoked, lacking_principals: lacking },
+    json: {
+      file,
+      at,
+      keys,
+      revoked_principals: hasRevoked ? [] : revoked,
+      revived_principals: hasRevoked ? revoked : [],
+      lacking_principals: lacking,
+    },
     text: [
       `${file}: ${keys} keys as of ${at}\n`,
-      revoked.length > 0
-        ? `left out, because their keys were revoked or rotated later: ${printable(revoked.join(", "))}\n`
+      !hasRevoked && revoked.length > 0
+        ? `left out, because their keys were revoked or rotated later: ${names}\n`
         : "",
       lacking > 0
-        ? `principals whose last key is newer than the full copy: ${lacking}; create them again with kvadm key create\n`
+        ? `principals whose last key is newer than this state: ${lacking}; create them again with kvadm key create\n`
         : "",
+      "make new node files, with which clients need no change: kvadm cluster new ... --replaces OLD-DIR --out DIR\n",
       `make each node of the new cluster from this file with: kvadm snapshot restore ${file} ...\n`,
     ],
   };
 }
 
-function spanJson({ fromMs, untilMs }: Span) {
-  return { from: new Date(fromMs).toISOString(), until: new Date(untilMs).toISOString() };
+function spanJson({ fromMs, untilMs, isExact }: Span) {
+  return { from: new Date(fromMs).toISOString(), until: new Date(untilMs).toISOString(), exact: isExact };
 }
 
 function spanLine(span: Span): string {
   return `can restore ${showSpan(span)}\n`;
+}
+
+function removedLine(folder: string): string {
+  return `the old folder ${folder} was removed; later moments do not need it\n`;
 }
 
 function damageJson({ file, flaw }: BackupDamage) {

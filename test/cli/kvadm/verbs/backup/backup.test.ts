@@ -2,23 +2,25 @@ import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import * as fs from "node:fs";
-import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import t from "tap";
+import { SYSTEM_BACKUP_DISK } from "../../../../../src/backup/disk.ts";
 import { BackupDirectory, recordName } from "../../../../../src/backup/format/backup-directory.ts";
 import { type BackupRecord, encodeRecord } from "../../../../../src/backup/format/backup-record.ts";
 import { blocksIn, encodeBlock } from "../../../../../src/backup/format/change-file.ts";
 import { copyChanges } from "../../../../../src/backup/run/change-feed.ts";
+import { timeCorrection } from "../../../../../src/backup/run/clocks.ts";
 import { present } from "../../../../../src/base/assert.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { KVCLI } from "../../../../../src/cli/kvcli.ts";
 import { openClient } from "../../../../../src/client/open.ts";
 import { DevCluster } from "../../../../../src/dev/cluster.ts";
 import { newToken, verifierOf } from "../../../../../src/io/principal-token.ts";
+import { SystemClock } from "../../../../../src/io/system-clock.ts";
 import { SystemCrypto } from "../../../../../src/io/system-crypto.ts";
 import { decodeStoredRow } from "../../../../../src/storage/format/stored-row.ts";
 import { openSnapshotSource } from "../../../../../src/storage/snapshots/snapshot-source.ts";
@@ -86,6 +88,7 @@ async function restored(line: string) {
   const keys: Record<string, string> = {};
   const hoursLeft: Record<string, number> = {};
   const principals: string[] = [];
+  let audit = "";
   const hours = (expiresMs: number): number => Math.round((expiresMs - machine.timeMs) / HOUR_MS);
   for await (const page of source.rows()) {
     for (const row of page.map((stored) => decodeStoredRow(crypto, stored))) {
@@ -94,9 +97,10 @@ async function restored(line: string) {
         hoursLeft[text(row.key)] = hours(row.expiry.expiresMs);
       if (row.table === "leases" && row.lease) hoursLeft[`lease ${row.id}`] = hours(row.lease.expiresMs);
       if (row.table === "principals") principals.push(row.id);
+      if (row.table === "audit" && row.body) audit += text(row.body);
     }
   }
-  return { result, machine, keys, hoursLeft, principals };
+  return { result, machine, keys, hoursLeft, principals, audit };
 }
 
 async function liveKeys(): Promise<Record<string, string>> {
@@ -104,6 +108,10 @@ async function liveKeys(): Promise<Record<string, string>> {
   for await (const { key, record } of client.scan()) keys[text(key)] = text(record.value);
   return keys;
 }
+
+t.test("doctor tells that there is no backup", async (t) => {
+  t.match((await runAt(cluster, KVADM, ["doctor"], "60s")).stdout, /^advice .*never saved this cluster/m);
+});
 
 t.test("every moment is restored, also across full copies, and files never change", async (t) => {
   const moments: [string, Record<string, string>][] = [];
@@ -160,7 +168,11 @@ t.test("the changes are counted by kind and author, within a prefix and a time",
   });
 });
 
-t.test("the node's metrics tell how far the last backup reaches", async (t) => {
+t.test("the node's metrics tell how far the last backup reaches, also after a restart", async (t) => {
+  await cluster.restart("n1");
+  await client.get("start");
+  await until("HTTP answers", () => fetch(`${cluster.urls()[0]}/metrics`).catch(() => undefined));
+  t.notMatch((await runAt(cluster, KVADM, ["doctor"], "60s")).stdout, /never saved/);
   const { spans } = await json("ls @/main");
   const metrics = await (await fetch(`${cluster.urls()[0]}/metrics`)).text();
   t.equal(Number(/^kvd_backup_time_seconds (.*)/m.exec(metrics)?.[1]), Date.parse(spans[0].until) / 1000);
@@ -212,7 +224,50 @@ t.test("verify names each damaged or missing file, and a restore refuses it or s
   t.match((await restored(`@/harmed --at ${reached}`)).result, { keys: 2 }, "the moment that verify offers");
   copy("main", "harmed");
   fs.rmSync(join(root, "harmed", files[0]?.split("/")[0] ?? ""), { recursive: true });
-  t.match(await backup("verify @/harmed"), { status: 7, stdout: /000001-\w+' is missing/ });
+  for (const verb of ["verify", "ls"])
+    t.match(
+      await backup(`${verb} @/harmed`),
+      { status: 0, stdout: /old folder 000001-\w+ was removed/ },
+      verb,
+    );
+  t.match(await backup("changes @/harmed"), { status: 0, stdout: /^2 +delete/m });
+  copy("main", "harmed");
+  await backup("run --to @/harmed --full-every 1ms");
+  fs.rmSync(join(root, "harmed", files.at(-1)?.split("/")[0] ?? ""), { recursive: true });
+  t.match(await backup("verify @/harmed"), { status: 7, stdout: /000002-\w+' is missing/ });
+});
+
+t.test("a run does not build on a file that is cut or changed", async (t) => {
+  const harms = [(bytes: Buffer) => bytes.subarray(0, -2), (bytes: Buffer) => bytes.reverse()];
+  for (const end of ["0.snap", "1.json", "2.changes"]) {
+    for (const harm of harms) {
+      copy("main", "harmed");
+      const path = join(root, "harmed", filesIn("main").findLast((file) => file.endsWith(end)) ?? "");
+      fs.writeFileSync(path, harm(fs.readFileSync(path)));
+      if (harm === harms[0])
+        t.match(await backup("ls @/harmed"), { status: 7, stdout: `${end}' is damaged` });
+      t.match(await backup("run --to @/harmed"), {
+        status: 0,
+        stdout: /a full copy/,
+        stderr: `${end}' is damaged`,
+      });
+    }
+  }
+  t.strictSame((await restored("@/harmed")).keys, await liveKeys());
+});
+
+t.test("the directory remembers what it keeps, and a run names what it removes", async (t) => {
+  copy("main", "kept");
+  t.match(await json("run --to @/kept --keep 1ms --keep-daily 0 --keep-weekly 1"), {
+    removed: { length: 0 },
+  });
+  t.match(await backup("run --to @/kept --full-every 1ms"), { stdout: /kept only the full copy of 000001-/ });
+  t.match(await backup("run --to @/kept --full-every 1ms --keep-weekly 0"), { stdout: /removed 000001-/ });
+});
+
+t.test("a URL is refused with advice", async (t) => {
+  for (const line of ["run --to s3://b", "ls s3://b"])
+    t.match(await backup(line), { status: 2, stderr: /is a URL.*rclone/ });
 });
 
 t.test("verify notices changes that are wrong although their hashes are right", async (t) => {
@@ -225,7 +280,10 @@ t.test("verify notices changes that are wrong although their hashes are right", 
       leaseId: 0,
       timeLeftMs: undefined,
     };
-    const block = encodeBlock([{ key: Buffer.from(key), revision: 1, timeMs: 1, author: undefined, put }]);
+    const block = encodeBlock({
+      side: [],
+      changes: [{ key: Buffer.from(key), revision: 1, timeMs: 1, author: undefined, put }],
+    });
     forge("forged", 3, (record, file) => {
       fs.appendFileSync(file, block);
       return { ...record, sha256: createHash("sha256").update(fs.readFileSync(file)).digest("hex") };
@@ -244,25 +302,25 @@ async function withFileCalls<Result>(
   before: (name: string) => void,
   act: () => Promise<Result>,
 ): Promise<Result> {
-  const handle = await fs.promises.open(root);
-  await handle.close();
-  const calls = [
-    ...["mkdir", "open", "rename"].map((name) => [fs.promises, name]),
-    ...["writeFile", "sync"].map((name) => [Object.getPrototypeOf(handle), name]),
-    [fs.promises, "rm"],
-  ].map(([owner, name]) => ({ owner, name, original: owner[name] }));
-  for (const { owner, name, original } of calls) {
-    owner[name] = async function (this: unknown, ...args: unknown[]) {
+  const original = { ...SYSTEM_BACKUP_DISK };
+  for (const name of [
+    "makeDirectory",
+    "overwrite",
+    "append",
+    "rename",
+    "syncInBackground",
+    "removeInBackground",
+  ] as const) {
+    const watched = (...args: unknown[]) => {
       before(name);
-      return original.apply(this, args);
+      return Reflect.apply(original[name], undefined, args);
     };
+    Object.assign(SYSTEM_BACKUP_DISK, { [name]: watched });
   }
-  syncBuiltinESMExports();
   try {
     return await act();
   } finally {
-    for (const { owner, name, original } of calls) owner[name] = original;
-    syncBuiltinESMExports();
+    Object.assign(SYSTEM_BACKUP_DISK, original);
   }
 }
 
@@ -280,7 +338,7 @@ t.test("a run that is killed at any point leaves a whole backup, and the next on
     lastFiles = files;
   };
   t.match(await withFileCalls(keepImage, () => backup(`run --to @/killed ${thinning}`)), { status: 0 });
-  t.ok(images.length > 20, `${images.length} states of the directory`);
+  t.ok(images.length >= 20, `${images.length} states of the directory`);
   t.match(
     await json("ls @/killed"),
     { folders: { length: 3 }, spans: { length: 2 } },
@@ -302,7 +360,7 @@ t.test("a run whose disk fills at any point fails, and leaves a whole backup", a
     copy("main", "full");
     let calls = 0;
     const fill = (name: string): void => {
-      if (name === "writeFile" && calls++ >= room)
+      if ((name === "append" || name === "overwrite") && calls++ >= room)
         throw Object.assign(new Error("no space"), { code: "ENOSPC" });
     };
     const ended = await withFileCalls(fill, () => backup("run --to @/full --full-every 1ms"));
@@ -345,13 +403,19 @@ t.test("the directory of another cluster is refused", async (t) => {
   t.same(filesIn("foreign"), files);
 });
 
-t.test("a restore has lifetimes and settings, and no key that was revoked later", async (t) => {
+t.test("a restore has the lifetimes, settings, principals and the audit trail of its moment", async (t) => {
   const create = (id: string) =>
     client.createPrincipal(id, { role: "read-only", verifier: verifierOf(newToken(id)) });
   for (const id of ["kept", "revoked", "rotated"]) await create(id);
   await client.put("copied", "", { ttlMs: 2 * HOUR_MS });
   await client.put("made-permanent", "", { ttlMs: HOUR_MS });
+  await client.put("touched", "", { ttlMs: HOUR_MS });
+  const ended = await client.grantLease({ ttlMs: HOUR_MS });
   await backup("run --to @/rich");
+  await create("new");
+  await client.revokeLease(ended.leaseId);
+  await client.touch("touched", 9 * HOUR_MS);
+  const unused = await client.grantLease({ ttlMs: 4 * HOUR_MS });
   const { leaseId } = await client.grantLease({ ttlMs: 5 * HOUR_MS });
   await client.put("leased", "", { leaseId });
   await client.put("changed", "", { ttlMs: 3 * HOUR_MS });
@@ -362,13 +426,22 @@ t.test("a restore has lifetimes and settings, and no key that was revoked later"
   await client.revokePrincipal("revoked");
   t.match(await json("run --to @/rich"), { full_copy: null });
   await client.rotatePrincipal("rotated", { verifier: verifierOf(newToken("rotated")) });
-  t.match(await json("run --to @/rich"), { full_copy: { reason: /new key/ } });
+  t.match(await json("run --to @/rich"), { full_copy: null });
   const state = await restored(`@/rich --at ${time}`);
-  t.strictSame(state.hoursLeft, { [`lease ${leaseId}`]: 5, changed: 3, copied: 2 });
-  t.strictSame([state.principals, state.machine.leaderLeaseMs], [["kept"], 200]);
-  t.ok(state.machine.lastLeaseId > leaseId, "the id of a lease is not given out again");
-  t.match(state.result, { revoked_principals: ["revoked", "rotated"], lacking_principals: 1 });
-  t.strictSame((await restored("@/rich")).principals, ["kept", "rotated"]);
+  t.strictSame(state.hoursLeft, {
+    [`lease ${leaseId}`]: 5,
+    [`lease ${unused.leaseId}`]: 4,
+    changed: 3,
+    copied: 2,
+    touched: 9,
+  });
+  t.strictSame([state.principals, state.machine.leaderLeaseMs], [["kept", "new", "revoked", "rotated"], 200]);
+  t.same([/created new/.test(state.audit), /revoked revoked/.test(state.audit)], [true, false]);
+  t.match(state.result, { revived_principals: ["revoked", "rotated"] });
+  const without = await restored(`@/rich --at ${time} --without-revoked`);
+  t.strictSame(without.principals, ["kept", "new"]);
+  t.match(without.result, { revoked_principals: ["revoked", "rotated"], lacking_principals: 1 });
+  t.strictSame((await restored("@/rich")).principals, ["kept", "new", "rotated"]);
   await client.operator.setLeaderLease(0);
 });
 
@@ -425,11 +498,17 @@ t.test("once clocks that were ahead are set back, a new full copy has the right 
 
 t.test("a change whose time lies in the future gets that of its round", async (t) => {
   const { revision } = await client.put("future", "");
-  const wanted = { from: revision, target: revision + 1, begunMs: Date.now() - HOUR_MS };
+  const begunMs = Date.now() - HOUR_MS;
   const job = { signal: new AbortController().signal, onProgress: () => undefined, onNote: t.fail };
   const blocks: Uint8Array[] = [];
-  await copyChanges(client, wanted, async (block) => void blocks.push(block), job);
-  t.match((await blocksIn(Readable.from(blocks)).next()).value, [{ revision, timeMs: wanted.begunMs }]);
+  const write = async (block: Uint8Array) => void blocks.push(block);
+  await copyChanges(revision, revision + 1, {
+    client,
+    job,
+    write,
+    corrected: timeCorrection(begunMs, new SystemClock()),
+  });
+  t.match((await blocksIn(Readable.from(blocks)).next()).value, { changes: [{ revision, timeMs: begunMs }] });
 });
 
 t.test("a gap in the history is told, starts a full copy, and is not restored", async (t) => {
@@ -481,14 +560,54 @@ t.test(
     t.match(await backup("run --to @/secret"), { status: 2, stderr: /is encrypted: pass --encrypt-to/ });
     const mistaken = await backup(`run --to @/secret --encrypt-to ${identity}`);
     t.same([mistaken.status, mistaken.stderr.includes(identity)], [2, false]);
+    const file = present(
+      filesIn("secret").find((name) => name.endsWith(".snap.age")),
+      "a full copy",
+    );
+    t.match(await runAt(cluster, KVADM, wordsOf(`snapshot verify @/secret/${file}`)), {
+      status: 7,
+      stderr: /is encrypted with age: pipe it/,
+    });
     const skip = spawnSync("age", ["--version"]).status === 0 ? false : "age is needed (Debian: age)";
     await t.test("the program age opens the files", { skip }, async (t) => {
-      const file = present(
-        filesIn("secret").find((name) => name.endsWith(".snap.age")),
-        "a full copy",
-      );
       execFileSync("age", wordsOf(`-d -i @/key -o @/opened.snap @/secret/${file}`));
       t.match(await runAt(cluster, KVADM, wordsOf("snapshot verify @/opened.snap")), { status: 0 });
     });
   },
 );
+
+t.test("the moment of a full copy has what was written while the copy was made", async (t) => {
+  const { append } = SYSTEM_BACKUP_DISK;
+  t.teardown(() => void Object.assign(SYSTEM_BACKUP_DISK, { append }));
+  SYSTEM_BACKUP_DISK.append = async (path, bytes) => {
+    if (path.includes(".snap")) await client.put("meanwhile", "written");
+    return append(path, bytes);
+  };
+  await backup("run --to @/busy");
+  const [{ from }] = (await json("ls @/busy")).spans;
+  t.equal((await restored(`@/busy --at ${from}`)).keys["meanwhile"], "written");
+  for (const file of filesIn("busy").slice(2)) fs.rmSync(join(root, "busy", file));
+  t.match(await json("ls @/busy"), { spans: [{ from, exact: false }] });
+  t.match(await backup(`restore @/busy --at ${from} --out @/out.snap --force`), {
+    status: 0,
+    stderr: /may be missing/,
+  });
+});
+
+t.test("a cluster that was made anew under the same id gets a full copy", async (t) => {
+  await backup("run --to @/anew");
+  const { revision } = await client.get("start");
+  const { dir } = present(cluster.list()[0], "n1");
+  await cluster.kill("n1");
+  fs.rmSync(dir, { recursive: true });
+  const init = wordsOf(`init --cluster @/nodes/cluster.yaml --node n1 --data-dir ${dir}`);
+  execFileSync(process.execPath, [join(REPOSITORY, "bin", "kvd"), ...init]);
+  cluster.start("n1");
+  const fresh = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
+  t.teardown(() => fresh.close());
+  await fresh.put("only", "this");
+  await fresh.advanceRevision(revision);
+  t.match(await backup("run --to @/anew"), { status: 0, stderr: /gap, because .* made anew/ });
+  t.strictSame((await restored("@/anew")).keys, { only: "this" });
+  t.match(await json("verify @/anew"), { spans: { length: 2 }, damaged: { length: 0 } });
+});

@@ -83,8 +83,8 @@ t.test(
     const { status, stdout } = await kvadm("doctor", "-o", "json", "--data-dir", dir);
     const { findings } = JSON.parse(stdout);
     t.same(
-      findings.filter((finding: Finding) => !ofTheMachine(finding)),
-      [],
+      findings.filter((finding: Finding) => !ofTheMachine(finding)).map(({ evidence }: Finding) => evidence),
+      ["kvadm backup run has never saved this cluster"],
     );
     t.equal(status, findings.every(({ severity }: Finding) => severity === "advice") ? 0 : 7);
     // A link that is replaced counts afresh, as when two nodes have dialled each other at once.

@@ -1,4 +1,4 @@
-import { copyBytes } from "../../base/bytes.ts";
+import { copyBytes } from "../base/bytes.ts";
 import {
   FieldReader,
   FieldWriter,
@@ -7,12 +7,12 @@ import {
   joinHalves,
   LayoutError,
   putU32,
-} from "../../base/layout.ts";
-import { newBytes } from "../../base/new-bytes.ts";
-import { type Principal, ROLES } from "../../kv/access/principal.ts";
-import type { KeyRecord } from "../../kv/key-record.ts";
-import { joinLeaseId, LEASE_IDS, wideIdOf } from "../../kv/lease-id.ts";
-import type { Expiry, Lease } from "../../kv/state.ts";
+} from "../base/layout.ts";
+import { newBytes } from "../base/new-bytes.ts";
+import { type Principal, ROLES } from "./access/principal.ts";
+import type { KeyRecord } from "./key-record.ts";
+import { joinLeaseId, LEASE_IDS, wideIdOf } from "./lease-id.ts";
+import type { Expiry, Lease } from "./state.ts";
 
 // The bodies of the records of keys, leases, expiries, tombstones and principals. Decoders throw LayoutError.
 

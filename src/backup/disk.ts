@@ -1,0 +1,23 @@
+import { constants, createReadStream, statSync } from "node:fs";
+import { appendFile } from "node:fs/promises";
+import { SYSTEM_FILES } from "../storage/directory/files.ts";
+import { KernelLock } from "../storage/directory/kernel-lock.ts";
+import type { Files } from "../storage/disk.ts";
+
+/** The seam below a backup's directory: the storage's files, which may here be larger than the memory. */
+export interface BackupDisk extends Files {
+  size(path: string): number;
+  pieces(path: string): AsyncIterable<Uint8Array>;
+  /** The file must exist. */
+  append(path: string, bytes: Uint8Array): Promise<void>;
+  /** Undefined if another process holds the lock. Throws DataDirectoryError. */
+  tryLock(directory: string): { release(): void } | undefined;
+}
+
+export const SYSTEM_BACKUP_DISK: BackupDisk = {
+  ...SYSTEM_FILES,
+  size: (path) => statSync(path).size,
+  pieces: (path) => createReadStream(path),
+  append: (path, bytes) => appendFile(path, bytes, { flag: constants.O_WRONLY | constants.O_APPEND }),
+  tryLock: (directory) => KernelLock.take(directory),
+};

@@ -1,0 +1,59 @@
+import { present } from "../../base/assert.ts";
+import type { SideEntry, SidePage } from "../../kv/side-log.ts";
+import { encodeBlock } from "../format/change-file.ts";
+import { type Feed, HistoryGap } from "./change-feed.ts";
+
+// A position in the side log is the id, the revision and both times of the last entry that was read. No other history
+// has the same four numbers.
+
+type Reader = Pick<Feed, "client" | "job">;
+
+/** Turns the side log on, and returns a position after every change that is acknowledged by now. */
+export async function presentSidePosition({ client, job: { signal } }: Reader): Promise<string> {
+  await client.operator.markSideLog({ signal });
+  return endOf(await client.operator.sideLog(0, { signal }));
+}
+
+/** The page that begins with the entry of a position. Rejects with HistoryGap if the cluster lacks that entry. */
+export async function sidePageAt(position: string, { client, job: { signal } }: Reader): Promise<SidePage> {
+  const id = Number.parseInt(position, 10);
+  const page = await client.operator.sideLog(id, { signal });
+  const [entry] = page.entries;
+  if (entry !== undefined && positionOf(id, entry) === position) return page;
+  throw new HistoryGap(
+    entry === undefined && page.newest > id
+      ? "the cluster's history no longer has the changes since the last backup"
+      : "the cluster has another history than at the last backup: it was made anew, or set back",
+  );
+}
+
+/** Whether only the marks of backups follow the first entry. */
+export function isQuiet({ first, newest, entries }: SidePage): boolean {
+  return first + entries.length > newest && entries.slice(1).every(({ change }) => change.kind === "mark");
+}
+
+/**
+ * Sets a mark, writes the entries from a position up to that mark at least, and returns where they end. Call it after
+ * the keys are copied: a cluster that has the returned entry then has all those changes too.
+ */
+export async function copySideLog(from: string, feed: Feed): Promise<string> {
+  const { client, job, write, corrected } = feed;
+  await client.operator.markSideLog({ signal: job.signal });
+  let page = await sidePageAt(from, feed);
+  for (const { newest } = page; ; page = await sidePageAt(endOf(page), feed)) {
+    const side = page.entries
+      .slice(1)
+      .filter(({ change }) => change.kind !== "mark")
+      .map((entry) => ({ ...entry, wallMs: corrected(entry.wallMs) }));
+    if (side.length > 0) await write(encodeBlock({ changes: [], side }));
+    if (page.first + page.entries.length > newest) return endOf(page);
+  }
+}
+
+function endOf({ first, entries }: SidePage): string {
+  return positionOf(first + entries.length - 1, present(entries.at(-1), "a marked side log has an entry"));
+}
+
+function positionOf(id: number, { revision, wallMs, timeMs }: SideEntry): string {
+  return [id, revision, wallMs, timeMs].join(":");
+}

@@ -1,0 +1,186 @@
+import { unreachable } from "../base/assert.ts";
+import { copyBytes } from "../base/bytes.ts";
+import { FieldReader } from "../base/layout.ts";
+import { BYTES, encodeShape, listOf, optional, struct, TEXT, variants, WHOLE } from "../base/shape.ts";
+import type { AuditRow } from "./audit/trail.ts";
+import {
+  decodeCount,
+  decodeExpiry,
+  decodeLease,
+  decodePrincipal,
+  encodeCount,
+  encodeExpiry,
+  encodeLease,
+  encodePrincipal,
+} from "./row-bodies.ts";
+import type { ExpiryRow, LeaseRow, PrincipalRow } from "./state.ts";
+
+/** A row that can change without a revision. */
+export type UnversionedRow = LeaseRow | ExpiryRow | PrincipalRow | AuditRow;
+
+/** An entry of the side log, or under id 0 the time that the last backup reaches. */
+export interface SideRow {
+  readonly table: "side";
+  readonly id: number;
+  readonly body: Uint8Array | undefined;
+}
+
+/** A row with its stored body, or the mark that a backup sets to recognise this history later. */
+type SideChange =
+  | { readonly kind: "mark" }
+  | { readonly kind: "leases"; readonly id: number; readonly body: Uint8Array | undefined }
+  | { readonly kind: "expiries"; readonly key: Uint8Array; readonly body: Uint8Array | undefined }
+  | { readonly kind: "principals"; readonly id: string; readonly body: Uint8Array | undefined }
+  | { readonly kind: "audit"; readonly id: number; readonly body: Uint8Array | undefined };
+
+/** The store's revision, wall-clock time and cluster time at the end of a slot. */
+interface SlotEnd {
+  readonly revision: number;
+  readonly wallMs: number;
+  readonly timeMs: number;
+}
+
+export interface SideEntry extends SlotEnd {
+  readonly change: SideChange;
+}
+
+/** Consecutive entries. `first` is the id of the first one, and `newest` the highest id in the log. */
+export interface SidePage {
+  readonly first: number;
+  readonly newest: number;
+  readonly entries: readonly SideEntry[];
+}
+
+const BODY = optional(BYTES);
+export const SIDE_ENTRY = struct<SideEntry>({
+  revision: WHOLE,
+  wallMs: WHOLE,
+  timeMs: WHOLE,
+  change: variants<SideChange>({
+    mark: {},
+    leases: { id: WHOLE, body: BODY },
+    expiries: { key: BYTES, body: BODY },
+    principals: { id: TEXT, body: BODY },
+    audit: { id: WHOLE, body: BODY },
+  }),
+});
+export const SIDE_PAGE = struct<SidePage>({ first: WHOLE, newest: WHOLE, entries: listOf(SIDE_ENTRY) });
+
+const BACKUP_ID = 0;
+export const SIDE_ENTRIES_MAX = 100_000;
+/** A compaction drops its entries over several slots, so that no slot takes long. */
+const DROPS_PER_SLOT = 1000;
+const PAGE_BYTES = 128 * 1024;
+
+/**
+ * The recent changes that take no revision, so that a watch does not show them: those of leases, TTLs, principals and
+ * the audit trail. Backups read it. It stays empty until the first backup sets a mark, and is compacted with the history.
+ */
+export class SideLog {
+  /** Their ids are consecutive. The newest is never dropped, so its id survives a restart. */
+  readonly #entries = new Map<number, { readonly revision: number; readonly body: Uint8Array }>();
+  #newest = 0;
+  #backupUntilMs: number | undefined;
+  #isMarkDue = false;
+  #rows: SideRow[] = [];
+
+  /** `recovered` ascends by id. */
+  constructor(recovered: Iterable<{ readonly id: number; readonly body: Uint8Array }>) {
+    for (const { id, body } of recovered) {
+      if (id === BACKUP_ID) this.#backupUntilMs = decodeCount(body);
+      else this.#entries.set(id, { revision: entryOf(body).revision, body: copyBytes(body) });
+      this.#newest = id;
+    }
+  }
+
+  /** The wall-clock time up to which the last backup has all changes. */
+  get backupUntilMs(): number | undefined {
+    return this.#backupUntilMs;
+  }
+
+  /** Adds a mark at the end of this slot. */
+  mark(): void {
+    this.#isMarkDue = true;
+  }
+
+  noteBackup(untilMs: number): void {
+    this.#backupUntilMs = untilMs;
+    this.#rows.push({ table: "side", id: BACKUP_ID, body: encodeCount(untilMs) });
+  }
+
+  /** Records what a slot has changed, and returns the log's own changed rows. */
+  closeSlot(changed: readonly UnversionedRow[], end: SlotEnd, compacted: number): readonly SideRow[] {
+    if (this.#newest > 0) for (const row of changed) this.#add({ ...end, change: changeOf(row) });
+    if (this.#isMarkDue) this.#add({ ...end, change: { kind: "mark" } });
+    this.#isMarkDue = false;
+    this.#trim(compacted);
+    return this.#rows.splice(0);
+  }
+
+  /** The entries from an id on; with 0, only the newest. It has none if that entry is gone, and two if there are two. */
+  page(from: number): SidePage {
+    const first = from || this.#newest;
+    const entries: SideEntry[] = [];
+    for (let bytes = 0; bytes < PAGE_BYTES || entries.length < 2; ) {
+      const body = this.#entries.get(first + entries.length)?.body;
+      if (body === undefined) break;
+      entries.push(entryOf(body));
+      bytes += body.length;
+    }
+    return { first, newest: this.#newest, entries };
+  }
+
+  #add(entry: SideEntry): void {
+    const body = copyBytes(encodeShape(SIDE_ENTRY, entry));
+    this.#entries.set(++this.#newest, { revision: entry.revision, body });
+    this.#rows.push({ table: "side", id: this.#newest, body });
+  }
+
+  /** A backup goes on from the last entry that it has read. So an entry stays until the next one is compacted. */
+  #trim(compacted: number): void {
+    for (let drops = 0; this.#entries.size > 1; drops++) {
+      const id = this.#newest - this.#entries.size + 1;
+      const isCompacted = drops < DROPS_PER_SLOT && (this.#entries.get(id + 1)?.revision ?? 0) < compacted;
+      if (!isCompacted && this.#entries.size <= SIDE_ENTRIES_MAX) return;
+      this.#entries.delete(id);
+      this.#rows.push({ table: "side", id, body: undefined });
+    }
+  }
+}
+
+function entryOf(body: Uint8Array): SideEntry {
+  return SIDE_ENTRY.read(new FieldReader(body));
+}
+
+function changeOf(row: UnversionedRow): SideChange {
+  switch (row.table) {
+    case "leases":
+      return { kind: row.table, id: row.id, body: row.lease && encodeLease(row.lease) };
+    case "expiries":
+      return { kind: row.table, key: row.key, body: row.expiry && encodeExpiry(row.expiry) };
+    case "principals":
+      return { kind: row.table, id: row.id, body: row.principal && encodePrincipal(row.principal) };
+    case "audit":
+      return { kind: row.table, id: row.id, body: row.body };
+    default:
+      return unreachable(row);
+  }
+}
+
+/** The row that an entry has recorded; undefined for a mark. Throws LayoutError. */
+export function changedRow({ change }: SideEntry): UnversionedRow | undefined {
+  switch (change.kind) {
+    case "mark":
+      return undefined;
+    case "leases":
+      return { table: change.kind, id: change.id, lease: change.body && decodeLease(change.body) };
+    case "expiries":
+      return { table: change.kind, key: change.key, expiry: change.body && decodeExpiry(change.body) };
+    case "principals":
+      return { table: change.kind, id: change.id, principal: change.body && decodePrincipal(change.body) };
+    case "audit":
+      return { table: change.kind, id: change.id, body: change.body };
+    default:
+      return unreachable(change);
+  }
+}
