@@ -1,6 +1,17 @@
 import { randomBytes, randomUUID } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { VALUE_BYTES_MAX } from "../../src/base/limits.ts";
+import {
+  CLUSTER_0_2,
+  CLUSTER_0_3,
+  CLUSTER_0_4,
+  CLUSTER_LATEST,
+  CLUSTER_VERSIONS,
+  type ClusterVersion,
+  releaseOf,
+} from "../../src/base/cluster-version.ts";
+import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/base/limits.ts";
 import type { Client } from "../../src/client/client.ts";
 import { type KvdError, openClient, parseRequestId } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
@@ -121,23 +132,26 @@ async function sharedIdFaults(clients: readonly Client[]): Promise<readonly stri
 
 const LARGE = { key: `${SHARDED}a/large`, value: randomBytes(VALUE_BYTES_MAX) };
 
-/** What is new in 0.3.0 must be refused while a member is older, and must work afterwards. */
-async function newFormFaults(client: Client, isUpgraded: boolean): Promise<readonly string[]> {
+/** What is new in a release must be refused while a member is older, and must work afterwards. */
+async function newFormFaults(client: Client, oldest: ClusterVersion): Promise<readonly string[]> {
   const range = { prefix: "home/" };
-  const forms: Readonly<Record<string, () => Promise<unknown>>> = {
-    "a large value": () => client.put(LARGE.key, LARGE.value),
-    "a range compare": () => client.txn({ if: [{ range, exists: true }] }),
-    "a nested range": () => client.txn({ do: [{ txn: { do: [{ range }] } }] }),
-    "an advance": () => client.advanceRevision(100_000),
-    "a floor": () => client.raiseFloor(1),
-  };
+  const forms: readonly (readonly [string, ClusterVersion, () => Promise<unknown>])[] = [
+    ["a large value", CLUSTER_0_3, () => client.put(LARGE.key, LARGE.value)],
+    ["a range compare", CLUSTER_0_3, () => client.txn({ if: [{ range, exists: true }] })],
+    ["a nested range", CLUSTER_0_3, () => client.txn({ do: [{ txn: { do: [{ range }] } }] })],
+    ["an advance", CLUSTER_0_3, () => client.advanceRevision(100_000)],
+    ["a floor", CLUSTER_0_3, () => client.raiseFloor(1)],
+    ["a long key", CLUSTER_0_4, () => client.put("home/".padEnd(KEY_BYTES_MAX, "k"), "")],
+    ["a long key in a shard", CLUSTER_0_4, () => client.put(`${SHARDED}a/`.padEnd(KEY_BYTES_MAX, "k"), "")],
+  ];
   const faults: string[] = [];
-  for (const [name, form] of Object.entries(forms)) {
+  for (const [name, needed, form] of forms) {
     const answer = await form().then(
       () => "done",
       (error: KvdError) => `${error.failure.code}: ${error.message}`,
     );
-    if (!(isUpgraded ? /^done/ : /^(bad_request|too_large)/).test(answer)) faults.push(`${name}: ${answer}`);
+    if (!(oldest >= needed ? /^done/ : /^(bad_request|too_large)/).test(answer))
+      faults.push(`${name}: ${answer}`);
   }
   return faults;
 }
@@ -153,6 +167,8 @@ export async function upgradeFrom(from: string, dir: string, rate: number): Prom
     from,
     "io/principal-token.js",
   );
+  const release: unknown = JSON.parse(readFileSync(join(from, "package.json"), "utf8")).version;
+  const oldVersion = CLUSTER_VERSIONS.find((version) => releaseOf(version) === release) ?? CLUSTER_0_2;
   await oldDev.DevCluster.up({ dir, nodes: 3, isEncrypted: true });
   const cluster = DevCluster.open({ dir });
   const token = oldTokens.newToken("app");
@@ -193,7 +209,11 @@ export async function upgradeFrom(from: string, dir: string, rate: number): Prom
     for (const [index, { id }] of cluster.list().entries()) {
       await stage(`${id} upgraded`, () => cluster.restart(id));
       if (index === 0) await stage("shards moved between versions", () => spread(3));
-      faults.push(...(await newFormFaults(admin, index === cluster.list().length - 1)));
+      faults.push(
+        ...(await newFormFaults(admin, index === cluster.list().length - 1 ? CLUSTER_LATEST : oldVersion)),
+      );
+      const difference = await faultOfCheck(cluster);
+      if (difference !== undefined) faults.push(`after ${id}: ${difference}`);
     }
     await stage("shards moved", () => spread(2));
     if (!LARGE.value.equals((await app.get(LARGE.key)).record?.value ?? Buffer.of()))

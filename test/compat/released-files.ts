@@ -1,0 +1,70 @@
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { KVADM } from "../../src/cli/kvadm.ts";
+import type { Program } from "../../src/cli/shared/program/program.ts";
+import { startDaemon } from "../../src/dev/programs.ts";
+import { runAt } from "../cli/run-at.ts";
+import { withDirectory } from "../e2e/with-cluster.ts";
+
+export const withoutTtl = (lines: string) => lines.replaceAll(/"ttl_ms":\d+/g, '"ttl_ms":1');
+
+/** Runs command lines against these nodes. */
+export function at(endpoints: string[], ...flags: string[]) {
+  return (program: Program, line: string) =>
+    runAt({ endpoints: () => endpoints }, program, [...line.split(" "), ...flags], "60s");
+}
+
+/** The unpacked files that a release has written, and the nodes that run on them. */
+class ReleasedFiles {
+  readonly #directory: string;
+  readonly #pids: number[] = [];
+
+  constructor(directory: string) {
+    this.#directory = directory;
+  }
+
+  path(name: string): string {
+    return join(this.#directory, name);
+  }
+
+  get exported(): string {
+    return withoutTtl(readFileSync(this.path("export.jsonl"), "utf8"));
+  }
+
+  start(name: string, endpoint: string): void {
+    const flags = `--listen ${endpoint} --security auto --http-listen off`.split(" ");
+    this.#pids.push(
+      startDaemon(["start", "--data-dir", this.path(name), ...flags], this.path(`${name}.log`)).pid,
+    );
+  }
+
+  /** Starts a plain cluster of one node from a snapshot. */
+  async restore(snapshot: string, endpoint: string): Promise<ReturnType<typeof at>> {
+    const run = at([endpoint]);
+    const file = this.path(snapshot);
+    await run(KVADM, `cluster new n1=${endpoint} --file ${file}.yaml`);
+    const { status, stderr } = await run(
+      KVADM,
+      `snapshot restore ${file} --cluster ${file}.yaml --node n1 --data-dir ${file}.data`,
+    );
+    if (status !== 0) throw new Error(`${snapshot} was not restored: ${stderr}`);
+    this.start(`${snapshot}.data`, endpoint);
+    return run;
+  }
+
+  stop(): void {
+    for (const pid of this.#pids) process.kill(pid, "SIGKILL");
+  }
+}
+
+export function withReleasedFiles(
+  archive: string,
+  use: (files: ReleasedFiles) => Promise<void>,
+): Promise<void> {
+  return withDirectory(async (directory) => {
+    execFileSync("tar", ["xzf", archive, "-C", directory]);
+    const files = new ReleasedFiles(directory);
+    await use(files).finally(() => files.stop());
+  });
+}
