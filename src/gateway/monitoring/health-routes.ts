@@ -39,7 +39,8 @@ const CHECKS: readonly Check[] = [
   {
     name: "read",
     run: async (client) => {
-      await client.get("kvd-ready", { timeoutMs: PROBE_MS });
+      // This read is linearizable like a get, but does not wait behind data at a busy node.
+      await client.principals({ timeoutMs: PROBE_MS });
       return undefined;
     },
   },
