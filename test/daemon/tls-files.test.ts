@@ -4,7 +4,7 @@ import { join } from "node:path";
 import t from "tap";
 import { ProgramError } from "../../src/base/program-error.ts";
 import type { Timers } from "../../src/base/seams.ts";
-import { Authority } from "../../src/cli/kvadm/secrets/authority.ts";
+import { Authority } from "../../src/certificates/authority.ts";
 import { flawOf, readTls, watchTls } from "../../src/daemon/tls-files.ts";
 import { TEST_CERT, TEST_KEY } from "../gateway/certificate.ts";
 

@@ -95,6 +95,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     folders: ["base", "kv", "transport", "wire", "admission"],
     exceptions: { "src/client/open.ts": { folders: ["io"] } },
   },
+  certificates: { folders: ["base", "kv", "io"], outside: ["@peculiar/*", "node:*"] },
   gateway: {
     rooms: ["http", "access", "monitoring", "simple", "v1"],
     folders: ["base", "kv", "client"],
@@ -207,6 +208,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "files",
       "monitor",
       "backup",
+      "certificates",
     ],
     outside: ["node:*"],
   },
@@ -257,7 +259,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "migration",
     ],
     files: ["src/console/reports.ts", "src/console/difference.ts"],
-    outside: ["@peculiar/*", "papaparse", "yargs", "yargs/*", "yaml", "zod", "node:*"],
+    outside: ["papaparse", "yargs", "yargs/*", "yaml", "zod", "node:*"],
     // The daemon and its tools must work without the lab.
     exceptions: {
       "src/cli/kvlab/": { folders: ["lab", "view"] },

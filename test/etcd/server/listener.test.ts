@@ -7,7 +7,7 @@ import { setImmediate } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
 import t, { type Test } from "tap";
 import type { Timers } from "../../../src/base/seams.ts";
-import { Authority } from "../../../src/cli/kvadm/secrets/authority.ts";
+import { Authority } from "../../../src/certificates/authority.ts";
 import type { Client } from "../../../src/client/client.ts";
 import { freePorts } from "../../../src/dev/ports.ts";
 import { encodeFrame, PREFIX_BYTES } from "../../../src/etcd/protocol/codec.ts";

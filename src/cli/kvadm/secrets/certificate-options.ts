@@ -4,10 +4,10 @@ import { dirname, join } from "node:path";
 import { domainToASCII } from "node:url";
 import { EXIT_CODES } from "../../../base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../base/program-error.ts";
+import { AUTHORITY_KEY_FILE, AUTHORITY_VALID_MS, Authority } from "../../../certificates/authority.ts";
 import { parseDuration } from "../../../text/duration.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
-import { AUTHORITY_KEY_FILE, AUTHORITY_VALID_MS, Authority } from "./authority.ts";
 
 const HOST_NAME = /^(?:\*\.)?[\w-]{1,63}(?:\.[\w-]{1,63})*$/;
 

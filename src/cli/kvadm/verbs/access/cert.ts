@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { KvdError } from "../../../../base/errors.ts";
 import { EXIT_CODES } from "../../../../base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../../base/program-error.ts";
+import { AUTHORITY_CERT_FILE, Authority } from "../../../../certificates/authority.ts";
 import type { Client } from "../../../../client/client.ts";
 import { WholeFile } from "../../../../files/whole-file.ts";
 import { certificatesIn, expiryDayOf, expiryMsOf, hostsOf, isSignedBy } from "../../../../io/certificates.ts";
@@ -13,7 +14,6 @@ import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
 import { memberNamed } from "../../../shared/syntax/named-member.ts";
-import { AUTHORITY_CERT_FILE, Authority } from "../../secrets/authority.ts";
 import {
   authorityDirectoryOf,
   authorityOf,

@@ -5,6 +5,7 @@ import { toHex } from "../../../../base/bytes.ts";
 import { EXIT_CODES } from "../../../../base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../../base/program-error.ts";
 import type { Address } from "../../../../base/seams.ts";
+import { AUTHORITY_CERT_FILE, Authority } from "../../../../certificates/authority.ts";
 import type { Client } from "../../../../client/client.ts";
 import { DEFAULT_PORT, formatEndpoint } from "../../../../client/endpoint-text.ts";
 import { parseToken, type Token, verifierOf } from "../../../../io/principal-token.ts";
@@ -27,7 +28,6 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../../shared/syntax/member-address.ts";
-import { AUTHORITY_CERT_FILE, Authority } from "../../secrets/authority.ts";
 import { certifiedHost, furtherHostsOf, HOST_OPTION } from "../../secrets/certificate-options.ts";
 import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
 

@@ -3,10 +3,10 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { Authority } from "../../../../src/cli/kvadm/secrets/authority.ts";
-import { certifiedHost } from "../../../../src/cli/kvadm/secrets/certificate-options.ts";
-import { signCertificate } from "../../../../src/cli/kvadm/secrets/x509.ts";
-import { certificatesIn, expiryMsOf, hostsOf, isSignedBy } from "../../../../src/io/certificates.ts";
+import { Authority } from "../../src/certificates/authority.ts";
+import { signCertificate } from "../../src/certificates/x509.ts";
+import { certifiedHost } from "../../src/cli/kvadm/secrets/certificate-options.ts";
+import { certificatesIn, expiryMsOf, hostsOf, isSignedBy } from "../../src/io/certificates.ts";
 
 const DAY_MS = 24 * 3_600_000;
 const dir = mkdtempSync(join(tmpdir(), "kvd-authority-test-"));

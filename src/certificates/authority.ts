@@ -6,11 +6,11 @@ import {
   type X509Certificate,
 } from "node:crypto";
 import { join } from "node:path";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { ProgramError } from "../../../base/program-error.ts";
-import { certificatesIn, expiryDayOf, expiryMsOf, isExpired, isSignedBy } from "../../../io/certificates.ts";
-import { readPrivateFile, readSavedText } from "../../../io/private-file.ts";
-import { subjectOf } from "../../../kv/access/certified.ts";
+import { EXIT_CODES } from "../base/exit-codes.ts";
+import { ProgramError } from "../base/program-error.ts";
+import { certificatesIn, expiryDayOf, expiryMsOf, isExpired, isSignedBy } from "../io/certificates.ts";
+import { readPrivateFile, readSavedText } from "../io/private-file.ts";
+import { subjectOf } from "../kv/access/certified.ts";
 import type { Statement } from "./x509.ts";
 
 export const AUTHORITY_CERT_FILE = "ca.crt";
