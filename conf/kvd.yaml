@@ -134,3 +134,7 @@ security: auto
   # Where clients reach it, for those that ask for the members. Set it behind NAT.
   # HOST:PORT; by default the address above, with this member's host in place of 0.0.0.0.
   # advertise: n1.example.com:2379
+
+  # The version of etcd that it reports, for a program that demands another. It changes nothing else.
+  # 3.MINOR.PATCH; by default 3.5.30.
+  # version: 3.5.30

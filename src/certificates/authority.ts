@@ -84,7 +84,10 @@ export class Authority {
     if (!isSignedBy(old, old))
       throw problem("another authority has signed this one, so only that one can renew it");
     const fresh = (await x509()).extendCertificate(old, Date.now() + validMs, this.#key);
-    return new Authority(fresh, this.trusted.with(this.trusted.indexOf(old), fresh), this.#key);
+    const renewed = new Authority(fresh, this.trusted.with(this.trusted.indexOf(old), fresh), this.#key);
+    // This throws if nodes would refuse the clients of the renewed authority.
+    await renewed.forClient("rehearsal", "0");
+    return renewed;
   }
 
   /** A node's PEM file: a new key, its certificate for these hosts and for loopback, and the trusted authorities. */
@@ -106,7 +109,16 @@ export class Authority {
     const { publicKey, privateKey } = newPair();
     const expiryMs = Math.min(Date.now() + validMs, expiryMsOf(certificate));
     const { signCertificate } = await x509();
-    return pemOf(privateKey) + signCertificate({ ...statement, publicKey, expiryMs }, this.#key, certificate);
+    const pem =
+      pemOf(privateKey) + signCertificate({ ...statement, publicKey, expiryMs }, this.#key, certificate);
+    const use = statement.use.kind === "server" ? "server" : "client";
+    const { refusalOf } = await import("./rehearsal.ts");
+    const refusal = await refusalOf(pem, use, this.trusted);
+    if (refusal === undefined) return pem;
+    throw problem(
+      `TLS refuses a ${use} certificate from this authority (${refusal}), so it was not saved: ` +
+        `check the dates, purposes and name constraints in ${AUTHORITY_CERT_FILE}, or name another authority with --ca`,
+    );
   }
 }
 

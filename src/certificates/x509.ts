@@ -35,6 +35,8 @@ export function signCertificate(
   const above = issuer && bodyOf(issuer);
   const body = new asn.TBSCertificate({
     version: asn.Version.v3,
+    // The first byte keeps the number positive, and its encoding minimal.
+    serialNumber: Uint8Array.of(1, ...randomBytes(SERIAL_BYTES)).buffer,
     issuer: above?.subject ?? nameOf(subject),
     subject: nameOf(subject),
     subjectPublicKeyInfo: AsnConvert.parse(spki, asn.SubjectPublicKeyInfo),
@@ -53,6 +55,7 @@ export function extendCertificate(
   expiryMs: number,
   signer: KeyObject,
 ): X509Certificate {
+  // The serial number stays, because a certificate may name its issuer by it, as those of easy-rsa do.
   return signed(bodyOf(own), expiryMs, signer);
 }
 
@@ -61,8 +64,6 @@ function signed(body: asn.TBSCertificate, expiryMs: number, signer: KeyObject): 
   const notBefore = new Date(Date.now() - BACKDATED_MS);
   const tbsCertificate = new asn.TBSCertificate({
     ...body,
-    // The first byte keeps the number positive, and its encoding minimal.
-    serialNumber: Uint8Array.of(1, ...randomBytes(SERIAL_BYTES)).buffer,
     signature: signatureAlgorithm,
     validity: new asn.Validity({ notBefore, notAfter: new Date(expiryMs) }),
   });

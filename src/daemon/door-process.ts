@@ -39,7 +39,15 @@ async function open({ config, address, dataDirectory, key }: DoorSetup): Promise
   const hasKeys = key !== undefined;
   server = new DoorServer(
     { client, clock: new SystemClock(), timers },
-    { address, hasKeys, tls, askNode, onFault, snapshot: snapshotMethod({ address, dataDirectory }) },
+    {
+      address,
+      hasKeys,
+      tls,
+      version: config.version,
+      askNode,
+      onFault,
+      snapshot: snapshotMethod({ address, dataDirectory }),
+    },
   );
   await server.listen(config.listen);
   const paths = config.tls;

@@ -5,7 +5,7 @@ import { EXIT_CODES } from "../base/exit-codes.ts";
 import { ProgramError } from "../base/program-error.ts";
 import { TextError, Utf8Converter } from "../base/saved-text.ts";
 import type { Timer, Timers } from "../base/seams.ts";
-import type { TlsPair } from "../gateway/server.ts";
+import type { TlsPair } from "../certificates/trust.ts";
 import { certificatesIn, expiryDayOf, isExpired } from "../io/certificates.ts";
 import type { TlsPaths } from "../settings/tls-config.ts";
 

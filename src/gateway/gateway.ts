@@ -12,6 +12,7 @@ import {
 } from "fastify";
 import { toHex } from "../base/bytes.ts";
 import type { Address, Clock, Crypto, Random, Timers } from "../base/seams.ts";
+import type { TlsPair } from "../certificates/trust.ts";
 import type { Client } from "../client/client.ts";
 import { formatEndpoint } from "../client/endpoint-text.ts";
 import { ANONYMOUS, type Authenticate, type Principal } from "./access/access.ts";
@@ -23,6 +24,7 @@ import {
   refuseHead,
   refuseIndirectBody,
 } from "./access/request-guards.ts";
+import { TlsIdentities } from "./access/tls-identities.ts";
 import { ConditionalError, clusterHeaders, exchange, send } from "./exchange.ts";
 import { HttpError, notFound } from "./http/http-error.ts";
 import { protectedUrl } from "./http/item-path.ts";
@@ -33,13 +35,7 @@ import type { HealthOptions } from "./monitoring/health-routes.ts";
 import { ProcessMetrics } from "./monitoring/process-metrics.ts";
 import { documentRoute, openApiDocument } from "./openapi.ts";
 import { allowedMethods, allRoutes, methodsOf } from "./routes.ts";
-import {
-  boundedServer,
-  clientSubjectOf,
-  type ServerOptions,
-  secureContextOf,
-  type TlsPair,
-} from "./server.ts";
+import { boundedServer, type ServerOptions } from "./server.ts";
 
 /**
  * The policy of `/docs`: the page loads nothing from other hosts, and does not insist on TLS, which may be off. Its
@@ -86,6 +82,7 @@ export interface GatewayServices {
 export class Gateway {
   readonly #app: FastifyInstance;
   readonly #services: GatewayServices;
+  readonly #identities: TlsIdentities | undefined;
   readonly #stopping = new AbortController();
   readonly #principals = new WeakMap<FastifyRequest, Principal>();
 
@@ -108,14 +105,18 @@ export class Gateway {
       frameworkErrors: (error, request, reply) => this.#refuse(error, request, reply),
     });
     const { server } = this.#app;
-    if (server instanceof TlsServer)
+    if (server instanceof TlsServer && options.tls !== undefined) {
+      this.#identities = new TlsIdentities(server, options.tls, services.clock);
       answerPlainHttp(server, (error, connection) => refuseConnection(error, connection, services.timers));
+    }
     this.#app.removeAllContentTypeParsers();
     this.#app.addContentTypeParser("*", { parseAs: "buffer" }, (_request, body, done) => done(null, body));
     this.#app.setErrorHandler((error, request, reply) => this.#refuse(error, request, reply));
     this.#app.addHook("onRequest", async (request, reply) => {
       // A cache that answers without asking would break every consistency level, also with a 404.
       reply.headers(OWN_ORIGIN_ONLY).header("Cache-Control", "no-cache");
+      // Only a new connection can show a new certificate.
+      if (this.#identities?.hasLapsed(request.socket)) reply.header("Connection", "close");
       refuseHead(request.raw);
       refuseForeignHost(request.headers, options.openHost);
       refuseForeignOrigin(request.raw);
@@ -148,7 +149,7 @@ export class Gateway {
 
   /** New connections get this certificate. Throws when certificate and key do not belong together. */
   renewTls(tls: TlsPair): void {
-    if (this.#app.server instanceof TlsServer) this.#app.server.setSecureContext(secureContextOf(tls));
+    this.#identities?.renew(tls);
   }
 
   /**
@@ -188,7 +189,8 @@ export class Gateway {
       headers: request.headers,
       encrypted: request.protocol === "https",
       remoteAddress: request.ip,
-      subject: request.headers.authorization === undefined ? clientSubjectOf(request.socket) : undefined,
+      subject: this.#identities?.subjectOf(request.socket),
+      hasLapsed: () => this.#identities?.hasLapsed(request.socket) === true,
       isForStatus: route.access === "status",
     });
     if (admission.kind === "refused") {

@@ -20,7 +20,7 @@ const MARK = Buffer.from("kvd2key_", "base64url");
 const VERIFIER_LABEL = "kvd principal verifier 1";
 const PRIVATE_KEY_LABEL = "kvd principal private key 2";
 /** 43 characters of base64url hold 32 bytes and two more bits. */
-const TOKEN_PATTERN = /^([A-Za-z0-9_-]{1,64})\.([A-Za-z0-9_-]{43})$/;
+const TOKEN_PATTERN = /^([\w-][\w.@:-]{0,63})\.([A-Za-z0-9_-]{43})$/;
 
 /** A token for `id` with a new random secret. */
 export function newToken(id: string, format: KeyFormat = 2): Token {

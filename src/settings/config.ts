@@ -155,6 +155,11 @@ const SETTINGS = {
     const address = /^[^/]{1,255}:\d+$/.test(text) ? parseEndpoint(text) : undefined;
     return address && formatEndpoint(address);
   }).optional(),
+  // kubeadm 1.34 refuses an etcd before 3.5.24, and Kubernetes chooses features by the version.
+  "etcd.version": setting(
+    "a version such as 3.5.30 is needed",
+    (text) => /^3\.\d{1,3}\.\d{1,3}$/.exec(text)?.[0],
+  ).default("3.5.30"),
 } as const;
 
 type Key = keyof typeof SETTINGS;

@@ -10,6 +10,8 @@ export interface EtcdSetting {
   readonly listen: Address;
   /** Where clients reach the door, if that is not where it listens. */
   readonly advertise: Address | undefined;
+  /** The version of etcd that the door reports. */
+  readonly version: string;
 }
 
 export interface EtcdConfig extends EtcdSetting {
@@ -19,6 +21,7 @@ export interface EtcdConfig extends EtcdSetting {
 
 interface EtcdSettings {
   readonly "etcd.listen": string;
+  readonly "etcd.version": string;
   readonly "etcd.advertise"?: string | undefined;
 }
 
@@ -28,9 +31,11 @@ const PLAIN_RULE =
 
 /** Undefined when the door is off. */
 export function etcdSetting(settings: EtcdSettings): EtcdSetting | undefined {
-  const { "etcd.listen": text, "etcd.advertise": advertise } = settings;
+  const { "etcd.listen": text, "etcd.advertise": advertise, "etcd.version": version } = settings;
   const listen = text === "off" ? undefined : parseEndpoint(text);
-  return listen && { listen, advertise: advertise === undefined ? undefined : parseEndpoint(advertise) };
+  return (
+    listen && { listen, version, advertise: advertise === undefined ? undefined : parseEndpoint(advertise) }
+  );
 }
 
 export function etcdConflict(

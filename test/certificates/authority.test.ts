@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { generateKeyPairSync, type X509Certificate } from "node:crypto";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,8 +8,8 @@ import { Authority } from "../../src/certificates/authority.ts";
 import { signCertificate } from "../../src/certificates/x509.ts";
 import { certifiedHost } from "../../src/cli/kvadm/secrets/certificate-options.ts";
 import { certificatesIn, expiryMsOf, hostsOf, isSignedBy } from "../../src/io/certificates.ts";
+import { DAY_MS, issue } from "./site.ts";
 
-const DAY_MS = 24 * 3_600_000;
 const dir = mkdtempSync(join(tmpdir(), "kvd-authority-test-"));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
 
@@ -71,4 +72,33 @@ t.test("files that are no authority are refused by name", async (t) => {
   t.throws(() => read(client, client), /not the certificate of an authority/);
   chmodSync(join(dir, "ca.key"), 0o644);
   t.throws(() => read(cert, key), /every user of this machine can read/);
+  chmodSync(join(dir, "ca.key"), 0o600);
+});
+
+t.test("an intermediate authority issues, unless its root has expired", async (t) => {
+  const { certificate, chain, pem } = issue("authority", "ours", issue("authority", "root", undefined, -0.5));
+  await t.resolves(read(`${certificate}`, pem).forNode("n1", []));
+  await t.rejects(read(chain, pem).forClient("web", "ab"), /TLS refuses a client certificate/);
+});
+
+const skip = spawnSync("openssl", ["version"]).status !== 0 && "needs openssl";
+
+t.test("the extensions of one's own authority are respected", { skip }, async (t) => {
+  function madeWith(extension: string): Authority {
+    writeFileSync(
+      join(dir, "ca.cnf"),
+      `[req]\ndistinguished_name=dn\n[dn]\n[ca]\nbasicConstraints=CA:TRUE\nsubjectKeyIdentifier=hash\n${extension}\n`,
+    );
+    const line =
+      "req -x509 -config ca.cnf -extensions ca -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=own -keyout -";
+    const { stdout } = spawnSync("openssl", line.split(" "), { cwd: dir, encoding: "utf8" });
+    return read(stdout, stdout);
+  }
+  const { certificate } = await madeWith("authorityKeyIdentifier=keyid:always,issuer:always").extended();
+  t.ok(isSignedBy(certificate, certificate), "a renewal still names itself as its issuer");
+  await t.rejects(
+    madeWith("nameConstraints=permitted;DNS:example.org").forNode("n1", []),
+    /TLS refuses a server/,
+  );
+  await t.rejects(madeWith("extendedKeyUsage=serverAuth").forClient("web", "ab"), /TLS refuses a client/);
 });

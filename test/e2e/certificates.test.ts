@@ -119,6 +119,15 @@ t.test("after an unknown outcome, the message names each file that may be valid"
   t.ok(["doubt.pem", "doubt.pem.new"].every((name) => existsSync(join(dir, name))));
 });
 
+t.test("a host name is a principal of its own, by certificate and by token", async (t) => {
+  t.match(await kvadm("key create --id db1.example.org --role admin --out @/db1.key --cert @/db1.pem"), {
+    status: 0,
+  });
+  await answer(404, "db1.pem");
+  t.match(await kvadm("key create --id db1 --key-file @/db1.key"), { status: 0 });
+  t.match((await kvadm("audit")).stdout, /db1\.example\.org.*created db1,/);
+});
+
 t.test("a client cannot renegotiate TLS, before or after a renewal", async (t) => {
   async function renegotiation() {
     const port = Number(new URL(cluster?.urls()[0] ?? "").port);

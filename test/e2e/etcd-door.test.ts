@@ -36,10 +36,10 @@ t.test("the door of a plain node", async (t) => {
 
   await t.test("it describes its node as etcd would", async (t) => {
     const status = await etcd.call("Maintenance.Status", {});
-    t.match(status, { version: "3.5.21", leader: 1n, header: { memberId: 1n, revision: 1 } });
+    t.match(status, { version: "3.5.30", leader: 1n, header: { memberId: 1n, revision: 1 } });
     t.same(status.errors, []);
     t.same((await etcd.call("Maintenance.Alarm", {})).alarms, []);
-    t.same(await (await fetch(`${url}/version`)).json(), { etcdserver: "3.5.21", etcdcluster: "3.5.0" });
+    t.same(await (await fetch(`${url}/version`)).json(), { etcdserver: "3.5.30", etcdcluster: "3.5.0" });
     await until("it is healthy", async () => (await fetch(`${url}/health`)).ok);
     await t.rejects(etcd.authenticate("a", "b"), { message: "etcdserver: authentication is not enabled" });
   });

@@ -23,7 +23,7 @@ t.test("a token comes back from its text, and no other text is one", async (t) =
     `${text}=`,
     ` ${text}`,
     `${text}\n`,
-    `a.${text}`,
+    `.${text}`,
     `ada.${"A".repeat(42)}`,
     // The last character's two spare bits: a second spelling of the same secret.
     `ada.${"A".repeat(42)}B`,

@@ -9,6 +9,7 @@ import { QUORUM_MUTANTS } from "./quorum-mutants.ts";
 import { SHARD_MUTANTS } from "./shard-mutants.ts";
 import { STATE_MUTANTS } from "./state-mutants.ts";
 import { STORAGE_MUTANTS } from "./storage-mutants.ts";
+import { TLS_MUTANTS } from "./tls-mutants.ts";
 
 /** All mutants, by area. Names are unique. */
 export const MUTANTS: readonly Mutant[] = [
@@ -21,5 +22,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...STORAGE_MUTANTS,
   ...ANSWER_MUTANTS,
   ...LINK_MUTANTS,
+  ...TLS_MUTANTS,
   ...SHARD_MUTANTS,
 ];

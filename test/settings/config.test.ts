@@ -67,6 +67,7 @@ t.test(
       "http.tls.key": "default",
       "etcd.listen": "default",
       "etcd.advertise": "default",
+      "etcd.version": "default",
     });
   },
 );

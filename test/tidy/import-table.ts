@@ -98,7 +98,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   certificates: { folders: ["base", "kv", "io"], outside: ["@peculiar/*", "node:*"] },
   gateway: {
     rooms: ["http", "access", "monitoring", "simple", "v1"],
-    folders: ["base", "kv", "client"],
+    folders: ["base", "certificates", "kv", "client"],
     // The format of a token, and the keys derived from it; the types of the console's answers.
     files: ["src/io/principal-token.ts", "src/console/reports.ts"],
     outside: [
@@ -126,7 +126,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/etcd/protocol/": { folders: ["io"], outside: ["protobufjs/*", "node:*"] },
       "src/etcd/services/": { folders: [], outside: ["node:crypto", "node:stream"] },
       // The door authenticates callers as the gateway does.
-      "src/etcd/server/": { folders: ["io", "gateway"], outside: ["node:*"] },
+      "src/etcd/server/": { folders: ["io", "certificates", "gateway"], outside: ["node:*"] },
     },
   },
   lab: {
@@ -208,7 +208,6 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "files",
       "monitor",
       "backup",
-      "certificates",
     ],
     outside: ["node:*"],
   },
@@ -224,6 +223,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node",
       "recorder",
       "client",
+      "certificates",
       "gateway",
       "etcd",
       "text",
@@ -249,6 +249,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "client",
       "recorder",
       "dev",
+      "certificates",
       "gateway",
       "etcd",
       "text",

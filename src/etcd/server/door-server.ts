@@ -1,5 +1,5 @@
 import type { Address, Timer } from "../../base/seams.ts";
-import type { TlsPair } from "../../gateway/server.ts";
+import type { TlsPair } from "../../certificates/trust.ts";
 import { pause } from "../../io/system-timers.ts";
 import type { Door, Service } from "../protocol/service.ts";
 import { Callers } from "./callers.ts";
@@ -8,6 +8,7 @@ import { FirstRevision } from "./first-revision.ts";
 import type { HealthChecks } from "./health.ts";
 import { Listener } from "./listener.ts";
 import { LocalNode, type NodeView } from "./local-node.ts";
+import { maintenanceService } from "./member-services.ts";
 import { openServices } from "./services.ts";
 
 /** How often the door looks at its node, and at the deadlines of its calls. */
@@ -23,6 +24,8 @@ export interface DoorOptions {
   readonly address: Address;
   /** Whether the cluster is encrypted. Then each caller needs a principal. */
   readonly hasKeys: boolean;
+  /** The version of etcd that the door reports. */
+  readonly version: string;
   readonly tls: TlsPair | undefined;
   /** The door gets this method from outside, because it knows nothing of the storage. */
   readonly snapshot: Service<"Maintenance">["Snapshot"];
@@ -47,10 +50,14 @@ export class DoorServer {
     const node = new LocalNode(options.askNode, clock);
     const firstRevision = new FirstRevision(client, node);
     const callers = new Callers(door, node, options);
-    const services = openServices(door, node, callers, options.snapshot);
+    const services = openServices(door, node, callers, {
+      ...maintenanceService(node, options.version),
+      Snapshot: options.snapshot,
+    });
     const calls = new Calls({ services, callers, node, firstRevision, clock, onFault: options.onFault });
     this.#listener = new Listener(options.tls, door, {
       calls,
+      version: options.version,
       healthProblem: (checks) => this.#healthProblem(checks),
     });
     this.#door = door;

@@ -18,7 +18,6 @@ const BY_PATH = new Map(METHODS.map((method) => [method.path, method]));
 const HEADERS = { ":status": 200, "content-type": "application/grpc" };
 const WITH_TRAILERS = { waitForTrailers: true, sendDate: false };
 const OK = { "grpc-status": "0" };
-const NOT_GRPC = { ":status": 415, "grpc-message": "HTTP/2 carries only gRPC here; use HTTP/1.1 for JSON" };
 /** No service has it, so it is refused like any other call. */
 const OTHER_METHOD = {
   service: "",
@@ -28,7 +27,6 @@ const OTHER_METHOD = {
   response: "Empty",
   streams: "none",
 } as const;
-const ignore = (): void => {};
 
 /** Serves one stream of HTTP/2 as a gRPC call. */
 export function serveGrpc(
@@ -37,12 +35,8 @@ export function serveGrpc(
   peer: Peer,
   calls: Calls,
 ): void {
-  // A reset by the caller also closes the stream, and that ends the call.
-  stream.on("error", ignore);
   const path = headers[":path"] ?? "";
-  if (headers["content-type"]?.startsWith("application/grpc") === true)
-    calls.serve(new GrpcExchange(stream, headers, peer, BY_PATH.get(path) ?? { ...OTHER_METHOD, path }));
-  else if (!stream.closed && !stream.destroyed) stream.respond(NOT_GRPC, { endStream: true });
+  calls.serve(new GrpcExchange(stream, headers, peer, BY_PATH.get(path) ?? { ...OTHER_METHOD, path }));
 }
 
 function statusOf({ code, message }: EtcdError): OutgoingHttpHeaders {
@@ -72,7 +66,8 @@ class GrpcExchange implements Exchange {
   ) {
     this.method = method;
     this.peer = peer;
-    this.token = headers["token"]?.toString() || headers.authorization || undefined;
+    // python-etcd3 sends its token twice, and Node joins the two. etcd takes the first.
+    this.token = headers["token"]?.toString().split(",")[0] || headers.authorization || undefined;
     this.needsLeader = headers["hasleader"] === "true";
     this.timeoutMs = timeoutMsOf(headers["grpc-timeout"]);
     this.input = stream;

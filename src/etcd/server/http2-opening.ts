@@ -1,6 +1,7 @@
 // Node's HTTP/2 resets a stream whose `:authority` is a URL, and has no option against that. etcd 3.4's client sends one
-// on the connection that it opens for each call of Maintenance, as in `etcdctl endpoint status --cluster`. So the door
-// reads a connection up to its first request, and replaces such an authority. Sources: RFC 9113, 3.4 and 4.1; RFC 7541, 6.
+// on the connection that it opens for each call of Maintenance, as in `etcdctl endpoint status --cluster`. The client 3.5.0
+// sends `#initially=[HOST:PORT]`. So the door reads a connection up to its first request, and replaces the authority,
+// which it never uses. Sources: RFC 9113, 3.4 and 4.1; RFC 7541, 6.
 import type { Socket } from "node:net";
 import type { Timers } from "../../base/seams.ts";
 import { OPENING_MS } from "./limits.ts";
@@ -18,16 +19,16 @@ const OPENING_BYTES_MAX = 256 * 1024;
 const INDEXED = 0b10;
 /** A field that enters the table of later requests, with the name `:authority`. */
 const NEW_AUTHORITY = 0x41;
-/** The first 16 bits of `http` in HPACK's Huffman code. */
-const HTTP_BITS = 0x9d29;
-/** It is shorter than any URL, so Node's table keeps each entry at least as long as the client's does. */
-const PLAIN_AUTHORITY = Buffer.of(NEW_AUTHORITY, 3, ...Buffer.from("kvd"));
+/** No authority is shorter, so Node's table keeps each entry at least as long as the client's does. */
+const PLAIN_AUTHORITY = Buffer.of(NEW_AUTHORITY, 1, ...Buffer.from("k"));
+/** A length with these bits goes on in further bytes, seven bits in each. */
+const LONG = 0x7f;
 
 /** Calls `onOpen` with what was read put back into the socket, or destroys a connection that does not open properly. */
 export function openHttp2(socket: Socket, timers: Timers, onOpen: () => void): void {
   const frames: Buffer[] = [];
   let rest = Buffer.alloc(0);
-  let [readBytes, isAcknowledged, hasBegun] = [0, false, false];
+  let [readBytes, isAcknowledged, hasBegun, hasSettings] = [0, false, false, false];
   const finish = (): void => {
     timer.cancel();
     socket.off("readable", onReadable).unshift(Buffer.concat([...frames, rest]));
@@ -50,10 +51,12 @@ export function openHttp2(socket: Socket, timers: Timers, onOpen: () => void): v
       const type = frame[TYPE_AT];
       // Node would take the answer to these settings for a breach of the protocol.
       if (type === SETTINGS && frame[FLAGS_AT] === ACK) isAcknowledged = true;
-      else frames.push(type === HEADERS && !hasBegun ? withoutUrl(frame) : frame);
+      else frames.push(type === HEADERS && !hasBegun ? withPlainAuthority(frame) : frame);
       hasBegun ||= type !== SETTINGS && type !== WINDOW_UPDATE;
+      hasSettings ||= type === SETTINGS && frame.length > HEAD_BYTES;
     }
-    if (isAcknowledged && hasBegun) finish();
+    // Only Node can acknowledge settings. Those two clients change none, so a client that does need not wait.
+    if (isAcknowledged && (hasBegun || hasSettings)) finish();
     else if (readBytes > OPENING_BYTES_MAX) socket.destroy();
   };
   const timer = timers.after(OPENING_MS, () => (isAcknowledged ? finish() : socket.destroy()));
@@ -63,18 +66,29 @@ export function openHttp2(socket: Socket, timers: Timers, onOpen: () => void): v
   onReadable();
 }
 
+/** The position after the string whose length stands at `start`. */
+function endOfString(frame: Buffer, start: number): number {
+  let at = start;
+  let length = frame.readUInt8(at++) & LONG;
+  for (let weight = 1, hasMore = length === LONG; hasMore && weight <= frame.length; weight *= LONG + 1) {
+    const byte = frame[at++] ?? 0;
+    length += weight * (byte & LONG);
+    hasMore = byte > LONG;
+  }
+  return at + length;
+}
+
 /** Leaves the frame as it is unless it begins with pseudo-headers in their simplest forms, as those of Go's client do. */
-function withoutUrl(frame: Buffer): Buffer {
+function withPlainAuthority(frame: Buffer): Buffer {
   if (frame[FLAGS_AT] !== END_HEADERS) return frame;
   for (let at = HEAD_BYTES; at + 4 <= frame.length; ) {
     const field = frame.readUInt8(at);
-    const length = frame.readUInt8(at + 1) & 0x7f;
-    const end = at + 2 + length;
+    const end = endOfString(frame, at + 1);
     // The static table has the pseudo-headers at 1 to 7. A field names one with its value, or brings a value of its own.
     const isPseudo = (field & 0x3f) >= 1 && (field & 0x3f) <= 7;
     if (isPseudo && field >> 6 === INDEXED) at += 1;
-    else if (!isPseudo || field >> 6 > INDEXED || length === 0x7f) break;
-    else if (field !== NEW_AUTHORITY || frame.readUInt16BE(at + 2) !== HTTP_BITS) at = end;
+    else if (!isPseudo || field >> 6 > INDEXED || end > frame.length) break;
+    else if (field !== NEW_AUTHORITY || end === at + 2) at = end;
     else {
       const mended = Buffer.concat([frame.subarray(0, at), PLAIN_AUTHORITY, frame.subarray(end)]);
       mended.writeUIntBE(mended.length - HEAD_BYTES, 0, 3);

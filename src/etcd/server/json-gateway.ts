@@ -1,5 +1,7 @@
-import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
+import { type IncomingMessage, type OutgoingHttpHeaders, STATUS_CODES } from "node:http";
+import type { Http2ServerRequest } from "node:http2";
 import type { Socket } from "node:net";
+import type { Writable } from "node:stream";
 import { emptyMessage, type Fields, type MessageName } from "../protocol/codec.ts";
 import { EtcdError, etcdError, GRPC_CODES, type GrpcCode, invalid } from "../protocol/errors.ts";
 import { fromJson, toJson } from "../protocol/json-codec.ts";
@@ -10,7 +12,6 @@ import type { Calls } from "./calls.ts";
 import { type Exchange, type RequestReader, timeoutMsOf } from "./exchange.ts";
 import { type HealthChecks, healthChecksOf } from "./health.ts";
 import { PARTS_MAX } from "./limits.ts";
-import { ETCD_VERSION } from "./member-services.ts";
 import { unimplemented } from "./unimplemented.ts";
 
 const BY_PATH = new Map(METHODS.flatMap((method) => method.jsonPaths.map((path) => [path, method] as const)));
@@ -32,16 +33,27 @@ const HTTP_STATUSES: Partial<Record<GrpcCode, number>> = {
   DeadlineExceeded: 504,
 };
 
+type HttpRequest = IncomingMessage | Http2ServerRequest;
+
+/** What the responses of HTTP/1.1 and HTTP/2 have in common. */
+interface HttpResponse extends Writable {
+  readonly headersSent: boolean;
+  readonly socket: Socket | null;
+  writeHead(status: number, headers: OutgoingHttpHeaders): this;
+}
+
 export interface JsonOptions {
+  /** The version of etcd that the door reports. */
+  readonly version: string;
   readonly calls: Calls;
   /** Resolves to what is wrong, or to undefined. */
   readonly healthProblem: (checks: HealthChecks) => Promise<string | undefined>;
 }
 
-/** Serves one request of HTTP/1.1: a method below `/v3`, the version, or a check of health. */
+/** Serves one request that is not gRPC: a method below `/v3`, the version, or a check of health. */
 export function serveJson(
-  request: IncomingMessage,
-  response: ServerResponse,
+  request: HttpRequest,
+  response: HttpResponse,
   peer: Peer,
   options: JsonOptions,
 ): void {
@@ -53,7 +65,7 @@ export function serveJson(
   if (request.headers.origin !== undefined)
     refuse(response, new EtcdError("PermissionDenied", "kvd: the etcd door does not serve web pages"));
   else if (path === "/version")
-    answer(response, 200, { etcdserver: ETCD_VERSION, etcdcluster: ETCD_VERSION.replace(/\d+$/, "0") });
+    answer(response, 200, { etcdserver: options.version, etcdcluster: options.version.replace(/\d+$/, "0") });
   else if (checks !== undefined)
     void options.healthProblem(checks).then((reason) => {
       answer(response, reason === undefined ? 200 : 503, {
@@ -68,12 +80,12 @@ export function serveJson(
   else options.calls.serve(new JsonExchange(request, response, peer, method));
 }
 
-function answer(response: ServerResponse, status: number, json: unknown): void {
+function answer(response: HttpResponse, status: number, json: unknown): void {
   response.writeHead(status, JSON_TYPE).end(JSON.stringify(json));
 }
 
 function refuse(
-  response: ServerResponse,
+  response: HttpResponse,
   { code, message }: EtcdError,
   status = HTTP_STATUSES[code] ?? 500,
 ): void {
@@ -81,7 +93,7 @@ function refuse(
 }
 
 /** Node emits no `close` for a response that is still queued behind another one when their connection ends. */
-function closeWithConnection(response: ServerResponse, socket: Socket): void {
+function closeWithConnection(response: HttpResponse, socket: Socket): void {
   const close = (): boolean => response.emit("close");
   socket.setMaxListeners(0).once("close", close);
   response.once("socket", () => socket.off("close", close));
@@ -93,11 +105,11 @@ class JsonExchange implements Exchange {
   readonly token: string | undefined;
   readonly needsLeader: boolean;
   readonly timeoutMs: number | undefined;
-  readonly input: IncomingMessage;
-  readonly output: ServerResponse;
+  readonly input: HttpRequest;
+  readonly output: HttpResponse;
   readonly emptyRequest: Fields;
 
-  constructor(request: IncomingMessage, response: ServerResponse, peer: Peer, method: Method<MessageName>) {
+  constructor(request: HttpRequest, response: HttpResponse, peer: Peer, method: Method<MessageName>) {
     const { headers } = request;
     this.method = method;
     this.peer = peer;

@@ -1,11 +1,20 @@
 import { once } from "node:events";
 import { createServer as createHttpServer, type Server as HttpServer } from "node:http";
-import { createServer as createHttp2Server, type ServerHttp2Session, type ServerOptions } from "node:http2";
+import {
+  createServer as createHttp2Server,
+  Http2ServerRequest,
+  Http2ServerResponse,
+  type IncomingHttpHeaders,
+  type ServerHttp2Session,
+  type ServerHttp2Stream,
+  type ServerOptions,
+} from "node:http2";
 import { createServer, type Socket } from "node:net";
 import { createServer as createTlsServer, TLSSocket, type Server as TlsServer } from "node:tls";
-import type { Address, Clock, Timers } from "../../base/seams.ts";
+import type { Address, Timers } from "../../base/seams.ts";
+import { type TlsPair, Trust } from "../../certificates/trust.ts";
 import { refuseConnection } from "../../gateway/access/connection-refusal.ts";
-import { clientSubjectOf, secureContextOf, type TlsPair } from "../../gateway/server.ts";
+import { TlsIdentities } from "../../gateway/access/tls-identities.ts";
 import type { Door } from "../protocol/service.ts";
 import type { Peer } from "./callers.ts";
 import { serveGrpc } from "./grpc.ts";
@@ -31,29 +40,27 @@ const HTTP2_OPTIONS: ServerOptions & { streamResetBurst: number; streamResetRate
   streamResetRate: 1_000,
 };
 
-/** The door's port. It tells gRPC from JSON by ALPN under TLS, and otherwise by the first bytes. */
+/** The door's port. It tells HTTP/2 from HTTP/1.1 by ALPN under TLS, and otherwise by the first bytes. */
 export class Listener {
   readonly #options: JsonOptions;
-  readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #port = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS });
   readonly #tls: TlsServer | undefined;
   readonly #http: HttpServer;
   readonly #sockets = new Set<Socket>();
   readonly #sessions = new Set<ServerHttp2Session>();
-  /** When the client certificate of each connection expires. */
-  readonly #expiries = new Map<Socket, number>();
+  readonly #identities: TlsIdentities | undefined;
   #dropped = 0;
   #isAccepting = true;
 
   constructor(tls: TlsPair | undefined, { clock, timers }: Omit<Door, "client">, options: JsonOptions) {
     this.#options = options;
-    this.#clock = clock;
     this.#timers = timers;
     this.#port.maxConnections = CONNECTIONS_MAX;
     this.#port.on("connection", (socket) => this.#accept(socket)).on("drop", () => this.#dropped++);
     this.#http = this.#openHttp();
     this.#tls = tls && this.#openTls(tls);
+    this.#identities = tls && this.#tls && new TlsIdentities(this.#tls, tls, clock);
   }
 
   get figures(): readonly (readonly [string, number])[] {
@@ -74,13 +81,12 @@ export class Listener {
 
   /** Later connections get this certificate. */
   renewTls(pair: TlsPair): void {
-    this.#tls?.setSecureContext(secureContextOf(pair));
+    this.#identities?.renew(pair);
   }
 
-  /** Closes the connections whose certificates have expired, so that their clients come back with new ones. */
+  /** Closes the connections whose certificates have lapsed, so that their clients come back with new ones. */
   sweep(): void {
-    const wallMs = this.#clock.wallMs();
-    for (const [socket, expiryMs] of this.#expiries) if (expiryMs < wallMs) socket.destroy();
+    for (const socket of this.#identities?.lapsed ?? []) socket.destroy();
   }
 
   /** Takes no more connections, and tells the callers to go elsewhere. Calls that are under way go on. */
@@ -130,25 +136,14 @@ export class Listener {
 
   #openTls(pair: TlsPair): TlsServer {
     const server = createTlsServer({
-      ...secureContextOf(pair),
-      // Without an authority of its own, Node would accept the certificates of public ones.
-      requestCert: pair.ca !== undefined,
-      // A caller without a certificate may still have a password.
-      rejectUnauthorized: false,
-      // gRPC offers only h2. A client that offers both, such as curl, wants JSON.
-      ALPNProtocols: ["http/1.1", "h2"],
+      ...new Trust(pair).serverOptions,
+      // A proxy offers both, and can pass gRPC on only over h2.
+      ALPNProtocols: ["h2", "http/1.1"],
       handshakeTimeout: OPENING_MS,
     });
     server.on("tlsClientError", (_error, socket) => socket.destroy());
     return server.on("secureConnection", (socket) => {
       socket.on("error", () => socket.destroy());
-      if (socket.authorized) {
-        const expiryMs = Date.parse(socket.getPeerCertificate().valid_to);
-        // TLS does not check the certificate of a resumed session again.
-        if (expiryMs < this.#clock.wallMs()) return void socket.destroy();
-        this.#expiries.set(socket, expiryMs);
-        socket.once("close", () => this.#expiries.delete(socket));
-      }
       if (socket.alpnProtocol === "h2") this.#serveHttp2(socket);
       else this.#http.emit("connection", socket);
     });
@@ -156,9 +151,22 @@ export class Listener {
 
   /** Each connection gets a server of its own, because a session does not tell which socket it has. */
   #serveHttp2(socket: Socket): void {
-    const peer = peerOf(socket);
+    const peer = this.#peerOf(socket);
     const server = createHttp2Server(HTTP2_OPTIONS);
-    server.on("stream", (stream, headers) => serveGrpc(stream, headers, peer, this.#options.calls));
+    server.on("stream", (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
+      // A reset by the caller also closes the stream, and that ends the call.
+      stream.on("error", () => {});
+      if (this.#identities?.hasLapsed(socket)) socket.destroy();
+      else if (headers["content-type"]?.startsWith("application/grpc"))
+        serveGrpc(stream, headers, peer, this.#options.calls);
+      else if (!stream.closed && !stream.destroyed)
+        serveJson(
+          new Http2ServerRequest(stream, headers, {}, []),
+          new Http2ServerResponse(stream),
+          peer,
+          this.#options,
+        );
+    });
     server.once("session", (session) => {
       this.#sessions.add(session);
       session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
@@ -181,14 +189,19 @@ export class Listener {
     });
     server.on("clientError", (error, socket) => refuseConnection(error, socket, this.#timers));
     return server.on("request", (request, response) => {
-      const peer = peers.get(request.socket) ?? peerOf(request.socket);
+      if (this.#identities?.hasLapsed(request.socket)) return void request.socket.destroy();
+      const peer = peers.get(request.socket) ?? this.#peerOf(request.socket);
       peers.set(request.socket, peer);
       serveJson(request, response, peer, this.#options);
     });
   }
-}
 
-function peerOf(socket: Socket): Peer {
-  const { remoteAddress = "" } = socket;
-  return { encrypted: socket instanceof TLSSocket, remoteAddress, subject: clientSubjectOf(socket) };
+  #peerOf(socket: Socket): Peer {
+    const { remoteAddress = "" } = socket;
+    return {
+      encrypted: socket instanceof TLSSocket,
+      remoteAddress,
+      subject: this.#identities?.subjectOf(socket),
+    };
+  }
 }

@@ -1,10 +1,8 @@
+import { parseToken } from "../../io/principal-token.ts";
 import { EtcdError, etcdError } from "../protocol/errors.ts";
 import type { Service } from "../protocol/service.ts";
 import type { Callers } from "./callers.ts";
 import { hasLeader, type LocalNode, type NodeView } from "./local-node.ts";
-
-/** Kubernetes asks for a watch's progress only from 3.5.13 on, and without that its lists bypass its cache. */
-export const ETCD_VERSION = "3.5.21";
 
 export function clusterService(node: LocalNode): Service<"Cluster"> {
   return {
@@ -25,7 +23,10 @@ export function clusterService(node: LocalNode): Service<"Cluster"> {
 }
 
 /** Each answer describes the local node, and needs no leader. */
-export function maintenanceService(node: LocalNode): Omit<Service<"Maintenance">, "Snapshot"> {
+export function maintenanceService(
+  node: LocalNode,
+  version: string,
+): Omit<Service<"Maintenance">, "Snapshot"> {
   return {
     Status: async (_request, call) => {
       const view = await node.look();
@@ -34,7 +35,7 @@ export function maintenanceService(node: LocalNode): Omit<Service<"Maintenance">
       const header = call.header(status.revision);
       return {
         header,
-        version: ETCD_VERSION,
+        version,
         dbSize: status.stateBytes,
         dbSizeInUse: status.stateBytes,
         leader: BigInt(leader?.id ?? 0),
@@ -74,7 +75,7 @@ export function authService(node: LocalNode, callers: Callers): Service<"Auth"> 
     // The token is the principal's own, so it works at every door and ends with the principal's secret.
     Authenticate: async ({ name, password }, call) => {
       if (!callers.needsPrincipal) throw etcdError("authNotEnabled");
-      const token = password.startsWith(`${name}.`) ? password : `${name}.${password}`;
+      const token = parseToken(password)?.id === name ? password : `${name}.${password}`;
       await callers
         .admit({ encrypted: true, remoteAddress: "" }, token, !node.hasLeader)
         .catch((error: EtcdError) => {

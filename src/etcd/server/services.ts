@@ -6,14 +6,14 @@ import { lockService } from "../services/lock-service.ts";
 import { watchService } from "../services/watch-service.ts";
 import type { Callers } from "./callers.ts";
 import type { LocalNode } from "./local-node.ts";
-import { authService, clusterService, healthService, maintenanceService } from "./member-services.ts";
+import { authService, clusterService, healthService } from "./member-services.ts";
 
 /** Every service of the door. */
 export function openServices(
   door: Door,
   node: LocalNode,
   callers: Callers,
-  Snapshot: Service<"Maintenance">["Snapshot"],
+  maintenance: Service<"Maintenance">,
 ): Services {
   return {
     KV: kvService(door),
@@ -22,7 +22,7 @@ export function openServices(
     Lock: lockService(door),
     Election: electionService(door),
     Cluster: clusterService(node),
-    Maintenance: { ...maintenanceService(node), Snapshot },
+    Maintenance: maintenance,
     Auth: authService(node, callers),
     Health: healthService(node),
   };

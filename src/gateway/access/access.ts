@@ -20,6 +20,8 @@ export interface Credentials {
   readonly remoteAddress: string;
   /** The client certificate's subject, or the reason why TLS refused it. Undefined without a certificate. */
   readonly subject?: Subject | string | undefined;
+  /** Whether that certificate has ceased to be valid since the request came. */
+  readonly hasLapsed?: () => boolean;
   /** Whether the route has the access `status`. */
   readonly isForStatus?: boolean;
 }

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { Timer, Timers } from "../../base/seams.ts";
 import { digestOf, equalVerifiers, parseToken, verifierOf } from "../../io/principal-token.ts";
-import { certifiedVerifier, type Subject } from "../../kv/access/certified.ts";
+import { certifiedVerifier, refusalText, type Subject } from "../../kv/access/certified.ts";
 import type { PrincipalTable, Principal as StoredPrincipal } from "../../kv/access/principal.ts";
 import { HttpError } from "../http/http-error.ts";
 import type { Admission, Authenticate, Credentials, Principal } from "./access.ts";
@@ -21,8 +21,7 @@ const PLAIN = "a token came over plain HTTP, where others can read it: use https
  * One message for every reason: a caller that does not know the secret must not learn whether the id exists.
  */
 const UNKNOWN = "the token is not valid: it is unknown, revoked, or was rotated";
-const UNKNOWN_CERTIFICATE =
-  "the client certificate is not valid: its principal is unknown or revoked, or its key was rotated; kvadm cert issue makes a new one";
+const UNKNOWN_CERTIFICATE = "its principal is unknown or revoked, or its key was rotated; see kvadm key ls";
 
 export interface PrincipalSource {
   /** The table of the node in this process. */
@@ -36,6 +35,7 @@ export interface PrincipalSource {
 interface Admitted {
   readonly id: string;
   readonly verifier: Uint8Array;
+  readonly hasLapsed: Credentials["hasLapsed"];
   readonly end: () => void;
 }
 
@@ -83,34 +83,43 @@ export class Authenticator {
     this.#underWay.clear();
   }
 
-  async #admitCertified(subject: Subject | string, { isForStatus }: Credentials): Promise<Admission> {
-    if (typeof subject === "string")
-      return refused(
-        401,
-        `the client certificate is not valid (${subject}); kvadm cert issue makes a new one`,
-      );
+  async #admitCertified(
+    subject: Subject | string,
+    { isForStatus, hasLapsed }: Credentials,
+  ): Promise<Admission> {
+    if (typeof subject === "string") return refusedCertificate(subject);
     if (isForStatus !== true) await this.#becomeFresh();
     const id = typeof subject.CN === "string" ? subject.CN : "";
     const verifier = certifiedVerifier(subject, this.#source.table().get(id));
-    return (verifier && this.#admit(id, verifier)) ?? refused(401, UNKNOWN_CERTIFICATE);
+    return (
+      (verifier && this.#admit(id, verifier, hasLapsed)) ??
+      refusedCertificate(refusalText(subject, UNKNOWN_CERTIFICATE))
+    );
   }
 
-  #admit(id: string, verifier: Uint8Array): Admission | undefined {
+  #admit(id: string, verifier: Uint8Array, hasLapsed?: () => boolean): Admission | undefined {
     const table = this.#source.table();
     const stored = table.get(id);
     if (stored === undefined || !isGood(stored, verifier, table.timeMs)) return undefined;
     const { role, prefix, serial } = stored;
-    return { kind: "admitted", principal: this.#principal({ id, role, prefix, serial }, verifier) };
+    return {
+      kind: "admitted",
+      principal: this.#principal({ id, role, prefix, serial }, verifier, hasLapsed),
+    };
   }
 
-  #principal(rights: NonNullable<Principal["rights"]>, verifier: Uint8Array): Principal {
+  #principal(
+    rights: NonNullable<Principal["rights"]>,
+    verifier: Uint8Array,
+    hasLapsed?: () => boolean,
+  ): Principal {
     const { id } = rights;
     return {
       id,
       rights,
       whenRevoked: (end, until) => {
         if (until.aborted) return;
-        const admitted = { id, verifier, end };
+        const admitted = { id, verifier, hasLapsed, end };
         this.#underWay.add(admitted);
         this.#sweeping ??= this.#source.timers.every(SWEEP_MS, () => this.#sweep());
         until.addEventListener("abort", () => this.#underWay.delete(admitted), { once: true });
@@ -160,7 +169,8 @@ export class Authenticator {
     const table = this.#source.table();
     for (const admitted of this.#underWay) {
       const stored = table.get(admitted.id);
-      if (stored !== undefined && isGood(stored, admitted.verifier, table.timeMs)) continue;
+      const hasKey = stored !== undefined && isGood(stored, admitted.verifier, table.timeMs);
+      if (hasKey && admitted.hasLapsed?.() !== true) continue;
       this.#underWay.delete(admitted);
       admitted.end();
     }
@@ -192,6 +202,10 @@ export function bearerOf(
   authorization: NonNullable<IncomingHttpHeaders["authorization"]>,
 ): string | undefined {
   return /^Bearer +(\S+) *$/i.exec(authorization)?.[1];
+}
+
+function refusedCertificate(why: string): Admission {
+  return refused(401, `the client certificate is not valid (${why}); kvadm cert issue makes a new one`);
 }
 
 function refused(status: 401 | 403, message: string): Admission {

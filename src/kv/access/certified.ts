@@ -12,6 +12,11 @@ export interface Subject {
   readonly OU?: string | readonly string[] | undefined;
 }
 
+/** Says which certificate was refused, and why. A stranger chooses the name, so it is quoted and cut. */
+export function refusalText({ CN = "" }: Subject, reason: string): string {
+  return `CN=${JSON.stringify(String(CN).slice(0, 100))}: ${reason}`;
+}
+
 /** Tells a principal's keys apart. It is too short to reveal the verifier. */
 export function keyTagOf(verifier: Uint8Array): string {
   return shortCrc32(verifier, 0).toString(16);

@@ -19,7 +19,13 @@ export interface Rights {
 
 /** The name to which a principal's writes are bound: `ID` or `ID.SERIAL`. No id contains a dot. */
 export function senderName({ id, serial }: Pick<Rights, "id" | "serial">): string {
-  return serial === undefined ? id : `${id}.${serial}`;
+  return serial === undefined && !id.includes(".") ? id : `${id}.${serial ?? ""}`;
+}
+
+/** The principal's id in a `senderName`. An id may hold dots, so only the last dot ends it. */
+export function idOfSender(name: string): string {
+  const end = name.lastIndexOf(".");
+  return end === -1 ? name : name.slice(0, end);
 }
 
 /** The refusal for a principal that no longer exists; undefined while it does. */

@@ -77,6 +77,6 @@ const DOT = 0x2e;
 /** An author is known by its id alone, without the serial that follows the dot. */
 function authorOf(sender: Uint8Array): Author {
   if (sender.length === 0) return ANONYMOUS;
-  const dot = sender.indexOf(DOT);
+  const dot = sender.lastIndexOf(DOT);
   return { kind: "principal", id: keyText(dot < 0 ? sender : sender.subarray(0, dot)) };
 }

@@ -1,5 +1,5 @@
 import { ownedBytes } from "../../base/bytes.ts";
-import { CLUSTER_0_2, CLUSTER_0_3, CLUSTER_0_4 } from "../../base/cluster-version.ts";
+import { CLUSTER_0_2, CLUSTER_0_3, CLUSTER_0_4, type ClusterVersion } from "../../base/cluster-version.ts";
 import { type Failure, failure } from "../../base/errors.ts";
 import {
   KEY_BYTES_MAX,
@@ -15,8 +15,9 @@ import { operation } from "./operation.ts";
 
 // These operations manage principals. They change no key, so they take no revision.
 
-/** Excludes characters that are special in a token, a header or a shell. In a token, a dot ends the id. */
-const ID_PATTERN = /^[A-Za-z0-9_-]{1,64}$/;
+/** Fits the usual common names of certificates, and excludes characters that are special in a header or a shell. */
+const ID_PATTERN = /^(?=.{1,64}$)[\w-]+(?:[.@:][\w-]+)*$/;
+const ID_PATTERN_BEFORE_0_4 = /^[\w-]+$/;
 
 export const principalCreate = operation({
   kind: "principal-create",
@@ -32,7 +33,8 @@ export const principalCreate = operation({
   result: {},
   access: () => "admin",
   needsSpace: () => true,
-  versionNeeded: ({ prefix }) => (prefix.length > KEY_BYTES_MAX_BEFORE_0_4 ? CLUSTER_0_4 : CLUSTER_0_2),
+  versionNeeded: ({ id, prefix }) =>
+    prefix.length > KEY_BYTES_MAX_BEFORE_0_4 ? CLUSTER_0_4 : versionForId(id),
   acts: ({ id, role, prefix }) => [
     { what: "key", detail: `created ${id}, ${role}${prefix.length === 0 ? "" : ` for ${shownKey(prefix)}`}` },
   ],
@@ -64,6 +66,7 @@ export const principalRotate = operation({
   },
   result: {},
   access: () => "admin",
+  versionNeeded: ({ id }) => versionForId(id),
   acts: ({ id }) => [{ what: "key", detail: `rotated the key of ${id}` }],
   apply({ id, verifier, graceMs }, { principals, revision, timeMs }) {
     const present = principals.get(id);
@@ -82,6 +85,7 @@ export const principalRevoke = operation({
   fields: { id: principalId(1) },
   result: {},
   access: () => "admin",
+  versionNeeded: ({ id }) => versionForId(id),
   acts: ({ id }) => [{ what: "key", detail: `revoked ${id}` }],
   apply({ id }, { principals, revision }) {
     if (principals.get(id) === undefined) return { kind: "failure", failure: notFound(id) };
@@ -99,11 +103,17 @@ function disownLeases(owner: string, { expiries, timeMs }: Draft): void {
   for (const { id, lease } of left) expiries.setLease(id, { ttlMs: lease.ttlMs, expiresMs: lease.expiresMs });
 }
 
+function versionForId(id: string): ClusterVersion {
+  return ID_PATTERN_BEFORE_0_4.test(id) ? CLUSTER_0_2 : CLUSTER_0_4;
+}
+
 function principalId(number: number): Field<"principalId"> {
   return field("principalId", number, "principal's id", (id) =>
     ID_PATTERN.test(id)
       ? undefined
-      : badRequest("a principal's id must be 1 to 64 letters, digits, '_' and '-'"),
+      : badRequest(
+          "a principal's id must be 1 to 64 letters, digits, '_' and '-', with single '.', '@' or ':' between them",
+        ),
   );
 }
 

@@ -1,7 +1,7 @@
 import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import type { Failure } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
-import { type Rights, senderName } from "../../kv/access/rights.ts";
+import { idOfSender, type Rights, senderName } from "../../kv/access/rights.ts";
 import type { LinkId, TransportService } from "../../transport/service.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import { forbiddenRequest } from "../../wire/request-rights.ts";
@@ -54,7 +54,7 @@ export class LinkRights {
 
   /** The rights of the `senderName` for which a member forwards a request. An earlier principal with its id has none. */
   named(name: string): Rights {
-    const [id = ""] = name.split(".");
+    const id = idOfSender(name);
     const rights = this.#current(id);
     return senderName(rights) === name ? rights : { id, role: undefined, prefix: EMPTY_BYTES };
   }

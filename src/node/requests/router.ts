@@ -2,7 +2,7 @@ import { costOf } from "../../admission/cost.ts";
 import { failure } from "../../base/errors.ts";
 import { GROUP_ZERO, type GroupId, NOBODY } from "../../base/ids.ts";
 import { encodeShape } from "../../base/shape.ts";
-import { narrowed, type Rights } from "../../kv/access/rights.ts";
+import { idOfSender, narrowed, type Rights } from "../../kv/access/rights.ts";
 import type { Command } from "../../kv/command.ts";
 import { groupOf, type ShardGroup } from "../../kv/shards/map.ts";
 import { movedAway } from "../../kv/shards/owned-shards.ts";
@@ -368,7 +368,7 @@ export class Router {
   /** Empty if the request needs none. Only a link with all rights may name another principal. */
   #principalOf({ rights }: Arrival, request: Request): string {
     const named = this.#context.keyring && (request.kind === "mutate" ? request.principal : request.reader);
-    return rights?.id ?? named?.split(".")[0] ?? "";
+    return rights?.id ?? idOfSender(named ?? "");
   }
 
   /** Counts a client's request as load. */

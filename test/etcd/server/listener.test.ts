@@ -4,10 +4,12 @@ import { request as httpRequest, type IncomingMessage } from "node:http";
 import { connect, type OutgoingHttpHeaders } from "node:http2";
 import { connect as connectTcp } from "node:net";
 import { setImmediate } from "node:timers/promises";
+import { connect as connectTls } from "node:tls";
 import { gzipSync } from "node:zlib";
 import t, { type Test } from "tap";
 import type { Timers } from "../../../src/base/seams.ts";
 import { Authority } from "../../../src/certificates/authority.ts";
+import type { TlsPair } from "../../../src/certificates/trust.ts";
 import type { Client } from "../../../src/client/client.ts";
 import { freePorts } from "../../../src/dev/ports.ts";
 import { encodeFrame, PREFIX_BYTES } from "../../../src/etcd/protocol/codec.ts";
@@ -31,11 +33,10 @@ import {
 } from "../../../src/etcd/server/limits.ts";
 import { Listener } from "../../../src/etcd/server/listener.ts";
 import { LocalNode, type NodeView } from "../../../src/etcd/server/local-node.ts";
-import type { TlsPair } from "../../../src/gateway/server.ts";
 import { SystemTimers } from "../../../src/io/system-timers.ts";
+import { DAY_MS, issue } from "../../certificates/site.ts";
 import { until } from "../../until.ts";
 
-const DAY_MS = 86_400_000;
 const PUT = "/etcdserverpb.KV/Put";
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();
 
@@ -91,7 +92,11 @@ async function openDoor(t: Test, { hasKeys = false, tls = undefined as TlsPair |
     clock,
     onFault: (error) => world.faults.push(error),
   });
-  const listener = new Listener(tls, { clock, timers }, { calls, healthProblem: async () => undefined });
+  const listener = new Listener(
+    tls,
+    { clock, timers },
+    { calls, version: "3.5.30", healthProblem: async () => undefined },
+  );
   await listener.listen(address);
   const url = `http://${address.host}:${address.port}`;
   const etcd = new GrpcClient(url);
@@ -438,3 +443,67 @@ t.test("a connection that is silent, or speaks no known protocol, is closed", as
   await silent;
   t.equal(await raw(encodeFrame("PutRequest", {})), "0 ", "the idle one has opened properly, and stays");
 });
+
+t.test("the authority of client 3.5.0 does no harm, however many endpoints it lists", async (t) => {
+  for (const count of [1, 30]) {
+    const { raw } = await openDoor(t);
+    const headers = { ":authority": `#initially=[${"127.0.0.1:2379;".repeat(count)}]` };
+    for (const call of ["first", "second"])
+      t.equal(await raw(encodeFrame("PutRequest", {}), headers), "0 ", call);
+  }
+});
+
+t.test("changed settings are acknowledged before any request", async (t) => {
+  const session = connect((await openDoor(t)).url, { settings: { enablePush: false } });
+  await t.resolves(once(session, "localSettings"));
+  session.destroy();
+});
+
+t.test("a token that comes twice counts once", async (t) => {
+  const { raw, calls } = await openDoor(t);
+  const serve = calls.serve.bind(calls);
+  let token: string | undefined;
+  calls.serve = (exchange) => {
+    token = exchange.token;
+    serve(exchange);
+  };
+  await raw(encodeFrame("PutRequest", {}), { token: ["a.b", "a.b"] });
+  t.equal(token, "a.b");
+});
+
+t.test(
+  "under TLS the door prefers h2, serves JSON on it, and keeps one identity while it trusts it",
+  async (t) => {
+    const root = issue("authority", "root");
+    const [own, { pem }] = [issue("server", "n1", root).pem, issue("client", "app", root)];
+    const tls = { ca: root.chain, cert: own, key: own };
+    const { address, url, listener, isIdle } = await openDoor(t, { tls });
+    const options = { ...address, ca: root.chain, cert: pem, key: pem };
+    const old = connectTls({ ...options, maxVersion: "TLSv1.2" });
+    await once(old, "secureConnect");
+    t.match(await new Promise((resolve) => old.on("error", resolve).resume().renegotiate({}, resolve)), {
+      code: "ERR_SSL_NO_RENEGOTIATION",
+    });
+    old.destroy();
+    const socket = connectTls({ ...options, ALPNProtocols: ["http/1.1", "h2"] });
+    const session = connect(url, { createConnection: () => socket }).on("error", () => {});
+    t.teardown(() => session.destroy());
+    const post = (path: string) =>
+      session
+        .request({ ":method": "POST", ":path": path })
+        .on("error", () => {})
+        .end("{}");
+    t.match((await post("/v3/kv/put").toArray()).join(""), /"revision":"7"/);
+    const watch = post("/v3/watch");
+    t.match(`${await once(watch, "data")}`, /"created":true/);
+    listener.renewTls({ ...tls, ca: issue("authority", "next").chain });
+    t.same(
+      await post("/v3/kv/put")
+        .toArray()
+        .catch(() => []),
+      [],
+    );
+    session.destroy();
+    await isIdle();
+  },
+);

@@ -3,7 +3,7 @@ export const REDACTED = "(struck out)";
 
 const KEY_BLOCK = /-----BEGIN [^-\n]+-----[\s\S]*?(?:-----END [^-\n]+-----|$)/g;
 /** A principal's token: an id, a dot and 43 characters of base64url. */
-const TOKEN = /(?<![\w-])[\w-]{1,64}\.[\w-]{43}(?![\w-])/g;
+const TOKEN = /(?<![\w-])[\w.-]{1,64}\.[\w-]{43}(?![\w-])/g;
 const USER_IN_URL = /(\w:\/\/)[^\s/@]+@/g;
 const BEARER = /\b(bearer|basic)\s+\S+/gi;
 

@@ -281,7 +281,7 @@ export class Model {
     // A repeat before its deadline gets the stored result, which is kept beyond the deadline.
     if (isRepeat) return;
     const { store, outcome } = perform(this.#store, command.operation);
-    const [id = ""] = client.slice(CLIENT_BYTES).split(".");
+    const id = client.slice(CLIENT_BYTES).replace(/\.\d*$/, "");
     this.#goOn(slot, store, () => (id === "" ? { kind: "anonymous" } : { kind: "principal", id }));
     if (command.operation.kind === "reset-time" && this.#wall !== undefined)
       this.#wall = { sinceMs: Math.min(this.#wall.sinceMs, this.#leaderMs), lastMs: this.#leaderMs };

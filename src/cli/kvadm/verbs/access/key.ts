@@ -48,7 +48,7 @@ export const keyCommand: Command = {
       options: {
         ...KEY_OPTIONS,
         ...DATA_DIR,
-        id: { type: "string", describe: "letters, digits, '_' and '-' [a random one]" },
+        id: { type: "string", describe: "a name such as web or db1.example.org [a random one]" },
         role: { type: "string", choices: ROLES, describe: "the principal's role [read-write]" },
         prefix: { type: "string", describe: "allow access only to keys with this prefix [all]" },
         format: {

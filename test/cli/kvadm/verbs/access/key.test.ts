@@ -79,7 +79,7 @@ t.test("a token that reached no node is not left on disk", async (t) => {
 
 t.test("invalid arguments give a usage error, or name their rule", async (t) => {
   t.match(await kvadm("key", "create", "--role", "root"), { status: 2, stderr: /read-only/ });
-  t.match(await kvadm("key", "create", "--id", "a.b"), { status: 2, stderr: /letters, digits/ });
+  t.match(await kvadm("key", "create", "--id", "a/b"), { status: 2, stderr: /letters, digits/ });
   t.match(await kvadm("key", "rotate", "x", "--grace", "soon"), { status: 2 });
   t.match(await kvadm("key", "revoke"), { status: 2 });
   t.match(await kvadm("key", "--help"), { status: 0, stdout: /create .*ls /s });

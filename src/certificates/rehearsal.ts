@@ -1,0 +1,48 @@
+import type { X509Certificate } from "node:crypto";
+import { Duplex, PassThrough } from "node:stream";
+import { connect, createServer, type TLSSocket } from "node:tls";
+import { certificatesIn, isSignedBy } from "../io/certificates.ts";
+import { anchorOf, Trust } from "./trust.ts";
+
+/**
+ * Shows a new certificate to a peer that trusts its authority, in a TLS handshake in memory. Resolves to the reason for
+ * a refusal. Only a handshake applies all rules, such as an authority's limits on names and purposes.
+ */
+export function refusalOf(
+  pem: string,
+  use: "client" | "server",
+  authorities: readonly X509Certificate[],
+): Promise<string | undefined> {
+  const own = { cert: pem, key: pem };
+  const trust = new Trust({ ...own, ca: authorities.join("") });
+  const [up, down] = [new PassThrough(), new PassThrough()];
+  return new Promise<string | undefined>((resolve) => {
+    const fail = ({ message }: Error): void => resolve(message);
+    const judge = ({ authorized, authorizationError }: TLSSocket): void => {
+      if (!authorized) resolve(String(authorizationError));
+      else
+        resolve(
+          use === "client" && trust.admitsUntilMs(certificatesIn(pem)) < Date.now()
+            ? "its chain has expired"
+            : undefined,
+        );
+    };
+    const server = createServer(trust.serverOptions).on("tlsClientError", fail);
+    server.emit("connection", Duplex.from({ readable: up, writable: down }));
+    const client = connect({
+      ...own,
+      socket: Duplex.from({ readable: down, writable: up }),
+      ca: authorities.map((one) =>
+        authorities.some((above) => isSignedBy(one, above)) ? `${one}` : anchorOf(one),
+      ),
+      rejectUnauthorized: false,
+      checkServerIdentity: () => undefined,
+    }).on("error", fail);
+    server.on("secureConnection", (socket) => {
+      socket.on("error", fail);
+      judge(use === "client" ? socket : client);
+      socket.destroy();
+      client.destroy();
+    });
+  });
+}

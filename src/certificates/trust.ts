@@ -1,0 +1,93 @@
+import { constants, type X509Certificate } from "node:crypto";
+import type { TlsOptions } from "node:tls";
+import { certificatesIn, expiryMsOf, isSignedBy } from "../io/certificates.ts";
+
+/** A certificate with its chain, and its private key, both as PEM. */
+export interface TlsPair {
+  readonly cert: string;
+  readonly key: string;
+  /** The authorities of client certificates. */
+  readonly ca?: string;
+}
+
+const CLIENT_PURPOSE = "1.3.6.1.5.5.7.3.2";
+/** What `openssl x509` appends to a certificate for `-addtrust anyExtendedKeyUsage`, and for `-addreject clientAuth`. */
+const TRUSTED = Buffer.from("300830060604551d2500", "hex");
+const NOT_FOR_CLIENTS = Buffer.from("300ca00a06082b06010505070302", "hex");
+
+/**
+ * The authorities of a port. One that has signed another of them only completes that one's chain, and admits nobody:
+ * a company's root also signs authorities for other purposes. The signer of the port's own certificate is exempt.
+ */
+export class Trust {
+  readonly #pair: TlsPair;
+  readonly #authorities: readonly X509Certificate[];
+  /** The authorities that admit clients, each with the expiry of its chain. */
+  readonly #admitting: ReadonlyMap<X509Certificate, number>;
+
+  constructor(pair: TlsPair) {
+    const [own] = certificatesIn(pair.cert);
+    const all = certificatesIn(pair.ca ?? "").filter((one) => one.ca || one.subject === one.issuer);
+    // OpenSSL does not check the purposes of an authority that is marked as trusted.
+    const admitting = all
+      .filter(({ keyUsage }) => keyUsage?.includes(CLIENT_PURPOSE) ?? true)
+      .filter(
+        (one) => (own !== undefined && isSignedBy(own, one)) || !all.some((other) => isAbove(one, other)),
+      );
+    this.#pair = pair;
+    this.#authorities = all;
+    this.#admitting = new Map(admitting.map((one) => [one, chainExpiryMsOf(one, all)]));
+  }
+
+  /** For a new server, and for each renewal, which resets them. */
+  get serverOptions(): TlsOptions {
+    const { cert, key, ca } = this.#pair;
+    const requestCert = ca !== undefined;
+    return {
+      cert,
+      key,
+      ca: this.#authorities.map((one) => marked(one, this.#admitting.has(one) ? TRUSTED : NOT_FOR_CLIENTS)),
+      requestCert,
+      // A client without a good certificate may have a token, and otherwise gets an answer that says what is wrong.
+      rejectUnauthorized: false,
+      // Each connection has one full handshake. A second one could exchange the certificate, and a resumed session
+      // does not show its chain.
+      secureOptions: constants.SSL_OP_NO_RENEGOTIATION | (requestCert ? constants.SSL_OP_NO_TICKET : 0),
+    };
+  }
+
+  /** Until when a chain that TLS has verified is admitted, in ms since 1970. Zero if no authority admits it. */
+  admitsUntilMs([first, ...rest]: readonly X509Certificate[]): number {
+    if (first === undefined) return 0;
+    let untilMs = 0;
+    for (const [authority, expiryMs] of this.#admitting)
+      if (first.raw.equals(authority.raw) || isSignedBy(first, authority))
+        untilMs = Math.max(untilMs, expiryMs);
+    if (untilMs === 0 && rest[0]?.ca === true && isSignedBy(first, rest[0]))
+      untilMs = this.admitsUntilMs(rest);
+    return Math.min(untilMs, expiryMsOf(first));
+  }
+}
+
+/** An authority as PEM at which OpenSSL ends a chain. Without the mark, it would insist on a self-signed one. */
+export function anchorOf(authority: X509Certificate): string {
+  return marked(authority, TRUSTED);
+}
+
+function marked({ raw }: X509Certificate, mark: Buffer): string {
+  const lines = Buffer.concat([raw, mark])
+    .toString("base64")
+    .replaceAll(/.{1,64}/g, "$&\n");
+  return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----\n`;
+}
+
+/** A root is not above itself, nor above its renewal. */
+function isAbove(upper: X509Certificate, lower: X509Certificate): boolean {
+  return isSignedBy(lower, upper) && !isSignedBy(upper, lower);
+}
+
+function chainExpiryMsOf(authority: X509Certificate, all: readonly X509Certificate[]): number {
+  const others = all.filter((one) => one !== authority);
+  const above = others.filter((one) => isAbove(one, authority)).map((one) => chainExpiryMsOf(one, others));
+  return Math.min(expiryMsOf(authority), above.length === 0 ? Infinity : Math.max(...above));
+}

@@ -1,0 +1,73 @@
+import { X509Certificate } from "node:crypto";
+import type { Socket } from "node:net";
+import type { DetailedPeerCertificate, Server, TLSSocket } from "node:tls";
+import type { Clock } from "../../base/seams.ts";
+import { type TlsPair, Trust } from "../../certificates/trust.ts";
+import { refusalText, type Subject } from "../../kv/access/certified.ts";
+
+interface Verified {
+  readonly subject: Subject;
+  readonly chain: readonly X509Certificate[];
+  untilMs: number;
+}
+
+/**
+ * Decides who each connection of a TLS server is, for HTTPS and the etcd door. A connection gets its identity in the
+ * handshake. The identity lapses when a certificate of its chain expires, or the port stops trusting its authority.
+ */
+export class TlsIdentities {
+  readonly #server: Server;
+  readonly #clock: Pick<Clock, "wallMs">;
+  readonly #verified = new Map<Socket, Verified>();
+  readonly #refusals = new WeakMap<Socket, string>();
+  #trust: Trust;
+
+  /** The server must have been created with the `serverOptions` of this pair's `Trust`. */
+  constructor(server: Server, pair: TlsPair, clock: Pick<Clock, "wallMs">) {
+    this.#server = server;
+    this.#clock = clock;
+    this.#trust = new Trust(pair);
+    server.prependListener("secureConnection", (socket) => this.#identify(socket));
+  }
+
+  /** New connections get this certificate. Its authorities also judge the open connections. */
+  renew(pair: TlsPair): void {
+    const trust = new Trust(pair);
+    this.#server.setSecureContext(trust.serverOptions);
+    this.#trust = trust;
+    for (const verified of this.#verified.values()) verified.untilMs = trust.admitsUntilMs(verified.chain);
+  }
+
+  /** The client certificate's subject, or the reason why it is not valid now. Undefined without a certificate. */
+  subjectOf(socket: Socket): Subject | string | undefined {
+    const verified = this.#verified.get(socket);
+    if (verified === undefined) return this.#refusals.get(socket);
+    if (!this.hasLapsed(socket)) return verified.subject;
+    const reason = verified.untilMs === 0 ? "its authority is no longer trusted" : "CERT_HAS_EXPIRED";
+    return refusalText(verified.subject, reason);
+  }
+
+  hasLapsed(socket: Socket): boolean {
+    return (this.#verified.get(socket)?.untilMs ?? Infinity) < this.#clock.wallMs();
+  }
+
+  get lapsed(): readonly Socket[] {
+    return [...this.#verified.keys()].filter((socket) => this.hasLapsed(socket));
+  }
+
+  #identify(socket: TLSSocket): void {
+    // Without a certificate the object is empty, and after the connection's end it is null.
+    const shown = socket.getPeerCertificate(socket.authorized) as DetailedPeerCertificate | null;
+    if (shown?.subject === undefined) return;
+    const { subject } = shown;
+    if (!socket.authorized)
+      return void this.#refusals.set(socket, refusalText(subject, String(socket.authorizationError)));
+    const links = new Set<DetailedPeerCertificate>();
+    // A root is its own issuer.
+    for (let link = shown; link !== undefined && !links.has(link); link = link.issuerCertificate)
+      links.add(link);
+    const chain = [...links].map(({ raw }) => new X509Certificate(raw));
+    this.#verified.set(socket, { subject, chain, untilMs: this.#trust.admitsUntilMs(chain) });
+    socket.once("close", () => this.#verified.delete(socket));
+  }
+}

@@ -1,0 +1,26 @@
+import { generateKeyPairSync, type KeyObject, type X509Certificate } from "node:crypto";
+import { type Statement, signCertificate } from "../../src/certificates/x509.ts";
+
+export const DAY_MS = 86_400_000;
+
+export interface Issued {
+  readonly certificate: X509Certificate;
+  readonly key: KeyObject;
+  /** The key, the certificate and its whole chain. */
+  readonly pem: string;
+  readonly chain: string;
+}
+
+/** A certificate of a site that runs its own authorities. */
+export function issue(kind: Statement["use"]["kind"], CN: string, issuer?: Issued, days = 9): Issued {
+  const { publicKey, privateKey: key } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const statement = {
+    subject: { CN },
+    publicKey,
+    expiryMs: Date.now() + days * DAY_MS,
+    use: { kind, hosts: ["127.0.0.1"] },
+  };
+  const certificate = signCertificate(statement, issuer?.key ?? key, issuer?.certificate);
+  const chain = `${certificate}${issuer?.chain ?? ""}`;
+  return { certificate, key, chain, pem: `${key.export({ type: "pkcs8", format: "pem" })}${chain}` };
+}

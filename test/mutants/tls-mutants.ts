@@ -1,0 +1,79 @@
+import { constants } from "node:crypto";
+import * as rehearsal from "../../src/certificates/rehearsal.ts";
+import { Trust } from "../../src/certificates/trust.ts";
+import { TlsIdentities } from "../../src/gateway/access/tls-identities.ts";
+import * as certificates from "../../src/io/certificates.ts";
+import { type Mutant, testFile } from "./mutant.ts";
+import { override, overrideGetter } from "./override.ts";
+
+const HTTPS = testFile("gateway/access/tls-identities");
+
+/** The rules of who gets in by a certificate. The lab has no TLS. */
+export const TLS_MUTANTS: readonly Mutant[] = [
+  {
+    name: "tls-renegotiated",
+    breaks: "a client may renegotiate",
+    invariants: [],
+    detectors: [testFile("etcd/server/listener")],
+    apply() {
+      overrideGetter(Trust.prototype, "serverOptions", (options) => ({
+        ...options,
+        secureOptions: constants.SSL_OP_NO_TICKET,
+      }));
+    },
+  },
+  {
+    name: "tls-resumed",
+    breaks: "a session is resumed without its chain",
+    invariants: [],
+    detectors: [HTTPS],
+    apply() {
+      overrideGetter(Trust.prototype, "serverOptions", (options) => ({
+        ...options,
+        secureOptions: constants.SSL_OP_NO_RENEGOTIATION,
+      }));
+    },
+  },
+  {
+    name: "tls-never-lapses",
+    breaks: "a connection keeps its identity for ever",
+    invariants: [],
+    detectors: [HTTPS],
+    apply() {
+      override(TlsIdentities.prototype, "hasLapsed", () => () => false);
+    },
+  },
+  {
+    name: "tls-chain-ignored",
+    breaks: "only the client's own certificate can end an identity",
+    invariants: [],
+    detectors: [HTTPS],
+    apply() {
+      override(
+        Trust.prototype,
+        "admitsUntilMs",
+        () =>
+          ([own]) =>
+            own === undefined ? 0 : certificates.expiryMsOf(own),
+      );
+    },
+  },
+  {
+    name: "tls-root-admits",
+    breaks: "the root above an intermediate authority admits clients",
+    invariants: [],
+    detectors: [HTTPS],
+    apply() {
+      override(certificates, "isSignedBy", (isSignedBy) => (one, by) => !one.ca && isSignedBy(one, by));
+    },
+  },
+  {
+    name: "tls-unverified-issue",
+    breaks: "kvadm saves a certificate that TLS refuses",
+    invariants: [],
+    detectors: [testFile("certificates/authority")],
+    apply() {
+      override(rehearsal, "refusalOf", () => async () => undefined);
+    },
+  },
+];
