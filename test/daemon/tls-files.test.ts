@@ -4,8 +4,8 @@ import { join } from "node:path";
 import t from "tap";
 import { ProgramError } from "../../src/base/program-error.ts";
 import type { Timers } from "../../src/base/seams.ts";
-import { Authority } from "../../src/certificates/authority.ts";
 import { flawOf, readTls, watchTls } from "../../src/daemon/tls-files.ts";
+import { issue } from "../certificates/site.ts";
 import { TEST_CERT, TEST_KEY } from "../gateway/certificate.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-tls-test-"));
@@ -126,8 +126,7 @@ t.test(
 );
 
 t.test("an expired certificate does not replace the one in use", async (t) => {
-  const authority = await Authority.create();
-  const [good, expired] = [await authority.forNode("n1", []), await authority.forNode("n1", [], -60_000)];
+  const [good, expired] = [issue("server", "n1").pem, issue("server", "n1", undefined, -0.5).pem];
   t.equal(flawOf({ cert: good, key: good }), undefined);
   t.match(flawOf({ cert: expired, key: expired }), /^it expired on \d{4}-/);
   t.match(flawOf({ cert: good, key: expired }), /mismatch/);
