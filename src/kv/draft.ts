@@ -8,7 +8,7 @@ import type { Expiries } from "./expiries.ts";
 import { ANONYMOUS, type Author, type Authors } from "./history/authors.ts";
 import { arrivalNote, type ChangeRecord, touchNote } from "./history/change-record.ts";
 import { cutEvents } from "./history/event-rows.ts";
-import type { KeyInterval, KeyRecord } from "./key-record.ts";
+import type { KeyHead, KeyInterval, KeyRecord } from "./key-record.ts";
 import { keyText } from "./key-text.ts";
 import { wideIdOf } from "./lease-id.ts";
 import { KeyIndex, keyHash, NOWHERE, type NumberedKeys } from "./memtable/key-index.ts";
@@ -221,6 +221,13 @@ export class Draft {
     const hash = keyHash(key);
     const changed = this.#changed.get(key, hash);
     return changed === undefined ? this.#reader.get(key, hash) : changed.record;
+  }
+
+  /** Like `get`, but reads no value. */
+  head(key: Uint8Array): KeyHead | undefined {
+    const hash = keyHash(key);
+    const changed = this.#changed.get(key, hash);
+    return changed === undefined ? this.#reader.head(key, hash) : changed.record;
   }
 
   /** Keys of the interval with their records, ascending. Nothing may be changed until it has ended. */

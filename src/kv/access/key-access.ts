@@ -1,4 +1,4 @@
-import { compareBytes, equalBytes, prefixEnd } from "../../base/bytes.ts";
+import { compareBytes, equalBytes, hasBytesAt, prefixEnd } from "../../base/bytes.ts";
 import { KEY_BYTES_MAX } from "../../base/limits.ts";
 import type { KeyInterval } from "../key-record.ts";
 
@@ -21,7 +21,7 @@ export function keyAccess(access: KeyAccess["access"], key: Uint8Array): KeyAcce
 /** Whether the interval starts with a possible key, and can hold no other. */
 export function isOneKey({ start, end }: KeyInterval): boolean {
   if (start.length === 0 || start.length > KEY_BYTES_MAX) return false;
-  return end?.length === start.length + 1 && end.at(-1) === 0 && equalBytes(start, end.subarray(0, -1));
+  return end?.length === start.length + 1 && end.at(-1) === 0 && hasBytesAt(end, 0, start);
 }
 
 /** Whether all keys of the interval start with the prefix. */

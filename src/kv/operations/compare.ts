@@ -1,18 +1,24 @@
 import { unreachable } from "../../base/assert.ts";
 import { compareBytes } from "../../base/bytes.ts";
 import type { RecordTest, Relation } from "../arguments/operation-parts.ts";
-import type { KeyRecord } from "../key-record.ts";
+import type { KeyHead, KeyRecord } from "../key-record.ts";
 import { etcdLeaseId } from "../lease-id.ts";
 
-/** Whether a transaction's comparison is true of a key. */
-export function holds(compare: RecordTest, present: KeyRecord | undefined): boolean {
+/** Whether a transaction's comparison is true of a key. Only that of a value or a lease reads the whole record. */
+export function holds(
+  compare: RecordTest,
+  present: KeyHead | undefined,
+  read: () => KeyRecord | undefined,
+): boolean {
   switch (compare.target) {
     case "exists":
       return compare.exists === (present !== undefined);
-    case "value":
-      return present === undefined
+    case "value": {
+      const record = read();
+      return record === undefined
         ? compare.relation === "!="
-        : related(compareBytes(present.value, compare.value), compare.relation);
+        : related(compareBytes(record.value, compare.value), compare.relation);
+    }
     case "version":
       return related((present?.version ?? 0) - compare.number, compare.relation);
     case "create-revision":
@@ -21,9 +27,10 @@ export function holds(compare: RecordTest, present: KeyRecord | undefined): bool
       return related((present?.modRevision ?? 0) - compare.number, compare.relation);
     case "lease": {
       const { number: leaseId, wideLeaseId, relation } = compare;
-      if (leaseId === present?.leaseId) return related(0, relation);
+      const record = read();
+      if (leaseId === record?.leaseId) return related(0, relation);
       // Leases are in the order of the ids that etcd's clients see.
-      const own = present === undefined ? 0n : etcdLeaseId(present);
+      const own = record === undefined ? 0n : etcdLeaseId(record);
       return related(Number(own - etcdLeaseId({ leaseId, wideLeaseId })), relation);
     }
     default:

@@ -17,7 +17,7 @@ export function execute(operation: Operation, draft: Draft): CommandOutcome {
 
 /** Fails unless the lock's key is still the one that was created at the token. */
 function fenceFailure({ key, token }: Fence, draft: Draft): Failure | undefined {
-  if (draft.get(key)?.createRevision === token) return undefined;
+  if (draft.head(key)?.createRevision === token) return undefined;
   const message = `the lock with token ${token} is not held any more; nothing was changed`;
   return failure("fenced", "not_applied", message);
 }

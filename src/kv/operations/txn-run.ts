@@ -99,15 +99,16 @@ class TxnRun {
   }
 
   #holds(compare: Compare): boolean {
-    if ("key" in compare) return holds(compare, this.#draft.get(compare.key));
+    if ("key" in compare)
+      return holds(compare, this.#draft.head(compare.key), () => this.#draft.get(compare.key));
     let isEmpty = true;
     for (const [, record] of this.#ranges.range(compare.range)) {
       this.#visit(record);
-      if (!holds(compare, record)) return false;
+      if (!holds(compare, record, () => record)) return false;
       if (compare.target === "exists") return true;
       isEmpty = false;
     }
-    return !isEmpty || holds(compare, undefined);
+    return !isEmpty || holds(compare, undefined, () => undefined);
   }
 
   #step(step: PlainStep | Chosen): StepAnswer {

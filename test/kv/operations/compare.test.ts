@@ -12,7 +12,7 @@ const HELD = { below: ["!=", "<"], equal: ["="], above: ["!=", ">"] } as const;
 const heldBy = (
   make: (relation: Relation) => Compare,
   record: typeof RECORD | undefined,
-): readonly Relation[] => RELATIONS.filter((relation) => holds(make(relation), record));
+): readonly Relation[] => RELATIONS.filter((relation) => holds(make(relation), record, () => record));
 
 t.test("numbers are compared as numbers; those of an absent key are 0", async (t) => {
   const targets = [
@@ -43,7 +43,7 @@ t.test("values are compared as unsigned bytes; an absent key has none", async (t
 
 t.test("existence is asked either way", async (t) => {
   for (const exists of [true, false]) {
-    t.equal(holds({ target: "exists", exists }, RECORD), exists);
-    t.equal(holds({ target: "exists", exists }, undefined), !exists);
+    t.equal(holds({ target: "exists", exists }, RECORD, () => RECORD), exists);
+    t.equal(holds({ target: "exists", exists }, undefined, () => undefined), !exists);
   }
 });
