@@ -1,6 +1,7 @@
 import protobuf from "protobufjs/minimal.js";
 import { MESSAGE_BYTES_MAX } from "../base/limits.ts";
 import { MalformedError } from "./fields.ts";
+import { GatheringWriter } from "./gathering-writer.ts";
 
 /** The first byte of a payload, as the table at the head of kvd.proto lists them. */
 export const MESSAGE_TYPE = {
@@ -102,8 +103,8 @@ export interface Body<Properties> {
   encode(message: Properties, writer: protobuf.Writer): protobuf.Writer;
 }
 
-// All messages share this writer. It keeps the size of the largest so far, and `finish` returns a copy.
-const writer = new protobuf.Writer();
+// All messages share this writer, so its buffer has to grow only once.
+const writer = new GatheringWriter();
 
 /** The message after its type byte, in memory of its own. */
 export function encodePayload<Properties>(

@@ -120,8 +120,8 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   etcd: {
     rooms: ["protocol", "services", "server"],
     folders: ["base", "kv", "client"],
-    // The types of the client's replies.
-    files: ["src/wire/reply-messages.ts", "src/wire/status-messages.ts"],
+    // The types of the client's replies, and the writer of protobuf.
+    files: ["src/wire/reply-messages.ts", "src/wire/status-messages.ts", "src/wire/gathering-writer.ts"],
     exceptions: {
       "src/etcd/protocol/": { folders: ["io"], outside: ["protobufjs/*", "node:*"] },
       "src/etcd/services/": { folders: [], outside: ["node:crypto", "node:stream"] },

@@ -1,5 +1,6 @@
 import protobuf from "protobufjs/minimal.js";
 import { unreachable } from "../../base/assert.ts";
+import { GatheringWriter } from "../../wire/gathering-writer.ts";
 import { EtcdError, etcdError, invalid } from "./errors.ts";
 import { FIELDS, type Messages } from "./messages.generated.ts";
 import type { Field, Sparse } from "./schema.ts";
@@ -203,7 +204,7 @@ function writeMessage(writer: protobuf.Writer, name: MessageName, message: Field
 
 /** The message with gRPC's prefix. */
 export function encodeFrame<Name extends MessageName>(name: Name, message: Sparse<Messages[Name]>): Buffer {
-  const bytes = writeMessage(protobuf.Writer.create().raw(EMPTY_PREFIX), name, message as Fields).finish();
+  const bytes = writeMessage(new GatheringWriter().raw(EMPTY_PREFIX), name, message as Fields).finish();
   const frame = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   frame.writeUInt32BE(frame.length - PREFIX_BYTES, 1);
   return frame;
