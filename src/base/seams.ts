@@ -127,6 +127,17 @@ export interface Network {
   close(): void;
 }
 
+/** Carries messages to and from one other process of this machine, in order and without loss. */
+export interface MessageStream {
+  /** Queues the message that has these two parts. `rest` must not change afterwards. */
+  send(firstByte: number, rest: Uint8Array): void;
+  /** Nothing leaves before this, so the messages of a turn share one system call. */
+  flush(): void;
+  readonly unsentBytes: number;
+  /** Messages wait until there is a handler, which owns their memory. An empty one says that the other process has ended. */
+  onMessage(handler: (message: Uint8Array) => void): void;
+}
+
 /** Space on the file system that holds the data directory. */
 export interface DiskSpace {
   /** Bytes that this process may still write. */

@@ -3,14 +3,17 @@ import type { NodeView } from "../etcd/server/local-node.ts";
 import type { Log } from "../node/log.ts";
 import type { EtcdConfig } from "../settings/etcd-config.ts";
 
+/** The door's file descriptor of the stream that carries its requests. The messages below have a channel of their own. */
+export const STREAM_DESCRIPTOR = 4;
+
 export interface DoorSetup {
   readonly config: EtcdConfig;
   /** The node's UDP address. */
   readonly address: Address;
   /** The door keeps a temporary file there while it sends a snapshot. */
   readonly dataDirectory: string;
-  /** The token with which the door authenticates to its node. Undefined for a plain node. */
-  readonly key: string | undefined;
+  /** False for a plain node. */
+  readonly hasKeys: boolean;
 }
 
 /** What a node sends to the process of its etcd door. */

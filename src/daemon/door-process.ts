@@ -1,17 +1,21 @@
 // The process of the etcd door. The node starts it, and `door-supervisor.ts` is the other end of its messages.
 
 import { closeSync, readdirSync, readlinkSync, writeFileSync } from "node:fs";
+import { Socket } from "node:net";
 import { unreachable } from "../base/assert.ts";
 import { ProgramError } from "../base/program-error.ts";
 import { formatEndpoint } from "../client/endpoint-text.ts";
-import { openClient } from "../client/open.ts";
+import { streamClient } from "../client/stream-client.ts";
 import { DoorServer } from "../etcd/server/door-server.ts";
 import type { NodeView } from "../etcd/server/local-node.ts";
+import { SocketStream } from "../io/socket-stream.ts";
 import { SystemClock } from "../io/system-clock.ts";
+import { SystemCrypto } from "../io/system-crypto.ts";
+import { SystemRandom } from "../io/system-random.ts";
 import { SystemTimers } from "../io/system-timers.ts";
 import { snapshotMethod } from "../migration/snapshot/snapshot-service.ts";
 import type { Log } from "../node/log.ts";
-import type { DoorSetup, FromDoor, ToDoor } from "./door-messages.ts";
+import { type DoorSetup, type FromDoor, STREAM_DESCRIPTOR, type ToDoor } from "./door-messages.ts";
 import { paceCollections } from "./memory.ts";
 import { readTls, watchTls } from "./tls-files.ts";
 
@@ -22,23 +26,23 @@ let onView: ((view: NodeView) => void) | undefined;
 const send = (message: FromDoor): unknown => process.send?.(message, undefined, undefined, () => {});
 const log: Log = (...line) => void send({ kind: "log", line });
 
-async function open({ config, address, dataDirectory, key }: DoorSetup): Promise<void> {
+async function open({ config, address, dataDirectory, hasKeys }: DoorSetup): Promise<void> {
   const tls = config.tls && readTls(config.tls);
-  const client = await openClient({
-    endpoints: [address],
-    // etcd's clients rely on one order of revisions.
-    onlyUnsharded: true,
-    // Only the local node knows the door's key, so the client must not contact the others.
-    ...(key !== undefined && { key, onlyEndpoints: true }),
+  const stream = new SocketStream();
+  stream.attach(new Socket({ fd: STREAM_DESCRIPTOR }));
+  const [clock, timers] = [new SystemClock(), new SystemTimers()];
+  const client = streamClient(stream, address, {
+    clock,
+    timers,
+    random: new SystemRandom(),
+    crypto: new SystemCrypto(),
   });
-  const timers = new SystemTimers();
   const onFault = (error: unknown): void => {
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
     log("error", "etcd_fault", { detail: detail.replaceAll("\n", " | ") });
   };
-  const hasKeys = key !== undefined;
   server = new DoorServer(
-    { client, clock: new SystemClock(), timers },
+    { client, clock, timers },
     {
       address,
       hasKeys,

@@ -1,4 +1,5 @@
 import { type ChildProcess, fork } from "node:child_process";
+import { Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { unreachable } from "../base/assert.ts";
 import { EXIT_CODES } from "../base/exit-codes.ts";
@@ -6,9 +7,10 @@ import { ProgramError } from "../base/program-error.ts";
 import type { Timer, Timers } from "../base/seams.ts";
 import { formatEndpoint } from "../client/endpoint-text.ts";
 import type { NodeView } from "../etcd/server/local-node.ts";
+import { SocketStream } from "../io/socket-stream.ts";
 import type { Log } from "../node/log.ts";
 import type { KvdNode } from "../node/node.ts";
-import type { DoorSetup, FromDoor, ToDoor } from "./door-messages.ts";
+import { type DoorSetup, type FromDoor, STREAM_DESCRIPTOR, type ToDoor } from "./door-messages.ts";
 
 const PROGRAM = fileURLToPath(new URL("./door-process.js", import.meta.url));
 /** Above this the door crashes and starts again, instead of taking the memory of the node. */
@@ -37,6 +39,8 @@ interface Life {
 
 /** Keeps the process of the etcd door running, and answers its questions about the node. */
 export class DoorSupervisor {
+  /** Carries the requests of whichever process is running. */
+  readonly stream = new SocketStream();
   readonly #setup: DoorSetup;
   readonly #timers: Timers;
   readonly #log: Log;
@@ -98,7 +102,7 @@ export class DoorSupervisor {
       child = fork(PROGRAM, {
         execArgv: [`--max-old-space-size=${HEAP_MIB_MAX}`],
         serialization: "advanced",
-        stdio: ["ignore", "ignore", "pipe", "ipc"],
+        stdio: ["ignore", "ignore", "pipe", "ipc", "pipe"],
       });
     } catch (error) {
       // Such as ENOMEM. Other errors of `fork` come as an event.
@@ -113,6 +117,9 @@ export class DoorSupervisor {
       isLooking: false,
     };
     this.#life = life;
+    // A process that could not be started has no streams.
+    const socket = child.stdio?.[STREAM_DESCRIPTOR];
+    if (socket instanceof Socket) this.stream.attach(socket);
     let lastWords = "";
     child.stderr?.on("data", (chunk) => {
       lastWords = `${lastWords}${chunk}`.slice(-LAST_WORDS_MAX);

@@ -25,6 +25,9 @@ export const CROWD_DATAGRAMS = 8;
 /** A turn ends after this many passes at the latest, so that it gathers requests for only a few milliseconds. */
 export const PASSES_MAX = 8;
 
+/** The door has no socket. This stands for its address. */
+export const DOOR_ADDRESS: Address = { host: "127.0.0.1", port: 0 };
+
 /** The parts to which the loop gives inputs and ticks. */
 interface LoopParts {
   readonly groups: Groups;
@@ -75,7 +78,7 @@ export class Loop {
   }
 
   start(): void {
-    const { timers, network, counters } = this.#context;
+    const { timers, network, doorStream, counters } = this.#context;
     const queue = new DatagramQueue(
       timers,
       (datagram) => this.#kindOf(datagram),
@@ -83,6 +86,8 @@ export class Loop {
       (kind) => counters.add(`dropped_${kind}_overload`),
     );
     network.onDatagram((datagram, from) => queue.take(datagram, from));
+    // The queue drops what it has no room for, and the stream would not send that again.
+    doorStream?.onMessage((message) => this.#onDatagram(message, DOOR_ADDRESS));
     this.#ticker.start();
     this.#turns.schedule();
   }

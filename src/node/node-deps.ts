@@ -1,5 +1,15 @@
 import type { GroupId } from "../base/ids.ts";
-import type { Address, Clock, Crypto, DiskSpace, Lookup, Network, Random, Timers } from "../base/seams.ts";
+import type {
+  Address,
+  Clock,
+  Crypto,
+  DiskSpace,
+  Lookup,
+  MessageStream,
+  Network,
+  Random,
+  Timers,
+} from "../base/seams.ts";
 import type { LogTailBounds } from "../paxos/log/log-tail.ts";
 import type { DirectoryMarks, Storage } from "../storage/storage.ts";
 import type { TransportFactory } from "../transport/service.ts";
@@ -31,6 +41,8 @@ export interface NodeDeps {
   /** Absent where the storage has no directory. */
   readonly marks?: DirectoryMarks;
   readonly network: Network;
+  /** Leads to the etcd door, which acts as `localPrincipal`. Absent without a door. */
+  readonly doorStream?: MessageStream | undefined;
   /** Absent where members have IP addresses only. */
   readonly lookup?: Lookup;
   readonly openTransport: TransportFactory;

@@ -5,8 +5,9 @@ import type { PrincipalTable } from "../kv/access/principal.ts";
 import type { Principals } from "../kv/access/principals.ts";
 import type { ChangeRefusal } from "../paxos/membership/change-refusal.ts";
 import type { Member, Membership } from "../paxos/membership/membership.ts";
-import type { Keyring } from "../transport/handshake/keyring.ts";
-import type { TransportService } from "../transport/service.ts";
+import { type Keyring, type Remote, UNPROVEN } from "../transport/handshake/keyring.ts";
+import type { TransportFactory, TransportService } from "../transport/service.ts";
+import { StreamTransport } from "../transport/stream-transport.ts";
 import type { NodeStatus } from "../wire/status-messages.ts";
 import { KnownPrincipals, PrincipalsCopy } from "./access/known-principals.ts";
 import { LinkLifetimes } from "./access/link-lifetimes.ts";
@@ -26,7 +27,7 @@ import { Load } from "./health/load.ts";
 import { Measures } from "./health/measures.ts";
 import { Space } from "./health/space.ts";
 import { Status } from "./health/status.ts";
-import { Loop } from "./loop.ts";
+import { DOOR_ADDRESS, Loop } from "./loop.ts";
 import { Members } from "./members/members.ts";
 import { ownMember, Roster } from "./members/roster.ts";
 import type { NodeContext } from "./node-context.ts";
@@ -184,7 +185,7 @@ export class KvdNode {
   }
 
   #openTransport(deps: NodeDeps, keyring: Keyring | undefined): TransportService {
-    const { network, openTransport, random, crypto, isSameHost, unfragmentedBytes } = deps;
+    const { network, random, crypto, isSameHost, unfragmentedBytes } = deps;
     const options = {
       receiveBufferBytes: network.receiveBufferBytes,
       linksMax: LINKS_MAX,
@@ -194,7 +195,7 @@ export class KvdNode {
       idleTimeoutMs: LINK_IDLE_MS,
       unreservedProbeMsMax: CLIENT_PROBE_MS_MAX,
     };
-    return openTransport(options, {
+    return transportFactoryOf(deps)(options, {
       random,
       crypto,
       transmit: (to, datagram) => network.send(to, datagram),
@@ -233,6 +234,20 @@ export class KvdNode {
       });
     });
   }
+}
+
+/** A node with a door has one more link, over the stream between the two. */
+function transportFactoryOf({
+  openTransport,
+  doorStream: stream,
+  localPrincipal,
+}: NodeDeps): TransportFactory {
+  if (stream === undefined) return openTransport;
+  const remote: Remote = localPrincipal
+    ? { kind: "principal", id: localPrincipal.id, secret: localPrincipal.verifier }
+    : UNPROVEN;
+  const door = { stream, address: DOOR_ADDRESS, remote };
+  return (options, services) => new StreamTransport(openTransport(options, services), door, services.handler);
 }
 
 function openHealth(

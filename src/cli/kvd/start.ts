@@ -144,6 +144,7 @@ async function start(run: Run): Promise<ExitCode> {
       storage,
       marks: openMarks(config.data_dir),
       network,
+      doorStream: door?.stream,
       lookup: systemLookup(network.families),
       openTransport: transportOf(config, log),
       clock,
@@ -345,7 +346,7 @@ async function openPorts(
     if (etcd !== undefined) {
       const { DoorSupervisor } = await import("../../daemon/door-supervisor.ts");
       door = new DoorSupervisor(
-        { config: etcd, address, dataDirectory, key: options.key },
+        { config: etcd, address, dataDirectory, hasKeys: options.key !== undefined },
         new SystemTimers(),
         options.log,
       );

@@ -15,6 +15,7 @@ import type {
   TransportFactory,
   TransportService,
 } from "../../transport/service.ts";
+import { isStreamLink } from "../../transport/stream-transport.ts";
 import { decodeReply, encodeRequest } from "../../wire/client-codec.ts";
 import { decodeHelloReply, encodeHello } from "../../wire/members/hello-codec.ts";
 import type { HelloReply } from "../../wire/members/hello-messages.ts";
@@ -201,6 +202,8 @@ export class Links implements LinkHandler {
     for (const node of this.#directory.nodes()) {
       if (node.phase.kind !== "up" || node.outstanding === 0) continue;
       const { link } = node.phase;
+      // A stream loses nothing, so a new link would only repeat what the node still holds.
+      if (isStreamLink(link)) continue;
       const { probeMs, silenceMs } = node.outstanding > node.longPolls ? PRESSING : WAITING;
       const quietMs = nowMs - node.quietSinceMs;
       const stats = this.#transport.stats(link);

@@ -1,0 +1,151 @@
+import { EMPTY_BYTES } from "../base/bytes.ts";
+import type { Address, MessageStream } from "../base/seams.ts";
+import type { Credentials, Remote } from "./handshake/keyring.ts";
+import type { LinkHandler, LinkId, LinkStats, TransportService, Urgency, Withdrawable } from "./service.ts";
+
+/** The first byte of each message on the stream. */
+const [HELLO, WELCOME, PAYLOAD, CLOSE] = [1, 2, 3, 4];
+/** With this much unsent, the other end has stopped reading, and further payloads are refused. */
+export const UNSENT_BYTES_MAX = 32 * 1024 * 1024;
+/** The links of a stream count down from here, so that no other link has their ids. */
+const FIRST_LINK = -2;
+
+/** A private stream to another process of this machine. */
+export interface StreamPeer {
+  readonly stream: MessageStream;
+  /** Stands for that process. Pass this very object to `receive` with each message of the stream. */
+  readonly address: Address;
+  /** Who that process is. Only it holds the other end, so it has nothing to prove. */
+  readonly remote: Remote;
+}
+
+export function isStreamLink(link: LinkId): boolean {
+  return link <= FIRST_LINK;
+}
+
+/**
+ * Adds one link over a stream to a transport. The stream is private and loses nothing, so this link needs no cipher,
+ * fragments, acknowledgements or retransmission. A new hello replaces the link, as after a restart of the other process.
+ */
+export class StreamTransport implements TransportService {
+  readonly #datagrams: TransportService;
+  readonly #peer: StreamPeer;
+  readonly #handler: LinkHandler;
+  /** The latest link, and its state. */
+  #link = FIRST_LINK as LinkId;
+  #state: "down" | "opening" | "up" = "down";
+  /** Links that this side has closed. The handler hears of them at the next tick. */
+  readonly #closed: LinkId[] = [];
+
+  constructor(datagrams: TransportService, peer: StreamPeer, handler: LinkHandler) {
+    this.#datagrams = datagrams;
+    this.#peer = peer;
+    this.#handler = handler;
+  }
+
+  connect(to: Address, hello: Uint8Array, nowMs: number, credentials?: Credentials): LinkId {
+    const { stream, address } = this.#peer;
+    if (to.host !== address.host || to.port !== address.port)
+      return this.#datagrams.connect(to, hello, nowMs, credentials);
+    stream.send(HELLO, hello);
+    this.#state = "opening";
+    return --this.#link as LinkId;
+  }
+
+  close(link: LinkId): void {
+    if (link !== this.#link || this.#state === "down") return this.#datagrams.close(link);
+    this.#peer.stream.send(CLOSE, EMPTY_BYTES);
+    this.#state = "down";
+    this.#closed.push(link);
+  }
+
+  sendDatagram(link: LinkId, payload: Uint8Array): void {
+    if (this.#isUp(link)) this.sendMessage(link, payload);
+    else this.#datagrams.sendDatagram(link, payload);
+  }
+
+  sendMessage(link: LinkId, payload: Uint8Array, about?: Withdrawable, urgency?: Urgency): boolean {
+    if (!this.#isUp(link)) return this.#datagrams.sendMessage(link, payload, about, urgency);
+    const { stream } = this.#peer;
+    if (stream.unsentBytes + payload.length > UNSENT_BYTES_MAX) return false;
+    stream.send(PAYLOAD, payload);
+    return true;
+  }
+
+  receive(message: Uint8Array, from: Address, nowMs: number): void {
+    if (from !== this.#peer.address) return this.#datagrams.receive(message, from, nowMs);
+    const body = message.subarray(1);
+    switch (message[0]) {
+      case PAYLOAD:
+        if (this.#state === "up") this.#handler.onPayload(this.#link, body);
+        return;
+      case HELLO:
+        return this.#onHello(body);
+      case WELCOME:
+        if (this.#state === "opening") this.#onUp(body, true);
+        return;
+      default:
+        // The other side has closed the link, or its process has ended.
+        return this.#onDown();
+    }
+  }
+
+  tick(nowMs: number): void {
+    for (const link of this.#closed.splice(0)) this.#handler.onDown(link, "closed", EMPTY_BYTES);
+    this.#datagrams.tick(nowMs);
+  }
+
+  flush(nowMs: number): void {
+    this.#datagrams.flush(nowMs);
+    this.#peer.stream.flush();
+  }
+
+  remoteOf(link: LinkId): Remote | undefined {
+    return this.#isUp(link) ? this.#peer.remote : this.#datagrams.remoteOf(link);
+  }
+
+  measure(link: LinkId, packets: number): void {
+    this.#datagrams.measure(link, packets);
+  }
+
+  withdraw(link: LinkId, below: Withdrawable): void {
+    this.#datagrams.withdraw(link, below);
+  }
+
+  peek(datagram: Uint8Array): LinkId | "hello" | undefined {
+    return this.#datagrams.peek(datagram);
+  }
+
+  stats(link: LinkId): LinkStats | undefined {
+    return this.#datagrams.stats(link);
+  }
+
+  drops(): ReadonlyMap<string, number> {
+    return this.#datagrams.drops();
+  }
+
+  #isUp(link: LinkId): boolean {
+    return link === this.#link && this.#state === "up";
+  }
+
+  #onHello(hello: Uint8Array): void {
+    const { stream, address, remote } = this.#peer;
+    this.#onDown();
+    const admission = this.#handler.admit(hello, address, remote);
+    if (admission.kind !== "accept") return;
+    stream.send(WELCOME, admission.reply);
+    this.#link--;
+    this.#onUp(hello, false);
+  }
+
+  #onUp(body: Uint8Array, isInitiator: boolean): void {
+    this.#state = "up";
+    this.#handler.onUp(this.#link, body, this.#peer.address, isInitiator);
+  }
+
+  #onDown(): void {
+    if (this.#state === "down") return;
+    this.#state = "down";
+    this.#handler.onDown(this.#link, "closed_by_peer", EMPTY_BYTES);
+  }
+}
