@@ -1,4 +1,5 @@
 import { assert } from "../../base/assert.ts";
+import { MESSAGE_BYTES_MAX } from "../../base/limits.ts";
 import { Fifo } from "../fifo.ts";
 import {
   ABANDON_BYTES,
@@ -20,6 +21,10 @@ import {
 import type { Outgoing, Pieces } from "./outgoing.ts";
 import { PART_ABANDON, type SentPacket } from "./retransmit.ts";
 import type { WithdrawMarks } from "./withdraw-marks.ts";
+
+/** More than BULK_ACTIVE_MAX bulk messages may be active within these bounds. The receiver has room for twice the bytes. */
+const PIPELINED_MAX = 16;
+const PIPELINED_BYTES_MAX = MESSAGE_BYTES_MAX;
 
 /** Messages of one class, which share a bounded number of reassembly places at the receiver. */
 interface Lane {
@@ -164,13 +169,29 @@ export class FragmentSender {
     const isShared = background.places > 0 || background.waiting.length > 0;
     this.#start(medium, isShared ? MEDIUM_ACTIVE_MAX - BACKGROUND_PLACES_MAX : MEDIUM_ACTIVE_MAX);
     this.#start(bulk, BULK_ACTIVE_MAX);
+    if (this.#hasRoomForBulk()) this.#start(bulk, bulk.places + 1);
     if (isShared) this.#start(background, Math.min(BACKGROUND_PLACES_MAX, MEDIUM_ACTIVE_MAX - medium.places));
+  }
+
+  /** While the bulk messages only wait for their acknowledgements, another may start, so that the path is not left idle. */
+  #hasRoomForBulk(): boolean {
+    const { waiting, places } = this.#bulk;
+    while (waiting.length > 0 && this.#forgetWithdrawn(waiting.peek() as Outgoing)) waiting.shift();
+    let bytes = waiting.peek()?.length;
+    if (bytes === undefined || places >= PIPELINED_MAX) return false;
+    for (const message of this.#active) {
+      if (this.#laneOf(message) !== this.#bulk) continue;
+      if (message.state !== "open" || nextPiece(message) >= 0) return false;
+      bytes += message.length;
+    }
+    return bytes <= PIPELINED_BYTES_MAX;
   }
 
   /** Starts waiting messages while the lane has places and their ids fit the receiver's window. */
   #start(lane: Lane, placesMax: number): void {
     for (let next = lane.waiting.peek(); next !== undefined; next = lane.waiting.peek()) {
       if (lane.places + placesOf(next) > placesMax) return;
+      if (this.#active.length >= BULK_ACTIVE_MAX + MEDIUM_ACTIVE_MAX) return;
       const oldest = this.#active[0];
       if (oldest !== undefined && this.#idNext - oldest.id >= FRAGMENTED_IDS_AHEAD_MAX) return;
       lane.waiting.shift();
