@@ -80,6 +80,7 @@ import { Restore, type RestoreSource } from "./past/restore.ts";
 import { revisionsOf } from "./past/revisions.ts";
 import { countKeys } from "./ranges/count.ts";
 import { deleteInSteps } from "./ranges/delete-in-steps.ts";
+import { type ListPage, type ListQuery, listPage } from "./ranges/list-page.ts";
 import { Ranges } from "./ranges/ranges.ts";
 import { SpreadDelete } from "./ranges/spread-delete.ts";
 import { measureUsage } from "./ranges/usage.ts";
@@ -438,6 +439,11 @@ export class Client {
     return this.#ranges.page(options);
   }
 
+  /** For the etcd door: a page of unsharded keys, together with a count and the revisions that may be read. */
+  listPage(query: ListQuery, options: ReadOptions = {}): Promise<ListPage> {
+    return listPage({ ...this.#system, caller: this.#caller, dispatcher: this.#dispatcher }, query, options);
+  }
+
   /** Counts the keys of a range at one revision, without fetching them. */
   count(options: CountOptions = {}): Promise<CountReply> {
     return countKeys({ ...this.#system, caller: this.#caller, dispatcher: this.#dispatcher }, options);
@@ -484,8 +490,8 @@ export class Client {
    * Reads one page of the changes of a range, for a caller that keeps its own position. Rejects with `compacted` like
    * `watch`, and with `cross_shard` if the range reaches into a sharded prefix.
    */
-  changes(options: ChangesOptions = {}): Promise<ChangesPage> {
-    return changesPage(this.#caller, options);
+  changes(options: ChangesOptions = {}, onPart?: (part: ChangesPage) => void): Promise<ChangesPage> {
+    return changesPage(this.#caller, options, onPart);
   }
 
   /**

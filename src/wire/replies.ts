@@ -34,7 +34,7 @@ import type { AnswerOf, Freshness, Reply, ReplyBody } from "./reply-messages.ts"
 import { kvd } from "./schema.generated.js";
 
 /** Fields of a reply besides the items of its list. */
-const OTHER_FIELDS_MAX = { events: 9, log: 9, read: 11 } as const;
+const OTHER_FIELDS_MAX = { events: 10, log: 9, read: 11 } as const;
 
 /** How one kind of reply is written and read. */
 interface Declaration<Answer> {

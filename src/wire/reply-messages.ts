@@ -89,8 +89,11 @@ export type ReplyBody =
       readonly items: readonly RangeItem[];
       readonly more: boolean;
       readonly nextKey?: Uint8Array;
-      /** Stands for the items of a request that counts: how many keys there were at this revision. */
-      readonly counted?: { readonly keys: number; readonly revision: number };
+      /**
+       * For a request that counts: how many keys there were at this revision, up to `nextKey`. With `alsoCounts`, `oldest`
+       * is the first revision that etcd's clients may read, and a revision that they may not read gets an empty page.
+       */
+      readonly counted?: { readonly keys: number; readonly revision: number; readonly oldest?: number };
       /** Stands for the items of a request that sums. */
       readonly usage?: UsageStep;
     }
@@ -106,6 +109,10 @@ export type ReplyBody =
       readonly skip: number;
       /** For a request with `atMs`: the time of the revision before `next`. */
       readonly wallMs?: number;
+      /** For a request with `inParts`: the `next` of the part before, if there was one. */
+      readonly continuesAt?: number;
+      /** Another reply to the same request follows. */
+      readonly isPart?: true;
     }
   /**
    * A key's changes, newest first. For a range with `since`: the last change of each key that differs, ascending, with the

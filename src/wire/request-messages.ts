@@ -2,6 +2,7 @@ import type { GroupId, Slot } from "../base/ids.ts";
 import type { LoadQuestion } from "../base/load-report.ts";
 import type { AuditQuestion } from "../kv/audit/page.ts";
 import type { UsageQuestion } from "../kv/history/usage.ts";
+import type { KeyInterval } from "../kv/key-record.ts";
 import type { CopyCursor } from "../kv/shards/page.ts";
 import type { Scope } from "../kv/shards/shard.ts";
 import type { ChangeMembersRequest } from "./member-messages.ts";
@@ -84,6 +85,8 @@ type Question =
       readonly keysOnly: boolean;
       /** Asks only for the number of keys. A node before 0.3.0 ignores this, and sends the page. */
       readonly counts?: true;
+      /** If more keys follow the page, the reply also counts those of this interval, at the page's revision. */
+      readonly alsoCounts?: KeyInterval;
       /**
        * With `revision`: asks for the keys whose values differ from those after this revision, where 0 is the empty store.
        * The answer is a `history`. A node before 0.3.0 ignores this, and sends the page.
@@ -252,6 +255,8 @@ export interface WatchRequest extends Routing {
   readonly from: number;
   /** The number of matching events of revision `from` that the client already has. */
   readonly skip: number;
+  /** The node may push each new change as a part of the page, until the page is full or the wait is over. */
+  readonly inParts?: true;
   /** Whether events include the previous record. */
   readonly previous: boolean;
   /** Bounds the events exactly and the bytes roughly. */

@@ -88,7 +88,13 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
   mutate: direct(TYPE.mutateRequest, kvd.MutateRequest, readMutate, allowed),
   get: converted(TYPE.getRequest, [kvd.GetRequest, getBody], readGet, readsKey),
   history: converted(TYPE.historyRequest, [kvd.HistoryRequest, historyBody], readHistory, readsKey),
-  range: converted(TYPE.rangeRequest, [kvd.RangeRequest, rangeBody], readRangeRequest, readsInterval),
+  range: converted(
+    TYPE.rangeRequest,
+    [kvd.RangeRequest, rangeBody],
+    readRangeRequest,
+    (rights, range) =>
+      readsInterval(rights, range) ?? (range.alsoCounts && readsInterval(rights, range.alsoCounts)),
+  ),
   watch: converted(TYPE.watchRequest, [kvd.WatchRequest, watchBody], readWatch, readsInterval),
   // A principal with a prefix sees only its own leases: see `leaseOwner`.
   leases: converted(TYPE.leasesRequest, [kvd.LeasesRequest, leasesBody], readLeases, strangerRefusal),

@@ -87,7 +87,10 @@ export class World implements Clock, Timers, Random {
   read(request: ReadRequest): ReplyBody {
     const { state, events, revision } = this;
     if (isPast(request))
-      return present(pastAnswer(request, { state, events }).run(new WorkBudget(1e9)), "it is found");
+      return present(
+        pastAnswer(request, { state, events, machine: this.#machine }).run(new WorkBudget(1e9)),
+        "it is found",
+      );
     const nowMs = this.timeMs + this.#nowMs;
     return readAnswer(request, { state, revision, machine: this.#machine, time: { timeMs: nowMs } });
   }

@@ -170,8 +170,7 @@ async function start(run: Run): Promise<ExitCode> {
   door?.attach(node);
   report?.listening(() => node.status());
   tellStart(log, ownMember(storage.identity), network.local);
-  const signal = await stop;
-  log("info", "stopping", { signal });
+  log("info", "stopping", { signal: await stop });
   report?.stopping();
   await Promise.all([http?.close(), door?.close()]);
   await node.stop();

@@ -3,7 +3,7 @@ import { type ErrorCode, type Failure, failure } from "../../base/errors.ts";
 import { GROUP_ZERO, type GroupId, type Slot } from "../../base/ids.ts";
 import type { Random } from "../../base/seams.ts";
 import type { Operation } from "../../kv/command.ts";
-import type { Reply } from "../../wire/reply-messages.ts";
+import type { AnswerOf, Reply } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import type { Requester } from "../options.ts";
 import type { KnownNode } from "./directory.ts";
@@ -34,6 +34,8 @@ export type CallPhase =
 
 /** Describes a call. Times are in ms on the client's monotonic clock. */
 export interface CallOptions {
+  /** Gets each pushed part of the answer. A part that it does not take settles the call. */
+  readonly takesPart?: ((part: AnswerOf<"events">) => boolean) | undefined;
   readonly target: Target;
   /** Whether the call changes data. If so, an attempt without an answer leaves the outcome unknown. */
   readonly changes: boolean;

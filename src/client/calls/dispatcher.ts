@@ -147,6 +147,7 @@ export class Dispatcher implements LinksHandler {
     else if (call?.phase.kind === "sent" && call.phase.id === reply.id)
       this.#learnLeader(call.group, reply, node);
     if (call === undefined) return;
+    if (reply.body.kind === "events" && reply.body.isPart && call.options.takesPart?.(reply.body)) return;
     const isCurrent = call.phase.kind === "sent" && call.phase.id === reply.id;
     if (isCurrent && wasServed(reply)) this.#backlog.leave(call, bytes);
     if (reply.body.kind !== "failure") {

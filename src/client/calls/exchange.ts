@@ -11,7 +11,7 @@ import type { Round } from "./quorum-reads.ts";
 import type { Target } from "./target.ts";
 import type { IdOptions, Mutation, Writer } from "./writer.ts";
 
-export interface AskOptions extends RequestOptions {
+export interface AskOptions extends RequestOptions, Pick<CallOptions, "takesPart"> {
   /** For how long the node may wait before it answers; 0 by default. */
   readonly waitMs?: number;
   /** The request changes something outside the store, so a lost attempt leaves its outcome unknown. */
@@ -105,6 +105,7 @@ abstract class Exchange<Answer> implements CallOptions {
 export class Question extends Exchange<Reply> {
   readonly changes: boolean;
   readonly request: CallOptions["request"];
+  readonly takesPart: CallOptions["takesPart"];
 
   constructor(
     context: ExchangeContext,
@@ -115,6 +116,7 @@ export class Question extends Exchange<Reply> {
     super(context, target, options);
     this.changes = options.changes ?? false;
     this.request = request;
+    this.takesPart = options.takesPart;
   }
 
   settle(reply: Reply): void {

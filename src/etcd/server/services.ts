@@ -16,7 +16,7 @@ export function openServices(
   maintenance: Service<"Maintenance">,
 ): Services {
   return {
-    KV: kvService(door),
+    KV: kvService(),
     Lease: leaseService(),
     Watch: watchService(door),
     Lock: lockService(door),

@@ -10,7 +10,7 @@ import type {
   RequestOp,
 } from "../protocol/messages.generated.ts";
 import type { Sparse } from "../protocol/schema.ts";
-import type { Call, Door, Service } from "../protocol/service.ts";
+import type { Call, Service } from "../protocol/service.ts";
 import { readable } from "./floor.ts";
 import { boundsOf, intervalOf, isOneKey } from "./intervals.ts";
 import { ListCounts } from "./list-counts.ts";
@@ -21,8 +21,8 @@ import { txn } from "./txn.ts";
 /** The time for all steps of a range's delete. It is enough for many millions of keys, or for an outage in between. */
 const DELETE_MS = 600_000;
 
-export function kvService(door: Door): Service<"KV"> {
-  const lists = new ListCounts(door.client);
+export function kvService(): Service<"KV"> {
+  const lists = new ListCounts();
   return {
     async Range(request, call) {
       checkKey(request);

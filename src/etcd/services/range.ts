@@ -1,18 +1,26 @@
+import { present } from "../../base/assert.ts";
+import { RANGE_PAGE_KEYS_MAX } from "../../base/limits.ts";
 import { keyAfter } from "../../client/arguments/key-bytes.ts";
+import type { KeyInterval } from "../../kv/key-record.ts";
 import type { RangeRequest, RangeResponse } from "../protocol/messages.generated.ts";
 import type { Call } from "../protocol/service.ts";
 import { readable, revisionError } from "./floor.ts";
 import { intervalOf, isOneKey } from "./intervals.ts";
 import { keyValueOf } from "./key-value.ts";
-import type { ListCounts } from "./list-counts.ts";
-import { isFiltered, isInKeyOrder, select } from "./selection.ts";
+import type { ListCounts, Rest } from "./list-counts.ts";
+import { firstKeys, isFiltered, isInKeyOrder, select } from "./selection.ts";
 import { View } from "./view.ts";
 
 /** Answers a Range. The header has the store's revision, also when an earlier one is read. */
 export function range(request: RangeRequest, call: Call, lists: ListCounts): Promise<RangeResponse> {
   const { revision, keysOnly, countOnly } = request;
   const isGet = isOneKey(request) && revision <= 0 && !keysOnly && !countOnly && !isFiltered(request);
-  return isGet ? get(request, call) : read(request, call, lists);
+  if (isGet) return get(request, call);
+  const interval = intervalOf(request);
+  // The store cannot be asked for a revision beyond 2^53.
+  const isList =
+    interval !== undefined && isInKeyOrder(request) && !countOnly && Number.isSafeInteger(revision);
+  return isList ? list(request, interval, call, lists) : read(request, interval, call);
 }
 
 async function get(request: RangeRequest, call: Call): Promise<RangeResponse> {
@@ -24,9 +32,49 @@ async function get(request: RangeRequest, call: Call): Promise<RangeResponse> {
   return { header: call.header(revision), kvs, more: false, count: kvs.length };
 }
 
-async function read(request: RangeRequest, call: Call, lists: ListCounts): Promise<RangeResponse> {
+/** The first keys of an interval and the number of all. That takes one request, unless the keys exceed a page of the store. */
+async function list(
+  request: RangeRequest,
+  interval: KeyInterval,
+  call: Call,
+  lists: ListCounts,
+): Promise<RangeResponse> {
+  const { revision, keysOnly } = request;
   const consistency = request.serializable ? call.serializable : "linearizable";
-  const interval = intervalOf(request);
+  const wanted = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY;
+  const { counted, total } = lists.plan({ ...interval, revision }, call.client);
+  const query = { ...interval, limit: Math.min(wanted, RANGE_PAGE_KEYS_MAX), keysOnly, alsoCounts: counted };
+  const first = await call.client.listPage(revision > 0 ? { ...query, revision } : query, {
+    ...call.options,
+    consistency,
+  });
+  const refusal = revisionError(revision, first);
+  if (refusal !== undefined) throw refusal;
+  const restAfter = (items: readonly { readonly key: Uint8Array }[]): Rest => {
+    const { key } = present(items.at(-1), "a page that more keys follow is not empty");
+    return { start: keyAfter(key), end: interval.end, revision: first.readAt };
+  };
+  async function* pages() {
+    yield first.items;
+    if (first.more)
+      yield* new View(call, [restAfter(first.items)], consistency).pages(
+        wanted - first.items.length,
+        keysOnly,
+      );
+  }
+  const { kvs } = await firstKeys({ pages }, { wanted, keysOnly }, call);
+  const count = first.more ? total(first.count) : kvs.length;
+  const more = count > kvs.length;
+  if (more) lists.remember(restAfter(kvs), call.client, count - kvs.length);
+  return { header: call.header(revision > 0 ? first.revision : first.readAt), kvs, more, count };
+}
+
+async function read(
+  request: RangeRequest,
+  interval: KeyInterval | undefined,
+  call: Call,
+): Promise<RangeResponse> {
+  const consistency = request.serializable ? call.serializable : "linearizable";
   const isPast = request.revision > 0;
   const revisions = isPast || interval === undefined ? await readable(call, consistency) : undefined;
   const refusal = revisions && revisionError(request.revision, revisions);
@@ -34,13 +82,6 @@ async function read(request: RangeRequest, call: Call, lists: ListCounts): Promi
   if (interval === undefined)
     return { header: call.header(revisions?.revision ?? 0), kvs: [], more: false, count: 0 };
   const view = new View(call, [isPast ? { ...interval, revision: request.revision } : interval], consistency);
-  const rest = (start: Uint8Array) => {
-    return { start, end: interval.end, revision: isPast ? request.revision : view.revision };
-  };
-  const countAll = (): Promise<number> => lists.count(rest(interval.start), { ...call.options, consistency });
-  const { kvs, more, count } = await select(request, view, call, countAll);
-  const last = kvs.at(-1);
-  if (more && last !== undefined && isInKeyOrder(request))
-    lists.remember(rest(keyAfter(last.key)), count - kvs.length);
+  const { kvs, more, count } = await select(request, view, call);
   return { header: call.header(revisions?.revision ?? view.revision), kvs, more, count };
 }

@@ -27,15 +27,11 @@ const ASCENDING: Record<RangeRequest["sortTarget"], Order> = {
 /** A reply to a range, without its header. */
 export type Selection = Omit<RangeResponse, "header">;
 
-/**
- * Filters, sorts and cuts the keys of `view`. `count` ignores the filters and the limit, as in etcd. `countAll` is called
- * only if the range was not read to its end.
- */
+/** Filters, sorts and cuts the keys of `view`. `count` ignores the filters and the limit, as in etcd. */
 export async function select(
   request: RangeRequest,
   view: Keys,
   call: Pick<Call, "hold">,
-  countAll = (): Promise<number> => view.count(),
 ): Promise<Selection> {
   if (request.countOnly) return { kvs: [], more: false, count: await view.count() };
   const limit = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY;
@@ -46,7 +42,7 @@ export async function select(
     : await bestKeys(view, { wanted, request }, call);
   const more = kvs.length > limit;
   if (more) kvs.pop();
-  return { kvs, more, count: seen ?? (await countAll()) };
+  return { kvs, more, count: seen ?? (await view.count()) };
 }
 
 /** Whether the reply is the start of the range as the store has it: neither sorted nor filtered. */
@@ -67,7 +63,7 @@ interface Found {
 
 /** The first `wanted` keys of the view. */
 export async function firstKeys(
-  view: Keys,
+  view: Pick<Keys, "pages">,
   { wanted, keysOnly }: { readonly wanted: number; readonly keysOnly: boolean },
   call: Pick<Call, "hold">,
 ): Promise<Found> {

@@ -118,6 +118,8 @@ export class TxnReply {
     return new View(
       this.#call,
       this.#parts(interval, isFinal ? [interval] : writesIn(this.#steps.slice(0, index))),
+      // A known revision needs no quorum. But a follower learns of a new one sooner by asking than by waiting.
+      this.hasChanged ? "linearizable" : "stale",
     );
   }
 

@@ -55,6 +55,11 @@ export class View {
   #options(part: Part) {
     const { revision = this.revision } = part;
     const consistency = this.#consistency;
-    return { ...this.#call.options, ...boundsOf(part), consistency, ...(revision > 0 && { revision }) };
+    return {
+      ...this.#call.options,
+      ...boundsOf(part),
+      consistency,
+      ...(revision > 0 && { revision, minRevision: revision }),
+    };
   }
 }

@@ -3,6 +3,7 @@ import type { Failure } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
 import { idOfSender, type Rights, senderName } from "../../kv/access/rights.ts";
 import type { LinkId, TransportService } from "../../transport/service.ts";
+import { isStreamLink } from "../../transport/stream-transport.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import { forbiddenRequest } from "../../wire/request-rights.ts";
 import type { KnownPrincipals } from "./known-principals.ts";
@@ -59,6 +60,14 @@ export class LinkRights {
     return senderName(rights) === name ? rights : { id, role: undefined, prefix: EMPTY_BYTES };
   }
 
+  /** The rights of the caller for whom the etcd door asks. Undefined on other links, and for the door's own requests. */
+  ofCaller(link: LinkId, request: Request): Rights | undefined {
+    if (this.#keyring === undefined || !isStreamLink(link)) return undefined;
+    if (request.kind === "mutate")
+      return request.principal === undefined ? undefined : this.named(request.principal);
+    return request.reader === undefined ? undefined : this.#current(request.reader);
+  }
+
   #current(id: string): Rights {
     const principal = this.#principals.get(id);
     return { id, role: principal?.role, prefix: principal?.prefix ?? EMPTY_BYTES, serial: principal?.serial };
@@ -80,7 +89,7 @@ export class LinkRights {
 
   /** Why this may not be asked over the link, as of now; undefined when it may. */
   refusal(link: LinkId, request: Request): Failure | undefined {
-    const rights = this.of(link);
+    const rights = this.of(link) ?? this.ofCaller(link, request);
     return rights && forbiddenRequest(rights, request);
   }
 }

@@ -86,7 +86,7 @@ export class Router {
     counters.addRequest(request.kind);
     const principal = this.#principalOf(arrival, request);
     const origin = this.#originOf(arrival, request, this.#count(arrival, request, principal, payload.length));
-    const { rights } = arrival;
+    const rights = arrival.rights ?? this.#context.rights.ofCaller(arrival.link, request);
     const forbidden = rights && forbiddenRequest(rights, request);
     if (forbidden !== undefined) return this.#relay.refuse(origin, request, forbidden);
     const decoded = request.kind === "mutate" ? decodeCommand(request.command) : undefined;
@@ -143,7 +143,8 @@ export class Router {
 
   /** Goes on with a request that has waited. It may have lost its rights meanwhile, and it has less time left. */
   #resume({ origin, request, command, deadlineMs }: Entrant): void {
-    const rights = this.#context.rights.of(origin.link);
+    const rights =
+      this.#context.rights.of(origin.link) ?? this.#context.rights.ofCaller(origin.link, request);
     const forbidden = rights && forbiddenRequest(rights, request);
     if (forbidden !== undefined) return this.#relay.refuse(origin, request, forbidden);
     // A read counts its time from its arrival, but a write may be forwarded.

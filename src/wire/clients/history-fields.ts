@@ -24,7 +24,7 @@ const AUTHOR_KINDS: readonly Author["kind"][] = ["principal", "anonymous", "expi
 
 export function watchBody(request: WatchRequest): kvd.WatchRequest.$Properties {
   const { id, timeoutMs, from, skip, previous, limit, bytesMax, waitMs, consistency } = request;
-  const page = { from, skip, previous, limit, bytesMax, waitMs };
+  const page = { from, skip, previous, limit, bytesMax, waitMs, inParts: request.inParts ?? null };
   return { id, timeoutMs, ...consistencyBody(consistency), ...intervalBody(request), ...page };
 }
 
@@ -43,12 +43,13 @@ export function readWatch(reader: protobuf.Reader): Request {
     bytesMax: positiveField(body.bytesMax, "limit in bytes"),
     waitMs: amountField(body.waitMs, "wait"),
     consistency: consistencyField(body),
+    ...(body.inParts && { inParts: true }),
   };
 }
 
 export function eventsBody(head: ReplyHead, body: AnswerOf<"events">): kvd.EventsReply.$Properties {
-  const { next, skip, wallMs = null } = body;
-  return { ...head, next, skip, wallMs, events: body.events.map(eventBody) };
+  const { next, skip, wallMs = null, continuesAt = null, isPart = null } = body;
+  return { next, skip, wallMs, continuesAt, isPart, events: body.events.map(eventBody), ...head };
 }
 
 export function eventsField(body: kvd.EventsReply): AnswerOf<"events"> {
@@ -60,6 +61,8 @@ export function eventsField(body: kvd.EventsReply): AnswerOf<"events"> {
     next,
     skip,
     ...(body.wallMs !== 0 && { wallMs: wallMsField(body.wallMs) }),
+    ...(body.continuesAt !== 0 && { continuesAt: positiveField(body.continuesAt, "revision") }),
+    ...(body.isPart && { isPart: true }),
   };
 }
 

@@ -3,7 +3,7 @@ import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { SOURCE_CHARACTERS_MAX } from "../../base/limits.ts";
 import { encodeShape } from "../../base/shape.ts";
 import { USAGE_QUESTION, USAGE_STEP } from "../../kv/history/usage.ts";
-import type { KeyRecord } from "../../kv/key-record.ts";
+import type { KeyInterval, KeyRecord } from "../../kv/key-record.ts";
 import { amountField, bytesField, countField, malformed, positiveField, textField } from "../fields.ts";
 import type { AnswerOf, RangeItem } from "../reply-messages.ts";
 import type { Request, RequestOf } from "../request-messages.ts";
@@ -92,6 +92,7 @@ export function rangeBody(request: RequestOf<"range">): kvd.RangeRequest.$Proper
     keysOnly,
     revision,
     counts: request.counts ?? null,
+    alsoCounts: request.alsoCounts === undefined ? null : intervalBody(request.alsoCounts),
     compares: request.since === undefined ? null : true,
     since: request.since ?? null,
     usage: request.usage === undefined ? null : encodeShape(USAGE_QUESTION, request.usage),
@@ -105,17 +106,21 @@ export function readRangeRequest(reader: protobuf.Reader): Request {
     kind: "range",
     id: countField(body.id, "id"),
     timeoutMs: amountField(body.timeoutMs, "time-out"),
-    start: bytesField(body.start),
-    end: body.bounded ? bytesField(body.end) : undefined,
+    ...intervalField(body),
     limit: positiveField(body.limit, "limit"),
     bytesMax: positiveField(body.bytesMax, "limit in bytes"),
     keysOnly: body.keysOnly,
     ...(body.counts && { counts: true }),
+    ...(body.alsoCounts && { alsoCounts: intervalField(body.alsoCounts) }),
     ...(body.compares && { since: countField(body.since, "revision") }),
     ...(body.usage.length > 0 && { usage: shapeField(USAGE_QUESTION, body.usage) }),
     consistency: consistencyField(body),
     ...(body.revision === 0 ? {} : { revision: positiveField(body.revision, "revision") }),
   };
+}
+
+function intervalField({ start, bounded, end }: kvd.CountedInterval.$Properties): KeyInterval {
+  return { start: bytesField(start), end: bounded ? bytesField(end) : undefined };
 }
 
 export function rangeReplyBody(
@@ -145,6 +150,7 @@ export function rangeField({ items, more, nextKey, counted, usage }: kvd.RangeRe
       counted: {
         keys: countField(counted.keys ?? 0, "count"),
         revision: countField(counted.revision ?? 0, "revision"),
+        ...(counted.oldest && { oldest: countField(counted.oldest, "oldest revision") }),
       },
     }),
   };

@@ -12,6 +12,12 @@ function shortenPages({ client }: SimulatedDoor, between = async (): Promise<unk
     await between();
     return page;
   };
+  const listPage = client.listPage.bind(client);
+  client.listPage = async (query, options) => {
+    const page = await listPage({ ...query, limit: Math.min(query.limit, 2) }, options);
+    await between();
+    return page;
+  };
 }
 
 t.test("a range is filtered, sorted and cut, and its count ignores all three", async (t) => {
@@ -55,10 +61,10 @@ t.test(
   "a list in pages is counted once, and after that only the keys that another door has served",
   async (t) => {
     const door = await SimulatedDoor.with(t, ...[..."abcdefg"].map((key) => `${key}=1`));
-    const count = door.client.count.bind(door.client);
+    const listPage = door.client.listPage.bind(door.client);
     const counted: number[] = [];
-    door.client.count = async (options) => {
-      const reply = await count(options);
+    door.client.listPage = async (query, options) => {
+      const reply = await listPage(query, options);
       counted.push(reply.count);
       return reply;
     };
@@ -67,17 +73,18 @@ t.test(
     t.equal(await leftFrom("\0", 0), 7);
     await door.ask("KV.Put", { key: bytes("z") });
     t.same([await leftFrom("a\0", 8), await leftFrom("d\0", 8)], [6, 3]);
-    t.same(counted, [7, 2]);
+    t.same(counted, [7, 0, 2]);
     t.same([await leftFrom("b", 8), await leftFrom("c", 0)], [6, 6], "an earlier page, and another revision");
   },
 );
 
 t.test("only the latest lists are remembered", async (t) => {
-  const lists = new ListCounts({ count: () => Promise.reject(new Error("counted again")) });
+  const [lists, reader] = [new ListCounts(), {}];
   const rest = (revision: number) => ({ start: bytes("a"), end: undefined, revision });
-  for (let revision = 1; revision <= 1025; revision++) lists.remember(rest(revision), revision);
-  t.equal(await lists.count(rest(2), {}), 2);
-  await t.rejects(lists.count(rest(1), {}), /counted again/);
+  for (let revision = 1; revision <= 1025; revision++) lists.remember(rest(revision), reader, revision);
+  t.equal(lists.plan(rest(2), reader).total(0), 2);
+  t.same(lists.plan(rest(1), reader).counted, rest(1));
+  t.same(lists.plan(rest(2), {}).counted, rest(2), "and only for the caller that has read them");
 });
 
 t.test("a range beyond its bound is refused, and a sorted one holds only what it returns", async (t) => {

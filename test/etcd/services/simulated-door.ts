@@ -27,6 +27,20 @@ export function sent<Name extends MessageName>(name: Name, message: Sparse<Messa
   return decode(name, encodeFrame(name, message).subarray(PREFIX_BYTES));
 }
 
+/** A call without a deadline or a limit on its memory. */
+export function callOf(client: Client): Call {
+  return {
+    client,
+    auditedClient: client,
+    signal: new AbortController().signal,
+    deadlineMs: undefined,
+    options: { timeoutMs: 7000 },
+    serializable: "sequential",
+    header: (revision) => ({ clusterId: 1n, memberId: 1n, raftTerm: 1, revision }),
+    hold: () => {},
+  };
+}
+
 /** The services for keys and leases on simulated nodes, without a server in front of them. */
 export class SimulatedDoor {
   readonly store = threeNodes();
@@ -36,7 +50,7 @@ export class SimulatedDoor {
   heldBytes = 0;
   readonly leases = leaseService();
   readonly #methods: Record<string, unknown> = {
-    ...kvService({ client: this.client, clock: this.store.world, timers: this.store.world }),
+    ...kvService(),
     ...this.leases,
   };
 
@@ -52,13 +66,7 @@ export class SimulatedDoor {
 
   call(): Call {
     return {
-      client: this.caller,
-      auditedClient: this.caller,
-      signal: new AbortController().signal,
-      deadlineMs: undefined,
-      options: { timeoutMs: 7000 },
-      serializable: "sequential",
-      header: (revision) => ({ clusterId: 1n, memberId: 1n, raftTerm: 1, revision }),
+      ...callOf(this.caller),
       hold: (count) => {
         this.heldBytes += count;
       },

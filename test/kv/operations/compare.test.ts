@@ -43,7 +43,13 @@ t.test("values are compared as unsigned bytes; an absent key has none", async (t
 
 t.test("existence is asked either way", async (t) => {
   for (const exists of [true, false]) {
-    t.equal(holds({ target: "exists", exists }, RECORD, () => RECORD), exists);
-    t.equal(holds({ target: "exists", exists }, undefined, () => undefined), !exists);
+    t.equal(
+      holds({ target: "exists", exists }, RECORD, () => RECORD),
+      exists,
+    );
+    t.equal(
+      holds({ target: "exists", exists }, undefined, () => undefined),
+      !exists,
+    );
   }
 });

@@ -3,6 +3,7 @@ import { KvdError } from "../../../src/base/errors.ts";
 import type { Address } from "../../../src/base/seams.ts";
 import type { ClientSystem } from "../../../src/client/calls/links.ts";
 import { Client } from "../../../src/client/client.ts";
+import { streamClient } from "../../../src/client/stream-client.ts";
 import { keysOf, newToken, type Token, verifierOf } from "../../../src/io/principal-token.ts";
 import { settledPromises } from "../../../src/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";
@@ -18,6 +19,7 @@ import { KvdNode } from "../../../src/node/node.ts";
 import type { NodeOptions } from "../../../src/node/node-deps.ts";
 import { Endpoint } from "../../../src/transport/endpoint.ts";
 import type { Credentials } from "../../../src/transport/handshake/keyring.ts";
+import { MemoryStream } from "../../transport/memory-stream.ts";
 
 const crypto = new SystemCrypto();
 const ROOMY = { freeBytes: 2 ** 40, totalBytes: 2 ** 41, logFileBytes: 0, stateFileBytes: 0 };
@@ -46,6 +48,10 @@ export class KeyedCluster {
   #sockets = 0;
   readonly endpoints: readonly Address[] = genesisOf(3, false).members.map(({ address }) => address);
   readonly clusterKey = this.#random.bytes(32);
+  /** For each node, the end of the stream that its door would hold. */
+  readonly doorStreams: MemoryStream[] = [];
+  /** The length of each reliable message over the network. */
+  readonly sent: number[] = [];
   readonly nodes: KvdNode[] = [];
   /** The events that the nodes have logged. */
   readonly events: string[] = [];
@@ -87,11 +93,15 @@ export class KeyedCluster {
         snapshotPeriod: LONG,
         ...this.#options,
       };
+      const doorStream = new MemoryStream(host);
+      this.doorStreams[index] = doorStream.other;
       host.start(() =>
         disk.open((storage) => {
           this.nodes[index] = new KvdNode(options, {
             ...this.#seams(host, address),
             storage,
+            doorStream,
+            localPrincipal: { id: "(door)", verifier: this.clusterKey },
             keys: { pairs: [pairAt(index)], clusterKeys: [this.clusterKey], founder },
             log: (_level, event) => this.events.push(event),
             isSameHost: () => false,
@@ -115,6 +125,13 @@ export class KeyedCluster {
 
   client(keys: Partial<ClientSystem>): Client {
     return new Client({ endpoints: this.endpoints, timeoutMs: 20_000 }, { ...this.seams(), ...keys });
+  }
+
+  /** The client of a node's door. It replaces any earlier one. */
+  door(index: number): Client {
+    const [stream, system] = [present(this.doorStreams[index], "the node exists"), this.seams()];
+    stream.timers = system.timers;
+    return streamClient(stream, present(this.endpoints[index], "the node exists"), system);
   }
 
   /** Creates a principal that may read and write below `prefix`, and returns its client. */
@@ -164,7 +181,15 @@ export class KeyedCluster {
   #seams(host: Host, local: Address): ClientSystem {
     return {
       network: this.#network.open({ host, local }),
-      openTransport: (options, deps) => new Endpoint(options, deps),
+      openTransport: (options, deps) => {
+        const endpoint = new Endpoint(options, deps);
+        const send = endpoint.sendMessage.bind(endpoint);
+        endpoint.sendMessage = (link, payload, ...rest) => {
+          this.sent.push(payload.length);
+          return send(link, payload, ...rest);
+        };
+        return endpoint;
+      },
       clock: host,
       timers: host,
       random: this.#random.fork(),

@@ -18,7 +18,10 @@ export interface FeedListener {
   onBroken(feed: Feed): Promise<void>;
 }
 
-/** One poll of the node that serves many cursors. It covers one range with all of their keys. */
+/**
+ * One watch at the node that serves many cursors. It covers one range with all of their keys. The node pushes changes until
+ * they fill a page, and the feed then asks for the next page, so a slow door is never flooded.
+ */
 export class Feed {
   readonly cursors = new Set<Cursor>();
   scope: Scope;
@@ -76,14 +79,18 @@ export class Feed {
 
   async #run(): Promise<void> {
     const { client, timers } = this.#door;
+    const onPart = (part: ChangesPage): void => this.#take(part);
     while (this.cursors.size > 0) {
       if (this.#poll.signal.aborted) this.#poll = new AbortController();
       const { signal } = this.#poll;
       const from = this.revision + 1;
       const waitMs = this.#wanted >= from ? 0 : WAIT_MS;
-      const page = await readPage(client, this.scope, { from, skip: this.#skip, waitMs, signal }).catch(
-        asKvdError,
-      );
+      const page = await readPage(
+        client,
+        this.scope,
+        { from, skip: this.#skip, waitMs, signal },
+        onPart,
+      ).catch(asKvdError);
       if (signal.aborted) continue;
       if (page instanceof KvdError) {
         await pause(timers, RETRY_MS);

@@ -8,8 +8,13 @@ import type { Scope } from "./cursor.ts";
 /** The pause after an empty page from a node that has not applied the wanted revision yet. */
 export const LAG_MS = 5;
 
-export function readPage(client: Client, scope: Scope, place: ChangesOptions): Promise<ChangesPage> {
-  return client.changes({ ...boundsOf(scope), previous: scope.previous, ...place });
+export function readPage(
+  client: Client,
+  scope: Scope,
+  place: ChangesOptions,
+  onPart?: (part: ChangesPage) => void,
+): Promise<ChangesPage> {
+  return client.changes({ ...boundsOf(scope), previous: scope.previous, ...place }, onPart);
 }
 
 /** Turns a failed request into a value. Any other error is a bug, and is thrown again. */

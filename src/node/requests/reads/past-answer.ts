@@ -16,6 +16,9 @@ import { PastRecord, type PastSource } from "../../../kv/history/past-record.ts"
 import type { UsageQuestion } from "../../../kv/history/usage.ts";
 import { UsageSum } from "../../../kv/history/usage-sum.ts";
 import type { WorkBudget } from "../../../kv/history/work-budget.ts";
+import type { KeyInterval } from "../../../kv/key-record.ts";
+import { withoutValues } from "../../../kv/keys-only.ts";
+import type { Machine } from "../../../kv/machine.ts";
 import { isInScope } from "../../../kv/shards/shard.ts";
 import type { AppliedState } from "../../../kv/state.ts";
 import type { EventItem, ReplyBody } from "../../../wire/reply-messages.ts";
@@ -33,18 +36,21 @@ export interface PastAnswer {
 }
 
 /** The rows from which reads of the past are answered. */
-export type PastAnswerSource = PastSource<AppliedState>;
+export interface PastAnswerSource extends PastSource<AppliedState> {
+  readonly machine: Pick<Machine, "floor" | "expiries">;
+}
 
 type GetRequest = Extract<ReadRequest, { kind: "get" }> & { readonly revision: number };
 type RangeRequest = Extract<ReadRequest, { kind: "range" }> & { readonly revision: number };
 type CountRequest = Extract<ReadRequest, { kind: "range" }> & { readonly counts: true };
+type ListRequest = Extract<ReadRequest, { kind: "range" }> & { readonly alsoCounts: KeyInterval };
 type HistoryRequest = Extract<ReadRequest, { kind: "history" }>;
 
-export type PastRequest = GetRequest | RangeRequest | CountRequest | HistoryRequest;
+export type PastRequest = GetRequest | RangeRequest | CountRequest | ListRequest | HistoryRequest;
 
 /** Whether a read asks for the past. A count always does, because the present passes while it runs. */
 export function isPast(request: ReadRequest): request is PastRequest {
-  if (request.kind === "range" && request.counts) return true;
+  if (request.kind === "range" && (request.counts || request.alsoCounts)) return true;
   if (request.kind === "get" || request.kind === "range") return request.revision !== undefined;
   return request.kind === "history";
 }
@@ -55,6 +61,7 @@ export function pastAnswer(request: PastRequest, source: PastAnswerSource): Past
     case "get":
       return recordAnswer(request, source);
     case "range":
+      if (isList(request)) return listAnswer(request, source);
       if (request.usage !== undefined) return usageAnswer(request, request.usage, source);
       if (request.since !== undefined && !isCount(request))
         return differencesAnswer(request, request.since, source);
@@ -84,7 +91,11 @@ function rangeAnswer(request: RangeRequest, source: PastAnswerSource): PastAnswe
   const limit = Math.min(request.limit, RANGE_PAGE_KEYS_MAX);
   const bytesMax = Math.min(request.bytesMax, RANGE_PAGE_BYTES_MAX);
   const { revision, consistency } = request;
-  const search = new PastRange(source, { ...request, ...inScope(request), limit, bytesMax });
+  const state = request.keysOnly ? withoutValues(source.state, source.machine.expiries) : source.state;
+  const search = new PastRange(
+    { state, events: source.events },
+    { ...request, ...inScope(request), limit, bytesMax },
+  );
   return {
     run: (budget) => {
       const refused = outsideReason(revision, source.events, consistency);
@@ -93,6 +104,40 @@ function rangeAnswer(request: RangeRequest, source: PastAnswerSource): PastAnswe
       if (found === undefined) return undefined;
       if (found.kind === "forgotten") return failed(lacksRecord(revision, found.since));
       return { kind: "range", items: found.items, more: found.more };
+    },
+  };
+}
+
+function isList(request: RangeRequest | CountRequest | ListRequest): request is ListRequest {
+  return request.alsoCounts !== undefined;
+}
+
+/** A page, and then a count at the same revision. */
+function listAnswer(request: ListRequest, source: PastAnswerSource): PastAnswer {
+  const { events, machine } = source;
+  const begin = (revision = events.revision) => ({
+    revision,
+    page: rangeAnswer({ ...request, revision }, source),
+    count: new PastCount(source, { ...request.alsoCounts, revision, workMax: COUNT_WORK_MAX }),
+  });
+  let search = begin(request.revision);
+  let page: ReplyBody | undefined;
+  return {
+    run: (budget) => {
+      const oldest = Math.max(machine.floor, events.compacted);
+      // The caller has named no revision, so a later one is as good as the compacted one.
+      if (request.revision === undefined && search.revision < oldest) [search, page] = [begin(), undefined];
+      const { revision } = search;
+      const counted = { keys: 0, revision, oldest };
+      if (revision < oldest || revision > events.revision)
+        return { kind: "range", items: [], more: false, counted };
+      page ??= search.page.run(budget);
+      if (page?.kind !== "range") return page;
+      if (!page.more) return { ...page, counted };
+      const found = search.count.run(budget);
+      if (found === undefined) return undefined;
+      const { keys, nextKey } = found;
+      return { ...page, counted: { keys, revision, oldest }, ...(nextKey && { nextKey }) };
     },
   };
 }

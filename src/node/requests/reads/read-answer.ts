@@ -14,6 +14,7 @@ import {
 } from "../../../kv/arguments/invalid-reasons.ts";
 import { AUDIT_ANSWER, auditPage } from "../../../kv/audit/page.ts";
 import { keyText } from "../../../kv/key-text.ts";
+import { withoutValues } from "../../../kv/keys-only.ts";
 import { wideIdOf } from "../../../kv/lease-id.ts";
 import type { Machine } from "../../../kv/machine.ts";
 import { readRange } from "../../../kv/read-range.ts";
@@ -49,7 +50,7 @@ export function invalidReadReason(request: ReadRequest): Failure | undefined {
     case "history":
       return invalidKeyReason(request.key);
     case "range":
-      return invalidIntervalReason(request.start, request.end);
+      return invalidIntervalReason(request.start, request.end) ?? invalidCountReason(request);
     case "watch":
       return invalidRangeReason(request);
     case "floor":
@@ -61,6 +62,10 @@ export function invalidReadReason(request: ReadRequest): Failure | undefined {
     case "copy-page":
       return undefined;
   }
+}
+
+function invalidCountReason({ alsoCounts }: Extract<ReadRequest, { kind: "range" }>): Failure | undefined {
+  return alsoCounts && invalidIntervalReason(alsoCounts.start, alsoCounts.end);
 }
 
 /** Answers a read of the present state. Reads of the past are for `pastAnswer`. */
@@ -109,7 +114,8 @@ function recordAnswer(key: Uint8Array, source: ReadSource): ReplyBody {
 function rangeAnswer(request: Extract<ReadRequest, { kind: "range" }>, source: ReadSource): ReplyBody {
   const limit = Math.min(request.limit, RANGE_PAGE_KEYS_MAX);
   const bytesMax = Math.min(request.bytesMax, RANGE_PAGE_BYTES_MAX);
-  const { items, more, nextKey } = readRange(source.state, { ...request, limit, bytesMax });
+  const state = request.keysOnly ? withoutValues(source.state, source.machine.expiries) : source.state;
+  const { items, more, nextKey } = readRange(state, { ...request, limit, bytesMax });
   const timed =
     source.machine.expiries.size === 0
       ? items

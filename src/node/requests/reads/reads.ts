@@ -194,6 +194,7 @@ export class Reads {
     const { reader, events, machine } = this.#context.state;
     const past = pastAnswer(asked, {
       state: reader,
+      machine,
       events: changesSinceArrival(machine.ownedShards, asked, events),
     });
     this.#pastReads.add({ ...read, freshness, past });

@@ -1,6 +1,6 @@
 import type { ChangeRecord, EventReader } from "../../../kv/history/change-record.ts";
 import type { KeyRecord } from "../../../kv/key-record.ts";
-import type { EventItem, ReplyBody } from "../../../wire/reply-messages.ts";
+import type { AnswerOf, EventItem, ReplyBody } from "../../../wire/reply-messages.ts";
 import type { WatchRequest } from "../../../wire/request-messages.ts";
 
 /** The bytes of an event in a reply besides its key and values, roughly. */
@@ -40,7 +40,11 @@ export class WatchPage {
   readonly #bounds: PageBounds;
   readonly #authorOf: EventReader["authorOf"];
   readonly #events: EventItem[] = [];
+  /** These two include the parts that were taken. */
+  #count = 0;
   #bytes = 0;
+  /** Where the last part has ended. */
+  #continuesAt: number | undefined;
   /** The page continues after all events below this revision, and the first `#skip` of it. */
   #revision: number;
   #skip: number;
@@ -83,9 +87,10 @@ export class WatchPage {
     }
     const previous = previousOf?.(event);
     const bytes = eventBytes(event.key, event.record, previous);
-    const isFull = this.#events.length >= this.#bounds.events || this.#bytes + bytes > this.#bounds.bytes;
-    if (isFull && !this.isEmpty) return false;
+    const isFull = this.#count >= this.#bounds.events || this.#bytes + bytes > this.#bounds.bytes;
+    if (isFull && this.#count > 0) return false;
     this.#events.push(eventItem(event, previous, this.#authorOf));
+    this.#count++;
     this.#bytes += bytes;
     this.#skip++;
     this.#offered++;
@@ -100,7 +105,21 @@ export class WatchPage {
     this.#offered = 0;
   }
 
-  answer(): ReplyBody {
-    return { kind: "events", events: this.#events, next: this.#revision, skip: this.#skip };
+  /** Takes the events so far as a part of the answer. Call only between two revisions. */
+  takePart(): ReplyBody {
+    const part = Object.assign(this.answer(), { events: this.#events.splice(0), isPart: true });
+    this.#continuesAt = this.#revision;
+    return part;
+  }
+
+  answer(): AnswerOf<"events"> {
+    const continuesAt = this.#continuesAt;
+    return {
+      kind: "events",
+      events: this.#events,
+      next: this.#revision,
+      skip: this.#skip,
+      ...(continuesAt && { continuesAt }),
+    };
   }
 }

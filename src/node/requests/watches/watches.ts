@@ -9,6 +9,7 @@ import type { KeyRecord } from "../../../kv/key-record.ts";
 import { keyText } from "../../../kv/key-text.ts";
 import { isInScope } from "../../../kv/shards/shard.ts";
 import type { LinkId } from "../../../transport/service.ts";
+import { isStreamLink } from "../../../transport/stream-transport.ts";
 import type { WatchRequest } from "../../../wire/request-messages.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { Origin } from "../../replies.ts";
@@ -174,14 +175,23 @@ export class Watches {
       };
       this.#index.visit(keyText(event.key), (watch) => {
         if (full.has(watch) || !isWanted(watch.request, event)) return;
-        if (watch.page.offer(event, watch.request.previous ? previousOf : undefined)) reached.add(watch);
-        else full.add(watch);
+        reached.add(watch);
+        if (!watch.page.offer(event, watch.request.previous ? previousOf : undefined)) full.add(watch);
       });
     }
     for (const watch of reached) {
       if (full.has(watch)) this.#answerLive(watch, 0);
-      else if (!watch.page.isEmpty) this.#answerLive(watch, upTo);
+      else if (!watch.page.isEmpty) this.#push(watch, upTo);
     }
+  }
+
+  /** Sends the events of a live watch. One that takes its page in parts stays live, so it need not ask again. */
+  #push(watch: Watch, upTo: number): void {
+    const { origin, request, page } = watch;
+    page.passed(upTo);
+    // Only a stream keeps the parts in order.
+    if (request.inParts && isStreamLink(origin.link)) this.#context.replies.answer(origin, page.takePart());
+    else this.#answer(watch);
   }
 
   /** Refuses watches that miss events which were forgotten in the very turn in which they happened. */

@@ -1,5 +1,6 @@
 import t from "tap";
 import { present } from "../../../../src/base/assert.ts";
+import { Expiries } from "../../../../src/kv/expiries.ts";
 import { WorkBudget } from "../../../../src/kv/history/work-budget.ts";
 import { isPast, type PastRequest, pastAnswer } from "../../../../src/node/requests/reads/past-answer.ts";
 import type { ReplyBody } from "../../../../src/wire/reply-messages.ts";
@@ -23,7 +24,8 @@ function past() {
   ])
     events.change(...keys);
   events.compacted = 3;
-  return { events, state: stateOf(events) };
+  const machine = { floor: 0, expiries: new Expiries({ leases: () => [], expiries: () => [] }) };
+  return { events, state: stateOf(events), machine };
 }
 
 /** The state after these changes. */

@@ -1,0 +1,74 @@
+import { failure, KvdError } from "../../base/errors.ts";
+import { RANGE_PAGE_BYTES_MAX } from "../../base/limits.ts";
+import type { KeyInterval } from "../../kv/key-record.ts";
+import type { RangeItem } from "../../wire/reply-messages.ts";
+import type { Request } from "../../wire/request-messages.ts";
+import { consistencyOf, readTarget } from "../arguments/freshness.ts";
+import { READ_NAMES } from "../arguments/option-names.ts";
+import { expectBody } from "../calls/exchange.ts";
+import type { ReadOptions } from "../options.ts";
+import { countKeys } from "./count.ts";
+import type { RangeSource } from "./ranges.ts";
+
+export interface ListQuery extends KeyInterval {
+  /** By default the current one. */
+  readonly revision?: number;
+  readonly limit: number;
+  readonly keysOnly: boolean;
+  /** The keys to count if more follow the page. It may be empty. */
+  readonly alsoCounts: KeyInterval;
+}
+
+export interface ListPage {
+  /** Empty if `readAt` is below `oldest` or above `revision`. */
+  readonly items: readonly RangeItem[];
+  readonly more: boolean;
+  /** The keys in `alsoCounts`; 0 unless `more` is true. */
+  readonly count: number;
+  /** The revision of the items and the count. */
+  readonly readAt: number;
+  /** The first revision that etcd's clients may read, and the current one. */
+  readonly oldest: number;
+  readonly revision: number;
+}
+
+/** Reads a page of unsharded keys with a count in one request. Only a count of very many keys needs further ones. */
+export async function listPage(
+  source: RangeSource,
+  query: ListQuery,
+  options: ReadOptions,
+): Promise<ListPage> {
+  const { caller, dispatcher } = source;
+  const consistency = consistencyOf(options, READ_NAMES.floor);
+  const request = (id: number, timeoutMs: number): Request => {
+    return {
+      kind: "range",
+      id,
+      timeoutMs,
+      bytesMax: RANGE_PAGE_BYTES_MAX,
+      consistency: consistency(dispatcher.token),
+      ...query,
+    };
+  };
+  const reply = await caller.ask(readTarget(options), request, options);
+  const { items, more, counted, nextKey: start } = expectBody(reply, "range");
+  if (counted === undefined)
+    throw new KvdError(
+      failure(
+        "bad_request",
+        "not_applied",
+        `${reply.servedBy} cannot count with a page; upgrade it to 0.4.0`,
+      ),
+    );
+  const { keys, revision, oldest = 0 } = counted;
+  const { end } = query.alsoCounts;
+  const rest = start && (await countKeys(source, { ...options, start, ...(end && { end }), revision }));
+  return {
+    items,
+    more,
+    count: keys + (rest?.count ?? 0),
+    readAt: revision,
+    oldest,
+    revision: reply.revision,
+  };
+}
