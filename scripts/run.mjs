@@ -42,6 +42,7 @@ const PROGRAMS = {
     cluster: ["bench/cluster/main.ts", "throughput, latency and cost of a cluster (the default)"],
     compare: ["bench/commands/compare.ts", "two commits or checkouts, side by side"],
     peers: ["bench/commands/peers.ts", "kvd beside etcd and ZooKeeper"],
+    kubernetes: ["bench/commands/kubernetes.ts", "a real kube-apiserver on kvd and on etcd"],
     door: ["bench/commands/door.ts", "kvd beside etcd, on the loads of etcd's users"],
     stages: ["bench/commands/stages.ts", "the processor time of a put, by stage"],
     idle: ["bench/commands/idle.ts", "the cost of idle nodes, and the time of `kvcli get`"],
