@@ -62,6 +62,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   io: {
     folders: ["base"],
     outside: [
+      "node:stream",
       "node:dgram",
       "node:dns",
       "node:net",
