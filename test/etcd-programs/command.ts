@@ -16,6 +16,7 @@ import {
 import { checkEtcd3gw, ETCD3GW_TESTS, PYTHON } from "./etcd3gw.ts";
 import { checkEtcdctl } from "./etcdctl.ts";
 import { checkKubernetes } from "./kubernetes.ts";
+import { checkLostCluster } from "./lost-cluster.ts";
 import { checkManualClients } from "./manual-clients.ts";
 import { checkMovedKubernetes } from "./moved-kubernetes.ts";
 import { checkPatroni, POSTGRES_BIN } from "./patroni.ts";
@@ -33,6 +34,7 @@ the PATH is skipped. --keep leaves the directories and logs of the parts that pa
   manual      the same, golang-go and golang-etcd-server-dev (Debian)
   traefik     traefik (conda-forge)
   patroni     patroni, postgresql, python3-etcd (Debian); root
+  lost        kubernetes-server, kubernetes-client (conda-forge)
   kubernetes  kubernetes-server, kubernetes-client (conda-forge)
   move        the same, and etcd-server (Debian)`;
 
@@ -64,6 +66,7 @@ const PARTS: readonly Part[] = [
     check: checkPatroni,
     lacks: () => [...absent("patroni", join(POSTGRES_BIN, "postgres")), !IS_ROOT && "root"],
   },
+  { name: "lost", check: checkLostCluster, lacks: () => absent("kube-apiserver", "kubectl") },
   {
     name: "kubernetes",
     check: checkKubernetes,

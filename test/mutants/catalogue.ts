@@ -1,4 +1,5 @@
 import { ANSWER_MUTANTS } from "./answer-mutants.ts";
+import { BACKUP_MUTANTS } from "./backup-mutants.ts";
 import { JOURNAL_MUTANTS } from "./journal-mutants.ts";
 import { LEADING_MUTANTS } from "./leading-mutants.ts";
 import { LINK_MUTANTS } from "./link-mutants.ts";
@@ -20,6 +21,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...STATE_MUTANTS,
   ...JOURNAL_MUTANTS,
   ...STORAGE_MUTANTS,
+  ...BACKUP_MUTANTS,
   ...ANSWER_MUTANTS,
   ...LINK_MUTANTS,
   ...TLS_MUTANTS,

@@ -1,5 +1,5 @@
 import t from "tap";
-import { keptRecords } from "../../../src/backup/run/thinning.ts";
+import { keepRuleOf, keptRecords } from "../../../src/backup/run/thinning.ts";
 
 const DAY_MS = 24 * 3_600_000;
 const RULE = { ms: 2 * DAY_MS, days: 4, weeks: 3 };
@@ -34,3 +34,8 @@ t.test(
     t.strictSame(keptAfter([0, 1, 2, 1000]), { "day 0": 2, "day 1": 2, "day 2": 100, "day 1000": 100 });
   },
 );
+
+t.test("a run changes only the parts of the directory's rule that it names", async (t) => {
+  t.strictSame(keepRuleOf(RULE, { weeks: 9 }), { ...RULE, weeks: 9 });
+  t.strictSame(keepRuleOf(undefined, { weeks: 9 }), { ms: 3 * DAY_MS, days: 7, weeks: 9 });
+});

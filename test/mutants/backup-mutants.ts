@@ -1,0 +1,102 @@
+import { BackupDirectory } from "../../src/backup/format/backup-directory.ts";
+import * as records from "../../src/backup/format/backup-record.ts";
+import * as plans from "../../src/backup/restore/restore-plan.ts";
+import * as sideFeed from "../../src/backup/run/side-feed.ts";
+import * as thinning from "../../src/backup/run/thinning.ts";
+import * as machine from "../../src/kv/machine.ts";
+import * as sideLog from "../../src/kv/side-log.ts";
+import { type Mutant, testFile } from "./mutant.ts";
+import { override, overrideGetter } from "./override.ts";
+
+const BY_TRIAL = { invariants: [], detectors: [testFile("backup/trial")] };
+
+/** The rules of backups and restores. */
+export const BACKUP_MUTANTS: readonly Mutant[] = [
+  {
+    name: "backup-continues-any-history",
+    breaks: "a run proves that it continues the same history: it goes on without its mark",
+    ...BY_TRIAL,
+    apply() {
+      override(
+        sideFeed,
+        "sidePageAt",
+        (pageAt) => (position, reader) =>
+          pageAt(position, reader).catch(() => reader.client.operator.sideLog(0)),
+      );
+    },
+  },
+  {
+    name: "backup-trusts-its-files",
+    breaks: "a backup offers and continues only sound files: it checks neither size nor hash",
+    ...BY_TRIAL,
+    apply() {
+      override(BackupDirectory.prototype, "check", () => async () => undefined);
+      override(
+        BackupDirectory.prototype,
+        "records",
+        (_, directory) =>
+          function* ({ name, count }) {
+            for (let index = 0; index < count; index++) yield directory.record(name, index);
+          },
+      );
+    },
+  },
+  {
+    name: "backup-hides-gaps",
+    breaks: "a backup offers no moment in a gap: every folder counts as continuing the one before",
+    ...BY_TRIAL,
+    apply() {
+      override(records, "continues", () => () => true);
+    },
+  },
+  {
+    name: "backup-full-copy-alone",
+    breaks: "the moment of a full copy is true: it lacks what was written during the copy",
+    ...BY_TRIAL,
+    apply() {
+      override(plans, "planRestore", (planRestore) => async (directory, atMs, job) => {
+        const plan = await planRestore(directory, atMs, job);
+        return atMs === plan.full.until_ms ? { ...plan, changes: [] } : plan;
+      });
+    },
+  },
+  ...["leases", "expiries", "principals", "audit"].map(
+    (table): Mutant => ({
+      name: `backup-lacks-${table}`,
+      breaks: `a moment has all that the cluster held: the side log's rows of ${table} are not restored`,
+      ...BY_TRIAL,
+      apply() {
+        override(
+          sideLog,
+          "changedRow",
+          (rowOf) => (entry) => (entry.change.kind === table ? undefined : rowOf(entry)),
+        );
+      },
+    }),
+  ),
+  {
+    name: "backup-forgets-its-rule",
+    breaks: "a directory remembers what it keeps: a run without --keep applies the default",
+    invariants: [],
+    detectors: [testFile("backup/run/thinning")],
+    apply() {
+      override(thinning, "keepRuleOf", (ruleOf) => (_, named) => ruleOf(undefined, named));
+    },
+  },
+  {
+    name: "restore-skips-a-fixed-gap",
+    breaks: "revisions never fall: a restored cluster ignores the clock",
+    ...BY_TRIAL,
+    apply() {
+      override(machine, "firstUnusedAt", () => () => 0);
+    },
+  },
+  {
+    name: "restore-reads-before-skip",
+    breaks: "revisions never fall: a restored node answers reads before its first batch",
+    ...BY_TRIAL,
+    apply() {
+      overrideGetter(machine.Machine.prototype, "mustSkip", () => false);
+    },
+  },
+];
