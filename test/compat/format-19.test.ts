@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { identityToRecipient } from "age-encryption";
 import t from "tap";
 import { CLUSTER_LATEST } from "../../src/base/cluster-version.ts";
 import { KVADM } from "../../src/cli/kvadm.ts";
@@ -80,6 +81,22 @@ t.test("all that 0.3.0 stored opens whole", { timeout: 300_000 }, (t) =>
         lines.filter((line) => !gone.includes(line)),
         linesOf(files.exported),
       );
+    });
+
+    await t.test("the backup goes on without a gap", async (t) => {
+      const recipient = await identityToRecipient(
+        readFileSync(files.path("secrets/backup.identity"), "utf8").trim(),
+      );
+      const run = await admin(KVADM, `backup run --to ${files.path("backup")} --encrypt-to ${recipient}`);
+      t.match(run, {
+        status: 0,
+        stdout: /before the upgrade/,
+        stderr: /^[^\n]*nothing is removed now[^\n]*\n$/,
+      });
+      t.match(JSON.parse((await admin(KVADM, `backup verify ${backup} -o json`)).stdout), {
+        restored_keys: linesOf(files.exported).length + LAST_WRITES.length,
+        spans: { length: 1 },
+      });
     });
   }),
 );

@@ -61,6 +61,11 @@ function planOf(
     onNote(
       `no changes follow the full copy ${full.folder}, so what was written while it was made may be missing`,
     );
+  // After the loss of all disks, a scheduled run may have saved the empty cluster that took their place.
+  if (atMs === undefined && full.after_gap === true && full.folder !== directory.folders[0]?.name)
+    onNote(
+      `the last moment follows a gap, because ${full.reason}; kvadm backup ls shows earlier ones for --at`,
+    );
   // A file also has some changes from after its time. In format 1 these may have been acknowledged before the run.
   const lastMs = last !== undefined && last.format > 1 ? last.until_ms : undefined;
   return { full, changes, atMs: atMs ?? lastMs, newest: present(newest, "the full copy has a record") };

@@ -609,5 +609,6 @@ t.test("a cluster that was made anew under the same id gets a full copy", async 
   await fresh.advanceRevision(revision);
   t.match(await backup("run --to @/anew"), { status: 0, stderr: /gap, because .* made anew/ });
   t.strictSame((await restored("@/anew")).keys, { only: "this" });
+  t.match(await backup("restore @/anew --out @/out.snap --force"), { stderr: /follows a gap.*made anew/ });
   t.match(await json("verify @/anew"), { spans: { length: 2 }, damaged: { length: 0 } });
 });
