@@ -79,8 +79,11 @@ export class FairQueue<Work extends Job> {
     return this.#root.waitingCost > 0 && this.#window.hasRoom;
   }
 
-  /** Takes a job, or says why not. If its place is `started`, the caller begins the work itself. Each place needs an `end`. */
-  add(job: Work, nowMs: number): Place<Work> | Failure {
+  /**
+   * Takes a job, or says why not. If its place is `started`, the caller begins the work itself. Each place needs an `end`.
+   * `openMax` bounds the number of jobs in the same way as `WAITING_COST_MAX` bounds their cost.
+   */
+  add(job: Work, nowMs: number, openMax = Number.POSITIVE_INFINITY): Place<Work> | Failure {
     const { cost } = job;
     const sender = this.#root.child(job.sender);
     const share = sender.child(job.connection);
@@ -93,8 +96,11 @@ export class FairQueue<Work extends Job> {
     }
     this.#period.wasFull = true;
     const costAhead = share.costUntil(share.waitingCost + cost);
-    if (this.#root.waitingCost + costAhead > WAITING_COST_MAX || this.#refusesEarly(job, costAhead, nowMs))
-      return TOO_MUCH;
+    const { waitingCost, open } = this.#root;
+    // What would be served before this job counts twice, so the queue is full for the heaviest sender first.
+    const fill =
+      Math.max(waitingCost / WAITING_COST_MAX, open / openMax) * (1 + costAhead / (waitingCost || 1));
+    if (fill > 1 || this.#refusesEarly(job, costAhead, nowMs)) return TOO_MUCH;
     share.count(1, cost);
     share.push(place);
     return place;

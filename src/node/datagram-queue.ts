@@ -72,10 +72,15 @@ export class DatagramQueue {
   };
 }
 
-/** The waiting datagrams of one kind. */
+type Line = Fifo<{ readonly datagram: Uint8Array; readonly from: Address }>;
+
+/** The waiting datagrams of one kind. Their senders take turns, so that none of them takes this node for dead. */
 class Queue {
   readonly #share: (typeof SHARES)[Deferrable];
-  readonly #waiting = new Fifo<{ readonly datagram: Uint8Array; readonly from: Address }>();
+  /** By the sender's port, which nearly always differs, and is cheaper to look up than its address. */
+  readonly #lines = new Map<number, Line>();
+  readonly #turns = new Fifo<Line>();
+  #count = 0;
   #bytes = 0;
   /** The fraction of a datagram that earlier passes have left over. */
   #credit = 0;
@@ -85,14 +90,20 @@ class Queue {
   }
 
   get isEmpty(): boolean {
-    return this.#waiting.length === 0;
+    return this.#count === 0;
   }
 
   /** False when there is no room. */
   add(datagram: Uint8Array, from: Address): boolean {
     const { waitingMax, bytesMax } = this.#share;
-    if (this.#waiting.length >= waitingMax || this.#bytes >= bytesMax) return false;
-    this.#waiting.push({ datagram, from });
+    if (this.#count >= waitingMax || this.#bytes >= bytesMax) return false;
+    const line: Line = this.#lines.get(from.port) ?? new Fifo();
+    if (line.length === 0) {
+      this.#lines.set(from.port, line);
+      this.#turns.push(line);
+    }
+    line.push({ datagram, from });
+    this.#count++;
     this.#bytes += datagram.length;
     return true;
   }
@@ -101,8 +112,12 @@ class Queue {
     const credit = this.#credit + part * this.#share.served;
     this.#credit = credit % 1;
     for (let left = Math.floor(credit); left > 0; left--) {
-      const next = this.#waiting.shift();
-      if (next === undefined) return;
+      const line = this.#turns.shift();
+      const next = line?.shift();
+      if (line === undefined || next === undefined) return;
+      if (line.length > 0) this.#turns.push(line);
+      else this.#lines.delete(next.from.port);
+      this.#count--;
       this.#bytes -= next.datagram.length;
       handle(next.datagram, next.from);
     }

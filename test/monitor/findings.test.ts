@@ -114,3 +114,9 @@ t.test("each thing that is wrong is found where it is, the worst first", async (
 t.test("different digests at different slots are not reported", async (t) => {
   t.same(diagnose(members({}, { digest: 8, chosen: 49_999 as NodeStatus["chosen"] })), []);
 });
+
+t.test("an overload is reported with its sender, and with the command that shows its requests", async (t) => {
+  t.match(diagnose(members({}, { alarms: ["overloaded by web"] })), [
+    { severity: "warning", evidence: "overloaded by web", remedy: /^kvadm top/ },
+  ]);
+});

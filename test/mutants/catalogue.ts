@@ -6,6 +6,7 @@ import { LINK_MUTANTS } from "./link-mutants.ts";
 import { LOG_MUTANTS } from "./log-mutants.ts";
 import { MEMBERSHIP_MUTANTS } from "./membership-mutants.ts";
 import type { Mutant } from "./mutant.ts";
+import { OVERLOAD_MUTANTS } from "./overload-mutants.ts";
 import { QUORUM_MUTANTS } from "./quorum-mutants.ts";
 import { SHARD_MUTANTS } from "./shard-mutants.ts";
 import { STATE_MUTANTS } from "./state-mutants.ts";
@@ -25,5 +26,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...ANSWER_MUTANTS,
   ...LINK_MUTANTS,
   ...TLS_MUTANTS,
+  ...OVERLOAD_MUTANTS,
   ...SHARD_MUTANTS,
 ];

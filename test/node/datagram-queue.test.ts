@@ -26,12 +26,12 @@ function setUp(bytes = 8) {
     (kind) => dropped.push(kind),
   );
   let count = 0;
-  const pass = (kinds: readonly Kind[] = []): Kind[] => {
+  const pass = (kinds: readonly Kind[] = [], from = FROM): Kind[] => {
     const before = handled.length;
     for (const kind of kinds) {
       const datagram = new Uint8Array(bytes).fill(KINDS.indexOf(kind), 0, 1);
       new DataView(datagram.buffer).setUint32(4, count++);
-      queue.take(datagram, FROM);
+      queue.take(datagram, from);
     }
     for (const action of waiting.splice(0)) action();
     return handled.slice(before).map(kindOf);
@@ -88,4 +88,12 @@ t.test("large packets are bounded by their bytes", async (t) => {
   const served = numbers().length;
   drain();
   t.ok((numbers().length - served) * bytes <= SHARES.packet.bytesMax);
+});
+
+t.test("a client's packet does not wait behind the backlog of another client", async (t) => {
+  const { pass, numbers } = setUp();
+  for (let index = 0; index < 20; index++) pass(many(PASS_DATAGRAMS, "packet"));
+  const before = numbers().length;
+  pass(["packet"], { ...FROM, port: 2 });
+  t.equal(numbers()[before + 1], 20 * PASS_DATAGRAMS);
 });

@@ -6,6 +6,9 @@ import type { Clock } from "../../base/seams.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import type { Attempt, Call } from "./call.ts";
 
+/** A gateway or a door has room for no more calls, so the queue must turn a heavy sender away before that. */
+const PROXIED_CALLS_MAX = 16_384;
+
 /**
  * The calls that wait until earlier ones are answered. This is how a sender feels back pressure, and it keeps the links
  * free for what is urgent. Each group has its own queue, so that one without a majority holds up no other.
@@ -37,7 +40,7 @@ export class Backlog {
     const sender = requester?.sender ?? "";
     const bytes = request.kind === "mutate" ? request.command.length : 0;
     const attempt = { call, group, sender, connection: requester?.connection, cost, bytes, deadlineMs };
-    const place = this.#queueOf(group).add(attempt, nowMs);
+    const place = this.#queueOf(group).add(attempt, nowMs, requester && PROXIED_CALLS_MAX);
     if ("code" in place) return place;
     call.place = place;
     if (place.state === "started") return "now";

@@ -40,10 +40,11 @@ const ATTEMPT_TIMEOUT_MS = 2_000;
 const FORWARD_TIMEOUT_MS = 500;
 /** The time-out at a replica that is behind the session's token, as after a restart. Another may answer sooner. */
 const LAGGING_TIMEOUT_MS = 500;
-/** A node's word that it holds an attempt is good for this long. */
-const HELD_MS = 200;
+/** A node's word that it holds an attempt is good for this long, and its word that it does not. */
+const HELD_MS = 1_000;
+const NOT_HELD_MS = 200;
 /** Added to the back-off after `overloaded`, because a quick retry only adds to the load. */
-const OVERLOADED_MS = 250;
+const OVERLOADED_MS = { min: 250, max: 1_000 };
 const REDIRECTS_MAX = 2;
 
 /** With this many replica reads in one sweep, it is worth opening a link to every member. */
@@ -229,7 +230,13 @@ export class Dispatcher implements LinksHandler {
   #retryLater(call: Call, refusal: Failure): void {
     call.lastFailure = refusal;
     call.retries += 1;
-    const untilMs = this.#system.clock.nowMs() + OVERLOADED_MS + backOffMs(call.retries, this.#random);
+    const nowMs = this.#system.clock.nowMs();
+    // A call that has waited in vain would do so again, unless the node's queue has had time to drain.
+    const waitedMs = nowMs - (call.place?.sinceMs ?? nowMs);
+    const untilMs =
+      nowMs +
+      Math.min(OVERLOADED_MS.max, OVERLOADED_MS.min + waitedMs) +
+      backOffMs(call.retries, this.#random);
     call.phase = { kind: "backing-off", untilMs };
     this.#backingOff.push(call);
   }
@@ -467,8 +474,13 @@ export class Dispatcher implements LinksHandler {
     if (nowMs - atMs < (isLagging ? doubled(LAGGING_TIMEOUT_MS, call) : timeoutMs)) return;
     if (call.place !== undefined) {
       const { held } = node;
-      if (nowMs - held.atMs > HELD_MS) return this.links.probe(node, nowMs);
-      if (held.from !== undefined && held.from <= id) return;
+      const isHeld = held.from !== undefined && held.from <= id;
+      if (nowMs - held.atMs > (isHeld ? HELD_MS : NOT_HELD_MS)) return this.links.probe(node, nowMs);
+      if (isHeld) return;
+      if (this.links.mayBeSending(node, call.place.job.bytes)) {
+        call.phase = { ...phase, atMs: nowMs };
+        return;
+      }
     }
     this.#tryElsewhere(call, node, nowMs);
   }

@@ -34,6 +34,8 @@ const STUCK_TIMEOUT_MS = 5_000;
 const PRESSING = { probeMs: 150, silenceMs: 400 };
 /** Longer times for links that only wait, so that thousands of watchers do not keep a node busy with probes. */
 const WAITING = { probeMs: 500, silenceMs: 1_300 };
+/** They also hold for this long after a node has said that it is busy with the client's requests. */
+const BUSY_MS = 2_000;
 /** A node that went silent is not tried again before this. */
 const REOPEN_MS = 200;
 /** A host whose name is not known is looked up again after this long. */
@@ -204,7 +206,9 @@ export class Links implements LinkHandler {
       const { link } = node.phase;
       // A stream loses nothing, so a new link would only repeat what the node still holds.
       if (isStreamLink(link)) continue;
-      const { probeMs, silenceMs } = node.outstanding > node.longPolls ? PRESSING : WAITING;
+      const isBusy = node.held.from !== undefined && nowMs - node.held.atMs < BUSY_MS;
+      const isPressing = node.outstanding > node.longPolls && !isBusy;
+      const { probeMs, silenceMs } = isPressing ? PRESSING : WAITING;
       const quietMs = nowMs - node.quietSinceMs;
       const stats = this.#transport.stats(link);
       const rttMs = stats?.rttMs || RTT_INITIAL_MS;
@@ -215,13 +219,18 @@ export class Links implements LinkHandler {
         this.#names.doubt(node.address);
         this.#close(node, link, nowMs + REOPEN_MS);
       } else if (quietMs >= probeMs && nowMs - node.probedMs >= probeMs) {
-        if (node.probedMs < node.quietSinceMs && node.outstanding > node.longPolls)
-          this.#alertAnother(node, nowMs);
+        if (node.probedMs < node.quietSinceMs && isPressing) this.#alertAnother(node, nowMs);
         node.probedMs = nowMs;
         // The transport already repeats whatever is not acknowledged.
         if (stats?.queuedBytes === 0) this.send(node, link, PROBE, nowMs);
       }
     }
+  }
+
+  /** Whether a request of this size may still be on its way. A probe would overtake it if it needs several packets. */
+  mayBeSending({ phase, obstacle }: KnownNode, bytes: number): boolean {
+    if (phase.kind !== "up" || obstacle !== undefined || bytes < DATAGRAM_BYTES_SAFE) return false;
+    return (this.#transport.stats(phase.link)?.queuedBytes ?? 0) >= bytes;
   }
 
   /** Asks the node which attempts it still holds, unless it was asked just now. */

@@ -1,4 +1,5 @@
 import type { Clock, Timer, Timers } from "../../base/seams.ts";
+import { Processor } from "./processor.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SeededRandom } from "./seeded-random.ts";
 
@@ -56,6 +57,7 @@ export interface HostOptions {
 /** One machine with one process: its clocks, its timers, and the ways to kill or stop the process. */
 export class Host implements Clock, Timers {
   readonly name: string;
+  readonly processor: Processor;
   readonly #options: HostOptions;
   readonly #startMs: number;
   #state: HostState = "down";
@@ -79,6 +81,7 @@ export class Host implements Clock, Timers {
 
   constructor(options: HostOptions) {
     this.name = options.name;
+    this.processor = new Processor(options.scheduler);
     this.#options = options;
     this.#startMs = options.random.below(1_000_000);
     this.#wallMs = 1_700_000_000_000 + options.random.below(60_000);
@@ -93,12 +96,12 @@ export class Host implements Clock, Timers {
   }
 
   nowMs(): number {
-    const virtualMs = this.#suspendedAtMs ?? this.#options.scheduler.nowMs;
+    const virtualMs = this.#suspendedAtMs ?? this.processor.nowMs;
     return this.#startMs + this.#leaptMs + (virtualMs - this.#suspendedMs) * this.#options.clockRate;
   }
 
   wallMs(): number {
-    return this.#wallMs + this.#options.scheduler.nowMs;
+    return this.#wallMs + this.processor.nowMs;
   }
 
   /** How far the monotonic clock has leapt ahead in all. */
@@ -188,9 +191,12 @@ export class Host implements Clock, Timers {
   }
 
   /** Runs `action` as a turn of this process now, or once it goes on. */
-  turn(action: () => void): void {
+  turn(action: () => void, kind: "input" | "callback" = "input"): void {
     if (this.#state === "paused") this.#held.push(action);
-    else this.#execute(action);
+    else if (this.processor.isBusy) {
+      const life = this.#life;
+      this.processor.defer(kind, () => life === this.#life && this.#execute(action));
+    } else this.#execute(action);
   }
 
   #wake(): void {
@@ -205,7 +211,7 @@ export class Host implements Clock, Timers {
   #inThisLife(action: () => void): () => void {
     const life = this.#life;
     return () => {
-      if (life === this.#life) this.turn(action);
+      if (life === this.#life) this.turn(action, "callback");
     };
   }
 
@@ -235,8 +241,9 @@ export class Host implements Clock, Timers {
 
   #onDue(timer: HostTimer): void {
     if (timer.isCancelled || timer.life !== this.#life) return;
-    if (this.#state !== "paused") this.#execute(timer.action);
-    else this.#heldTimers.push(() => timer.isCancelled || timer.action());
+    const action = (): unknown => timer.isCancelled || timer.action();
+    if (this.#state === "paused") this.#heldTimers.push(action);
+    else this.turn(action, "callback");
   }
 
   #execute(action: () => void): void {

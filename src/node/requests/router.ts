@@ -48,6 +48,9 @@ export interface Arrival {
 /** Requests whose latency is measured. The others wait on purpose. */
 const TIMED = new Set<Request["kind"]>(["mutate", "get", "range", "leases", "history"]);
 
+/** A request may wait for this part of its time. The node cannot see how long it took to come, or its answer will take. */
+const WAITING_PART = 0.8;
+
 /** Takes the requests that arrive: checks the rights of the asker, and hands each to the part that answers it. */
 export class Router {
   readonly entrance: Entrance;
@@ -106,7 +109,7 @@ export class Router {
       connection: arrival.link,
       cost: write === undefined ? cost + payload.length : cost,
       bytes: payload.length,
-      deadlineMs: arrival.nowMs + request.timeoutMs,
+      deadlineMs: arrival.nowMs + WAITING_PART * request.timeoutMs,
     };
     if (this.entrance.enter(entrant, arrival.nowMs)) this.#route(origin, request, rights, command);
   }
@@ -147,9 +150,12 @@ export class Router {
       this.#context.rights.of(origin.link) ?? this.#context.rights.ofCaller(origin.link, request);
     const forbidden = rights && forbiddenRequest(rights, request);
     if (forbidden !== undefined) return this.#relay.refuse(origin, request, forbidden);
-    // A read counts its time from its arrival, but a write may be forwarded.
-    const timeoutMs = Math.max(1, Math.floor(deadlineMs - this.#context.clock.nowMs()));
-    this.#route(origin, request.kind === "mutate" ? { ...request, timeoutMs } : request, rights, command);
+    if (request.kind !== "mutate") return this.#route(origin, request, rights);
+    // The leader to which a write is forwarded must not keep it for longer than its client waits.
+    const timeoutMs = Math.ceil(
+      deadlineMs + (1 - WAITING_PART) * request.timeoutMs - this.#context.clock.nowMs(),
+    );
+    this.#route(origin, { ...request, timeoutMs: Math.max(1, timeoutMs) }, rights, command);
   }
 
   /** `command` is that of a write, if it has been decoded. */

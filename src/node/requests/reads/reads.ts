@@ -15,6 +15,8 @@ import { type Floor, isReached, type ReadRequest, type WaitingRead, WaitingReads
 const LINEARIZABLE: Freshness = { level: "linearizable" };
 /** A turn begins no further read of keys after this long, so that heartbeats and renewals get their turn. */
 const TURN_MS = 10;
+/** Such reads then pause for this many turns, because each turn takes in only a few dozen of the datagrams that wait. */
+const PAUSE_TURNS = 8;
 
 /**
  * The reads that a node was asked for, until they are answered. A linearizable one gets a confirmed index and waits
@@ -31,6 +33,7 @@ export class Reads {
   readonly #ageClock: SuspensionClock;
   /** The time that answers have taken in this turn. */
   #spentMs = 0;
+  #pausedTurns = 0;
 
   constructor(context: GroupContext, pastReads: Pick<PastReads, "add">) {
     this.#context = context;
@@ -98,7 +101,8 @@ export class Reads {
 
   /** Answers the reads that waited for what may have been applied since the last call. True if the turn was too short. */
   answerReached(): boolean {
-    this.#spentMs = 0;
+    this.#pausedTurns = this.isTurnSpent ? (this.#pausedTurns + 1) % PAUSE_TURNS : 0;
+    if (this.#pausedTurns === 0) this.#spentMs = 0;
     this.#staleness.onApplied(this.#context.state.applied);
     for (const { read, isConfirmed } of this.#waiting.takeReached(this.#context.state))
       this.#answerInTurn(read, isConfirmed);
@@ -142,7 +146,7 @@ export class Reads {
     this.#answerInTurn(read, floor.isConfirmed);
   }
 
-  /** Leaves a read of keys to the next turn if this one has taken long enough. */
+  /** Leaves a read of keys to a later turn if this one has taken long enough. */
   #answerInTurn(read: WaitingRead, isConfirmed: boolean): void {
     const { clock, state } = this.#context;
     const { kind } = read.request;

@@ -1,0 +1,94 @@
+import { Client } from "../../client/client.ts";
+import type { Step } from "../../node/step.ts";
+import { Endpoint } from "../../transport/endpoint.ts";
+import type { TransportFactory } from "../../transport/service.ts";
+import { payloadKind } from "../../wire/payload.ts";
+import { Trace } from "../trace.ts";
+import { credentialsOf, keysOfNodes } from "../world/encrypted-transport.ts";
+import { clientHost, type Host } from "../world/host.ts";
+import { genesisOf, Member } from "../world/member.ts";
+import { Scheduler, type SeededRun } from "../world/scheduler.ts";
+import { SeededRandom } from "../world/seeded-random.ts";
+import { CALM, SimulatedNetwork } from "../world/simulated-network.ts";
+import { watchedTransport } from "../world/watched-transport.ts";
+
+/**
+ * What a node spends on each message that it sends or receives. A request is only copied, a member's message is also
+ * stored, and a reply has to be searched for. Real nodes are many times faster, but a short run must overload these.
+ */
+const MESSAGE_MS = 0.05;
+const BYTES_PER_MS = { request: 24_000, other: 8_000, reply: 1_000 };
+const MEMBERS = 3;
+const CLIENT_PORT_FIRST = 20_000;
+
+export const openEndpoint: TransportFactory = (options, services) => new Endpoint(options, services);
+
+/** An encrypted cluster without faults, whose nodes need time for their work. */
+export class SlowCluster {
+  readonly scheduler = new Scheduler();
+  readonly random: SeededRandom;
+  readonly trace: Trace;
+  readonly members: readonly Member[];
+  /** All clients run here, and their work takes no time. */
+  readonly host: Host;
+  readonly #run: SeededRun;
+  readonly #network: SimulatedNetwork;
+  #clients = 0;
+
+  constructor(run: SeededRun, onStep: (node: string, step: Step) => void) {
+    const { scheduler } = this;
+    const { crypto } = run;
+    const random = new SeededRandom(run.seed);
+    const trace = new Trace(crypto, () => scheduler.nowMs);
+    const network = new SimulatedNetwork({ scheduler, random: random.fork(), trace }, CALM);
+    const [genesis, clusterId] = [genesisOf(MEMBERS, true), random.bytes(32)];
+    const shared = { scheduler, network, trace, crypto, onStep, onDown: () => undefined };
+    this.members = keysOfNodes(MEMBERS, crypto).map((keys, index) => {
+      const charge = (payload: Uint8Array): void => member.host.processor.charge(costMsOf(payload));
+      const openTransport = watchedTransport(openEndpoint, { onPayload: charge, onQueued: charge });
+      const member: Member = new Member(index, genesis, clusterId, {
+        ...shared,
+        keys,
+        openTransport,
+        random: random.fork(),
+      });
+      member.start();
+      return member;
+    });
+    this.random = random;
+    this.trace = trace;
+    this.#run = run;
+    this.#network = network;
+    this.host = clientHost("c", scheduler, random.fork());
+    this.host.start(() => undefined);
+  }
+
+  /** A client that talks only to this member, as a gateway does. */
+  client(principal: string, { address }: Member, openTransport = openEndpoint): Client {
+    const { host } = this;
+    const { crypto } = this.#run;
+    const network = this.#network.open({
+      host,
+      local: { ...address, port: CLIENT_PORT_FIRST + this.#clients++ },
+    });
+    const credentials = credentialsOf(principal, crypto);
+    return new Client(
+      { endpoints: [address], onlyEndpoints: true },
+      { network, openTransport, credentials, crypto, clock: host, timers: host, random: this.random.fork() },
+    );
+  }
+
+  /** Lets virtual time pass until the story has ended. */
+  async play(story: Promise<void>): Promise<void> {
+    let hasEnded = false;
+    story.then(() => {
+      hasEnded = true;
+    }, this.scheduler.fail);
+    await this.scheduler.run(Number.POSITIVE_INFINITY, this.#run.settle, () => hasEnded);
+  }
+}
+
+function costMsOf(payload: Uint8Array): number {
+  const kind = payloadKind(payload);
+  return MESSAGE_MS + payload.length / BYTES_PER_MS[kind === "request" || kind === "reply" ? kind : "other"];
+}

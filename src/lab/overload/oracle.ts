@@ -1,0 +1,118 @@
+import { toHex } from "../../base/bytes.ts";
+import type { Failure } from "../../base/errors.ts";
+import type { Command } from "../../kv/command.ts";
+import type { Step } from "../../node/step.ts";
+import { decodeReply, decodeRequest } from "../../wire/client-codec.ts";
+import { decodeBatch, decodeCommand } from "../../wire/commands/command-codec.ts";
+import { demand } from "../oracles/violation.ts";
+import type { TransportWatcher } from "../world/watched-transport.ts";
+
+/** The part of its calm rate that an overloaded cluster must keep. */
+const RATE_PART_MIN = 0.8;
+/** The longest wait of a call that must not queue behind the burst. The burst's own calls wait for seconds. */
+const PROMPT_MS = 750;
+/** The part of the burst's calls that may run into their time-out, instead of being served or refused. */
+const TIMED_OUT_PART_MAX = 0.05;
+/** A repeat that crosses its answer on the way is not held any more, so this part of the writes may be proposed twice. */
+const CROSSED_PART_MAX = 0.1;
+
+/** The rules of a cluster that gets too much work. Its network and its disks must have no faults. */
+export class OverloadOracle {
+  /** Set once the cluster has a leader. */
+  isLed = false;
+  /** Set once the callers of the burst have gone, and the work under way has had time to end. */
+  isDeserted = false;
+  served = 0;
+  #refused = 0;
+  #timedOut = 0;
+  #proposedAgain = 0;
+  readonly #proposed = new Set<string>();
+
+  onStep(node: string, { input, effects }: Step): void {
+    const stands = effects.notices.some(({ kind }) => kind === "became-candidate");
+    demand(!(this.isLed && stands), "load does not change the leader", () => `${node} stands for election`);
+    const batch = input.kind === "propose" ? decodeBatch(input.bytes) : undefined;
+    for (const command of typeof batch === "object" ? batch.commands : []) {
+      const id = idOf(command);
+      if (this.#proposed.has(id)) this.#proposedAgain++;
+      this.#proposed.add(id);
+      if (command.operation.kind === "put") this.#onWork(`${node} proposes ${id}`);
+    }
+  }
+
+  /** Watches one client of the burst. */
+  watcher(): TransportWatcher {
+    const unanswered = new Map<number, string>();
+    return {
+      onQueued: (payload) => {
+        const request = decodeRequest(payload);
+        if (typeof request === "string" || request.kind !== "mutate") return;
+        const id = idOf(decodeCommand(request.command) as Command);
+        demand(![...unanswered.values()].includes(id), "a held request is not sent again", () => id);
+        unanswered.set(request.id, id);
+      },
+      onPayload: (payload) => {
+        const reply = decodeReply(payload);
+        if (typeof reply === "string") return;
+        unanswered.delete(reply.id);
+        if (reply.body.kind === "range") this.#onWork(`${reply.servedBy} answers a range`);
+      },
+      onDown: () => unanswered.clear(),
+    };
+  }
+
+  /** A call of the burst has ended. */
+  onEnded(failure: Failure | undefined): void {
+    if (failure === undefined) this.served++;
+    else if (failure.code === "overloaded") this.#refused++;
+    else this.#timedOut++;
+  }
+
+  /** A call has ended that the burst must not hold up. `rule` says why not. */
+  onBystander(rule: string, tookMs: number, failure: Failure | undefined): void {
+    demand(
+      failure === undefined && tookMs <= PROMPT_MS,
+      rule,
+      () => `${failure?.message ?? "an answer"} after ${Math.round(tookMs)} ms`,
+    );
+  }
+
+  /** The rates are calls served in a second. */
+  judgeBurst(calmRate: number, burstRate: number): void {
+    demand(
+      this.#proposedAgain <= CROSSED_PART_MAX * this.#proposed.size,
+      "a held request is not proposed again",
+      () => `${this.#proposedAgain} repeats of ${this.#proposed.size} writes`,
+    );
+    const counts = (): string =>
+      `${this.served} served, ${this.#refused} refused, ${this.#timedOut} timed out`;
+    demand(
+      burstRate >= RATE_PART_MIN * calmRate,
+      "overload does not lower the rate",
+      () => `${burstRate} a second instead of ${calmRate}; ${counts()}`,
+    );
+    demand(
+      this.#timedOut <= TIMED_OUT_PART_MAX * (this.served + this.#refused),
+      "what cannot be served in time is refused",
+      counts,
+    );
+  }
+
+  /** `sender` overloads the cluster now; undefined if nobody does. */
+  judgeAlarms(alarms: readonly string[], sender: string | undefined): void {
+    const told = [...new Set(alarms)].join("; ");
+    demand(
+      told === (sender === undefined ? "" : `overloaded by ${sender}`),
+      "an alarm names who overloads",
+      () => `the alarms are "${told}"`,
+    );
+  }
+
+  #onWork(what: string): void {
+    demand(!this.isDeserted, "work whose caller has gone is dropped", () => what);
+  }
+}
+
+function idOf({ identity }: Command): string {
+  return `${toHex(identity.client)}:${identity.sequence}`;
+}

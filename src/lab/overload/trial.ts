@@ -1,0 +1,191 @@
+import { type Failure, KvdError } from "../../base/errors.ts";
+import type { Client } from "../../client/client.ts";
+import type { RequestOptions } from "../../client/options.ts";
+import type { TransportFactory } from "../../transport/service.ts";
+import { decodeReply, encodeReply } from "../../wire/client-codec.ts";
+import { failureOfTrial } from "../founding-trial.ts";
+import { credentialsOf, FOUNDER } from "../world/encrypted-transport.ts";
+import type { Member } from "../world/member.ts";
+import type { SeededRun } from "../world/scheduler.ts";
+import { watchedTransport } from "../world/watched-transport.ts";
+import { openEndpoint, SlowCluster } from "./cluster.ts";
+import { OverloadOracle } from "./oracle.ts";
+
+/**
+ * Who sends the burst: the callers of one gateway, a crowd of clients, or a crowd of 0.3.0, which repeats what is not
+ * answered soon. Each crowd fits its clients' own windows, so only the node can hold it back. Seeds take these in turn.
+ */
+export const BURSTS = [
+  { from: "gateway", of: "puts", calls: 600 },
+  { from: "crowd", of: "ranges", calls: 160 },
+  { from: "crowd", of: "puts", calls: 280 },
+  { from: "gateway", of: "ranges", calls: 300 },
+  { from: "old crowd", of: "puts", calls: 64 },
+] as const;
+
+const CALLS_PER_CLIENT = 8;
+const CALM_CALLS = 8;
+const TIMEOUT_MS = 3_000;
+const VALUE = new Uint8Array(32_000);
+const HOG = "hog";
+const BYSTANDER = "bystander";
+/** In virtual ms. The rate of a burst counts only after its `onset`, in which the nodes receive all its first calls. */
+const PHASES = { founding: 2_000, calm: 1_000, onset: 2_000, burst: 4_000, draining: 750, quiet: 3_000 };
+const BYSTANDER_PAUSE_MS = 200;
+const LEASE_MS = 2_000;
+
+/** Offers a cluster far more than it can serve, while others go on with their work. */
+export class OverloadTrial {
+  readonly #run: SeededRun;
+  readonly #oracle = new OverloadOracle();
+  readonly #cluster: SlowCluster;
+  readonly #burst: (typeof BURSTS)[number];
+  /** The gateway's connection that sends the burst. Its `isOver` ends every loop of the trial. */
+  readonly #requester = { sender: HOG, connection: "busy", isOver: false };
+  readonly #aborts: AbortController[] = [];
+
+  constructor(run: SeededRun) {
+    this.#run = run;
+    this.#burst = BURSTS[(run.seed - 1) % BURSTS.length] ?? BURSTS[0];
+    this.#cluster = new SlowCluster(run, (node, step) => this.#oracle.onStep(node, step));
+  }
+
+  /** Rejects with the rule that was broken and the last lines of the trace. */
+  async run(): Promise<void> {
+    await this.#cluster.play(this.#story()).catch((thrown: unknown) => {
+      throw failureOfTrial(thrown, "overload", this.#cluster.trace);
+    });
+  }
+
+  async #story(): Promise<void> {
+    const { host, members, random } = this.#cluster;
+    const { from, calls } = this.#burst;
+    const oracle = this.#oracle;
+    const alarms = () => members.flatMap((member) => member.status()?.alarms ?? []);
+    await this.#found();
+    // A client repeats soonest at a node that has to forward.
+    const member = random.pick(members.filter(({ isServing }) => from !== "old crowd" || !isServing));
+    const first = this.#hog(member);
+    await this.#startBystanders(first, member);
+    this.#startCalls(first, CALM_CALLS);
+    const calmRate = await this.#rateOver(PHASES.calm);
+
+    for (let begun = CALM_CALLS; begun < calls; begun += CALLS_PER_CLIENT) {
+      this.#startCalls(from === "gateway" ? first : this.#hog(member), CALLS_PER_CLIENT);
+      await host.sleep(random.fraction() * (PHASES.onset / calls) * CALLS_PER_CLIENT);
+    }
+    await host.sleep(PHASES.onset / 2);
+    oracle.judgeBurst(calmRate, await this.#rateOver(PHASES.burst));
+    oracle.judgeAlarms(alarms(), HOG);
+
+    this.#requester.isOver = true;
+    for (const abort of this.#aborts) abort.abort();
+    await host.sleep(PHASES.draining);
+    // A client of 0.3.0 does not tell the node that its caller has gone.
+    oracle.isDeserted = from !== "old crowd";
+    await host.sleep(PHASES.quiet);
+    if (oracle.isDeserted) oracle.judgeAlarms(alarms(), undefined);
+  }
+
+  async #found(): Promise<void> {
+    const cluster = this.#cluster;
+    const founder = cluster.client(FOUNDER, cluster.random.pick(cluster.members));
+    await cluster.host.sleep(PHASES.founding);
+    for (const id of [HOG, BYSTANDER])
+      await founder.createPrincipal(id, {
+        role: "read-write",
+        verifier: credentialsOf(id, this.#run.crypto).secret,
+      });
+    await founder.put("large", VALUE);
+    await cluster.host.sleep(BYSTANDER_PAUSE_MS);
+    founder.close();
+    this.#oracle.isLed = true;
+  }
+
+  #hog(member: Member): Client {
+    const isOld = this.#burst.from === "old crowd";
+    return this.#cluster.client(
+      HOG,
+      member,
+      isOld ? openOld : watchedTransport(openEndpoint, this.#oracle.watcher()),
+    );
+  }
+
+  /** `hog` is a client that takes part in the burst. */
+  async #startBystanders(hog: Client, member: Member): Promise<void> {
+    const other = this.#cluster.client(BYSTANDER, member);
+    const sibling = this.#burst.from === "gateway" ? hog : this.#cluster.client(HOG, member);
+    const requester = this.#requester;
+    const { leaseId } = await hog.grantLease({ ttlMs: LEASE_MS });
+    const onSameConnection = this.#burst.from === "gateway" ? { requester } : {};
+    this.#probe("renewals never wait behind data", () => hog.keepLeaseAlive(leaseId, onSameConnection));
+    this.#probe("checks of health never wait behind data", () => hog.floor(onSameConnection));
+    this.#probe("principals share a node fairly", () =>
+      Promise.all([other.put("small", "v"), other.get("small")]),
+    );
+    this.#probe("connections share a node fairly", () =>
+      sibling.get("small", { requester: { ...requester, connection: "quiet" } }),
+    );
+  }
+
+  #probe(rule: string, call: () => Promise<unknown>): void {
+    const { host } = this.#cluster;
+    this.#repeat(async () => {
+      const startMs = host.nowMs();
+      const failure = await failureOf(call());
+      this.#oracle.onBystander(rule, host.nowMs() - startMs, failure);
+      await host.sleep(BYSTANDER_PAUSE_MS);
+    });
+  }
+
+  /** Each of these callers makes its next call as soon as the last one has ended, however it has ended. */
+  #startCalls(client: Client, count: number): void {
+    for (let index = 0; index < count; index++) {
+      const abort = new AbortController();
+      this.#aborts.push(abort);
+      const caller =
+        this.#burst.from === "gateway" ? { requester: this.#requester } : { signal: abort.signal };
+      const options: RequestOptions = { ...caller, timeoutMs: TIMEOUT_MS };
+      const call = () =>
+        this.#burst.of === "puts"
+          ? client.put("large", VALUE, options)
+          : client.range({ ...options, prefix: "large" });
+      this.#repeat(async () => this.#oracle.onEnded(await failureOf(call())));
+    }
+  }
+
+  #repeat(step: () => Promise<void>): void {
+    const loop = async (): Promise<void> => {
+      while (!this.#requester.isOver) await step();
+    };
+    loop().catch(this.#cluster.scheduler.fail);
+  }
+
+  async #rateOver(ms: number): Promise<number> {
+    const before = this.#oracle.served;
+    await this.#cluster.host.sleep(ms);
+    return ((this.#oracle.served - before) * 1000) / ms;
+  }
+}
+
+async function failureOf(call: Promise<unknown>): Promise<Failure | undefined> {
+  try {
+    await call;
+    return undefined;
+  } catch (error) {
+    if (error instanceof KvdError) return error.failure;
+    throw error;
+  }
+}
+
+/** Hides from a client which requests its node holds, so that it repeats them. */
+const openOld: TransportFactory = (options, services) => {
+  const { handler } = services;
+  const onPayload = handler.onPayload.bind(handler);
+  handler.onPayload = (link, payload) => {
+    const reply = decodeReply(payload);
+    const isPong = typeof reply !== "string" && reply.body.kind === "pong";
+    onPayload(link, isPong ? encodeReply({ ...reply, body: { kind: "pong" } }) : payload);
+  };
+  return openEndpoint(options, services);
+};

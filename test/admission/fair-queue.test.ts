@@ -1,0 +1,143 @@
+import t from "tap";
+import { FairQueue, type Job, type Place, WAITING_COST_MAX } from "../../src/admission/fair-queue.ts";
+import { WINDOW_COST_MIN } from "../../src/admission/window.ts";
+
+const KIB = 1024;
+
+/** A queue in front of a server that ends its jobs in order. */
+class Bench {
+  nowMs = 0;
+  readonly underWay: Job[] = [];
+  readonly served: Job[] = [];
+  /** The times of the refusals. */
+  readonly refused: number[] = [];
+  readonly blamed = new Set<string | undefined>();
+  readonly #places = new Map<Job, Place<Job>>();
+  readonly #queue = new FairQueue<Job>(
+    { nowMs: () => this.nowMs },
+    { start: (job) => this.underWay.push(job), refuse: () => this.refused.push(this.nowMs) },
+  );
+
+  /** Returns how many were taken. */
+  add(count: number, fields: Partial<Job> = {}, openMax?: number): number {
+    const before = this.#places.size;
+    for (let index = 0; index < count; index++) {
+      const job = { sender: "a", connection: 1, cost: 16 * KIB, bytes: 0, deadlineMs: 1e9, ...fields };
+      const place = this.#queue.add(job, this.nowMs, openMax);
+      if ("code" in place) continue;
+      this.#places.set(job, place);
+      if (place.state === "started") this.underWay.push(job);
+    }
+    return this.#places.size - before;
+  }
+
+  serve(count: number, eachMs = 20, answerBytes = (_job: Job) => 0): void {
+    for (let index = 0; index < count; index++) {
+      this.pass(eachMs);
+      const job = this.underWay.shift();
+      if (job === undefined) continue;
+      this.served.push(job);
+      this.#queue.end(this.#places.get(job) as Place<Job>, answerBytes(job));
+    }
+  }
+
+  pass(ms: number): void {
+    this.#queue.run();
+    this.nowMs += ms;
+    this.blamed.add(this.#queue.tick(this.nowMs));
+  }
+
+  /** The part of the served jobs for which this holds, in tenths. */
+  tenths(holds: (job: Job) => boolean): number {
+    return Math.round((10 * this.served.filter(holds).length) / this.served.length);
+  }
+}
+
+t.test(
+  "senders get equal parts however many connections they have, and so do those connections",
+  async (t) => {
+    const bench = new Bench();
+    for (let connection = 1; connection <= 5; connection++) bench.add(300 * connection, { connection });
+    bench.add(1000, { sender: "b", connection: 9 });
+    bench.serve(1000);
+    t.same(
+      [1, 5, 9].map((wanted) => bench.tenths(({ connection }) => connection === wanted)),
+      [1, 1, 5],
+    );
+    t.same([...bench.blamed], [undefined, "a"], "the sender with the most waiting work is named");
+  },
+);
+
+t.test("the parts are equal in cost, whether it lies in requests or in answers", async (t) => {
+  for (const [cost, answerBytes] of [
+    [64 * KIB, 0],
+    [16 * KIB, 48 * KIB],
+  ] as const) {
+    const bench = new Bench();
+    bench.add(1000, { cost });
+    bench.add(1000, { sender: "b" });
+    bench.serve(1000, 20, ({ sender }) => (sender === "a" ? answerBytes : 0));
+    t.equal(
+      bench.tenths(({ sender }) => sender === "a"),
+      2,
+    );
+  }
+});
+
+t.test("a sender's only small request starts although the window is full", async (t) => {
+  const bench = new Bench();
+  bench.add(100);
+  bench.add(2, { sender: "b", cost: KIB });
+  t.equal(bench.underWay.length, WINDOW_COST_MIN / (16 * KIB) + 1);
+});
+
+t.test("a sender that fills the queue leaves room for another", async (t) => {
+  const byCost = new Bench();
+  t.equal(byCost.add(1000, { cost: WAITING_COST_MAX / 256 }), 130);
+  t.equal(byCost.add(10, { sender: "b" }), 10);
+  const byCount = new Bench();
+  t.equal(byCount.add(1000, {}, 200), 101);
+  t.equal(byCount.add(10, { connection: 2 }, 200), 10);
+});
+
+t.test("once the rate is known, a job whose turn would come too late is refused at once", async (t) => {
+  const bench = new Bench();
+  bench.add(500);
+  bench.serve(150);
+  const deadlineMs = bench.nowMs + 2000;
+  t.equal(bench.add(1, { deadlineMs }), 0);
+  t.equal(bench.add(1, { deadlineMs, connection: 2 }), 1, "another connection's turn comes sooner");
+  t.equal(
+    bench.add(10, { deadlineMs, bytes: 1024 * KIB }),
+    8,
+    "a sender that insists has to wait for its refusals",
+  );
+});
+
+t.test("every job is served or refused before its deadline", async (t) => {
+  const bench = new Bench();
+  bench.add(1000, { deadlineMs: 5000 });
+  bench.serve(249);
+  t.equal(bench.served.length + bench.refused.length, 1000);
+  t.ok(bench.served.length > 200);
+  t.ok(bench.refused.filter((atMs) => atMs < 1200).length > 300, "the hopeless ones early");
+});
+
+t.test("the window grows on a long path, and shrinks when work only waits in it", async (t) => {
+  const bench = new Bench();
+  bench.add(8000);
+  for (let trip = 0; trip < 12; trip++) {
+    bench.pass(200);
+    bench.serve(bench.underWay.length, 0);
+  }
+  t.ok(bench.underWay.length > 150);
+  bench.serve(2000, 5);
+  t.ok(bench.underWay.length < 80);
+});
+
+t.test("jobs that never end do not block the others for long", async (t) => {
+  const bench = new Bench();
+  bench.add(20);
+  for (const ms of [1000, 1000, 0]) bench.pass(ms);
+  t.equal(bench.underWay.length, 20);
+});

@@ -1,0 +1,21 @@
+import t from "tap";
+import { settledPromises } from "../../../src/io/settled-promises.ts";
+import { SystemCrypto } from "../../../src/io/system-crypto.ts";
+import { BURSTS, OverloadTrial } from "../../../src/lab/overload/trial.ts";
+
+/** `SEEDS=from..to`, both included. */
+const { SEEDS = `1..${BURSTS.length}` } = process.env;
+const [FROM, TO = FROM] = SEEDS.split("..").map(Number) as [number, number?];
+
+t.setTimeout(120_000 * (TO - FROM + 1));
+
+for (let seed = FROM; seed <= TO; seed++)
+  t.test(
+    `a cluster that gets too much work keeps serving, and fairly (seed ${seed})`,
+    { timeout: 120_000 },
+    async (t) => {
+      const trial = new OverloadTrial({ seed, crypto: new SystemCrypto(), settle: settledPromises });
+      const failure = await trial.run().catch((error: Error) => error.message);
+      t.equal(failure, undefined, failure?.split("\n")[0] ?? "no rule is broken");
+    },
+  );

@@ -1,0 +1,96 @@
+import * as cost from "../../src/admission/cost.ts";
+import { FairQueue } from "../../src/admission/fair-queue.ts";
+import { Share } from "../../src/admission/share.ts";
+import { Window } from "../../src/admission/window.ts";
+import { Links } from "../../src/client/calls/links.ts";
+import { Entrance } from "../../src/node/requests/entrance.ts";
+import { Reads } from "../../src/node/requests/reads/reads.ts";
+import { SlowDisk } from "../../src/paxos/leader/slow-disk.ts";
+import { type Mutant, testFile } from "./mutant.ts";
+import { override, overrideGetter } from "./override.ts";
+
+const TRIAL = testFile("lab/overload/trial");
+const QUEUE = testFile("admission/fair-queue");
+
+const RULES: readonly Omit<Mutant, "invariants">[] = [
+  {
+    name: "everything-begins-at-once",
+    breaks: "the work under way has no bound",
+    detectors: [TRIAL],
+    apply: () => overrideGetter(Window.prototype, "hasRoom", () => true),
+  },
+  {
+    name: "first-come-first-served",
+    breaks: "all senders and connections wait in one line",
+    detectors: [TRIAL, QUEUE],
+    apply: () => override(Share.prototype, "child", (child) => () => child("hog")),
+  },
+  {
+    name: "answers-are-free",
+    breaks: "a sender is not charged for the size of its answers",
+    detectors: [QUEUE],
+    apply: () => override(Share.prototype, "charge", () => () => {}),
+  },
+  {
+    name: "renewals-wait",
+    breaks: "the renewal of a lease waits behind data",
+    detectors: [TRIAL],
+    apply: () =>
+      override(
+        cost,
+        "costOf",
+        (costOf) => (request, operation) =>
+          operation?.kind === "lease-keep-alive" ? cost.REQUEST_COST : costOf(request, operation),
+      ),
+  },
+  {
+    name: "late-work-is-served",
+    breaks: "a request begins although it cannot end in time",
+    detectors: [TRIAL],
+    apply: () =>
+      override(
+        FairQueue.prototype,
+        "add",
+        (add) => (job, nowMs) => add({ ...job, deadlineMs: job.deadlineMs + 60_000 }, nowMs),
+      ),
+  },
+  {
+    name: "held-request-is-sent-again",
+    breaks: "a node does not tell its client which requests it holds",
+    detectors: [TRIAL],
+    apply: () => override(Entrance.prototype, "heldFrom", () => () => undefined),
+  },
+  {
+    name: "held-request-is-proposed-again",
+    breaks: "a repeat is proposed while its first attempt is held",
+    detectors: [TRIAL],
+    apply: () => override(Entrance.prototype, "joinFirstAttempt", () => () => false),
+  },
+  {
+    name: "deserted-work-is-served",
+    breaks: "a node serves a waiting request whose caller has gone",
+    detectors: [TRIAL],
+    apply: () => override(Entrance.prototype, "cancel", () => () => {}),
+  },
+  {
+    name: "reads-hold-the-loop",
+    breaks: "a node answers all its reads before it does anything else",
+    detectors: [TRIAL],
+    apply: () => overrideGetter(Reads.prototype, "isTurnSpent", () => false),
+  },
+  {
+    name: "backlog-stays-secret",
+    breaks: "a gateway does not tell its node that its callers wait",
+    detectors: [TRIAL],
+    apply: () => override(Links.prototype, "reportOverload", () => () => {}),
+  },
+  {
+    name: "one-slow-write-moves-the-leader",
+    breaks: "a leader hands over at its first slow write",
+    detectors: [testFile("paxos/leader/slow-disk")],
+    apply: () => overrideGetter(SlowDisk.prototype, "hasLasted", () => true),
+  },
+];
+
+/** Rules of a cluster that gets too much work. None of them has a number. */
+export const OVERLOAD_MUTANTS: readonly Mutant[] = RULES.map((rule) => ({ ...rule, invariants: [] }));
