@@ -3,15 +3,21 @@
 // sends `#initially=[HOST:PORT]`. So the door reads a connection up to its first request, and replaces the authority,
 // which it never uses. Sources: RFC 9113, 3.4 and 4.1; RFC 7541, 6.
 import type { Socket } from "node:net";
+import { Duplex } from "node:stream";
 import type { Timers } from "../../base/seams.ts";
 import { OPENING_MS } from "./limits.ts";
 
 const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
 /** A frame begins with a length of three bytes, a type, flags, and a stream id. */
 const [TYPE_AT, FLAGS_AT, HEAD_BYTES] = [3, 4, 9];
-const [HEADERS, SETTINGS, WINDOW_UPDATE] = [1, 4, 8];
+const [HEADERS, SETTINGS, PING, WINDOW_UPDATE] = [1, 4, 6, 8];
 const [ACK, END_HEADERS] = [1, 4];
 const EMPTY_SETTINGS = Buffer.of(0, 0, 0, SETTINGS, 0, 0, 0, 0, 0);
+const SETTINGS_ACK = Buffer.of(0, 0, 0, SETTINGS, ACK, 0, 0, 0, 0);
+/** Node acknowledges a client's settings once it has the connection. If that takes longer than this, the door does. */
+const ACKNOWLEDGE_MS = 100;
+/** The start of the user agent `grpc-go` in Huffman's code. That client ignores a second acknowledgement, which others take for an error. */
+const GO_AGENT = Buffer.from("9acac8b4c7", "hex");
 /** A client acknowledges within a round trip, and until then flow control limits its data to 64 KiB. */
 const OPENING_BYTES_MAX = 256 * 1024;
 
@@ -25,14 +31,15 @@ const PLAIN_AUTHORITY = Buffer.of(NEW_AUTHORITY, 1, ...Buffer.from("k"));
 const LONG = 0x7f;
 
 /** Calls `onOpen` with what was read put back into the socket, or destroys a connection that does not open properly. */
-export function openHttp2(socket: Socket, timers: Timers, onOpen: () => void): void {
+export function openHttp2(socket: Socket, timers: Timers, onOpen: (connection: Duplex) => void): void {
   const frames: Buffer[] = [];
   let rest = Buffer.alloc(0);
-  let [readBytes, isAcknowledged, hasBegun, hasSettings] = [0, false, false, false];
+  let [readBytes, isAcknowledged, hasBegun, hasSettings, hasAnswered] = [0, false, false, false, false];
   const finish = (): void => {
-    timer.cancel();
-    socket.off("readable", onReadable).unshift(Buffer.concat([...frames, rest]));
-    onOpen();
+    cancel();
+    const read = Buffer.concat([...frames, rest]);
+    socket.off("readable", onReadable).unshift(read);
+    onOpen(hasAnswered && !read.includes(GO_AGENT) ? withoutFirstAck(socket) : socket);
   };
   const onReadable = (): void => {
     for (let chunk = socket.read(); chunk !== null; chunk = socket.read()) {
@@ -51,19 +58,55 @@ export function openHttp2(socket: Socket, timers: Timers, onOpen: () => void): v
       const type = frame[TYPE_AT];
       // Node would take the answer to these settings for a breach of the protocol.
       if (type === SETTINGS && frame[FLAGS_AT] === ACK) isAcknowledged = true;
+      else if (type === PING && frame[FLAGS_AT] !== ACK)
+        socket.write(frame.fill(ACK, FLAGS_AT, FLAGS_AT + 1));
       else frames.push(type === HEADERS && !hasBegun ? withPlainAuthority(frame) : frame);
-      hasBegun ||= type !== SETTINGS && type !== WINDOW_UPDATE;
+      hasBegun ||= type !== SETTINGS && type !== PING && type !== WINDOW_UPDATE;
       hasSettings ||= type === SETTINGS && frame.length > HEAD_BYTES;
     }
-    // Only Node can acknowledge settings. Those two clients change none, so a client that does need not wait.
+    // Only Node can apply settings. Those two clients change none, so a client that does need not wait.
     if (isAcknowledged && (hasBegun || hasSettings)) finish();
     else if (readBytes > OPENING_BYTES_MAX) socket.destroy();
   };
-  const timer = timers.after(OPENING_MS, () => (isAcknowledged ? finish() : socket.destroy()));
-  socket.once("close", () => timer.cancel());
+  const acknowledge = (): void => {
+    hasAnswered = frames.length > 1;
+    if (hasAnswered) socket.write(SETTINGS_ACK);
+    else answer = timers.after(ACKNOWLEDGE_MS, acknowledge);
+  };
+  let answer = timers.after(ACKNOWLEDGE_MS, acknowledge);
+  const limit = timers.after(OPENING_MS, () => (isAcknowledged && frames.length > 1) || socket.destroy());
+  const cancel = (): void => {
+    answer.cancel();
+    limit.cancel();
+  };
+  socket.once("close", cancel);
   // Go's client sends no request until it has the server's settings.
   socket.on("readable", onReadable).write(EMPTY_SETTINGS);
   onReadable();
+}
+
+/** The connection without Node's first acknowledgement of settings. Node writes whole frames until then. */
+function withoutFirstAck(socket: Socket): Duplex {
+  let isDropped = false;
+  const withoutAck = (chunk: Buffer): Buffer => {
+    for (
+      let at = 0;
+      !isDropped && at + HEAD_BYTES <= chunk.length;
+      at += HEAD_BYTES + chunk.readUIntBE(at, 3)
+    ) {
+      isDropped = SETTINGS_ACK.compare(chunk, at, at + HEAD_BYTES) === 0;
+      if (isDropped) return Buffer.concat([chunk.subarray(0, at), chunk.subarray(at + HEAD_BYTES)]);
+    }
+    return chunk;
+  };
+  const connection = new Duplex({
+    read: () => socket.resume(),
+    writev: (all, done) => socket.write(withoutAck(Buffer.concat(all.map(({ chunk }) => chunk))), done),
+    final: (done) => socket.end(done),
+  });
+  socket.on("data", (chunk) => connection.push(chunk) || socket.pause());
+  for (const event of ["end", "close"]) socket.once(event, () => connection.destroy());
+  return connection.on("error", () => socket.destroy());
 }
 
 /** The position after the string whose length stands at `start`. */

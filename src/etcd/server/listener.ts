@@ -175,7 +175,9 @@ export class Listener {
         socket.destroy();
       });
     });
-    openHttp2(socket, this.#timers, () => server.emit("connection", socket));
+    openHttp2(socket, this.#timers, (connection) =>
+      this.#isAccepting ? server.emit("connection", connection) : socket.destroy(),
+    );
   }
 
   #openHttp(): HttpServer {
