@@ -29,6 +29,7 @@ const PROGRAMS = {
     undo: ["test/endurance/undo-command.ts", "deletes a million keys, and times their diff and restore"],
     mutants: ["test/mutants/command.ts", "breaks each rule on purpose, to see that a test notices"],
     fuzz: ["test/fuzz/command.ts", "gives damaged input to every decoder"],
+    "etcd-bad-days": ["test/etcd/bad-days/command.ts", "puts etcd and the door through the same outages"],
     "etcd-compare": ["test/etcd/compare/command.ts", "gives etcd and the door the same random requests"],
     "etcd-go-tests": ["test/etcd/go-tests/command.ts", "runs etcd's own Go tests against the door"],
     paths: ["test/paths/command.ts", "measures kvd and TCP on networks that lose and delay packets"],

@@ -19,9 +19,7 @@ export const ETCD: Peer = {
 
   async prepare() {
     const source = join(REPOSITORY, "bench/load/etcd-generator.go");
-    await outputOf(["go", "build", "-o", ETCD_GENERATOR, source], {
-      env: { GOPATH, GO111MODULE: "off", GOFLAGS: "" },
-    });
+    await buildWithEtcdClient(source, ETCD_GENERATOR);
     return /[\d.]+/.exec(await outputOf(["etcd", "--version"]))?.[0] ?? "";
   },
 
@@ -53,4 +51,11 @@ async function isEtcdLeader(url: string): Promise<boolean> {
   const metrics = await (await fetch(`${url}/metrics`, { signal: AbortSignal.timeout(2000) })).text();
   if (!/^etcd_server_has_leader 1$/m.test(metrics)) throw new Error("the member knows no leader");
   return /^etcd_server_is_leader 1$/m.test(metrics);
+}
+
+/** Compiles a Go program against Debian's sources of etcd. */
+export async function buildWithEtcdClient(source: string, program: string): Promise<void> {
+  await outputOf(["go", "build", "-o", program, source], {
+    env: { GOPATH, GO111MODULE: "off", GOFLAGS: "" },
+  });
 }
