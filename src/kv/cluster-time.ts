@@ -3,6 +3,8 @@ import { BALLOT_ZERO, type Ballot } from "../base/ids.ts";
 
 /** How far the leader's clock may run off its own monotonic rate to follow the wall: 1 %. */
 const SLEW_RATE_MAX = 0.01;
+/** An idle leader reports its time once a second. Any longer silence was an outage, in which nobody could renew a lease. */
+const SILENCE_MS_MAX = 1_000;
 
 /**
  * The clock that a leader stamps batches with: cluster time as it stood at the leader's own first applied
@@ -82,6 +84,6 @@ export class ClusterTimeEstimate {
    */
   successionMs(nowMs: number): number {
     const { timeMs, atMs } = this.#stamped ?? { timeMs: this.#heardMs, atMs: this.#atMs };
-    return timeMs === 0 ? 0 : timeMs + Math.max(0, nowMs - atMs);
+    return timeMs === 0 ? 0 : timeMs + Math.min(Math.max(0, nowMs - atMs), SILENCE_MS_MAX);
   }
 }

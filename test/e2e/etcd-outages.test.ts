@@ -120,6 +120,11 @@ t.test("the door of an encrypted node without a majority", async (t) => {
   await t.test("it serves serializable reads to its principals, and no other reads", async (t) => {
     const read = { key, serializable: true };
     t.equal(textOf((await etcd.call("KV.Range", read)).kvs[0]?.value), "1");
+    const compare = [{ key, target: "VALUE", value: bytesOf("1") }] as const;
+    t.match(await etcd.call("KV.Txn", { compare, success: [{ requestRange: read }] }), {
+      succeeded: true,
+      responses: [{ responseRange: { count: 1 } }],
+    });
     await t.rejects(etcd.call("KV.Range", { key }, { timeoutMs: 300 }));
     const other = new GrpcClient(url, { ca: readFileSync(cluster.certificateFiles!.authority) });
     t.teardown(() => other.close());

@@ -69,6 +69,7 @@ t.test("a new leader continues from the time that it heard from the last leader 
   t.equal(estimate.successionMs(150), 1550);
   estimate.hear(1700, ballot(1), 200);
   t.equal(estimate.successionMs(1200), 2700, "idle time counts");
+  t.equal(estimate.successionMs(60_000), 2700, "an outage does not");
   estimate.onApplied(2300, 1300);
   t.equal(estimate.at(1300, 0), 2800, "a node that catches up does not fall back");
   t.equal(estimate.successionMs(1400), 2400, "but the stamp may be of a clock that was behind");

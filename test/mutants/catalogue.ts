@@ -1,5 +1,6 @@
 import { ANSWER_MUTANTS } from "./answer-mutants.ts";
 import { BACKUP_MUTANTS } from "./backup-mutants.ts";
+import { DOOR_MUTANTS } from "./door-mutants.ts";
 import { JOURNAL_MUTANTS } from "./journal-mutants.ts";
 import { LEADING_MUTANTS } from "./leading-mutants.ts";
 import { LINK_MUTANTS } from "./link-mutants.ts";
@@ -24,6 +25,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...STORAGE_MUTANTS,
   ...BACKUP_MUTANTS,
   ...ANSWER_MUTANTS,
+  ...DOOR_MUTANTS,
   ...LINK_MUTANTS,
   ...TLS_MUTANTS,
   ...OVERLOAD_MUTANTS,

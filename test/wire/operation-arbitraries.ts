@@ -93,6 +93,7 @@ const step = orNested(orNested(plainStep));
 /** An arbitrary for each type of operation field. */
 const FIELDS: { readonly [Type in keyof FieldTypes]: fc.Arbitrary<FieldTypes[Type]> } = {
   ...STORED,
+  mark: fc.constant(true),
   bytes: fc.oneof(shortBytes, bytes({ maxLength: 1300 })),
   wideLeaseId: fc.constantFrom("-1", `${2n ** 62n}`),
   principalId: name,

@@ -1,8 +1,9 @@
 import type { Clock } from "../../base/seams.ts";
 import type { Fields } from "../protocol/codec.ts";
 import { type EtcdError, etcdError, isEtcdError, toEtcdError } from "../protocol/errors.ts";
-import type { RangeRequest } from "../protocol/messages.generated.ts";
+import type { RangeRequest, TxnRequest } from "../protocol/messages.generated.ts";
 import type { Call, Services } from "../protocol/service.ts";
+import { isSerializable } from "../services/serializable-txn.ts";
 import type { Callers } from "./callers.ts";
 import type { Exchange } from "./exchange.ts";
 import type { FirstRevision } from "./first-revision.ts";
@@ -198,5 +199,6 @@ export class Calls {
 
 /** Whether etcd answers the request from the member's own state. */
 function isLocal(method: string, request: unknown): boolean {
+  if (method === "Txn") return isSerializable(request as TxnRequest);
   return method === "Watch" || (method === "Range" && (request as RangeRequest).serializable);
 }

@@ -16,6 +16,7 @@ import { boundsOf, intervalOf, isOneKey } from "./intervals.ts";
 import { ListCounts } from "./list-counts.ts";
 import { range } from "./range.ts";
 import { checkKey, checkPut, checkTxn } from "./request-checks.ts";
+import { isSerializable, serializableTxn } from "./serializable-txn.ts";
 import { txn } from "./txn.ts";
 
 /** The time for all steps of a range's delete. It is enough for many millions of keys, or for an outage in between. */
@@ -32,7 +33,7 @@ export function kvService(): Service<"KV"> {
     DeleteRange: deleteRange,
     async Txn(request, call) {
       checkTxn(request);
-      return await txn(request, call);
+      return await (isSerializable(request) ? serializableTxn : txn)(request, call);
     },
     Compact: compact,
   };

@@ -10,7 +10,7 @@ import type { Compare, PutRequest, RequestOp, TxnRequest } from "../protocol/mes
 import { boundsOf, intervalOf, isOneKey, overlap } from "./intervals.ts";
 import { writeOf } from "./request-checks.ts";
 
-const RELATIONS: Record<Compare["result"], Relation> = {
+export const RELATIONS: Record<Compare["result"], Relation> = {
   EQUAL: "=",
   NOT_EQUAL: "!=",
   LESS: "<",

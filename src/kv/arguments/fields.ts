@@ -28,6 +28,8 @@ export interface FieldTypes {
   readonly bytes: Uint8Array;
   readonly bytesIfAny: Uint8Array | undefined;
   readonly flag: boolean;
+  /** A flag that is absent unless it is set. */
+  readonly mark: true;
   /** A safe integer from 0 on. */
   readonly count: number;
   /** A safe integer from 1 on. */

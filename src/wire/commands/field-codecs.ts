@@ -67,6 +67,11 @@ export const CODECS: { readonly [Type in keyof FieldTypes]: Codec<FieldTypes[Typ
     (value) => [value],
     ([value]) => value,
   ),
+  mark: codec(
+    [BOOL],
+    (value) => [value],
+    ([value]) => value || undefined,
+  ),
   count: codec(
     [DOUBLE],
     (value) => [value],

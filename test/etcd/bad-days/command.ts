@@ -25,9 +25,11 @@ import { AFTERWARDS, STORIES, type Story } from "./stories.ts";
 
 const USAGE = `npm run check -- etcd-bad-days [--only STORY]...
 
-Plays the same stories on three members of etcd and on three encrypted nodes of kvd, while etcd's Go client holds
-watches, leases and a lock. Each step that succeeds on etcd must succeed on kvd. It takes the etcd on the PATH, and
-about four minutes. The stories: ${Object.keys(STORIES).join(", ")}.`;
+Plays the same stories on three members of etcd and on three encrypted nodes of kvd, while etcd's Go
+client holds watches, leases and a lock. Each step that succeeds on etcd must succeed on kvd. It takes the
+etcd on the PATH, and lasts about four minutes.
+
+The stories: ${Object.keys(STORIES).join(", ")}.`;
 
 /** What both stores' clients share. */
 interface Site {

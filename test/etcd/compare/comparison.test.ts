@@ -67,7 +67,10 @@ t.test("the door answers as a real etcd does", { skip, timeout: 900_000 }, async
     for (const { ID } of (await client.call("Lease.LeaseLeases", {})).leases)
       await client.call("Lease.LeaseRevoke", { ID }).catch(() => undefined);
 
-  const comparison = new Comparison({ etcd: etcd.client, door: door.client }, 1, { floor: 4 });
+  // Each store has chosen its own lease ids for the script, so that past must not be read.
+  const floor = (await etcd.client.call("KV.Range", { key: Uint8Array.of(0) })).header?.revision ?? 0;
+  for (const { client } of [etcd, door]) await client.call("KV.Compact", { revision: floor });
+  const comparison = new Comparison({ etcd: etcd.client, door: door.client }, 1, { floor });
   await t.resolves(comparison.run(2000), "2,000 random requests get the same replies and events");
   for (const what of ["KV.Txn: answered", "KV.Compact: answered", "Watch: events and notices"])
     t.ok(comparison.tally.get(what), what);

@@ -73,10 +73,13 @@ export class Requests {
   txn(depth = 0): RequestOf<"KV.Txn"> {
     const some = <Item>(max: number, draw: () => Item): Item[] =>
       Array.from({ length: this.#random.between(0, max) }, draw);
+    const isSerializable = this.#random.isLucky(0.1);
+    const operation = () =>
+      isSerializable ? { requestRange: { ...this.range(), serializable: true } } : this.#operation(depth);
     return {
       compare: some(2, () => this.#compare()),
-      success: some(4 - depth, () => this.#operation(depth)),
-      failure: some(2, () => this.#operation(depth)),
+      success: some(4 - depth, operation),
+      failure: some(2, operation),
     };
   }
 

@@ -28,6 +28,7 @@ import {
   MESSAGE_BYTES_MAX,
   OPENING_MS,
   SHORT_STALL_MS,
+  SILENT_MS,
   STALL_MS,
   STRANGER_CALLS_MAX,
 } from "../../../src/etcd/server/limits.ts";
@@ -40,8 +41,11 @@ import { until } from "../../until.ts";
 const PUT = "/etcdserverpb.KV/Put";
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();
 
-async function openDoor(t: Test, { hasKeys = false, tls = undefined as TlsPair | undefined } = {}) {
-  const world = { nowMs: 0, hasLeader: true, sent: 0, calls: [] as Call[], faults: [] as unknown[] };
+async function openDoor(
+  t: Test,
+  { hasKeys = false, hasLeader = true, tls = undefined as TlsPair | undefined } = {},
+) {
+  const world = { nowMs: 0, hasLeader, sent: 0, calls: [] as Call[], faults: [] as unknown[] };
   const services: Services = {
     KV: {
       Range: async ({ limit }) => ({ kvs: [{ value: new Uint8Array(limit * 2 ** 20) }] }),
@@ -284,7 +288,7 @@ t.test("a deadline ends a call, and so does a request that never arrives whole",
   await until("both calls", async () => world.calls.length === 1 && figure("open_calls") === 2);
   world.nowMs = 1_500;
   calls.sweep();
-  t.same(world.calls[0]?.options, { timeoutMs: 500 });
+  t.equal(world.calls[0]?.options.timeoutMs, 500);
   t.equal(world.calls[0]?.signal.aborted, false);
   world.nowMs = 2_000;
   calls.sweep();
@@ -507,3 +511,21 @@ t.test(
     await isIdle();
   },
 );
+
+t.test("the streams of a silent node end with an error after which clients resume them", async (t) => {
+  const { etcd, world, node, calls } = await openDoor(t);
+  const stream = etcd.stream("Watch.Watch", { metadata: { hasleader: "true" } });
+  await until("the call", async () => world.calls.length === 1);
+  void node.look();
+  node.tick(SILENT_MS + LEADERLESS_MS);
+  calls.sweep();
+  if (t.ok(world.calls[0]?.signal.aborted))
+    await t.rejects(stream[Symbol.asyncIterator]().next(), { message: "etcdserver: server stopped" });
+});
+
+t.test("a node that waits for its first leader lets streams try again", async (t) => {
+  const { etcd, node } = await openDoor(t, { hasLeader: false });
+  node.tick(LEADERLESS_MS + 1);
+  const stream = etcd.stream("Watch.Watch", { metadata: { hasleader: "true" } });
+  await t.rejects(stream[Symbol.asyncIterator]().next(), { message: "etcdserver: request timed out" });
+});

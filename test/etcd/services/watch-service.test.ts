@@ -24,7 +24,7 @@ const DEFAULTS: WatchCreateRequest = {
   progressNotify: false,
   filters: [],
   prevKv: false,
-  watchId: 0,
+  watchId: 0n,
   fragment: false,
 };
 
@@ -76,7 +76,11 @@ t.test("each watch of a stream gets its own keys, previous records and kinds of 
   const { etcd, client } = await sharedDoor(t);
   const { revision } = await client.put("a/1", "old");
   const watcher = new Watcher(etcd);
-  t.match(await watcher.create({ key: bytesOf("a/1") }), { created: true, watchId: 0, header: { revision } });
+  t.match(await watcher.create({ key: bytesOf("a/1") }), {
+    created: true,
+    watchId: 0n,
+    header: { revision },
+  });
   await watcher.create({ ...under("a"), prevKv: true });
   await watcher.create({ ...under("a"), filters: ["NOPUT"] });
   await watcher.create({ key: bytesOf("a/2"), rangeEnd: Uint8Array.of(0), filters: ["NODELETE"] });
@@ -95,7 +99,7 @@ t.test("each watch of a stream gets its own keys, previous records and kinds of 
     3: ["PUT a/2=x", "PUT b=y"],
   });
   t.match(
-    responses.find(({ watchId }) => watchId === 2),
+    responses.find(({ watchId }) => watchId === 2n),
     {
       header: { revision: deleted.revision },
       events: [{ kv: { modRevision: deleted.revision, version: 0 } }, {}],
@@ -110,19 +114,21 @@ t.test(
     const watcher = new Watcher(etcd);
     const key = bytesOf("k");
     const ids = [];
-    for (const watchId of [1, 0, 0]) ids.push((await watcher.create({ key, watchId })).watchId);
-    t.same(ids, [1, 0, 2]);
-    const refused = { created: true, canceled: true, watchId: -1 };
-    t.match(await watcher.create({ key, watchId: 2 }), { ...refused, cancelReason: "duplicate watch ID" });
+    for (const watchId of [1n, 0n, 0n]) ids.push((await watcher.create({ key, watchId })).watchId);
+    t.same(ids, [1n, 0n, 2n]);
+    const wide = 2n ** 63n - 1n;
+    t.equal((await watcher.create({ key: bytesOf("other"), watchId: wide })).watchId, wide);
+    const refused = { created: true, canceled: true, watchId: -1n };
+    t.match(await watcher.create({ key, watchId: 2n }), { ...refused, cancelReason: "duplicate watch ID" });
     t.match(await watcher.create({ key, rangeEnd: key }), {
       ...refused,
       cancelReason: "watcher range is empty",
     });
-    for (const watchId of [77, 1]) watcher.stream.send({ cancelRequest: { watchId } });
-    t.match(await watcher.next(), { watchId: 1, canceled: true, created: false });
+    for (const watchId of [77n, 1n]) watcher.stream.send({ cancelRequest: { watchId } });
+    t.match(await watcher.next(), { watchId: 1n, canceled: true, created: false });
     watcher.stream.end();
     await client.put(key, "v");
-    t.same([(await watcher.next()).watchId, (await watcher.next()).watchId].toSorted(), [0, 2]);
+    t.same([(await watcher.next()).watchId, (await watcher.next()).watchId].toSorted(), [0n, 2n]);
   },
 );
 
@@ -136,9 +142,9 @@ t.test("a watch starts in the past or in the future, but not below the floor", a
   t.match(await watcher.create({ key, startRevision: first }), {
     created: true,
     canceled: false,
-    watchId: 0,
+    watchId: 0n,
   });
-  t.match(await watcher.next(), { canceled: true, watchId: 0, compactRevision: first + 1 });
+  t.match(await watcher.next(), { canceled: true, watchId: 0n, compactRevision: first + 1 });
   await watcher.create({ key, startRevision: first + 3 });
   await watcher.create({ key, startRevision: first + 1, prevKv: true });
   for (const value of ["3", "4"]) await client.put("k", value);
@@ -158,8 +164,8 @@ t.test("progress names the cluster's revision, unless a watch starts in the futu
   t.equal((await watcher.drain()).revision, revision + 5);
   await watcher.create({ key: bytesOf("quiet"), startRevision: revision + 100 });
   watcher.stream.send({ progressRequest: {} });
-  watcher.stream.send({ cancelRequest: { watchId: 1 } });
-  t.match(await watcher.next(), { watchId: 1, canceled: true });
+  watcher.stream.send({ cancelRequest: { watchId: 1n } });
+  t.match(await watcher.next(), { watchId: 1n, canceled: true });
 });
 
 t.test("under load, progress follows exactly the events up to its revision", async (t) => {
@@ -228,9 +234,11 @@ t.test("requests that are sent at once are answered in their order", async (t) =
   const { etcd } = await sharedDoor(t);
   const watcher = new Watcher(etcd);
   const expected = [];
-  for (let watchId = 1; watchId <= 100; watchId++) {
+  for (let watchId = 1n; watchId <= 100n; watchId++) {
     // A start revision costs a second question to the node.
-    watcher.stream.send({ createRequest: { ...under("a"), watchId, startRevision: watchId % 2 && 2 ** 50 } });
+    watcher.stream.send({
+      createRequest: { ...under("a"), watchId, startRevision: Number(watchId) % 2 && 2 ** 50 },
+    });
     watcher.stream.send({ cancelRequest: { watchId } });
     expected.push(`${watchId} true false`, `${watchId} false true`);
   }
@@ -264,8 +272,8 @@ t.test("only a watch that asks is told its progress while it is quiet", async (t
   t.same(
     [await stream.next(), await stream.next()],
     [
-      { header, watchId: 2 },
-      { header, watchId: 2 },
+      { header, watchId: 2n },
+      { header, watchId: 2n },
     ],
   );
 });
@@ -354,7 +362,7 @@ t.test("a principal watches only its keys until it is revoked, and sharded keys 
 
   await admin.drain();
   await client.shards.spread("m/", 1);
-  t.match(await admin.next(), { watchId: 1, canceled: true, cancelReason: "sharded" });
+  t.match(await admin.next(), { watchId: 1n, canceled: true, cancelReason: "sharded" });
   await client.shards.settled();
   t.match(await admin.create(under("m")), { created: true, canceled: true, cancelReason: "sharded" });
   await client.putAll([

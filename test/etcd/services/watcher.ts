@@ -44,9 +44,12 @@ export class Watcher {
     const events: Record<number, string[]> = {};
     for (;;) {
       const response = await this.next();
-      if (response.watchId === -1) return { responses, events, revision: response.header?.revision ?? 0 };
+      if (response.watchId === -1n) return { responses, events, revision: response.header?.revision ?? 0 };
       responses.push(response);
-      events[response.watchId] = [...(events[response.watchId] ?? []), ...eventTexts(response)];
+      events[Number(response.watchId)] = [
+        ...(events[Number(response.watchId)] ?? []),
+        ...eventTexts(response),
+      ];
     }
   }
 }

@@ -27,7 +27,7 @@ export interface Creation extends Settings {
 
 export type CheckedRequest =
   | Creation
-  | { readonly kind: "cancel"; readonly watchId: number }
+  | { readonly kind: "cancel"; readonly watchId: bigint }
   | { readonly kind: "progress" | "empty" };
 
 /** The requests of a stream, in their order. They wait in a queue, so they must be small whatever the caller has sent. */

@@ -14,7 +14,7 @@ import { asKvdError } from "./pages.ts";
 import type { CheckedRequest, Creation } from "./requests.ts";
 
 /** The id in a response that concerns no single watch. */
-const NO_WATCH = -1;
+const NO_WATCH = -1n;
 /** A watch that asks for fragments gets no response above this size, unless one event is larger. */
 const FRAGMENT_BYTES_MAX = 1.5 * 2 ** 20;
 
@@ -34,7 +34,7 @@ type Responses = AsyncGenerator<Response, void, undefined>;
 
 interface Watch
   extends Pick<WatchCreateRequest, "filters" | "fragment" | "progressNotify" | "startRevision"> {
-  readonly id: number;
+  readonly id: bigint;
   readonly cursor: Cursor;
   /** The store's revision when the watch was created. */
   readonly createdAt: number;
@@ -51,12 +51,12 @@ export class WatchStream {
   readonly #feeds: Feeds;
   readonly #limits: WatchLimits;
   readonly #call: Call;
-  readonly #watches = new Map<number, Watch>();
+  readonly #watches = new Map<bigint, Watch>();
   /** The watches that may have events to send, in the order of their turns. */
   readonly #due = new Set<Watch>();
   /** The request that has arrived, or the error with which the requests have ended. */
   #arrived: { readonly request: CheckedRequest } | { readonly error: unknown } | undefined;
-  #nextId = 0;
+  #nextId = 0n;
   /** The highest revision in any response. */
   #revision = 0;
   #progressTimer: Timer | undefined;
@@ -125,7 +125,7 @@ export class WatchStream {
     if (scope instanceof KvdError) return yield { ...refused, cancelReason: reasonOf(toEtcdError(scope)) };
     const cancelReason = this.#refusal(request);
     if (cancelReason !== undefined) return yield { ...refused, cancelReason };
-    const id = request.watchId === 0 ? this.#freeId() : request.watchId;
+    const id = request.watchId === 0n ? this.#freeId() : request.watchId;
     if (startRevision !== 0 && startRevision < oldest) {
       yield { header, watchId: id, created: true };
       return yield { header, watchId: id, canceled: true, compactRevision: oldest };
@@ -146,14 +146,14 @@ export class WatchStream {
   }
 
   #refusal({ watchId }: Creation): string | undefined {
-    if (watchId !== 0 && this.#watches.has(watchId))
+    if (watchId !== 0n && this.#watches.has(watchId))
       return "mvcc: duplicate watch ID provided on the WatchStream";
     const { streamWatchesMax, doorWatchesMax } = this.#limits;
     const isFull = this.#watches.size >= streamWatchesMax || this.#feeds.cursorCount >= doorWatchesMax;
     return isFull ? reasonOf(etcdError("tooManyRequests")) : undefined;
   }
 
-  #freeId(): number {
+  #freeId(): bigint {
     while (this.#watches.has(this.#nextId)) this.#nextId++;
     return this.#nextId++;
   }

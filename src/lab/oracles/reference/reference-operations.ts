@@ -75,7 +75,7 @@ function resultOf(store: ReferenceStore, operation: Operation): Result {
       return { ...answer, revision: store.revision };
     }
     case "advance-revision":
-      store.advance(operation.to);
+      store.advance(operation.pastCompacted ? store.compacted + 1 : operation.to);
       return { kind: operation.kind, revision: store.revision };
     case "raise-floor": {
       const { revision, floor: previousFloor } = store;

@@ -9,7 +9,6 @@ import {
 import { type Failure, failure } from "../../../base/errors.ts";
 import { GROUP_ZERO, type Slot } from "../../../base/ids.ts";
 import {
-  ADVANCED_REVISION_MAX,
   COMMAND_BYTES_MAX,
   DEADLINE_AHEAD_MS_MAX,
   EXPIRIES_MAX,
@@ -29,6 +28,7 @@ import type { Origin } from "../../replies.ts";
 import { futureReason, untimedReason } from "../reads/time-reads.ts";
 import type { Compaction } from "./compaction.ts";
 import { type EncodedCommand, OwnRequests } from "./encoded-command.ts";
+import { EtcdUpkeep } from "./etcd-upkeep.ts";
 import type { Admitted, Proposals, ProposedBatch } from "./proposals.ts";
 
 /** Results kept for repeats, over all clients; beyond it new mutations are refused with `overloaded`. */
@@ -46,6 +46,7 @@ export class Writes {
   readonly #proposals: Proposals;
   readonly #emptyBatches = new EmptyBatchPacer();
   readonly #compaction: Compaction;
+  readonly #etcd: EtcdUpkeep;
   readonly #ownRequests: OwnRequests;
   /** This node leads, and may propose once every slot below is applied: only then can it stamp. */
   #readyAt: Slot | undefined;
@@ -60,6 +61,7 @@ export class Writes {
     this.#context = context;
     this.#compaction = context.compaction;
     this.#proposals = context.proposals;
+    this.#etcd = new EtcdUpkeep(context);
     this.#ownRequests = new OwnRequests(context.random);
   }
 
@@ -122,7 +124,8 @@ export class Writes {
     this.#turnTimeMs = undefined;
     if (!this.#context.time.isLeading) return;
     this.#compact();
-    this.#leaveCompactedRevision();
+    for (let due = this.#etcd.next(); due !== undefined; due = this.#etcd.next())
+      this.#proposals.enqueue(this.#ownCommand(due));
   }
 
   /** The batch to propose now, if any. */
@@ -174,6 +177,7 @@ export class Writes {
     if (isFounding && !consensus.canPropose) return;
     this.#readyAt = undefined;
     time.lead(ballot);
+    this.#etcd.onLeading();
     if (!isFounding) return;
     // These commands form the very first batch, so a later leader finds all of them applied, or none.
     this.#founding = foundingOperations(founder, state.machine.principals.get(founder.id)).map((operation) =>
@@ -189,10 +193,9 @@ export class Writes {
   /** Queues a compaction of the changes that are older than the retained window. */
   #compact(): void {
     const { clock, state, time } = this.#context;
-    const { revision, compacted, floor, ownedShards } = state.machine;
+    const { revision, compacted, ownedShards } = state.machine;
     const { timeMs } = time;
-    // etcd's clients resume a watch at its last event, however old that is, unless one of them has compacted it.
-    const keptFrom = this.#servesEtcd() ? floor : Number.POSITIVE_INFINITY;
+    const { keptFrom } = this.#etcd;
     const upTo = this.#compaction.due(
       clock.nowMs(),
       { timeMs, revision, keptFrom },
@@ -200,20 +203,6 @@ export class Writes {
       ownedShards.transfers,
     );
     if (upTo !== undefined) this.compactTo(upTo);
-  }
-
-  /** etcd's clients watch from the revision of an answer. So if all history is gone, the store takes an empty revision. */
-  #leaveCompactedRevision(): void {
-    const { revision, compacted, clusterVersion } = this.#context.state.machine;
-    if (compacted === 0 || compacted < revision) return;
-    if (clusterVersion < CLUSTER_0_3 || revision >= ADVANCED_REVISION_MAX) return;
-    if (this.#proposals.isEmpty && this.#servesEtcd())
-      this.#proposals.enqueue(this.#ownCommand({ kind: "advance-revision", to: revision + 1 }));
-  }
-
-  #servesEtcd(): boolean {
-    const { group, roster, disks } = this.#context;
-    return group === GROUP_ZERO && roster.members.some(({ id }) => disks.doorUrlOf(id) !== undefined);
   }
 
   /** Whether an empty batch is needed: to move cluster time because something is to end, to finish an upgrade, or for a read. */

@@ -1,0 +1,120 @@
+import { Client } from "../../src/client/client.ts";
+import { LocalNode } from "../../src/etcd/server/local-node.ts";
+import * as outages from "../../src/etcd/services/outages.ts";
+import { Feed } from "../../src/etcd/services/watch/feed.ts";
+import { Feeds } from "../../src/etcd/services/watch/feeds.ts";
+import { RecentChanges } from "../../src/etcd/services/watch/recent-changes.ts";
+import { EtcdUpkeep } from "../../src/node/requests/writes/etcd-upkeep.ts";
+import { type Mutant, testFile } from "./mutant.ts";
+import { override, overrideGetter } from "./override.ts";
+
+const STREAM = { invariants: [], detectors: [testFile("etcd/services/watch/stream")] };
+const SERVER = { invariants: [], detectors: [testFile("etcd/server/listener")] };
+const UPKEEP = { invariants: [], detectors: [testFile("node/requests/writes/etcd-upkeep")] };
+
+/** The promises of the etcd door to watches and leases. */
+export const DOOR_MUTANTS: readonly Mutant[] = [
+  {
+    name: "door-skips-past",
+    breaks: "a watch that starts in the past gets only new changes",
+    ...STREAM,
+    apply() {
+      override(Feed.prototype, "add", (add) => (cursor, scope) => {
+        add(cursor, scope);
+        cursor.last = 0;
+      });
+    },
+  },
+  {
+    name: "door-repeats-event",
+    breaks: "a batch of events begins one revision too early",
+    ...STREAM,
+    apply() {
+      override(
+        RecentChanges.prototype,
+        "between",
+        (between) => (keys, from, upTo) => between(keys, from - 1, upTo),
+      );
+    },
+  },
+  {
+    name: "door-leaks-event",
+    breaks: "a watch gets the changes of all keys of the shared feed",
+    ...STREAM,
+    apply() {
+      const all = { start: "", end: undefined };
+      override(RecentChanges.prototype, "between", (between) => (_, from, upTo) => between(all, from, upTo));
+    },
+  },
+  {
+    name: "door-watch-without-right",
+    breaks: "a watch is created although its caller may not read its keys",
+    ...STREAM,
+    apply() {
+      override(
+        Client.prototype,
+        "range",
+        (range, client) => (options) =>
+          range(options).catch(async () => ({ ...(await client.floor()), items: [], more: false })),
+      );
+    },
+  },
+  {
+    name: "door-watch-below-floor",
+    breaks: "a watch starts below the revision that a client has compacted",
+    ...STREAM,
+    apply() {
+      override(Client.prototype, "floor", (floor) => async (options) => ({
+        ...(await floor(options)),
+        floor: 0,
+      }));
+    },
+  },
+  {
+    name: "door-progress-before-events",
+    breaks: "a progress response names a revision whose events are still to come",
+    ...STREAM,
+    apply: () => override(Feeds.prototype, "reach", () => () => true),
+  },
+  {
+    name: "door-watch-ends-in-outage",
+    breaks: "a stream of watches ends when the store cannot answer for a while",
+    ...STREAM,
+    apply: () => override(outages, "throughOutages", () => (read) => read()),
+  },
+  {
+    name: "door-of-frozen-node-serves",
+    breaks: "a door keeps its streams although its node does not answer",
+    ...SERVER,
+    apply: () => overrideGetter(LocalNode.prototype, "isSilent", () => false),
+  },
+  {
+    name: "door-starts-with-no-leader",
+    breaks: "a node that waits for its first leader makes clients give up their watches",
+    ...SERVER,
+    apply: () => overrideGetter(LocalNode.prototype, "hasHadLeader", () => true),
+  },
+  {
+    name: "door-history-ages",
+    breaks: "age discards the revision at which a quiet watch would resume",
+    ...UPKEEP,
+    apply: () => overrideGetter(EtcdUpkeep.prototype, "keptFrom", () => Number.POSITIVE_INFINITY),
+  },
+  {
+    name: "door-revision-stays-compacted",
+    breaks: "the current revision cannot be watched once all history is discarded",
+    ...UPKEEP,
+    apply() {
+      override(EtcdUpkeep.prototype, "next", (next) => () => {
+        const operation = next();
+        return operation?.kind === "advance-revision" ? undefined : operation;
+      });
+    },
+  },
+  {
+    name: "door-leases-not-restarted",
+    breaks: "a new leader leaves a lease only the rest of its time",
+    ...UPKEEP,
+    apply: () => override(EtcdUpkeep.prototype, "onLeading", () => () => undefined),
+  },
+];
