@@ -6,6 +6,7 @@ import { exportCommand } from "./kvcli/verbs/export.ts";
 import { getCommand, mgetCommand } from "./kvcli/verbs/get.ts";
 import { historyCommand } from "./kvcli/verbs/history.ts";
 import { importCommand } from "./kvcli/verbs/import.ts";
+import { kubeCommand } from "./kvcli/verbs/kube.ts";
 import { leaseCommand } from "./kvcli/verbs/lease.ts";
 import { electCommand, lockCommand } from "./kvcli/verbs/lock.ts";
 import { lsCommand } from "./kvcli/verbs/ls.ts";
@@ -37,7 +38,7 @@ const TASKS = {
     rmwCommand,
     txnCommand,
   ],
-  "Look back and undo": [historyCommand, diffCommand, restoreCommand],
+  "Look back and undo": [historyCommand, diffCommand, restoreCommand, kubeCommand],
   "Follow and test keys": [watchCommand, waitCommand, assertCommand],
   "Let keys expire": [ttlCommand, touchCommand, leaseCommand],
   "Coordinate programs": [lockCommand, electCommand],

@@ -15,6 +15,7 @@ import {
 } from "../long-check.ts";
 import { checkEtcd3gw, ETCD3GW_TESTS, PYTHON } from "./etcd3gw.ts";
 import { checkEtcdctl } from "./etcdctl.ts";
+import { checkKubeUndo } from "./kube-undo.ts";
 import { checkKubernetes } from "./kubernetes.ts";
 import { checkLostCluster } from "./lost-cluster.ts";
 import { checkManualClients } from "./manual-clients.ts";
@@ -35,6 +36,7 @@ the PATH is skipped. --keep leaves the directories and logs of the parts that pa
   traefik     traefik (conda-forge)
   patroni     patroni, postgresql, python3-etcd (Debian); root
   lost        kubernetes-server, kubernetes-client (conda-forge)
+  kube-undo   age (Debian); kubernetes-server, kubernetes-client (conda-forge)
   kubernetes  kubernetes-server, kubernetes-client (conda-forge)
   move        the same, and etcd-server (Debian)`;
 
@@ -67,6 +69,11 @@ const PARTS: readonly Part[] = [
     lacks: () => [...absent("patroni", join(POSTGRES_BIN, "postgres")), !IS_ROOT && "root"],
   },
   { name: "lost", check: checkLostCluster, lacks: () => absent("kube-apiserver", "kubectl") },
+  {
+    name: "kube-undo",
+    check: checkKubeUndo,
+    lacks: () => absent("kube-apiserver", "kube-controller-manager", "kubectl", "age-keygen"),
+  },
   {
     name: "kubernetes",
     check: checkKubernetes,

@@ -1,5 +1,6 @@
 // The objects that the checks store in Kubernetes.
 import type { ApiServer } from "./api-server.ts";
+import { definitionOf } from "./kube-shop.ts";
 import { eventually } from "./site.ts";
 
 export const DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments";
@@ -28,16 +29,7 @@ export async function createEvent(api: ApiServer): Promise<void> {
 
 /** Defines the custom resource Widget, and creates the widget `first`. */
 export async function createWidget(api: ApiServer, spec: object): Promise<void> {
-  const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
-  await api.ask("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {
-    metadata: { name: "widgets.example.com" },
-    spec: {
-      group: "example.com",
-      scope: "Namespaced",
-      names: { plural: "widgets", kind: "Widget" },
-      versions: [{ name: "v1", served: true, storage: true, schema }],
-    },
-  });
+  await api.ask("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", definitionOf("Widget"));
   await widgetsServed(api);
   const widget = { apiVersion: "example.com/v1", kind: "Widget", metadata: { name: "first" }, spec };
   await api.ask("POST", WIDGETS, widget);

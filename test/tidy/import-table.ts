@@ -140,7 +140,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   console: {
     folders: ["base"],
-    files: ["src/view/page/size.ts"],
+    files: ["src/view/page/size.ts", "src/kube/objects/"],
     outside: ["diff"],
     exceptions: { "src/console/page/": { folders: [], outside: ["preact", "preact/hooks"] } },
   },
@@ -212,6 +212,16 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     ],
     outside: ["node:*"],
   },
+  kube: {
+    rooms: ["objects", "past"],
+    // The console's page runs `objects/` in a browser.
+    folders: [],
+    outside: ["protobufjs/minimal.js", "yaml"],
+    exceptions: {
+      "src/kube/past/backup-moment.ts": { folders: ["client", "backup"] },
+      "src/kube/past/": { folders: ["base", "kv", "client", "text"] },
+    },
+  },
   daemon: {
     folders: [
       "base",
@@ -259,6 +269,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "monitor",
       "backup",
       "migration",
+      "kube",
     ],
     files: ["src/console/reports.ts", "src/console/difference.ts"],
     outside: ["papaparse", "yargs", "yargs/*", "yaml", "zod", "node:*"],

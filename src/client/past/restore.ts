@@ -19,7 +19,7 @@ import { RevisionSet } from "./revision-set.ts";
 import { type PastSource, requestOptionsOf } from "./revisions.ts";
 
 /** Each key takes a transaction of its own inside the request, a compare and a write. */
-const BATCH_KEYS_MAX = Math.floor(TXN_OPERATIONS_MAX / 3);
+export const BATCH_KEYS_MAX = Math.floor(TXN_OPERATIONS_MAX / 3);
 /** The weight of a key is its bytes and this many more, so that one bound limits both memory and work. */
 const KEY_WEIGHT = 4 * 1024;
 const BATCH_WEIGHT_MAX = 2 * 1024 * 1024;
@@ -36,6 +36,8 @@ export interface RestoreSource extends PastSource {
   readonly clock: Clock;
   scan(options: RangeOptions): AsyncIterator<RangeItem, void>;
 }
+
+type Steps = AsyncIterable<RestoreStep> | Iterable<RestoreStep>;
 
 /** Steps for one request. All its writes are in one place, and their records had the same lease or none. */
 interface Batch {
@@ -91,15 +93,20 @@ export class Restore {
     return this.#steps(true);
   }
 
+  /** The plan with its values, for a caller that passes only some of the steps to `apply`. */
+  steps(): AsyncGenerator<RestoreStep, void, undefined> {
+    return this.#steps(false);
+  }
+
   /**
    * Writes the keys, and yields what has become of each. It makes progress only while the caller iterates. After an error
    * or an early end some keys may be written; a new restore from the same point does the rest.
    */
-  async *apply(): AsyncGenerator<RestoreStep, void, undefined> {
+  async *apply(steps: Steps = this.steps()): AsyncGenerator<RestoreStep, void, undefined> {
     const inFlight: { readonly weight: number; readonly done: Promise<readonly RestoreStep[]> }[] = [];
     let weight = 0;
     try {
-      for await (const batch of this.#batches()) {
+      for await (const batch of this.#batches(steps)) {
         const done = this.#write(batch.steps);
         done.catch(() => undefined);
         inFlight.push({ weight: batch.weight, done });
@@ -182,9 +189,9 @@ export class Restore {
     return lives;
   }
 
-  async *#batches(): AsyncGenerator<Batch, void, undefined> {
+  async *#batches(steps: Steps): AsyncGenerator<Batch, void, undefined> {
     let batch: Batch = { steps: [], weight: 0 };
-    for await (const step of this.#steps(false)) {
+    for await (const step of steps) {
       const { key, before, after } = step.difference;
       const weight = KEY_WEIGHT + key.length + (before?.value.length ?? 0) + (after?.value.length ?? 0);
       const [first] = batch.steps;

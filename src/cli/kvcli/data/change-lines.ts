@@ -24,19 +24,38 @@ export function eventResult(run: Run, event: WatchEvent, cursor?: string): Resul
 export function changeResult(run: Run, change: KeyChange, previous?: KeyRecord, cursor?: string): Result {
   return {
     kind: "change",
-    json: () => ({
-      change: change.kind,
-      ...jsonBytes("key", change.key),
-      revision: change.revision,
-      previous_revision: change.previousRevision,
-      ...stampFields(change),
-      ...(change.kind === "put" ? jsonRecord(change.record) : {}),
-      ...(previous === undefined ? {} : { previous: jsonRecord(previous) }),
-      ...(cursor === undefined ? {} : { cursor }),
-    }),
+    json: () => changeFields(change, { previous, cursor }, jsonRecord),
     text: () => `${changeLine(change, previous, columnsOf(run.terminal))}\n`,
     value: change.kind === "put" ? [change.record.value, "\n"] : "",
   };
+}
+
+export function changeFields(
+  change: KeyChange,
+  { previous, cursor }: { readonly previous: KeyRecord | undefined; readonly cursor: string | undefined },
+  recordFields: (record: KeyRecord) => Json,
+): Json {
+  return {
+    change: change.kind,
+    ...jsonBytes("key", change.key),
+    revision: change.revision,
+    previous_revision: change.previousRevision,
+    ...stampFields(change),
+    ...(change.kind === "put" ? recordFields(change.record) : {}),
+    ...(previous === undefined ? {} : { previous: recordFields(previous) }),
+    ...(cursor === undefined ? {} : { cursor }),
+  };
+}
+
+/** The line of a change, without its values. */
+export function changeWords(change: KeyChange): readonly string[] {
+  const version = change.kind === "put" ? [`version=${change.record.version}`] : [];
+  return [
+    `${change.kind} ${showKey(change.key)}`,
+    `rev=${change.revision}`,
+    ...version,
+    ...stampWords(change),
+  ];
 }
 
 /** When a change was made, and by whom. */
@@ -58,13 +77,8 @@ export function authorText(author: ChangeAuthor): string {
 
 /** Values are cut where the line would not fit the terminal. */
 function changeLine(change: KeyChange, previous: KeyRecord | undefined, columns: number): string {
-  const parts = [`${change.kind} ${showKey(change.key)}`, `rev=${change.revision}`];
-  const values: string[] = [];
-  if (change.kind === "put") {
-    parts.push(`version=${change.record.version}`);
-    values.push(`value=${showKey(change.record.value)}`);
-  }
-  parts.push(...stampWords(change));
+  const parts = changeWords(change);
+  const values = change.kind === "put" ? [`value=${showKey(change.record.value)}`] : [];
   if (previous !== undefined) values.push(`previous=${showKey(previous.value)}`);
   const room = Math.floor((columns - parts.join("  ").length) / values.length) - 2;
   return [...parts, ...values.map((value) => shortened(value, Math.max(VALUE_CHARACTERS_MIN, room)))].join(

@@ -38,12 +38,15 @@ export function valueLines({ before, after }: Difference, isFull: boolean): stri
     : difference(before?.value, after?.value).flatMap(({ kind, text }) =>
         text.split("\n").map((line) => `${SIGNS[kind]} ${line}`),
       );
+  return indented(lines, isFull) + indented(isOpaque ? [] : finalNewlineNotes(before, after), true);
+}
+
+export function indented(lines: readonly string[], isFull: boolean): string {
   const shown = isFull
     ? lines
     : lines.slice(0, LINES_MAX).map((line) => shortened(line, LINE_CHARACTERS_MAX));
   const isCut = lines.some((line, index) => line !== shown[index]);
-  const endNotes = isOpaque ? [] : finalNewlineNotes(before, after);
-  return [...shown, ...(isCut ? ["@ cut short; --full shows all"] : []), ...endNotes]
+  return [...shown, ...(isCut ? ["@ cut short; --full shows all"] : [])]
     .map((line) => `  ${line}\n`)
     .join("");
 }

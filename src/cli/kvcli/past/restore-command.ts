@@ -1,9 +1,14 @@
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError } from "../../../base/program-error.ts";
+import { yesOrNo } from "../../../base/yes-no.ts";
 import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import type { KeysOptions, PastPoint } from "../../../client/options.ts";
+import type { Restore } from "../../../client/past/restore.ts";
 import { formatRevisions } from "../../../client/past/revisions.ts";
 import { showKey } from "../../../text/key-text.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { quoteWord } from "../../shared/program/error-report.ts";
+import type { Json } from "../../shared/program/result.ts";
 
 /** Without them the command might reach another cluster. */
 const CONNECTION_OPTIONS = ["endpoints", "key-file", "context"];
@@ -34,4 +39,19 @@ export function restoreCommandLine(
   ]
     .map(quoteWord)
     .join(" ");
+}
+
+export async function confirmRestore({ args, terminal }: Run, things: string): Promise<void> {
+  if (args.flag("yes")) return;
+  if (terminal.isInteractive && yesOrNo(await terminal.ask(`restore these ${things}? [y/N] `)) === true)
+    return;
+  const advice = terminal.isInteractive ? "" : ": without a terminal, a restore needs --yes";
+  throw new ProgramError(`nothing was changed${advice}`, {
+    exitCode: EXIT_CODES.usage,
+    code: "not_confirmed",
+  });
+}
+
+export function revisionFields({ from, seen }: Restore): Json {
+  return { from: from === undefined ? null : formatRevisions(from), seen: formatRevisions(seen) };
 }

@@ -5,6 +5,7 @@ import type { Diff } from "../../../client/past/diff.ts";
 import { formatRevisions } from "../../../client/past/revisions.ts";
 import type { Difference } from "../../../client/replies.ts";
 import type { KeyRecord } from "../../../kv/key-record.ts";
+import { textOf } from "../../../text/word-bytes.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { printForPeople, printResult, tableText } from "../../shared/program/output.ts";
 import type { Result, Text } from "../../shared/program/result.ts";
@@ -12,7 +13,8 @@ import { ownPrefix, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { authorText } from "../data/change-lines.ts";
 import { jsonMetadata, jsonRecord } from "../data/record-text.ts";
-import { differenceFields, differenceLine, valueLines } from "../past/difference-lines.ts";
+import { SECRETS_OPTION } from "../kube/options.ts";
+import { differenceFields, differenceLine, indented, valueLines } from "../past/difference-lines.ts";
 import { KeyReport } from "../past/key-report.ts";
 import { pointOption, tellRevision } from "../past/points.ts";
 import { restoreCommandLine } from "../past/restore-command.ts";
@@ -31,6 +33,7 @@ export const diffCommand: Command = {
     summary: { type: "boolean", describe: "only count the keys, by author and kind of change" },
     "keys-only": { type: "boolean", describe: "leave the values out" },
     full: { type: "boolean", describe: "also show long and binary values in full" },
+    ...SECRETS_OPTION,
   },
   examples: [
     ["$0 diff app/ --from 10m", "what has changed in the last ten minutes"],
@@ -60,6 +63,11 @@ async function diff(run: Run): Promise<ExitCode> {
   const keysOnly = isSummary || args.flag("keys-only");
   const report = new KeyReport(run);
   const tallies = new Map<string, Tally>();
+  const { objectLines } = await import("../kube/decoded.ts");
+  const linesOf = (one: Difference): string => {
+    const lines = objectLines(run, one.before, one.after);
+    return lines ? indented(lines, args.flag("full")) : valueLines(one, args.flag("full"));
+  };
   return withClient(run, async (client) => {
     const prefix = named ?? (await ownPrefix(run, client));
     const onProgress = (key: Uint8Array): void => report.onProgress(key);
@@ -68,7 +76,7 @@ async function diff(run: Run): Promise<ExitCode> {
     tellRevision(run, to, found.to);
     await report.each(found, (one) => {
       count(tallies, one);
-      return isSummary ? undefined : differenceResult(run, one, keysOnly);
+      return isSummary ? undefined : differenceResult(one, keysOnly, linesOf);
     });
     const largestFirst = [...tallies.values()].sort((left, right) => right.keys - left.keys);
     printResult(run, summaryResult(run, found, largestFirst));
@@ -77,13 +85,17 @@ async function diff(run: Run): Promise<ExitCode> {
   });
 }
 
-function differenceResult(run: Run, found: Difference, keysOnly: boolean): Result {
+function differenceResult(
+  found: Difference,
+  keysOnly: boolean,
+  linesOf: (one: Difference) => string,
+): Result {
   const fields = (record: KeyRecord | undefined) =>
     record ? (keysOnly ? jsonMetadata : jsonRecord)(record) : null;
   return {
     kind: "difference",
     json: () => ({ ...differenceFields(found), before: fields(found.before), after: fields(found.after) }),
-    text: () => `${differenceLine(found)}\n${keysOnly ? "" : valueLines(found, run.args.flag("full"))}`,
+    text: () => `${differenceLine(found)}\n${keysOnly ? "" : linesOf(found)}`,
     value: [found.key, "\n"],
   };
 }
@@ -130,6 +142,11 @@ function adviceOf(run: Run, prefix: Uint8Array, { to }: Diff, largestFirst: read
       kind === "deleted" && author?.kind !== "expiry" && author?.kind !== "lease",
   );
   if (deleted === undefined) return "";
+  // Just before its first key went, a namespace was already terminating, so Kubernetes would delete it again.
+  if (textOf(deleted.sample.key)?.startsWith("/registry/"))
+    return {
+      note: "kvcli: to bring Kubernetes' objects back: kvcli kube restore KIND/NAME; kvcli kube changes names them\n",
+    };
   // The revisions of different groups do not compare.
   const before =
     typeof to === "number"

@@ -17,6 +17,7 @@ import {
   readOptionsOf,
 } from "../data/data-options.ts";
 import { jsonRecord, recordRow, recordsText, valueText } from "../data/record-text.ts";
+import { DECODE_OPTIONS, decoderOf } from "../kube/options.ts";
 import { pastOf, tellRevisionAt } from "../past/points.ts";
 import { PREFIX_OPTION, printRange } from "./range.ts";
 
@@ -25,7 +26,14 @@ export const getCommand: Command = {
   usage: "get [key]",
   describe: "print a key's value",
   positionals: { key: { type: "string", describe: "the key" } },
-  options: { ...PREFIX_OPTION, ...KEY_OPTIONS, ...READ_OPTIONS, ...REVISION_OPTION, ...LIMIT_OPTION },
+  options: {
+    ...PREFIX_OPTION,
+    ...KEY_OPTIONS,
+    ...READ_OPTIONS,
+    ...REVISION_OPTION,
+    ...LIMIT_OPTION,
+    ...DECODE_OPTIONS,
+  },
   examples: [
     ["$0 get app/cfg", "the value; its exact bytes when piped"],
     ["$0 get app/cfg -o json", "with revisions and version"],
@@ -33,6 +41,7 @@ export const getCommand: Command = {
     ["$0 get app/cfg --rev 41", "as it was after revision 41"],
     ["$0 get app/cfg --at 10m", "as it was ten minutes ago"],
     ["$0 get '\\x00id' -k escaped", "a key that is not text"],
+    ["$0 get /registry/deployments/shop/web --decode", "an object of Kubernetes, as YAML"],
   ],
   run: get,
 };
@@ -48,6 +57,7 @@ async function get(run: Run): Promise<Result | ExitCode> {
   if (run.args.has("limit")) throw usageError("--limit requires --prefix");
   const key = keyOf(run.args, typed);
   const options = { ...readOptionsOf(run), ...pastOf(run.args) };
+  const decoder = await decoderOf(run);
   const reply = await withClient(run, async (client) => {
     await tellRevisionAt(run, client, { key, ...options });
     return client.get(key, options);
@@ -58,18 +68,19 @@ async function get(run: Run): Promise<Result | ExitCode> {
     throw notFound(`${showKey(key)}: not found`, details);
   }
 
+  const yaml = decoder?.yamlOf(run, record)?.concat("\n");
   return {
     kind: "record",
     json: () => ({
       ...jsonBytes("key", key),
-      ...jsonRecord(record),
+      ...(decoder?.jsonDecoded(run, record) ?? jsonRecord(record)),
       ...(reply.timeLeftMs === undefined ? {} : { ttl_ms: reply.timeLeftMs }),
       revision: reply.revision,
       ...jsonFreshness(reply),
       served_by: reply.servedBy,
     }),
-    text: () => recordsText(run, [recordRow(key, record)]),
-    value: valueText(run, record.value),
+    text: () => yaml ?? recordsText(run, [recordRow(key, record)]),
+    value: yaml ?? valueText(run, record.value),
     byDefault: "value",
   };
 }

@@ -14,6 +14,7 @@ import { withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { changeResult } from "../data/change-lines.ts";
 import { keyOf, READ_OPTIONS, readOptionsOf } from "../data/data-options.ts";
+import { DECODE_OPTIONS, decoderOf } from "../kube/options.ts";
 import { atOf, tellRevisionAt } from "../past/points.ts";
 
 const LIMIT_MAX = 1_000_000_000;
@@ -29,6 +30,7 @@ export const historyCommand: Command = {
     limit: { type: "string", describe: "at most this many changes" },
     before: { type: "string", describe: "only changes before this revision" },
     at: { type: "string", describe: `only changes up to this time: ${MOMENT_FORMS}` },
+    ...DECODE_OPTIONS,
   },
   examples: [
     ["$0 history app/cfg --limit 5", "the last five changes"],
@@ -50,27 +52,31 @@ async function history(run: Run): Promise<ExitCode> {
     ...atOf(args, "before"),
   };
 
+  const decoder = await decoderOf(run);
+  const resultOf = decoder?.decodedChange ?? changeResult;
   let oldest: KeyChange | undefined;
   await withClient(run, async (client) => {
     await tellRevisionAt(run, client, { key, ...options });
     for await (const change of client.history(key, options)) {
-      if (oldest !== undefined) printResult(run, changeResult(run, oldest));
+      const previous = decoder && change.kind === "put" ? change.record : undefined;
+      if (oldest !== undefined) printResult(run, resultOf(run, oldest, previous));
       oldest = change;
     }
-    if (oldest !== undefined)
-      printResult(run, changeResult(run, oldest, await deletedBy(oldest, client, readOptionsOf(run))));
+    if (oldest === undefined) return;
+    const showsPrevious = oldest.kind === "delete" || (decoder !== undefined && oldest.record.version > 1);
+    const previous = showsPrevious ? await recordBefore(oldest, client, readOptionsOf(run)) : undefined;
+    printResult(run, resultOf(run, oldest, previous));
   });
   if (oldest !== undefined) return EXIT_CODES.done;
   throw notFound(`${showKey(key)}: no changes found`, jsonBytes("key", key));
 }
 
-/** The record that a delete has removed. No other line shows it if it is older than the history. */
-async function deletedBy(
+/** The record that a change has replaced or removed. No other line shows it if it is older than the history. */
+async function recordBefore(
   change: KeyChange,
   client: Client,
   options: ReadOptions,
 ): Promise<KeyRecord | undefined> {
-  if (change.kind !== "delete") return undefined;
   try {
     return (await client.get(change.key, { ...options, revision: change.revision - 1 })).record;
   } catch (error) {

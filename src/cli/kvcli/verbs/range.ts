@@ -2,7 +2,8 @@ import type { Options } from "yargs";
 import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
 import { usageError } from "../../../base/program-error.ts";
 import type { IntervalOptions } from "../../../client/options.ts";
-import { jsonBytes } from "../../../text/key-text.ts";
+import { jsonBytes, showKey } from "../../../text/key-text.ts";
+import type { RangeItem } from "../../../wire/reply-messages.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";
@@ -11,6 +12,7 @@ import { LIMIT_OPTION, limitOf, READ_OPTIONS, REVISION_OPTION, readOptionsOf } f
 import { type ItemView, printItems } from "../data/item-lines.ts";
 import { pagesUpTo } from "../data/pages-up-to.ts";
 import { jsonRecord, RECORD_HEADER, recordRow } from "../data/record-text.ts";
+import { DECODE_OPTIONS, decoderOf } from "../kube/options.ts";
 import { pastOf, tellRevisionAt } from "../past/points.ts";
 
 const VIEW: ItemView = {
@@ -38,7 +40,14 @@ export const rangeCommand: Command = {
     start: { type: "string", describe: "the inclusive start, which need not exist" },
     end: { type: "string", describe: "the exclusive end; by default after the last key" },
   },
-  options: { ...PREFIX_OPTION, ...KEY_OPTIONS, ...READ_OPTIONS, ...REVISION_OPTION, ...LIMIT_OPTION },
+  options: {
+    ...PREFIX_OPTION,
+    ...KEY_OPTIONS,
+    ...READ_OPTIONS,
+    ...REVISION_OPTION,
+    ...LIMIT_OPTION,
+    ...DECODE_OPTIONS,
+  },
   examples: [
     ["$0 range --prefix app/", "all keys below app/, with their values"],
     ["$0 range app/a app/n", "app/a up to, not including, app/n"],
@@ -65,11 +74,25 @@ async function range(run: Run): Promise<ExitCode> {
 export async function printRange(run: Run, interval: IntervalOptions): Promise<ExitCode> {
   const limit = limitOf(run.args);
   const options = { ...interval, ...readOptionsOf(run), ...pastOf(run.args) };
+  const view = await viewOf(run);
   const count = await withClient(run, async (client) => {
     await tellRevisionAt(run, client, options);
-    return printItems(run, pagesUpTo(client, options, limit), VIEW);
+    return printItems(run, pagesUpTo(client, options, limit), view);
   });
   return count > 0 ? EXIT_CODES.done : EXIT_CODES.negative;
+}
+
+async function viewOf(run: Run): Promise<ItemView> {
+  const decoder = await decoderOf(run);
+  if (decoder === undefined) return VIEW;
+  const documentOf = ({ key, record }: RangeItem): string =>
+    `--- # ${showKey(key)}\n${decoder.yamlOf(run, record) ?? showKey(record.value)}`;
+  return {
+    kinds: VIEW.kinds,
+    row: (item) => [documentOf(item)],
+    json: ({ key, record }) => ({ ...jsonBytes("key", key), ...decoder.jsonDecoded(run, record) }),
+    value: (item) => Buffer.from(documentOf(item)),
+  };
 }
 
 /** `kvcli count [PREFIX]`. */

@@ -1,6 +1,5 @@
 import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
-import { ProgramError, usageError } from "../../../base/program-error.ts";
-import { yesOrNo } from "../../../base/yes-no.ts";
+import { usageError } from "../../../base/program-error.ts";
 import type { Client } from "../../../client/client.ts";
 import type { KeysOptions, PastPoint, RestoreOptions } from "../../../client/options.ts";
 import type { Restore } from "../../../client/past/restore.ts";
@@ -9,7 +8,7 @@ import type { LeaveReason, RestoreStep } from "../../../client/replies.ts";
 import { showKey } from "../../../text/key-text.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { print, printResult } from "../../shared/program/output.ts";
-import type { Json, Result } from "../../shared/program/result.ts";
+import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { IDENTITY_OPTION } from "../../shared/syntax/backup-options.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
@@ -19,7 +18,7 @@ import { keyOf, newTtlOf } from "../data/data-options.ts";
 import { differenceFields } from "../past/difference-lines.ts";
 import { KeyReport } from "../past/key-report.ts";
 import { atOf, tellRevision } from "../past/points.ts";
-import { restoreCommandLine } from "../past/restore-command.ts";
+import { confirmRestore, restoreCommandLine, revisionFields } from "../past/restore-command.ts";
 import { INTERVAL_OPTIONS, intervalOf, namesRange } from "./del-range.ts";
 
 /** The plan names this many keys for each action, unless it is a dry run. */
@@ -116,7 +115,7 @@ async function restoreKeys(run: Run, client: Client, keys: KeysOptions, wanted: 
   const planned = await showPlan(run, job, report);
   const writes = planned.put + planned.delete;
   if (args.flag("dry-run") || writes === 0) return EXIT_CODES.done;
-  await confirm(run);
+  await confirmRestore(run, "keys");
   const again = writes >= LONG_KEYS_MIN ? repeatOption(wanted, job) : undefined;
   if (again !== undefined) print(run, { note: `kvcli: if this is interrupted, repeat it with ${again}\n` });
   const counts = await apply(job, report, writes + planned.leave);
@@ -178,16 +177,6 @@ async function showPlan(run: Run, job: Restore, report: KeyReport): Promise<Coun
   return counts;
 }
 
-async function confirm({ args, terminal }: Run): Promise<void> {
-  if (args.flag("yes")) return;
-  if (terminal.isInteractive && yesOrNo(await terminal.ask("restore these keys? [y/N] ")) === true) return;
-  const advice = terminal.isInteractive ? "" : ": without a terminal, a restore needs --yes";
-  throw new ProgramError(`nothing was changed${advice}`, {
-    exitCode: EXIT_CODES.usage,
-    code: "not_confirmed",
-  });
-}
-
 async function apply(job: Restore, report: KeyReport, total: number): Promise<Applied> {
   const counts = { put: 0, delete: 0, leave: 0, changed: 0 };
   const resultOf = (step: RestoreStep): Result | undefined => {
@@ -222,8 +211,4 @@ function stepResult(step: RestoreStep): Result {
     text: () => `${action} ${showKey(difference.key)}  (${why()})\n`,
     value: "",
   };
-}
-
-function revisionFields({ from, seen }: Restore): Json {
-  return { from: from === undefined ? null : formatRevisions(from), seen: formatRevisions(seen) };
 }

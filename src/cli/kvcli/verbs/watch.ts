@@ -22,6 +22,7 @@ import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
 import type { Terminal } from "../../shared/terminal/terminal.ts";
 import { eventResult } from "../data/change-lines.ts";
 import { keyOf } from "../data/data-options.ts";
+import { DECODE_OPTIONS, decoderOf } from "../kube/options.ts";
 import { atOf, tellRevisionAt } from "../past/points.ts";
 
 type RangeItem = Pick<RangePage["items"][number], "key" | "record">;
@@ -49,6 +50,7 @@ export const watchCommand: Command = {
       describe: "keep this file in sync with the value; a delete leaves the file unchanged",
     },
     exec: { type: "string", describe: "run this shell command for each change, and exit if it fails" },
+    ...DECODE_OPTIONS,
   },
   examples: [
     ["$0 watch app/cfg", "until Ctrl-C"],
@@ -71,6 +73,8 @@ export const watchCommand: Command = {
 };
 
 async function watch(run: Run): Promise<ExitCode> {
+  if ((await decoderOf(run)) && (run.args.has("exec") || run.args.has("write")))
+    throw usageError("--decode cannot be used with --exec or --write, which pass on the stored bytes");
   const options = watchOptionsOf(run);
   const until = (signal: AbortSignal): Promise<void> =>
     withClient(run, async (client) => {
@@ -114,7 +118,7 @@ function watchOptionsOf(run: Run): WatchOptions {
     ...(from === undefined ? {} : { from }),
     ...(cursor === undefined ? {} : { cursor }),
     ...atOf(args, "from", "cursor", "now"),
-    previous: args.flag("prev"),
+    previous: args.flag("prev") || args.flag("decode"),
     progress: args.flag("progress"),
     timeoutMs: timeoutOf(run),
     onOutage: (error) => warnOfOutage(run, error),
@@ -222,7 +226,10 @@ async function reportChange(run: Run, event: WatchEvent, telling: Reporting): Pr
   const command = run.args.optionalText("exec");
   const file = run.args.optionalPath("write");
   if (file !== undefined && event.kind === "put") await replaceFile(file, event.record.value);
-  if (command === undefined || event.kind === "progress")
+  const decoder = await decoderOf(run);
+  if (decoder && event.kind !== "progress")
+    printResult(run, decoder.decodedChange(run, event, event.previous, telling.cursor));
+  else if (command === undefined || event.kind === "progress")
     printResult(run, eventResult(run, event, telling.cursor));
   else await execute(run, command, { ...telling, change: event });
   // A slow reader slows the watch down instead of filling memory.

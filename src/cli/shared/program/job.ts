@@ -6,7 +6,11 @@ import { print } from "./output.ts";
 import { EndSignals } from "./signals.ts";
 
 /** Runs a job. After a signal it rejects with `interrupted` and the `consequence`. */
-export async function runJob<T>(run: Run, consequence: string, work: (job: Job) => Promise<T>): Promise<T> {
+export async function runJob<T>(
+  run: Run,
+  consequence: string,
+  work: (job: Job, clearProgress: () => void) => Promise<T>,
+): Promise<T> {
   const interruption = new EndSignals();
   const progress = new ProgressLine(run.terminal, () => performance.now());
   const onProgress: Job["onProgress"] = (fraction, what) => {
@@ -17,7 +21,7 @@ export async function runJob<T>(run: Run, consequence: string, work: (job: Job) 
     print(run, { note: `warning: ${message}\n` });
   };
   try {
-    return await work({ signal: interruption.signal, onProgress, onNote });
+    return await work({ signal: interruption.signal, onProgress, onNote }, () => progress.clear());
   } catch (error) {
     const exitCode = interruption.status;
     if (exitCode === undefined) throw error;

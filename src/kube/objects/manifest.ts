@@ -1,0 +1,31 @@
+import { type Fields, textAt, without } from "./tree.ts";
+
+const ASSIGNED_METADATA = ["uid", "resourceVersion", "generation", "creationTimestamp", "ownerReferences"];
+
+/** The object without the fields that a cluster assigns, so that `kubectl apply` can create it. */
+export function manifestOf(object: Fields): Fields {
+  const assigned = [
+    ["status"],
+    ...ASSIGNED_METADATA.map((name) => ["metadata", name]),
+    ...assignedTo(object),
+  ];
+  return assigned.reduce(without, object);
+}
+
+function assignedTo(object: Fields): readonly (readonly string[])[] {
+  switch (`${textAt(object, "apiVersion")} ${textAt(object, "kind")}`) {
+    case "v1 Service":
+      if (textAt(object, "spec", "clusterIP") === "None") return [];
+      return ["clusterIP", "clusterIPs"].map((name) => ["spec", name]);
+    case "v1 PersistentVolumeClaim":
+      return [["metadata", "annotations", "pv.kubernetes.io/bind-completed"]];
+    case "batch/v1 Job":
+      return ["controller-uid", "batch.kubernetes.io/controller-uid"].flatMap((label) => [
+        ["metadata", "labels", label],
+        ["spec", "selector", "matchLabels", label],
+        ["spec", "template", "metadata", "labels", label],
+      ]);
+    default:
+      return [];
+  }
+}

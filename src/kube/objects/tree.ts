@@ -1,0 +1,41 @@
+/** A value of JSON. Anyone may have written it, so no code relies on its shape. */
+export type Tree = null | boolean | number | string | readonly Tree[] | Fields;
+
+export interface Fields {
+  readonly [name: string]: Tree;
+}
+
+/** Deeper values are not read, so that no walk overflows the stack. */
+export const DEPTH_MAX = 100;
+
+export function isFields(tree: Tree | undefined): tree is Fields {
+  return typeof tree === "object" && tree !== null && !Array.isArray(tree);
+}
+
+export function at(tree: Tree | undefined, ...path: readonly string[]): Tree | undefined {
+  let found = tree;
+  for (const name of path) found = isFields(found) && Object.hasOwn(found, name) ? found[name] : undefined;
+  return found;
+}
+
+export function textAt(tree: Tree | undefined, ...path: readonly string[]): string | undefined {
+  const found = at(tree, ...path);
+  return typeof found === "string" ? found : undefined;
+}
+
+export function listAt(tree: Tree | undefined, ...path: readonly string[]): readonly Tree[] {
+  const found = at(tree, ...path);
+  return Array.isArray(found) ? found : [];
+}
+
+/** A copy that lacks the field at the end of the path. */
+export function without(fields: Fields, [name = "", ...rest]: readonly string[]): Fields {
+  const { [name]: inner, ...others } = fields;
+  if (rest.length === 0) return others;
+  return isFields(inner) ? { ...fields, [name]: without(inner, rest) } : fields;
+}
+
+export function isTooDeep(tree: Tree, depth = 0): boolean {
+  if (typeof tree !== "object" || tree === null) return false;
+  return depth === DEPTH_MAX || Object.values(tree).some((inner) => isTooDeep(inner, depth + 1));
+}

@@ -1,0 +1,96 @@
+import { misuse } from "../../client/arguments/misuse.ts";
+import type { RestoreStep } from "../../client/replies.ts";
+import {
+  DEFINITIONS,
+  definitionOf,
+  NAMESPACES,
+  namespaceOf,
+  type ObjectName,
+  pathOf,
+} from "../objects/names.ts";
+import { isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
+import { type Candidate, candidateOf } from "./candidate.ts";
+import { Ownership } from "./ownership.ts";
+import { keyOf, nameOf, type Registry } from "./registry.ts";
+
+/** A plan needs about a kilobyte for each. */
+const CANDIDATES_MAX = 500_000;
+
+export interface Wish {
+  readonly target: ObjectName;
+  /** Whether an object that still exists gets its old state too. */
+  readonly rollsBack: boolean;
+}
+
+/** Chooses the target, its contents and their dependants among the steps that would restore all keys. */
+export async function choose(
+  registry: Registry,
+  steps: AsyncIterable<RestoreStep>,
+  wish: Wish,
+): Promise<readonly Candidate[]> {
+  const { client, signal } = registry;
+  const { target } = wish;
+  const all = await candidatesIn(registry, steps, wish);
+  const ownership = new Ownership(all);
+  // After an interrupted restore the target is back, and no longer a candidate.
+  const { record } = await client.get(keyOf(registry, target), { signal });
+  const chosen = ownership.withDependants([
+    ...all.filter(({ name }) => isPartOf(target, name)),
+    ...ownership.dependantsOf(uidOf(objectIn(record))),
+  ]);
+  await leaveHomeless(registry, chosen);
+  const staysGone = (one: Candidate): boolean =>
+    one.fate !== "changed" && (one.reason !== undefined || !chosen.has(one));
+  ownership.withDependants(all.filter(staysGone), (one) => {
+    const isOrphan = ownership.ownersOf(one).filter(staysGone).length === one.ownerUids.length;
+    if (isOrphan) one.reason ??= "no_owner";
+    return isOrphan;
+  });
+  return [...chosen];
+}
+
+async function candidatesIn(
+  registry: Registry,
+  steps: AsyncIterable<RestoreStep>,
+  { target, rollsBack }: Wish,
+): Promise<readonly Candidate[]> {
+  const namespace = namespaceOf(target);
+  const candidates: Candidate[] = [];
+  for await (const step of steps) {
+    const name = nameOf(registry, step.difference.key);
+    // No object owns one in another namespace.
+    if (name === undefined || (namespace && name.namespace && name.namespace !== namespace)) continue;
+    const candidate = candidateOf(name, step, rollsBack);
+    if (candidate !== undefined && candidates.push(candidate) > CANDIDATES_MAX)
+      throw misuse(`more than ${CANDIDATES_MAX} objects differ from then; use kvcli restore --prefix`);
+  }
+  return candidates;
+}
+
+function isPartOf(target: ObjectName, name: ObjectName): boolean {
+  if (target.folder === NAMESPACES) return namespaceOf(name) === target.name;
+  if (target.folder === DEFINITIONS && definitionOf(name.folder) === target.name) return true;
+  return pathOf(name) === pathOf(target);
+}
+
+/** Leaves the objects whose namespace or definition neither exists nor comes back. */
+async function leaveHomeless(registry: Registry, chosen: ReadonlySet<Candidate>): Promise<void> {
+  const { client, root, signal } = registry;
+  const homes = [...chosen].filter(
+    ({ name, reason }) => !reason && [NAMESPACES, DEFINITIONS].includes(name.folder),
+  );
+  const known = new Map(homes.map(({ name }) => [pathOf(name), true]));
+  const lacks = async (folder: string, name: string | undefined): Promise<boolean> => {
+    if (name === undefined) return false;
+    const path = `${folder}/${name}`;
+    if (!known.has(path)) {
+      const { record } = await client.get(root + path, { signal });
+      known.set(path, record !== undefined && !isTerminating(objectIn(record)));
+    }
+    return !known.get(path);
+  };
+  for (const one of chosen) {
+    if (await lacks(NAMESPACES, one.name.namespace)) one.reason ??= "no_namespace";
+    else if (await lacks(DEFINITIONS, definitionOf(one.name.folder))) one.reason ??= "no_definition";
+  }
+}
