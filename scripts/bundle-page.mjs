@@ -6,7 +6,10 @@ import { build } from "rolldown";
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 const PAGES = {
   view: { packages: ["preact"], styles: ["page"] },
-  console: { packages: ["preact", "diff"], styles: ["page", "cluster", "keys", "lists"] },
+  console: {
+    packages: ["preact", "diff", "protobufjs", "long", "yaml"],
+    styles: ["page", "cluster", "keys", "lists", "kube"],
+  },
 };
 
 const read = (path) => readFileSync(path, "utf8");

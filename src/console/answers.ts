@@ -1,5 +1,5 @@
 import { equalBytes, prefixEnd } from "../base/bytes.ts";
-import { fromBase64 } from "./bytes-text.ts";
+import { escaped, fromBase64 } from "./bytes-text.ts";
 import type {
   AuditRow,
   Author,
@@ -9,10 +9,10 @@ import type {
   PastKey,
   PrincipalRow,
   Rates,
-  Restoration,
   Space,
   Stamp,
 } from "./listings.ts";
+import type { PlanReport } from "./reports.ts";
 
 // The shapes of the node's answers, as docs/HTTP.md describes them, and their conversion for the page.
 
@@ -39,8 +39,9 @@ export type Differing = Octets<"key"> &
   Stamped &
   Pick<PastKey, "kind"> &
   Record<"before" | "after", Item | null>;
-type Planned = Omit<Restoration, "steps"> & {
-  readonly steps: readonly (Octets<"key"> & Omit<Restoration["steps"][number], "key">)[];
+type Planned = Omit<PlanReport, "steps"> & {
+  readonly steps: readonly (Octets<"key"> &
+    Pick<PlanReport["steps"][number], "action"> & { reason?: string })[];
 };
 type Used = Octets<"name"> &
   Figures<"keys" | "bytes" | "history_values" | "history_bytes"> & { readonly children: readonly Used[] };
@@ -62,6 +63,14 @@ export type Listing<Name extends string, Row = Item> = Record<Name, readonly Row
   readonly next: string | null;
 };
 
+const REASONS: Readonly<Record<string, string>> = {
+  changed: "it changed after the plan was made",
+  leased: "it belongs to a lease now",
+  lease_ended: "its lease has ended",
+  expired: "it has expired",
+  kept: "it was created since",
+};
+
 export function bytesIn<Name extends string>(item: Octets<NoInfer<Name>>, name: Name): Uint8Array {
   const { [name]: text, [`${name}_b64`]: base64 } = item as Partial<Record<string, string>>;
   return base64 === undefined ? new TextEncoder().encode(text ?? "") : fromBase64(base64);
@@ -76,8 +85,11 @@ export function pastKeyOf(row: Differing): PastKey {
   return { ...stampOf(row), key: bytesIn(row, "key"), kind: row.kind, before, after };
 }
 
-export function restorationOf(plan: Planned): Restoration {
-  return { ...plan, steps: plan.steps.map((step) => ({ ...step, key: bytesIn(step, "key") })) };
+export function restorationOf(plan: Planned): PlanReport {
+  const steps = plan.steps.map(({ action, reason, ...step }) => {
+    return { action, name: escaped(bytesIn(step, "key")), detail: reason && (REASONS[reason] ?? reason) };
+  });
+  return { ...plan, steps };
 }
 
 export function spaceOf(used: Used): Space {

@@ -1,4 +1,6 @@
 import { compareBytes, concatBytes, equalBytes, prefixEnd, toHex } from "../base/bytes.ts";
+import { KvdError } from "../base/errors.ts";
+import { NAMESPACES, REGISTRY } from "../kube/objects/names.ts";
 import {
   type Admitted,
   type Audited,
@@ -20,18 +22,15 @@ import {
   stampOf,
 } from "./answers.ts";
 import { escaped, toBase64, unescaped } from "./bytes-text.ts";
+import type { AuditRow, LeaseRow, Load, LockRow, PastKey, PrincipalRow, Space, Stamp } from "./listings.ts";
 import type {
-  AuditRow,
-  LeaseRow,
-  Load,
-  LockRow,
-  PastKey,
-  PrincipalRow,
-  Restoration,
-  Space,
-  Stamp,
-} from "./listings.ts";
-import type { ClusterReport, HistoryReport, SessionReport } from "./reports.ts";
+  ClusterReport,
+  HistoryReport,
+  ObjectPlanReport,
+  PlanReport,
+  SessionReport,
+  TimelineReport,
+} from "./reports.ts";
 
 const SLASH = 0x2f;
 const TREE_PAGE_KEYS = 200;
@@ -98,6 +97,16 @@ export interface Restore {
   readonly prefix: Uint8Array;
   readonly from: Date | string;
   readonly keepsNew: boolean;
+  /** The `written` of the restore that this one undoes. */
+  readonly only?: string;
+}
+
+/** The object of Kubernetes to restore, as `KIND/NAME`. Without `from`, it comes back from before its deletion. */
+export interface ObjectWish {
+  readonly object: string;
+  readonly namespace?: string | undefined;
+  readonly from?: string;
+  readonly roll_back?: boolean;
 }
 
 /** An error as the HTTP interface reports it. */
@@ -134,6 +143,7 @@ export function refusal(detail: string): ApiError {
 
 /** Explains an error of `Api`. The browser gives no reason for a failed connection. */
 export function problemOf(error: unknown): Problem {
+  if (error instanceof KvdError) return refusal(error.failure.message).problem;
   return error instanceof ApiError ? error.problem : UNREACHABLE;
 }
 
@@ -290,16 +300,54 @@ export class Api {
   }
 
   /** Changes nothing. A large folder takes long, so only `signal` ends the wait. */
-  async plan({ prefix, from, keepsNew }: Restore, signal: AbortSignal): Promise<Restoration> {
+  async plan({ prefix, from, keepsNew, only }: Restore, signal: AbortSignal): Promise<PlanReport> {
     return restorationOf(
-      await this.#json(pathOf("/v1/restore", { prefix, from, keep_new: keepsNew }), { signal }),
+      await this.#json(pathOf("/v1/restore", { prefix, from, keep_new: keepsNew, only }), { signal }),
     );
   }
 
   /** The restore skips each key that has changed since the revision `seen`, so the page may send it again. */
-  async restore({ prefix, from, keepsNew }: Restore, seen: string): Promise<Restoration> {
-    const path = pathOf("/v1/restore", { prefix, from, keep_new: keepsNew, seen });
+  async restore({ prefix, from, keepsNew, only }: Restore, seen: string): Promise<PlanReport> {
+    const path = pathOf("/v1/restore", { prefix, from, keep_new: keepsNew, only, seen });
     return restorationOf(await this.#json(path, { method: "POST", signal: null }));
+  }
+
+  async *namespaces(): Pages<string> {
+    const prefix = unescaped(`${REGISTRY}${NAMESPACES}/`);
+    for await (const keys of this.keys(prefix)) yield keys.map((key) => escaped(key.subarray(prefix.length)));
+  }
+
+  /** The namespaces that were deleted last, or are terminating, and have not come back. */
+  async deletedNamespaces(since: Date, signal: AbortSignal): Promise<readonly string[]> {
+    const { value: page } = await this.timeline(since, { object: NAMESPACES }, signal).next();
+    const lastChanges = new Map(page?.rows.toReversed().map(({ object, what }) => [object, what]));
+    const deleted = [...lastChanges].filter(([, what]) => what === "deleted" || what === "terminating");
+    return deleted.flatMap(([object]) => object.split("/").slice(1));
+  }
+
+  async *timeline(
+    since: Date,
+    filter: { object: string | undefined; namespace?: string | undefined; all?: boolean },
+    signal: AbortSignal,
+  ): AsyncGenerator<TimelineReport, undefined> {
+    let page: TimelineReport | undefined;
+    do {
+      const path = pathOf("/console/kube/changes", {
+        ...filter,
+        since_ms: since.getTime(),
+        last: page?.next,
+      });
+      page = await this.#json<TimelineReport>(path, { signal });
+      yield page;
+    } while (page.next !== undefined);
+  }
+
+  planObjects(wish: ObjectWish, signal: AbortSignal): Promise<ObjectPlanReport> {
+    return this.#json(pathOf("/console/kube/restore", { ...wish }), { signal });
+  }
+
+  restoreObjects(wish: ObjectWish, seen: string): Promise<ObjectPlanReport> {
+    return this.#json(pathOf("/console/kube/restore", { ...wish, seen }), { method: "POST", signal: null });
   }
 
   /** The largest entries directly below a prefix. A large store takes long, so only `signal` ends the wait. */

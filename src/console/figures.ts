@@ -1,3 +1,5 @@
+import type { FindingReport } from "./reports.ts";
+
 const WHOLE = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 const SMALL = new Intl.NumberFormat("en", { maximumSignificantDigits: 2 });
 const SHORT = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
@@ -31,6 +33,29 @@ export function timeOfDay(wallMs?: number): string {
 export function momentText(wallMs: number): string {
   const day = DAY.format(wallMs);
   return day === DAY.format() ? timeOfDay(wallMs) : `${day} ${timeOfDay(wallMs)}`;
+}
+
+/** `2031-05-17T14:03:59.120+02:00`: the viewer's time, in a form that means the same moment to everyone. */
+export function exactMoment(wallMs: number): string {
+  const offsetMs = -new Date(wallMs).getTimezoneOffset() * 60_000;
+  const offset = (offsetMs < 0 ? "-" : "+") + new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
+  return new Date(wallMs + offsetMs).toISOString().replace("Z", offset);
+}
+
+/** A node writes the times in its messages in UTC. This turns them into the viewer's. */
+export function withLocalTimes(message: string): string {
+  return message.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) =>
+    Number.isNaN(Date.parse(time)) ? time : momentText(Date.parse(time)),
+  );
+}
+
+/** `1 critical, 2 warnings`, in the words of `kvadm doctor`. Advice does not count. */
+export function findingsText(findings: readonly Pick<FindingReport, "severity">[]): string {
+  const count = (wanted: string): number => findings.filter(({ severity }) => severity === wanted).length;
+  const [critical, warnings] = [count("critical"), count("warning")];
+  return [critical && `${critical} critical`, warnings && counted(warnings, "warning")]
+    .filter(Boolean)
+    .join(", ");
 }
 
 /** `512 B`, `1.5 KiB`, `64 MiB`. */

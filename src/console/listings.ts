@@ -18,20 +18,6 @@ export interface PastKey extends Stamp {
   readonly after: Uint8Array | undefined;
 }
 
-export type RestoreAction = "put" | "delete" | "leave";
-
-/** The plan of a restore, or its result: the number of keys for each action, and the first of them. */
-export interface Restoration extends Readonly<Record<RestoreAction, number>> {
-  /** The wanted revisions, and those of the store when the plan was made. Both are opaque. */
-  readonly from: string;
-  readonly seen: string;
-  readonly steps: readonly {
-    readonly key: Uint8Array;
-    readonly action: RestoreAction;
-    readonly reason: string | undefined;
-  }[];
-}
-
 /** The space of a folder or a key. The largest child comes first. */
 export interface Space {
   readonly name: Uint8Array;

@@ -10,3 +10,9 @@ export function pastPoint(typed: string, now: Date): Date | string {
   if (point !== undefined) return point;
   throw refusal(`'${typed}' is neither a time nor a revision; write ${MOMENT_FORMS}`);
 }
+
+export function pastMoment(typed: string, now: Date): Date {
+  const moment = momentOf(typed, now);
+  if (moment !== undefined) return moment;
+  throw refusal(`'${typed}' is not a time; write ${MOMENT_FORMS}`);
+}

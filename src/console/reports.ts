@@ -95,3 +95,47 @@ export interface HistoryReport {
   /** Null where there was nothing to measure. */
   readonly series: Readonly<Record<Series, readonly (number | null)[]>>;
 }
+
+/** What a restore will do, or has done. */
+export interface PlanReport {
+  /** The wanted revisions, and those of the store when the plan was made. Both are opaque. */
+  readonly from: string;
+  readonly seen: string;
+  /** The revisions that a restore of keys has written. */
+  readonly written?: string | null;
+  readonly put: number;
+  /** A restore of Kubernetes' objects deletes nothing. */
+  readonly delete?: number;
+  readonly leave: number;
+  /** The first few. */
+  readonly steps: readonly {
+    readonly action: "put" | "delete" | "leave";
+    readonly name: string;
+    readonly detail: string | undefined;
+  }[];
+}
+
+export interface ObjectPlanReport extends PlanReport {
+  readonly warnings: readonly string[];
+}
+
+/** A page of the changes of Kubernetes' objects, newest first. */
+export interface TimelineReport {
+  readonly rows: readonly TimelineRow[];
+  /** The `last` of the next page. */
+  readonly next: number | undefined;
+  readonly notes: readonly string[];
+}
+
+export interface TimelineRow {
+  readonly key: string;
+  /** `KIND/NAME`. */
+  readonly object: string;
+  readonly namespace: string | undefined;
+  readonly what: "created" | "changed" | "terminating" | "deleted";
+  readonly revision: number;
+  readonly timeMs: number | undefined;
+  readonly manager: string | undefined;
+  /** The fields that have changed. */
+  readonly lines: readonly string[];
+}

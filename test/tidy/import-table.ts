@@ -102,6 +102,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     folders: ["base", "certificates", "kv", "client"],
     // The format of a token, and the keys derived from it; the types of the console's answers.
     files: ["src/io/principal-token.ts", "src/console/reports.ts"],
+    exceptions: { "src/gateway/monitoring/console-kube.ts": { folders: ["kube"] } },
     outside: [
       "fastify",
       "node:crypto",

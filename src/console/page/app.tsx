@@ -1,12 +1,14 @@
 import type { VNode } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
+import { REGISTRY } from "../../kube/objects/names.ts";
 import { escaped } from "../bytes-text.ts";
-import { counted, timeOfDay } from "../figures.ts";
+import { findingsText, timeOfDay } from "../figures.ts";
 import type { ClusterReport } from "../reports.ts";
 import { ChangesView } from "./changes-view.tsx";
 import { ClusterView } from "./cluster/cluster-view.tsx";
 import { moveInTree } from "./keyboard.ts";
 import { KeysView } from "./keys/keys-view.tsx";
+import { KubeView } from "./kube/kube-view.tsx";
 import { AuditView } from "./lists/audit-view.tsx";
 import { LoadView } from "./lists/load-view.tsx";
 import { LocksView } from "./lists/locks-view.tsx";
@@ -15,7 +17,7 @@ import { SpaceView } from "./lists/space-view.tsx";
 import { Notice } from "./notice.tsx";
 import { PastView } from "./past/past-view.tsx";
 import { ADMIN_VIEWS, linkTo, type Place, usePlace, VIEWS } from "./place.ts";
-import { type Polled, usePoll } from "./polling.ts";
+import { type Polled, useAnswer, usePoll } from "./polling.ts";
 import { switchTheme } from "./theme.ts";
 import { useViewer } from "./viewer.ts";
 
@@ -30,6 +32,7 @@ const SHORTCUTS: Readonly<Record<Place["view"], Readonly<Record<string, string>>
   load: {},
   audit: { "/": "filter", r: "reload" },
   principals: {},
+  kubernetes: { "/": "namespace", r: "reload" },
 };
 
 interface Health {
@@ -85,12 +88,20 @@ function otherView(place: Place, root: Uint8Array): VNode | undefined {
     load: <LoadView place={place} />,
     audit: <AuditView place={place} />,
     principals: <PrincipalsView />,
+    kubernetes: <KubeView place={place} />,
   }[view];
 }
 
 function Header({ view, health }: { readonly view: Place["view"]; readonly health: Health }): VNode {
-  const { node, principal, mayWrite, isAdmin, signOut } = useViewer();
-  const views = isAdmin ? VIEWS : VIEWS.slice(0, -ADMIN_VIEWS.length);
+  const { api, root, node, principal, mayWrite, isAdmin, signOut } = useViewer();
+  const { value: hasKubernetes } = useAnswer(
+    async () => REGISTRY.startsWith(escaped(root)) && Boolean((await api.namespaces().next()).value?.length),
+  );
+  const hidden: readonly string[] = [
+    ...(isAdmin ? [] : ADMIN_VIEWS),
+    ...(hasKubernetes ? [] : ["kubernetes"]),
+  ];
+  const views = VIEWS.filter((name) => !hidden.includes(name));
   return (
     <header>
       <span class="brand">
@@ -102,7 +113,7 @@ function Header({ view, health }: { readonly view: Place["view"]; readonly healt
             key={name}
             href={linkTo(name)}
             aria-current={name === view && "page"}
-            aria-keyshortcuts={`${index + 1}`}
+            aria-keyshortcuts={`${(index + 1) % 10}`}
             onKeyDown={moveInTree}
           >
             {name}
@@ -131,9 +142,8 @@ function healthOf({ value: report, problem }: Polled<ClusterReport>): Health {
   if (problem !== undefined) return { tone: "critical", text: "No contact" };
   if (report === undefined) return { tone: "neutral", text: "Connecting" };
   if (report.outage !== undefined) return { tone: "critical", text: "Unavailable" };
-  const alarms = report.findings.filter(({ severity }) => severity !== "advice");
-  const [worst] = alarms;
+  const worst = report.findings.find(({ severity }) => severity !== "advice");
   return worst === undefined
     ? { tone: "good", text: "Healthy" }
-    : { tone: worst.severity, text: counted(alarms.length, "alarm") };
+    : { tone: worst.severity, text: findingsText(report.findings) };
 }

@@ -1,13 +1,12 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type Problem, problemOf, sleep, type Watched } from "../api.ts";
-import { excerpt } from "../bytes-text.ts";
 import type { Stamp } from "../listings.ts";
+import { valueExcerpt } from "../value-excerpt.ts";
 import { type Kind, kindOf } from "./change-kind.tsx";
 import { useViewer } from "./viewer.ts";
 
 const ROWS_MAX = 200;
 const OTHERS_MAX = 8;
-const EXCERPT_BYTES = 120;
 const RETRY_MS = 1_000;
 /** The page is drawn at most this often, however fast the changes come. */
 const DRAW_MS = 200;
@@ -83,9 +82,8 @@ function extended(feed: Feed, { changes, cursor }: Watched): Feed {
       rows[rows.length - 1] = { ...last, kind: both, shared, otherCount: last.otherCount + 1, others };
       continue;
     }
-    const [before, after] = [change.previous, change.value].map(
-      (value) => value && excerpt(value, EXCERPT_BYTES),
-    );
+    const before = change.previous && valueExcerpt(change.previous);
+    const after = change.value && valueExcerpt(change.value, change.previous);
     const first = { timeMs, author, revision, kind, key, shared: key, before, after };
     rows.push({ ...first, number: (last?.number ?? 0) + 1, otherCount: 0, others: [] });
   }

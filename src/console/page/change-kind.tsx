@@ -1,7 +1,13 @@
 import type { VNode } from "preact";
 import type { Change } from "../api.ts";
 
-const TONES = { created: "good", changed: "advice", deleted: "critical", unchanged: "neutral" } as const;
+const TONES = {
+  created: "good",
+  changed: "advice",
+  terminating: "warning",
+  deleted: "critical",
+  unchanged: "neutral",
+} as const;
 
 export type Kind = keyof typeof TONES;
 

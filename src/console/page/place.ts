@@ -3,7 +3,16 @@ import { escaped, unescaped } from "../bytes-text.ts";
 
 /** The node shows these only to an admin. */
 export const ADMIN_VIEWS = ["load", "audit", "principals"] as const;
-export const VIEWS = ["cluster", "keys", "changes", "past", "space", "locks", ...ADMIN_VIEWS] as const;
+export const VIEWS = [
+  "cluster",
+  "keys",
+  "changes",
+  "past",
+  "space",
+  "locks",
+  ...ADMIN_VIEWS,
+  "kubernetes",
+] as const;
 
 /** The content of the address: a view, and the key or the prefix that it is about. */
 export interface Place {

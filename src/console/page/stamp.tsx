@@ -1,5 +1,5 @@
 import type { VNode } from "preact";
-import { momentText } from "../figures.ts";
+import { exactMoment, momentText } from "../figures.ts";
 import type { Author } from "../listings.ts";
 import { linkTo } from "./place.ts";
 
@@ -8,7 +8,7 @@ const CAUSES = { expiry: "expired", lease: "lease ended", anonymous: "" } as con
 /** A moment in the viewer's time zone. The pointer reveals it exactly. */
 export function Moment({ timeMs }: { readonly timeMs: number | undefined }): VNode {
   if (timeMs === undefined) return <span class="moment muted">–</span>;
-  const exact = new Date(timeMs).toISOString();
+  const exact = exactMoment(timeMs);
   return (
     <time class="moment muted" dateTime={exact} title={exact}>
       {momentText(timeMs)}
@@ -24,5 +24,5 @@ export function By({ author }: { readonly author: Author | undefined }): VNode {
 
 /** The address of a folder as it was just before a change. A time also works where the folder has several groups. */
 export function linkBefore(prefix: Uint8Array, timeMs: number): string {
-  return linkTo("past", prefix, { from: new Date(timeMs - 1).toISOString() });
+  return linkTo("past", prefix, { from: exactMoment(timeMs - 1) });
 }

@@ -3,6 +3,7 @@ import type { ClusterReport, HistoryReport, SessionReport } from "../../console/
 import { isUnrestricted } from "../../kv/access/rights.ts";
 import { bearerOf } from "../access/authenticator.ts";
 import type { AnswerBody, Context, Input, Route } from "../http/route.ts";
+import { CONSOLE_KUBE_ROUTES } from "./console-kube.ts";
 import type { HealthOptions } from "./health-routes.ts";
 
 /** The parts of the console that come from the daemon. */
@@ -65,6 +66,7 @@ export function consoleRoutes({ node, version }: HealthOptions, source: ConsoleS
       source.cluster(rights && bearerOf(headers.authorization ?? "")),
     ),
     report("/console/history", async () => source.history()),
+    ...CONSOLE_KUBE_ROUTES,
   ];
 }
 

@@ -3,6 +3,7 @@ import { type FieldChange, fieldChanges, managerOf } from "./field-changes.ts";
 import { isSecret, masked, readStored, type Stored } from "./stored-object.ts";
 import { type Fields, type Tree, textAt, without } from "./tree.ts";
 
+const FIRST_FIELDS = 10;
 const VALUE_CHARACTERS_MAX = 80;
 /** A long value is shown from this far before its first difference. */
 const CONTEXT_CHARACTERS = 20;
@@ -44,6 +45,11 @@ export function changeLines(
   const manager = managerOf(old, next, changes);
   const lines = changes.map((change) => fieldLine(change, showing));
   return manager === undefined ? lines : [...lines, `(field manager: ${visible(manager)})`];
+}
+
+export function firstFieldLines(changes: readonly FieldChange[]): readonly string[] {
+  const lines = changes.slice(0, FIRST_FIELDS).map((change) => fieldLine(change));
+  return changes.length > FIRST_FIELDS ? [...lines, `and ${changes.length - FIRST_FIELDS} more`] : lines;
 }
 
 /** `spec.replicas: 3 → 5`. */

@@ -2,7 +2,7 @@ import type { RestoreStep } from "../../client/replies.ts";
 import { haveSameValue } from "../../kv/history/past-differences.ts";
 import { fieldChanges, isStatus } from "../objects/field-changes.ts";
 import { isTransient, type ObjectName, SERVICES } from "../objects/names.ts";
-import { fieldLine } from "../objects/object-text.ts";
+import { firstFieldLines } from "../objects/object-text.ts";
 import { isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
 import { at, type Fields, listAt, textAt } from "../objects/tree.ts";
 
@@ -22,7 +22,6 @@ export type Reason = keyof typeof REASONS;
 
 /** These objects record their node or volume, which an older state would make them forget. */
 const BOUND_FOLDERS = ["pods", "persistentvolumeclaims", "persistentvolumes"];
-const FIELDS_MAX = 10;
 
 /** What a plan remembers of an object that differs from its past. It holds no value, because there may be many. */
 export interface Candidate {
@@ -61,9 +60,7 @@ export function candidateOf(name: ObjectName, step: RestoreStep, rollsBack: bool
     uid: uidOf(old),
     ownerUids: listAt(old, "metadata", "ownerReferences").flatMap((owner) => textAt(owner, "uid") ?? []),
     bytes: before.value.length + (after?.value.length ?? 0),
-    fields: fields
-      .slice(0, FIELDS_MAX + 1)
-      .map((change, index) => (index < FIELDS_MAX ? fieldLine(change) : `and ${fields.length - index} more`)),
+    fields: firstFieldLines(fields),
     addresses: name.folder === SERVICES ? addressesOf(old) : [],
     volume: textAt(old, "spec", "volumeName"),
   };

@@ -6,6 +6,8 @@ import { isTransient, namespaceOf, type ObjectName } from "../objects/names.ts";
 import { isTerminating, readStored } from "../objects/stored-object.ts";
 import { nameOf, type Registry, type Selector } from "./registry.ts";
 
+const LATEST_ROWS_MAX = 200;
+
 /** One write of an object. */
 export interface ObjectChange extends Pick<KeyChange, "revision" | "time" | "author"> {
   readonly name: ObjectName;
@@ -62,6 +64,30 @@ export async function* objectChanges(
     });
     [from, skip] = [page.next, page.skip];
   }
+}
+
+/**
+ * The newest changes, newest first, and the `last` of the next older page. The history can only be read forwards, so
+ * this reads ever longer spans before the end. Of a revision with more changes than a page, the first are missing.
+ */
+export async function latestChanges<Row extends { readonly revision: number }>(
+  registry: Registry,
+  query: ChangesQuery,
+  rowOf: (change: ObjectChange) => Row,
+): Promise<{ readonly rows: readonly Row[]; readonly next: number | undefined }> {
+  const rows: Row[] = [];
+  for (let { last } = query, length = LATEST_ROWS_MAX; last >= query.first; last -= length, length *= 2) {
+    const first = Math.max(query.first, last - length + 1);
+    let found: readonly Row[] = [];
+    for await (const page of objectChanges(registry, { ...query, first, last }))
+      found = [...found, ...page.map(rowOf)].slice(-LATEST_ROWS_MAX);
+    rows.push(...found.toReversed());
+    const cut = rows[LATEST_ROWS_MAX - 1]?.revision;
+    if (cut === undefined) continue;
+    const whole = rows.filter(({ revision }) => revision > cut);
+    return whole.length > 0 ? { rows: whole, next: cut } : { rows, next: cut - 1 };
+  }
+  return { rows, next: undefined };
 }
 
 function isWanted(found: ObjectName, { folder, namespace, name, isAll }: ChangesQuery): boolean {

@@ -20,6 +20,8 @@ export interface Wish {
   readonly target: ObjectName;
   /** Whether an object that still exists gets its old state too. */
   readonly rollsBack: boolean;
+  /** A lower limit for the objects that differ. */
+  readonly objectsMax?: number;
 }
 
 /** Chooses the target, its contents and their dependants among the steps that would restore all keys. */
@@ -52,7 +54,7 @@ export async function choose(
 async function candidatesIn(
   registry: Registry,
   steps: AsyncIterable<RestoreStep>,
-  { target, rollsBack }: Wish,
+  { target, rollsBack, objectsMax = CANDIDATES_MAX }: Wish,
 ): Promise<readonly Candidate[]> {
   const namespace = namespaceOf(target);
   const candidates: Candidate[] = [];
@@ -61,8 +63,10 @@ async function candidatesIn(
     // No object owns one in another namespace.
     if (name === undefined || (namespace && name.namespace && name.namespace !== namespace)) continue;
     const candidate = candidateOf(name, step, rollsBack);
-    if (candidate !== undefined && candidates.push(candidate) > CANDIDATES_MAX)
-      throw misuse(`more than ${CANDIDATES_MAX} objects differ from then; use kvcli restore --prefix`);
+    if (candidate !== undefined && candidates.push(candidate) > objectsMax)
+      throw misuse(
+        `more than ${objectsMax} objects differ from then; kvcli kube restore takes ${CANDIDATES_MAX}, and kvcli restore any number`,
+      );
   }
   return candidates;
 }

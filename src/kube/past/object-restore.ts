@@ -39,7 +39,8 @@ export interface ObjectPlan {
 /** Changes nothing. Throws `bad_request` if the target did not exist at `from`, or was already terminating. */
 export async function planObjects(registry: Registry, wish: RestoreWish): Promise<ObjectPlan> {
   const { client, root, signal } = registry;
-  const { target, rollsBack: _, ...states } = wish;
+  const { target, from, seen } = wish;
+  const states = { from, ...(seen !== undefined && { seen }) };
   const onProgress = (key: Uint8Array): void => registry.onProgress(undefined, `comparing ${shownKey(key)}`);
   const restore = await client.restore({ prefix: root, ...states, keepNew: true, signal, onProgress });
   const old = await oldRecord(registry, wish, restore);
@@ -81,15 +82,22 @@ export function firstOfEachKind(candidates: readonly Candidate[]): readonly Cand
   });
 }
 
-/** Writes the stored bytes. Returns the objects that it has left, because they have changed since the plan. */
-export async function applyObjects(registry: Registry, plan: ObjectPlan): Promise<readonly ObjectName[]> {
-  const changed: ObjectName[] = [];
+/** Writes the stored bytes. In the result, the objects that have changed since the plan are among those left. */
+export async function applyObjects(
+  registry: Registry,
+  plan: ObjectPlan,
+): Promise<Pick<ObjectPlan, "puts" | "left">> {
+  const changed = new Set<string>();
   for await (const steps of roundsWithValues(registry, plan)) {
     registry.signal.throwIfAborted();
     for await (const step of plan.restore.apply(steps))
-      if (step.action === "leave") changed.push(nameIn(registry, step));
+      if (step.action === "leave") changed.add(pathOf(nameIn(registry, step)));
   }
-  return changed;
+  const hasChanged = ({ name }: Candidate): boolean => changed.has(pathOf(name));
+  const late = plan.puts
+    .filter(hasChanged)
+    .map((one): Candidate => ({ ...one, reason: "changed", fields: [] }));
+  return { puts: plan.puts.filter((one) => !hasChanged(one)), left: [...late, ...plan.left] };
 }
 
 /** A document of YAML for each object. They get new uids, so the objects that a controller owns are left to it. */

@@ -59,10 +59,10 @@ async function carryOut(run: KubeRun, wish: RestoreWish): Promise<ExitCode> {
     return EXIT_CODES.done;
   await confirmRestore(run, "objects");
   const consequence = "some objects may be back; repeat the command for the rest";
-  const changed = await inRegistry(run, (registry) => applyObjects(registry, plan), consequence);
-  for (const name of changed)
-    printResult(run, stepResult({ name, fate: "changed", reason: "changed", fields: [] }));
-  const [put, leave] = [plan.puts.length - changed.length, plan.left.length + changed.length];
+  const { puts, left } = await inRegistry(run, (registry) => applyObjects(registry, plan), consequence);
+  const changed = left.filter(({ reason }) => reason === "changed");
+  for (const one of changed) printResult(run, stepResult(one));
+  const [put, leave] = [puts.length, left.length];
   printResult(run, {
     kind: "kube-restore",
     json: { ...revisionFields(plan.restore), put, leave, changed: changed.length },
@@ -99,12 +99,7 @@ function printManifests(run: KubeRun, plan: ObjectPlan): Promise<void> {
   });
 }
 
-function stepResult({
-  name,
-  fate,
-  reason,
-  fields,
-}: Pick<Candidate, "name" | "fate" | "reason" | "fields">): Result {
+function stepResult({ name, fate, reason, fields }: Candidate): Result {
   const action = reason === undefined ? "put" : "leave";
   const head = `${action} ${visible(fullLabelOf(name))}  (${reason === undefined ? fate : REASONS[reason]})`;
   return {

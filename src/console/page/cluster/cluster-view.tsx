@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
-import { counted, figure } from "../../figures.ts";
+import { counted, figure, withLocalTimes } from "../../figures.ts";
 import type { ClusterReport, FindingReport } from "../../reports.ts";
 import { Facts } from "../facts.tsx";
 import { Activity } from "./activity.tsx";
@@ -16,7 +16,7 @@ export function ClusterView({ report }: { readonly report: ClusterReport }): VNo
   return (
     <>
       <Summary report={report} />
-      <Findings label="Alarms" findings={findings.filter((finding) => !advice.includes(finding))} />
+      <Findings label="Findings" findings={findings.filter((finding) => !advice.includes(finding))} />
       <section class="card cluster">
         <ClusterMap report={report} />
         <Members members={members} />
@@ -61,7 +61,7 @@ function Findings(props: { readonly label: string; readonly findings: readonly F
           <span class="pill">{severity}</span>
           <div>
             <strong>
-              {subject}: {evidence}
+              {subject}: {withLocalTimes(evidence)}
             </strong>
             <p class="muted">{consequence}</p>
           </div>

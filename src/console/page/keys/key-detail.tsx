@@ -1,8 +1,10 @@
 import type { VNode } from "preact";
-import { useContext, useState } from "preact/hooks";
+import { useContext, useMemo, useState } from "preact/hooks";
+import { isSecret, objectIn } from "../../../kube/objects/stored-object.ts";
 import type { Change, Stored } from "../../api.ts";
-import { escaped, excerpt } from "../../bytes-text.ts";
+import { escaped } from "../../bytes-text.ts";
 import { counted, figure } from "../../figures.ts";
+import { valueExcerpt } from "../../value-excerpt.ts";
 import { ChangeKind, kindOf } from "../change-kind.tsx";
 import { Facts } from "../facts.tsx";
 import { Notice } from "../notice.tsx";
@@ -16,7 +18,6 @@ import { Difference, Value } from "./value.tsx";
 
 const POLL_MS = 1_000;
 const CHANGES = 10;
-const EXCERPT_BYTES = 120;
 
 interface Seen {
   /** Undefined if the key does not exist. */
@@ -33,6 +34,8 @@ export function KeyDetail({ name: key }: { readonly name: Uint8Array }): VNode {
     generation,
   );
   const seen = loaded?.seen;
+  // The editor would show the data of a Secret.
+  const isEditable = useMemo(() => !isSecret(objectIn(seen)), [seen?.value]);
   return (
     <div class="stack">
       <a class="narrow-only" href={linkTo("keys")}>
@@ -43,9 +46,15 @@ export function KeyDetail({ name: key }: { readonly name: Uint8Array }): VNode {
           <h1 class="grow key">{escaped(key)}</h1>
           {begin && seen && (
             <>
-              <button type="button" aria-keyshortcuts="e" onClick={() => begin({ kind: "edit", key, seen })}>
-                Edit
-              </button>
+              {isEditable && (
+                <button
+                  type="button"
+                  aria-keyshortcuts="e"
+                  onClick={() => begin({ kind: "edit", key, seen })}
+                >
+                  Edit
+                </button>
+              )}
               <button
                 type="button"
                 class="title critical"
@@ -83,6 +92,10 @@ function History({ name, seen }: Seen & { readonly name: Uint8Array }): VNode {
   const paged = usePages(() => api.history(name), CHANGES, `${generation} ${seen?.revision}`);
   const [chosen, choose] = useState<number>();
   const changes = paged.items ?? [];
+  const excerpts = useMemo(
+    () => changes.map(({ value }, index) => value && valueExcerpt(value, changes[index + 1]?.value)),
+    [paged],
+  );
   const open = chosen ?? changes[0]?.revision;
   return (
     <section class="card stack history" aria-label="History">
@@ -98,7 +111,7 @@ function History({ name, seen }: Seen & { readonly name: Uint8Array }): VNode {
             >
               <span>{change.revision}</span>
               <ChangeKind kind={kindOf(change)} />
-              <span class="excerpt grow muted">{change.value && excerpt(change.value, EXCERPT_BYTES)}</span>
+              <span class="excerpt grow muted">{excerpts[index]}</span>
               <By author={change.author} />
               <Moment timeMs={change.timeMs} />
             </button>

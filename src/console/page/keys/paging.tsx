@@ -15,10 +15,15 @@ export interface Paged<Item> {
 }
 
 /** Shows a list `step` items at a time. When `trigger` changes, the old items stay until the new ones are there. */
-export function usePages<Item>(open: () => Pages<Item>, step: number, trigger: unknown): Paged<Item> {
+export function usePages<Item>(
+  open: (signal: AbortSignal) => Pages<Item>,
+  step: number,
+  trigger: unknown,
+): Paged<Item> {
   const [paged, setPaged] = useState<Paged<Item>>({});
   useEffect(() => {
-    const pages = open();
+    const stop = new AbortController();
+    const pages = open(stop.signal);
     const loaded: Item[] = [];
     let isOver = false;
     const load = async (wanted: number): Promise<Paged<Item>> => {
@@ -38,6 +43,7 @@ export function usePages<Item>(open: () => Pages<Item>, step: number, trigger: u
     void show(Math.max(step, paged.items?.length ?? 0));
     return () => {
       isOver = true;
+      stop.abort();
     };
   }, [trigger]);
   return paged;

@@ -1,7 +1,9 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
+import { changeLines, storedText } from "../../../kube/objects/object-text.ts";
+import { isSecret, readStored, type Stored } from "../../../kube/objects/stored-object.ts";
 import { valueText } from "../../bytes-text.ts";
-import { difference } from "../../difference.ts";
+import { difference, type Stretch } from "../../difference.ts";
 import { counted } from "../../figures.ts";
 import { indentedJson } from "../../indented-json.ts";
 
@@ -11,6 +13,38 @@ const TAGS = { added: "ins", removed: "del", same: "span", skipped: "em" } as co
 
 /** A value as text. It says so when the text is not exactly what is stored. */
 export function Value({ bytes }: { readonly bytes: Uint8Array }): VNode {
+  const stored = useMemo(() => readStored(bytes), [bytes]);
+  return stored === undefined ? <Bytes bytes={bytes} /> : <KubeObject stored={stored} bytes={bytes} />;
+}
+
+function KubeObject({ stored, bytes }: { readonly stored: Stored; readonly bytes: Uint8Array }): VNode {
+  // Another value is masked again.
+  const [revealed, reveal] = useState<Stored>();
+  const isRevealed = revealed === stored;
+  const hasSecrets = isSecret(stored.object);
+  const yaml = useMemo(() => storedText(stored, { showsSecrets: isRevealed }), [stored, isRevealed]);
+  return (
+    <>
+      {isRevealed && !hasSecrets ? (
+        <Bytes bytes={bytes} />
+      ) : (
+        <pre class="value">
+          <Clipped text={yaml} />
+        </pre>
+      )}
+      <label class="check muted">
+        <input
+          type="checkbox"
+          checked={isRevealed}
+          onChange={() => reveal(isRevealed ? undefined : stored)}
+        />
+        {hasSecrets ? "Show the Secret's data" : "Show the stored bytes"}
+      </label>
+    </>
+  );
+}
+
+function Bytes({ bytes }: { readonly bytes: Uint8Array }): VNode {
   const { text, isEscaped } = useMemo(() => valueText(bytes), [bytes]);
   const indented = useMemo(() => indentedJson(text), [text]);
   const [isIndented, setIndented] = useState(true);
@@ -35,7 +69,7 @@ export function Difference({
   before,
   after,
 }: Readonly<Record<"before" | "after", Uint8Array | undefined>>): VNode {
-  const stretches = useMemo(() => difference(before, after), [before, after]);
+  const stretches = useMemo(() => stretchesOf(before, after), [before, after]);
   return (
     <pre class="difference">
       {stretches.map(({ kind, text }, index) => {
@@ -48,6 +82,16 @@ export function Difference({
       })}
     </pre>
   );
+}
+
+function stretchesOf(before: Uint8Array | undefined, after: Uint8Array | undefined): readonly Stretch[] {
+  const fields = changeLines(before, after, { isFull: true });
+  if (fields !== undefined) return [{ kind: "same", text: fields.join("\n") }];
+  const [old, next] = [before, after].map((value) => {
+    const stored = readStored(value);
+    return stored === undefined ? value : new TextEncoder().encode(storedText(stored, {}));
+  });
+  return difference(old, next);
 }
 
 function Clipped({ text }: { readonly text: string }): VNode {

@@ -1,10 +1,11 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { problemOf } from "../../api.ts";
-import { escaped, excerpt } from "../../bytes-text.ts";
+import { escaped } from "../../bytes-text.ts";
 import { momentText } from "../../figures.ts";
 import type { PastKey } from "../../listings.ts";
 import { pastPoint } from "../../past-point.ts";
+import { valueExcerpt } from "../../value-excerpt.ts";
 import { ChangeKind } from "../change-kind.tsx";
 import { type Field, Filter } from "../filter.tsx";
 import { ListEnd, usePages } from "../keys/paging.tsx";
@@ -16,7 +17,6 @@ import { useViewer } from "../viewer.ts";
 import { RestoreDialog } from "./restore-dialog.tsx";
 
 const ROWS = 100;
-const EXCERPT_BYTES = 120;
 const AGES = ["1m", "10m", "1h"];
 const FIELDS: readonly Field[] = [
   { kind: "text", name: "at", label: "Prefix", example: "all keys" },
@@ -116,7 +116,7 @@ function Row({ row }: { readonly row: PastKey }): VNode {
       <button type="button" class="entry" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
         <ChangeKind kind={kind} />
         <span class="name">{escaped(key)}</span>
-        <span class="excerpt grow muted">{value && excerpt(value, EXCERPT_BYTES)}</span>
+        <span class="excerpt grow muted">{value && valueExcerpt(value)}</span>
         <By author={author} />
         {kind !== "unchanged" && <Moment timeMs={timeMs} />}
       </button>

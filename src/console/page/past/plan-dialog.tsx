@@ -1,0 +1,110 @@
+import type { ComponentChildren, VNode } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { type Problem, problemOf } from "../../api.ts";
+import { counted, figure } from "../../figures.ts";
+import type { PlanReport } from "../../reports.ts";
+import { Facts } from "../facts.tsx";
+import { Notice } from "../notice.tsx";
+import type { Polled } from "../polling.ts";
+
+const ACTIONS = {
+  put: { label: "put back", tone: "good" },
+  delete: { label: "delete", tone: "critical" },
+  leave: { label: "leave", tone: "neutral" },
+} as const;
+
+type Attempt =
+  | { readonly kind: "none" | "busy" }
+  | { readonly kind: "failed"; readonly problem: Problem }
+  | { readonly kind: "done"; readonly result: PlanReport };
+
+interface PlanProps {
+  readonly moment: string;
+  readonly subject: string;
+  /** What the plan counts, in the singular. */
+  readonly noun: string;
+  readonly planned: Polled<PlanReport>;
+  readonly apply: (plan: PlanReport) => Promise<PlanReport>;
+  readonly onClose: () => void;
+  /** Makes the content below the steps. */
+  readonly children: (attempt: Attempt) => ComponentChildren;
+}
+
+/** Shows the plan of a restore, applies it on request, and shows the result. The focus starts on the harmless button. */
+export function PlanDialog({ moment, subject, noun, planned, apply, onClose, children }: PlanProps): VNode {
+  const { value: plan, problem } = planned;
+  const dialog = useRef<HTMLDialogElement>(null);
+  const closing = useRef<HTMLButtonElement>(null);
+  const [attempt, setAttempt] = useState<Attempt>({ kind: "none" });
+  const result = attempt.kind === "done" ? attempt.result : undefined;
+  useLayoutEffect(() => dialog.current?.showModal(), []);
+  useLayoutEffect(() => closing.current?.focus(), [result]);
+  const begin = async (): Promise<void> => {
+    if (plan === undefined || attempt.kind === "busy") return;
+    setAttempt({ kind: "busy" });
+    await apply(plan).then(
+      (done) => setAttempt({ kind: "done", result: done }),
+      (error) => setAttempt({ kind: "failed", problem: problemOf(error) }),
+    );
+  };
+  const shown = result ?? plan;
+  const count = (plan?.put ?? 0) + (plan?.delete ?? 0);
+  return (
+    <dialog ref={dialog} class="card" aria-label="Restore" onClose={onClose}>
+      <div class="stack">
+        <h2>{result === undefined ? `Restore to ${moment}` : `Restored to ${moment}`}</h2>
+        <p class="key">{subject}</p>
+        {shown !== undefined && <Steps plan={shown} isDone={result !== undefined} />}
+        {shown === undefined && problem === undefined && <p class="hint">Making the plan…</p>}
+        {children(attempt)}
+        {result === undefined && (
+          <p class="muted">
+            The old values are written as new changes. Any {noun} that changes after this plan is left alone.
+          </p>
+        )}
+        <Notice text={attempt.kind === "failed" ? failureText(attempt.problem, noun) : problem?.detail} />
+        <div class="bar buttons">
+          <button type="button" ref={closing} onClick={() => dialog.current?.close()}>
+            {attempt.kind === "none" ? "Cancel" : "Close"}
+          </button>
+          {result === undefined && count > 0 && (
+            <button type="button" class="primary" aria-disabled={attempt.kind === "busy"} onClick={begin}>
+              {attempt.kind === "busy" ? "Restoring…" : `Restore ${counted(count, noun)}`}
+            </button>
+          )}
+        </div>
+      </div>
+    </dialog>
+  );
+}
+
+function Steps({ plan, isDone }: { readonly plan: PlanReport; readonly isDone: boolean }): VNode {
+  const { put, delete: deleted, leave, steps } = plan;
+  const unlisted = put + (deleted ?? 0) + leave - steps.length;
+  const facts = {
+    [isDone ? "Put back" : "To put back"]: figure(put),
+    ...(deleted !== undefined && { [isDone ? "Deleted" : "To delete"]: figure(deleted) }),
+    [isDone ? "Left alone" : "To leave alone"]: figure(leave),
+  };
+  return (
+    <>
+      <Facts facts={facts} />
+      <ul class="value steps" aria-label="Steps">
+        {steps.map(({ name, action, detail }) => (
+          <li key={name}>
+            <span class={`pill kind ${ACTIONS[action].tone}`}>{ACTIONS[action].label}</span>
+            <span>
+              {name} <span class="muted">{detail}</span>
+            </span>
+          </li>
+        ))}
+        {unlisted > 0 && <li class="muted">and {figure(unlisted)} more</li>}
+      </ul>
+    </>
+  );
+}
+
+/** A restore takes several writes, so any failure may come after some of them. */
+function failureText({ detail }: Problem, noun: string): string {
+  return `The restore did not finish, and some ${noun}s may be back already: ${detail}. It is safe to press the button again.`;
+}
