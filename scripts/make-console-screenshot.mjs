@@ -1,6 +1,7 @@
 // Without an argument it writes docs/console.png. That takes two minutes, because the plots have to fill.
 // Given a directory, it writes every view there instead, wide and narrow, and does not wait for the plots. Names of
-// pictures after the directory choose among them. Needs a build and Chromium.
+// pictures after the directory choose among them. docs/kubernetes.png is kubernetes-1440.png.
+// Needs a build and Chromium.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -10,6 +11,7 @@ import { DevCluster } from "../build/src/dev/cluster.js";
 import { formatToken, newToken, verifierOf } from "../build/src/io/principal-token.js";
 import { openBrowser } from "../build/test/e2e/browser.js";
 import { withDirectory } from "../build/test/e2e/with-cluster.js";
+import { replay } from "../build/test/kube/recorded.js";
 
 const [gallery, ...chosen] = process.argv.slice(2);
 const PICTURE = fileURLToPath(new URL("../docs/console.png", import.meta.url));
@@ -79,7 +81,13 @@ function picturesOf(page, revision) {
     moment: ["past", () => see(".example")],
     past: [`${past}&all=yes`, () => click(".past .entry:has-text('limits')")],
     restore: [past, () => click("text=Restore…").then(() => see(".steps li"))],
-    mistyped: ["past?from=yesterday", () => see("[role=alert]")],
+    mistyped: ["past?from=noon", () => see("[role=alert]")],
+    kubernetes: [
+      "kubernetes?namespace=shop&object=deployment",
+      () => see(".kube del").then(() => see(".timeline pre")),
+    ],
+    objects: ["kubernetes", () => click(".kube .primary").then(() => see(".steps li"))],
+    secret: ["keys?at=/registry/secrets/shop/database", () => see(".difference")],
     space: ["space", () => see(".list")],
     locks: ["locks", () => click("summary").then(() => see(".attached a"))],
     load: ["load?by=key", () => see(".list")],
@@ -102,6 +110,7 @@ async function tour(page, url, { revision, startLoad }) {
       await page.setViewportSize(size);
       await page.emulateMedia({ colorScheme });
       const path = join(gallery, `${name}-${size.width}.png`);
+      if (name === "kubernetes" && size === WIDE) await page.setViewportSize({ ...WIDE, height: 560 });
       await page.screenshot({ path, fullPage: name === "cluster" });
     }
     await page.keyboard.press("Escape");
@@ -145,6 +154,7 @@ await withDirectory(async (dir) => {
   let admitted = {};
   try {
     admitted = await admit(cluster);
+    if (gallery !== undefined) await replay(admitted.ops.client);
     const revision = await fill(admitted);
     await shoot(cluster, admitted, { revision, startLoad: () => void load(admitted, stop.signal) });
   } finally {

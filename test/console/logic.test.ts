@@ -1,9 +1,12 @@
 import fc from "fast-check";
 import t from "tap";
 import { concatBytes, equalBytes } from "../../src/base/bytes.ts";
+import { problemOf } from "../../src/console/api.ts";
 import { escaped, excerpt, unescaped, valueBytes, valueText } from "../../src/console/bytes-text.ts";
 import { difference } from "../../src/console/difference.ts";
+import { exactMoment, findingsText } from "../../src/console/figures.ts";
 import { indentedJson } from "../../src/console/indented-json.ts";
+import { pastPoint } from "../../src/console/past-point.ts";
 import { axisEnd, shapesOf } from "../../src/console/plot-shapes.ts";
 import { parseKey } from "../../src/text/key-text.ts";
 
@@ -54,4 +57,20 @@ t.test("a difference hides no change, and folds what is unchanged", async (t) =>
 t.test("a plot has a round axis, and draws no line where nothing was measured", async (t) => {
   t.strictSame([0, 1, 47, 81, 13_300].map(axisEnd), [1, 1, 60, 100, 20_000]);
   t.equal(shapesOf([1, 2, 3, 4], [5, 0, null, 7], 9).line, "M1,5 2,0h0M4,7h0");
+});
+
+t.test("findings are counted by their severity, and none is called an alarm", async (t) => {
+  const findings = (["critical", "warning", "warning", "advice"] as const).map((severity) => ({ severity }));
+  t.equal(findingsText(findings), "1 critical, 2 warnings");
+  t.equal(findingsText(findings.slice(2)), "1 warning");
+});
+
+t.test("an exact moment is local, and a local time that occurs twice is explained", async (t) => {
+  const zone = process.env["TZ"];
+  t.teardown(() =>
+    zone === undefined ? delete process.env["TZ"] : Object.assign(process.env, { TZ: zone }),
+  );
+  process.env["TZ"] = "America/St_Johns";
+  t.equal(exactMoment(Date.parse("2026-01-01T01:00:00.123Z")), "2025-12-31T21:30:00.123-03:30");
+  t.match(problemOf(t.throws(() => pastPoint("2026-11-01 01:30", new Date()))).detail, "occurs twice");
 });

@@ -6,6 +6,7 @@ import { openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.ts";
 import type { Role } from "../../src/kv/access/principal.ts";
+import { replay } from "../kube/recorded.ts";
 import { CHROMIUM, NO_CHROMIUM, openBrowser } from "./browser.ts";
 
 const MARKUP = "<img src=x onerror=alert(1)>";
@@ -25,7 +26,7 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
 
   const browser = await openBrowser();
   t.teardown(() => browser.close());
-  const page = await browser.newPage({ viewport: { width: 390, height: 844 } });
+  const page = await browser.newPage({ viewport: { width: 390, height: 844 }, timezoneId: "Asia/Tokyo" });
   const complaints: string[] = [];
   page.on("pageerror", ({ message }) => complaints.push(message));
   page.on("console", (message) => /^Failed to load/.test(message.text()) || complaints.push(message.text()));
@@ -83,9 +84,18 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await page.goto(`${url}/#audit`);
   await see(".hint", "Your token does not allow this");
   t.equal(await page.locator("header a").last().innerText(), "Locks", "it has no tabs for an admin's views");
-  const put =
-    "fetch('v1/kv/app/a', { method: 'PUT', headers: { authorization: 'Bearer ' + sessionStorage.token } })";
-  t.equal(await page.evaluate(`${put}.then(({ status }) => status)`), 403);
+  for (const [method, path] of [
+    ["PUT", "v1/kv/app/a"],
+    ["GET", "console/kube/changes"],
+    ["POST", "console/kube/restore"],
+  ]) {
+    const options = `{ method: '${method}', headers: { authorization: 'Bearer ' + sessionStorage.token } }`;
+    t.equal(
+      await page.evaluate(`fetch('${path}', ${options}).then(({ status }) => status)`),
+      403,
+      `${method} ${path}`,
+    );
+  }
   await client.revokePrincipal("reader");
   await see(".sign-in", "revoked");
   t.equal(await page.evaluate("sessionStorage.length"), 0, "a revoked token is forgotten");
@@ -164,8 +174,18 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await click("Restore 2 keys");
   await see("dialog li", /^leaveapp\/colour it changed/);
   t.strictSame([await stored(`app/${MARKUP}`), await stored("app/colour")], [MARKUP, "later"]);
+  for (const wanted of [undefined, MARKUP]) {
+    await click("Undo this restore…");
+    await click("Restore 1 key");
+    await see("dialog h2", "Restored");
+    t.strictSame([await stored(`app/${MARKUP}`), await stored("app/colour")], [wanted, "later"], "an undo");
+  }
   await press("Escape");
   await page.locator("dialog").waitFor({ state: "detached" });
+
+  // A time in a message of the node is the viewer's too.
+  await page.goto(`${url}/#past?from=2999-01-01T00:00:00Z`);
+  await see("[role=alert]", /^2999-01-01 09:00:00 is in the future[^Z]*$/);
 
   // An admin sees space, locks, load, the audit trail and principals.
   await click("Sign out");
@@ -200,6 +220,30 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await see(".changes li", MARKUP);
   await isTidy("the changes");
 
+  // Kubernetes gets a view, in which a button brings a namespace back. A Secret shows only on request.
+  await replay(client);
+  await client.put(`/registry/roles/shop/${MARKUP}`, "k8s:enc:aescbc:v1:");
+  await page.reload();
+  await see("header a", "kubernetes");
+  await press("0");
+  await see(".timeline li", MARKUP);
+  await page.getByLabel("Kind or object").fill("deploy");
+  await press("Enter");
+  await see(".timeline li", /deployment\/web in shop by kubectlspec.replicas: 3 → 5/);
+  await isTidy("the timeline");
+  await page.locator("[aria-label=Namespaces] button").press("Enter");
+  await see("dialog .warning", "the content of a volume");
+  await page.locator("dialog .primary").press("Enter");
+  await see("dialog h2", "Restored");
+  await page.goto(`${url}/#keys?at=/registry/secrets/shop/database`);
+  await see(".history ins", "password: (masked)");
+  t.notMatch(await page.content(), /swordfish|c3dvcmRm/);
+  await page.getByLabel("Show the Secret's data").press("Space");
+  await see(".value", "password: c3dvcmRmaXNo");
+  await page.goto(`${url}/#keys?at=/registry/configmaps/shop/settings`);
+  await see(".value", /banner: \|\s+<img/);
+  await isTidy("an object");
+
   // The page follows the loss of the leader, of the majority, and of its own node.
   await press("1");
   await see(".plot", /Processor.*used \d/);
@@ -207,10 +251,10 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await see("h1", "n1 leads");
   await cluster.kill("n1");
   await see("h1", /n[23] leads/);
-  await see("[aria-label=Alarms] li", /n1: no answer.*systemctl status kvd/);
+  await see("[aria-label=Findings] li", /n1: no answer.*systemctl status kvd/);
   await isTidy("the cluster");
   await cluster.kill("n2");
-  await see("[aria-label=Alarms] li", /no majority.*kvadm recover/s);
+  await see("[aria-label=Findings] li", /no majority.*kvadm recover/s);
   await press("t");
   await page.reload();
   await see("h1", "unavailable");

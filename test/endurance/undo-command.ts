@@ -7,11 +7,13 @@ import { parseArgs } from "node:util";
 import type { Client } from "../../src/client/client.ts";
 import type { DevCluster } from "../../src/dev/cluster.ts";
 import { withCluster } from "../e2e/with-cluster.ts";
+import { replay, valuesOf } from "../kube/recorded.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 
 /** Times `kvcli du`, `kvcli diff` and `kvcli restore` on one node with many keys, and fails unless all keys come back. */
 
-const USAGE = "npm run check -- undo [--keys 1000000]";
+const USAGE =
+  "npm run check -- undo [--keys 1000000] [--kube]   (--kube: kvcli kube, with a tenth as many objects)";
 const BATCH_KEYS = 1_000;
 const WRITERS = 100;
 /** A prime. */
@@ -19,7 +21,11 @@ const STRIDE = 618_041;
 const PATIENT = { timeoutMs: 600_000 };
 
 const { values } = parseArgs({
-  options: { keys: { type: "string", default: "1000000" }, help: { type: "boolean" } },
+  options: {
+    keys: { type: "string", default: "1000000" },
+    kube: { type: "boolean" },
+    help: { type: "boolean" },
+  },
 });
 const keys = Number(values.keys);
 if (values.help || !Number.isSafeInteger(keys) || keys < 1) {
@@ -86,7 +92,34 @@ async function measure(cluster: DevCluster, title: string, line: string): Promis
   console.log(`${title}: ${seconds} s, ${client} MiB in kvcli, ${node} MiB in the node`);
 }
 
+/** A small namespace is deleted, and then a large one of recorded ConfigMaps, Secrets and Deployments. */
+async function checkObjects(cluster: DevCluster, client: Client): Promise<void> {
+  const paths = ["configmaps/shop/settings", "secrets/shop/database", "deployments/shop/web"];
+  const kinds = paths.map(
+    (path) => [`/registry/${path.replace("shop", "mall")}`, valuesOf(path)[0]!] as const,
+  );
+  await client.put("/registry/namespaces/mall", valuesOf("namespaces/shop")[0]!);
+  for (let first = 0; first < keys / 10; first += BATCH_KEYS) {
+    const [prefix, value] = kinds[first % kinds.length]!;
+    await client.putAll(
+      Array.from({ length: BATCH_KEYS }, (_, index) => [prefix + (first + index), value]),
+      PATIENT,
+    );
+  }
+  await replay(client);
+  await measure(cluster, "the changes of the small namespace", "kube changes -n shop");
+  await measure(cluster, "all changes", "kube changes");
+  await measure(cluster, "the restore of the small namespace", "kube restore ns/shop --yes");
+  const digest = await digestOf(client);
+  await client.delete("/registry/namespaces/mall");
+  for (const [prefix] of kinds) await client.deleteRange({ prefix, ...PATIENT });
+  await measure(cluster, "the restore of the large one", "kube restore ns/mall --yes");
+  if ((await digestOf(client)) !== digest) throw new Error("the restored objects differ");
+  console.log(`all ${keys / 10} objects are back`);
+}
+
 await withCluster(async (cluster, client) => {
+  if (values.kube) return checkObjects(cluster, client);
   const revision = await fill(client);
   const digest = await digestOf(client);
   await measure(cluster, "du", "du");

@@ -10,7 +10,16 @@ export function definitionOf(kind: string): object {
       group: "example.com",
       scope: "Namespaced",
       names: { plural, kind },
-      versions: [{ name: "v1", served: true, storage: true, schema }],
+      versions: [
+        {
+          name: "v1",
+          served: true,
+          storage: true,
+          schema,
+          subresources: { status: {} },
+          additionalPrinterColumns: [{ name: "Size", type: "integer", jsonPath: ".spec.size" }],
+        },
+      ],
     },
   };
 }

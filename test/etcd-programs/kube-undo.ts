@@ -33,7 +33,7 @@ export async function checkKubeUndo(site: Site): Promise<void> {
   const controllers = site.start(
     "apps",
     "controllers",
-    `kube-controller-manager --kubeconfig=${api.config} --secure-port=0 --leader-elect=false`,
+    `kube-controller-manager --kubeconfig=${api.config} --secure-port=0 --leader-elect=false --kube-api-qps=500`,
   );
   await kubectl("wait crd --all --for=condition=Established");
   const gadget = { apiVersion: "example.com/v1", kind: "Gadget", metadata: { name: "lamp" } };
@@ -49,7 +49,12 @@ export async function checkKubeUndo(site: Site): Promise<void> {
   await kubectl("wait pvc --all -A --for=jsonpath={.status.phase}=Bound --timeout=2m");
   const before = await uidsOf(story);
   await deleteAndRestore(story);
-  await Promise.all([sleep(SETTLE_MS), compareDecoded(story)]);
+  const settled = sleep(SETTLE_MS);
+  await kubectl("apply -f copy.yaml");
+  site.say("kubectl has applied the manifests of a deleted namespace");
+  await compareDecoded(story);
+  await rollBack(story);
+  await settled;
   assert.deepEqual(await uidsOf(story), before);
   assert.ok(await havePods(), "the deployments have pods again");
   assert.equal(await kubectl("get pv/shop pv/archive -o jsonpath={..status.phase}"), "Bound Bound");
@@ -77,24 +82,40 @@ async function deleteAndRestore({ site, kvd, kubectl }: Story): Promise<void> {
   await kvd.run(backUp);
   await kubectl("delete -n store deployment/web crd/gadgets.example.com ns/shop ns/archive ns/copy");
   await kubectl("wait replicasets --all -n store --for=delete");
-  site.write("history.jsonl", await kvd.run("kvcli watch --prefix /registry/ --from 1 --timeout 5s -o json"));
-  const changes = await kvd.run("kvcli kube changes -n shop");
+  site.say("three namespaces, a deployment and a definition are deleted");
+  const [changes, history, manifests] = await Promise.all([
+    kvd.run("kvcli kube changes -n shop"),
+    kvd.run("kvcli watch --prefix /registry/ --from 1 --timeout 5s -o json"),
+    kvd.run("kvcli kube restore namespace/copy --manifests --show-secrets"),
+    kvd.run(backUp),
+    ...["namespace/shop", "deployment/web -n store", "crd/gadgets.example.com"].map(async (target) => {
+      const count = Number(await kvd.run(`kvcli kube restore ${target} --yes -o value`));
+      site.say(`${target}: ${count} objects are back`);
+    }),
+  ]);
+  site.write("history.jsonl", history);
+  site.write("copy.yaml", manifests);
   assert.match(changes, /changed +deployment\/web -n shop {2}manager=kubectl\n +spec.replicas: 3 → 5\n/);
   assert.match(changes, /terminating +namespace\/shop\n.*deleted +namespace\/shop\n/s);
   assert.doesNotMatch(changes, /event\/|status\./);
-  for (const target of ["namespace/shop", "deployment/web -n store", "crd/gadgets.example.com"])
-    site.say(
-      `${target}: ${await kvd.run(`kvcli kube restore ${target} --yes -o value`)}`.replace("\n", " are back"),
-    );
-  assert.match(await kvd.run("kvcli kube restore namespace/shop"), /nothing to restore/);
-  site.write("copy.yaml", await kvd.run("kvcli kube restore namespace/copy --manifests --show-secrets"));
-  await kubectl("apply -f copy.yaml");
-  site.say("kubectl has applied the manifests of a deleted namespace");
-  await kvd.run(backUp);
   await kvd.run("kvadm compact --history 1s");
   await assert.rejects(kvd.run("kvcli kube restore namespace/archive --yes"), /the history has no deletion/);
   await kvd.run("kvcli kube restore namespace/archive --from backup --identity backup.key --yes");
   site.say("a namespace is back from an encrypted backup, after its history has gone");
+}
+
+async function rollBack({ site, kvd, kubectl }: Story): Promise<void> {
+  const at = new Date().toISOString();
+  const hasPods = (count: number) =>
+    kubectl(`wait replicasets --all -n store --for=jsonpath={.status.replicas}=${count}`);
+  await kubectl("scale deployment/web -n store --replicas=1");
+  await hasPods(1);
+  assert.match(
+    await kvd.run(`kvcli kube restore deployment/web -n store --at ${at} --yes`),
+    /spec.replicas: 1 → 3/,
+  );
+  await hasPods(3);
+  site.say("a deployment is rolled back, and its controller has followed");
 }
 
 /** The store has no `resourceVersion`, and protobuf has no null. */
@@ -108,18 +129,17 @@ async function compareDecoded({ site, kvd, kubectl }: Story): Promise<void> {
   for (const { object, mod_revision: revision } of records) {
     const twin = served.find(
       ({ apiVersion, metadata }) =>
-        metadata.resourceVersion === `${revision}` && apiVersion === object.apiVersion,
+        metadata.resourceVersion === `${revision}` &&
+        metadata.uid === object.metadata.uid &&
+        apiVersion === object.apiVersion,
     );
     if (twin === undefined) continue;
     assert.deepEqual({ ...object, metadata: { ...object.metadata, resourceVersion: `${revision}` } }, twin);
     kinds.add(twin.kind);
   }
-  // The API server stores these in version v1beta1, and the only Lease changes too often to be caught.
-  const excused = ["CustomResourceDefinition", "Lease"];
+  // The only Lease may have changed between the two reads.
   assert.deepEqual(
-    [...new Set(served.map(({ kind }) => kind))].filter(
-      (kind) => !kinds.has(kind) && !excused.includes(kind),
-    ),
+    served.map(({ kind }) => kind).filter((kind) => !kinds.has(kind) && kind !== "Lease"),
     [],
   );
   site.say(`the decoded objects of ${kinds.size} kinds equal those of kubectl`);

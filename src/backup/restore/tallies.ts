@@ -19,12 +19,19 @@ interface Tally {
 }
 
 /** Oldest first. Rejects with BackupDamage. */
-export async function talliesOf(
+export async function talliesOf(reading: Reading, filter: Filter): Promise<readonly Tally[]> {
+  const tallies = new Map<string, Tally>();
+  await visitChanges(reading, filter, (change) => add(tallies, change));
+  return [...tallies.values()].sort((left, right) => left.firstMs - right.firstMs);
+}
+
+/** The changes of each key come oldest first. Rejects with BackupDamage. */
+export async function visitChanges(
   reading: Reading,
   { prefix, sinceMs, untilMs }: Filter,
-): Promise<readonly Tally[]> {
+  visit: (change: SavedChange) => void,
+): Promise<void> {
   const { directory, job } = reading;
-  const tallies = new Map<string, Tally>();
   const isWanted = ({ key, timeMs }: SavedChange): boolean =>
     timeMs >= sinceMs && timeMs <= untilMs && hasBytesAt(key, 0, prefix);
   for (const [at, { name, count }] of directory.folders.entries()) {
@@ -39,11 +46,10 @@ export async function talliesOf(
       await directory.check(record, job.signal);
       await withContent(record, reading, async (pieces) => {
         for await (const { changes } of blocksIn(pieces))
-          for (const one of changes.filter(isWanted)) add(tallies, one);
+          for (const one of changes.filter(isWanted)) visit(one);
       });
     }
   }
-  return [...tallies.values()].sort((left, right) => left.firstMs - right.firstMs);
 }
 
 function add(tallies: Map<string, Tally>, { put, author, timeMs }: SavedChange): void {

@@ -2,7 +2,7 @@ import { prefixEnd } from "../../base/bytes.ts";
 import { bytesOf } from "../../client/arguments/key-bytes.ts";
 import { formatRevisions } from "../../client/past/revisions.ts";
 import type { ObjectPlanReport, TimelineReport } from "../../console/reports.ts";
-import { fullLabelOf, labelOf, REGISTRY } from "../../kube/objects/names.ts";
+import { fullLabelOf, labelOf, namespaceOf, REGISTRY } from "../../kube/objects/names.ts";
 import { firstFieldLines, visible } from "../../kube/objects/object-text.ts";
 import { REASONS } from "../../kube/past/candidate.ts";
 import { latestChanges, type ObjectChange, spanSince } from "../../kube/past/changes.ts";
@@ -119,7 +119,7 @@ async function restore(registry: Registry, input: Input): Promise<ObjectPlanRepo
     leave: left.length,
     steps: firstOfEachKind([...puts, ...left]).map(({ name, reason, fields }) => ({
       action: reason === undefined ? "put" : "leave",
-      name: visible(fullLabelOf(name)),
+      name: visible(name.namespace === namespaceOf(target) ? labelOf(name) : fullLabelOf(name)),
       detail: reason === undefined ? ["", ...fields].join("\n") : REASONS[reason],
     })),
     warnings: plan.warnings,

@@ -3,6 +3,7 @@ import { at, type Fields, isFields, listAt, type Tree, textAt } from "./tree.ts"
 
 /** These change along with other fields, and tell nothing more. */
 const BOOKKEEPING = ["managedFields", "generation", "resourceVersion"];
+const ECHOES = /^(kubectl\.kubernetes\.io\/last-applied-|deployment\.kubernetes\.io\/)/;
 
 /** Undefined stands for a field that is absent. */
 export interface FieldChange {
@@ -20,8 +21,9 @@ export function fieldChanges(before: Fields, after: Fields, showsSecrets = false
   });
 }
 
-export function isStatus({ path }: FieldChange): boolean {
-  return path[0] === "status";
+/** Whether it is a change of status, or of an annotation that only echoes the other fields. */
+export function isNoise({ path: [top, part, name = ""] }: FieldChange): boolean {
+  return top === "status" || (part === "annotations" && ECHOES.test(name));
 }
 
 function compare(change: FieldChange): readonly FieldChange[] {
@@ -54,6 +56,7 @@ export function managerOf(
   after: Fields,
   changes: readonly FieldChange[],
 ): string | undefined {
+  if (isOlder(after, before)) return undefined;
   const stampOf = (entry: Tree): string =>
     ["manager", "subresource", "time"].map((name) => textAt(entry, name)).join();
   const known = new Set(listAt(before, "metadata", "managedFields").map(stampOf));
@@ -64,6 +67,20 @@ export function managerOf(
     renewed.length > 0 ? renewed : entries.filter((entry) => changes.some((change) => owns(entry, change)));
   const [manager, ...others] = new Set(suspects.map((entry) => textAt(entry, "manager")));
   return others.length === 0 ? manager : undefined;
+}
+
+/** A restore writes an older state, whose managers have no part in that change. */
+function isOlder(object: Fields, other: Fields | undefined): boolean {
+  const generationOf = (one?: Fields): number => {
+    const generation = at(one, "metadata", "generation");
+    return typeof generation === "number" ? generation : 0;
+  };
+  const lastTimeOf = (one?: Fields): string =>
+    listAt(one, "metadata", "managedFields")
+      .map((entry) => textAt(entry, "time") ?? "")
+      .sort()
+      .at(-1) ?? "";
+  return generationOf(object) < generationOf(other) || lastTimeOf(object) < lastTimeOf(other);
 }
 
 function owns(entry: Tree, { path, after }: FieldChange): boolean {

@@ -1,4 +1,4 @@
-import { type Fields, textAt, without } from "./tree.ts";
+import { type Fields, listAt, textAt, without } from "./tree.ts";
 
 const ASSIGNED_METADATA = ["uid", "resourceVersion", "generation", "creationTimestamp", "ownerReferences"];
 
@@ -10,6 +10,13 @@ export function manifestOf(object: Fields): Fields {
     ...assignedTo(object),
   ];
   return assigned.reduce(without, object);
+}
+
+/** Whether it is a namespace's default account, and no one has changed it. kubectl would race its controller to create it. */
+export function isPlainDefaultAccount(object: Fields): boolean {
+  const isDefault =
+    textAt(object, "kind") === "ServiceAccount" && textAt(object, "metadata", "name") === "default";
+  return isDefault && listAt(object, "metadata", "managedFields").length === 0;
 }
 
 function assignedTo(object: Fields): readonly (readonly string[])[] {

@@ -108,3 +108,8 @@ export function namespaceOf({ folder, namespace, name }: ObjectName): string | u
 export function isTransient(folder: string): boolean {
   return ["events", "leases", "masterleases", "peerserverleases", "ranges", "ipaddresses"].includes(folder);
 }
+
+/** Whether it is a namespace or a definition, whose deletion takes other objects with it. */
+export function hasContents({ folder }: ObjectName): boolean {
+  return folder === NAMESPACES || folder === DEFINITIONS;
+}

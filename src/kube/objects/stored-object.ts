@@ -1,3 +1,4 @@
+import { inServedVersion } from "./definition.ts";
 import { decodeEnvelope } from "./protobuf.ts";
 import { at, DEPTH_MAX, type Fields, isFields, isTooDeep, type Tree, textAt } from "./tree.ts";
 
@@ -29,7 +30,9 @@ export function readStored(value: Uint8Array | undefined): Stored | undefined {
       ? decodeEnvelope(value.subarray(PROTOBUF.length))
       : JSON.parse(decoder.decode(value));
     if (!isProtobuf && !(textAt(object, "apiVersion") && uidOf(object))) return undefined;
-    return isTooDeep(object) ? flawed(`nested more than ${DEPTH_MAX} levels deep`) : { object };
+    return isTooDeep(object)
+      ? flawed(`nested more than ${DEPTH_MAX} levels deep`)
+      : { object: inServedVersion(object) };
   } catch {
     return isProtobuf || JSON_START.test(start) ? flawed("damaged") : undefined;
   }

@@ -1,6 +1,6 @@
 import type { RestoreStep } from "../../client/replies.ts";
 import { haveSameValue } from "../../kv/history/past-differences.ts";
-import { fieldChanges, isStatus } from "../objects/field-changes.ts";
+import { fieldChanges, isNoise } from "../objects/field-changes.ts";
 import { isTransient, type ObjectName, SERVICES } from "../objects/names.ts";
 import { firstFieldLines } from "../objects/object-text.ts";
 import { isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
@@ -23,16 +23,19 @@ export type Reason = keyof typeof REASONS;
 /** These objects record their node or volume, which an older state would make them forget. */
 const BOUND_FOLDERS = ["pods", "persistentvolumeclaims", "persistentvolumes"];
 
+export interface Owned {
+  /** Undefined if its value cannot be read. */
+  readonly uid: string | undefined;
+  readonly ownerUids: readonly string[];
+}
+
 /** What a plan remembers of an object that differs from its past. It holds no value, because there may be many. */
-export interface Candidate {
+export interface Candidate extends Owned {
   readonly name: ObjectName;
   /** What has become of it since. */
   readonly fate: "deleted" | "terminating" | "changed" | "replaced";
   /** Undefined if it is to be put back. */
   reason: Reason | undefined;
-  /** Undefined if its value cannot be read. */
-  readonly uid: string | undefined;
-  readonly ownerUids: readonly string[];
   readonly bytes: number;
   /** The first fields that the restore changes in an object that exists, as lines. */
   readonly fields: readonly string[];
@@ -49,21 +52,25 @@ export function candidateOf(name: ObjectName, step: RestoreStep, rollsBack: bool
   const [old, now] = [objectIn(before), objectIn(after)];
   const fate = after === undefined ? "deleted" : fateOf(old, now);
   const changes = fate === "changed" && old && now ? fieldChanges(now, old) : undefined;
-  if (changes?.every(isStatus) && !isTerminating(old)) return undefined;
+  if (changes?.every(isNoise) && !isTerminating(old)) return undefined;
   const reason =
     reasonToLeave(name, old, fate, rollsBack) ?? (step.action === "leave" ? "leased" : undefined);
-  const fields = reason === undefined ? (changes ?? []).filter((change) => !isStatus(change)) : [];
+  const fields = reason === undefined ? (changes ?? []).filter((change) => !isNoise(change)) : [];
   return {
     name,
     fate,
     reason,
-    uid: uidOf(old),
-    ownerUids: listAt(old, "metadata", "ownerReferences").flatMap((owner) => textAt(owner, "uid") ?? []),
+    ...ownedOf(old),
     bytes: before.value.length + (after?.value.length ?? 0),
     fields: firstFieldLines(fields),
     addresses: name.folder === SERVICES ? addressesOf(old) : [],
     volume: textAt(old, "spec", "volumeName"),
   };
+}
+
+export function ownedOf(object: Fields | undefined): Owned {
+  const owners = listAt(object, "metadata", "ownerReferences");
+  return { uid: uidOf(object), ownerUids: owners.flatMap((owner) => textAt(owner, "uid") ?? []) };
 }
 
 function fateOf(old: Fields | undefined, now: Fields | undefined): Candidate["fate"] {

@@ -1,7 +1,7 @@
 import { KvdError } from "../../base/errors.ts";
 import { misuse } from "../../client/arguments/misuse.ts";
 import type { ChangesPage, KeyChange } from "../../client/replies.ts";
-import { type FieldChange, fieldChanges, isStatus, managerOf } from "../objects/field-changes.ts";
+import { type FieldChange, fieldChanges, isNoise, managerOf } from "../objects/field-changes.ts";
 import { isTransient, namespaceOf, type ObjectName } from "../objects/names.ts";
 import { isTerminating, readStored } from "../objects/stored-object.ts";
 import { nameOf, type Registry, type Selector } from "./registry.ts";
@@ -40,9 +40,10 @@ export async function spanSince({ client, root, signal, onNote }: Registry, sinc
     return { first: (await client.revisionAt(since, { prefix: root, signal })).revision + 1, last };
   } catch (error) {
     if (!(error instanceof KvdError) || error.failure.oldest === undefined) throw error;
-    onNote(
-      `the history does not reach back that far, so the list begins at revision ${error.failure.oldest}`,
-    );
+    if (error.failure.oldest > 1)
+      onNote(
+        `the history does not reach back that far, so the list begins at revision ${error.failure.oldest}`,
+      );
     return { first: error.failure.oldest, last };
   }
 }
@@ -113,7 +114,7 @@ function told(
     return { ...head, what: "created", manager: after && managerOf(undefined, after, []), flaw: next?.flaw };
   if (!before || !after) return { ...head, what: "changed", flaw: next?.flaw ?? old?.flaw };
   if (isTerminating(after) && !isTerminating(before)) return { ...head, what: "terminating" };
-  const fields = fieldChanges(before, after, showsSecrets).filter((field) => isAll || !isStatus(field));
+  const fields = fieldChanges(before, after, showsSecrets).filter((field) => isAll || !isNoise(field));
   if (fields.length === 0 && !isAll) return undefined;
   return { ...head, what: "changed", fields, manager: managerOf(before, after, fields) };
 }

@@ -3,15 +3,16 @@ import type { RestoreStep } from "../../client/replies.ts";
 import {
   DEFINITIONS,
   definitionOf,
+  hasContents,
   NAMESPACES,
   namespaceOf,
   type ObjectName,
   pathOf,
 } from "../objects/names.ts";
 import { isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
-import { type Candidate, candidateOf } from "./candidate.ts";
+import { type Candidate, candidateOf, type Owned, ownedOf } from "./candidate.ts";
 import { Ownership } from "./ownership.ts";
-import { keyOf, nameOf, type Registry } from "./registry.ts";
+import { keyOf, nameOf, namespacedKinds, type Registry } from "./registry.ts";
 
 /** A plan needs about a kilobyte for each. */
 const CANDIDATES_MAX = 500_000;
@@ -30,15 +31,12 @@ export async function choose(
   steps: AsyncIterable<RestoreStep>,
   wish: Wish,
 ): Promise<readonly Candidate[]> {
-  const { client, signal } = registry;
   const { target } = wish;
   const all = await candidatesIn(registry, steps, wish);
   const ownership = new Ownership(all);
-  // After an interrupted restore the target is back, and no longer a candidate.
-  const { record } = await client.get(keyOf(registry, target), { signal });
   const chosen = ownership.withDependants([
     ...all.filter(({ name }) => isPartOf(target, name)),
-    ...ownership.dependantsOf(uidOf(objectIn(record))),
+    ...(await livingFamilyOf(registry, target)).flatMap((uid) => ownership.dependantsOf(uid)),
   ]);
   await leaveHomeless(registry, chosen);
   const staysGone = (one: Candidate): boolean =>
@@ -71,6 +69,26 @@ async function candidatesIn(
   return candidates;
 }
 
+/**
+ * The uids of the target and its dependants, as far as they exist. After an interrupted restore they are no candidates,
+ * but they may own some. Only a namespace is searched for them, because the whole cluster would take too long.
+ */
+async function livingFamilyOf(registry: Registry, target: ObjectName): Promise<readonly string[]> {
+  const { client, root, signal } = registry;
+  const own = uidOf(objectIn((await client.get(keyOf(registry, target), { signal })).record));
+  if (own === undefined) return [];
+  if (target.namespace === undefined) return [own];
+  const living: Owned[] = [];
+  for await (const { folder } of namespacedKinds(registry))
+    for await (const { record } of client.scan({ prefix: `${root}${folder}/${target.namespace}/`, signal })) {
+      const owned = ownedOf(objectIn(record));
+      if (owned.ownerUids.length > 0) living.push(owned);
+    }
+  return [...new Ownership(living).withDependants([{ uid: own, ownerUids: [] }])].flatMap(
+    ({ uid }) => uid ?? [],
+  );
+}
+
 function isPartOf(target: ObjectName, name: ObjectName): boolean {
   if (target.folder === NAMESPACES) return namespaceOf(name) === target.name;
   if (target.folder === DEFINITIONS && definitionOf(name.folder) === target.name) return true;
@@ -80,9 +98,7 @@ function isPartOf(target: ObjectName, name: ObjectName): boolean {
 /** Leaves the objects whose namespace or definition neither exists nor comes back. */
 async function leaveHomeless(registry: Registry, chosen: ReadonlySet<Candidate>): Promise<void> {
   const { client, root, signal } = registry;
-  const homes = [...chosen].filter(
-    ({ name, reason }) => !reason && [NAMESPACES, DEFINITIONS].includes(name.folder),
-  );
+  const homes = [...chosen].filter(({ name, reason }) => !reason && hasContents(name));
   const known = new Map(homes.map(({ name }) => [pathOf(name), true]));
   const lacks = async (folder: string, name: string | undefined): Promise<boolean> => {
     if (name === undefined) return false;

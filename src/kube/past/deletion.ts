@@ -1,22 +1,28 @@
 import { misuse } from "../../client/arguments/misuse.ts";
 import type { KeyChange } from "../../client/replies.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
-import { fullLabelOf, type ObjectName } from "../objects/names.ts";
+import { fullLabelOf, hasContents, type ObjectName } from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
 import { isTerminating, objectIn } from "../objects/stored-object.ts";
 import { keyOf, type Registry } from "./registry.ts";
 
 /** A deletion begins with the write that marks the object as terminating. The key goes only after its contents. */
-function isPartOfDeletion(record: KeyRecord | undefined): boolean {
+export function isPartOfDeletion(record: Pick<KeyRecord, "value"> | undefined): boolean {
   return record === undefined || isTerminating(objectIn(record));
 }
 
 /** The change that began the object's last deletion. Throws `bad_request` if the history has none. */
 export async function deletionInHistory(registry: Registry, target: ObjectName): Promise<KeyChange> {
   const { client, signal } = registry;
+  const label = visible(fullLabelOf(target));
   let first: KeyChange | undefined;
   for await (const change of client.history(keyOf(registry, target), { signal })) {
-    if (isPartOfDeletion(change.kind === "put" ? change.record : undefined)) first = change;
+    const record = change.kind === "put" ? change.record : undefined;
+    if (record && hasContents(target) && !objectIn(record))
+      throw misuse(
+        `kvd cannot read ${label}, and so cannot tell when its deletion began; name a time with --at`,
+      );
+    if (isPartOfDeletion(record)) first = change;
     else if (first !== undefined) break;
   }
   if (first !== undefined) return first;
@@ -24,19 +30,5 @@ export async function deletionInHistory(registry: Registry, target: ObjectName):
   const advice = isPartOfDeletion(record)
     ? "check its name and namespace, or name a backup with --from"
     : "it exists, and --at TIME puts it back as it was then";
-  throw misuse(`the history has no deletion of ${visible(fullLabelOf(target))}; ${advice}`);
-}
-
-/** The same among the changes of one key that come oldest first, as in a backup. */
-export async function deletionAmong<Change extends { readonly record?: KeyRecord | undefined }>(
-  changes: AsyncIterable<Change>,
-): Promise<Change | undefined> {
-  let first: Change | undefined;
-  let wasDeleting = false;
-  for await (const change of changes) {
-    const isDeleting = isPartOfDeletion(change.record);
-    if (isDeleting && !wasDeleting) first = change;
-    wasDeleting = isDeleting;
-  }
-  return first;
+  throw misuse(`the history has no deletion of ${label}; ${advice}`);
 }

@@ -8,7 +8,7 @@ import type { RestoreStep } from "../../client/replies.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { shownKey } from "../../kv/key-text.ts";
 import { textOf } from "../../text/word-bytes.ts";
-import { manifestOf } from "../objects/manifest.ts";
+import { isPlainDefaultAccount, manifestOf } from "../objects/manifest.ts";
 import { fullLabelOf, type ObjectName, pathOf } from "../objects/names.ts";
 import { storedText, visible } from "../objects/object-text.ts";
 import { isSecret, isTerminating, objectIn } from "../objects/stored-object.ts";
@@ -48,7 +48,9 @@ export async function planObjects(registry: Registry, wish: RestoreWish): Promis
     const problem = old
       ? "was already being deleted then;"
       : "did not exist then; check its name and namespace, or";
-    throw misuse(`${visible(fullLabelOf(target))} ${problem} name a time before its deletion with --at`);
+    throw misuse(
+      `${visible(fullLabelOf(target))} ${problem} name a time before its deletion with --at, and a backup with --from if the history is too short`,
+    );
   }
   const chosen = await choose(registry, restore.steps(), wish);
   const rounds = roundsOf(chosen.filter(({ reason }) => reason === undefined));
@@ -119,7 +121,8 @@ export async function* manifestsOf(
       else if (hasController(object) && pathOf(name) !== pathOf(plan.wish.target))
         leave(name, "a controller owns it");
       else if (isSecret(object) && !showsSecrets) leave(name, "a Secret needs --show-secrets");
-      else yield `---\n${storedText({ object: manifestOf(object) }, { showsSecrets })}\n`;
+      else if (!isPlainDefaultAccount(object))
+        yield `---\n${storedText({ object: manifestOf(object) }, { showsSecrets })}\n`;
     }
 }
 
@@ -137,7 +140,9 @@ async function* roundsWithValues(
   let done = 0;
   for (const rounds of packed(plan.rounds, weightOf, HELD_BYTES_MAX)) {
     const keys = rounds.map((round) => round.map(({ name }) => keyOf(registry, name)));
-    const steps = await stepsOf(registry, plan, new Set(keys.flat()));
+    const steps = new Map<string, RestoreStep>();
+    for (const names of neighboursIn(rounds.flat(), plan.wish))
+      for await (const [key, step] of stepsOf(registry, plan, names)) steps.set(key, step);
     for (const round of keys) {
       registry.onProgress(done / total, `${done} of ${total} objects`);
       yield round.map((key) => present(steps.get(key), "two fixed states always differ in the same keys"));
@@ -146,11 +151,24 @@ async function* roundsWithValues(
   }
 }
 
-async function stepsOf(
-  { client, signal }: Registry,
+/** The objects that one read covers. The history is read by folder, which skips the keys in between; a backup cannot skip. */
+function neighboursIn(
+  candidates: readonly Candidate[],
+  { from }: RestoreWish,
+): readonly (readonly ObjectName[])[] {
+  const names = candidates.map(({ name }) => name);
+  if (typeof from === "function") return [names];
+  const folders = new Set(names.map(({ folder }) => folder));
+  return [...folders].map((folder) => names.filter((name) => name.folder === folder));
+}
+
+async function* stepsOf(
+  registry: Registry,
   { wish, restore }: ObjectPlan,
-  keys: ReadonlySet<string>,
-): Promise<ReadonlyMap<string, RestoreStep>> {
+  names: readonly ObjectName[],
+): AsyncGenerator<readonly [string, RestoreStep]> {
+  const { client, signal } = registry;
+  const keys = new Set(names.map((name) => keyOf(registry, name)));
   const ascending = [...keys].map((key) => bytesOf(key)).sort(compareBytes);
   const start = present(ascending[0], "no round is empty");
   const end = keyAfter(ascending.at(-1) ?? start);
@@ -158,12 +176,11 @@ async function stepsOf(
   // A view would keep the whole page of its value in memory.
   const copy = (record: KeyRecord | undefined) =>
     record && { ...record, value: new Uint8Array(record.value) };
-  const steps = new Map<string, RestoreStep>();
   for await (const found of diff) {
     const key = textOf(found.key) ?? "";
-    if (!keys.has(key)) continue;
+    if (!keys.delete(key)) continue;
     const difference = { ...found, key: bytesOf(key), before: copy(found.before), after: copy(found.after) };
-    if (steps.set(key, { action: "put", difference }).size === keys.size) break;
+    yield [key, { action: "put", difference }];
+    if (keys.size === 0) return;
   }
-  return steps;
 }

@@ -1,33 +1,33 @@
 import { BATCH_KEYS_MAX } from "../../client/past/restore.ts";
-import { DEFINITIONS, NAMESPACES } from "../objects/names.ts";
-import type { Candidate } from "./candidate.ts";
+import { hasContents } from "../objects/names.ts";
+import type { Candidate, Owned } from "./candidate.ts";
 
 /** A restore holds about this many bytes of values at a time. */
 export const HELD_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Who owns whom among some objects. */
-export class Ownership {
-  readonly #byUid = new Map<string | undefined, Candidate>();
-  readonly #dependants = new Map<string | undefined, Candidate[]>();
+export class Ownership<One extends Owned> {
+  readonly #byUid = new Map<string | undefined, One>();
+  readonly #dependants = new Map<string | undefined, One[]>();
 
-  constructor(candidates: readonly Candidate[]) {
-    for (const one of candidates) {
+  constructor(objects: readonly One[]) {
+    for (const one of objects) {
       this.#byUid.set(one.uid, one);
       for (const uid of one.ownerUids)
         if (!this.#dependants.get(uid)?.push(one)) this.#dependants.set(uid, [one]);
     }
   }
 
-  ownersOf({ ownerUids }: Candidate): readonly Candidate[] {
+  ownersOf({ ownerUids }: One): readonly One[] {
     return ownerUids.flatMap((uid) => this.#byUid.get(uid) ?? []);
   }
 
-  dependantsOf(uid: string | undefined): readonly Candidate[] {
+  dependantsOf(uid: string | undefined): readonly One[] {
     return this.#dependants.get(uid) ?? [];
   }
 
   /** The objects, followed by their dependants at any depth. `admits` is asked again for each owner that joins. */
-  withDependants(owners: readonly Candidate[], admits = (_: Candidate) => true): ReadonlySet<Candidate> {
+  withDependants(owners: readonly One[], admits = (_: One) => true): ReadonlySet<One> {
     const family = new Set(owners);
     for (const { uid } of family)
       for (const dependant of this.dependantsOf(uid)) if (admits(dependant)) family.add(dependant);
@@ -51,12 +51,6 @@ export function roundsOf(candidates: readonly Candidate[]): readonly (readonly C
   const familyOf = (one: Candidate) => (place(one) ? [[...ownership.withDependants([one], place)]] : []);
   const isAlone = (one: Candidate): boolean =>
     ownership.dependantsOf(one.uid).length === 0 && ownership.ownersOf(one).length === 0;
-  const inTransactions = (families: readonly (readonly Candidate[])[]) =>
-    packed(
-      families.flatMap((family) => packed(family, () => 1, BATCH_KEYS_MAX)),
-      ({ length }) => length,
-      BATCH_KEYS_MAX,
-    ).map((round) => round.flat());
   const first = candidates
     .filter((one) => urgencyOf(one) > 0)
     .sort((left, right) => urgencyOf(right) - urgencyOf(left));
@@ -69,11 +63,17 @@ export function roundsOf(candidates: readonly Candidate[]): readonly (readonly C
   ];
 }
 
+/** Fills transactions with whole families, and cuts only a family that is larger than one. */
+function inTransactions(families: readonly (readonly Candidate[])[]): readonly (readonly Candidate[])[] {
+  const pieces = families.flatMap((family) => packed(family, () => 1, BATCH_KEYS_MAX));
+  return packed(pieces, ({ length }) => length, BATCH_KEYS_MAX).map((round) => round.flat());
+}
+
 /** Kubernetes gives a namespace a new default account at once, and deletes a token whose account is missing. */
-function urgencyOf({ name: { folder, name } }: Candidate): number {
-  if (folder === NAMESPACES || folder === DEFINITIONS) return 3;
-  if (folder !== "serviceaccounts") return 0;
-  return name === "default" ? 2 : 1;
+function urgencyOf({ name }: Candidate): number {
+  if (hasContents(name)) return 3;
+  if (name.folder !== "serviceaccounts") return 0;
+  return name.name === "default" ? 2 : 1;
 }
 
 /** Cuts a list into runs that weigh at most `weightMax`, unless one item alone weighs more. */

@@ -2,7 +2,15 @@ import type { Job } from "../../base/job.ts";
 import { misuse } from "../../client/arguments/misuse.ts";
 import type { Client } from "../../client/client.ts";
 import { textOf } from "../../text/word-bytes.ts";
-import { BUILT_IN_KINDS, DEFINITIONS, type Kind, nameAt, type ObjectName, pathOf } from "../objects/names.ts";
+import {
+  BUILT_IN_KINDS,
+  DEFINITIONS,
+  isTransient,
+  type Kind,
+  nameAt,
+  type ObjectName,
+  pathOf,
+} from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
 import { objectIn } from "../objects/stored-object.ts";
 import { at, listAt, textAt } from "../objects/tree.ts";
@@ -66,6 +74,12 @@ async function kindOf(registry: Registry, typed: string): Promise<Kind> {
   throw misuse(
     `no kind is named '${visible(typed)}'; see kubectl api-resources, or write PLURAL.GROUP if its definition was deleted`,
   );
+}
+
+/** Without events and leases. */
+export async function* namespacedKinds(registry: Registry): AsyncGenerator<Kind> {
+  for (const kinds of [BUILT_IN_KINDS.values(), customKinds(registry)])
+    for await (const kind of kinds) if (kind.isNamespaced && !isTransient(kind.folder)) yield kind;
 }
 
 async function* customKinds({ client, root, signal }: Registry): AsyncGenerator<Kind> {

@@ -1,3 +1,4 @@
+import type { Reading } from "../../../backup/format/file-content.ts";
 import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
 import { usageError } from "../../../base/program-error.ts";
 import { fullLabelOf, type ObjectName } from "../../../kube/objects/names.ts";
@@ -38,7 +39,9 @@ async function restoreAt(run: KubeRun, at: Date | undefined): Promise<ExitCode> 
   if (path === undefined) return carryOut(run, { ...wish, from: at ?? (await beforeDeletion(run, target)) });
   // Loaded on demand, because they bring LMDB.
   const { withBackupRecords } = await import("../past/backup-records.ts");
-  const backup = { client, keys: { prefix: root }, path };
+  const { beforeDeletionMs } = await import("../../../kube/past/backup-moment.ts");
+  const defaultMs = (reading: Reading) => beforeDeletionMs({ ...reading.job, client, root }, target, reading);
+  const backup = { client, keys: { prefix: root }, path, defaultMs };
   return withBackupRecords(run, backup, (from) => carryOut(run, { ...wish, from }));
 }
 

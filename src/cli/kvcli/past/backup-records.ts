@@ -6,7 +6,7 @@ import { watchedInterval } from "../../../client/watches/watches.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { runJob } from "../../shared/program/job.ts";
 import { print } from "../../shared/program/output.ts";
-import { restoredBackup } from "../../shared/syntax/backup-options.ts";
+import { type Restoring, restoredBackup } from "../../shared/syntax/backup-options.ts";
 
 /** Stands for a lease of another cluster, whose id may belong to an unrelated lease here. */
 const ENDED_LEASE = Number.MAX_SAFE_INTEGER;
@@ -14,13 +14,17 @@ const ENDED_LEASE = Number.MAX_SAFE_INTEGER;
 /** Gives `use` the keys as the backup in `--from` has them at `--at`, and that moment. */
 export async function withBackupRecords<Result>(
   run: Run,
-  { client, keys, path }: { readonly client: Client; readonly keys: KeysOptions; readonly path: string },
+  {
+    client,
+    keys,
+    ...backup
+  }: { readonly client: Client; readonly keys: KeysOptions } & Pick<Restoring, "path" | "defaultMs">,
   use: (records: RecordSource, moment: Date) => Promise<Result>,
 ): Promise<Result> {
   // Reading a backup takes long, so the cluster must answer first.
   await client.revisions(keys);
   const { state, plan } = await runJob(run, "nothing was changed", (job) =>
-    restoredBackup(run, { path, job, interval: watchedInterval(keys) }),
+    restoredBackup(run, { ...backup, job, interval: watchedInterval(keys) }),
   );
   const moment = new Date(momentMsOf(plan));
   const isForeign = plan.full.cluster_id !== toHex(client.clusterId);

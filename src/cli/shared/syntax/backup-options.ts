@@ -1,6 +1,7 @@
 import type { Options } from "yargs";
 import { BackupDirectory } from "../../../backup/format/backup-directory.ts";
 import { identitiesIn } from "../../../backup/format/encryption.ts";
+import type { Reading } from "../../../backup/format/file-content.ts";
 import { ReplayedState } from "../../../backup/restore/replayed-state.ts";
 import { planRestore, type RestorePlan } from "../../../backup/restore/restore-plan.ts";
 import type { Job } from "../../../base/job.ts";
@@ -32,6 +33,8 @@ export interface Restoring {
   /** The state is built beside this file, or else among the temporary files. */
   readonly beside?: string;
   readonly interval?: KeyInterval;
+  /** Chooses the moment if there is no `--at`. By default it is the last one. */
+  readonly defaultMs?: (reading: Reading) => Promise<number | undefined>;
 }
 
 /**
@@ -40,11 +43,12 @@ export interface Restoring {
  */
 export async function restoredBackup(
   run: Run,
-  { path, beside, ...replaying }: Restoring,
+  { path, beside, defaultMs, ...replaying }: Restoring,
 ): Promise<{ readonly state: ReplayedState; readonly plan: RestorePlan }> {
-  const atMs = momentOption(run.args)?.getTime();
+  const namedMs = momentOption(run.args)?.getTime();
   const identities = await identitiesOf(run);
   const directory = BackupDirectory.existing(path);
+  const atMs = namedMs ?? (await defaultMs?.({ directory, identities, job: replaying.job }));
   const plan = await planRestore(directory, atMs, replaying.job);
   const state = await withScratch(beside, (scratch) =>
     ReplayedState.of(plan, { ...replaying, directory, identities, scratch }),

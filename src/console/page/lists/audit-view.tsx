@@ -1,7 +1,7 @@
 import type { VNode } from "preact";
-import { MOMENT_FORMS, momentOf } from "../../../base/moment.ts";
-import { type Api, type Pages, refusal } from "../../api.ts";
+import type { Api, Pages } from "../../api.ts";
 import type { AuditRow } from "../../listings.ts";
+import { pastMoment } from "../../past-point.ts";
 import { type Field, Filter } from "../filter.tsx";
 import { usePages } from "../keys/paging.tsx";
 import type { Place } from "../place.ts";
@@ -62,8 +62,6 @@ function Trail({ settings }: Pick<Place, "settings">): VNode {
 }
 
 async function* entriesOf(api: Api, { who, what, since: typed }: Place["settings"]): Pages<AuditRow> {
-  const since = typed === undefined ? undefined : momentOf(typed, new Date());
-  if (typed !== undefined && since === undefined)
-    throw refusal(`'${typed}' is not a time; write ${MOMENT_FORMS}`);
+  const since = typed === undefined ? undefined : pastMoment(typed, new Date());
   yield* api.audit({ who, what, since });
 }

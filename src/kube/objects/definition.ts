@@ -1,0 +1,54 @@
+import { at, type Fields, isFields, listAt, type Tree } from "./tree.ts";
+
+/**
+ * Kubernetes stores the definition of a custom resource in version v1beta1, but serves and accepts only v1. This converts
+ * such a definition, and returns any other object as it is.
+ */
+export function inServedVersion(object: Fields): Fields {
+  if (at(object, "apiVersion") !== "apiextensions.k8s.io/v1beta1") return object;
+  const {
+    version: _,
+    validation: schema,
+    subresources,
+    additionalPrinterColumns,
+    selectableFields,
+    ...spec
+  } = fieldsOf(at(object, "spec"));
+  const shared = defined({ schema, subresources, additionalPrinterColumns, selectableFields });
+  const {
+    strategy,
+    webhookClientConfig: clientConfig,
+    conversionReviewVersions,
+  } = fieldsOf(at(spec, "conversion"));
+  return {
+    ...object,
+    apiVersion: "apiextensions.k8s.io/v1",
+    spec: defined({
+      ...spec,
+      versions: listAt(spec, "versions").map((version) => withColumns({ ...fieldsOf(version), ...shared })),
+      conversion: defined({
+        strategy,
+        webhook: clientConfig && defined({ clientConfig, conversionReviewVersions }),
+      }),
+      preserveUnknownFields: at(spec, "preserveUnknownFields") || undefined,
+    }),
+  };
+}
+
+function withColumns(version: Fields): Fields {
+  const columns = listAt(version, "additionalPrinterColumns").map(fieldsOf);
+  const additionalPrinterColumns = columns.map(({ JSONPath: jsonPath, ...column }) =>
+    defined({ ...column, jsonPath }),
+  );
+  return columns.length === 0 ? version : { ...version, additionalPrinterColumns };
+}
+
+function fieldsOf(tree: Tree | undefined): Fields {
+  return isFields(tree) ? tree : {};
+}
+
+function defined(fields: Readonly<Record<string, Tree | undefined>>): Fields {
+  return Object.fromEntries(
+    Object.entries(fields).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
+  );
+}
