@@ -168,7 +168,7 @@ export class BackupTrial {
     this.#world = { cluster, client, ended, node, leader };
     node(1).host.jumpWallClock(askedMs - this.#wallMs());
     node(1).storage.replace({ volume });
-    const { revision } = await ended(client.get("k0", { consistency: "stale" }));
+    const { revision } = await ended(client.get("k0"));
     this.#revisionMax = Math.max(this.#revisionMax, revision);
     await ended(client.delete("nothing"));
     [this.#model, this.#trail] = [model, { entries: [] }];

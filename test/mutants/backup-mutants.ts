@@ -94,7 +94,8 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
   {
     name: "restore-reads-before-skip",
     breaks: "revisions never fall: a restored node answers reads before its first batch",
-    ...BY_TRIAL,
+    invariants: [],
+    detectors: [testFile("backup/restored-cluster")],
     apply() {
       overrideGetter(machine.Machine.prototype, "mustSkip", () => false);
     },

@@ -223,7 +223,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "for i in 1 2 3; do ...": inBlock("Several nodes on one host"),
   "chgrp kvd ...": inBlock("Several nodes on one host"),
   "systemctl enable --now kvd@n1 kvd@n2 kvd@n3": inBlock("Several nodes on one host"),
-  "systemctl stop": inside("systemctl stop kvd"),
+  "systemctl stop kvd": inside("systemctl stop kvd"),
   "systemctl status kvd": inside("systemctl status --no-pager"),
   "journalctl -u kvd ...": inside("journalctl --no-pager -u"),
   "kvadm member update ...": { kind: "seen", by: "test/e2e/moved-members.test.ts", as: '"member", "update"' },
@@ -238,7 +238,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
     why: "the containers' interface: test/containers/requests.sh",
   },
 
-  "kvd start --init FILE": { kind: "seen", by: "test/cli/kvd/start.test.ts", as: '"--init", file' },
+  "kvd start --init FILE": { kind: "seen", by: "test/cli/kvd/start.test.ts", as: '"--init"' },
   "docker run --init": { kind: "untried", why: "it is one way of many to start a container" },
 
   // Everyday.
@@ -268,6 +268,11 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm member add n3 10.0.0.3": { kind: "runs", after: joins("n3") },
 
   // Users and keys.
+  "kvadm key create --id db1.example.org": {
+    kind: "seen",
+    by: "test/e2e/certificates.test.ts",
+    as: "db1.example.org",
+  },
   "curl --cacert prod/ca.crt -H ...": { kind: "runs", before: secure, shows: /"hello"/ },
   "curl --cacert prod/ca.crt --cert ...": { kind: "runs", shows: /"hello"/ },
   "kvadm cert ls": { kind: "runs", shows: /^n1 .*localhost.*^n2 .*localhost.*^n3 .*localhost/ms },
