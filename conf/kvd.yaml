@@ -138,3 +138,11 @@ security: auto
   # The version of etcd that it reports, for a program that demands another. It changes nothing else.
   # 3.MINOR.PATCH; by default 3.5.30.
   # version: 3.5.30
+
+  # The compares or operations in each list of a transaction, like etcd's --max-txn-ops.
+  # A number up to 1000; by default 128.
+  # max_txn_ops: 128
+
+  # A second port without TLS that serves only metrics and health, like etcd's --listen-metrics-urls.
+  # IP:PORT, or off; by default off.
+  # metrics_listen: off

@@ -19,11 +19,12 @@ function describe(field) {
   const common = { name, wireName, id, isRepeated, oneof: field.partOf?.name };
   if (type instanceof protobuf.Type) return { ...common, kind: "message", type: type.name };
   if (type instanceof protobuf.Enum) return { ...common, kind: "enum", names: Object.keys(type.values) };
-  if (!field.long) return { ...common, kind: field.type };
+  if (!field.type.includes("int")) return { ...common, kind: field.type };
   return {
     ...common,
     kind: field.getOption("(exact)") ? "bigint" : "number",
     isSigned: field.type === "int64",
+    ...(!field.long && { is32Bits: true }),
   };
 }
 

@@ -35,6 +35,7 @@ const PROGRAMS = {
     paths: ["test/paths/command.ts", "measures kvd and TCP on networks that lose and delay packets"],
     hosts: ["test/hosts/command.ts", "operates the Debian package on several booted systems (as root)"],
     "etcd-move": ["test/migration/command.ts", "moves random and large stores from etcd to kvd and back"],
+    "etcd-metrics": ["test/etcd/metrics/command.ts", "makes faults, which etcd's alerts have to notice"],
     "etcd-programs": ["test/etcd-programs/command.ts", "runs Kubernetes, Patroni and other clients of etcd"],
     systemd: ["test/systemd/run.sh", "installs, upgrades and purges the Debian package (as root)"],
     containers: ["test/containers/run.sh", "runs the compose file with podman (as root)"],

@@ -27,6 +27,12 @@ export const ADVANCED_REVISION_MAX = 2 ** 48;
  */
 export const SLOT_KEYS_MAX = 10_000;
 /**
+ * Keys that a transaction may change, if it deletes ranges. It cannot be split into steps, so it may exceed a slot's limit,
+ * although the pause can cost an election. The deleted keys may together be only as long as those of any other slot.
+ */
+export const TXN_KEYS_MAX = 100_000;
+export const TXN_DELETED_BYTES_MAX = SLOT_KEYS_MAX * KEY_BYTES_MAX;
+/**
  * Bytes of values that one slot may delete by range or by expiry. Each value is read and verified first,
  * which takes a tenth of a second for this many.
  */

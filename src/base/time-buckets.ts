@@ -54,3 +54,18 @@ export function countsTogether(all: readonly (readonly number[])[]): readonly nu
   const length = Math.max(0, ...all.map((counts) => counts.length));
   return Array.from({ length }, (_, bucket) => all.reduce((sum, counts) => sum + (counts[bucket] ?? 0), 0));
 }
+
+/** A histogram of durations. */
+export class Durations {
+  /** One number per bucket; empty buckets at the end are left out. */
+  readonly counts: number[] = [];
+  sumMs = 0;
+
+  add(ms: number): void {
+    const { counts } = this;
+    const bucket = bucketOf(ms);
+    while (counts.length <= bucket) counts.push(0);
+    counts[bucket] = (counts[bucket] ?? 0) + 1;
+    this.sumMs += ms;
+  }
+}

@@ -4,6 +4,7 @@ import { closeSync, readdirSync, readlinkSync, writeFileSync } from "node:fs";
 import { Socket } from "node:net";
 import { unreachable } from "../base/assert.ts";
 import { ProgramError } from "../base/program-error.ts";
+import type { Address } from "../base/seams.ts";
 import { formatEndpoint } from "../client/endpoint-text.ts";
 import { streamClient } from "../client/stream-client.ts";
 import { DoorServer } from "../etcd/server/door-server.ts";
@@ -48,12 +49,16 @@ async function open({ config, address, dataDirectory, hasKeys }: DoorSetup): Pro
       hasKeys,
       tls,
       version: config.version,
+      txnOperationsMax: config.txnOperationsMax,
       askNode,
       onFault,
       snapshot: snapshotMethod({ address, dataDirectory }),
     },
   );
-  await server.listen(config.listen);
+  const { listen, metricsListen } = config;
+  await server.listen(listen).catch(bindFailure(listen, "etcd.listen"));
+  if (metricsListen !== undefined)
+    await server.listenForMetrics(metricsListen).catch(bindFailure(metricsListen, "etcd.metrics_listen"));
   const paths = config.tls;
   if (paths === undefined) return;
   watchTls(paths, timers, {
@@ -76,11 +81,13 @@ function askNode(): Promise<NodeView> {
   });
 }
 
-function failureOf(error: NodeJS.ErrnoException, { config }: DoorSetup): FromDoor {
-  if (error instanceof ProgramError) return { kind: "failed", code: "tls", reason: error.message };
-  const why = error.code === "EADDRINUSE" ? "the port is in use" : (error.code ?? error.message);
-  const reason = `cannot listen on ${formatEndpoint(config.listen)} for etcd's clients: ${why}; choose another with etcd.listen, or set it to off`;
-  return { kind: "failed", code: "bind", reason };
+function bindFailure(address: Address, setting: string): (error: NodeJS.ErrnoException) => never {
+  return (error) => {
+    const why = error.code === "EADDRINUSE" ? "the port is in use" : (error.code ?? error.message);
+    throw new Error(
+      `cannot listen on ${formatEndpoint(address)} for etcd's clients: ${why}; choose another with ${setting}, or set it to off`,
+    );
+  };
 }
 
 async function onMessage(message: ToDoor): Promise<unknown> {
@@ -88,7 +95,12 @@ async function onMessage(message: ToDoor): Promise<unknown> {
     case "open":
       return open(message.setup).then(
         () => send({ kind: "listening" }),
-        (error) => send(failureOf(error, message.setup)),
+        (error: Error) =>
+          send({
+            kind: "failed",
+            code: error instanceof ProgramError ? "tls" : "bind",
+            reason: error.message,
+          }),
       );
     case "view":
       return onView?.(message.view);

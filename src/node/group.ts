@@ -163,7 +163,7 @@ export class Group {
     this.#keepLog(nowMs);
     this.reclaimer.tick();
     const turn = flushTurn(this.context.groupRoster.members, this.context.self, this.consensus.view.leader);
-    this.state.flush(nowMs, this.#onFlushed, turn);
+    this.state.flush(nowMs, this.#onFlushed, turn, this.context.measures.stateCommits);
     this.state.trim();
   }
 

@@ -46,6 +46,7 @@ export class Inbox {
     if (kind === undefined) return this.#drop("payload_unknown");
     const from = peers.memberOf(link);
     if (from === undefined) return this.#drop("peer_message_from_stranger");
+    this.#context.counters.trafficWith(from).receivedBytes += payload.length;
     if (kind === "peer") return this.#onPeerMessage(from, payload);
     const decoded = kind === "rest" ? decodeRest(payload) : decodeSnapshotMessage(payload);
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");

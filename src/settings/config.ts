@@ -3,7 +3,7 @@ import { z } from "zod";
 import { choiceOf } from "../base/choice.ts";
 import { durationMs } from "../base/duration.ts";
 import { EXIT_CODES } from "../base/exit-codes.ts";
-import { TTL_MS_MAX } from "../base/limits.ts";
+import { TTL_MS_MAX, TXN_OPERATIONS_MAX } from "../base/limits.ts";
 import { nearestName } from "../base/nearest.ts";
 import { ProgramError } from "../base/program-error.ts";
 import { withoutInvisibleEnds } from "../base/saved-text.ts";
@@ -66,9 +66,9 @@ function setting<Value>(rule: string, read: (text: string) => Value | undefined)
 
 const size = () => setting(`a size is needed: ${SIZE_FORMS}`, (text) => (sizeBytes(text) ? text : undefined));
 
-const count = () =>
-  setting("a whole number from 1 to 1000000000 is needed", (text) =>
-    /^\d+$/.test(text) && isBetween(Number(text), 1, 1e9) ? Number(text) : undefined,
+const count = (max = 1e9) =>
+  setting(`a whole number from 1 to ${max} is needed`, (text) =>
+    /^\d+$/.test(text) && isBetween(Number(text), 1, max) ? Number(text) : undefined,
   );
 
 const choice = <Choice extends string>(
@@ -160,6 +160,8 @@ const SETTINGS = {
     "a version such as 3.5.30 is needed",
     (text) => /^3\.\d{1,3}\.\d{1,3}$/.exec(text)?.[0],
   ).default("3.5.30"),
+  "etcd.max_txn_ops": count(TXN_OPERATIONS_MAX).default(128),
+  "etcd.metrics_listen": endpointOrOff().default("off"),
 } as const;
 
 type Key = keyof typeof SETTINGS;

@@ -12,6 +12,10 @@ export interface EtcdSetting {
   readonly advertise: Address | undefined;
   /** The version of etcd that the door reports. */
   readonly version: string;
+  /** For each list of a transaction. */
+  readonly txnOperationsMax: number;
+  /** A second port without TLS, for metrics and checks of health. */
+  readonly metricsListen: Address | undefined;
 }
 
 export interface EtcdConfig extends EtcdSetting {
@@ -22,6 +26,8 @@ export interface EtcdConfig extends EtcdSetting {
 interface EtcdSettings {
   readonly "etcd.listen": string;
   readonly "etcd.version": string;
+  readonly "etcd.max_txn_ops": number;
+  readonly "etcd.metrics_listen": string;
   readonly "etcd.advertise"?: string | undefined;
 }
 
@@ -31,10 +37,16 @@ const PLAIN_RULE =
 
 /** Undefined when the door is off. */
 export function etcdSetting(settings: EtcdSettings): EtcdSetting | undefined {
-  const { "etcd.listen": text, "etcd.advertise": advertise, "etcd.version": version } = settings;
-  const listen = text === "off" ? undefined : parseEndpoint(text);
+  const addressOf = (text = "off"): Address | undefined => (text === "off" ? undefined : parseEndpoint(text));
+  const listen = addressOf(settings["etcd.listen"]);
   return (
-    listen && { listen, version, advertise: advertise === undefined ? undefined : parseEndpoint(advertise) }
+    listen && {
+      listen,
+      advertise: addressOf(settings["etcd.advertise"]),
+      version: settings["etcd.version"],
+      txnOperationsMax: settings["etcd.max_txn_ops"],
+      metricsListen: addressOf(settings["etcd.metrics_listen"]),
+    }
   );
 }
 

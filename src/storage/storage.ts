@@ -96,6 +96,12 @@ export interface StateRoom {
   readonly rewrittenBytes: number;
 }
 
+/** Measures each commit of a state. A large slice takes several, with pauses between them. */
+export interface CommitTimer {
+  nowMs(): number;
+  onCommit(elapsedMs: number): void;
+}
+
 /** The applied state of one group on disk. */
 export interface StateStorage extends AppliedState {
   /**
@@ -114,7 +120,7 @@ export interface StateStorage extends AppliedState {
    * of its own. From then on, and not earlier, reads of this object see the slice. The writing leaves most of the disk's
    * time to the log, unless `isBehind` says that the next slice is waiting.
    */
-  flush(slice: Slice, done: () => void, isBehind?: () => boolean): void;
+  flush(slice: Slice, done: () => void, isBehind?: () => boolean, timer?: CommitTimer): void;
   /**
    * A slice removes only some of the compacted changes. This removes more of them, and counts as a flush until `done`.
    * False, and `done` never runs, when none are left.

@@ -42,7 +42,7 @@ export interface NodeMeasures {
   readonly figures: ReadonlyMap<string, number>;
   /** Settings that all members should have alike, by the names of the configuration. */
   readonly settings: ReadonlyMap<string, string>;
-  /** Latency histograms for each request kind and for the log's commits, in the buckets of `base/time-buckets.ts`. */
+  /** Latency histograms for each request kind and for the commits of log and state, in the buckets of `base/time-buckets.ts`. */
   readonly timings: ReadonlyMap<string, readonly number[]>;
 }
 

@@ -69,6 +69,13 @@ function failsAs(name: string, what: string, who: "leader" | "follower"): Fault 
   };
 }
 
+/** Compiles `failing-disk.c` into the directory, and returns the path for LD_PRELOAD. */
+export function failingDiskLibrary(directory: string): string {
+  const library = join(directory, "failing-disk.so");
+  if (!existsSync(library)) execFileSync("cc", ["-O1", "-shared", "-fPIC", "-o", library, SOURCE, "-ldl"]);
+  return library;
+}
+
 /** The disk of a daemon that was started with a library which can make it fail. */
 class FailingDisk {
   readonly #bench: Bench;
@@ -77,11 +84,9 @@ class FailingDisk {
 
   constructor(bench: Bench) {
     this.#bench = bench;
-    this.#library = join(bench.directory, "failing-disk.so");
+    this.#library = failingDiskLibrary(bench.directory);
     this.#control = join(bench.directory, "disk-fault");
     rmSync(this.#control, { force: true });
-    if (!existsSync(this.#library))
-      execFileSync("cc", ["-O1", "-shared", "-fPIC", "-o", this.#library, SOURCE, "-ldl"]);
   }
 
   start(name: string): Daemon {

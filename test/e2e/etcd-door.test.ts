@@ -5,17 +5,21 @@ import { readlink } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import t from "tap";
+import { isInstalled } from "../../bench/systems/processes.ts";
 import type { DevCluster } from "../../src/dev/cluster.ts";
+import { freePorts } from "../../src/dev/ports.ts";
 import { identify, stateOf } from "../../src/dev/process-identity.ts";
 import { isEtcdError } from "../../src/etcd/protocol/errors.ts";
 import { GrpcClient } from "../../src/etcd/protocol/grpc-client.ts";
 import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.ts";
+import { promtoolProblems } from "../etcd/metrics/prometheus.ts";
 import { ownDoors } from "../etcd/shared-door.ts";
 import { until } from "../until.ts";
 import { runProgram } from "./programs.ts";
 
 const noEtcdctl =
   spawnSync("etcdctl", ["version"]).status === 0 ? false : "etcdctl is needed (Debian: etcd-client)";
+const noPromtool = !isInstalled("promtool") && "promtool is needed (Debian: prometheus)";
 const bytes = (text: string): Buffer => Buffer.from(text);
 
 /** The process ids that the first node's door has had. */
@@ -31,7 +35,9 @@ function openFilesOf(pid: number): Promise<readonly string[]> {
 }
 
 t.test("the door of a plain node", async (t) => {
-  const { cluster, etcd, url, endpoint } = await ownDoors(t);
+  const metricsEndpoint = `127.0.0.1:${(await freePorts(1, "tcp"))[0]}`;
+  const startArguments = ["--etcd-max-txn-ops", "875", "--etcd-metrics-listen", metricsEndpoint];
+  const { cluster, etcd, url, endpoint } = await ownDoors(t, { startArguments });
   const node = cluster.list()[0]!;
 
   await t.test("it describes its node as etcd would", async (t) => {
@@ -62,6 +68,62 @@ t.test("the door of a plain node", async (t) => {
     t.match(stdout, new RegExp(`ETCD .*\nn1 .* ${url} `));
     const doctor = await runProgram("kvadm", ["doctor", "--endpoints", node.endpoint, "--timeout", "60s"]);
     t.match(doctor.stdout, /n1: its etcd door has ended once since the node started, and is up again/);
+  });
+
+  await t.test(
+    "a transaction has as many operations as the setting allows, and deletes a large prefix",
+    async (t) => {
+      const fill = (folder: number, length: number) =>
+        etcd.call("KV.Txn", {
+          success: Array.from({ length }, (_, index) => ({
+            requestPut: { key: bytes(`a/${folder}/${index}`) },
+          })),
+        });
+      await t.rejects(fill(0, 876), /too many operations/);
+      for (let folder = 0; folder < 12; folder++) await fill(folder, 875);
+      const success = [
+        { requestPut: { key: bytes("b") } },
+        { requestDeleteRange: { key: bytes("a"), rangeEnd: bytes("b") } },
+      ];
+      t.match(await etcd.call("KV.Txn", { success }), {
+        header: { revision: 14 },
+        responses: [{}, { responseDeleteRange: { deleted: 10_500 } }],
+      });
+    },
+  );
+
+  await t.test(
+    "its metrics count those calls by etcd's names, also on a port that serves no keys",
+    async (t) => {
+      const text = await (await fetch(`http://${metricsEndpoint}/metrics`)).text();
+      const txn = 'grpc_method="Txn",grpc_service="etcdserverpb.KV",grpc_type="unary"';
+      for (const line of [
+        `grpc_server_started_total{${txn}} 14`,
+        `grpc_server_handled_total{grpc_code="OK",${txn}} 13`,
+        `grpc_server_handled_total{grpc_code="InvalidArgument",${txn}} 1`,
+        `grpc_server_handled_total{grpc_code="Unavailable",${txn}} 0`,
+        `grpc_server_handling_seconds_count{${txn}} 14`,
+        "etcd_server_has_leader 1",
+        "etcd_server_proposals_pending 0",
+        "etcd_debugging_mvcc_keys_total 1",
+      ])
+        t.ok(text.includes(`\n${line}\n`), line);
+      t.match(
+        text,
+        /^etcd_server_quota_backend_bytes [1-9].*^etcd_disk_wal_fsync_duration_seconds_count [1-9]/ms,
+      );
+      const own = await (await fetch(`${node.url}/metrics`)).text();
+      t.match(
+        own,
+        /^kvd_disk_free_bytes [1-9].*^kvd_request_duration_seconds_count\{kind="mutate"\} [1-9]/ms,
+      );
+      await until("it is alive", async () => (await fetch(`http://${metricsEndpoint}/livez`)).ok);
+      t.equal((await fetch(`http://${metricsEndpoint}/v3/kv/range`, { method: "POST" })).status, 404);
+    },
+  );
+
+  await t.test("promtool accepts its metrics, and those of its node", { skip: noPromtool }, async (t) => {
+    t.same([await promtoolProblems(url), await promtoolProblems(node.url)], ["", ""]);
   });
 
   await t.test("it ends with its node, and a node whose door has no port does not start", async (t) => {
@@ -108,6 +170,38 @@ t.test("the doors of an encrypted cluster", async (t) => {
     );
   const members = urls.map((url, index) => `n${index + 1} ${url}`);
 
+  await t.test("an admin moves the leadership to a member, at the leader's door", async (t) => {
+    const doors = urls.map((_, index) => open(index, readFileSync(cluster.certificateFiles!.admin)));
+    const secret = newToken("writer");
+    await client.createPrincipal("writer", { role: "read-write", verifier: verifierOf(secret) });
+    const move = (door: GrpcClient, targetID: bigint, metadata = {}) =>
+      door.call("Maintenance.MoveLeader", { targetID }, { metadata }).then(
+        () => "moved",
+        ({ message }) => message,
+      );
+    // An election in between spoils an attempt.
+    const refusals = await until("the leadership has moved", async () => {
+      const { leader, raftTerm } = await admin.call("Maintenance.Status", {});
+      const [from, to, other] = leader === 1n ? [doors[0]!, doors[1]!, 2n] : [doors[1]!, doors[0]!, 1n];
+      const told = [
+        await move(to, other),
+        await move(from, 9n),
+        await move(from, other, { token: formatToken(secret) }),
+      ];
+      const isCalm = leader > 0n && (await admin.call("Maintenance.Status", {})).raftTerm === raftTerm;
+      return (
+        isCalm &&
+        (await move(from, other)) === "moved" &&
+        (await from.call("Maintenance.Status", {})).leader === other &&
+        told
+      );
+    });
+    t.same(
+      refusals,
+      ["not leader", "bad leader transferee", "permission denied"].map((text) => `etcdserver: ${text}`),
+    );
+  });
+
   await t.test("a stranger gets the members, and nothing else", async (t) => {
     const stranger = open(1);
     t.same(await membersAt(stranger), members);
@@ -135,7 +229,8 @@ t.test("the doors of an encrypted cluster", async (t) => {
         etcdctl("endpoint", "status", "--cluster").stdout,
         new RegExp(`^${urls[0]}, 1, .*\n${urls[1]}, 2, `),
       );
-      t.match(etcdctl("endpoint", "hashkv").stderr, "this is done with kvadm check");
+      t.match(etcdctl("endpoint", "hashkv", "--cluster").stdout, /^\S+, (\d+)\n\S+, \1\n$/);
+      t.match(etcdctl("member", "remove", "2").stderr, "this is done with kvadm member");
     },
   );
 

@@ -68,6 +68,8 @@ t.test(
       "etcd.listen": "default",
       "etcd.advertise": "default",
       "etcd.version": "default",
+      "etcd.max_txn_ops": "default",
+      "etcd.metrics_listen": "default",
     });
   },
 );

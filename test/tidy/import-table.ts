@@ -120,13 +120,14 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     ],
   },
   etcd: {
-    rooms: ["protocol", "services", "server"],
+    rooms: ["protocol", "services", "metrics", "server"],
     folders: ["base", "kv", "client"],
     // The types of the client's replies, and the writer of protobuf.
     files: ["src/wire/reply-messages.ts", "src/wire/status-messages.ts", "src/wire/gathering-writer.ts"],
     exceptions: {
       "src/etcd/protocol/": { folders: ["io"], outside: ["protobufjs/*", "node:*"] },
       "src/etcd/services/": { folders: [], outside: ["node:crypto", "node:stream"] },
+      "src/etcd/metrics/": { folders: ["gateway"], outside: [] },
       // The door authenticates callers as the gateway does.
       "src/etcd/server/": { folders: ["io", "certificates", "gateway"], outside: ["node:*"] },
     },

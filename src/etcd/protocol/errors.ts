@@ -57,6 +57,8 @@ const KNOWN = {
   authNotEnabled: ["FailedPrecondition", "etcdserver: authentication is not enabled"],
   invalidAuthToken: ["Unauthenticated", "etcdserver: invalid auth token"],
   noLeader: ["Unavailable", "etcdserver: no leader"],
+  notLeader: ["FailedPrecondition", "etcdserver: not leader"],
+  badTransferee: ["FailedPrecondition", "etcdserver: bad leader transferee"],
   stopped: ["Unavailable", "etcdserver: server stopped"],
   timeout: ["Unavailable", "etcdserver: request timed out"],
 } as const satisfies Record<string, readonly [GrpcCode, string]>;

@@ -34,7 +34,7 @@ export function toJson(name: MessageName, message: Fields): Fields {
 
 function jsonValue(field: MessageField, value: unknown): unknown {
   if (field.kind === "message") return toJson(field.type, value as Fields);
-  if (field.kind === "number" || field.kind === "bigint") return String(value);
+  if (field.kind === "number" || field.kind === "bigint") return field.is32Bits ? value : String(value);
   if (!(value instanceof Uint8Array)) return value;
   return Buffer.from(value.buffer, value.byteOffset, value.length).toString("base64");
 }

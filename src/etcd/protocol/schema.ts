@@ -10,7 +10,8 @@ export type Field<Name> = {
   readonly oneof?: string;
 } & (
   | { readonly kind: "bool" | "bytes" | "string" }
-  | { readonly kind: "number" | "bigint"; readonly isSigned: boolean }
+  /** JSON has an integer of 32 bits as a number, and a longer one as text. */
+  | { readonly kind: "number" | "bigint"; readonly isSigned: boolean; readonly is32Bits?: true }
   /** `names` is indexed by the number on the wire. */
   | { readonly kind: "enum"; readonly names: readonly string[] }
   | { readonly kind: "message"; readonly type: Name }

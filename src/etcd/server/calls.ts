@@ -1,4 +1,5 @@
 import type { Clock } from "../../base/seams.ts";
+import { CallCounts } from "../metrics/call-counts.ts";
 import type { Fields } from "../protocol/codec.ts";
 import { type EtcdError, etcdError, isEtcdError, toEtcdError } from "../protocol/errors.ts";
 import type { RangeRequest, TxnRequest } from "../protocol/messages.generated.ts";
@@ -38,18 +39,17 @@ export interface CallsOptions {
 
 /** Admits the calls of both transports, runs their methods, and ends those that have waited too long. */
 export class Calls {
+  readonly counts = new CallCounts();
   readonly #options: CallsOptions;
   readonly #context: CallContext;
   readonly #open = new Set<OpenCall>();
   /** The open calls that have shown no principal, oldest first. */
   readonly #strangers = new Set<OpenCall>();
-  readonly #begun = new Map<string, number>();
-  readonly #failed = new Map<string, number>();
   #isStopping = false;
 
   constructor(options: CallsOptions) {
     this.#options = options;
-    this.#context = { clock: options.clock, node: options.node, heldBytes: 0 };
+    this.#context = { clock: options.clock, node: options.node, counts: this.counts, heldBytes: 0 };
   }
 
   get count(): number {
@@ -60,14 +60,11 @@ export class Calls {
     return [
       ["etcd_open_calls", this.#open.size],
       ["etcd_held_bytes", this.#context.heldBytes],
-      ...[...this.#begun].map(([method, count]) => [`etcd_calls_${method}`, count] as const),
-      ...[...this.#failed].map(([code, count]) => [`etcd_failures_${code}`, count] as const),
+      ...this.counts.figures,
     ];
   }
 
   serve(exchange: Exchange): void {
-    const { name } = exchange.method;
-    this.#begun.set(name, (this.#begun.get(name) ?? 0) + 1);
     const call = new OpenCall(exchange, this.#options.callers.stranger, this.#context);
     this.#open.add(call);
     exchange.output.on("close", () => {
@@ -89,7 +86,7 @@ export class Calls {
       // A unary call may have made its change, and "no leader" would deny that.
       const { needsLeader, method } = call.exchange;
       if (isLeaderless && needsLeader)
-        this.#fail(call, method.streams === "none" ? etcdError("timeout") : this.#noLeader(call.exchange));
+        call.end(method.streams === "none" ? etcdError("timeout") : this.#noLeader(call.exchange));
       call.expire(nowMs, isCrowded);
     }
   }
@@ -123,7 +120,7 @@ export class Calls {
       if (method.streams === "none") call.end(await (handler(requests, call) as Promise<Fields>));
       else await this.#stream(call, handler(requests, call) as AsyncIterable<Fields>);
     } catch (error) {
-      if (!call.isOver) this.#fail(call, this.#explained(error, call));
+      if (!call.isOver) call.end(this.#explained(error, call));
       if (call.caller === callers.stranger) this.#addStranger(call);
     }
   }
@@ -189,11 +186,6 @@ export class Calls {
   #noLeader({ needsLeader }: Exchange): EtcdError {
     const { isLeaderless, hasHadLeader } = this.#options.node;
     return etcdError(needsLeader && isLeaderless && hasHadLeader ? "noLeader" : "timeout");
-  }
-
-  #fail(call: OpenCall, error: EtcdError): void {
-    if (!call.isOver) this.#failed.set(error.code, (this.#failed.get(error.code) ?? 0) + 1);
-    call.end(error);
   }
 }
 

@@ -1,14 +1,21 @@
+import type { Server } from "node:http";
 import type { Address, Timer } from "../../base/seams.ts";
 import type { TlsPair } from "../../certificates/trust.ts";
+import { exposition } from "../../gateway/monitoring/exposition.ts";
 import { pause } from "../../io/system-timers.ts";
+import { memberMetrics, RoundTrips } from "../metrics/member-metrics.ts";
 import type { Door, Service } from "../protocol/service.ts";
+import { kvService } from "../services/kv-service.ts";
 import { Callers } from "./callers.ts";
 import { Calls } from "./calls.ts";
 import { FirstRevision } from "./first-revision.ts";
 import type { HealthChecks } from "./health.ts";
+import type { ReportOptions } from "./json-gateway.ts";
+import { SILENT_MS } from "./limits.ts";
 import { Listener } from "./listener.ts";
-import { LocalNode, type NodeView } from "./local-node.ts";
+import { hasLeader, LocalNode, type NodeView } from "./local-node.ts";
 import { maintenanceService } from "./member-services.ts";
+import { openMetricsPort } from "./metrics-port.ts";
 import { openServices } from "./services.ts";
 
 /** How often the door looks at its node, and at the deadlines of its calls. */
@@ -26,6 +33,8 @@ export interface DoorOptions {
   readonly hasKeys: boolean;
   /** The version of etcd that the door reports. */
   readonly version: string;
+  /** For each list of a transaction. */
+  readonly txnOperationsMax: number;
   readonly tls: TlsPair | undefined;
   /** The door gets this method from outside, because it knows nothing of the storage. */
   readonly snapshot: Service<"Maintenance">["Snapshot"];
@@ -43,6 +52,10 @@ export class DoorServer {
   readonly #callers: Callers;
   readonly #calls: Calls;
   readonly #listener: Listener;
+  readonly #reports: ReportOptions;
+  readonly #roundTrips = new RoundTrips();
+  #metricsPort: Server | undefined;
+  #scraping: Promise<Buffer> | undefined;
   #ticking: Timer | undefined;
 
   constructor(door: Door, options: DoorOptions) {
@@ -51,15 +64,16 @@ export class DoorServer {
     const firstRevision = new FirstRevision(client, node);
     const callers = new Callers(door, node, options);
     const services = openServices(door, node, callers, {
-      ...maintenanceService(node, options.version),
-      Snapshot: options.snapshot,
+      KV: kvService(options.txnOperationsMax),
+      Maintenance: { ...maintenanceService(node, options.version), Snapshot: options.snapshot },
     });
     const calls = new Calls({ services, callers, node, firstRevision, clock, onFault: options.onFault });
-    this.#listener = new Listener(options.tls, door, {
-      calls,
+    this.#reports = {
       version: options.version,
       healthProblem: (checks) => this.#healthProblem(checks),
-    });
+      metrics: () => this.#scrape(),
+    };
+    this.#listener = new Listener(options.tls, door, { ...this.#reports, calls });
     this.#door = door;
     this.#address = options.address;
     this.#node = node;
@@ -80,6 +94,11 @@ export class DoorServer {
     this.#tick();
   }
 
+  /** Rejects with the system's error. */
+  async listenForMetrics(address: Address): Promise<void> {
+    this.#metricsPort = await openMetricsPort(address, this.#reports);
+  }
+
   renewTls(pair: TlsPair): void {
     this.#listener.renewTls(pair);
   }
@@ -89,6 +108,7 @@ export class DoorServer {
     this.#ticking?.cancel();
     this.#calls.stop();
     this.#listener.close();
+    this.#metricsPort?.close();
     for (let waitedMs = 0; this.#calls.count > 0 && waitedMs < STOP_MS; waitedMs += STOP_POLL_MS)
       await pause(STOP_POLL_MS);
     this.#callers.close();
@@ -96,12 +116,33 @@ export class DoorServer {
 
   #tick(): void {
     this.#node.tick(TICK_MS);
+    this.#roundTrips.sample(this.#node.view?.status.peers ?? []);
     // If this fails, the next tick tries again, and each call reports the reason.
     if (!this.#firstRevision.isSpent) this.#firstRevision.spend().catch(() => undefined);
     // The door of a frozen node would answer pings, so its clients would never leave by themselves.
     this.#listener.setAccepting(!this.#node.isSilent);
     this.#calls.sweep();
     this.#listener.sweep();
+  }
+
+  /** Anybody may scrape, so scrapes that overlap share their work and their memory. */
+  #scrape(): Promise<Buffer> {
+    this.#scraping ??= this.#metrics().finally(() => {
+      this.#scraping = undefined;
+    });
+    return this.#scraping;
+  }
+
+  async #metrics(): Promise<Buffer> {
+    const status = await this.#door.client.status(this.#address, { timeoutMs: SILENT_MS });
+    const ofMember = memberMetrics({
+      status,
+      hasLeader: hasLeader(status),
+      members: this.#node.view?.members ?? [],
+      version: this.#reports.version,
+      roundTrips: this.#roundTrips,
+    });
+    return Buffer.from(await exposition([...ofMember, ...this.#calls.counts.metrics]));
   }
 
   async #healthProblem({ quorum, space }: HealthChecks): Promise<string | undefined> {

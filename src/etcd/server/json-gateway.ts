@@ -2,6 +2,7 @@ import { type IncomingMessage, type OutgoingHttpHeaders, STATUS_CODES } from "no
 import type { Http2ServerRequest } from "node:http2";
 import type { Socket } from "node:net";
 import type { Writable } from "node:stream";
+import { EXPOSITION_TYPE } from "../../gateway/monitoring/exposition.ts";
 import { emptyMessage, type Fields, type MessageName } from "../protocol/codec.ts";
 import { EtcdError, etcdError, GRPC_CODES, type GrpcCode, invalid } from "../protocol/errors.ts";
 import { fromJson, toJson } from "../protocol/json-codec.ts";
@@ -42,30 +43,49 @@ interface HttpResponse extends Writable {
   writeHead(status: number, headers: OutgoingHttpHeaders): this;
 }
 
-export interface JsonOptions {
+export interface ReportOptions {
   /** The version of etcd that the door reports. */
   readonly version: string;
-  readonly calls: Calls;
   /** Resolves to what is wrong, or to undefined. */
   readonly healthProblem: (checks: HealthChecks) => Promise<string | undefined>;
+  /** Rejects if the node does not answer. */
+  readonly metrics: () => Promise<Buffer>;
 }
 
-/** Serves one request that is not gRPC: a method below `/v3`, the version, or a check of health. */
+export interface JsonOptions extends ReportOptions {
+  readonly calls: Calls;
+}
+
+/** Serves one request that is not gRPC: a method below `/v3`, or a report. */
 export function serveJson(
   request: HttpRequest,
   response: HttpResponse,
   peer: Peer,
   options: JsonOptions,
 ): void {
-  const [path = "", query = ""] = (request.url ?? "").split("?");
+  const [path = ""] = (request.url ?? "").split("?");
   const below = /^\/v3(?:alpha|beta)?(\/.*)$/.exec(path)?.[1];
   const method = BY_PATH.get(below ?? "");
-  const checks = healthChecksOf(path, query);
   // Any web page could otherwise write to a door on loopback.
   if (request.headers.origin !== undefined)
     refuse(response, new EtcdError("PermissionDenied", "kvd: the etcd door does not serve web pages"));
-  else if (path === "/version")
+  else if (below === undefined) serveReport(request, response, options);
+  else if (method === undefined) refuse(response, unimplemented(path));
+  else if (request.method !== "POST") refuse(response, new EtcdError("Unimplemented", "kvd: use POST"), 405);
+  else options.calls.serve(new JsonExchange(request, response, peer, method));
+}
+
+/** Serves the version, the metrics or a check of health. They show no keys, so they need no principal. */
+export function serveReport(request: HttpRequest, response: HttpResponse, options: ReportOptions): void {
+  const [path = "", query = ""] = (request.url ?? "").split("?");
+  const checks = healthChecksOf(path, query);
+  if (path === "/version")
     answer(response, 200, { etcdserver: options.version, etcdcluster: options.version.replace(/\d+$/, "0") });
+  else if (path === "/metrics")
+    void options.metrics().then(
+      (text) => response.writeHead(200, { "Content-Type": EXPOSITION_TYPE }).end(text),
+      () => refuse(response, new EtcdError("Unavailable", "kvd: the node does not answer its door")),
+    );
   else if (checks !== undefined)
     void options.healthProblem(checks).then((reason) => {
       answer(response, reason === undefined ? 200 : 503, {
@@ -73,11 +93,10 @@ export function serveJson(
         reason: reason ?? "",
       });
     });
-  else if (below === undefined)
-    refuse(response, new EtcdError("NotFound", "kvd: the etcd door has only /v3, /version and /health"));
-  else if (method === undefined) refuse(response, unimplemented(path));
-  else if (request.method !== "POST") refuse(response, new EtcdError("Unimplemented", "kvd: use POST"), 405);
-  else options.calls.serve(new JsonExchange(request, response, peer, method));
+  else {
+    const paths = "/version, /metrics, /health, /livez and /readyz, and /v3 at etcd.listen";
+    refuse(response, new EtcdError("NotFound", `kvd: the etcd door has only ${paths}`));
+  }
 }
 
 function answer(response: HttpResponse, status: number, json: unknown): void {

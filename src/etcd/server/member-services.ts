@@ -1,6 +1,7 @@
 import { parseToken } from "../../io/principal-token.ts";
 import { EtcdError, etcdError } from "../protocol/errors.ts";
 import type { Service } from "../protocol/service.ts";
+import { hashKeys } from "../services/hash.ts";
 import type { Callers } from "./callers.ts";
 import { hasLeader, type LocalNode, type NodeView } from "./local-node.ts";
 
@@ -22,7 +23,7 @@ export function clusterService(node: LocalNode): Service<"Cluster"> {
   };
 }
 
-/** Each answer describes the local node, and needs no leader. */
+/** Each answer describes the local node. Only MoveLeader needs a leader. */
 export function maintenanceService(
   node: LocalNode,
   version: string,
@@ -58,6 +59,18 @@ export function maintenanceService(
       const view = await node.look();
       const isListed = action === "GET" && alarm !== "CORRUPT";
       return { header: call.header(view.status.revision), alarms: isListed ? alarmsOf(view) : [] };
+    },
+    Hash: (_request, call) => hashKeys(0, call),
+    HashKV: ({ revision }, call) => hashKeys(revision, call),
+    MoveLeader: async ({ targetID }, call) => {
+      const { status, members } = await node.look();
+      if (status.role !== "leader") throw etcdError("notLeader");
+      const target = members.find(({ id }) => BigInt(id) === targetID);
+      if (target === undefined || target.isLearner) throw etcdError("badTransferee");
+      const leader = await call.auditedClient.operator.handOver(target.name, call.options);
+      if (leader !== target.name)
+        throw new EtcdError("Aborted", `kvd: ${target.name} did not take over, and ${leader} leads now`);
+      return { header: call.header(status.revision) };
     },
     // kvd reuses its free pages, so there is nothing to do.
     Defragment: async (_request, call) => ({ header: call.header((await node.look()).status.revision) }),

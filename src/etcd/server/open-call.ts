@@ -2,8 +2,9 @@ import { once, setMaxListeners } from "node:events";
 import type { Clock } from "../../base/seams.ts";
 import type { Client } from "../../client/client.ts";
 import type { ReadLevel, Requester } from "../../client/options.ts";
+import type { CallCounts, MethodCounts } from "../metrics/call-counts.ts";
 import type { Fields } from "../protocol/codec.ts";
-import { EtcdError, etcdError, invalid } from "../protocol/errors.ts";
+import { EtcdError, etcdError, type GrpcCode, invalid } from "../protocol/errors.ts";
 import type { ResponseHeader } from "../protocol/messages.generated.ts";
 import type { Call } from "../protocol/service.ts";
 import type { Caller } from "./callers.ts";
@@ -15,12 +16,16 @@ import type { LocalNode } from "./local-node.ts";
 export interface CallContext {
   readonly clock: Clock;
   readonly node: LocalNode;
+  readonly counts: CallCounts;
   /** The sum over all calls. */
   heldBytes: number;
 }
 
 /** The last view that each connection has used, and the client that it is a view of. */
 const VIEWS = new WeakMap<Exchange["peer"], { readonly of: Client; readonly view: Client }>();
+
+/** A caller's clock starts before the door's. So one that leaves this shortly before the deadline has run out of time. */
+const DEADLINE_LEAD_MS = 100;
 
 const incomplete = (): EtcdError => invalid("the request is incomplete");
 
@@ -30,6 +35,8 @@ export class OpenCall implements Call, Requester {
   readonly deadlineMs: number | undefined;
   caller: Caller;
   readonly #context: CallContext;
+  readonly #counts: MethodCounts;
+  readonly #startMs: number;
   #controller: AbortController | undefined;
   #isOver = false;
   /** Parts of the context's `heldBytes`. */
@@ -44,8 +51,11 @@ export class OpenCall implements Call, Requester {
     this.exchange = exchange;
     this.caller = caller;
     this.#context = context;
+    this.#counts = context.counts.of(exchange.method);
+    this.#counts.started++;
+    this.#startMs = context.clock.nowMs();
     const { timeoutMs } = exchange;
-    this.deadlineMs = timeoutMs === undefined ? undefined : context.clock.nowMs() + timeoutMs;
+    this.deadlineMs = timeoutMs === undefined ? undefined : this.#startMs + timeoutMs;
   }
 
   get client(): Client {
@@ -114,8 +124,7 @@ export class OpenCall implements Call, Requester {
       const onData = (chunk: Buffer): void => {
         if (this.#receivingMs === undefined || this.#isOver) return;
         try {
-          this.#receive(chunk.length);
-          reader.push(chunk);
+          this.#push(chunk, reader);
           const request = reader.next();
           if (request === undefined) return;
           this.#receive(reader.inflatedBytes ?? 0);
@@ -141,8 +150,7 @@ export class OpenCall implements Call, Requester {
     try {
       for await (const chunk of this.exchange.input.iterator({ destroyOnReturn: false })) {
         if (this.#isOver) return;
-        this.#receive(chunk.length);
-        reader.push(chunk);
+        this.#push(chunk, reader);
         for (let request = reader.next(); request !== undefined; request = reader.next()) {
           this.#receivingMs = undefined;
           yield request;
@@ -160,7 +168,7 @@ export class OpenCall implements Call, Requester {
   /** Sends a response of a stream, and returns when the caller is ready for the next. */
   async send(response: Fields): Promise<void> {
     if (this.#isOver) return;
-    const bytes = this.exchange.encode(response);
+    const bytes = this.#encode(response);
     this.#hasResponded = true;
     if (!this.exchange.write(bytes)) {
       this.#holdResponse(bytes.length);
@@ -175,8 +183,8 @@ export class OpenCall implements Call, Requester {
   /** Ends the call, unless it is over. The response is counted even beyond the limit, because its change was made. */
   end(last: Fields | EtcdError | undefined): void {
     if (this.#isOver) return;
-    const encoded = last === undefined || last instanceof EtcdError ? last : this.exchange.encode(last);
-    this.#stop();
+    const encoded = last === undefined || last instanceof EtcdError ? last : this.#encode(last);
+    this.#stop(last instanceof EtcdError ? last.code : "OK");
     if (encoded instanceof Uint8Array) this.#holdResponse(encoded.length);
     this.#hasResponded ||= !(last instanceof EtcdError);
     this.#sendingMs ??= this.#context.clock.nowMs();
@@ -194,14 +202,28 @@ export class OpenCall implements Call, Requester {
 
   /** The exchange is over. */
   onClose(): void {
-    if (!this.#isOver) this.#stop();
+    if (!this.#isOver)
+      this.#stop(this.options.timeoutMs < DEADLINE_LEAD_MS ? "DeadlineExceeded" : "Canceled");
     this.#holdResponse(0);
   }
 
-  #stop(): void {
+  #stop(code: GrpcCode): void {
+    this.#counts.onEnd(code, this.#context.clock.nowMs() - this.#startMs);
     this.#holdRequest(0);
     this.#isOver = true;
     this.#controller?.abort();
+  }
+
+  #push(chunk: Buffer, reader: RequestReader): void {
+    this.#counts.receivedBytes += chunk.length;
+    this.#receive(chunk.length);
+    reader.push(chunk);
+  }
+
+  #encode(response: Fields): Buffer {
+    const bytes = this.exchange.encode(response);
+    this.#counts.sentBytes += bytes.length;
+    return bytes;
   }
 
   #receive(bytes: number): void {

@@ -1,6 +1,5 @@
-import type { Door, Service, Services } from "../protocol/service.ts";
+import type { Door, Services } from "../protocol/service.ts";
 import { electionService } from "../services/election-service.ts";
-import { kvService } from "../services/kv-service.ts";
 import { leaseService } from "../services/lease-service.ts";
 import { lockService } from "../services/lock-service.ts";
 import { watchService } from "../services/watch-service.ts";
@@ -8,21 +7,20 @@ import type { Callers } from "./callers.ts";
 import type { LocalNode } from "./local-node.ts";
 import { authService, clusterService, healthService } from "./member-services.ts";
 
-/** Every service of the door. */
+/** Every service of the door. The caller makes those that depend on settings. */
 export function openServices(
   door: Door,
   node: LocalNode,
   callers: Callers,
-  maintenance: Service<"Maintenance">,
+  configured: Required<Pick<Services, "KV" | "Maintenance">>,
 ): Services {
   return {
-    KV: kvService(),
+    ...configured,
     Lease: leaseService(),
     Watch: watchService(door),
     Lock: lockService(door),
     Election: electionService(door),
     Cluster: clusterService(node),
-    Maintenance: maintenance,
     Auth: authService(node, callers),
     Health: healthService(node),
   };

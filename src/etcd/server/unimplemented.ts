@@ -4,8 +4,6 @@ import { EtcdError } from "../protocol/errors.ts";
 const COMMANDS: readonly (readonly [RegExp, string])[] = [
   [/Cluster\/Member|\/cluster\/member\//, "kvadm member"],
   [/\.Auth\/|\/auth\//, "kvadm key"],
-  [/\/hash(?:kv)?$/i, "kvadm check"],
-  [/\/MoveLeader$|\/transfer-leadership$/, "kvadm failover"],
 ];
 
 export function unimplemented(path: string): EtcdError {

@@ -22,7 +22,7 @@ import { txn } from "./txn.ts";
 /** The time for all steps of a range's delete. It is enough for many millions of keys, or for an outage in between. */
 const DELETE_MS = 600_000;
 
-export function kvService(): Service<"KV"> {
+export function kvService(txnOperationsMax: number): Service<"KV"> {
   const lists = new ListCounts();
   return {
     async Range(request, call) {
@@ -32,7 +32,7 @@ export function kvService(): Service<"KV"> {
     Put: put,
     DeleteRange: deleteRange,
     async Txn(request, call) {
-      checkTxn(request);
+      checkTxn(request, txnOperationsMax);
       return await (isSerializable(request) ? serializableTxn : txn)(request, call);
     },
     Compact: compact,

@@ -7,9 +7,6 @@ import { intervalOf, overlap } from "./intervals.ts";
 
 // These checks need no store. They come in etcd's order, so that a request with two faults gets the same error.
 
-/** etcd's default for each list of a transaction. A nested one gets what its parent's longest list leaves. */
-const LIST_LENGTH_MAX = 128;
-
 export function checkKey({ key }: { readonly key: Uint8Array }): void {
   if (key.length === 0) throw etcdError("emptyKey");
 }
@@ -20,9 +17,10 @@ export function checkPut(put: PutRequest): void {
   if (put.ignoreLease && put.lease !== 0n) throw etcdError("leaseProvided");
 }
 
-export function checkTxn(txn: TxnRequest): void {
+/** `lengthMax` bounds each list. A nested transaction gets what its parent's longest list leaves. */
+export function checkTxn(txn: TxnRequest, lengthMax: number): void {
   // The search for duplicates compares all pairs, so the size is bounded first.
-  if (checkedSize(txn, LIST_LENGTH_MAX) > TXN_OPERATIONS_MAX) throw etcdError("tooManyOps");
+  if (checkedSize(txn, lengthMax) > TXN_OPERATIONS_MAX) throw etcdError("tooManyOps");
   checkedWrites(txn);
 }
 

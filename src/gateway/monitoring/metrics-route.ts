@@ -1,11 +1,10 @@
 import type { Route } from "../http/route.ts";
 import { TEXT } from "../http/schemas.ts";
+import { EXPOSITION_TYPE } from "./exposition.ts";
 import type { HealthOptions } from "./health-routes.ts";
 import { nodeMetrics } from "./node-metrics.ts";
 
 const STATUS_MS = 2_000;
-/** The text format that every version of Prometheus reads. */
-const TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
 export interface MetricsOptions extends HealthOptions {
   /** Returns the figures of the process. Without it they are left out. */
@@ -33,7 +32,7 @@ export function metricsRoute(options: MetricsOptions): Route {
         return {
           status: 200,
           headers: { "Cache-Control": "no-store" },
-          body: { kind: "bytes", type: TYPE, bytes: new TextEncoder().encode(parts.join("")) },
+          body: { kind: "bytes", type: EXPOSITION_TYPE, bytes: new TextEncoder().encode(parts.join("")) },
         };
       },
     }),

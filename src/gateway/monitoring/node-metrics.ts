@@ -1,9 +1,5 @@
-import { Counter, Gauge, Registry } from "prom-client";
 import { toHex } from "../../base/bytes.ts";
-import type { Client } from "../../client/client.ts";
-
-/** The status that a node reports. */
-type NodeStatus = Awaited<ReturnType<Client["status"]>>;
+import { exposition, histogram, type Metric, type NodeStatus, scalar, timingOf } from "./exposition.ts";
 
 type GroupStatus = NonNullable<NodeStatus["groups"]>[number];
 
@@ -11,13 +7,22 @@ interface Figure<Status = NodeStatus> {
   /** Ends in `_total` when the value only rises. */
   readonly name: string;
   readonly help: string;
-  readonly value: (status: Status) => number;
+  /** Undefined if the node has no such figure. */
+  readonly value: (status: Status) => number | undefined;
 }
 
 const counted =
   (name: string) =>
   ({ counters }: NodeStatus): number =>
     counters.get(name) ?? 0;
+
+/** A time comes in seconds. */
+const measured =
+  (name: string) =>
+  ({ measures }: NodeStatus): number | undefined => {
+    const value = measures?.figures.get(name);
+    return value !== undefined && name.endsWith("_ms") ? value / 1000 : value;
+  };
 
 const FIGURES: readonly Figure[] = [
   { name: "kvd_is_leader", help: "1 while this node leads", value: ({ role }) => Number(role === "leader") },
@@ -61,6 +66,31 @@ const FIGURES: readonly Figure[] = [
     value: ({ stateDurable }) => stateDurable,
   },
   { name: "kvd_state_bytes", help: "bytes of the state in use", value: ({ stateBytes }) => stateBytes },
+  {
+    name: "kvd_disk_used_bytes",
+    help: "bytes of the log and of all states in use",
+    value: measured("disk_used_bytes"),
+  },
+  {
+    name: "kvd_disk_quota_bytes",
+    help: "used bytes at which writes are refused: disk.quota, or what the disk has room for",
+    value: measured("disk_usable_bytes"),
+  },
+  {
+    name: "kvd_disk_free_bytes",
+    help: "free bytes on the disk and inside the node's files",
+    value: measured("disk_free_bytes"),
+  },
+  {
+    name: "kvd_disk_reserve_bytes",
+    help: "free bytes below which writes are refused",
+    value: measured("disk_reserve_bytes"),
+  },
+  {
+    name: "kvd_backup_time_seconds",
+    help: "the last good backup has all changes up to this time, seconds since 1970",
+    value: measured("backup_until_ms"),
+  },
   { name: "kvd_keys", help: "keys that exist", value: ({ keys }) => keys },
   { name: "kvd_revision", help: "revision of the last change", value: ({ revision }) => revision },
   {
@@ -186,6 +216,16 @@ const FAMILIES = [
     help: "seconds in which requests waited too long, by the principal or address that sent the most",
     label: "sender",
   },
+  ...[
+    { what: "sent_bytes", help: "bytes of consensus and snapshots sent to this member" },
+    { what: "received_bytes", help: "bytes of consensus and snapshots received from this member" },
+    { what: "sent_failures", help: "messages that were not sent, because there was no link to this member" },
+  ].map(({ what, help }) => ({
+    prefix: `peer_${what}_`,
+    name: `kvd_peer_${what}_total`,
+    help,
+    label: "peer",
+  })),
   { prefix: "", name: "kvd_events_total", help: "events of the node's life, by name", label: "event" },
 ] as const;
 
@@ -210,110 +250,93 @@ const EVENTS = [
 
 /** A node's figures in the text format of Prometheus. Durations are seconds, sizes bytes. */
 export function nodeMetrics(status: NodeStatus): Promise<string> {
-  const registry = new Registry();
-  const registers = [registry];
-  const info = {
-    name: "kvd_info",
-    help: "always 1; the labels say which node this is",
-    labelNames: ["node", "version", "cluster"],
-    registers,
-  };
-  new Gauge(info).set({ node: status.name, version: status.version, cluster: toHex(status.clusterId) }, 1);
-  for (const { name, help, value } of FIGURES) {
-    if (name.endsWith("_total")) new Counter({ name, help, registers }).inc(value(status));
-    else new Gauge({ name, help, registers }).set(value(status));
-  }
-  addExpiries(registry, status);
-  addBackup(registry, status);
-  addDoor(registry, status);
-  addGroups(registry, status);
-  addPeers(registry, status);
-  addCounters(registry, status);
-  return registry.metrics();
+  const { name: node, version, clusterId, groups = [] } = status;
+  return exposition([
+    scalar("kvd_info", "always 1; the labels say which node this is", [
+      [{ node, version, cluster: toHex(clusterId) }, 1],
+    ]),
+    ...FIGURES.map(({ name, help, value }) => scalar(name, help, value(status))),
+    scalar(
+      "kvd_certificate_expiry_seconds",
+      "when the certificate of the node or of its authority expires, seconds since 1970",
+      [
+        [{ of: "node" }, measured("certificate_expiry_ms")(status)],
+        [{ of: "authority" }, measured("authority_expiry_ms")(status)],
+      ],
+    ),
+    ...GROUP_FIGURES.map(({ name, help, value }) =>
+      scalar(
+        name,
+        help,
+        groups.map((group) => [{ group: `${group.id}` }, value({ ...group, node })]),
+      ),
+    ),
+    ...histograms(status),
+    ...doorMetrics(status),
+    ...peerMetrics(status),
+    ...counterFamilies(status),
+  ]);
 }
 
-/** A node without a certificate has no such series. */
-function addExpiries(registry: Registry, { measures }: NodeStatus): void {
-  const gauge = new Gauge({
-    name: "kvd_certificate_expiry_seconds",
-    help: "when the certificate of the node or of its authority expires, seconds since 1970",
-    labelNames: ["of"],
-    registers: [registry],
-  });
-  for (const [of, figure] of [
-    ["node", "certificate_expiry_ms"],
-    ["authority", "authority_expiry_ms"],
-  ] as const) {
-    const ms = measures?.figures.get(figure);
-    if (ms !== undefined) gauge.set({ of }, ms / 1000);
-  }
+function histograms(status: NodeStatus): readonly Metric[] {
+  const kinds = [...(status.measures?.timings.keys() ?? [])].filter((name) => !name.includes("_commit"));
+  return [
+    histogram(
+      "kvd_request_duration_seconds",
+      "time from the arrival of a read or write to its answer",
+      kinds.map((kind) => [{ kind }, timingOf(status, kind)]),
+    ),
+    histogram(
+      "kvd_disk_commit_duration_seconds",
+      "commits of the log and of the state, with their syncs",
+      ["log", "state"].map((of) => [{ of }, timingOf(status, `${of}_commit`)]),
+    ),
+  ];
 }
 
-/** A cluster without a backup has no such series. */
-function addBackup(registry: Registry, { measures }: NodeStatus): void {
-  const help = "the last good backup has all changes up to this time, seconds since 1970";
-  const gauge = new Gauge({ name: "kvd_backup_time_seconds", help, registers: [registry] });
-  const ms = measures?.figures.get("backup_until_ms");
-  if (ms === undefined) gauge.remove();
-  else gauge.set(ms / 1000);
-}
-
-function addDoor(registry: Registry, { measures }: NodeStatus): void {
-  for (const { figure, name, help, label } of DOOR_FIGURES) {
-    const described = {
-      name: `kvd_etcd_${name}`,
+function doorMetrics(status: NodeStatus): readonly Metric[] {
+  return DOOR_FIGURES.map(({ figure, name, help, label }) => {
+    const keys = [...(status.measures?.figures.keys() ?? [])].filter((key) => key.startsWith(figure));
+    return scalar(
+      `kvd_etcd_${name}`,
       help,
-      labelNames: label ? [label] : [],
-      registers: [registry],
-    };
-    const metric = name.endsWith("_total") ? new Counter(described) : new Gauge(described);
-    // Otherwise prom-client would report 0 for a node that has no door.
-    if (label === undefined) metric.remove();
-    for (const [key, value] of measures?.figures ?? []) {
-      if (!key.startsWith(figure)) continue;
-      metric.inc(
-        label ? { [label]: key.slice(figure.length) } : {},
-        key.endsWith("_ms") ? value / 1000 : value,
-      );
-    }
-  }
-}
-
-function addGroups(registry: Registry, { name: node, groups = [] }: NodeStatus): void {
-  for (const { name, help, value } of GROUP_FIGURES) {
-    const described = { name, help, labelNames: ["group"], registers: [registry] };
-    const metric = name.endsWith("_total") ? new Counter(described) : new Gauge(described);
-    for (const group of groups) metric.labels(`${group.id}`).inc(value({ ...group, node }));
-  }
-}
-
-function addPeers(registry: Registry, status: NodeStatus): void {
-  const gauge = (name: string, help: string) =>
-    new Gauge({ name, help, labelNames: ["peer"], registers: [registry] });
-  const up = gauge("kvd_peer_up", "1 while there is a link to this member");
-  const rtt = gauge("kvd_peer_rtt_seconds", "smoothed round trip to this member");
-  const loss = gauge("kvd_peer_loss_ratio", "recent fraction of packets to this member that were lost");
-  for (const peer of status.peers) {
-    const labels = { peer: peer.name };
-    up.set(labels, Number(peer.up));
-    if (!peer.up) continue;
-    rtt.set(labels, peer.rttMs / 1000);
-    loss.set(labels, peer.loss);
-  }
-}
-
-function addCounters(registry: Registry, status: NodeStatus): void {
-  const families = FAMILIES.map(({ prefix, name, help, label }) => {
-    return {
-      prefix,
-      label,
-      counter: new Counter({ name, help, labelNames: [label], registers: [registry] }),
-    };
+      keys.map((key) => [label ? { [label]: key.slice(figure.length) } : {}, measured(key)(status)]),
+    );
   });
-  const counts = new Map([...EVENTS.map((name) => [name, 0] as const), ...status.counters]);
-  for (const [name, value] of counts) {
-    if (name.startsWith("log_")) continue;
-    const family = families.find(({ prefix }) => name.startsWith(prefix));
-    family?.counter.inc({ [family.label]: name.slice(family.prefix.length) }, value);
-  }
+}
+
+function peerMetrics({ peers }: NodeStatus): readonly Metric[] {
+  const linked = peers.filter(({ up }) => up);
+  return [
+    scalar(
+      "kvd_peer_up",
+      "1 while there is a link to this member",
+      peers.map(({ name, up }) => [{ peer: name }, Number(up)]),
+    ),
+    scalar(
+      "kvd_peer_rtt_seconds",
+      "smoothed round trip to this member",
+      linked.map(({ name, rttMs }) => [{ peer: name }, rttMs / 1000]),
+    ),
+    scalar(
+      "kvd_peer_loss_ratio",
+      "recent fraction of packets to this member that were lost",
+      linked.map(({ name, loss }) => [{ peer: name }, loss]),
+    ),
+  ];
+}
+
+function counterFamilies({ counters }: NodeStatus): readonly Metric[] {
+  const counts = [...new Map([...EVENTS.map((name) => [name, 0] as const), ...counters])];
+  const familyOf = (key: string) =>
+    key.startsWith("log_") ? undefined : FAMILIES.find(({ prefix }) => key.startsWith(prefix));
+  return FAMILIES.map((family) => {
+    const { prefix, name, help, label } = family;
+    const own = counts.filter(([key]) => familyOf(key) === family);
+    return scalar(
+      name,
+      help,
+      own.map(([key, count]) => [{ [label]: key.slice(prefix.length) }, count]),
+    );
+  });
 }

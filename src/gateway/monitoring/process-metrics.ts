@@ -51,6 +51,9 @@ export class ProcessMetrics {
   watchProcess(delays: Delays): void {
     const register = this.#registry;
     collectDefaultMetrics({ register, eventLoopMonitoringPrecision: NEVER_MS });
+    // prom-client gives these gauges the names of counters, which `promtool check metrics` refuses.
+    for (const what of ["handles", "requests", "resources"])
+      Object.assign(register.getSingleMetric(`nodejs_active_${what}_total`) ?? {}, { type: "untyped" });
     this.#delays = delays;
     for (const [figure, read] of Object.entries(DELAY_FIGURES)) {
       const name = `nodejs_eventloop_lag_${figure}_seconds`;

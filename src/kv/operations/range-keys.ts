@@ -15,7 +15,7 @@ export interface RangeKeys {
 }
 
 /** The first keys of an interval, at most `keysMax`, as far as their values may be read in one slot. */
-export function rangeKeys(draft: Pick<Draft, "range">, interval: KeyInterval, keysMax: number): RangeKeys {
+export function rangeKeys(draft: Draft, interval: KeyInterval, keysMax: number): RangeKeys {
   const keys: FoundKey[] = [];
   let bytes = 0;
   for (const [key, record] of draft.range(interval)) {

@@ -1,7 +1,15 @@
 import { unreachable } from "../../base/assert.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { CLUSTER_0_4 } from "../../base/cluster-version.ts";
 import { conditionFailed, type Failure, failure } from "../../base/errors.ts";
-import { ITEM_BYTES, RANGE_READ_BYTES_MAX, SLOT_KEYS_MAX, TXN_BYTES_MAX } from "../../base/limits.ts";
+import {
+  ITEM_BYTES,
+  RANGE_READ_BYTES_MAX,
+  SLOT_KEYS_MAX,
+  TXN_BYTES_MAX,
+  TXN_DELETED_BYTES_MAX,
+  TXN_KEYS_MAX,
+} from "../../base/limits.ts";
 import type { Choice, Compare, RangeStep, StepAnswer, Txn, TxnStep } from "../arguments/operation-parts.ts";
 import type { Draft } from "../draft.ts";
 import type { KeyInterval, KeyRecord } from "../key-record.ts";
@@ -11,7 +19,7 @@ import { tooLargeRange } from "./delete-range.ts";
 import { CHANGED_TWICE, changesTwice } from "./invalid-txn-reason.ts";
 import { expiryOf, lifetimeFailure } from "./lifetime.ts";
 import { nextValue } from "./modify.ts";
-import { rangeKeys } from "./range-keys.ts";
+import type { FoundKey } from "./range-keys.ts";
 import { WalkedRanges } from "./walked-ranges.ts";
 
 type StepOf<Kind> = Extract<TxnStep, { readonly kind: Kind }>;
@@ -67,7 +75,9 @@ class TxnRun {
   readonly #ranges: WalkedRanges;
   /** Only this principal's leases may be named; undefined: any lease. */
   readonly #owner: string | undefined;
-  #changesLeft = SLOT_KEYS_MAX;
+  readonly #changesMax: number;
+  #changes = 0;
+  #deletedBytesLeft = TXN_DELETED_BYTES_MAX;
   #bytesLeft = TXN_BYTES_MAX;
   #visitsLeft = SLOT_KEYS_MAX;
   #visitedBytesLeft = RANGE_READ_BYTES_MAX;
@@ -76,6 +86,7 @@ class TxnRun {
     this.#draft = draft;
     this.#ranges = new WalkedRanges(draft);
     this.#owner = owner;
+    this.#changesMax = draft.clusterVersion >= CLUSTER_0_4 ? TXN_KEYS_MAX : SLOT_KEYS_MAX;
   }
 
   choose({ compares, steps, otherwise }: Choice): Chosen {
@@ -122,7 +133,7 @@ class TxnRun {
       case "delete": {
         const previous = this.#draft.delete(step.key);
         const deleted = previous !== undefined;
-        if (deleted) this.#change(1);
+        if (deleted) this.#change();
         return { kind: "delete", deleted, previous: step.previous ? this.#shown(previous) : undefined };
       }
       case "delete-range":
@@ -146,7 +157,7 @@ class TxnRun {
     const previous = step.previous ? this.#shown(draft.get(key)) : undefined;
     const { createRevision, version } = draft.put(key, value, expiryOf(lifetime, key, draft));
     this.#ranges.onPut(key);
-    this.#change(1);
+    this.#change();
     return { kind: "put", createRevision, version, previous };
   }
 
@@ -172,7 +183,7 @@ class TxnRun {
         ? next.record
         : draft.put(key, next.value, expiryOf({ kind: "kept", newTtlMs }, key, draft));
     this.#ranges.onPut(key);
-    this.#change(1);
+    this.#change();
     return {
       kind: "put",
       createRevision,
@@ -181,11 +192,21 @@ class TxnRun {
     };
   }
 
-  /** Counts one key more than fits, to detect a range that is too large. */
+  /** Checks the limits at each key, so that a range that is too large is never held in memory. */
   #deleteAll(interval: KeyInterval): AnswerOf<"delete-range"> {
-    const { keys, end } = rangeKeys(this.#ranges, interval, this.#changesLeft + 1);
-    if (end === "bytes") throw new Refused(tooLargeRange());
-    this.#change(keys.length);
+    const keys: FoundKey[] = [];
+    let valueBytes = 0;
+    for (const [key, { value, modRevision }] of this.#ranges.range(interval)) {
+      valueBytes += value.length;
+      if (valueBytes > RANGE_READ_BYTES_MAX) throw new Refused(tooLargeRange());
+      this.#change();
+      this.#deletedBytesLeft -= key.length;
+      if (this.#deletedBytesLeft < 0)
+        throw pastLimit(
+          `the keys that it would delete exceed ${TXN_DELETED_BYTES_MAX} bytes; delete ranges in steps`,
+        );
+      keys.push({ key, modRevision });
+    }
     for (const { key, modRevision } of keys) this.#draft.deleteFound(key, modRevision);
     this.#ranges.onEmptied(interval);
     return { kind: "delete-range", count: keys.length };
@@ -219,10 +240,9 @@ class TxnRun {
       );
   }
 
-  #change(keys: number): void {
-    this.#changesLeft -= keys;
-    if (this.#changesLeft < 0)
-      throw pastLimit(`it would change more than ${SLOT_KEYS_MAX} keys; delete ranges in steps`);
+  #change(): void {
+    if (++this.#changes > this.#changesMax)
+      throw pastLimit(`it would change more than ${this.#changesMax} keys; delete ranges in steps`);
   }
 
   #visit({ value }: KeyRecord): void {

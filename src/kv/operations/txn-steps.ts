@@ -18,7 +18,7 @@ export function comparesOf(txn: Choice): readonly Compare[] {
   return txn.compares.concat(nested.flatMap(({ compares }) => compares));
 }
 
-/** Keys that a transaction changes at most. */
+/** A transaction's share of the keys that a slot may change. One that deletes a range takes the whole slot. */
 export function changedByChoice({ steps, otherwise }: Choice): number {
   const sum = (list: readonly TxnStep[]): number => list.reduce((keys, step) => keys + changedBy(step), 0);
   return Math.min(SLOT_KEYS_MAX, Math.max(sum(steps), sum(otherwise)));

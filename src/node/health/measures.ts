@@ -1,6 +1,7 @@
 import { GROUPS_MAX } from "../../base/limits.ts";
-import { bucketOf } from "../../base/time-buckets.ts";
+import { countsTogether, Durations } from "../../base/time-buckets.ts";
 import type { SnapshotManifest } from "../../storage/snapshot.ts";
+import type { CommitTimer } from "../../storage/storage.ts";
 import type { NodeMeasures } from "../../wire/status-messages.ts";
 import type { NodeDeps } from "../node-deps.ts";
 import type { Space } from "./space.ts";
@@ -23,6 +24,10 @@ interface Phase {
 
 /** A node's measurements: latencies, figures, and how often the leader changed. */
 export class Measures {
+  readonly stateCommits: CommitTimer = {
+    nowMs: () => this.#deps.clock.nowMs(),
+    onCommit: (elapsedMs) => this.#timings.add("state_commit", elapsedMs),
+  };
   readonly #deps: Host;
   readonly #space: SpaceFigures;
   readonly #snapshots: { readonly latest: Pick<SnapshotManifest, "watermark" | "bytes"> | undefined };
@@ -97,6 +102,7 @@ export class Measures {
       ...(isSnapshotPaused ? [["snapshot_paused", 1] as const] : []),
       ...(this.#backupUntilMs === undefined ? [] : [["backup_until_ms", this.#backupUntilMs] as const]),
       ...diskFigures(space),
+      ...this.#timings.sums,
       ...(machine?.() ?? []),
       ...(certificates?.figures() ?? []),
     ]);
@@ -124,20 +130,25 @@ function diskFigures(space: SpaceFigures): readonly (readonly [string, number])[
 
 /** Latencies by name since the start, as counts in the buckets of `base/time-buckets.ts`. */
 export class Timings {
-  readonly #byName = new Map<string, number[]>();
+  readonly #byName = new Map<string, Durations>();
 
   add(name: string, elapsedMs: number): void {
-    let counts = this.#byName.get(name);
-    if (counts === undefined) {
-      counts = [];
-      this.#byName.set(name, counts);
+    let durations = this.#byName.get(name);
+    if (durations === undefined) {
+      durations = new Durations();
+      this.#byName.set(name, durations);
     }
-    count(counts, elapsedMs);
+    durations.add(elapsedMs);
   }
 
   /** The counts of each name; empty buckets at the end are left out. */
   get all(): ReadonlyMap<string, readonly number[]> {
-    return this.#byName;
+    return new Map([...this.#byName].map(([name, { counts }]) => [name, counts]));
+  }
+
+  /** As the figures `NAME_sum_ms`. */
+  get sums(): readonly (readonly [string, number])[] {
+    return [...this.#byName].map(([name, { sumMs }]) => [`${name}_sum_ms`, sumMs]);
   }
 }
 
@@ -147,34 +158,24 @@ const HALF_MS = 5 * 60_000;
 /** The latencies of the last five to ten minutes. */
 export class RecentTimes {
   #sinceMs = Number.NEGATIVE_INFINITY;
-  #current: number[] = [];
-  #previous: number[] = [];
+  #current = new Durations();
+  #previous = new Durations();
 
   add(elapsedMs: number, nowMs: number): void {
     this.#turn(nowMs);
-    count(this.#current, elapsedMs);
+    this.#current.add(elapsedMs);
   }
 
   counts(nowMs: number): readonly number[] {
     this.#turn(nowMs);
-    const length = Math.max(this.#current.length, this.#previous.length);
-    return Array.from(
-      { length },
-      (_, bucket) => (this.#current[bucket] ?? 0) + (this.#previous[bucket] ?? 0),
-    );
+    return countsTogether([this.#current.counts, this.#previous.counts]);
   }
 
   #turn(nowMs: number): void {
     const ageMs = nowMs - this.#sinceMs;
     if (ageMs < HALF_MS) return;
-    this.#previous = ageMs < 2 * HALF_MS ? this.#current : [];
-    this.#current = [];
+    this.#previous = ageMs < 2 * HALF_MS ? this.#current : new Durations();
+    this.#current = new Durations();
     this.#sinceMs = nowMs;
   }
-}
-
-function count(counts: number[], elapsedMs: number): void {
-  const bucket = bucketOf(elapsedMs);
-  while (counts.length <= bucket) counts.push(0);
-  counts[bucket] = (counts[bucket] ?? 0) + 1;
 }

@@ -135,6 +135,12 @@ export class Space {
     return this.#seen;
   }
 
+  /** The bytes of log and state, and the number at which writes are refused. Undefined before the first look. */
+  get usage(): { readonly usedBytes: number; readonly usableBytes: number } | undefined {
+    const usedBytes = this.#usedBytes;
+    return this.#seen && { usedBytes, usableBytes: Math.max(0, Math.floor(usedBytes + this.#marginBytes())) };
+  }
+
   /** The free space at this age, or at the greatest age that is remembered. */
   freeBefore(ageMs: number): PastSpace | undefined {
     return this.#trail.within(ageMs, this.#clock.nowMs());

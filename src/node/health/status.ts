@@ -57,7 +57,7 @@ export class Status {
 
   /** The same with all that is measured. */
   measured(group: Group): NodeStatus {
-    const { founding, options } = this.#context;
+    const { founding, options, space, load } = this.#context;
     const { doorUrl } = options;
     const groups = this.#groups;
     const measures = this.#context.measures.report({
@@ -74,7 +74,10 @@ export class Status {
     const { backupUntilMs } = groups.home.state.machine.sideLog;
     if (backupUntilMs !== undefined && backupUntilMs > (figures.get("backup_until_ms") ?? 0))
       figures.set("backup_until_ms", backupUntilMs);
-    const counters = new Map([...plain.counters, ...this.#context.load.counters()]);
+    const { usage } = space;
+    if (usage !== undefined)
+      figures.set("disk_used_bytes", usage.usedBytes).set("disk_usable_bytes", usage.usableBytes);
+    const counters = new Map([...plain.counters, ...load.counters(), ...this.#traffic()]);
     const status = {
       ...plain,
       counters,
@@ -82,6 +85,17 @@ export class Status {
       ...(doorUrl !== undefined && { doorUrl }),
     };
     return groups.map.groups.length === 0 ? status : { ...status, groups: groups.statuses };
+  }
+
+  *#traffic(): Iterable<readonly [string, number]> {
+    const { self, roster, counters } = this.#context;
+    for (const { id, name } of roster.members) {
+      if (id === self) continue;
+      const { sentBytes, receivedBytes, unsent } = counters.trafficWith(id);
+      yield [`peer_sent_bytes_${name}`, sentBytes];
+      yield [`peer_received_bytes_${name}`, receivedBytes];
+      yield [`peer_sent_failures_${name}`, unsent];
+    }
   }
 
   #peers(): readonly PeerStatus[] {

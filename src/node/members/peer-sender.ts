@@ -9,7 +9,7 @@ import {
 } from "../../base/ids.ts";
 import type { Broadcast, Envelope, ReplicaView } from "../../paxos/effects.ts";
 import type { Message } from "../../paxos/messages.ts";
-import type { Withdrawable } from "../../transport/service.ts";
+import type { LinkId, Withdrawable } from "../../transport/service.ts";
 import { encodePeer } from "../../wire/members/peer-codec.ts";
 import { encodeRest } from "../../wire/members/rest-codec.ts";
 import { encodeSnapshotMessage, type SnapshotMessage } from "../../wire/members/snapshot-codec.ts";
@@ -63,15 +63,11 @@ export class PeerSender {
   }
 
   sendSnapshot(to: NodeId, message: SnapshotMessage): void {
-    const link = this.#context.peers.linkTo(to);
+    const payload = encodeSnapshotMessage(this.#context.group, message);
+    const link = this.#countedLink(to, payload);
     if (link === undefined) return;
     const urgency = message.kind === "chunk" ? "background" : "prompt";
-    this.#context.transport.sendMessage(
-      link,
-      encodeSnapshotMessage(this.#context.group, message),
-      undefined,
-      urgency,
-    );
+    this.#context.transport.sendMessage(link, payload, undefined, urgency);
   }
 
   /** Wakes the group at the other members. */
@@ -100,13 +96,22 @@ export class PeerSender {
   }
 
   #post(to: NodeId, { message, payload }: EncodedMessage): void {
-    const { transport, peers, vouching } = this.#context;
-    const link = peers.linkTo(to);
-    if (link === undefined || this.#agreement.isSetAside) return;
-    if (!vouching.mayVote && !LEARNING.has(message.kind)) return;
+    const { transport, vouching } = this.#context;
+    if (this.#agreement.isSetAside || (!vouching.mayVote && !LEARNING.has(message.kind))) return;
+    const link = this.#countedLink(to, payload);
+    if (link === undefined) return;
     if (message.kind === "heartbeat" || message.kind === "heartbeat-ack")
       transport.sendDatagram(link, payload);
     else transport.sendMessage(link, payload, subjectOf(this.#context.group, message));
+  }
+
+  /** The link to a member, if there is one. Counts the payload as sent over it, or as unsent. */
+  #countedLink(to: NodeId, payload: Uint8Array): LinkId | undefined {
+    const { peers, counters } = this.#context;
+    const link = peers.linkTo(to);
+    if (link === undefined) counters.trafficWith(to).unsent++;
+    else counters.trafficWith(to).sentBytes += payload.length;
+    return link;
   }
 }
 

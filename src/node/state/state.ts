@@ -14,7 +14,7 @@ import type { AppliedState } from "../../kv/state.ts";
 import type { ChosenEntry } from "../../paxos/effects.ts";
 import type { LogReader } from "../../paxos/log/log-reader.ts";
 import type { Value } from "../../paxos/value.ts";
-import type { Scrub, StateStorage, Storage } from "../../storage/storage.ts";
+import type { CommitTimer, Scrub, StateStorage, Storage } from "../../storage/storage.ts";
 import { decodeBatch } from "../../wire/commands/command-codec.ts";
 import { scanFastPuts } from "../../wire/fast-path/fast-commands.ts";
 import type { GroupSpace } from "../health/space.ts";
@@ -197,7 +197,7 @@ export class State {
   }
 
   /** Begins to write the next slice, if one is due. `done` gets its watermark once it is durable. */
-  flush(nowMs: number, done: (watermark: Slot) => void, turn = 0): void {
+  flush(nowMs: number, done: (watermark: Slot) => void, turn = 0, timer?: CommitTimer): void {
     if (this.#isReplaced || this.#isHeld) return;
     const { disk, flusher, marks, overlay } = this.#loaded;
     const slice = flusher.next(nowMs, this.#learnedDurable, turn);
@@ -211,7 +211,7 @@ export class State {
       this.hashes.drop(watermark);
       done(watermark);
     };
-    disk.flush({ ...slice, ...marks.at(watermark), stateHash }, onFlushed, () => overlay.isPilingUp);
+    disk.flush({ ...slice, ...marks.at(watermark), stateHash }, onFlushed, () => overlay.isPilingUp, timer);
   }
 
   /** Makes the next flush due, unless the state on disk has reached this watermark. */

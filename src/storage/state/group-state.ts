@@ -17,7 +17,7 @@ import {
   type WalkStep,
   walkStep,
 } from "../snapshots/snapshot-writer.ts";
-import type { RecoveredState, Slice, StateRoom, StateStorage } from "../storage.ts";
+import type { CommitTimer, RecoveredState, Slice, StateRoom, StateStorage } from "../storage.ts";
 import { mapInTurns, type Turns } from "../turn-rows.ts";
 import { DiskPace, REST_MS } from "./disk-pace.ts";
 import { trimsMoreThan } from "./history-trim.ts";
@@ -55,6 +55,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   #size: { readonly bytes: number; readonly rewrittenBytes: number };
   #isFlushing = false;
   #flushedPart = 0;
+  /** That of the last flush. It also measures the trims that follow. */
+  #timer: CommitTimer | undefined;
   /** No compacted change was found since the last commit. */
   #isTrimmed = false;
   /** Resolves when readers see the last commit. */
@@ -110,10 +112,11 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     );
   }
 
-  flush(slice: Slice, done: () => void, isBehind = (): boolean => false): void {
+  flush(slice: Slice, done: () => void, isBehind = (): boolean => false, timer?: CommitTimer): void {
     const { watermark } = this.mark;
     assert(slice.from === watermark, `I14: a slice from ${slice.from} cannot follow ${watermark}`);
     assert(slice.watermark > slice.from, "I14: a slice holds at least one slot");
+    this.#timer = timer;
     this.#write(slice, done, isBehind);
   }
 
@@ -180,14 +183,16 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     const commit = new SliceCommit(this, yield* packSlice(slice), crypto, disk.sizes);
     while (commit.trim()) yield;
     const operations = (yield* mapInTurns(commit.operations(this.#roomForCopies()), (taken) => taken)).flat();
-    this.#whenRedone(() =>
-      this.#guarded(environment.commit(operations)).then(() => {
+    this.#whenRedone(() => {
+      const startMs = this.#timer?.nowMs() ?? 0;
+      return this.#guarded(environment.commit(operations)).then(() => {
+        this.#timer?.onCommit(this.#timer.nowMs() - startMs);
         commit.verify(this.#parts, this.#parts.damaged);
         // Some operations read their value from the state before the commit, which is about to go.
         this.writer?.onFlushed(Array.from(commit.wholeOperations(), (operation) => ({ ...operation })));
         this.#onCommitted(commit, done);
-      }),
-    );
+      });
+    });
   }
 
   *#flushIn(thread: StateThread, slice: Slice, done: () => void, isBehind: () => boolean): Turns<void> {
@@ -212,6 +217,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
       const job = { pagesMax: this.#pace.pages(isBehind()) };
       const { pages, tookMs, part, end } = await this.#guarded(thread.run("piece", job));
       this.#parts.onPath?.(end === undefined ? "piece" : "last-piece");
+      this.#timer?.onCommit(tookMs);
       this.#pace.onPiece(pages, tookMs);
       if (end !== undefined) {
         this.#pace.onSliceEnd();

@@ -27,7 +27,6 @@ export type Reasons = readonly (readonly [reason: string, names: RegExp])[];
 
 /** The tests of those files that cannot run against a door. */
 export const LEFT_OUT: Reasons = [
-  ["asks for a hash of etcd's storage", /^TestV3Hash|^TestMaintenanceHashKV$/],
   ["takes the quorum away, and all members here are one node", /RequireLeader$|^TestV3LeaseFailover$/],
   ["needs several members", /^TestMaintenance(MoveLeader|Status)$/],
   ["writes into a member's file", /^TestMaintenanceSnapshotErrorInflight$/],

@@ -31,6 +31,7 @@ function drawOf(field: MessageField, depth: number): fc.Arbitrary<unknown> {
     case "string":
       return fc.string({ unit: "grapheme" });
     case "number":
+      if (field.is32Bits) return fc.integer({ min: 0, max: 2 ** 32 - 1 });
       return field.isSigned ? fc.maxSafeInteger() : fc.maxSafeNat();
     case "bigint":
       return field.isSigned ? fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n) : fc.bigInt(0n, 2n ** 64n - 1n);

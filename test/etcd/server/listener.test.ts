@@ -99,7 +99,12 @@ async function openDoor(
   const listener = new Listener(
     tls,
     { clock, timers },
-    { calls, version: "3.5.30", healthProblem: async () => undefined },
+    {
+      calls,
+      version: "3.5.30",
+      healthProblem: async () => undefined,
+      metrics: () => Promise.reject(new Error("frozen")),
+    },
   );
   await listener.listen(address);
   const url = `http://${address.host}:${address.port}`;

@@ -50,7 +50,7 @@ export class SimulatedDoor {
   heldBytes = 0;
   readonly leases = leaseService();
   readonly #methods: Record<string, unknown> = {
-    ...kvService(),
+    ...kvService(128),
     ...this.leases,
   };
 

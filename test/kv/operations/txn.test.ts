@@ -1,4 +1,5 @@
 import t from "tap";
+import { KEY_BYTES_MAX, SLOT_KEYS_MAX, TXN_KEYS_MAX } from "../../../src/base/limits.ts";
 import type { TxnStep } from "../../../src/kv/arguments/operation-parts.ts";
 import type { KeyRecord } from "../../../src/kv/key-record.ts";
 import { Asker, asRepeat, code } from "../test-bench.ts";
@@ -77,6 +78,26 @@ t.test("a transaction that would change too many keys changes none", async (t) =
     result: { answers: [{ count: 10_000 }, { count: 0 }] },
   });
 });
+
+t.test(
+  "an upgraded cluster deletes more keys in a transaction, and limits their number and bytes",
+  async (t) => {
+    const record: KeyRecord = { value: text(""), createRevision: 1, modRevision: 1, version: 1, leaseId: 0 };
+    const deleteAll = (count: number, length: number) => {
+      const asker = new Asker();
+      for (let index = 0; index < count; index++) {
+        const key = `${index}`.padEnd(length);
+        asker.bench.state.keys.set(key, [text(key), record]);
+      }
+      return asker.askUpgraded(txn({ steps: [rangeStep("0", "a")] }));
+    };
+    t.match(deleteAll(SLOT_KEYS_MAX + 1, 6), { result: { answers: [{ count: SLOT_KEYS_MAX + 1 }] } });
+    t.match(deleteAll(TXN_KEYS_MAX + 1, 6), { failure: { message: /more than 100000 keys/ } });
+    t.match(deleteAll(SLOT_KEYS_MAX + 1, KEY_BYTES_MAX), {
+      failure: { message: /keys that it would delete exceed/ },
+    });
+  },
+);
 
 t.test("a transaction whose answer would be too large changes nothing", async (t) => {
   const asker = new Asker();

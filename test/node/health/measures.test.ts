@@ -46,6 +46,8 @@ t.test("a node reports its clock, figures, settings and timings", async (t) => {
     disk_free_hour_age_ms: 3_599_999,
     disk_free_day_bytes: 86_400_100,
     disk_free_day_age_ms: 86_399_999,
+    get_sum_ms: 10,
+    log_commit_sum_ms: 3,
     process_rss_bytes: 3,
   });
   t.equal(settings.get("history.age"), "1h");
