@@ -19,6 +19,7 @@ import type { Door } from "../protocol/service.ts";
 import type { Peer } from "./callers.ts";
 import { serveGrpc } from "./grpc.ts";
 import { openHttp2 } from "./http2-opening.ts";
+import { Intake } from "./intake.ts";
 import { type JsonOptions, serveJson } from "./json-gateway.ts";
 import { CALLS_MAX, CONNECTIONS_MAX, HELD_BYTES_MAX, OPENING_MS } from "./limits.ts";
 
@@ -44,6 +45,7 @@ const HTTP2_OPTIONS: ServerOptions & { streamResetBurst: number; streamResetRate
 export class Listener {
   readonly #options: JsonOptions;
   readonly #timers: Timers;
+  readonly #intake: Intake;
   readonly #port = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS });
   readonly #tls: TlsServer | undefined;
   readonly #http: HttpServer;
@@ -56,6 +58,7 @@ export class Listener {
   constructor(tls: TlsPair | undefined, { clock, timers }: Omit<Door, "client">, options: JsonOptions) {
     this.#options = options;
     this.#timers = timers;
+    this.#intake = new Intake(timers);
     this.#port.maxConnections = CONNECTIONS_MAX;
     this.#port.on("connection", (socket) => this.#accept(socket)).on("drop", () => this.#dropped++);
     this.#http = this.#openHttp();
@@ -158,7 +161,9 @@ export class Listener {
       stream.on("error", () => {});
       if (this.#identities?.hasLapsed(socket)) socket.destroy();
       else if (headers["content-type"]?.startsWith("application/grpc"))
-        serveGrpc(stream, headers, peer, this.#options.calls);
+        this.#intake.add(peer, () => {
+          if (!stream.closed && !stream.destroyed) serveGrpc(stream, headers, peer, this.#options.calls);
+        });
       else if (!stream.closed && !stream.destroyed)
         serveJson(
           new Http2ServerRequest(stream, headers, {}, []),

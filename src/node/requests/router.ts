@@ -107,7 +107,8 @@ export class Router {
       author: write && this.#context.rights.senderOf(rights, write.principal),
       sender: principal || (arrival.client ?? write?.source ?? "(members)"),
       connection: arrival.link,
-      cost: write === undefined ? cost + payload.length : cost,
+      // A waiting request keeps its whole payload in memory, whatever that holds.
+      cost: Math.max(cost, payload.length),
       bytes: payload.length,
       deadlineMs: arrival.nowMs + WAITING_PART * request.timeoutMs,
     };
