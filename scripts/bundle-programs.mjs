@@ -16,6 +16,7 @@ const ENTRIES = [
   "cli/kvcli/exec/held-guard",
   "daemon/state-worker",
   "daemon/door-process",
+  "io/password-worker",
 ];
 /** A program started before this build may still load its old parts. `--package` keeps none of them. */
 const KEPT_MS = process.argv.includes("--package") ? 0 : 24 * 3600 * 1000;

@@ -54,6 +54,8 @@ export const EXPIRIES_MAX = 1_000_000;
 export const LEASES_PAGE_MAX = 1000;
 /** A node holds all principals in memory, and one answer lists them all. */
 export const PRINCIPALS_MAX = 1000;
+/** The grants and named roles of all principals, for the same reasons. */
+export const GRANTS_BYTES_MAX = 512 * KIB;
 /** Names of authors that a group remembers. Half of it must exceed PRINCIPALS_MAX, or new numbers would push each other out. */
 export const AUTHORS_MAX = 4096;
 /** The range of the setting `audit`. A node holds the whole trail in memory: about 400 bytes for an entry, and its keys. */

@@ -11,6 +11,9 @@ export type KeyFormat = 1 | 2;
 /** "kvd-key2" in ASCII. A verifier of format 1 is a hash, so one in 2^64 begins like this. */
 const MARK = Uint8Array.of(0x6b, 0x76, 0x64, 0x2d, 0x6b, 0x65, 0x79, 0x32);
 
+/** The verifier of a principal that has no key. No public key has this hash. */
+export const KEYLESS_VERIFIER = concatBytes([MARK, new Uint8Array(VERIFIER_BYTES - MARK.length)]);
+
 /** The verifier of format 2: a mark, and the start of the public key's hash. Older nodes store it like any other. */
 export function verifierOfKey(publicKey: Uint8Array, crypto: Pick<Crypto, "sha256">): Uint8Array {
   return concatBytes([MARK, crypto.sha256(publicKey).subarray(0, VERIFIER_BYTES - MARK.length)]);

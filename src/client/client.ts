@@ -1,6 +1,7 @@
 import { assert } from "../base/assert.ts";
 import type { Slot } from "../base/ids.ts";
 import type { Address, Clock } from "../base/seams.ts";
+import type { AccessChange } from "../kv/access/access-change.ts";
 import type { Rights } from "../kv/access/rights.ts";
 import type { Operation, Result } from "../kv/command.ts";
 import type { RangeItem, Reply } from "../wire/reply-messages.ts";
@@ -393,6 +394,11 @@ export class Client {
 
   async revokePrincipal(id: string, options: ChangeOptions = {}): Promise<PrincipalReply> {
     return this.#change(() => ({ kind: "principal-revoke", id }), options);
+  }
+
+  /** Changes a principal's rights or password, or a named role. Open connections go by the new rights too. */
+  async changeAccess(change: AccessChange, options: ChangeOptions = {}): Promise<PrincipalReply> {
+    return this.#change(() => ({ kind: "change-access", change }), options);
   }
 
   /** Lists all principals. `endpoint` selects the node to ask. */

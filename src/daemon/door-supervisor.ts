@@ -7,6 +7,7 @@ import { ProgramError } from "../base/program-error.ts";
 import type { Timer, Timers } from "../base/seams.ts";
 import { formatEndpoint } from "../client/endpoint-text.ts";
 import type { NodeView } from "../etcd/server/local-node.ts";
+import { loginKeysOf } from "../etcd/server/login-token.ts";
 import { SocketStream } from "../io/socket-stream.ts";
 import type { Log } from "../node/log.ts";
 import type { KvdNode } from "../node/node.ts";
@@ -182,7 +183,7 @@ export class DoorSupervisor {
   #answer(life: Life): void {
     if (this.#node === undefined || !life.isLooking) return;
     life.isLooking = false;
-    const { members, principals, isFull } = this.#node.forDoor();
+    const { members, principals, clusterKeys, isFull } = this.#node.forDoor();
     const { changes } = principals;
     const isKnown = life.sent?.principals === principals && life.sent.changes === changes;
     life.sent = { principals, changes };
@@ -192,7 +193,8 @@ export class DoorSupervisor {
         return { id, name, endpoint: formatEndpoint(address), isLearner: role !== "voter", url: doorUrl };
       }),
       isFull,
-      principals: isKnown ? undefined : new Map(principals.entries()),
+      principals: isKnown ? undefined : principals.rows(),
+      loginKeys: loginKeysOf(clusterKeys),
       principalsAgeMs: this.#node.principals().ageMs,
     };
     send(life, { kind: "view", view });

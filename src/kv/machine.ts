@@ -13,7 +13,7 @@ import { SLOT_KEYS_MAX } from "../base/limits.ts";
 import type { Crypto } from "../base/seams.ts";
 import { decodeShape } from "../base/shape.ts";
 import type { Principal } from "./access/principal.ts";
-import { Principals } from "./access/principals.ts";
+import { Principals, type ReadonlyPrincipals } from "./access/principals.ts";
 import type { AuditNote } from "./audit/entry.ts";
 import { AuditTrail } from "./audit/trail.ts";
 import type { Batch, Command, FastBatch, Result } from "./command.ts";
@@ -212,7 +212,7 @@ export class Machine {
   }
 
   /** The principals after the last applied slot. */
-  get principals(): Pick<Principals, "get" | "entries" | "size" | "changes"> {
+  get principals(): ReadonlyPrincipals {
     return this.#principals;
   }
 

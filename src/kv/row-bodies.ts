@@ -9,7 +9,7 @@ import {
   putU32,
 } from "../base/layout.ts";
 import { newBytes } from "../base/new-bytes.ts";
-import { type Principal, ROLES } from "./access/principal.ts";
+import { EXTENSION, extended, extensionOf, type Principal, ROLES } from "./access/principal.ts";
 import type { KeyRecord } from "./key-record.ts";
 import { joinLeaseId, LEASE_IDS, wideIdOf } from "./lease-id.ts";
 import type { Expiry, Lease } from "./state.ts";
@@ -100,11 +100,17 @@ export function decodeCount(body: Uint8Array): number {
   return count;
 }
 
+/** Bits of a principal's record that say which parts follow. */
+const [HAS_FORMER, HAS_EXTENSION] = [1, 2];
+
 /** The body of a principal's record; a role is stored as its index in ROLES. */
-export function encodePrincipal({ role, prefix, verifier, former, serial }: Principal): Uint8Array {
+export function encodePrincipal(principal: Principal): Uint8Array {
+  const { role, prefix, verifier, former, serial } = principal;
+  const extension = extensionOf(principal);
   const writer = new FieldWriter().u8(ROLES.indexOf(role)).bytes(prefix).bytes(verifier);
-  writer.u8(former === undefined ? 0 : 1);
+  writer.u8((former ? HAS_FORMER : 0) | (extension ? HAS_EXTENSION : 0));
   if (former !== undefined) writer.bytes(former.verifier).double(former.untilMs);
+  if (extension !== undefined) EXTENSION.write(writer, extension);
   if (serial !== undefined) writer.double(serial);
   return writer.finish();
 }
@@ -114,9 +120,11 @@ export function decodePrincipal(body: Uint8Array): Principal {
   const reader = new FieldReader(body);
   const role = reader.choice(ROLES);
   const [prefix, verifier] = [copyBytes(reader.bytes()), copyBytes(reader.bytes())];
-  const hasFormer = reader.u8() === 1;
-  const former = hasFormer ? { verifier: copyBytes(reader.bytes()), untilMs: reader.double() } : undefined;
+  const parts = reader.u8();
+  const former =
+    parts & HAS_FORMER ? { verifier: copyBytes(reader.bytes()), untilMs: reader.double() } : undefined;
+  const extension = parts & HAS_EXTENSION ? EXTENSION.read(reader) : {};
   const principal = { role, prefix, verifier, former, ...(!reader.isAtEnd && { serial: reader.double() }) };
   reader.finish();
-  return principal;
+  return extended(principal, extension);
 }

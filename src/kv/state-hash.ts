@@ -1,8 +1,9 @@
 import { unreachable } from "../base/assert.ts";
 import { crc32Within } from "../base/crc32.ts";
 import type { Crypto } from "../base/seams.ts";
+import { encodeShape } from "../base/shape.ts";
 import type { Principal } from "./access/principal.ts";
-import { ROLES } from "./access/principal.ts";
+import { EXTENSION, extensionOf, ROLES } from "./access/principal.ts";
 import type { ChangeRecord } from "./history/change-record.ts";
 import type { FastChange } from "./history/fast-puts.ts";
 import type { ExecutedRecord, Row, SlotEffects, StoredOutcome } from "./slot-effects.ts";
@@ -162,6 +163,8 @@ export class StateHash {
     this.#bytes(prefix);
     this.#bytes(verifier);
     if (serial !== undefined) this.#double(serial);
+    const extension = extensionOf(principal);
+    if (extension !== undefined) this.#bytes(encodeShape(EXTENSION, extension));
     if (former === undefined) return this.#word(0);
     this.#bytes(former.verifier);
     this.#double(former.untilMs);

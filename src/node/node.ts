@@ -161,13 +161,14 @@ export class KvdNode {
   principals(): PrincipalTable {
     const { state, time, queries } = this.#groups.home;
     const { principals } = state.machine;
-    return { get: (id) => principals.get(id), timeMs: time.timeMs, ageMs: queries.ageMs };
+    return { get: (id) => principals.resolved(id), timeMs: time.timeMs, ageMs: queries.ageMs };
   }
 
   /** What the etcd door needs besides the status. `isFull`: this node would refuse a write for lack of space. */
   forDoor(): {
     readonly members: readonly (Member & { readonly doorUrl: string | undefined })[];
-    readonly principals: Pick<Principals, "entries" | "changes">;
+    readonly principals: Pick<Principals, "rows" | "changes">;
+    readonly clusterKeys: readonly Uint8Array[] | undefined;
     readonly isFull: boolean;
   } {
     const { roster, space } = this.#context;
@@ -175,6 +176,7 @@ export class KvdNode {
     return {
       members: roster.members.map((member) => ({ ...member, doorUrl: disks.doorUrlOf(member.id) })),
       principals: this.#groups.home.state.machine.principals,
+      clusterKeys: this.#context.keyring?.clusterKeys,
       isFull: space.refusal(GROUP_ZERO)?.code === "no_space",
     };
   }

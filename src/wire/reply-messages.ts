@@ -1,6 +1,7 @@
 import type { Failure } from "../base/errors.ts";
 import type { Ballot, Slot } from "../base/ids.ts";
 import type { KeyFormat } from "../base/verifier.ts";
+import type { Grant } from "../kv/access/grants.ts";
 import type { Role } from "../kv/access/principal.ts";
 import type { Result } from "../kv/command.ts";
 import type { Author } from "../kv/history/authors.ts";
@@ -64,7 +65,7 @@ export interface LeaseItem {
 export interface PrincipalItem {
   readonly id: string;
   readonly role: Role;
-  /** It may access only keys with this prefix. An empty prefix allows all keys. */
+  /** Its role applies to the keys with this prefix. An empty prefix means all keys. */
   readonly prefix: Uint8Array;
   /** The ms for which the secret from before the last rotation stays valid; undefined if it is no longer valid. */
   readonly graceLeftMs: number | undefined;
@@ -72,6 +73,11 @@ export interface PrincipalItem {
   readonly format: KeyFormat;
   /** Client certificates name its key by this tag. A node older than 0.3.0 gives none. */
   readonly keyTag?: string;
+  /** Rights besides those of its role. This field and the next two are absent unless it has any. */
+  readonly grants?: readonly Grant[];
+  /** Its named roles, which etcd's clients manage. */
+  readonly roles?: readonly string[];
+  readonly hasPassword?: boolean;
 }
 
 export type ReplyBody =

@@ -1,5 +1,6 @@
 import { type Failure, failure } from "../base/errors.ts";
-import { isUnrestricted, operationRefusal, type Rights } from "../kv/access/rights.ts";
+import { isUnrestricted } from "../kv/access/principal.ts";
+import { operationRefusal, type Rights } from "../kv/access/rights.ts";
 import type { Operation } from "../kv/command.ts";
 import type { Request } from "./request-messages.ts";
 import { declarationOf } from "./requests.ts";

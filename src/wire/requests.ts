@@ -1,6 +1,12 @@
 import type protobuf from "protobufjs/minimal.js";
 import { keyAccess } from "../kv/access/key-access.ts";
-import { adminRefusal, keyRefusal, type Rights, strangerRefusal } from "../kv/access/rights.ts";
+import {
+  adminRefusal,
+  backupRefusal,
+  keyRefusal,
+  type Rights,
+  strangerRefusal,
+} from "../kv/access/rights.ts";
 import type { KeyInterval } from "../kv/key-record.ts";
 import { readIdOnly, readTimed } from "./clients/common-fields.ts";
 import { floorBody, readFloor } from "./clients/floor-fields.ts";
@@ -113,13 +119,13 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
     TYPE.principalsRequest,
     [kvd.PrincipalsRequest, principalsBody],
     readPrincipals,
-    adminRefusal,
+    backupRefusal,
   ),
   audit: converted(TYPE.auditRequest, [kvd.ReportRequest, auditBody], readAudit, adminRefusal),
-  "side-log": converted(TYPE.sideLogRequest, [kvd.ReportRequest, sideLogBody], readSideLog, adminRefusal),
+  "side-log": converted(TYPE.sideLogRequest, [kvd.ReportRequest, sideLogBody], readSideLog, backupRefusal),
   load: converted(TYPE.loadRequest, [kvd.ReportRequest, loadBody], readLoad, adminRefusal),
-  measure: direct(TYPE.measureRequest, kvd.MeasureRequest, readIdOnly("measure"), adminRefusal),
-  members: direct(TYPE.membersRequest, kvd.MembersRequest, readTimed("members"), adminRefusal),
+  measure: direct(TYPE.measureRequest, kvd.MeasureRequest, readIdOnly("measure"), backupRefusal),
+  members: direct(TYPE.membersRequest, kvd.MembersRequest, readTimed("members"), backupRefusal),
   "change-members": converted(
     TYPE.changeMembersRequest,
     [kvd.ChangeMembersRequest, changeMembersBody],
@@ -132,7 +138,7 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
   age: direct(TYPE.ageRequest, kvd.AgeRequest, readAge, adminRefusal),
   log: direct(TYPE.logRequest, kvd.LogRequest, readLogRequest, adminRefusal),
   "state-hash": direct(TYPE.stateHashRequest, kvd.StateHashRequest, readStateHash, adminRefusal),
-  backup: direct(TYPE.backupRequest, kvd.BackupRequest, readBackupRequest, adminRefusal),
+  backup: direct(TYPE.backupRequest, kvd.BackupRequest, readBackupRequest, backupRefusal),
   refetch: direct(TYPE.refetchRequest, kvd.RefetchRequest, readTimed("refetch"), adminRefusal),
   "change-keys": converted(
     TYPE.changeKeysRequest,
@@ -141,8 +147,8 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
     adminRefusal,
   ),
   recording: direct(TYPE.recordingRequest, kvd.RecordingRequest, readRecording, adminRefusal),
-  snapshot: direct(TYPE.snapshotRequest, kvd.SnapshotRequest, readSnapshotRequest, adminRefusal),
-  chunk: direct(TYPE.chunkRequest, kvd.ChunkRequest, readChunkRequest, adminRefusal),
+  snapshot: direct(TYPE.snapshotRequest, kvd.SnapshotRequest, readSnapshotRequest, backupRefusal),
+  chunk: direct(TYPE.chunkRequest, kvd.ChunkRequest, readChunkRequest, backupRefusal),
 };
 
 /** The declaration of a request's kind. */

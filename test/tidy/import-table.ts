@@ -62,6 +62,9 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   io: {
     folders: ["base"],
     outside: [
+      "bcryptjs",
+      "node:events",
+      "node:worker_threads",
       "node:stream",
       "node:dgram",
       "node:dns",

@@ -1,4 +1,5 @@
 import fc from "fast-check";
+import { prefixGrant } from "../../src/kv/access/grants.ts";
 import { ROLES } from "../../src/kv/access/principal.ts";
 import type { Fields, FieldTypes } from "../../src/kv/arguments/fields.ts";
 import type {
@@ -99,6 +100,12 @@ const FIELDS: { readonly [Type in keyof FieldTypes]: fc.Arbitrary<FieldTypes[Typ
   principalId: name,
   owner: fc.constantFrom("ada", "zoe"),
   role: fc.constantFrom(...ROLES),
+  accessChange: fc.oneof(
+    fc.tuple(name, name).map(([id, name]) => ({ kind: "give-role", id, name }) as const),
+    fc
+      .tuple(name, shortBytes)
+      .map(([name, start]) => ({ kind: "add-grant", name, grant: prefixGrant("write", start) }) as const),
+  ),
   condition,
   lifetime,
   fence: shape({ key: shortBytes, token: positive }),

@@ -9,6 +9,7 @@ import { TTL_MS_MIN } from "../../base/limits.ts";
 import { local } from "../../files/whole-file.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import { keyTagOf } from "../../kv/access/certified.ts";
+import { isPrincipalRow } from "../../kv/access/principals.ts";
 import { BRIEF_TTL_MS } from "../../kv/expiries.ts";
 import type { KeyInterval, KeyRecord } from "../../kv/key-record.ts";
 import { keyText, textBytes } from "../../kv/key-text.ts";
@@ -153,7 +154,8 @@ export class ReplayedState {
     const { full, changes, newest } = plan;
     await this.#settleLeases();
     const revoked = this.#principalsBesides(new Set(newest.principals));
-    const lacking = newest.principals.length - (this.#rows.count("principals") - revoked.length);
+    const present = [...this.#table("principals")].filter(({ id }) => isPrincipalRow(id));
+    const lacking = newest.principals.length - (present.length - revoked.length);
     // Without a side log, they may have been revoked before the moment.
     const hasRevoked = this.#hasSideLog && !withoutRevoked;
     if (!hasRevoked)
@@ -312,7 +314,9 @@ export class ReplayedState {
 
   #principalsBesides(tags: ReadonlySet<string>): readonly string[] {
     return [...this.#table("principals")].flatMap(({ id, principal: one }) =>
-      one && !tags.has(principalTag(id, one.role, one.prefix, keyTagOf(one.verifier))) ? [id] : [],
+      one && isPrincipalRow(id) && !tags.has(principalTag(id, one.role, one.prefix, keyTagOf(one.verifier)))
+        ? [id]
+        : [],
     );
   }
 

@@ -1,6 +1,7 @@
 import type { Clock, Timers } from "../../base/seams.ts";
 import type { Client } from "../../client/client.ts";
 import type { ReadLevel, RequestOptions } from "../../client/options.ts";
+import type { Rights } from "../../kv/access/rights.ts";
 import type { ResponseHeader, Signatures } from "./messages.generated.ts";
 import type { Sparse } from "./schema.ts";
 
@@ -14,6 +15,10 @@ export interface Door {
 
 /** One call of a method, over gRPC or JSON. */
 export interface Call {
+  /** Undefined if the door asks for no login. */
+  readonly rights: Rights | undefined;
+  /** The caller's IP address. */
+  readonly source: string;
   /** Limited to the caller's rights. All calls of a principal share it, so never close it. */
   readonly client: Client;
   /** Like `client`, and tells the node the caller's address. It is for the requests that the audit trail may keep. */

@@ -1,11 +1,18 @@
+import { present } from "../../base/assert.ts";
+import { CLUSTER_0_4 } from "../../base/cluster-version.ts";
 import type { Address, Timers } from "../../base/seams.ts";
 import { pause } from "../../client/calls/pause.ts";
 import type { Client } from "../../client/client.ts";
 import { type Admission, ANONYMOUS, type Credentials, type Principal } from "../../gateway/access/access.ts";
-import { Authenticator, bearerOf } from "../../gateway/access/authenticator.ts";
+import { Authenticator, bearerOf, isGood } from "../../gateway/access/authenticator.ts";
+import { matchesPassword } from "../../io/passwords.ts";
+import { formatToken, parseToken, verifierOf } from "../../io/principal-token.ts";
+import { rightsOf } from "../../kv/access/rights.ts";
 import { EtcdError, etcdError, isEtcdError } from "../protocol/errors.ts";
 import type { Door } from "../protocol/service.ts";
 import type { LocalNode, NodeView } from "./local-node.ts";
+import { loginOf, loginToken } from "./login-token.ts";
+import { type Attempt, PasswordChecks } from "./password-checks.ts";
 
 /** The time limit for confirming that the node's table of principals is current. */
 const CONFIRM_MS = 2_000;
@@ -17,7 +24,7 @@ const RECHECK_MS = 100;
 const TRUSTED_MS = 400;
 
 /** What a connection shows about its other end. */
-export type Peer = Omit<Credentials, "headers" | "isForStatus">;
+export type Peer = Omit<Credentials, "headers" | "login" | "isForStatus">;
 
 export interface Caller {
   readonly principal: Principal;
@@ -27,14 +34,18 @@ export interface Caller {
 
 /** Finds out who makes a call, with the gateway's authenticator. */
 export class Callers {
-  /** The caller of a method that needs no principal. It has no rights, unless the cluster is plain. */
+  /** The caller of a method that needs no principal. It has no rights. */
   readonly stranger: Caller;
+  /** The caller of the other methods while the door asks for no login. It has all rights. */
+  readonly anyone: Caller;
+  readonly isEncrypted: boolean;
   readonly #client: Client;
   readonly #node: LocalNode;
   readonly #timers: Timers;
-  /** Undefined for a plain cluster, where everyone may do everything. */
-  readonly #authenticator: Authenticator | undefined;
-  readonly #confirm: () => Promise<unknown>;
+  readonly #address: Address;
+  readonly #authenticator: Authenticator;
+  readonly #passwords: PasswordChecks;
+  #confirming: Promise<void> | undefined;
   /** The callers that were admitted under `#view`, by their token or else by their connection. */
   readonly #admitted = new Map<string | Peer, Caller>();
   #view: NodeView | undefined;
@@ -43,37 +54,66 @@ export class Callers {
 
   /** `address` is the node's. */
   constructor(
-    { client, timers }: Door,
+    { client, clock, timers }: Door,
     node: LocalNode,
     { address, hasKeys }: { address: Address; hasKeys: boolean },
   ) {
     this.#client = client;
     this.#node = node;
     this.#timers = timers;
-    let confirming: Promise<unknown> | undefined;
-    const confirm = async (): Promise<void> => {
-      await client.principals({ endpoint: address, timeoutMs: CONFIRM_MS });
-      await node.lookAgain();
-    };
-    this.#confirm = () => {
-      confirming ??= confirm().finally(() => {
-        confirming = undefined;
-      });
-      return confirming;
-    };
-    const source = { table: () => node.principals(), confirm, timers };
-    this.#authenticator = hasKeys ? new Authenticator(source) : undefined;
-    const nobody = { id: "", role: undefined, prefix: new Uint8Array(0) };
-    this.stranger = { principal: ANONYMOUS, client: hasKeys ? client.limitedTo(nobody) : client };
+    this.#address = address;
+    this.#authenticator = new Authenticator({
+      table: () => node.principals(),
+      confirm: () => this.#confirm(),
+      timers,
+    });
+    this.#passwords = new PasswordChecks(clock, matchesPassword);
+    this.isEncrypted = hasKeys;
+    this.stranger = { principal: ANONYMOUS, client: client.limitedTo(rightsOf("")) };
+    this.anyone = { principal: ANONYMOUS, client };
   }
 
   get needsPrincipal(): boolean {
-    return this.#authenticator !== undefined;
+    return this.isEncrypted || this.#node.table.isAuthEnabled;
+  }
+
+  /** Resolves once the door's table has every change from before this call. Rejects with `noLeader`. */
+  async refresh(): Promise<void> {
+    await this.#confirming?.catch(() => undefined);
+    await this.#confirm().catch(() => Promise.reject(etcdError("noLeader")));
+    this.#authenticator.sweep();
+  }
+
+  /**
+   * Returns a token for a principal's password, or for the secret of its key. A node without a leader goes by the
+   * principals that it last knew.
+   */
+  async logIn(attempt: Omit<Attempt, "hash">): Promise<string> {
+    const { name, password } = attempt;
+    const isCurrent = this.#node.hasLeader;
+    if (isCurrent) await this.refresh();
+    if (!this.needsPrincipal) throw etcdError("authNotEnabled");
+    const { status, loginKeys } = present(this.#node.view, "a call begins after the first view");
+    const loginKey = present(loginKeys[0], "a cluster has a key for tokens");
+    const table = this.#node.principals();
+    const key = [password, `${name}.${password}`].map(parseToken).find((token) => token?.id === name);
+    if (key !== undefined && isGood(table.get(name), verifierOf(key), table.timeMs)) {
+      // The doors of older members know only the key itself.
+      const isUpgraded = (status.clusterVersion ?? 0) >= CLUSTER_0_4;
+      return isUpgraded ? loginToken(name, verifierOf(key), loginKey) : formatToken(key);
+    }
+    const hash = table.get(name)?.passwordHash;
+    const isRight = await this.#passwords.check({ ...attempt, hash });
+    if (isRight && hash !== undefined) return loginToken(name, Buffer.from(hash), loginKey);
+    // Clients take a refusal as final, so it must be certain.
+    if (isCurrent) throw etcdError("authFailed");
+    await this.refresh();
+    return this.logIn(attempt);
   }
 
   /** The caller, if it can be told without hashing a token or waiting. */
   known(peer: Peer, token: string | undefined): Caller | undefined {
-    if (this.#authenticator === undefined) return this.stranger;
+    if (!this.needsPrincipal) return this.anyone;
     const { ageMs = Number.POSITIVE_INFINITY } = this.#node.principals();
     const isCurrent = this.#view === this.#node.view && ageMs <= TRUSTED_MS;
     return isCurrent ? this.#admitted.get(token ?? peer) : undefined;
@@ -81,13 +121,12 @@ export class Callers {
 
   /** A token wins over the connection's certificate. `isForStatus` accepts an old table of principals. */
   async admit(peer: Peer, token: string | undefined, isForStatus = false): Promise<Caller> {
-    const headers = token === undefined ? {} : { authorization: `Bearer ${bearerOf(token) ?? token}` };
     if (token === undefined && peer.subject === undefined) throw etcdError("userEmpty");
-    let admission = await this.#authenticate({ ...peer, headers, isForStatus });
+    let admission = await this.#authenticate(peer, token, isForStatus);
     if (admission.kind === "refused") {
       // The principal may be newer than the door's copy of the table. Clients take a refusal as final, so it must be certain.
-      await this.#confirm().catch(() => Promise.reject(etcdError("noLeader")));
-      admission = await this.#authenticate({ ...peer, headers, isForStatus });
+      await this.refresh();
+      admission = await this.#authenticate(peer, token, isForStatus);
     }
     if (admission.kind === "refused") {
       // etcd's clients know this text, and ask for a new token. For a certificate, a person has to learn the reason.
@@ -122,12 +161,28 @@ export class Callers {
   }
 
   close(): void {
-    this.#authenticator?.close();
+    this.#authenticator.close();
+  }
+
+  /** Brings the table up to date, or joins the attempt that is under way. */
+  #confirm(): Promise<void> {
+    this.#confirming ??= this.#client
+      .principals({ endpoint: this.#address, timeoutMs: CONFIRM_MS })
+      .then(async () => void (await this.#node.lookAgain()))
+      .finally(() => {
+        this.#confirming = undefined;
+      });
+    return this.#confirming;
   }
 
   /** The authenticator rejects only when no leader confirms the table. */
-  async #authenticate(credentials: Credentials): Promise<Admission> {
-    const admission = await this.#authenticator?.authenticate(credentials).catch(() => undefined);
+  async #authenticate(peer: Peer, sent: string | undefined, isForStatus: boolean): Promise<Admission> {
+    const token = sent && (bearerOf(sent) ?? sent);
+    const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
+    const login = loginOf(token ?? "", this.#node.view?.loginKeys ?? []);
+    const admission = await this.#authenticator
+      .authenticate({ ...peer, headers, login, isForStatus })
+      .catch(() => undefined);
     if (admission === undefined) throw etcdError("noLeader");
     return admission;
   }

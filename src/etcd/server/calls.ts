@@ -1,4 +1,5 @@
 import type { Clock } from "../../base/seams.ts";
+import { equalRights } from "../../kv/access/rights.ts";
 import { CallCounts } from "../metrics/call-counts.ts";
 import type { Fields } from "../protocol/codec.ts";
 import { type EtcdError, etcdError, isEtcdError, toEtcdError } from "../protocol/errors.ts";
@@ -77,7 +78,7 @@ export class Calls {
 
   /** Call about twice a second. */
   sweep(): void {
-    const { clock, node } = this.#options;
+    const { callers, clock, node } = this.#options;
     const [nowMs, isLeaderless] = [clock.nowMs(), node.isLeaderless];
     const isCrowded =
       Math.max(this.#open.size / CALLS_MAX, this.#context.heldBytes / HELD_BYTES_MAX) > CROWDED_SHARE;
@@ -87,6 +88,8 @@ export class Calls {
       const { needsLeader, method } = call.exchange;
       if (isLeaderless && needsLeader)
         call.end(method.streams === "none" ? etcdError("timeout") : this.#noLeader(call.exchange));
+      const isFromBeforeAuth = call.caller === callers.anyone && callers.needsPrincipal;
+      if (isFromBeforeAuth && method.streams !== "none") call.end(etcdError("timeout"));
       call.expire(nowMs, isCrowded);
     }
   }
@@ -103,11 +106,13 @@ export class Calls {
   }
 
   async #run(call: OpenCall): Promise<void> {
-    const { callers, firstRevision } = this.#options;
+    const { callers, firstRevision, node } = this.#options;
     const { exchange } = call;
     const { method, peer, token } = exchange;
     try {
       const handler = this.#handlerOf(exchange);
+      // Only the node knows whether a plain door asks for a login.
+      if (node.view === undefined) await node.look();
       const isOpen = OPEN_METHODS.has(method.name);
       const known = isOpen ? callers.stranger : callers.known(peer, token);
       if (isOpen) this.#addStranger(call);
@@ -117,7 +122,7 @@ export class Calls {
       const reader = exchange.reader(isOpen ? OPEN_MESSAGE_BYTES_MAX : MESSAGE_BYTES_MAX);
       const requests = method.streams === "both" ? call.requests(reader) : await call.request(reader);
       if (known === undefined && !STATUS_METHODS.has(method.name)) await this.#confirmCaller(call, requests);
-      if (method.streams === "none") call.end(await (handler(requests, call) as Promise<Fields>));
+      if (method.streams === "none") call.end(await this.#answer(call, handler, requests));
       else await this.#stream(call, handler(requests, call) as AsyncIterable<Fields>);
     } catch (error) {
       if (!call.isOver) call.end(this.#explained(error, call));
@@ -158,6 +163,21 @@ export class Calls {
     if (this.#open.size > CALLS_MAX) throw etcdError("tooManyRequests");
     if (needsLeader && this.#options.node.isLeaderless) throw etcdError("noLeader");
     return handler;
+  }
+
+  /** A refusal has changed nothing. It is final only if the caller has not just got new rights through another door. */
+  async #answer(call: OpenCall, handler: Handler, request: unknown): Promise<Fields> {
+    try {
+      return await (handler(request, call) as Promise<Fields>);
+    } catch (error) {
+      const { callers, node } = this.#options;
+      const { rights, exchange } = call;
+      if (!rights || !node.hasLeader || !isEtcdError(toEtcdError(error), "permissionDenied")) throw error;
+      await callers.refresh();
+      call.caller = await callers.admit(exchange.peer, exchange.token);
+      if (call.isOver || equalRights(rights, call.rights ?? rights)) throw error;
+      return handler(request, call) as Promise<Fields>;
+    }
   }
 
   async #stream(call: OpenCall, responses: AsyncIterable<Fields>): Promise<void> {

@@ -1,6 +1,7 @@
 import type { Clock } from "../../base/seams.ts";
 import { SuspensionClock } from "../../base/suspension-clock.ts";
-import type { Principal, PrincipalTable } from "../../kv/access/principal.ts";
+import type { PrincipalTable } from "../../kv/access/principal.ts";
+import { Principals, type ReadonlyPrincipals, type StoredPrincipal } from "../../kv/access/principals.ts";
 import type { NodeStatus } from "../../wire/status-messages.ts";
 import type { ResponseHeader } from "../protocol/messages.generated.ts";
 import { LEADERLESS_MS, SILENT_MS } from "./limits.ts";
@@ -22,7 +23,9 @@ export interface NodeView {
   /** Whether it would refuse a write for lack of space. */
   readonly isFull: boolean;
   /** Undefined if they are the same as in the previous view. */
-  readonly principals: ReadonlyMap<string, Principal> | undefined;
+  readonly principals: readonly StoredPrincipal[] | undefined;
+  /** From `loginKeysOf`. */
+  readonly loginKeys: readonly Uint8Array[];
   readonly principalsAgeMs: number | undefined;
 }
 
@@ -34,7 +37,7 @@ export class LocalNode {
   /** When the view was asked for, so it is never older than this says. */
   #askedMs = 0;
   #asking: Promise<NodeView> | undefined;
-  #principals: ReadonlyMap<string, Principal> = new Map();
+  #table = new Principals([]);
   /** Both are counted in ticks, so that a door that has itself stood still does not blame the node. */
   #leaderlessMs = 0;
   #silentMs = 0;
@@ -93,11 +96,16 @@ export class LocalNode {
     return this.#leaderlessMs > LEADERLESS_MS;
   }
 
+  /** The principals and named roles of the latest view. Each change makes a new object. */
+  get table(): ReadonlyPrincipals {
+    return this.#table;
+  }
+
   principals(): PrincipalTable {
     const sinceMs = this.#clock.nowMs() - this.#askedMs;
     const ageMs = this.#view?.principalsAgeMs;
     return {
-      get: (id) => this.#principals.get(id),
+      get: (id) => this.#table.resolved(id),
       timeMs: (this.#view?.status.timeMs ?? 0) + sinceMs,
       ageMs: ageMs === undefined ? undefined : ageMs + sinceMs,
     };
@@ -112,7 +120,7 @@ export class LocalNode {
     const { status } = view;
     this.#view = view;
     this.#askedMs = askedMs;
-    this.#principals = view.principals ?? this.#principals;
+    if (view.principals !== undefined) this.#table = new Principals(view.principals);
     this.#silentMs = 0;
     this.#hasHadLeader ||= hasLeader(status);
     if (hasLeader(status)) this.#leaderlessMs = 0;

@@ -1,8 +1,6 @@
-import { parseToken } from "../../io/principal-token.ts";
 import { EtcdError, etcdError } from "../protocol/errors.ts";
 import type { Service } from "../protocol/service.ts";
 import { hashKeys } from "../services/hash.ts";
-import type { Callers } from "./callers.ts";
 import { hasLeader, type LocalNode, type NodeView } from "./local-node.ts";
 
 export function clusterService(node: LocalNode): Service<"Cluster"> {
@@ -79,29 +77,6 @@ export function maintenanceService(
 
 function alarmsOf({ isFull, status }: NodeView): readonly { memberID: bigint; alarm: "NOSPACE" }[] {
   return isFull ? [{ memberID: BigInt(status.id), alarm: "NOSPACE" }] : [];
-}
-
-/** A node without a leader checks a password against the principals that it last knew. */
-export function authService(node: LocalNode, callers: Callers): Service<"Auth"> {
-  const revision = (): number => node.view?.status.revision ?? 0;
-  return {
-    // The token is the principal's own, so it works at every door and ends with the principal's secret.
-    Authenticate: async ({ name, password }, call) => {
-      if (!callers.needsPrincipal) throw etcdError("authNotEnabled");
-      const token = parseToken(password)?.id === name ? password : `${name}.${password}`;
-      await callers
-        .admit({ encrypted: true, remoteAddress: "" }, token, !node.hasLeader)
-        .catch((error: EtcdError) => {
-          throw error.code === "Unauthenticated" ? etcdError("authFailed") : error;
-        });
-      return { header: call.header(revision()), token };
-    },
-    AuthStatus: async (_request, call) => ({
-      header: call.header(revision()),
-      enabled: callers.needsPrincipal,
-      authRevision: 1,
-    }),
-  };
 }
 
 export function healthService(node: LocalNode): Service<"Health"> {

@@ -58,6 +58,14 @@ export class OpenCall implements Call, Requester {
     this.deadlineMs = timeoutMs === undefined ? undefined : this.#startMs + timeoutMs;
   }
 
+  get rights(): Call["rights"] {
+    return this.caller.principal.rights;
+  }
+
+  get source(): string {
+    return this.exchange.peer.remoteAddress;
+  }
+
   get client(): Client {
     return this.caller.client;
   }
@@ -83,12 +91,16 @@ export class OpenCall implements Call, Requester {
     setMaxListeners(0, signal);
     if (this.#isOver) this.#controller.abort();
     const lost = this.exchange.token === undefined ? "permissionDenied" : "invalidAuthToken";
-    this.caller.principal.whenRevoked(() => this.end(etcdError(lost)), signal);
+    // After a timeout, a client resumes its watches, and the door checks each against the new rights.
+    this.caller.principal.whenRevoked(
+      (why) => this.end(etcdError(why === "changed" ? "timeout" : lost)),
+      signal,
+    );
     return signal;
   }
 
   get sender(): string {
-    return this.caller.principal.rights?.id ?? this.exchange.peer.remoteAddress;
+    return this.rights?.id ?? this.source;
   }
 
   get connection(): unknown {

@@ -3,9 +3,10 @@ import { electionService } from "../services/election-service.ts";
 import { leaseService } from "../services/lease-service.ts";
 import { lockService } from "../services/lock-service.ts";
 import { watchService } from "../services/watch-service.ts";
+import { authService } from "./auth-service.ts";
 import type { Callers } from "./callers.ts";
 import type { LocalNode } from "./local-node.ts";
-import { authService, clusterService, healthService } from "./member-services.ts";
+import { clusterService, healthService } from "./member-services.ts";
 
 /** Every service of the door. The caller makes those that depend on settings. */
 export function openServices(

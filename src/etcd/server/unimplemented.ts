@@ -3,7 +3,6 @@ import { EtcdError } from "../protocol/errors.ts";
 /** etcd's methods for what kvd does in its own way, by their gRPC and JSON paths, and the command to use. */
 const COMMANDS: readonly (readonly [RegExp, string])[] = [
   [/Cluster\/Member|\/cluster\/member\//, "kvadm member"],
-  [/\.Auth\/|\/auth\//, "kvadm key"],
 ];
 
 export function unimplemented(path: string): EtcdError {

@@ -14,6 +14,7 @@ import type { Call, Service } from "../protocol/service.ts";
 import { readable } from "./floor.ts";
 import { boundsOf, intervalOf, isOneKey } from "./intervals.ts";
 import { ListCounts } from "./list-counts.ts";
+import { checkPermitted } from "./permissions.ts";
 import { range } from "./range.ts";
 import { checkKey, checkPut, checkTxn } from "./request-checks.ts";
 import { isSerializable, serializableTxn } from "./serializable-txn.ts";
@@ -33,6 +34,7 @@ export function kvService(txnOperationsMax: number): Service<"KV"> {
     DeleteRange: deleteRange,
     async Txn(request, call) {
       checkTxn(request, txnOperationsMax);
+      checkPermitted(request, call.rights);
       return await (isSerializable(request) ? serializableTxn : txn)(request, call);
     },
     Compact: compact,
@@ -85,7 +87,9 @@ async function deleteRange(request: DeleteRangeRequest, call: Call): Promise<Spa
 
 /** Runs one operation as a transaction. */
 async function alone(operation: RequestOp, call: Call) {
-  const { header, responses } = await txn({ compare: [], success: [operation], failure: [] }, call);
+  const request = { compare: [], success: [operation], failure: [] };
+  checkPermitted(request, call.rights);
+  const { header, responses } = await txn(request, call);
   return { header, ...responses?.[0] };
 }
 

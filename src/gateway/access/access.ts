@@ -8,13 +8,22 @@ export interface Principal {
   readonly id: string;
   /** Undefined: it may do everything. */
   readonly rights: Rights | undefined;
-  /** Calls `end` once when the principal is no longer admitted, unless `until` has fired. */
-  readonly whenRevoked: (end: () => void, until: AbortSignal) => void;
+  /** Calls `end` once when the principal is no longer admitted or its rights have changed, unless `until` has fired. */
+  readonly whenRevoked: (end: (why: "revoked" | "changed") => void, until: AbortSignal) => void;
+}
+
+/** The proof that a principal has logged in at an etcd door. */
+export interface Login {
+  readonly id: string;
+  /** Whether it has logged in with the key of this verifier, or with the password of this hash. */
+  readonly proves: (verifier: Uint8Array) => boolean;
 }
 
 /** The parts of a request that show who sent it. */
 export interface Credentials {
   readonly headers: IncomingHttpHeaders;
+  /** Stands in for the token in the headers. */
+  readonly login?: Login | undefined;
   /** Whether the request came over TLS. Otherwise its token may have leaked. */
   readonly encrypted: boolean;
   readonly remoteAddress: string;

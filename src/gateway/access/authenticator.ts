@@ -1,10 +1,12 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { Timer, Timers } from "../../base/seams.ts";
+import { KEYLESS_VERIFIER } from "../../base/verifier.ts";
 import { digestOf, equalVerifiers, parseToken, verifierOf } from "../../io/principal-token.ts";
 import { certifiedVerifier, refusalText, type Subject } from "../../kv/access/certified.ts";
 import type { PrincipalTable, Principal as StoredPrincipal } from "../../kv/access/principal.ts";
+import { equalRights, type Rights, rightsOf } from "../../kv/access/rights.ts";
 import { HttpError } from "../http/http-error.ts";
-import type { Admission, Authenticate, Credentials, Principal } from "./access.ts";
+import type { Admission, Authenticate, Credentials, Login, Principal } from "./access.ts";
 
 /** A request is refused if it arrives more than this long after its principal was revoked. */
 const AGE_MS_MAX = 1_000;
@@ -33,10 +35,10 @@ export interface PrincipalSource {
 
 /** A request that is under way for a principal. */
 interface Admitted {
-  readonly id: string;
+  readonly rights: Rights;
   readonly verifier: Uint8Array;
   readonly hasLapsed: Credentials["hasLapsed"];
-  readonly end: () => void;
+  readonly end: Parameters<Principal["whenRevoked"]>[0];
 }
 
 /**
@@ -62,6 +64,7 @@ export class Authenticator {
       headers: { authorization },
       subject,
     } = credentials;
+    if (credentials.login !== undefined) return this.#admitLogin(credentials.login, credentials);
     if (authorization === undefined)
       return subject === undefined ? refused(401, NEEDED) : this.#admitCertified(subject, credentials);
     if (!credentials.encrypted && !isThisMachine(credentials.remoteAddress)) return refused(403, PLAIN);
@@ -83,6 +86,16 @@ export class Authenticator {
     this.#underWay.clear();
   }
 
+  async #admitLogin({ id, proves }: Login, { isForStatus }: Credentials): Promise<Admission> {
+    if (isForStatus !== true) await this.#becomeFresh();
+    const table = this.#source.table();
+    // Everyone knows the verifier of a principal without a key, so it proves nothing.
+    const verifier = verifiersOf(table.get(id), table.timeMs).find(
+      (one) => !equalVerifiers(one, KEYLESS_VERIFIER) && proves(one),
+    );
+    return (verifier && this.#admit(id, verifier)) ?? refused(401, UNKNOWN);
+  }
+
   async #admitCertified(
     subject: Subject | string,
     { isForStatus, hasLapsed }: Credentials,
@@ -100,28 +113,20 @@ export class Authenticator {
   #admit(id: string, verifier: Uint8Array, hasLapsed?: () => boolean): Admission | undefined {
     const table = this.#source.table();
     const stored = table.get(id);
-    if (stored === undefined || !isGood(stored, verifier, table.timeMs)) return undefined;
-    const { role, prefix, serial } = stored;
-    return {
-      kind: "admitted",
-      principal: this.#principal({ id, role, prefix, serial }, verifier, hasLapsed),
-    };
+    if (!isGood(stored, verifier, table.timeMs)) return undefined;
+    return { kind: "admitted", principal: this.#principal(rightsOf(id, stored), verifier, hasLapsed) };
   }
 
-  #principal(
-    rights: NonNullable<Principal["rights"]>,
-    verifier: Uint8Array,
-    hasLapsed?: () => boolean,
-  ): Principal {
+  #principal(rights: Rights, verifier: Uint8Array, hasLapsed?: () => boolean): Principal {
     const { id } = rights;
     return {
       id,
       rights,
       whenRevoked: (end, until) => {
         if (until.aborted) return;
-        const admitted = { id, verifier, hasLapsed, end };
+        const admitted = { rights, verifier, hasLapsed, end };
         this.#underWay.add(admitted);
-        this.#sweeping ??= this.#source.timers.every(SWEEP_MS, () => this.#sweep());
+        this.#sweeping ??= this.#source.timers.every(SWEEP_MS, () => this.sweep());
         until.addEventListener("abort", () => this.#underWay.delete(admitted), { once: true });
       },
     };
@@ -160,7 +165,8 @@ export class Authenticator {
     return this.#confirming;
   }
 
-  #sweep(): void {
+  /** Ends the requests under way whose principals were revoked or changed. A timer calls it too. */
+  sweep(): void {
     if (this.#underWay.size === 0) {
       this.#sweeping?.cancel();
       this.#sweeping = undefined;
@@ -168,11 +174,12 @@ export class Authenticator {
     }
     const table = this.#source.table();
     for (const admitted of this.#underWay) {
-      const stored = table.get(admitted.id);
-      const hasKey = stored !== undefined && isGood(stored, admitted.verifier, table.timeMs);
-      if (hasKey && admitted.hasLapsed?.() !== true) continue;
+      const { rights, verifier, hasLapsed, end } = admitted;
+      const stored = table.get(rights.id);
+      const isAdmitted = isGood(stored, verifier, table.timeMs) && hasLapsed?.() !== true;
+      if (isAdmitted && equalRights(rights, rightsOf(rights.id, stored))) continue;
       this.#underWay.delete(admitted);
-      admitted.end();
+      end(isAdmitted ? "changed" : "revoked");
     }
     // Without requests nothing else renews the table, and open streams would be judged by an old one.
     if (this.#ageMs() > AGE_MS_RENEW) void this.#confirm();
@@ -193,9 +200,19 @@ function isThisMachine(remoteAddress: string): boolean {
   return /^(?:::ffff:)?127\.|^::1$/.test(remoteAddress);
 }
 
-function isGood({ verifier, former }: StoredPrincipal, presented: Uint8Array, timeMs: number): boolean {
-  if (equalVerifiers(verifier, presented)) return true;
-  return former !== undefined && timeMs < former.untilMs && equalVerifiers(former.verifier, presented);
+export function isGood(stored: StoredPrincipal | undefined, presented: Uint8Array, timeMs: number): boolean {
+  return verifiersOf(stored, timeMs).some((verifier) => equalVerifiers(verifier, presented));
+}
+
+/** What the cluster stores of the keys and the password that are valid now. */
+function verifiersOf(stored: StoredPrincipal | undefined, timeMs: number): readonly Uint8Array[] {
+  if (stored === undefined) return [];
+  const { verifier, former, passwordHash } = stored;
+  return [
+    verifier,
+    ...(former !== undefined && timeMs < former.untilMs ? [former.verifier] : []),
+    ...(passwordHash === undefined ? [] : [Buffer.from(passwordHash)]),
+  ];
 }
 
 export function bearerOf(

@@ -1,6 +1,7 @@
 import { EMPTY_BYTES, toHex } from "../../base/bytes.ts";
 import type { ClusterReport, HistoryReport, SessionReport } from "../../console/reports.ts";
-import { isUnrestricted } from "../../kv/access/rights.ts";
+import { isUnrestricted } from "../../kv/access/principal.ts";
+import { mayWrite } from "../../kv/access/rights.ts";
 import { bearerOf } from "../access/authenticator.ts";
 import type { AnswerBody, Context, Input, Route } from "../http/route.ts";
 import { CONSOLE_KUBE_ROUTES } from "./console-kube.ts";
@@ -58,7 +59,7 @@ export function consoleRoutes({ node, version }: HealthOptions, source: ConsoleS
       node,
       version,
       principal: rights?.id,
-      mayWrite: rights?.role !== "read-only",
+      mayWrite: rights === undefined || mayWrite(rights),
       isAdmin: rights === undefined || isUnrestricted(rights),
       prefixHex: toHex(rights?.prefix ?? EMPTY_BYTES),
     })),

@@ -2,13 +2,16 @@ import { compareBytes, equalBytes, hasBytesAt, prefixEnd } from "../../base/byte
 import { KEY_BYTES_MAX } from "../../base/limits.ts";
 import type { KeyInterval } from "../key-record.ts";
 
+/** The order is part of the data format: append only. */
+export const ACCESSES = ["read", "write", "read-write"] as const;
+
 /** The keys that a request reads or writes. */
 export interface KeyAccess extends KeyInterval {
-  readonly access: "read" | "write";
+  readonly access: (typeof ACCESSES)[number];
 }
 
-/** The right to access these keys, to use leases, to write every key, or the rights of an admin. */
-export type Access = readonly KeyAccess[] | "leases" | "all-keys" | "admin";
+/** The right to access these keys, to use leases, to write every key, to make backups, or the rights of an admin. */
+export type Access = readonly KeyAccess[] | "leases" | "all-keys" | "backup" | "admin";
 
 /** The access to one key. */
 export function keyAccess(access: KeyAccess["access"], key: Uint8Array): KeyAccess {
@@ -16,6 +19,15 @@ export function keyAccess(access: KeyAccess["access"], key: Uint8Array): KeyAcce
   const end = new Uint8Array(key.length + 1);
   end.set(key);
   return { access, start: key, end };
+}
+
+/** A write also reads its key if it returns the previous record, or has a condition. */
+export function writeAccess(write: {
+  readonly key: Uint8Array;
+  readonly previous: boolean;
+  readonly condition?: object;
+}): KeyAccess {
+  return keyAccess(write.previous || write.condition !== undefined ? "read-write" : "write", write.key);
 }
 
 /** Whether the interval starts with a possible key, and can hold no other. */

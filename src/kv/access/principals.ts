@@ -1,18 +1,47 @@
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { KEYLESS_VERIFIER } from "../../base/verifier.ts";
 import type { PrincipalRow } from "../state.ts";
-import type { Principal } from "./principal.ts";
+import { type Grant, sortedGrants } from "./grants.ts";
+import { extended, ownGrants, type Principal } from "./principal.ts";
 
-/** All principals, in memory: they are few, and each request may ask for one. */
+// Named roles and etcd's switch for authentication are rows of the principals' table, so whatever stores, copies or
+// compares principals does the same for them. Their ids start with a character that no principal's id starts with.
+const RESERVED = "#";
+const ROLE_ROW = "#role ";
+const AUTH_ROW = "#auth";
+const NOBODY: Principal = {
+  role: "none",
+  prefix: EMPTY_BYTES,
+  verifier: KEYLESS_VERIFIER,
+  former: undefined,
+};
+
+export interface StoredPrincipal {
+  readonly id: string;
+  readonly principal: Principal;
+}
+
+export type ReadonlyPrincipals = Omit<Principals, "set" | "setRole" | "setAuth" | "takeRows">;
+
+/** False for the row of a named role, and for that of the switch. */
+export function isPrincipalRow(id: string): boolean {
+  return !id.startsWith(RESERVED);
+}
+
+/** All principals and named roles, in memory: they are few, and each request may ask for one. */
 export class Principals {
-  readonly #principals = new Map<string, Principal>();
+  readonly #rows = new Map<string, Principal>();
+  readonly #resolved = new Map<string, Principal>();
   readonly #changed = new Set<string>();
   #changes = 0;
 
-  constructor(recovered: Iterable<{ readonly id: string; readonly principal: Principal }>) {
-    for (const { id, principal } of recovered) this.#principals.set(id, principal);
+  constructor(recovered: Iterable<StoredPrincipal>) {
+    for (const { id, principal } of recovered) this.#rows.set(id, principal);
   }
 
+  /** The number of rows. */
   get size(): number {
-    return this.#principals.size;
+    return this.#rows.size;
   }
 
   /** How often anything was changed in this process: equal numbers mean equal principals. */
@@ -20,27 +49,71 @@ export class Principals {
     return this.#changes;
   }
 
+  /** Whether the etcd doors demand a login even if the cluster is plain. */
+  get isAuthEnabled(): boolean {
+    return this.#rows.has(AUTH_ROW);
+  }
+
+  /** The principal as it is stored. */
   get(id: string): Principal | undefined {
-    return this.#principals.get(id);
+    return isPrincipalRow(id) ? this.#rows.get(id) : undefined;
+  }
+
+  /** Like `get`, with `grants` as `Rights` has them. The object stays the same until the table changes. */
+  resolved(id: string): Principal | undefined {
+    const stored = this.get(id);
+    if (stored === undefined || (stored.grants === undefined && stored.roles === undefined)) return stored;
+    const known = this.#resolved.get(id);
+    if (known !== undefined) return known;
+    const ofRoles = (stored.roles ?? []).flatMap((name) => this.role(name) ?? []);
+    const resolved = { ...stored, grants: sortedGrants([...ownGrants(stored), ...ofRoles]) };
+    this.#resolved.set(id, resolved);
+    return resolved;
+  }
+
+  /** The grants of a named role, ascending. */
+  role(name: string): readonly Grant[] | undefined {
+    const row = this.#rows.get(ROLE_ROW + name);
+    return row && (row.grants ?? []);
   }
 
   set(id: string, principal: Principal | undefined): void {
-    if (principal === undefined) this.#principals.delete(id);
-    else this.#principals.set(id, principal);
+    if (principal === undefined) this.#rows.delete(id);
+    else this.#rows.set(id, principal);
+    this.#resolved.clear();
     this.#changed.add(id);
     this.#changes++;
   }
 
-  /** Ascending by id. */
+  setRole(name: string, grants: readonly Grant[] | undefined): void {
+    this.set(ROLE_ROW + name, grants && extended(NOBODY, { grants: sortedGrants(grants) }));
+  }
+
+  setAuth(isEnabled: boolean): void {
+    if (isEnabled !== this.isAuthEnabled) this.set(AUTH_ROW, isEnabled ? NOBODY : undefined);
+  }
+
+  /** The principals, ascending by id. */
   entries(): readonly (readonly [id: string, principal: Principal])[] {
-    return [...this.#principals].sort(([left], [right]) => (left < right ? -1 : 1));
+    return this.rows().flatMap(({ id, principal }) => (isPrincipalRow(id) ? [[id, principal] as const] : []));
+  }
+
+  /** Ascending. */
+  roleNames(): readonly string[] {
+    return this.rows().flatMap(({ id }) => (id.startsWith(ROLE_ROW) ? id.slice(ROLE_ROW.length) : []));
+  }
+
+  /** The whole table, ascending by id. */
+  rows(): readonly StoredPrincipal[] {
+    const rows = [...this.#rows].map(([id, principal]) => ({ id, principal }));
+    return rows.sort((left, right) => (left.id < right.id ? -1 : 1));
   }
 
   /** The rows that were changed since they were taken last. */
   takeRows(): PrincipalRow[] {
     if (this.#changed.size === 0) return [];
     const rows = [...this.#changed].map(
-      (id): PrincipalRow => ({ table: "principals", id, principal: this.#principals.get(id) }),
+      (id): PrincipalRow => ({ table: "principals", id, principal: this.#rows.get(id) }),
     );
     this.#changed.clear();
     return rows;

@@ -1,23 +1,44 @@
-import { EMPTY_BYTES, prefixEnd } from "../../base/bytes.ts";
+import { EMPTY_BYTES, equalBytes, prefixEnd } from "../../base/bytes.ts";
 import { declarationOf, fenceOf, type Operation } from "../command.ts";
 import { shownKey } from "../key-text.ts";
+import { covers, type Grant, isSameInterval } from "./grants.ts";
 import { type Access, isWithin, type KeyAccess, keyAccess } from "./key-access.ts";
-import type { Role } from "./principal.ts";
+import { isUnrestricted, isWritingRole, type Principal, type Role } from "./principal.ts";
 
 const ADVICE = "ask an admin for a key that allows it (kvadm key create)";
+const WRITING_ALL: KeyAccess = { access: "write", start: EMPTY_BYTES, end: undefined };
 
 /** A principal's id and permissions. */
 export interface Rights {
   readonly id: string;
   /** Undefined: there is no such principal any more, and it may do nothing. */
   readonly role: Role | undefined;
-  /** All keys that it may touch start with this; empty: any. */
+  /** Its role applies to the keys that start with this; empty: to all. */
   readonly prefix: Uint8Array;
+  /** If present, all its access to keys, including that of its role, ascending by start. */
+  readonly grants?: readonly Grant[] | undefined;
   /** Tells the principal from earlier ones with its id. */
   readonly serial?: number | undefined;
 }
 
-/** The name to which a principal's writes are bound: `ID` or `ID.SERIAL`. No id contains a dot. */
+/** The rights of a resolved principal. Without one, there are none. */
+export function rightsOf(id: string, principal?: Omit<Principal, "former">): Rights {
+  if (principal === undefined) return { id, role: undefined, prefix: EMPTY_BYTES };
+  const { role, prefix, serial, grants } = principal;
+  return grants === undefined ? { id, role, prefix, serial } : { id, role, prefix, serial, grants };
+}
+
+export function equalRights(left: Rights, right: Rights): boolean {
+  if (left.role !== right.role || left.serial !== right.serial || !equalBytes(left.prefix, right.prefix))
+    return false;
+  if (left.grants === right.grants) return true;
+  const [ours, theirs] = [left.grants ?? [], right.grants ?? []];
+  const isSame = (grant: Grant, other: Grant | undefined): boolean =>
+    other?.access === grant.access && isSameInterval(grant, other);
+  return ours.length === theirs.length && ours.every((grant, index) => isSame(grant, theirs[index]));
+}
+
+/** The name to which a principal's writes are bound: `ID` or `ID.SERIAL`. */
 export function senderName({ id, serial }: Pick<Rights, "id" | "serial">): string {
   return serial === undefined && !id.includes(".") ? id : `${id}.${serial ?? ""}`;
 }
@@ -37,18 +58,26 @@ export function strangerRefusal({ id, role }: Rights): string | undefined {
 }
 
 /** Why a principal may not do this to these keys, naming the right that is missing; undefined when it may. */
-export function keyRefusal(rights: Rights, { access, start, end }: KeyAccess): string | undefined {
-  const { id, role, prefix } = rights;
+export function keyRefusal(rights: Rights, wanted: KeyAccess): string | undefined {
+  const { id, role, prefix, grants } = rights;
   if (role === undefined) return strangerRefusal(rights);
-  if (access === "write" && role === "read-only")
+  if (grants !== undefined || role === "none") {
+    if (covers(grants ?? [], wanted)) return undefined;
+    return `principal ${id} lacks ${wanted.access} access to some keys of this request; an admin can allow it with kvadm key update`;
+  }
+  if (wanted.access !== "read" && !isWritingRole(role))
     return `principal ${id} is read-only: this request needs the role read-write; ${ADVICE}`;
-  if (isWithin(prefix, { start, end })) return undefined;
+  if (isWithin(prefix, wanted)) return undefined;
   return `principal ${id} may access only keys that start with ${shownKey(prefix)}, and this request reaches others; ${ADVICE}`;
 }
 
-/** Whether a principal may do everything. */
-export function isUnrestricted({ role, prefix }: Rights): boolean {
-  return role === "admin" && prefix.length === 0;
+/** Whether a principal may write any key. */
+export function mayWrite({ role, grants = [] }: Rights): boolean {
+  return isWritingRole(role) || grants.some(({ access }) => access !== "read");
+}
+
+export function backupRefusal(rights: Rights): string | undefined {
+  return rights.role === "backup" ? undefined : adminRefusal(rights);
 }
 
 /** Why a principal may not manage the cluster. An admin with a prefix may not. */
@@ -69,9 +98,11 @@ export function operationRefusal(rights: Rights, operation: Operation): string |
 
 function accessRefusal(rights: Rights, access: Access): string | undefined {
   if (access === "admin") return adminRefusal(rights);
-  if (access === "all-keys")
-    return keyRefusal(rights, { access: "write", start: EMPTY_BYTES, end: undefined });
+  if (access === "backup") return backupRefusal(rights);
+  if (access === "all-keys") return keyRefusal(rights, WRITING_ALL);
   if (access !== "leases") return firstRefusal(rights, access);
+  // etcd lets every user grant leases.
+  if (rights.role === "none" || mayWrite(rights)) return undefined;
   return keyRefusal(rights, { access: "write", start: rights.prefix, end: prefixEnd(rights.prefix) });
 }
 
@@ -86,12 +117,13 @@ export function leaseOwner({ id, prefix }: Rights): string | undefined {
 }
 
 /**
- * Restricts an operation to the principal's own leases if it has a prefix, and otherwise returns the same object.
- * Revoking another's lease would delete keys outside of the prefix, and attaching keys to it could fill it up.
+ * Names the principal in an operation on leases, for `usableLease`. Returns the same object if it may write all keys.
+ * Revoking another's lease would delete keys beyond its rights, and attaching keys to it could fill it up.
  */
 export function narrowed(rights: Rights, operation: Operation): Operation {
-  const owner = leaseOwner(rights);
-  if (owner === undefined || ("owner" in operation && operation.owner === owner)) return operation;
+  const owner = rights.id;
+  const writesAll = isWritingRole(rights.role) && rights.prefix.length === 0;
+  if (writesAll || ("owner" in operation && operation.owner === owner)) return operation;
   return declarationOf(operation).namesLease(operation) ? ({ ...operation, owner } as Operation) : operation;
 }
 

@@ -1,4 +1,5 @@
 import type { Failure } from "../../base/errors.ts";
+import type { AccessChange } from "../access/access-change.ts";
 import type { Role } from "../access/principal.ts";
 import type { KeyRecord } from "../key-record.ts";
 import {
@@ -40,6 +41,7 @@ export interface FieldTypes {
   /** As in `LeaseIds`. */
   readonly wideLeaseId: string;
   readonly role: Role;
+  readonly accessChange: AccessChange;
   readonly condition: Condition;
   readonly lifetime: Lifetime;
   readonly fence: Fence;

@@ -1,5 +1,6 @@
 import { advanceRevision } from "./advance-revision.ts";
 import { auditNote, limitAudit } from "./audit.ts";
+import { changeAccess } from "./change-access.ts";
 import { compact } from "./compact.ts";
 import { configure } from "./configure.ts";
 import { deleteKey } from "./delete.ts";
@@ -31,6 +32,7 @@ export const OPERATIONS = [
   principalCreate,
   principalRotate,
   principalRevoke,
+  changeAccess,
   compact,
   configure,
   changeMap,

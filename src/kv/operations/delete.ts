@@ -1,4 +1,4 @@
-import { keyAccess } from "../access/key-access.ts";
+import { writeAccess } from "../access/key-access.ts";
 import { condition, fence, flag, key, previous } from "../arguments/fields.ts";
 import { conditionFailure } from "./condition.ts";
 import { operation } from "./operation.ts";
@@ -10,7 +10,7 @@ export const deleteKey = operation({
   fields: { key: key(1), previous: flag(2) },
   options: { condition: condition(3), fence: fence(6) },
   result: { deleted: flag(10), previous: previous(11) },
-  access: ({ key }) => [keyAccess("write", key)],
+  access: (operation) => [writeAccess(operation)],
   changedKeysMax: () => 1,
   apply(operation, draft) {
     const { key, condition } = operation;

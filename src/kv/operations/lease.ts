@@ -5,7 +5,7 @@ import { count, field, flag, leaseId, owner, ttl } from "../arguments/fields.ts"
 import { invalidWideIdReason } from "../arguments/invalid-reasons.ts";
 import { wideIdOf } from "../lease-id.ts";
 import { endLease, newAllowance } from "./expire.ts";
-import { foundLease, leaseNotFound } from "./lifetime.ts";
+import { usableLease } from "./lifetime.ts";
 import { operation } from "./operation.ts";
 
 // An expired lease counts as not found, even while its keys are still being deleted.
@@ -50,8 +50,10 @@ export const leaseKeepAlive = operation({
   namesLease: () => true,
   apply({ leaseId, owner }, draft) {
     const { expiries, timeMs, revision } = draft;
-    const lease = foundLease(leaseId, owner, draft);
-    if (lease === undefined) return { kind: "failure", failure: leaseNotFound(leaseId) };
+    // etcd lets every user renew every lease.
+    const isUser = owner !== undefined && draft.principals.get(owner)?.role === "none";
+    const lease = usableLease(leaseId, isUser ? undefined : owner, draft);
+    if ("code" in lease) return { kind: "failure", failure: lease };
     const { ttlMs } = lease;
     expiries.setLease(leaseId, { ...lease, expiresMs: timeMs + ttlMs });
     return { kind: "result", result: { kind: "lease-keep-alive", revision, leaseId, ttlMs } };
@@ -71,8 +73,8 @@ export const leaseRevoke = operation({
   changedKeysMax: () => SLOT_KEYS_MAX,
   apply({ leaseId, owner }, draft) {
     const { expiries } = draft;
-    const lease = foundLease(leaseId, owner, draft);
-    if (lease === undefined) return { kind: "failure", failure: leaseNotFound(leaseId) };
+    const lease = usableLease(leaseId, owner, draft);
+    if ("code" in lease) return { kind: "failure", failure: lease };
     expiries.setLease(leaseId, { ...lease, expiresMs: 0 });
     const before = expiries.keysHeld(leaseId);
     endLease(draft, leaseId, newAllowance(SLOT_KEYS_MAX));

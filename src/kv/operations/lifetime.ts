@@ -1,14 +1,36 @@
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { type Failure, failure } from "../../base/errors.ts";
 import { LEASE_KEYS_MAX } from "../../base/limits.ts";
+import { covers, prefixGrant } from "../access/grants.ts";
+import { keyAccess } from "../access/key-access.ts";
 import type { Lifetime } from "../arguments/operation-parts.ts";
 import type { Draft } from "../draft.ts";
 import { keyText } from "../key-text.ts";
 import type { Expiry, Lease } from "../state.ts";
 
-/** The lease, if it has not expired and belongs to `owner`. Without an `owner`, any live lease matches. */
-export function foundLease(leaseId: number, owner: string | undefined, draft: Draft): Lease | undefined {
+const SHARED_LEASE_KEYS_MAX = 1_000;
+
+/**
+ * The lease, if it has not expired and `owner` may use it. Without an `owner`, any live lease will do. A principal may use
+ * its own leases. One with the role `none` may also use those whose keys it may all write, which is etcd's rule.
+ */
+export function usableLease(leaseId: number, owner: string | undefined, draft: Draft): Lease | Failure {
   const lease = draft.expiries.aliveLease(leaseId, draft.timeMs);
-  return owner === undefined || owner === lease?.owner ? lease : undefined;
+  if (lease === undefined) return leaseNotFound(leaseId);
+  if (owner === undefined || owner === lease.owner) return lease;
+  const { role, grants = [] } = draft.principals.resolved(owner) ?? {};
+  if (role !== "none") return leaseNotFound(leaseId);
+  const mayWrite = (key: Uint8Array): boolean => covers(grants, keyAccess("write", key));
+  if (covers(grants, prefixGrant("write", EMPTY_BYTES))) return lease;
+  // The check reads every key, and one slot may do it many times.
+  const isSmall = draft.expiries.keysHeld(leaseId) <= SHARED_LEASE_KEYS_MAX;
+  if (isSmall && draft.expiries.keysOf(leaseId, SHARED_LEASE_KEYS_MAX).every(mayWrite)) return lease;
+  const keys = isSmall ? `keys that ${owner} may not write` : `more than ${SHARED_LEASE_KEYS_MAX} keys`;
+  return failure(
+    "forbidden",
+    "not_applied",
+    `lease ${leaseId} belongs to another principal, and holds ${keys}`,
+  );
 }
 
 /** Why `owner` cannot put a key with this lifetime, or undefined when it can. */
@@ -19,7 +41,8 @@ export function lifetimeFailure(
 ): Failure | undefined {
   if (lifetime?.kind !== "lease") return undefined;
   const { leaseId } = lifetime;
-  if (foundLease(leaseId, owner, draft) === undefined) return leaseNotFound(leaseId);
+  const lease = usableLease(leaseId, owner, draft);
+  if ("code" in lease) return lease;
   if (draft.expiries.keysHeld(leaseId) < LEASE_KEYS_MAX) return undefined;
   const message = `lease ${leaseId} holds ${LEASE_KEYS_MAX} keys, which is the limit; grant another one`;
   return failure("bad_value", "not_applied", message);
@@ -37,6 +60,6 @@ function ttlExpiry(ttlMs: number, { timeMs }: Draft): Expiry {
   return { kind: "ttl", expiresMs: timeMs + ttlMs };
 }
 
-export function leaseNotFound(leaseId: number): Failure {
+function leaseNotFound(leaseId: number): Failure {
   return failure("lease_not_found", "not_applied", `there is no lease ${leaseId}, or it has expired`);
 }

@@ -42,7 +42,7 @@ export const modify = operation({
     value: field("bytesIfAny", 16, "value"),
     previous: previous(11),
   },
-  access: ({ key }) => [keyAccess("write", key)],
+  access: ({ key }) => [keyAccess("read-write", key)],
   changedKeysMax: () => 1,
   needsSpace: () => true,
   apply(operation, draft) {

@@ -8,7 +8,7 @@ export const noteBackup = operation({
   type: 30,
   fields: { untilMs: count(1, "time") },
   result: {},
-  access: () => "admin",
+  access: () => "backup",
   versionNeeded: () => CLUSTER_0_4,
   apply({ untilMs }, { sideLog, revision }) {
     if (untilMs === 0) sideLog.mark();

@@ -7,10 +7,11 @@ import {
   ROTATION_GRACE_MS_MAX,
   VERIFIER_BYTES,
 } from "../../base/limits.ts";
+import { rightsProblem, rightsText, userNameProblem } from "../access/access-change.ts";
+import { extended, type Principal, ROLES_BEFORE_0_4 } from "../access/principal.ts";
 import { type Field, field } from "../arguments/fields.ts";
 import { badRequest, tooLarge } from "../arguments/invalid-reasons.ts";
 import type { Draft } from "../draft.ts";
-import { shownKey } from "../key-text.ts";
 import { operation } from "./operation.ts";
 
 // These operations manage principals. They change no key, so they take no revision.
@@ -33,26 +34,37 @@ export const principalCreate = operation({
   result: {},
   access: () => "admin",
   needsSpace: () => true,
-  versionNeeded: ({ id, prefix }) =>
-    prefix.length > KEY_BYTES_MAX_BEFORE_0_4 ? CLUSTER_0_4 : versionForId(id),
+  invalidReason({ role, prefix }) {
+    const problem = rightsProblem({ role, prefix, grants: [] });
+    return problem === undefined ? undefined : badRequest(problem);
+  },
+  versionNeeded: ({ id, role, prefix }) =>
+    prefix.length > KEY_BYTES_MAX_BEFORE_0_4 || !ROLES_BEFORE_0_4.includes(role)
+      ? CLUSTER_0_4
+      : versionForId(id),
   acts: ({ id, role, prefix }) => [
-    { what: "key", detail: `created ${id}, ${role}${prefix.length === 0 ? "" : ` for ${shownKey(prefix)}`}` },
+    { what: "key", detail: `created ${id}, ${rightsText({ role, prefix, grants: [] })}` },
   ],
-  apply({ id, role, prefix, verifier }, draft) {
-    const { principals, revision, serial } = draft;
-    if (principals.get(id) !== undefined) return { kind: "failure", failure: exists(id) };
-    // Members before 0.3.0 would not do this, and diverge.
-    if (draft.clusterVersion >= CLUSTER_0_3) disownLeases(id, draft);
-    principals.set(id, {
-      role,
-      prefix: ownedBytes(prefix),
-      verifier: ownedBytes(verifier),
-      former: undefined,
-      ...(serial !== undefined && { serial }),
-    });
-    return { kind: "result", result: { kind: "principal-create", revision } };
+  apply(operation, draft) {
+    const failed = addPrincipal(operation, draft);
+    if (failed !== undefined) return { kind: "failure", failure: failed };
+    return { kind: "result", result: { kind: "principal-create", revision: draft.revision } };
   },
 });
+
+export function addPrincipal(
+  wanted: Omit<Principal, "former"> & { readonly id: string },
+  draft: Draft,
+): Failure | undefined {
+  const { id, role, prefix, verifier } = wanted;
+  const { principals, serial } = draft;
+  if (principals.get(id) !== undefined) return exists(id);
+  // Members before 0.3.0 would not do this, and diverge.
+  if (draft.clusterVersion >= CLUSTER_0_3) disownLeases(id, draft);
+  const principal = { role, prefix: ownedBytes(prefix), verifier: ownedBytes(verifier), former: undefined };
+  principals.set(id, extended({ ...principal, ...(serial !== undefined && { serial }) }, wanted));
+  return undefined;
+}
 
 /** Gives a principal a new secret. The old one stays valid for `graceMs` of cluster time. */
 export const principalRotate = operation({
@@ -70,7 +82,7 @@ export const principalRotate = operation({
   acts: ({ id }) => [{ what: "key", detail: `rotated the key of ${id}` }],
   apply({ id, verifier, graceMs }, { principals, revision, timeMs }) {
     const present = principals.get(id);
-    if (present === undefined) return { kind: "failure", failure: notFound(id) };
+    if (present === undefined) return { kind: "failure", failure: principalNotFound(id) };
     // A second rotation ends the grace period of the first, so at most two secrets are valid.
     const former = graceMs === 0 ? undefined : { verifier: present.verifier, untilMs: timeMs + graceMs };
     principals.set(id, { ...present, verifier: ownedBytes(verifier), former });
@@ -82,13 +94,17 @@ export const principalRevoke = operation({
   kind: "principal-revoke",
   type: 18,
   resultType: 13,
-  fields: { id: principalId(1) },
+  fields: {
+    id: field("principalId", 1, "principal's id", (id) =>
+      userNameProblem(id) === undefined ? undefined : invalidIdReason(id),
+    ),
+  },
   result: {},
   access: () => "admin",
   versionNeeded: ({ id }) => versionForId(id),
   acts: ({ id }) => [{ what: "key", detail: `revoked ${id}` }],
   apply({ id }, { principals, revision }) {
-    if (principals.get(id) === undefined) return { kind: "failure", failure: notFound(id) };
+    if (principals.get(id) === undefined) return { kind: "failure", failure: principalNotFound(id) };
     principals.set(id, undefined);
     return { kind: "result", result: { kind: "principal-revoke", revision } };
   },
@@ -108,12 +124,14 @@ function versionForId(id: string): ClusterVersion {
 }
 
 function principalId(number: number): Field<"principalId"> {
-  return field("principalId", number, "principal's id", (id) =>
-    ID_PATTERN.test(id)
-      ? undefined
-      : badRequest(
-          "a principal's id must be 1 to 64 letters, digits, '_' and '-', with single '.', '@' or ':' between them",
-        ),
+  return field("principalId", number, "principal's id", invalidIdReason);
+}
+
+/** Why a principal with this id cannot have a token. */
+export function invalidIdReason(id: string): Failure | undefined {
+  if (ID_PATTERN.test(id)) return undefined;
+  return badRequest(
+    "a principal's id must be 1 to 64 letters, digits, '_' and '-', with single '.', '@' or ':' between them",
   );
 }
 
@@ -143,6 +161,6 @@ function exists(id: string): Failure {
   return failure("principal_exists", "not_applied", message);
 }
 
-function notFound(id: string): Failure {
-  return failure("principal_not_found", "not_applied", `there is no principal ${id}`);
+export function principalNotFound(id: string): Failure {
+  return failure("principal_not_found", "not_applied", `there is no principal ${id.slice(0, 128)}`);
 }

@@ -1,4 +1,4 @@
-import { keyAccess } from "../access/key-access.ts";
+import { writeAccess } from "../access/key-access.ts";
 import { condition, fence, field, flag, key, lifetime, owner, previous, value } from "../arguments/fields.ts";
 import { conditionFailure } from "./condition.ts";
 import { expiryOf, lifetimeFailure } from "./lifetime.ts";
@@ -16,7 +16,7 @@ export const put = operation({
     version: field("positive", 9, "version"),
     previous: previous(11),
   },
-  access: ({ key }) => [keyAccess("write", key)],
+  access: (operation) => [writeAccess(operation)],
   namesLease: ({ lifetime }) => lifetime?.kind === "lease",
   changedKeysMax: () => 1,
   addsExpiries: ({ lifetime }) => lifetime !== undefined,

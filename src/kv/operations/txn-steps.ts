@@ -1,6 +1,6 @@
 import { unreachable } from "../../base/assert.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
-import { isOneKey, type KeyAccess, keyAccess } from "../access/key-access.ts";
+import { isOneKey, type KeyAccess, keyAccess, writeAccess } from "../access/key-access.ts";
 import type { Change, Choice, Compare, TxnStep } from "../arguments/operation-parts.ts";
 
 /** The work of finding the first key of a range, in keys. The search may have to pass many that were just deleted. */
@@ -85,9 +85,10 @@ function stepAccess(step: TxnStep): KeyAccess | readonly KeyAccess[] {
   switch (step.kind) {
     case "put":
     case "update":
-    case "modify":
     case "delete":
-      return keyAccess("write", step.key);
+      return writeAccess(step);
+    case "modify":
+      return keyAccess("read-write", step.key);
     case "get":
       return keyAccess("read", step.key);
     case "delete-range":

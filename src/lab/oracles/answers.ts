@@ -2,6 +2,7 @@ import { unreachable } from "../../base/assert.ts";
 import type { Failure } from "../../base/errors.ts";
 import type { Slot } from "../../base/ids.ts";
 import type { RequestId } from "../../client/arguments/request-id.ts";
+import { isPrincipalRow } from "../../kv/access/principals.ts";
 import type { Batch, Command } from "../../kv/command.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { keyText } from "../../kv/key-text.ts";
@@ -260,9 +261,16 @@ export class Answers implements ClientListener {
 
   #checkPrincipals({ applied, servedBy }: Reply, principals: readonly PrincipalItem[]): void {
     const right = [...this.#model.principalsAt(applied)]
+      .filter(([id]) => isPrincipalRow(id))
       .sort(([left], [other]) => (left < other ? -1 : 1))
-      .map(([id, { role, prefix }]) => ({ id, role, prefix }));
-    const shown = principals.map(({ id, role, prefix }) => ({ id, role, prefix }));
+      .map(([id, { role, prefix, grants, roles }]) => ({ id, role, prefix, grants, roles }));
+    const shown = principals.map(({ id, role, prefix, grants, roles }) => ({
+      id,
+      role,
+      prefix,
+      grants,
+      roles,
+    }));
     demand(
       equalData(shown, right),
       "I22 a list of principals shows its revision",

@@ -16,7 +16,10 @@ import {
 } from "../../client/arguments/txn.ts";
 import type { Client } from "../../client/client.ts";
 import type { ChangeOptions, LifetimeOptions, WriteOptions } from "../../client/options.ts";
-import { ROLES } from "../../kv/access/principal.ts";
+import type { AccessChange } from "../../kv/access/access-change.ts";
+import { prefixGrant } from "../../kv/access/grants.ts";
+import { ACCESSES } from "../../kv/access/key-access.ts";
+import { ROLES, ROLES_BEFORE_0_4 } from "../../kv/access/principal.ts";
 import type { Operation, Result } from "../../kv/command.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import type { HotKeys } from "./hot-keys.ts";
@@ -40,6 +43,7 @@ export const COMMONNESS = {
   "lease-keep-alive": 1,
   "lease-revoke": 0.5,
   principal: 0.5,
+  access: 1,
   compact: 0.2,
   "advance-revision": 0.2,
   "raise-floor": 0.2,
@@ -125,6 +129,8 @@ export class ChangeDraw {
         const method = kind === "lease-revoke" ? "revokeLease" : "keepLeaseAlive";
         return { operation: { kind, leaseId }, ask: (client, options) => client[method](leaseId, options) };
       }
+      case "access":
+        return this.#access();
       case "principal":
         return this.#principal();
       case "compact": {
@@ -154,13 +160,37 @@ export class ChangeDraw {
     return this.#hot.told(this.key())?.modRevision ?? 0;
   }
 
+  #access(): DrawnChange {
+    const random = this.#random;
+    const [id, name] = [random.pick(PRINCIPALS), random.pick(["staff", "staff", "root"])];
+    const grant = prefixGrant(random.pick(ACCESSES), bytesOf(random.pick(["a", "b"])));
+    const rights = { role: random.pick(ROLES), prefix: bytesOf(""), grants: random.pick([[], [grant]]) };
+    const passwordHash = random.pick(["", `$2a$10$${"x".repeat(53)}`]);
+    const change = random.pick<AccessChange>([
+      { kind: "add-principal", id, verifier: random.bytes(VERIFIER_BYTES), passwordHash, ...rights },
+      { kind: "set-rights", id, ...rights },
+      { kind: "set-password", id, passwordHash },
+      { kind: "give-role", id, name },
+      { kind: "take-role", id, name },
+      { kind: "add-role", name },
+      { kind: "delete-role", name },
+      { kind: "add-grant", name, grant },
+      { kind: "delete-grant", name, start: grant.start, end: grant.end },
+      { kind: "set-auth", isEnabled: random.isLucky(0.5) },
+    ]);
+    return {
+      operation: { kind: "change-access", change },
+      ask: (client, options) => client.changeAccess(change, options),
+    };
+  }
+
   #principal(): DrawnChange {
     const random = this.#random;
     const id = random.pick(PRINCIPALS);
     const verifier = random.bytes(VERIFIER_BYTES);
     switch (random.below(3)) {
       case 0: {
-        const how = { role: random.pick(ROLES), prefix: bytesOf(this.#hot.prefix), verifier };
+        const how = { role: random.pick(ROLES_BEFORE_0_4), prefix: bytesOf(this.#hot.prefix), verifier };
         return {
           operation: { kind: "principal-create", id, ...how },
           ask: (client, options) => client.createPrincipal(id, { ...how, ...options }),

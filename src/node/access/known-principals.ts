@@ -38,7 +38,7 @@ export class KnownPrincipals {
 
   get(id: string): KnownPrincipal | undefined {
     if (this.#state.isLost) return this.#copy.get(id);
-    if (this.#founder?.id !== id || this.#state.hasBegun) return this.#state.machine.principals.get(id);
+    if (this.#founder?.id !== id || this.#state.hasBegun) return this.#state.machine.principals.resolved(id);
     return { role: "admin", prefix: EMPTY_BYTES, verifier: this.#founder.verifier };
   }
 

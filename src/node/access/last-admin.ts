@@ -1,11 +1,12 @@
 import { type Failure, failure } from "../../base/errors.ts";
 import type { Principal } from "../../kv/access/principal.ts";
+import { isUnrestricted, ROOT } from "../../kv/access/principal.ts";
 import type { Principals } from "../../kv/access/principals.ts";
-import { isUnrestricted } from "../../kv/access/rights.ts";
+import type { Operation } from "../../kv/command.ts";
 
 /**
- * Keeps the leader of an encrypted cluster from admitting the revocation of its last admin. The state machine cannot,
- * because it does not know whether links are encrypted.
+ * Keeps the leader of an encrypted cluster from admitting the revocation or demotion of its last admin. The state
+ * machine cannot, because it does not know whether links are encrypted.
  */
 export class LastAdmin {
   /** The admins whose revocation was admitted, and the cluster time until which it may be applied. */
@@ -18,9 +19,9 @@ export class LastAdmin {
     timeMs: number,
   ): Failure | undefined {
     const target = principals.get(id);
-    if (target === undefined || !isUnrestricted({ id, ...target })) return undefined;
+    if (target === undefined || !isUnrestricted(target)) return undefined;
     const isStaying = ([other, one]: readonly [string, Principal]): boolean =>
-      other !== id && isUnrestricted({ id: other, ...one }) && timeMs > (this.#leaving.get(one) ?? -1);
+      other !== id && isUnrestricted(one) && timeMs > (this.#leaving.get(one) ?? -1);
     if (!principals.entries().some(isStaying)) {
       const message = `${id} is the last admin, and the cluster cannot be managed without one; create another admin first, or rotate this one's key`;
       return failure("unsafe", "not_applied", message);
@@ -28,4 +29,13 @@ export class LastAdmin {
     this.#leaving.set(target, untilMs);
     return undefined;
   }
+}
+
+/** The principal that is no admin after this operation. */
+export function demotedBy(operation: Operation): string | undefined {
+  if (operation.kind === "principal-revoke") return operation.id;
+  if (operation.kind !== "change-access") return undefined;
+  const { change } = operation;
+  if (change.kind === "set-rights") return isUnrestricted(change) ? undefined : change.id;
+  return change.kind === "take-role" && change.name === ROOT ? change.id : undefined;
 }

@@ -1,7 +1,7 @@
-import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
+import { equalBytes } from "../../base/bytes.ts";
 import type { Failure } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
-import { idOfSender, type Rights, senderName } from "../../kv/access/rights.ts";
+import { idOfSender, type Rights, rightsOf, senderName } from "../../kv/access/rights.ts";
 import type { LinkId, TransportService } from "../../transport/service.ts";
 import { isStreamLink } from "../../transport/stream-transport.ts";
 import type { Request } from "../../wire/request-messages.ts";
@@ -45,19 +45,19 @@ export class LinkRights {
       if (remote.id === this.#keyring.localPrincipal?.id) return undefined;
       // The link may be older than a rotation of the secret.
       const isKnown = this.#principals.keysOf(remote.id)?.some((key) => equalBytes(key, remote.secret));
-      return isKnown ? this.#current(remote.id) : { id: remote.id, role: undefined, prefix: EMPTY_BYTES };
+      return isKnown ? this.#current(remote.id) : rightsOf(remote.id);
     }
     // Whoever holds this node's own key can act as a member anyway. This is the way back when all admins' keys are lost.
     const own = this.#keyring.pairs[0]?.publicKey;
     if (remote?.kind === "node" && own !== undefined && equalBytes(own, remote.key)) return undefined;
-    return this.isMember(link) ? undefined : { id: "", role: undefined, prefix: EMPTY_BYTES };
+    return this.isMember(link) ? undefined : rightsOf("");
   }
 
   /** The rights of the `senderName` for which a member forwards a request. An earlier principal with its id has none. */
   named(name: string): Rights {
     const id = idOfSender(name);
     const rights = this.#current(id);
-    return senderName(rights) === name ? rights : { id, role: undefined, prefix: EMPTY_BYTES };
+    return senderName(rights) === name ? rights : rightsOf(id);
   }
 
   /** The rights of the caller for whom the etcd door asks. Undefined on other links, and for the door's own requests. */
@@ -69,8 +69,7 @@ export class LinkRights {
   }
 
   #current(id: string): Rights {
-    const principal = this.#principals.get(id);
-    return { id, role: principal?.role, prefix: principal?.prefix ?? EMPTY_BYTES, serial: principal?.serial };
+    return rightsOf(id, this.#principals.get(id));
   }
 
   /**

@@ -167,7 +167,7 @@ function firstKeyOf(request: DataRequest): Uint8Array {
   if (typeof command === "string") return EMPTY_BYTES;
   const keys = declarationOf(command.operation).access(command.operation);
   if (typeof keys === "string") return EMPTY_BYTES;
-  return (keys.find(({ access }) => access === "write") ?? keys[0])?.start ?? EMPTY_BYTES;
+  return (keys.find(({ access }) => access !== "read") ?? keys[0])?.start ?? EMPTY_BYTES;
 }
 
 function nameOf({ sender, key }: Sample, { by, depth }: LoadQuestion): string {

@@ -14,7 +14,7 @@ import { decodeCommand } from "../../wire/commands/command-codec.ts";
 import type { ReplyBody } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import { forbiddenChange, forbiddenRequest } from "../../wire/request-rights.ts";
-import { LastAdmin } from "../access/last-admin.ts";
+import { demotedBy, LastAdmin } from "../access/last-admin.ts";
 import { OWN_LINK } from "../access/link-rights.ts";
 import type { Group } from "../group.ts";
 import { type Groups, HOME_IS_AWAY } from "../groups/groups.ts";
@@ -308,10 +308,11 @@ export class Router {
     return false;
   }
 
-  /** Refuses the revocation of an encrypted cluster's last admin. */
+  /** Refuses the revocation or demotion of an encrypted cluster's last admin. */
   #keepsAdmin({ state, time, replies }: Group, origin: Origin, { command }: EncodedCommand): boolean {
-    if (command.operation.kind !== "principal-revoke" || this.#context.keyring === undefined) return true;
-    const leaving = { id: command.operation.id, untilMs: command.identity.deadlineMs };
+    const id = demotedBy(command.operation);
+    if (id === undefined || this.#context.keyring === undefined) return true;
+    const leaving = { id, untilMs: command.identity.deadlineMs };
     const refusal = this.#lastAdmin.admit(leaving, state.machine.principals, time.timeMs);
     if (refusal !== undefined) replies.refuse(origin, refusal);
     return refusal === undefined;

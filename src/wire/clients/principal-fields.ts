@@ -1,11 +1,14 @@
 import type protobuf from "protobufjs/minimal.js";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { KEY_BYTES } from "../../base/seams.ts";
-import { ROLES } from "../../kv/access/principal.ts";
+import { BOOLEAN, decodeShape, encodeShape, listOf, oneOf, struct, TEXT } from "../../base/shape.ts";
+import { GRANTS } from "../../kv/access/grants.ts";
+import { ROLES, ROLES_BEFORE_0_4 } from "../../kv/access/principal.ts";
 import {
   amountField,
   bytesField,
   countField,
+  malformed,
   sizedField,
   textField,
   wordField,
@@ -21,6 +24,15 @@ import { consistencyBody, consistencyField, type FreshnessBody } from "./read-fi
 
 /** Longer than any valid id, so that validation can explain the real limit later. A binding stores the length in a byte. */
 const ID_CHARACTERS_MAX = 255;
+
+type Details = Pick<PrincipalItem, "role" | "grants" | "roles" | "hasPassword">;
+
+const DETAILS = struct<Required<Details>>({
+  role: oneOf(ROLES),
+  grants: GRANTS,
+  roles: listOf(TEXT),
+  hasPassword: BOOLEAN,
+});
 
 const KEY_CHANGES: readonly ChangeKeysRequest["change"]["kind"][] = [
   "new-pair",
@@ -61,11 +73,12 @@ export function principalsField({ principals }: kvd.PrincipalsReply): AnswerOf<"
 }
 
 function principalBody(item: PrincipalItem): kvd.PrincipalItem.$Properties {
-  const { id, prefix, graceLeftMs } = item;
-  const role = wordNumber(ROLES, item.role);
+  const { id, role, prefix, graceLeftMs, grants = [], roles = [], hasPassword = false } = item;
   return {
     id,
-    role,
+    // An older client would drop the whole reply for a role that it does not know.
+    role: wordNumber(ROLES, ROLES_BEFORE_0_4.includes(role) ? role : "read-only"),
+    details: encodeShape(DETAILS, { role, grants, roles, hasPassword }),
     prefix,
     rotated: graceLeftMs !== undefined,
     graceLeftMs: graceLeftMs ?? 0,
@@ -82,6 +95,19 @@ function principalField(body: kvd.PrincipalItem.$Properties): PrincipalItem {
     graceLeftMs: body.rotated === true ? countField(body.graceLeftMs ?? 0, "grace") : undefined,
     format: body.hasKeyPair === true ? 2 : 1,
     ...(body.keyTag ? { keyTag: textField(body.keyTag, ID_CHARACTERS_MAX, "key's tag") } : {}),
+    ...(body.details?.length ? detailsField(body.details) : {}),
+  };
+}
+
+function detailsField(bytes: Uint8Array): Details {
+  const details = decodeShape(DETAILS, bytes);
+  if (typeof details === "string") return malformed(`a principal's details: ${details}`);
+  const { role, grants, roles, hasPassword } = details;
+  return {
+    role,
+    ...(grants.length > 0 && { grants }),
+    ...(roles.length > 0 && { roles }),
+    ...(hasPassword && { hasPassword }),
   };
 }
 

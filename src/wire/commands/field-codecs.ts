@@ -1,5 +1,7 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { SLOT_KEYS_MAX, TXN_OPERATIONS_MAX } from "../../base/limits.ts";
+import { decodeShape, encodeShape } from "../../base/shape.ts";
+import { ACCESS_CHANGE } from "../../kv/access/access-change.ts";
 import { ROLES } from "../../kv/access/principal.ts";
 import type { FieldTypes } from "../../kv/arguments/fields.ts";
 import type { Condition, Extent } from "../../kv/arguments/operation-parts.ts";
@@ -101,6 +103,14 @@ export const CODECS: { readonly [Type in keyof FieldTypes]: Codec<FieldTypes[Typ
     [UINT32],
     (role) => [wordNumber(ROLES, role)],
     ([role], title) => wordField(ROLES, role, title),
+  ),
+  accessChange: codec(
+    [BYTES],
+    (change) => [encodeShape(ACCESS_CHANGE, change)],
+    ([bytes], title) => {
+      const change = decodeShape(ACCESS_CHANGE, bytesField(bytes));
+      return typeof change === "string" ? malformed(`${title}: ${change}`) : change;
+    },
   ),
   condition: codec(
     [UINT32, DOUBLE, BYTES],

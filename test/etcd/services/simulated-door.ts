@@ -32,6 +32,8 @@ export function callOf(client: Client): Call {
   return {
     client,
     auditedClient: client,
+    rights: undefined,
+    source: "",
     signal: new AbortController().signal,
     deadlineMs: undefined,
     options: { timeoutMs: 7000 },

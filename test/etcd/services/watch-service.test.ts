@@ -53,6 +53,8 @@ function localService(t: Test, client: Client, limits: Partial<WatchLimits> = {}
     const call: Call = {
       client,
       auditedClient: client,
+      rights: undefined,
+      source: "",
       signal: ending.signal,
       deadlineMs: undefined,
       options: { timeoutMs: 30_000 },

@@ -54,6 +54,7 @@ function concernsKeys({ operation, answer }: StoreCall): boolean {
       return answer !== undefined;
     case "lease-grant":
     case "lease-keep-alive":
+    case "change-access":
     case "principal-create":
     case "principal-rotate":
     case "principal-revoke":

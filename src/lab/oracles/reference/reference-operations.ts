@@ -16,6 +16,7 @@ import type { Batch, Operation, OperationOf, Result } from "../../../kv/command.
 import type { KeyInterval, KeyRecord } from "../../../kv/key-record.ts";
 import { keyText, textBytes } from "../../../kv/key-text.ts";
 import type { Expiry, Lease } from "../../../kv/state.ts";
+import { changeAccess } from "./reference-access.ts";
 import { changedValue } from "./reference-change.ts";
 import { endLease } from "./reference-expiry.ts";
 import { conflictWith, type ReferenceOutcome, Refused } from "./reference-refusal.ts";
@@ -105,6 +106,7 @@ function resultOf(store: ReferenceStore, operation: Operation): Result {
     case "configure":
       store.leaderLeaseMs = operation.leaderLeaseMs;
       return { kind: "configure", revision: store.revision, leaderLeaseMs: store.leaderLeaseMs };
+    case "change-access":
     case "principal-create":
     case "principal-rotate":
     case "principal-revoke":
@@ -143,6 +145,7 @@ export function keysMaxOf(operation: Operation): number {
     case "audit-note":
     case "limit-audit":
     case "note-backup":
+    case "change-access":
     case "principal-create":
     case "principal-rotate":
     case "principal-revoke":
@@ -328,8 +331,13 @@ function prolongOrEnd(
 
 function setPrincipal(
   store: ReferenceStore,
-  operation: OperationOf<"principal-create" | "principal-rotate" | "principal-revoke">,
+  operation: OperationOf<"principal-create" | "principal-rotate" | "principal-revoke" | "change-access">,
 ): void {
+  if (operation.kind === "change-access") {
+    const { change } = operation;
+    if (change.kind === "add-principal") setPrincipal(store, { ...change, kind: "principal-create" });
+    return changeAccess(store, change);
+  }
   const { id } = operation;
   const present = store.principals.get(id);
   if (operation.kind === "principal-create") {

@@ -1,9 +1,10 @@
-import { EMPTY_BYTES } from "../../../base/bytes.ts";
+import { compareBytes, EMPTY_BYTES } from "../../../base/bytes.ts";
 import type { Failure } from "../../../base/errors.ts";
 import { LEASES_PAGE_MAX, RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../../base/limits.ts";
 import { encodeShape } from "../../../base/shape.ts";
 import { formatOfVerifier } from "../../../base/verifier.ts";
 import { keyTagOf } from "../../../kv/access/certified.ts";
+import { prefixGrant } from "../../../kv/access/grants.ts";
 import { isWithin } from "../../../kv/access/key-access.ts";
 import { leaseOwner, mayRead, type Rights } from "../../../kv/access/rights.ts";
 import {
@@ -138,11 +139,17 @@ function mapContent(
  * The map without the prefixes under which a principal has no keys. Moves under those stay, because a watch counts them,
  * but they name a byte with which none of its keys begins.
  */
-function visibleMap({ prefix: own }: Rights, map: ShardMap): ShardMap {
+function visibleMap({ role, prefix: own, grants }: Rights, map: ShardMap): ShardMap {
+  const intervals = grants ?? (role === "none" ? [] : [prefixGrant("read", own)]);
   const isVisible = ({ prefix }: Pick<Move, "prefix">): boolean =>
-    hasPrefix(own, prefix) || hasPrefix(prefix, own);
-  const shown = <One extends Move>(move: One): One =>
-    isVisible(move) ? move : { ...move, prefix: Uint8Array.of(own[0] === 0 ? 1 : 0) };
+    intervals.some(
+      ({ start, end }) =>
+        hasPrefix(start, prefix) ||
+        (compareBytes(start, prefix) < 0 && (end === undefined || compareBytes(prefix, end) < 0)),
+    );
+  const bytes = Array.from({ length: 256 }, (_, byte) => ({ prefix: Uint8Array.of(byte) }));
+  const foreign = bytes.find((one) => !isVisible(one));
+  const shown = <One extends Move>(move: One): One => (isVisible(move) ? move : { ...move, ...foreign });
   return {
     ...map,
     prefixes: map.prefixes.filter(isVisible),
@@ -190,7 +197,7 @@ function leasesAnswer(request: LeasesRead, source: ReadSource): ReplyBody {
 function principalsAnswer(source: ReadSource): ReplyBody {
   const principals = source.machine.principals
     .entries()
-    .map(([id, { role, prefix, verifier, former }]): PrincipalItem => {
+    .map(([id, { role, prefix, verifier, former, grants, roles, passwordHash }]): PrincipalItem => {
       const graceLeftMs = former === undefined ? 0 : timeLeft(former.untilMs, source);
       return {
         id,
@@ -199,6 +206,9 @@ function principalsAnswer(source: ReadSource): ReplyBody {
         graceLeftMs: graceLeftMs === 0 ? undefined : graceLeftMs,
         format: formatOfVerifier(verifier),
         keyTag: keyTagOf(verifier),
+        ...(grants && { grants }),
+        ...(roles && { roles }),
+        ...(passwordHash && { hasPassword: true }),
       };
     });
   return { kind: "principals", principals };

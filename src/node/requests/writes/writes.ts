@@ -17,6 +17,7 @@ import {
   VALUE_BYTES_MAX_BEFORE_UPGRADE,
 } from "../../../base/limits.ts";
 import type { Principal } from "../../../kv/access/principal.ts";
+import { isUnrestricted } from "../../../kv/access/principal.ts";
 import { badRequest, tooLarge } from "../../../kv/arguments/invalid-reasons.ts";
 import type { Batch, Command, Operation } from "../../../kv/command.ts";
 import { addsExpiries, invalidReason, isAudited, needsSpace, versionNeeded } from "../../../kv/command.ts";
@@ -296,11 +297,13 @@ function sourcesOf(admitted: readonly Admitted[]): Pick<Batch, "sources"> {
   return admitted.some(sourceOf) ? { sources: admitted.map(sourceOf) } : {};
 }
 
-/** Makes an admin of the founder. A restored cluster may have one of that name, with a secret that is lost. */
+/** Makes an admin of the founder. A restored cluster may have one of that name: its key is lost, but its password stays. */
 function foundingOperations(
   { id, verifier }: NonNullable<NodeKeys["founder"]>,
   present: Principal | undefined,
 ): readonly Operation[] {
+  if (present?.passwordHash !== undefined && isUnrestricted(present))
+    return [{ kind: "principal-rotate", id, verifier, graceMs: 0 }];
   const create: Operation = { kind: "principal-create", id, role: "admin", prefix: EMPTY_BYTES, verifier };
   return present === undefined ? [create] : [{ kind: "principal-revoke", id }, create];
 }

@@ -1,0 +1,197 @@
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { type ErrorCode, KvdError } from "../../base/errors.ts";
+import { hashPassword, passwordProblem } from "../../io/passwords.ts";
+import { newToken, verifierOf } from "../../io/principal-token.ts";
+import type { AccessChange } from "../../kv/access/access-change.ts";
+import { isUnrestricted, ROOT } from "../../kv/access/principal.ts";
+import type { ReadonlyPrincipals } from "../../kv/access/principals.ts";
+import { EtcdError, etcdError, invalid, type KnownError } from "../protocol/errors.ts";
+import type { HeaderResponse } from "../protocol/messages.generated.ts";
+import type { Call, Service } from "../protocol/service.ts";
+import { exactInterval, grantOf, permissionOf, rolesOf } from "../services/auth-store.ts";
+import type { Callers } from "./callers.ts";
+import type { LocalNode } from "./local-node.ts";
+
+type Methods<Prefix extends string> = Pick<Service<"Auth">, keyof Service<"Auth"> & `${Prefix}${string}`>;
+/** etcd's errors for the ways in which one change can fail. */
+type Errors = Partial<Record<ErrorCode, KnownError>>;
+
+const OF_USER: Errors = {
+  principal_exists: "userExists",
+  principal_not_found: "userNotFound",
+  bad_value: "roleNotGranted",
+};
+const OF_ROLE: Errors = {
+  principal_exists: "roleExists",
+  principal_not_found: "roleNotFound",
+  bad_value: "permissionNotGranted",
+};
+
+/** etcd's users are kvd's principals, and its role root is kvd's admin. */
+export function authService(node: LocalNode, callers: Callers): Service<"Auth"> {
+  const store = new Store(node, callers);
+  return { ...authMethods(store, callers), ...userMethods(store), ...roleMethods(store) };
+}
+
+function authMethods(store: Store, callers: Callers): Methods<"Auth"> {
+  return {
+    async Authenticate({ name, password }, call) {
+      const token = await callers.logIn({ name, password, source: call.source, signal: call.signal });
+      return { ...store.reply(call), token };
+    },
+    AuthStatus: async (_, call) => ({
+      ...store.reply(call),
+      enabled: callers.needsPrincipal,
+      authRevision: 1,
+    }),
+    async AuthEnable(_, call) {
+      const root = (await store.readAsAdmin(call)).get(ROOT);
+      if (callers.needsPrincipal) return store.reply(call);
+      if (root === undefined) throw etcdError("rootUserMissing");
+      if (!isUnrestricted(root)) throw etcdError("rootRoleMissing");
+      return store.change(call, { kind: "set-auth", isEnabled: true });
+    },
+    async AuthDisable(_, call) {
+      const { isAuthEnabled } = await store.readAsAdmin(call);
+      if (callers.isEncrypted)
+        throw new EtcdError(
+          "FailedPrecondition",
+          "kvd: an encrypted cluster always authenticates its clients; give each one a user or a certificate",
+        );
+      return isAuthEnabled ? store.change(call, { kind: "set-auth", isEnabled: false }) : store.reply(call);
+    },
+  };
+}
+
+function userMethods(store: Store): Methods<"User"> {
+  return {
+    async UserAdd({ name: id, password, options }, call) {
+      await store.readAsAdmin(call);
+      if (id === "") throw etcdError("userEmpty");
+      const passwordHash = options?.noPassword ? "" : await hashOf(password);
+      // Nobody learns this key. It keeps the certificates that kvadm has issued for an earlier user from fitting.
+      const verifier = verifierOf(newToken(""));
+      const rights = { role: "none", prefix: EMPTY_BYTES, grants: [] } as const;
+      return store.change(call, { kind: "add-principal", id, verifier, passwordHash, ...rights }, OF_USER);
+    },
+    async UserGet({ name }, call) {
+      const user = (await (name === call.rights?.id ? store.read() : store.readAsAdmin(call))).get(name);
+      if (user === undefined) throw etcdError("userNotFound");
+      return { ...store.reply(call), roles: rolesOf(user) };
+    },
+    async UserList(_, call) {
+      const users = (await store.readAsAdmin(call)).entries().map(([id]) => id);
+      return { ...store.reply(call), users };
+    },
+    async UserDelete({ name }, call) {
+      if ((await store.readAsAdmin(call)).get(name) === undefined) throw etcdError("userNotFound");
+      if (name === ROOT) await store.protectRoot(call);
+      return store.settle(call, call.auditedClient.revokePrincipal(name, call.options), OF_USER);
+    },
+    async UserChangePassword({ name: id, password, hashedPassword }, call) {
+      await store.readAsAdmin(call);
+      const isHashed = password === "" && hashedPassword !== "";
+      const passwordHash = isHashed
+        ? Buffer.from(hashedPassword, "base64").toString()
+        : await hashOf(password);
+      return store.change(call, { kind: "set-password", id, passwordHash }, OF_USER);
+    },
+    async UserGrantRole({ user: id, role: name }, call) {
+      if ((await store.readAsAdmin(call)).get(id) === undefined) throw etcdError("userNotFound");
+      return store.change(call, { kind: "give-role", id, name }, OF_ROLE);
+    },
+    async UserRevokeRole({ name: id, role: name }, call) {
+      if (id === ROOT && name === ROOT) await store.protectRoot(call);
+      return store.change(call, { kind: "take-role", id, name }, OF_USER);
+    },
+  };
+}
+
+function roleMethods(store: Store): Methods<"Role"> {
+  return {
+    async RoleAdd({ name }, call) {
+      await store.readAsAdmin(call);
+      if (name === "") throw etcdError("roleEmpty");
+      return store.change(call, { kind: "add-role", name }, OF_ROLE);
+    },
+    async RoleGet({ role }, call) {
+      const table = await store.read();
+      if (!table.get(call.rights?.id ?? "")?.roles?.includes(role)) await store.readAsAdmin(call);
+      const grants = table.role(role);
+      if (grants === undefined) throw etcdError("roleNotFound");
+      return { ...store.reply(call), perm: grants.map(permissionOf) };
+    },
+    async RoleList(_, call) {
+      const roles = (await store.readAsAdmin(call)).roleNames();
+      return { ...store.reply(call), roles };
+    },
+    async RoleDelete({ role: name }, call) {
+      if (name === ROOT) await store.protectRoot(call);
+      return store.change(call, { kind: "delete-role", name }, OF_ROLE);
+    },
+    async RoleGrantPermission({ name, perm }, call) {
+      if (perm === undefined) throw etcdError("permissionNotGiven");
+      const grant = grantOf(perm);
+      if (grant.access === undefined) throw invalid("a permission is READ, WRITE or READWRITE");
+      return store.change(call, { kind: "add-grant", name, grant }, OF_ROLE);
+    },
+    RoleRevokePermission: (request, call) =>
+      store.change(call, { kind: "delete-grant", name: request.role, ...exactInterval(request) }, OF_ROLE),
+  };
+}
+
+async function hashOf(password: string): Promise<string> {
+  const problem = passwordProblem(password);
+  if (problem !== undefined) throw invalid(problem);
+  return hashPassword(password);
+}
+
+/** Reads the door's copy of the principals, and changes them through the log. */
+class Store {
+  readonly #node: LocalNode;
+  readonly #callers: Callers;
+
+  constructor(node: LocalNode, callers: Callers) {
+    this.#node = node;
+    this.#callers = callers;
+  }
+
+  reply(call: Call): HeaderResponse {
+    return { header: call.header(this.#node.view?.status.revision ?? 0) };
+  }
+
+  /** The table has every change from before this call. */
+  async read(): Promise<ReadonlyPrincipals> {
+    await this.#callers.refresh();
+    return this.#node.table;
+  }
+
+  async readAsAdmin({ rights }: Call): Promise<ReadonlyPrincipals> {
+    const table = await this.read();
+    const caller = rights && table.get(rights.id);
+    if (this.#callers.needsPrincipal && !(caller && isUnrestricted(caller)))
+      throw etcdError("permissionDenied");
+    return table;
+  }
+
+  /** As in etcd, root keeps its rights for as long as clients must log in. */
+  async protectRoot(call: Call): Promise<void> {
+    await this.readAsAdmin(call);
+    if (this.#callers.needsPrincipal) throw etcdError("invalidAuthManagement");
+  }
+
+  change(call: Call, change: AccessChange, errors: Errors = {}): Promise<HeaderResponse> {
+    return this.settle(call, call.auditedClient.changeAccess(change, call.options), errors);
+  }
+
+  /** Answers once this door goes by the change. */
+  async settle(call: Call, change: Promise<{ revision: number }>, errors: Errors): Promise<HeaderResponse> {
+    const { revision } = await change.catch((error: unknown) => {
+      const known = error instanceof KvdError && errors[error.failure.code];
+      throw known ? etcdError(known) : error;
+    });
+    // The change is made, even if the leader is gone by now.
+    await this.#callers.refresh().catch(() => undefined);
+    return { header: call.header(revision) };
+  }
+}

@@ -1,0 +1,98 @@
+import { compareBytes, EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
+import { PRINCIPALS_MAX } from "../../base/limits.ts";
+import { KEYLESS_VERIFIER } from "../../base/verifier.ts";
+import { keyAfter } from "../../client/arguments/key-bytes.ts";
+import { passwordHashProblem, roleNameProblem, userNameProblem } from "../../kv/access/access-change.ts";
+import { FIRST_KEY, type Grant } from "../../kv/access/grants.ts";
+import { extended, isUnrestricted, ownGrants, type Principal, ROOT } from "../../kv/access/principal.ts";
+import { Principals, type StoredPrincipal } from "../../kv/access/principals.ts";
+import type { KeyInterval } from "../../kv/key-record.ts";
+import type { PrincipalRow } from "../../kv/state.ts";
+import type { Permission } from "../protocol/messages.generated.ts";
+import type { KeyRange } from "./intervals.ts";
+
+// Translates between etcd's users, roles and permissions, and kvd's principals, named roles and grants.
+
+export interface AuthStore {
+  readonly isEnabled: boolean;
+  /** The hash is empty for a user without a password. */
+  readonly users: readonly {
+    readonly name: string;
+    readonly passwordHash: string;
+    readonly roles: readonly string[];
+  }[];
+  readonly roles: readonly { readonly name: string; readonly permissions: readonly Permission[] }[];
+}
+
+const ACCESS_OF = { READ: "read", WRITE: "write", READWRITE: "read-write" } as const;
+const TYPE_OF = { read: "READ", write: "WRITE", "read-write": "READWRITE" } as const;
+/** As the end of a range, it means that the range has none. */
+const NO_END = Uint8Array.of(0);
+
+/** Unlike `intervalOf`, this keeps the bounds as they are, so that a role shows what it was given. */
+export function exactInterval({ key, rangeEnd }: KeyRange): KeyInterval {
+  if (rangeEnd.length === 0) return { start: key, end: keyAfter(key) };
+  return { start: key, end: equalBytes(rangeEnd, NO_END) ? undefined : rangeEnd };
+}
+
+export function grantOf(permission: Permission): Grant {
+  return { access: ACCESS_OF[permission.permType], ...exactInterval(permission) };
+}
+
+export function permissionOf({ access, start, end }: Grant): Permission {
+  const isOneKey = end !== undefined && equalBytes(end, keyAfter(start));
+  return { permType: TYPE_OF[access], key: start, rangeEnd: isOneKey ? EMPTY_BYTES : (end ?? NO_END) };
+}
+
+/** Ascending. An admin has the role root. */
+export function rolesOf(principal: Principal): readonly string[] {
+  return [...(principal.roles ?? []), ...(isUnrestricted(principal) ? [ROOT] : [])].sort();
+}
+
+/** The rows depend only on the store, and ascend as on disk. `leftOut` has a sentence for each thing that does not fit. */
+export function rowsOfAuthStore(store: AuthStore): { rows: PrincipalRow[]; leftOut: string[] } {
+  const table = new Principals([]);
+  const leftOut: string[] = [];
+  const fits = (what: string, name: string, problem: string | undefined): boolean => {
+    const isFull = table.size >= PRINCIPALS_MAX && name !== ROOT;
+    const reason = isFull ? `a cluster holds ${PRINCIPALS_MAX} users and roles` : problem;
+    if (reason !== undefined) leftOut.push(`the ${what} ${JSON.stringify(name)} is left out: ${reason}`);
+    return reason === undefined;
+  };
+  table.setAuth(store.isEnabled);
+  for (const { name, permissions } of store.roles)
+    if (fits("role", name, roleNameProblem(name))) table.setRole(name, permissions.map(grantOf));
+  for (const { name, passwordHash, roles: all } of store.users) {
+    if (!fits("user", name, userNameProblem(name) ?? passwordHashProblem(passwordHash))) continue;
+    const role = all.includes(ROOT) ? "admin" : "none";
+    const roles = all.filter((one) => one !== ROOT && table.role(one) !== undefined).sort();
+    const user = { role, prefix: EMPTY_BYTES, verifier: KEYLESS_VERIFIER, former: undefined } as const;
+    table.set(name, extended(user, { roles, passwordHash }));
+  }
+  const keyOf = ({ id }: PrincipalRow): Uint8Array => new TextEncoder().encode(id);
+  return { rows: table.takeRows().sort((left, right) => compareBytes(keyOf(left), keyOf(right))), leftOut };
+}
+
+/** etcd's users have rights only through roles, so a principal's own rights become the role `kvd:ID`. */
+export function authStoreOf(rows: Iterable<StoredPrincipal>): AuthStore {
+  const table = new Principals(rows);
+  const users = table.entries().map(([id, principal]) => {
+    const roles = [...rolesOf(principal)];
+    const own = isUnrestricted(principal) ? [] : ownGrants(principal);
+    if (own.length > 0) {
+      let name = `kvd:${id}`;
+      while (table.role(name) !== undefined) name += "+";
+      // etcd takes an empty key for the end of all keys.
+      table.setRole(
+        name,
+        own.map((grant) => (grant.start.length > 0 ? grant : { ...grant, start: FIRST_KEY })),
+      );
+      roles.push(name);
+    }
+    return { name: id, passwordHash: principal.passwordHash ?? "", roles: roles.sort() };
+  });
+  const roles = table
+    .roleNames()
+    .map((name) => ({ name, permissions: (table.role(name) ?? []).map(permissionOf) }));
+  return { isEnabled: table.isAuthEnabled, users, roles };
+}

@@ -1,0 +1,25 @@
+import type { KeyAccess } from "../../kv/access/key-access.ts";
+import { isUnrestricted } from "../../kv/access/principal.ts";
+import { keyRefusal, type Rights } from "../../kv/access/rights.ts";
+import { etcdError } from "../protocol/errors.ts";
+import type { TxnRequest } from "../protocol/messages.generated.ts";
+import { intervalOf, type KeyRange } from "./intervals.ts";
+
+/**
+ * The store checks each request too. But the door reads previous values and old revisions after a transaction has
+ * written, when it is too late for a refusal.
+ */
+export function checkPermitted({ compare, success, failure }: TxnRequest, rights: Rights | undefined): void {
+  if (rights === undefined || isUnrestricted(rights)) return;
+  const demand = (access: KeyAccess["access"], keys: KeyRange): void => {
+    const interval = intervalOf(keys);
+    if (interval && keyRefusal(rights, { access, ...interval })) throw etcdError("permissionDenied");
+  };
+  for (const keys of compare) demand("read", keys);
+  for (const { requestRange, requestPut, requestDeleteRange, requestTxn } of [...success, ...failure]) {
+    const write = requestPut ? { ...requestPut, rangeEnd: new Uint8Array(0) } : requestDeleteRange;
+    if (write) demand(write.prevKv ? "read-write" : "write", write);
+    if (requestRange) demand("read", requestRange);
+    if (requestTxn) checkPermitted(requestTxn, rights);
+  }
+}

@@ -1,0 +1,56 @@
+import { once } from "node:events";
+import { Worker } from "node:worker_threads";
+
+// bcrypt takes about a tenth of a second, so it runs in a thread, which starts at the first use.
+
+export type PasswordJob = { readonly password: string } & (
+  | { readonly hash: string }
+  | { readonly cost: number }
+);
+
+/** etcd's default. */
+const COST = 10;
+/** bcrypt ignores the rest. */
+const PASSWORD_BYTES_MAX = 72;
+/** Matches no password, and takes as long to check as a real hash. */
+const DECOY_HASH = `$2b$${COST}$${".".repeat(53)}`;
+
+let worker: Worker | undefined;
+let lastJob: Promise<unknown> = Promise.resolve();
+
+/** Why this password cannot be chosen. */
+export function passwordProblem(password: string): string | undefined {
+  if (Buffer.byteLength(password) <= PASSWORD_BYTES_MAX) return undefined;
+  return `a password may have ${PASSWORD_BYTES_MAX} bytes, because bcrypt ignores the rest`;
+}
+
+export async function hashPassword(password: string): Promise<string> {
+  return String(await enqueue({ password, cost: COST }));
+}
+
+/** Without a hash the answer is false, and its time does not reveal why. */
+export async function matchesPassword(password: string, hash = DECOY_HASH): Promise<boolean> {
+  return (await enqueue({ password, hash })) === true;
+}
+
+function enqueue(job: PasswordJob): Promise<unknown> {
+  const done = lastJob.then(() => run(job));
+  lastJob = Promise.allSettled([done]);
+  return done;
+}
+
+async function run(job: PasswordJob): Promise<unknown> {
+  worker ??= new Worker(new URL("./password-worker.js", import.meta.url), { execArgv: [] }).once(
+    "error",
+    () => {
+      worker = undefined;
+    },
+  );
+  worker.ref();
+  worker.postMessage(job);
+  try {
+    return (await once(worker, "message"))[0];
+  } finally {
+    worker?.unref();
+  }
+}

@@ -1,0 +1,131 @@
+import { EMPTY_BYTES, ownedBytes } from "../../base/bytes.ts";
+import { CLUSTER_0_4 } from "../../base/cluster-version.ts";
+import { type Failure, failure } from "../../base/errors.ts";
+import { GRANTS_BYTES_MAX, PRINCIPALS_MAX } from "../../base/limits.ts";
+import { type AccessChange, accessChangeProblem, accessChangeText } from "../access/access-change.ts";
+import { intervalText, isSameInterval } from "../access/grants.ts";
+import { extended, isUnrestricted, ownGrants, type Principal, ROOT } from "../access/principal.ts";
+import type { Principals } from "../access/principals.ts";
+import { field } from "../arguments/fields.ts";
+import { badRequest } from "../arguments/invalid-reasons.ts";
+import type { Draft } from "../draft.ts";
+import { operation } from "./operation.ts";
+import { addPrincipal, principalNotFound } from "./principal.ts";
+
+type ChangeOf<Kind> = Extract<AccessChange, { kind: Kind }>;
+
+/** What a grant or a given role counts against GRANTS_BYTES_MAX, besides its keys or its name. */
+const ENTRY_BYTES = 32;
+
+/** Changes a principal's rights or password, or a named role. It changes no key, so it takes no revision. */
+export const changeAccess = operation({
+  kind: "change-access",
+  type: 31,
+  fields: { change: field("accessChange", 1, "change of access") },
+  result: {},
+  invalidReason({ change }) {
+    const problem = accessChangeProblem(change);
+    return problem === undefined ? undefined : badRequest(problem);
+  },
+  access: () => "admin",
+  // Rights can be withdrawn even while the disk is full.
+  needsSpace: ({ change }) => addsRow(change),
+  versionNeeded: () => CLUSTER_0_4,
+  acts: ({ change }) => [{ what: "key", detail: accessChangeText(change) }],
+  apply({ change }, draft) {
+    const failed = limitFailure(change, draft.principals) ?? make(change, draft);
+    if (failed !== undefined) return { kind: "failure", failure: failed };
+    return { kind: "result", result: { kind: "change-access", revision: draft.revision } };
+  },
+});
+
+function make(change: AccessChange, draft: Draft): Failure | undefined {
+  const { principals } = draft;
+  if (change.kind === "set-auth") return void principals.setAuth(change.isEnabled);
+  if (change.kind === "add-principal") return addPrincipal(change, draft);
+  if (!("id" in change)) return changeRole(change, principals);
+  const present = principals.get(change.id);
+  const changed = present ? changedPrincipal(change, present, principals) : principalNotFound(change.id);
+  return "code" in changed ? changed : void principals.set(change.id, changed);
+}
+
+function changedPrincipal(
+  change: ChangeOf<"set-rights" | "set-password" | "give-role" | "take-role">,
+  present: Principal,
+  principals: Principals,
+): Principal | Failure {
+  if (change.kind === "set-password") return extended(present, change);
+  if (change.kind === "set-rights")
+    return extended({ ...present, role: change.role, prefix: ownedBytes(change.prefix) }, change);
+  const { id, name } = change;
+  const others = (present.roles ?? []).filter((other) => other !== name);
+  if (change.kind === "take-role") {
+    if (name === ROOT && isUnrestricted(present)) return { ...present, role: "none" };
+    if (present.roles?.includes(name)) return extended(present, { roles: others });
+    return failure("bad_value", "not_applied", `${id} does not have this role`);
+  }
+  if (name !== ROOT)
+    return principals.role(name)
+      ? extended(present, { roles: [...others, name].sort() })
+      : roleNotFound(name);
+  if (isUnrestricted(present)) return present;
+  // Its access to keys becomes a grant, which stays when root is taken away again.
+  return extended({ ...present, role: "admin", prefix: EMPTY_BYTES }, { grants: ownGrants(present) });
+}
+
+function changeRole(
+  change: ChangeOf<"add-role" | "delete-role" | "add-grant" | "delete-grant">,
+  principals: Principals,
+): Failure | undefined {
+  const { name } = change;
+  const grants = principals.role(name);
+  if (change.kind === "add-role") {
+    if (grants === undefined) return void principals.setRole(name, []);
+    return failure("principal_exists", "not_applied", `the role ${name} already exists`);
+  }
+  if (grants === undefined) return roleNotFound(name);
+  if (change.kind === "delete-role") {
+    for (const [id, one] of principals.entries())
+      if (one.roles?.includes(name))
+        principals.set(id, extended(one, { roles: one.roles.filter((other) => other !== name) }));
+    return void principals.setRole(name, undefined);
+  }
+  const interval = change.kind === "add-grant" ? change.grant : change;
+  const others = grants.filter((grant) => !isSameInterval(grant, interval));
+  if (change.kind === "add-grant") return void principals.setRole(name, [...others, change.grant]);
+  if (others.length < grants.length) return void principals.setRole(name, others);
+  return failure("bad_value", "not_applied", `the role ${name} has no grant for ${intervalText(change)}`);
+}
+
+function addsRow({ kind }: AccessChange): boolean {
+  return kind === "add-principal" || kind === "add-role";
+}
+
+function limitFailure(change: AccessChange, principals: Principals): Failure | undefined {
+  if (addsRow(change) && principals.size >= PRINCIPALS_MAX)
+    return badRequest(
+      `the cluster has reached its limit of ${PRINCIPALS_MAX} principals and roles; remove unused ones`,
+    );
+  const added = addedBytes(change, principals);
+  const total = principals.rows().reduce((sum, { principal }) => sum + bytesOf(principal), added);
+  if (added <= 0 || total <= GRANTS_BYTES_MAX) return undefined;
+  return badRequest(
+    `all grants together may take ${GRANTS_BYTES_MAX} bytes; remove unused ones, or grant prefixes instead of keys`,
+  );
+}
+
+function addedBytes(change: AccessChange, principals: Principals): number {
+  if (change.kind === "add-grant") return bytesOf({ grants: [change.grant] });
+  if (change.kind === "give-role") return bytesOf({ roles: [change.name] });
+  if (!("grants" in change)) return 0;
+  return bytesOf(change) - bytesOf({ grants: principals.get(change.id)?.grants ?? [] });
+}
+
+function bytesOf({ grants = [], roles = [] }: Pick<Principal, "grants" | "roles">): number {
+  const ofGrants = grants.reduce((sum, { start, end }) => sum + start.length + (end?.length ?? 0), 0);
+  return ofGrants + roles.join("").length + ENTRY_BYTES * (grants.length + roles.length);
+}
+
+function roleNotFound(name: string): Failure {
+  return failure("principal_not_found", "not_applied", `there is no role ${name.slice(0, 128)}`);
+}

@@ -1,0 +1,117 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import t from "tap";
+import { openClient } from "../../src/client/open.ts";
+import { GrpcClient } from "../../src/etcd/protocol/grpc-client.ts";
+import { ownDoors } from "../etcd/shared-door.ts";
+import { runProgram } from "./programs.ts";
+
+const bytes = (text: string): Buffer => Buffer.from(text);
+const DENIED = { message: "etcdserver: permission denied" };
+const STALE = { message: "etcdserver: invalid auth token" };
+
+t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
+  const { cluster, etcd: admin, client } = await ownDoors(t, { nodes: 2, isEncrypted: true });
+  const directory = t.testdir();
+  const path = (name: string): string => join(directory, name);
+  const other = new GrpcClient(cluster.doorUrls()[1]!, { ca: readFileSync(cluster.certificateFiles!.authority) });
+  t.teardown(() => other.close());
+  const endpoints = cluster.list().map(({ endpoint }) => endpoint).join();
+  const kvadm = (words: readonly string[], keyFile = cluster.keyFile!) =>
+    runProgram("kvadm", [...words, "-E", endpoints, "--key-file", keyFile, "--timeout", "60s"], { timeoutMs: 120_000 });
+  const app = { key: bytes("app/"), rangeEnd: bytes("app0") };
+  const put = { key: bytes("app/a") };
+  const grant = (permType: "READWRITE" | "WRITE") =>
+    admin.call("Auth.RoleGrantPermission", { name: "app", perm: { permType, ...app } });
+
+  await t.test("a token and a new right work at once at another door", async (t) => {
+    await admin.call("Auth.UserAdd", { name: "ada", password: "open sesame" });
+    await admin.call("Auth.RoleAdd", { name: "app" });
+    await admin.call("Auth.UserGrantRole", { user: "ada", role: "app" });
+    const { token } = await admin.call("Auth.Authenticate", { name: "ada", password: "open sesame" });
+    await t.rejects(other.call("KV.Put", put, { metadata: { token } }), DENIED);
+    await grant("READWRITE");
+    await t.resolves(other.call("KV.Put", put, { metadata: { token } }));
+    const asAdmin = token.replace(/~.*~/, `~${bytes("admin").toString("base64url")}~`);
+    for (const token of [asAdmin, "LwEGzpbOhxGTRsyl.12"])
+      await t.rejects(other.call("KV.Put", put, { metadata: { token } }), STALE);
+    for (const name of ["ada", "nobody", "#role app"])
+      await t.rejects(other.authenticate(name, ""), { message: /authentication failed/ });
+  });
+
+  await t.test("a user who loses the right to read loses its watch, and learns no value by writing", async (t) => {
+    await other.authenticate("ada", "open sesame");
+    const watch = () => {
+      const stream = other.stream("Watch.Watch");
+      stream.send({ createRequest: app });
+      return stream[Symbol.asyncIterator]();
+    };
+    const open = watch();
+    t.match((await open.next()).value, { created: true, canceled: false });
+    await grant("WRITE");
+    await t.rejects(open.next(), { code: "Unavailable" });
+    t.match((await watch().next()).value, { canceled: true, cancelReason: /permission denied/ });
+    await t.resolves(other.call("KV.Put", put));
+    const requestTxn = { success: [{ requestDeleteRange: { ...put, prevKv: true } }] };
+    await t.rejects(other.call("KV.Txn", { success: [{ requestTxn }] }), DENIED);
+    t.ok((await client.get("app/a")).record);
+  });
+
+  await t.test("a new password ends the old tokens", async (t) => {
+    await admin.call("Auth.UserChangePassword", { name: "ada", password: "new" });
+    await t.resolves(other.call("Auth.Authenticate", { name: "ada", password: "new" }));
+    await t.rejects(other.call("KV.Put", put), STALE);
+    await t.rejects(other.authenticate("ada", "open sesame"), { message: /authentication failed/ });
+  });
+
+  await t.test("nothing opens the cluster, or takes its last admin", async (t) => {
+    await t.rejects(admin.call("Auth.AuthDisable", {}), { message: /always authenticates/ });
+    await client.changeAccess({ kind: "set-auth", isEnabled: false });
+    await t.rejects(other.call("KV.Put", put), { message: /user name is empty/ });
+    await t.rejects(admin.call("Auth.UserRevokeRole", { name: "admin", role: "root" }), { message: /last admin/ });
+    t.match(await kvadm(["key", "update", "admin", "--prefix", "a/"]), { status: 8, stderr: /last admin/ });
+  });
+
+  await t.test("kvadm gives several prefixes and a password, and an update holds on an open link", async (t) => {
+    writeFileSync(path("password"), "chosen\n", { mode: 0o600 });
+    const keyFile = path("shop.key");
+    const create = "key create --id shop --prefix a/ --prefix b/ --read c/ --write d/".split(" ");
+    t.match(await kvadm([...create, "--password-file", path("password"), "--out", keyFile]), { status: 0, stderr: /^$/ });
+    await t.resolves(other.authenticate("shop", "chosen"));
+    const password = readFileSync(keyFile, "utf8").trim().slice("shop.".length);
+    t.notMatch((await other.call("Auth.Authenticate", { name: "shop", password })).token, password);
+    const shop = await openClient({ ...cluster.access, keyFile, timeoutMs: 30_000 });
+    t.teardown(() => shop.close());
+    const forbidden = { failure: { code: "forbidden" } };
+    await Promise.all([shop.put("a/1", ""), shop.put("b/1", ""), shop.get("c/1"), shop.put("d/1", "")]);
+    await t.rejects(shop.put("c/1", ""), forbidden);
+    await t.rejects(shop.put("d/1", "", { previous: true }), forbidden);
+    await t.rejects(shop.delete("d/1", { ifValue: "guess" }), forbidden);
+    const watching = shop.watch({ prefix: "b/" })[Symbol.asyncIterator]().next().catch((error: unknown) => error);
+    t.match(await kvadm(["key", "update", "shop", "--prefix", "c/"]), { stdout: /shop +read-write +c\/ .* a password\n/ });
+    t.match(await watching, forbidden);
+    await t.resolves(shop.put("c/1", ""));
+    await t.rejects(shop.put("a/1", ""), forbidden);
+  });
+
+  await t.test("the role backup makes backups with all users and roles, and changes nothing", async (t) => {
+    const keyFile = path("nightly.key");
+    await kvadm(["key", "create", "--id", "nightly", "--role", "backup", "--out", keyFile]);
+    const run = () => kvadm(["backup", "run", "--to", path("backup")], keyFile);
+    t.match(await run(), { status: 0 });
+    await admin.call("Auth.RoleAdd", { name: "later" });
+    t.match(await run(), { status: 0 });
+    const restore = ["backup", "restore", path("backup"), "--without-revoked", "--out", path("restored"), "-o", "json"];
+    t.hasStrict(JSON.parse((await runProgram("kvadm", restore)).stdout), { lacking_principals: 0 });
+    const { stdout } = await runProgram("kvadm", ["snapshot", "inspect", path("restored")]);
+    t.match(stdout, /principals +6\n/, "four users and two roles");
+    await other.authenticate("nightly", readFileSync(keyFile, "utf8").trim());
+    await t.resolves(other.call("Maintenance.Snapshot", {}));
+    await t.rejects(other.call("KV.Put", put), DENIED);
+    await t.rejects(other.call("Auth.UserGrantRole", { user: "nightly", role: "root" }), DENIED);
+  });
+
+  const { stdout } = await kvadm(["audit"]);
+  t.match(stdout, /admin .*granted the role app write for the prefix/);
+  t.match(stdout, /admin .*changed the password of ada\n/);
+});
