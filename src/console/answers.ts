@@ -54,7 +54,7 @@ type Loaded = Pick<Load, "silent"> & {
 export type Audited = Octets<"start" | "end"> &
   Pick<AuditRow, "id" | "source" | "what" | "detail"> & { time: string; who: string | null };
 export type Admitted = Octets<"prefix"> &
-  Pick<PrincipalRow, "id" | "role"> & { grace_left_ms: number | null };
+  Pick<PrincipalRow, "id" | "role" | "also"> & { grace_left_ms: number | null };
 export type Leased = Figures<"id" | "ttl_ms" | "time_left_ms" | "key_count">;
 export type Locked = Octets<"name" | "value"> &
   Figures<"lease" | "fencing_token" | "waiting"> & { time_left_ms: number | null };

@@ -57,6 +57,8 @@ export interface PrincipalRow {
   readonly id: string;
   readonly role: string;
   readonly prefix: Uint8Array;
+  /** Its further grants, named roles and password, in words. */
+  readonly also: string;
   /** How long its former token stays valid. */
   readonly graceLeftMs: number | undefined;
 }

@@ -124,8 +124,8 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
   audit: converted(TYPE.auditRequest, [kvd.ReportRequest, auditBody], readAudit, adminRefusal),
   "side-log": converted(TYPE.sideLogRequest, [kvd.ReportRequest, sideLogBody], readSideLog, backupRefusal),
   load: converted(TYPE.loadRequest, [kvd.ReportRequest, loadBody], readLoad, adminRefusal),
-  measure: direct(TYPE.measureRequest, kvd.MeasureRequest, readIdOnly("measure"), backupRefusal),
-  members: direct(TYPE.membersRequest, kvd.MembersRequest, readTimed("members"), backupRefusal),
+  measure: direct(TYPE.measureRequest, kvd.MeasureRequest, readIdOnly("measure"), adminRefusal),
+  members: direct(TYPE.membersRequest, kvd.MembersRequest, readTimed("members"), adminRefusal),
   "change-members": converted(
     TYPE.changeMembersRequest,
     [kvd.ChangeMembersRequest, changeMembersBody],

@@ -82,7 +82,7 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
     t.notMatch((await other.call("Auth.Authenticate", { name: "shop", password })).token, password);
     const shop = await openClient({ ...cluster.access, keyFile, timeoutMs: 30_000 });
     t.teardown(() => shop.close());
-    const forbidden = { failure: { code: "forbidden" } };
+    const forbidden = { message: /^principal shop (lacks|may access only)/ };
     await Promise.all([shop.put("a/1", ""), shop.put("b/1", ""), shop.get("c/1"), shop.put("d/1", "")]);
     await t.rejects(shop.put("c/1", ""), forbidden);
     await t.rejects(shop.put("d/1", "", { previous: true }), forbidden);

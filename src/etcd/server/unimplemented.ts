@@ -1,13 +1,11 @@
 import { EtcdError } from "../protocol/errors.ts";
 
-/** etcd's methods for what kvd does in its own way, by their gRPC and JSON paths, and the command to use. */
-const COMMANDS: readonly (readonly [RegExp, string])[] = [
-  [/Cluster\/Member|\/cluster\/member\//, "kvadm member"],
-];
+/** The gRPC and JSON paths of etcd's methods that change members. */
+const MEMBER_CHANGES = /Cluster\/Member|\/cluster\/member\//;
 
 export function unimplemented(path: string): EtcdError {
-  const command = COMMANDS.find(([pattern]) => pattern.test(path))?.[1];
-  const text =
-    command === undefined ? `there is no method ${path.slice(0, 100)}` : `this is done with ${command}`;
+  const text = MEMBER_CHANGES.test(path)
+    ? "this is done with kvadm member"
+    : `there is no method ${path.slice(0, 100)}`;
   return new EtcdError("Unimplemented", `kvd: ${text}`);
 }

@@ -2,6 +2,7 @@ import { AUDIT_PAGE_MAX, LOAD_DEPTH_MAX, LOAD_ROWS_MAX } from "../../base/limits
 import { LOAD_GROUPINGS, LOAD_ORDERS, type Usage } from "../../base/load-report.ts";
 import { MOMENT_FORMS } from "../../base/moment.ts";
 import type { AuditEntry, AuditOptions, AuditPage, ClusterLoad } from "../../client/reports.ts";
+import { furtherAccessText } from "../../kv/access/access-change.ts";
 import { AUDIT_KINDS } from "../../kv/audit/entry.ts";
 import { json } from "../http/answer.ts";
 import { READ_PARAMETERS, TIMEOUT } from "../http/common-parameters.ts";
@@ -120,7 +121,7 @@ export const REPORT_ROUTES: readonly Route[] = [
           "all of them",
           object({
             principals: list(
-              object({ id: TEXT, role: TEXT, ...octets("prefix"), grace_left_ms: orNull(COUNT) }),
+              object({ id: TEXT, role: TEXT, ...octets("prefix"), grace_left_ms: orNull(COUNT), also: TEXT }),
             ),
             count: COUNT,
           }),
@@ -228,8 +229,14 @@ function planPrincipals(): Plan {
     touches: [],
     act: async ({ client, read }) => {
       const reply = await client.principals(read("linearizable"));
-      const principals = reply.principals.map(({ id, role, prefix, graceLeftMs }) => {
-        return { id, role, ...octetsField("prefix", prefix), grace_left_ms: graceLeftMs ?? null };
+      const principals = reply.principals.map(({ id, role, prefix, graceLeftMs, ...rest }) => {
+        return {
+          id,
+          role,
+          ...octetsField("prefix", prefix),
+          grace_left_ms: graceLeftMs ?? null,
+          also: furtherAccessText(rest),
+        };
       });
       return json({ principals, count: principals.length }, reply);
     },

@@ -4,7 +4,7 @@ import { BOOLEAN, BYTES, oneOf, TEXT, variants } from "../../base/shape.ts";
 import type { KeyInterval } from "../key-record.ts";
 import { shownKey } from "../key-text.ts";
 import { GRANT, GRANTS, type Grant, grantText, INTERVAL_FIELDS, intervalText } from "./grants.ts";
-import { ROLES, type Role } from "./principal.ts";
+import { type Extension, ROLES, type Role, takesPrefix } from "./principal.ts";
 
 /** What a principal may do without any named role. */
 export interface OwnRights {
@@ -86,7 +86,7 @@ export function accessChangeProblem(change: AccessChange): string | undefined {
 
 export function rightsProblem({ role, prefix, grants }: OwnRights): string | undefined {
   if (prefix.length > KEY_BYTES_MAX) return `a prefix may have ${KEY_BYTES_MAX} bytes (key_bytes_max)`;
-  if (prefix.length > 0 && (role === "backup" || role === "none")) return `the role ${role} takes no prefix`;
+  if (prefix.length > 0 && !takesPrefix(role)) return `the role ${role} takes no prefix`;
   return grants.map(grantProblem).find((problem) => problem !== undefined);
 }
 
@@ -129,4 +129,17 @@ export function rightsText({ role, prefix, grants }: OwnRights): string {
   const own = role === "none" ? [] : [prefix.length === 0 ? role : `${role} for ${shownKey(prefix)}`];
   const rest = grants.length > SHOWN_GRANTS_MAX ? [`and ${grants.length - SHOWN_GRANTS_MAX} more`] : [];
   return [...own, ...grants.slice(0, SHOWN_GRANTS_MAX).map(grantText), ...rest].join(", ") || "no rights";
+}
+
+/** What a listed principal has besides its role and its key. Empty if it has nothing. */
+export function furtherAccessText({
+  grants = [],
+  roles = [],
+  hasPassword,
+}: Partial<Extension> & { readonly hasPassword?: boolean }): string {
+  return [
+    ...grants.map(grantText),
+    ...roles.map((name) => `the role ${name}`),
+    ...(hasPassword ? ["a password"] : []),
+  ].join(", ");
 }

@@ -46,7 +46,7 @@ export function isSameInterval(left: KeyInterval, right: KeyInterval): boolean {
   return left.end && right.end ? equalBytes(left.end, right.end) : left.end === right.end;
 }
 
-export function isPrefixInterval(interval: KeyInterval): boolean {
+function isPrefixInterval(interval: KeyInterval): boolean {
   return isSameInterval(interval, { start: interval.start, end: prefixEnd(interval.start) });
 }
 

@@ -94,9 +94,15 @@ export function isWritingRole(role: Role | undefined): boolean {
   return role === "admin" || role === "read-write";
 }
 
+export function takesPrefix(role: Role): boolean {
+  return role !== "backup" && role !== "none";
+}
+
+export function accessOfRole(role: Role): Grant["access"] {
+  return isWritingRole(role) ? "read-write" : "read";
+}
+
 /** A stored principal's access to keys, without that of its named roles. */
 export function ownGrants({ role, prefix, grants = [] }: Principal): readonly Grant[] {
-  return role === "none"
-    ? grants
-    : [prefixGrant(isWritingRole(role) ? "read-write" : "read", prefix), ...grants];
+  return role === "none" ? grants : [prefixGrant(accessOfRole(role), prefix), ...grants];
 }

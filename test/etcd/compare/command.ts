@@ -6,7 +6,8 @@ import { Comparison, Difference } from "./comparison.ts";
 const USAGE = `npm run check -- etcd-compare [--requests 100000] [--seed 1] [--lanes 4]
 
 Sends the same random requests to etcd and to kvd's door, with compactions, leases and watches, and compares
-every reply and every event. Each lane has its own two servers, and takes the next seed. The same seed gives
+every reply and every event. Half of them come from users whose rights keep changing.
+Each lane has its own two servers, and takes the next seed. The same seed gives
 the same requests. With TMPDIR=/dev/shm neither server waits for a disk. It needs etcd (Debian: etcd-server).`;
 
 const REPORT_MS = 20_000;
@@ -50,7 +51,11 @@ async function runAll(comparisons: readonly Comparison[], count: number): Promis
     if (!(error instanceof Difference)) throw error;
     faults.push(error.message);
   };
-  await Promise.all(comparisons.map((comparison) => comparison.run(count).catch(noteDifference)));
+  const run = async (comparison: Comparison): Promise<void> => {
+    await comparison.run(Math.ceil(count / 2));
+    await comparison.runWithUsers(Math.floor(count / 2));
+  };
+  await Promise.all(comparisons.map((comparison) => run(comparison).catch(noteDifference)));
   clearInterval(timer);
   for (const what of [...new Set(comparisons.flatMap(({ tally }) => [...tally.keys()]))].sort()) {
     const times = comparisons.reduce((sum, { tally }) => sum + (tally.get(what) ?? 0), 0);

@@ -29,6 +29,16 @@ const SCRIPT: readonly (readonly [command: string, input?: string])[] = [
   ["compact 4"],
   ["get app/a --rev=3"],
   ["watch app/ --prefix --rev=2"],
+  ["user add eve:secret"],
+  ["role add app"],
+  ["role grant-permission app readwrite app/ --prefix"],
+  ["role grant-permission app read m --from-key"],
+  ["user grant-role eve app"],
+  ["user get eve --detail"],
+  ["role delete app"],
+  ["user get eve"],
+  ["user delete eve"],
+  ["auth disable"],
   ["lock door echo held"],
   ["del app/ --prefix --prev-kv"],
 ];
@@ -72,6 +82,12 @@ t.test("the door answers as a real etcd does", { skip, timeout: 900_000 }, async
   for (const { client } of [etcd, door]) await client.call("KV.Compact", { revision: floor });
   const comparison = new Comparison({ etcd: etcd.client, door: door.client }, 1, { floor });
   await t.resolves(comparison.run(2000), "2,000 random requests get the same replies and events");
-  for (const what of ["KV.Txn: answered", "KV.Compact: answered", "Watch: events and notices"])
+  await t.resolves(comparison.runWithUsers(600), "so do 600 from users whose rights change");
+  for (const what of [
+    "KV.Put: etcdserver: permission denied",
+    "KV.Txn: answered",
+    "KV.Compact: answered",
+    "Watch: events and notices",
+  ])
     t.ok(comparison.tally.get(what), what);
 });

@@ -3,6 +3,7 @@ import { EtcdError, isEtcdError } from "../../../src/etcd/protocol/errors.ts";
 import type { GrpcClient, MethodName, RequestOf } from "../../../src/etcd/protocol/grpc-client.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { Requests } from "./requests.ts";
+import { management, USERS, use } from "./rights.ts";
 import { WatchLog } from "./watch-log.ts";
 
 const WATCHES_MAX = 6;
@@ -27,6 +28,8 @@ export class Comparison {
   readonly #random: SeededRandom;
   readonly #requests: Requests;
   #watches: WatchPair[] = [];
+  /** Who sends the next request, once authentication is on. */
+  #user: { readonly name: string; readonly etcd: string; readonly door: string } | undefined;
 
   /** `floor` is the revision at which both stores were compacted. */
   constructor(
@@ -54,6 +57,34 @@ export class Comparison {
     }
   }
 
+  /** Turns authentication on, and then sends `count` more requests as several users, while root changes their rights. */
+  async runWithUsers(count: number): Promise<void> {
+    const [random, requests] = [this.#random, this.#requests];
+    for (const name of USERS) {
+      await this.#both("Auth.AuthEnable", {});
+      await this.#both("Auth.UserAdd", { name, password: name });
+    }
+    await this.#both("Auth.UserGrantRole", { user: "root", role: "root" });
+    await this.#both("Auth.AuthEnable", {});
+    const logIn = async (client: GrpcClient, name: string): Promise<string> =>
+      (await client.call("Auth.Authenticate", { name, password: name })).token;
+    const [root, ...others] = await Promise.all(
+      USERS.map(async (name) => ({
+        name,
+        etcd: await logIn(this.#etcd, name),
+        door: await logIn(this.#door, name),
+      })),
+    );
+    for (const end = this.compared + count; this.compared < end; ) {
+      const isManaging = random.isLucky(0.3);
+      this.#user = random.isLucky(isManaging ? 0.85 : 0.1) ? root : random.pick(others);
+      if (this.#user === root && random.isLucky(0.1)) await this.#both("Lease.LeaseGrant", requests.grant());
+      const drawn = isManaging ? management(random) : use(random, requests);
+      if (drawn?.[0] === "KV.Txn") await this.#txn(drawn[1]);
+      else if (drawn !== undefined) await this.#both(drawn[0], drawn[1]);
+    }
+  }
+
   async #step(): Promise<unknown> {
     const requests = this.#requests;
     const draw = this.#random.below(200);
@@ -71,18 +102,18 @@ export class Comparison {
 
   async #both<Name extends MethodName>(name: Name, request: RequestOf<Name>): Promise<object> {
     const [ofEtcd, ofDoor] = await Promise.all([
-      ask(this.#etcd, name, request),
-      ask(this.#door, name, request),
+      ask(this.#etcd, name, request, this.#user?.etcd),
+      ask(this.#door, name, request, this.#user?.door),
     ]);
     return this.#settle(name, request, ofEtcd, ofDoor);
   }
 
   /** Leaves out the two differences that the manual names for transactions. */
   async #txn(request: RequestOf<"KV.Txn">): Promise<unknown> {
-    const ofDoor = await ask(this.#door, "KV.Txn", request);
+    const ofDoor = await ask(this.#door, "KV.Txn", request, this.#user?.door);
     if (isEtcdError(ofDoor, "duplicateKey") && hasUncheckedDelete(request))
       return this.#count("left out: a put and a delete of one key that etcd may allow");
-    const ofEtcd = await ask(this.#etcd, "KV.Txn", request);
+    const ofEtcd = await ask(this.#etcd, "KV.Txn", request, this.#user?.etcd);
     const hasBadPut = isEtcdError(ofEtcd, "leaseNotFound") || isEtcdError(ofEtcd, "keyNotFound");
     if (hasBadPut && (isEtcdError(ofDoor, "compacted") || isEtcdError(ofDoor, "futureRevision")))
       return this.#count("left out: which of two faults is named");
@@ -142,7 +173,10 @@ export class Comparison {
     const { revision, floor } = this.#requests;
     throw new Difference(
       `seed ${this.#seed}, after ${this.compared} requests, at revision ${revision}, compacted at ${floor}\n` +
-        `${name} ${textOf(request)}\netcd: ${expected}\ndoor: ${found}`.replaceAll(/z{100,}/g, "z..."),
+        `${this.#user?.name ?? "anyone"}: ${name} ${textOf(request)}\netcd: ${expected}\ndoor: ${found}`.replaceAll(
+          /z{100,}/g,
+          "z...",
+        ),
     );
   }
 
@@ -156,9 +190,13 @@ async function ask<Name extends MethodName>(
   client: GrpcClient,
   name: Name,
   request: RequestOf<Name>,
+  token: string | undefined,
 ): Promise<object> {
   try {
-    const reply = (await client.call(name, request, { timeoutMs: TIMEOUT_MS })) as { readonly TTL?: number };
+    const reply = (await client.call(name, request, {
+      timeoutMs: TIMEOUT_MS,
+      metadata: token ? { token } : {},
+    })) as { readonly TTL?: number };
     // The time that is left of a lease depends on the clock.
     return name === "Lease.LeaseTimeToLive" ? { ...reply, TTL: Math.sign(reply.TTL ?? 0) } : reply;
   } catch (error) {

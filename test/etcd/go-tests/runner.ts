@@ -51,9 +51,14 @@ export class Runner {
   }
 }
 
-/** False if the store does not answer. */
+/** False if the store does not answer, or has users or roles. */
 async function empty({ client }: NewStore): Promise<boolean> {
   try {
+    const [{ users }, { roles }] = [
+      await client.call("Auth.UserList", {}),
+      await client.call("Auth.RoleList", {}),
+    ];
+    if (users.length + roles.length > 0) return false;
     const { leases } = await client.call("Lease.LeaseLeases", {});
     // A lease may expire before it is revoked.
     await Promise.allSettled(leases.map(({ ID }) => client.call("Lease.LeaseRevoke", { ID })));

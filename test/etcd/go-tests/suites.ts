@@ -3,7 +3,7 @@ export const GO_ENV = { GOPATH: "/usr/share/gocode", GO111MODULE: "off", GOFLAGS
 export const ETCD = "go.etcd.io/etcd";
 export const SOURCES = `${GO_ENV.GOPATH}/src/${ETCD}`;
 
-/** A package of etcd's integration tests, and its files about keys, leases, watches, locks and elections. */
+/** A package of etcd's integration tests, and its files about keys, leases, watches, locks, elections and users. */
 export interface Suite {
   readonly name: string;
   readonly folder: string;
@@ -14,12 +14,13 @@ export const SUITES: readonly Suite[] = [
   {
     name: "server",
     folder: "integration",
-    files: /^v3_?(grpc|lease|watch|(double_)?barrier|(election|lock)(_grpc)?|queue|stm|health)_test\.go$/,
+    files:
+      /^v3_?(auth|grpc|lease|watch|(double_)?barrier|(election|lock)(_grpc)?|queue|stm|health)_test\.go$/,
   },
   {
     name: "client",
     folder: "clientv3/integration",
-    files: /^(kv|lease|leasing|maintenance|mirror|namespace|txn|watch|watch_fragment)_test\.go$/,
+    files: /^(kv|lease|leasing|maintenance|mirror|namespace|role|txn|user|watch|watch_fragment)_test\.go$/,
   },
 ];
 
@@ -37,12 +38,14 @@ export const LEFT_OUT: Reasons = [
     /LargeRequests$|ProgressNotify|^Test(KVPutError|V3StorageQuotaAPI|V3LeaseCheckpoint)$/,
   ],
   ["looks into etcd's process", /^Test(V3WatchCancellation|WatchCancelOnServer)$/],
-  ["is skipped by etcd itself", /^TestTxnReadRetry$/],
+  ["is skipped by etcd itself", /^Test(TxnReadRetry|V3AuthOldRevConcurrent)$/],
   ["needs a change of leader, which in etcd renews every lease", /^TestV3LeasePrmote$/],
 ];
 
 /** These run, but fail where the manual says that kvd differs. */
-export const DIFFERENCES: Reasons = [];
+export const DIFFERENCES: Reasons = [
+  ["asks about a lease without logging in", /^TestV3AuthWithLeaseRevokeWithRoot/],
+];
 
 /**
  * These tests need a new store, because they name revisions. A watch that reconnects would also get the deletes that
@@ -51,7 +54,7 @@ export const DIFFERENCES: Reasons = [];
 export const NAMES_REVISIONS = new RegExp(
   [
     "Compact|^TestKV(Range|Delete|GetRetry)$",
-    "^TestV3(Txn(RangeCompare|InvalidRange)|RangeRequest|LeaseExpire|Watch)",
+    "^TestV3(Txn(RangeCompare|InvalidRange)|RangeRequest|LeaseExpire|(Auth)?Watch)",
     "^Test(Watch|NamespaceWatch|MutexWaits|MirrorSync$|LeasingTxnOwnerIf$)",
   ].join("|"),
 );

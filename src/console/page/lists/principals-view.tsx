@@ -16,15 +16,16 @@ const COLUMNS: readonly Column<PrincipalRow>[] = [
   {
     title: "Keys",
     kind: "wide",
-    cell: ({ prefix }) =>
+    cell: ({ role, prefix }) =>
       prefix.length === 0 ? (
-        <span class="muted">all keys</span>
+        <span class="muted">{role === "none" ? "none" : "all keys"}</span>
       ) : (
         <a href={linkTo("space", prefix)}>
           <code>{escaped(prefix)}</code>
         </a>
       ),
   },
+  { title: "Also", kind: "wide", cell: ({ also }) => also },
   { title: "Old token valid for", kind: "figure", cell: ({ graceLeftMs }) => span(graceLeftMs) },
 ];
 

@@ -8,9 +8,9 @@ import { Client } from "../../../../client/client.ts";
 import { openSystem } from "../../../../io/open-system.ts";
 import { formatToken, newToken, verifierOf } from "../../../../io/principal-token.ts";
 import { SystemRandom } from "../../../../io/system-random.ts";
+import { furtherAccessText } from "../../../../kv/access/access-change.ts";
 import { keyTagOf } from "../../../../kv/access/certified.ts";
-import type { Role } from "../../../../kv/access/principal.ts";
-import { ROLES } from "../../../../kv/access/principal.ts";
+import { invalidIdReason, principalNotFound } from "../../../../kv/operations/principal.ts";
 import { readNodeKeys } from "../../../../settings/directory-security.ts";
 import { SECRETS_FILE } from "../../../../storage/format/schema.ts";
 import { parseDuration, showDuration } from "../../../../text/duration.ts";
@@ -18,13 +18,14 @@ import { jsonBytes, showKey } from "../../../../text/key-text.ts";
 import { Endpoint } from "../../../../transport/endpoint.ts";
 import type { PrincipalItem } from "../../../../wire/reply-messages.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { print, tableText } from "../../../shared/program/output.ts";
+import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { accessOf } from "../../../shared/session/cluster-access.ts";
 import { endpointsOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
-import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
+import { KEY_OPTIONS } from "../../../shared/syntax/key-options.ts";
 import { authorityOf, CA_OPTION } from "../../secrets/certificate-options.ts";
 import { createTokenFile, replaceTokenFile, type TokenFile } from "../../secrets/token-file.ts";
+import { namesRights, RIGHTS_OPTIONS, wantedPasswordHash, wantedRights } from "./rights-options.ts";
 
 const ID = { id: { type: "string", describe: "the principal's id" } } as const;
 const DATA_DIR = {
@@ -37,7 +38,7 @@ const FORMATS = ["1", "2"];
 /** A member that is down must not hold up a new key for long. */
 const VERSION_TIMEOUT_MS = 1_000;
 
-/** `kvadm key create|ls|rotate|revoke`. */
+/** `kvadm key create|ls|update|rotate|revoke`. */
 export const keyCommand: Command = {
   usage: "key",
   describe: "manage access to the cluster: ids, roles, key prefixes and secrets",
@@ -49,8 +50,7 @@ export const keyCommand: Command = {
         ...KEY_OPTIONS,
         ...DATA_DIR,
         id: { type: "string", describe: "a name such as web or db1.example.org [a random one]" },
-        role: { type: "string", choices: ROLES, describe: "the principal's role [read-write]" },
-        prefix: { type: "string", describe: "allow access only to keys with this prefix [all]" },
+        ...RIGHTS_OPTIONS,
         format: {
           type: "string",
           choices: FORMATS,
@@ -65,6 +65,8 @@ export const keyCommand: Command = {
       },
       examples: [
         ["$0 key create --id web --role read-only --prefix app/", "allow reading the keys under app/"],
+        ["$0 key create --id shop --prefix cart/ --prefix stock/ --read conf/", "allow several prefixes"],
+        ["$0 key create --id nightly --role backup --out nightly.key", "for a job that makes backups"],
         ["$0 key create --id deploy --out deploy.key", "write the token to a file"],
         ["$0 key create --id k8s --cert k8s.pem", "for a program that logs in with a certificate"],
         ["$0 key create --id legacy --format 1", "for a program that uses the client of 0.2.0"],
@@ -72,6 +74,28 @@ export const keyCommand: Command = {
       run: create,
     },
     { usage: "ls", describe: "list the principals, without their secrets", options: DATA_DIR, run: list },
+    {
+      usage: "update <id>",
+      describe: "change a principal's rights or password; its token and certificates stay valid",
+      positionals: ID,
+      options: {
+        ...KEY_OPTIONS,
+        ...DATA_DIR,
+        ...RIGHTS_OPTIONS,
+        role: { ...RIGHTS_OPTIONS.role, describe: "the principal's role [as before]" },
+        prefix: {
+          ...RIGHTS_OPTIONS.prefix,
+          describe: "replace its prefixes; may be repeated; '' means all keys",
+        },
+        "remove-password": { type: "boolean", describe: "remove its password" },
+      },
+      examples: [
+        ["$0 key update web --role read-write", "change the role, and keep the prefixes"],
+        ["$0 key update web --prefix app/ --read conf/", "replace all of its prefixes with these two"],
+        ["$0 key update web --password-file web.password", "choose its password for etcd's clients"],
+      ],
+      run: update,
+    },
     {
       usage: "rotate <id>",
       describe: "replace a principal's secret, which ends its certificates too, and print the new token once",
@@ -118,14 +142,44 @@ export const keyCommand: Command = {
 
 async function create(run: Run): Promise<Result> {
   const id = run.args.optionalText("id") ?? randomId();
-  const role = (run.args.optionalText("role") ?? "read-write") as Role;
-  const prefix = keyBoundOf(run.args, run.args.optionalText("prefix") ?? "");
-  if (run.args.optionalText("prefix")?.includes(","))
-    print(run, { note: "kvadm: --prefix is one prefix, and its comma is a part of it\n" });
+  const invalid = invalidIdReason(id);
+  if (invalid !== undefined) throw new KvdError(invalid);
+  const { role, prefix, grants } = wantedRights(run);
+  const passwordHash = (await wantedPasswordHash(run)) ?? "";
   const format = namedFormat(run) ?? (await withAdmin(run, newestFormat));
   return issue(run, { id, format, write: createTokenFile, verb: "created" }, (client, verifier) =>
-    client.createPrincipal(id, { role, prefix, verifier }),
+    // Members before 0.4.0 know only the first operation.
+    grants.length === 0 && passwordHash === ""
+      ? client.createPrincipal(id, { role, prefix, verifier })
+      : client.changeAccess({ kind: "add-principal", id, role, prefix, grants, verifier, passwordHash }),
   );
+}
+
+async function update(run: Run): Promise<Result> {
+  const id = run.args.text("id");
+  const isRemoval = run.args.flag("remove-password");
+  if (isRemoval && run.args.has("password-file"))
+    throw usageError("give either --password-file or --remove-password");
+  const passwordHash = isRemoval ? "" : await wantedPasswordHash(run);
+  if (passwordHash === undefined && !namesRights(run))
+    throw usageError(
+      "say what to change: --role, --prefix, --read, --write, --password-file or --remove-password",
+    );
+  const updated = await withAdmin(run, async (client) => {
+    const present = await principalOf(client, id);
+    const rights = namesRights(run) ? wantedRights(run, present) : undefined;
+    // The rights come last, because an admin may give up its own.
+    if (passwordHash !== undefined) await client.changeAccess({ kind: "set-password", id, passwordHash });
+    if (rights !== undefined) await client.changeAccess({ kind: "set-rights", id, ...rights });
+    return { ...present, ...rights, ...(passwordHash !== undefined && { hasPassword: !isRemoval }) };
+  });
+  return { kind: "key", json: jsonPrincipal(updated), text: tableOf(run, [updated]) };
+}
+
+async function principalOf(client: Client, id: string): Promise<PrincipalItem> {
+  const found = (await client.principals()).principals.find((one) => one.id === id);
+  if (found === undefined) throw new KvdError(principalNotFound(id));
+  return found;
 }
 
 async function rotate(run: Run): Promise<Result> {
@@ -218,7 +272,7 @@ async function list(run: Run): Promise<Result> {
   return {
     kind: "keys",
     json: { count: principals.length, keys: principals.map(jsonPrincipal) },
-    text: tableText(run, ["ID", "ROLE", "PREFIX", "GRACE", "FORMAT"], principals.map(rowOf)),
+    text: tableOf(run, principals),
     value: principals.map(({ id }) => `${id}\n`).join(""),
   };
 }
@@ -321,12 +375,39 @@ function randomId(): string {
   return `k-${Buffer.from(new SystemRandom().bytes(6)).toString("hex")}`;
 }
 
+/** The last column appears only if a principal needs it. */
+function tableOf(run: Run, principals: readonly PrincipalItem[]): ReturnType<typeof tableText> {
+  const head = ["ID", "ROLE", "PREFIX", "GRACE", "FORMAT"];
+  if (!principals.some(furtherAccessText)) return tableText(run, head, principals.map(rowOf));
+  return tableText(
+    run,
+    [...head, "ALSO"],
+    principals.map((one) => [...rowOf(one), furtherAccessText(one) || "-"]),
+  );
+}
+
 function rowOf({ id, role, prefix, graceLeftMs, format }: PrincipalItem): readonly string[] {
   const grace = graceLeftMs === undefined ? "-" : showDuration(graceLeftMs);
   return [id, role, prefix.length === 0 ? "-" : showKey(prefix), grace, String(format)];
 }
 
-function jsonPrincipal({ id, role, prefix, graceLeftMs, format }: PrincipalItem): Json {
+function jsonPrincipal(principal: PrincipalItem): Json {
+  const { id, role, prefix, graceLeftMs, format, grants, roles, hasPassword } = principal;
   const grace = graceLeftMs === undefined ? {} : { grace_left_ms: graceLeftMs };
-  return { id, role, ...jsonBytes("prefix", prefix), ...grace, format };
+  return {
+    id,
+    role,
+    ...jsonBytes("prefix", prefix),
+    ...grace,
+    format,
+    ...(grants && {
+      grants: grants.map(({ access, start, end }) => ({
+        access,
+        ...jsonBytes("start", start),
+        ...(end && jsonBytes("end", end)),
+      })),
+    }),
+    ...(roles && { roles }),
+    ...(hasPassword && { has_password: true }),
+  };
 }

@@ -1,0 +1,92 @@
+import { EMPTY_BYTES } from "../../../../base/bytes.ts";
+import { usageError } from "../../../../base/program-error.ts";
+import { hashPassword, passwordProblem } from "../../../../io/passwords.ts";
+import { PrivateFileError, readPrivateFile } from "../../../../io/private-file.ts";
+import type { OwnRights } from "../../../../kv/access/access-change.ts";
+import { prefixGrant } from "../../../../kv/access/grants.ts";
+import { accessOfRole, ROLES, type Role, takesPrefix } from "../../../../kv/access/principal.ts";
+import type { PrincipalItem } from "../../../../wire/reply-messages.ts";
+import type { Run } from "../../../shared/program/command.ts";
+import { print } from "../../../shared/program/output.ts";
+import { keyBoundOf } from "../../../shared/syntax/key-options.ts";
+
+export const RIGHTS_OPTIONS = {
+  role: { type: "string", choices: ROLES, describe: "the principal's role [read-write]" },
+  prefix: {
+    type: "string",
+    array: true,
+    describe: "limit the role to keys with this prefix; may be repeated [all]",
+  },
+  read: { type: "string", array: true, describe: "allow reading keys with this prefix; may be repeated" },
+  write: {
+    type: "string",
+    array: true,
+    describe: "allow writing, but not reading, keys with this prefix; may be repeated",
+  },
+  "password-file": { type: "string", describe: "let etcd's clients log in with the password in this file" },
+} as const;
+
+const PREFIX_OPTIONS = ["prefix", "read", "write"];
+
+export function namesRights({ args }: Run): boolean {
+  return ["role", ...PREFIX_OPTIONS].some((name) => args.has(name));
+}
+
+/** The rights that the options describe. Any prefix among them replaces all that the `present` principal has. */
+export function wantedRights(run: Run, present?: PrincipalItem): OwnRights {
+  const named = run.args.optionalText("role") as Role | undefined;
+  if (present && !PREFIX_OPTIONS.some((name) => run.args.has(name)))
+    return withRole(present, named ?? present.role);
+  const [prefix, ...others] = prefixesOf(run, "prefix");
+  const further = (["read", "write"] as const).flatMap((access) =>
+    prefixesOf(run, access).map((one) => prefixGrant(access, one)),
+  );
+  // With only --read or --write, the default role would allow all keys.
+  const role =
+    named ?? (prefix === undefined && further.length > 0 ? "none" : (present?.role ?? "read-write"));
+  if (prefix !== undefined && !takesPrefix(role))
+    throw usageError(`the role ${role} takes no --prefix: use --role read-write or --role read-only`);
+  const grants = [...others.map((one) => prefixGrant(accessOfRole(role), one)), ...further];
+  return { role, prefix: prefix ?? EMPTY_BYTES, grants };
+}
+
+/** The new role applies to all prefixes to which the old one has applied. */
+function withRole({ role: old, prefix, grants = [] }: PrincipalItem, role: Role): OwnRights {
+  if (!takesPrefix(role)) return { role, prefix: EMPTY_BYTES, grants: [] };
+  if (old === "none" && role !== "admin")
+    throw usageError(`name the keys for the role ${role} with --prefix; --prefix '' means all keys`);
+  const [from, access] = [accessOfRole(old), accessOfRole(role)];
+  return {
+    role,
+    prefix,
+    grants: grants.map((grant) => (grant.access === from ? { ...grant, access } : grant)),
+  };
+}
+
+function prefixesOf(run: Run, option: string): readonly Uint8Array[] {
+  const texts = run.args.texts(option);
+  if (run.args.has(option) && texts.length === 0) throw usageError(`--${option} needs a prefix`);
+  if (texts.some((text) => text.includes(",")))
+    print(run, {
+      note: `kvadm: --${option} is one prefix, and its comma is a part of it; repeat the option for several\n`,
+    });
+  return texts.map((text) => keyBoundOf(run.args, text));
+}
+
+/** Undefined without `--password-file`. The password itself never leaves this process. */
+export async function wantedPasswordHash({ args }: Run): Promise<string | undefined> {
+  const path = args.optionalPath("password-file");
+  if (path === undefined) return undefined;
+  const password = readPassword(path);
+  const problem = /^.+$/.test(password) ? passwordProblem(password) : "it must hold the password in one line";
+  if (problem !== undefined) throw usageError(`cannot use '${path}': ${problem}`);
+  return hashPassword(password);
+}
+
+function readPassword(path: string): string {
+  try {
+    return readPrivateFile(path).replace(/\r?\n$/, "");
+  } catch (error) {
+    throw error instanceof PrivateFileError ? usageError(error.message) : error;
+  }
+}
