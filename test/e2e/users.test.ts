@@ -14,11 +14,18 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
   const { cluster, etcd: admin, client } = await ownDoors(t, { nodes: 2, isEncrypted: true });
   const directory = t.testdir();
   const path = (name: string): string => join(directory, name);
-  const other = new GrpcClient(cluster.doorUrls()[1]!, { ca: readFileSync(cluster.certificateFiles!.authority) });
+  const other = new GrpcClient(cluster.doorUrls()[1]!, {
+    ca: readFileSync(cluster.certificateFiles!.authority),
+  });
   t.teardown(() => other.close());
-  const endpoints = cluster.list().map(({ endpoint }) => endpoint).join();
+  const endpoints = cluster
+    .list()
+    .map(({ endpoint }) => endpoint)
+    .join();
   const kvadm = (words: readonly string[], keyFile = cluster.keyFile!) =>
-    runProgram("kvadm", [...words, "-E", endpoints, "--key-file", keyFile, "--timeout", "60s"], { timeoutMs: 120_000 });
+    runProgram("kvadm", [...words, "-E", endpoints, "--key-file", keyFile, "--timeout", "60s"], {
+      timeoutMs: 120_000,
+    });
   const app = { key: bytes("app/"), rangeEnd: bytes("app0") };
   const put = { key: bytes("app/a") };
   const grant = (permType: "READWRITE" | "WRITE") =>
@@ -39,23 +46,26 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
       await t.rejects(other.authenticate(name, ""), { message: /authentication failed/ });
   });
 
-  await t.test("a user who loses the right to read loses its watch, and learns no value by writing", async (t) => {
-    await other.authenticate("ada", "open sesame");
-    const watch = () => {
-      const stream = other.stream("Watch.Watch");
-      stream.send({ createRequest: app });
-      return stream[Symbol.asyncIterator]();
-    };
-    const open = watch();
-    t.match((await open.next()).value, { created: true, canceled: false });
-    await grant("WRITE");
-    await t.rejects(open.next(), { code: "Unavailable" });
-    t.match((await watch().next()).value, { canceled: true, cancelReason: /permission denied/ });
-    await t.resolves(other.call("KV.Put", put));
-    const requestTxn = { success: [{ requestDeleteRange: { ...put, prevKv: true } }] };
-    await t.rejects(other.call("KV.Txn", { success: [{ requestTxn }] }), DENIED);
-    t.ok((await client.get("app/a")).record);
-  });
+  await t.test(
+    "a user who loses the right to read loses its watch, and learns no value by writing",
+    async (t) => {
+      await other.authenticate("ada", "open sesame");
+      const watch = () => {
+        const stream = other.stream("Watch.Watch");
+        stream.send({ createRequest: app });
+        return stream[Symbol.asyncIterator]();
+      };
+      const open = watch();
+      t.match((await open.next()).value, { created: true, canceled: false });
+      await grant("WRITE");
+      await t.rejects(open.next(), { code: "Unavailable" });
+      t.match((await watch().next()).value, { canceled: true, cancelReason: /permission denied/ });
+      await t.resolves(other.call("KV.Put", put));
+      const requestTxn = { success: [{ requestDeleteRange: { ...put, prevKv: true } }] };
+      await t.rejects(other.call("KV.Txn", { success: [{ requestTxn }] }), DENIED);
+      t.ok((await client.get("app/a")).record);
+    },
+  );
 
   await t.test("a new password ends the old tokens", async (t) => {
     await admin.call("Auth.UserChangePassword", { name: "ada", password: "new" });
@@ -68,31 +78,45 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
     await t.rejects(admin.call("Auth.AuthDisable", {}), { message: /always authenticates/ });
     await client.changeAccess({ kind: "set-auth", isEnabled: false });
     await t.rejects(other.call("KV.Put", put), { message: /user name is empty/ });
-    await t.rejects(admin.call("Auth.UserRevokeRole", { name: "admin", role: "root" }), { message: /last admin/ });
+    await t.rejects(admin.call("Auth.UserRevokeRole", { name: "admin", role: "root" }), {
+      message: /last admin/,
+    });
     t.match(await kvadm(["key", "update", "admin", "--prefix", "a/"]), { status: 8, stderr: /last admin/ });
   });
 
-  await t.test("kvadm gives several prefixes and a password, and an update holds on an open link", async (t) => {
-    writeFileSync(path("password"), "chosen\n", { mode: 0o600 });
-    const keyFile = path("shop.key");
-    const create = "key create --id shop --prefix a/ --prefix b/ --read c/ --write d/".split(" ");
-    t.match(await kvadm([...create, "--password-file", path("password"), "--out", keyFile]), { status: 0, stderr: /^$/ });
-    await t.resolves(other.authenticate("shop", "chosen"));
-    const password = readFileSync(keyFile, "utf8").trim().slice("shop.".length);
-    t.notMatch((await other.call("Auth.Authenticate", { name: "shop", password })).token, password);
-    const shop = await openClient({ ...cluster.access, keyFile, timeoutMs: 30_000 });
-    t.teardown(() => shop.close());
-    const forbidden = { message: /^principal shop (lacks|may access only)/ };
-    await Promise.all([shop.put("a/1", ""), shop.put("b/1", ""), shop.get("c/1"), shop.put("d/1", "")]);
-    await t.rejects(shop.put("c/1", ""), forbidden);
-    await t.rejects(shop.put("d/1", "", { previous: true }), forbidden);
-    await t.rejects(shop.delete("d/1", { ifValue: "guess" }), forbidden);
-    const watching = shop.watch({ prefix: "b/" })[Symbol.asyncIterator]().next().catch((error: unknown) => error);
-    t.match(await kvadm(["key", "update", "shop", "--prefix", "c/"]), { stdout: /shop +read-write +c\/ .* a password\n/ });
-    t.match(await watching, forbidden);
-    await t.resolves(shop.put("c/1", ""));
-    await t.rejects(shop.put("a/1", ""), forbidden);
-  });
+  await t.test(
+    "kvadm gives several prefixes and a password, and an update holds on an open link",
+    async (t) => {
+      writeFileSync(path("password"), "chosen\n", { mode: 0o600 });
+      const keyFile = path("shop.key");
+      const create = "key create --id shop --prefix a/ --prefix b/ --read c/ --write d/".split(" ");
+      t.match(await kvadm([...create, "--password-file", path("password"), "--out", keyFile]), {
+        status: 0,
+        stderr: /^$/,
+      });
+      await t.resolves(other.authenticate("shop", "chosen"));
+      const password = readFileSync(keyFile, "utf8").trim().slice("shop.".length);
+      t.notMatch((await other.call("Auth.Authenticate", { name: "shop", password })).token, password);
+      const shop = await openClient({ ...cluster.access, keyFile, timeoutMs: 30_000 });
+      t.teardown(() => shop.close());
+      const forbidden = { message: /^principal shop (lacks|may access only)/ };
+      await Promise.all([shop.put("a/1", ""), shop.put("b/1", ""), shop.get("c/1"), shop.put("d/1", "")]);
+      await t.rejects(shop.put("c/1", ""), forbidden);
+      await t.rejects(shop.put("d/1", "", { previous: true }), forbidden);
+      await t.rejects(shop.delete("d/1", { ifValue: "guess" }), forbidden);
+      const watching = shop
+        .watch({ prefix: "b/" })
+        [Symbol.asyncIterator]()
+        .next()
+        .catch((error: unknown) => error);
+      t.match(await kvadm(["key", "update", "shop", "--prefix", "c/"]), {
+        stdout: /shop +read-write +c\/ .* a password\n/,
+      });
+      t.match(await watching, forbidden);
+      await t.resolves(shop.put("c/1", ""));
+      await t.rejects(shop.put("a/1", ""), forbidden);
+    },
+  );
 
   await t.test("the role backup makes backups with all users and roles, and changes nothing", async (t) => {
     const keyFile = path("nightly.key");
@@ -101,7 +125,16 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
     t.match(await run(), { status: 0 });
     await admin.call("Auth.RoleAdd", { name: "later" });
     t.match(await run(), { status: 0 });
-    const restore = ["backup", "restore", path("backup"), "--without-revoked", "--out", path("restored"), "-o", "json"];
+    const restore = [
+      "backup",
+      "restore",
+      path("backup"),
+      "--without-revoked",
+      "--out",
+      path("restored"),
+      "-o",
+      "json",
+    ];
     t.hasStrict(JSON.parse((await runProgram("kvadm", restore)).stdout), { lacking_principals: 0 });
     const { stdout } = await runProgram("kvadm", ["snapshot", "inspect", path("restored")]);
     t.match(stdout, /principals +6\n/, "four users and two roles");

@@ -14,7 +14,7 @@ import type { Call, Service } from "../protocol/service.ts";
 import { readable } from "./floor.ts";
 import { boundsOf, intervalOf, isOneKey } from "./intervals.ts";
 import { ListCounts } from "./list-counts.ts";
-import { checkPermitted } from "./permissions.ts";
+import { checkAccess, checkPermitted } from "./permissions.ts";
 import { range } from "./range.ts";
 import { checkKey, checkPut, checkTxn } from "./request-checks.ts";
 import { isSerializable, serializableTxn } from "./serializable-txn.ts";
@@ -28,6 +28,7 @@ export function kvService(txnOperationsMax: number): Service<"KV"> {
   return {
     async Range(request, call) {
       checkKey(request);
+      if (call.rights) checkAccess(call.rights, "read", request);
       return await range(request, call, lists);
     },
     Put: put,

@@ -11,15 +11,17 @@ import { intervalOf, type KeyRange } from "./intervals.ts";
  */
 export function checkPermitted({ compare, success, failure }: TxnRequest, rights: Rights | undefined): void {
   if (rights === undefined || isUnrestricted(rights)) return;
-  const demand = (access: KeyAccess["access"], keys: KeyRange): void => {
-    const interval = intervalOf(keys);
-    if (interval && keyRefusal(rights, { access, ...interval })) throw etcdError("permissionDenied");
-  };
-  for (const keys of compare) demand("read", keys);
+  for (const keys of compare) checkAccess(rights, "read", keys);
   for (const { requestRange, requestPut, requestDeleteRange, requestTxn } of [...success, ...failure]) {
     const write = requestPut ? { ...requestPut, rangeEnd: new Uint8Array(0) } : requestDeleteRange;
-    if (write) demand(write.prevKv ? "read-write" : "write", write);
-    if (requestRange) demand("read", requestRange);
+    if (write) checkAccess(rights, write.prevKv ? "read-write" : "write", write);
+    if (requestRange) checkAccess(rights, "read", requestRange);
     if (requestTxn) checkPermitted(requestTxn, rights);
   }
+}
+
+/** etcd names a missing right before a revision that cannot be read. */
+export function checkAccess(rights: Rights, access: KeyAccess["access"], keys: KeyRange): void {
+  const interval = intervalOf(keys);
+  if (interval && keyRefusal(rights, { access, ...interval })) throw etcdError("permissionDenied");
 }

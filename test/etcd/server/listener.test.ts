@@ -234,7 +234,7 @@ t.test("bad JSON is refused, and so is a request of a web page", async (t) => {
     ["/v3/kv/put", '{"key":', /^400 .*incomplete/],
     ["/v3/kv/put", `{"value":"${"A".repeat(1.5 * MESSAGE_BYTES_MAX)}"}`, /^400 .*request is too large/],
     ["/v3/watch", "{a}", /^400 {"error":{"grpc_code":3,/],
-    ["/v3/auth/user/add", "{}", /^501 .*kvadm key/],
+    ["/v3/cluster/member/add", "{}", /^501 .*kvadm member/],
     ["/v2/keys", "", /^404 /],
   ] as const)
     t.match(await answerOf(post(path, body)), expected);

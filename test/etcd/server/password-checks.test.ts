@@ -8,7 +8,8 @@ function setUp() {
     return password === hash;
   });
   const { signal } = new AbortController();
-  const attempt = (password: string, source = "a") => checks.check({ source, name: "ada", password, hash: "right", signal });
+  const attempt = (password: string, source = "a") =>
+    checks.check({ source, name: "ada", password, hash: "right", signal });
   return { world, attempt };
 }
 

@@ -92,10 +92,9 @@ const created = { kind: "principal-create", id: "ada", role: "admin", verifier: 
 const rotated = { kind: "principal-rotate", id: "ada", verifier: verifier(1) } as const;
 
 t.test("an id is a name that a token, a header and a shell read as one", async (t) => {
-  for (const id of ["a", "A-b_9", "x".repeat(64)])
-    t.equal(invalidReason({ kind: "principal-revoke", id }), undefined, id);
+  for (const id of ["a", "A-b_9", "x".repeat(64)]) t.equal(invalidReason(create(id)), undefined, id);
   for (const id of ["", ".http", "a.", "a..b", "a b", "ä", "a\n", "x".repeat(65)])
-    t.match(invalidReason({ kind: "principal-revoke", id }), { code: "bad_request" }, JSON.stringify(id));
+    t.match(invalidReason(create(id)), { code: "bad_request" }, JSON.stringify(id));
 });
 
 t.test("verifiers have their size, prefixes fit a key, graces end", async (t) => {
