@@ -110,7 +110,7 @@ async function tour(page, url, { revision, startLoad }) {
       await page.setViewportSize(size);
       await page.emulateMedia({ colorScheme });
       const path = join(gallery, `${name}-${size.width}.png`);
-      if (name === "kubernetes" && size === WIDE) await page.setViewportSize({ ...WIDE, height: 560 });
+      if (name === "kubernetes" && size === WIDE) await page.setViewportSize({ ...WIDE, height: 450 });
       await page.screenshot({ path, fullPage: name === "cluster" });
     }
     await page.keyboard.press("Escape");

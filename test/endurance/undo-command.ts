@@ -1,4 +1,4 @@
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { Client } from "../../src/client/client.ts";
 import type { DevCluster } from "../../src/dev/cluster.ts";
-import { withCluster } from "../e2e/with-cluster.ts";
+import { withCluster, withDirectory } from "../e2e/with-cluster.ts";
 import { replay, valuesOf } from "../kube/recorded.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 
@@ -111,6 +111,18 @@ async function checkObjects(cluster: DevCluster, client: Client): Promise<void> 
   await measure(cluster, "all changes", "kube changes");
   await measure(cluster, "the restore of the small namespace", "kube restore ns/shop --yes");
   const digest = await digestOf(client);
+  await withDirectory(async (backup) => {
+    execFileSync(join(REPOSITORY, "bin/kvadm"), [
+      "backup",
+      "run",
+      "--to",
+      backup,
+      "-E",
+      cluster.endpoints().join(),
+    ]);
+    for (const path of ["namespaces/shop", ...paths]) await client.delete(`/registry/${path}`);
+    await measure(cluster, "the same from a backup", `kube restore ns/shop --from ${backup} --yes`);
+  });
   await client.delete("/registry/namespaces/mall");
   for (const [prefix] of kinds) await client.deleteRange({ prefix, ...PATIENT });
   await measure(cluster, "the restore of the large one", "kube restore ns/mall --yes");

@@ -118,7 +118,7 @@ async function rollBack({ site, kvd, kubectl }: Story): Promise<void> {
   site.say("a deployment is rolled back, and its controller has followed");
 }
 
-/** The store has no `resourceVersion`, and protobuf has no null. */
+/** The store has no `resourceVersion`, protobuf has no null, and the API server adds defaults when it reads. */
 async function compareDecoded({ site, kvd, kubectl }: Story): Promise<void> {
   const parsed = (text: string) => JSON.parse(text, (_, value) => value ?? undefined);
   const resources = (await kubectl("api-resources --verbs=watch -o name")).trim().split("\n");
@@ -134,6 +134,7 @@ async function compareDecoded({ site, kvd, kubectl }: Story): Promise<void> {
         apiVersion === object.apiVersion,
     );
     if (twin === undefined) continue;
+    if (twin.kind === "PersistentVolumeClaim") object.status.phase ??= "Pending";
     assert.deepEqual({ ...object, metadata: { ...object.metadata, resourceVersion: `${revision}` } }, twin);
     kinds.add(twin.kind);
   }

@@ -14,7 +14,7 @@ import { type Candidate, candidateOf, type Owned, ownedOf } from "./candidate.ts
 import { Ownership } from "./ownership.ts";
 import { keyOf, nameOf, namespacedKinds, type Registry } from "./registry.ts";
 
-/** A plan needs about a kilobyte for each. */
+/** A plan keeps a `Candidate` in memory for each. */
 const CANDIDATES_MAX = 500_000;
 
 export interface Wish {

@@ -14,6 +14,7 @@ const envelope = (kind: string, content: string) =>
   Buffer.from(`k8s\0${field(1, field(1, "v1") + field(2, kind))}${field(2, content)}`, "latin1");
 
 t.test("a decoded object equals kubectl's, but for resourceVersion and nulls", async (t) => {
+  t.ok(RECORDING.samples.length > 20);
   for (const { value, served } of RECORDING.samples) {
     const stored = { ...served, metadata: { ...served.metadata, resourceVersion: undefined } };
     t.strictSame(
