@@ -1,5 +1,6 @@
 import { assert, present } from "../../base/assert.ts";
 import { equalBytes } from "../../base/bytes.ts";
+import { SLOT_KEYS_MAX } from "../../base/limits.ts";
 import type { KeyRecord } from "../key-record.ts";
 import { keyText } from "../key-text.ts";
 import type { AppliedState } from "../state.ts";
@@ -28,6 +29,8 @@ const CACHED_CHANGE_BYTES = 400;
 /** The changes of one revision by their keys, as texts. */
 interface WideRevision {
   readonly changes: ReadonlyMap<string, ChangeRecord>;
+  /** False if these are only a stretch of them. */
+  readonly isWhole: boolean;
   readonly bytes: number;
 }
 
@@ -97,7 +100,8 @@ export class EventHistory implements EventReader {
     const wide = this.#wide.get(revision);
     if (wide !== undefined) {
       budget?.spend(1);
-      return wide.changes.get(keyText(key));
+      const cached = wide.changes.get(keyText(key));
+      return cached ?? (wide.isWhole ? undefined : this.#remember(key, revision, budget));
     }
     let looked = SEEK_COST;
     let ofRevision = 0;
@@ -111,26 +115,48 @@ export class EventHistory implements EventReader {
       ofRevision += events.length;
     }
     budget?.spend(looked);
-    if ((found === undefined ? ofRevision : looked) > NARROW_CHANGES) this.#remember(revision, budget);
+    if ((found === undefined ? ofRevision : looked) > NARROW_CHANGES) this.#remember(key, revision, budget);
     return found;
   }
 
-  /** Caches a revision. Past changes are immutable, so the cache never goes stale. */
-  #remember(revision: number, budget: WorkBudget | undefined): void {
+  /** Caches a revision, and returns its change of the key. Past changes are immutable, so the cache never goes stale. */
+  #remember(key: Uint8Array, revision: number, budget: WorkBudget | undefined): ChangeRecord | undefined {
+    const { changes, isWhole } = this.#stretchWith(keyText(key), revision, budget);
+    let bytes = CACHED_CHANGE_BYTES;
+    for (const change of changes.values()) bytes += CACHED_CHANGE_BYTES + changeBytes(change);
+    this.#forget(revision);
+    this.#wideBytes += bytes;
+    for (const oldest of this.#wide.keys()) {
+      if (this.#wideBytes <= WIDE_BYTES_MAX) break;
+      this.#forget(oldest);
+    }
+    this.#wide.set(revision, { changes, isWhole, bytes });
+    return changes.get(keyText(key));
+  }
+
+  /**
+   * A transaction may delete more keys than the cache holds, so this takes only the stretch of changes that has the key. A
+   * range is deleted and read in the same order, so the next keys are in that stretch too.
+   */
+  #stretchWith(text: string, revision: number, budget: WorkBudget | undefined): Omit<WideRevision, "bytes"> {
     const changes = new Map<string, ChangeRecord>();
+    let isWhole = true;
     for (const row of this.#state.eventRows(revision)) {
+      if (changes.size > SLOT_KEYS_MAX) {
+        isWhole = false;
+        if (changes.has(text)) break;
+        budget?.spend(changes.size);
+        changes.clear();
+      }
       for (const event of row.events) if (event.revision === revision) changes.set(keyText(event.key), event);
       if (row.revision > revision) break;
     }
     budget?.spend(changes.size);
-    let bytes = CACHED_CHANGE_BYTES;
-    for (const change of changes.values()) bytes += CACHED_CHANGE_BYTES + changeBytes(change);
-    this.#wideBytes += bytes;
-    for (const [oldest, dropped] of this.#wide) {
-      if (this.#wideBytes <= WIDE_BYTES_MAX) break;
-      this.#wide.delete(oldest);
-      this.#wideBytes -= dropped.bytes;
-    }
-    this.#wide.set(revision, { changes, bytes });
+    return { changes, isWhole };
+  }
+
+  #forget(revision: number): void {
+    this.#wideBytes -= this.#wide.get(revision)?.bytes ?? 0;
+    this.#wide.delete(revision);
   }
 }

@@ -1,7 +1,10 @@
 import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
+import { EventHistory } from "../../../src/kv/history/event-history.ts";
+import { cutEvents } from "../../../src/kv/history/event-rows.ts";
 import { WorkBudget } from "../../../src/kv/history/work-budget.ts";
+import type { AppliedState } from "../../../src/kv/state.ts";
 import { changesOf, Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";
 import { delRange, putAll, text } from "../test-state.ts";
@@ -58,4 +61,27 @@ t.test("keys that alternate between many wide revisions cost little each", async
   for (const [index, key] of [...keys.entries()].reverse())
     recorded.events.at(text(key), 1 + (index % 10), budget);
   t.ok(budget.spent < 4 * keys.length, `${budget.spent}`);
+});
+
+t.test("revisions that exceed the cache do not push each other out at each key", async (t) => {
+  const keys = Array.from({ length: 30_000 }, (_, index) => text(`k${100_000 + index}`));
+  const rows = [1, 2].flatMap((revision) => [
+    ...cutEvents(keys.map((key) => ({ key, revision, record: undefined, previousRevision: 0 }))),
+  ]);
+  const state: Pick<AppliedState, "eventRows"> = {
+    eventRows: (from) => rows.filter(({ revision }) => revision >= from),
+  };
+  const events = new EventHistory(state as AppliedState, {
+    revision: 2,
+    compacted: 0,
+    authors: { named: () => undefined },
+  });
+  const budget = new WorkBudget(10 * keys.length);
+  const isFound = (key: Uint8Array): boolean =>
+    [1, 2].every((revision) => events.at(key, revision, budget).key === key);
+  t.ok(
+    keys.every((key) => isFound(key) && !budget.isSpent),
+    `${budget.spent}`,
+  );
+  t.ok(isFound(keys[0]!), "an earlier key is found again");
 });
