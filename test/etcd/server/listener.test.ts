@@ -534,3 +534,8 @@ t.test("a node that waits for its first leader lets streams try again", async (t
   const stream = etcd.stream("Watch.Watch", { metadata: { hasleader: "true" } });
   await t.rejects(stream[Symbol.asyncIterator]().next(), { message: "etcdserver: request timed out" });
 });
+
+t.test("a scrape fails while the node does not answer, so that the member counts as down", async (t) => {
+  const { url } = await openDoor(t);
+  t.equal((await fetch(`${url}/metrics`)).status, 503);
+});
