@@ -104,7 +104,9 @@ function withOneOutside<Part>(part: Part): Part[] {
 }
 
 t.test("role and prefix restrict every key of every operation", async (t) => {
-  const onKeys = drawnOperations().filter((made) => withOneOutside(made).length > 0);
+  const onKeys = drawnOperations().filter(
+    (made) => made.kind !== "change-access" && withOneOutside(made).length > 0,
+  );
   const wrong = new Set<string>();
   for (const made of onKeys) {
     const expect = (holds: boolean, rule: string) => holds || wrong.add(`${made.kind}: ${rule}`);
@@ -173,6 +175,7 @@ t.test("only an admin of all keys may change principals", async (t) => {
     { kind: "principal-create", id: "x", role: "read-only", prefix: text("app/"), verifier },
     { kind: "principal-rotate", id: "ada", verifier, graceMs: 0 },
     { kind: "principal-revoke", id: "x" },
+    { kind: "change-access", change: { kind: "give-role", id: "ada", name: "root" } },
   ];
   for (const made of operations) {
     t.equal(operationRefusal(rights("admin"), made), undefined);
