@@ -9,6 +9,8 @@ export const LAB_WINDOW: HistoryWindow = { ageMs: 15_000, revisions: 400 };
 export function checkCompaction(model: Model, stampMs: number, revision: number): void {
   const now = model.metaAt(model.watermark);
   if (revision <= now.revision - LAB_WINDOW.revisions) return;
+  // A leader that is short of space gives up what a client of etcd has compacted.
+  if (revision <= (now.floor ?? 0)) return;
   const then = stampMs - LAB_WINDOW.ageMs;
   let watermark = model.watermark;
   while (watermark > 1 && model.metaAt(watermark).timeMs > then) watermark--;
