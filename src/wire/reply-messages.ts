@@ -77,7 +77,8 @@ export interface PrincipalItem {
   readonly grants?: readonly Grant[];
   /** Its named roles, which etcd's clients manage. */
   readonly roles?: readonly string[];
-  readonly hasPassword?: boolean;
+  /** Changes with its password, and reveals nothing about it. */
+  readonly passwordTag?: string;
 }
 
 export type ReplyBody =

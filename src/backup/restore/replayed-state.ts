@@ -8,7 +8,7 @@ import { GROUP_ZERO } from "../../base/ids.ts";
 import { TTL_MS_MIN } from "../../base/limits.ts";
 import { local } from "../../files/whole-file.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
-import { keyTagOf } from "../../kv/access/certified.ts";
+import { keyTagOf, passwordTagOf } from "../../kv/access/certified.ts";
 import { isPrincipalRow } from "../../kv/access/principals.ts";
 import { BRIEF_TTL_MS } from "../../kv/expiries.ts";
 import type { KeyInterval, KeyRecord } from "../../kv/key-record.ts";
@@ -314,7 +314,11 @@ export class ReplayedState {
 
   #principalsBesides(tags: ReadonlySet<string>): readonly string[] {
     return [...this.#table("principals")].flatMap(({ id, principal: one }) =>
-      one && isPrincipalRow(id) && !tags.has(principalTag(id, one.role, one.prefix, keyTagOf(one.verifier)))
+      one &&
+      isPrincipalRow(id) &&
+      !tags.has(
+        principalTag(id, one.role, one.prefix, keyTagOf(one.verifier) + passwordTagOf(one.passwordHash)),
+      )
         ? [id]
         : [],
     );

@@ -320,8 +320,8 @@ export class Rounds {
       cluster_id: clusterId,
       until_ms: Math.max(this.#clockMs, ...changesMs.filter((ms) => ms <= this.#clockMs + CLOCK_ERROR_MS)),
       cluster_time_ms: Math.floor(status.timeMs),
-      principals: principals.map(({ id, role, prefix, keyTag = "" }) =>
-        principalTag(id, role, prefix, keyTag),
+      principals: principals.map(({ id, role, prefix, keyTag = "", passwordTag = "" }) =>
+        principalTag(id, role, prefix, keyTag + passwordTag),
       ),
       leader_lease_ms: status.leaderLeaseMs,
       keep: this.#keep,

@@ -135,11 +135,11 @@ export function rightsText({ role, prefix, grants }: OwnRights): string {
 export function furtherAccessText({
   grants = [],
   roles = [],
-  hasPassword,
-}: Partial<Extension> & { readonly hasPassword?: boolean }): string {
+  passwordTag,
+}: Partial<Extension> & { readonly passwordTag?: string }): string {
   return [
     ...grants.map(grantText),
     ...roles.map((name) => `the role ${name}`),
-    ...(hasPassword ? ["a password"] : []),
+    ...(passwordTag ? ["a password"] : []),
   ].join(", ");
 }

@@ -22,6 +22,11 @@ export function keyTagOf(verifier: Uint8Array): string {
   return shortCrc32(verifier, 0).toString(16);
 }
 
+/** Tells a principal's passwords apart. Empty if it has none. */
+export function passwordTagOf(passwordHash = ""): string {
+  return passwordHash && keyTagOf(new TextEncoder().encode(passwordHash));
+}
+
 /** The subject of a certificate that stands for a principal while it has the key with this tag. */
 export function subjectOf(id: string, keyTag: string): { readonly OU: string; readonly CN: string } {
   return { OU: `kvd key ${keyTag}`, CN: id };

@@ -254,7 +254,8 @@ export class Router {
     const heldFrom = this.entrance.heldFrom(link);
     return {
       kind: "pong",
-      ...(rights?.prefix.length && { prefix: rights.prefix }),
+      // Clients take the prefix for all that they may read, so an export would miss the keys of further grants.
+      ...(rights?.prefix.length && !rights.grants && { prefix: rights.prefix }),
       ...(heldFrom && { heldFrom }),
     };
   }

@@ -1,7 +1,7 @@
 import type protobuf from "protobufjs/minimal.js";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { KEY_BYTES } from "../../base/seams.ts";
-import { BOOLEAN, decodeShape, encodeShape, listOf, oneOf, struct, TEXT } from "../../base/shape.ts";
+import { decodeShape, encodeShape, listOf, oneOf, struct, TEXT } from "../../base/shape.ts";
 import { GRANTS } from "../../kv/access/grants.ts";
 import { ROLES, ROLES_BEFORE_0_4 } from "../../kv/access/principal.ts";
 import {
@@ -25,13 +25,13 @@ import { consistencyBody, consistencyField, type FreshnessBody } from "./read-fi
 /** Longer than any valid id, so that validation can explain the real limit later. A binding stores the length in a byte. */
 const ID_CHARACTERS_MAX = 255;
 
-type Details = Pick<PrincipalItem, "role" | "grants" | "roles" | "hasPassword">;
+type Details = Pick<PrincipalItem, "role" | "grants" | "roles" | "passwordTag">;
 
 const DETAILS = struct<Required<Details>>({
   role: oneOf(ROLES),
   grants: GRANTS,
   roles: listOf(TEXT),
-  hasPassword: BOOLEAN,
+  passwordTag: TEXT,
 });
 
 const KEY_CHANGES: readonly ChangeKeysRequest["change"]["kind"][] = [
@@ -73,12 +73,12 @@ export function principalsField({ principals }: kvd.PrincipalsReply): AnswerOf<"
 }
 
 function principalBody(item: PrincipalItem): kvd.PrincipalItem.$Properties {
-  const { id, role, prefix, graceLeftMs, grants = [], roles = [], hasPassword = false } = item;
+  const { id, role, prefix, graceLeftMs, grants = [], roles = [], passwordTag = "" } = item;
   return {
     id,
     // An older client would drop the whole reply for a role that it does not know.
     role: wordNumber(ROLES, ROLES_BEFORE_0_4.includes(role) ? role : "read-only"),
-    details: encodeShape(DETAILS, { role, grants, roles, hasPassword }),
+    details: encodeShape(DETAILS, { role, grants, roles, passwordTag }),
     prefix,
     rotated: graceLeftMs !== undefined,
     graceLeftMs: graceLeftMs ?? 0,
@@ -102,12 +102,12 @@ function principalField(body: kvd.PrincipalItem.$Properties): PrincipalItem {
 function detailsField(bytes: Uint8Array): Details {
   const details = decodeShape(DETAILS, bytes);
   if (typeof details === "string") return malformed(`a principal's details: ${details}`);
-  const { role, grants, roles, hasPassword } = details;
+  const { role, grants, roles, passwordTag } = details;
   return {
     role,
     ...(grants.length > 0 && { grants }),
     ...(roles.length > 0 && { roles }),
-    ...(hasPassword && { hasPassword }),
+    ...(passwordTag && { passwordTag }),
   };
 }
 

@@ -3,7 +3,7 @@ import type { Failure } from "../../../base/errors.ts";
 import { LEASES_PAGE_MAX, RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../../base/limits.ts";
 import { encodeShape } from "../../../base/shape.ts";
 import { formatOfVerifier } from "../../../base/verifier.ts";
-import { keyTagOf } from "../../../kv/access/certified.ts";
+import { keyTagOf, passwordTagOf } from "../../../kv/access/certified.ts";
 import { prefixGrant } from "../../../kv/access/grants.ts";
 import { isWithin } from "../../../kv/access/key-access.ts";
 import { leaseOwner, mayRead, type Rights } from "../../../kv/access/rights.ts";
@@ -208,7 +208,7 @@ function principalsAnswer(source: ReadSource): ReplyBody {
         keyTag: keyTagOf(verifier),
         ...(grants && { grants }),
         ...(roles && { roles }),
-        ...(passwordHash && { hasPassword: true }),
+        ...(passwordHash && { passwordTag: passwordTagOf(passwordHash) }),
       };
     });
   return { kind: "principals", principals };

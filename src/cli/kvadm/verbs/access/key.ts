@@ -9,7 +9,7 @@ import { openSystem } from "../../../../io/open-system.ts";
 import { formatToken, newToken, verifierOf } from "../../../../io/principal-token.ts";
 import { SystemRandom } from "../../../../io/system-random.ts";
 import { furtherAccessText } from "../../../../kv/access/access-change.ts";
-import { keyTagOf } from "../../../../kv/access/certified.ts";
+import { keyTagOf, passwordTagOf } from "../../../../kv/access/certified.ts";
 import { invalidIdReason, principalNotFound } from "../../../../kv/operations/principal.ts";
 import { readNodeKeys } from "../../../../settings/directory-security.ts";
 import { SECRETS_FILE } from "../../../../storage/format/schema.ts";
@@ -171,7 +171,11 @@ async function update(run: Run): Promise<Result> {
     // The rights come last, because an admin may give up its own.
     if (passwordHash !== undefined) await client.changeAccess({ kind: "set-password", id, passwordHash });
     if (rights !== undefined) await client.changeAccess({ kind: "set-rights", id, ...rights });
-    return { ...present, ...rights, ...(passwordHash !== undefined && { hasPassword: !isRemoval }) };
+    return {
+      ...present,
+      ...rights,
+      ...(passwordHash !== undefined && { passwordTag: passwordTagOf(passwordHash) }),
+    };
   });
   return { kind: "key", json: jsonPrincipal(updated), text: tableOf(run, [updated]) };
 }
@@ -392,7 +396,7 @@ function rowOf({ id, role, prefix, graceLeftMs, format }: PrincipalItem): readon
 }
 
 function jsonPrincipal(principal: PrincipalItem): Json {
-  const { id, role, prefix, graceLeftMs, format, grants, roles, hasPassword } = principal;
+  const { id, role, prefix, graceLeftMs, format, grants, roles, passwordTag } = principal;
   const grace = graceLeftMs === undefined ? {} : { grace_left_ms: graceLeftMs };
   return {
     id,
@@ -408,6 +412,6 @@ function jsonPrincipal(principal: PrincipalItem): Json {
       })),
     }),
     ...(roles && { roles }),
-    ...(hasPassword && { has_password: true }),
+    ...(passwordTag && { has_password: true }),
   };
 }

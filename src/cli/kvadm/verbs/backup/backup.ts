@@ -57,7 +57,8 @@ const restoreBackup: Command = {
     ...IDENTITY_OPTION,
     "without-revoked": {
       type: "boolean",
-      describe: "leave out the principals whose keys were revoked or rotated later",
+      describe:
+        "leave out the principals that were revoked later, or got another key, password, role or prefix",
     },
     out: { type: "string", describe: "the snapshot file to write" },
     force: { type: "boolean", describe: "overwrite an existing file" },
@@ -177,7 +178,7 @@ async function restore(run: Run): Promise<Result> {
   const names = printable(revoked.join(", "));
   if (hasRevoked && revoked.length > 0)
     run.terminal.err(
-      `warning: these access keys work again, although they were revoked or rotated later: ${names}; --without-revoked leaves them out\n`,
+      `warning: these access keys work again, although they were revoked or changed later: ${names}; --without-revoked leaves them out\n`,
     );
   return {
     kind: "backup_restore",
@@ -192,7 +193,7 @@ async function restore(run: Run): Promise<Result> {
     text: [
       `${file}: ${keys} keys as of ${at}\n`,
       !hasRevoked && revoked.length > 0
-        ? `left out, because their keys were revoked or rotated later: ${names}\n`
+        ? `left out, because they were revoked or changed later: ${names}\n`
         : "",
       lacking > 0
         ? `principals whose last key is newer than this state: ${lacking}; create them again with kvadm key create\n`
