@@ -101,6 +101,7 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
       t.teardown(() => shop.close());
       const forbidden = { message: /^principal shop (lacks|may access only)/ };
       await Promise.all([shop.put("a/1", ""), shop.put("b/1", ""), shop.get("c/1"), shop.put("d/1", "")]);
+      t.equal((await shop.ping()).prefix, undefined, "no single prefix stands for all its keys");
       await t.rejects(shop.put("c/1", ""), forbidden);
       await t.rejects(shop.put("d/1", "", { previous: true }), forbidden);
       await t.rejects(shop.delete("d/1", { ifValue: "guess" }), forbidden);
@@ -142,6 +143,22 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
     await t.resolves(other.call("Maintenance.Snapshot", {}));
     await t.rejects(other.call("KV.Put", put), DENIED);
     await t.rejects(other.call("Auth.UserGrantRole", { user: "nightly", role: "root" }), DENIED);
+  });
+
+  await t.test("a restore names the users whose old passwords it brings back", async (t) => {
+    const at = new Date().toISOString();
+    await admin.call("Auth.UserChangePassword", { name: "ada", password: "third" });
+    await kvadm(["backup", "run", "--to", path("backup")]);
+    const { stderr } = await runProgram("kvadm", [
+      "backup",
+      "restore",
+      path("backup"),
+      "--at",
+      at,
+      "--out",
+      path("old"),
+    ]);
+    t.match(stderr, /changed later: ada;/);
   });
 
   const { stdout } = await kvadm(["audit"]);

@@ -30,7 +30,7 @@ const OF_ROLE: Errors = {
 /** etcd's users are kvd's principals, and its role root is kvd's admin. */
 export function authService(node: LocalNode, callers: Callers): Service<"Auth"> {
   const store = new Store(node, callers);
-  return { ...authMethods(store, callers), ...userMethods(store), ...roleMethods(store) };
+  return { ...authMethods(store, callers), ...userMethods(store), ...roleMethods(store, callers) };
 }
 
 function authMethods(store: Store, callers: Callers): Methods<"Auth"> {
@@ -46,9 +46,10 @@ function authMethods(store: Store, callers: Callers): Methods<"Auth"> {
     }),
     async AuthEnable(_, call) {
       const root = (await store.readAsAdmin(call)).get(ROOT);
+      // etcdctl answers this error by granting the role, and scripts rely on that.
+      if (root !== undefined && !isUnrestricted(root)) throw etcdError("rootRoleMissing");
       if (callers.needsPrincipal) return store.reply(call);
       if (root === undefined) throw etcdError("rootUserMissing");
-      if (!isUnrestricted(root)) throw etcdError("rootRoleMissing");
       return store.change(call, { kind: "set-auth", isEnabled: true });
     },
     async AuthDisable(_, call) {
@@ -107,7 +108,7 @@ function userMethods(store: Store): Methods<"User"> {
   };
 }
 
-function roleMethods(store: Store): Methods<"Role"> {
+function roleMethods(store: Store, { isEncrypted }: Callers): Methods<"Role"> {
   return {
     async RoleAdd({ name }, call) {
       await store.readAsAdmin(call);
@@ -117,7 +118,8 @@ function roleMethods(store: Store): Methods<"Role"> {
     async RoleGet({ role }, call) {
       const table = await store.read();
       if (!table.get(call.rights?.id ?? "")?.roles?.includes(role)) await store.readAsAdmin(call);
-      const grants = table.role(role);
+      // An encrypted cluster's first admin has the role root, although nobody has added it.
+      const grants = table.role(role) ?? (isEncrypted && role === ROOT ? [] : undefined);
       if (grants === undefined) throw etcdError("roleNotFound");
       return { ...store.reply(call), perm: grants.map(permissionOf) };
     },

@@ -63,7 +63,7 @@ export function keyRefusal(rights: Rights, wanted: KeyAccess): string | undefine
   if (role === undefined) return strangerRefusal(rights);
   if (grants !== undefined || role === "none") {
     if (covers(grants ?? [], wanted)) return undefined;
-    return `principal ${id} lacks ${wanted.access} access to some keys of this request; an admin can allow it with kvadm key update`;
+    return `principal ${id} lacks ${wanted.access} access to some keys of this request; name fewer keys, or ask an admin (kvadm key update)`;
   }
   if (wanted.access !== "read" && !isWritingRole(role))
     return `principal ${id} is read-only: this request needs the role read-write; ${ADVICE}`;

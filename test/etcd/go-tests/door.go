@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 )
 
 // The check answers each connection with the address of a door whose store is empty.
@@ -52,7 +53,8 @@ func (c *cluster) waitLeader(_ testing.TB, members []*member) int {
 	return -1
 }
 
-func (m *member) WaitOK(testing.TB) {}
+// A proxy restarts before its clients have noticed the stop, and they do not repeat a put on a dead connection.
+func (m *member) WaitOK(testing.TB) { time.Sleep(time.Second) }
 
 func (m *member) Stop(testing.TB) { m.grpcBridge.Close() }
 

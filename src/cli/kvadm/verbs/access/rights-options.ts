@@ -65,7 +65,6 @@ function withRole({ role: old, prefix, grants = [] }: PrincipalItem, role: Role)
 
 function prefixesOf(run: Run, option: string): readonly Uint8Array[] {
   const texts = run.args.texts(option);
-  if (run.args.has(option) && texts.length === 0) throw usageError(`--${option} needs a prefix`);
   if (texts.some((text) => text.includes(",")))
     print(run, {
       note: `kvadm: --${option} is one prefix, and its comma is a part of it; repeat the option for several\n`,
