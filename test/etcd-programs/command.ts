@@ -22,6 +22,7 @@ import { checkManualClients } from "./manual-clients.ts";
 import { checkMovedKubernetes } from "./moved-kubernetes.ts";
 import { checkPatroni, POSTGRES_BIN } from "./patroni.ts";
 import { Site } from "./site.ts";
+import { checkSwappedKubernetes, checkSwappedPatroni } from "./swaps.ts";
 import { checkTraefik } from "./traefik.ts";
 
 const USAGE = `npm run check -- etcd-programs [--only NAME]... [--keep]
@@ -38,8 +39,11 @@ the PATH is skipped. --keep leaves the directories and logs of the parts that pa
   lost        kubernetes-server, kubernetes-client (conda-forge)
   kube-undo   age (Debian); kubernetes-server, kubernetes-client (conda-forge)
   kubernetes  kubernetes-server, kubernetes-client (conda-forge)
-  move        the same, and etcd-server (Debian)`;
+  move        the same, and etcd-server (Debian)
+  swap-kube   as kubernetes, and etcd-server, etcd-client, openssl (Debian)
+  swap-pg     as patroni, and those three`;
 
+const SWAP_PROGRAMS = ["etcd", "etcdctl", "openssl"];
 const PART_MINUTES_MAX = 30;
 
 interface Part {
@@ -78,6 +82,16 @@ const PARTS: readonly Part[] = [
     name: "kubernetes",
     check: checkKubernetes,
     lacks: () => absent("kube-apiserver", "kube-controller-manager", "kubectl"),
+  },
+  {
+    name: "swap-kube",
+    check: checkSwappedKubernetes,
+    lacks: () => absent("kube-apiserver", "kubectl", ...SWAP_PROGRAMS),
+  },
+  {
+    name: "swap-pg",
+    check: checkSwappedPatroni,
+    lacks: () => [...absent("patroni", join(POSTGRES_BIN, "postgres"), ...SWAP_PROGRAMS), !IS_ROOT && "root"],
   },
   { name: "move", check: checkMovedKubernetes, lacks: () => absent("kube-apiserver", "kubectl", "etcd") },
 ];

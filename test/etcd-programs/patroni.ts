@@ -23,9 +23,11 @@ const OUTAGE_MS = 1000 * (TIMES.retry_timeout + 3 * TIMES.loop_wait);
 export async function checkPatroni(site: Site): Promise<void> {
   const kvd = await KvdCluster.start(site);
   await site.run("apps", `chmod a+rX . prod ${AUTHORITY}`);
-  const primary = await startMember(site, "db1", "primary");
+  const [username, password] = site.read(TOKEN).trim().split(".");
+  const login = { cacert: AUTHORITY, username, password };
+  const primary = await startMember(site, "db1", "primary", login);
   await sql(site, "db1", "create table kept as select 42 as answer");
-  await startMember(site, "db2", "replica");
+  await startMember(site, "db2", "replica", login);
   site.say("db1 is the primary, and db2 its replica");
   // Patroni uses one door at a time. So each node dies once, and one of them is the leader then.
   const leader = await kvd.leader();
@@ -44,9 +46,10 @@ export async function checkPatroni(site: Site): Promise<void> {
   site.say("db1 was unplugged and demoted itself; db2 took over, with the data");
 }
 
-async function startMember(site: Site, name: Database, role: string): Promise<Daemon> {
+/** `login` has further settings of the section `etcd3`. */
+export async function startMember(site: Site, name: Database, role: string, login: object): Promise<Daemon> {
   await site.run(name, `install -d -o postgres ${name}`);
-  site.write(`${name}.yaml`, JSON.stringify(settingsOf(site, name)));
+  site.write(`${name}.yaml`, JSON.stringify(settingsOf(site, name, login)));
   const daemon = site.start(
     name,
     name,
@@ -59,15 +62,14 @@ async function startMember(site: Site, name: Database, role: string): Promise<Da
   return daemon;
 }
 
-function settingsOf(site: Site, name: Database): object {
-  const [username, password] = site.read(TOKEN).trim().split(".");
+function settingsOf(site: Site, name: Database, login: object): object {
   const home = join(site.directory, name);
   const at = (port: number) => ({ listen: `0.0.0.0:${port}`, connect_address: `${ADDRESSES[name]}:${port}` });
   const trusted = ["local all all trust", "host all all all trust", "host replication all all trust"];
   return {
     scope: "check",
     name,
-    etcd3: { hosts: DOORS.join(","), protocol: "https", cacert: AUTHORITY, username, password },
+    etcd3: { hosts: DOORS.join(","), protocol: "https", ...login },
     restapi: at(8008),
     bootstrap: { dcs: TIMES, initdb: ["no-sync"], pg_hba: trusted },
     postgresql: {
@@ -81,7 +83,7 @@ function settingsOf(site: Site, name: Database): object {
   };
 }
 
-async function hasRole(site: Site, name: Database, role: string): Promise<boolean> {
+export async function hasRole(site: Site, name: Database, role: string): Promise<boolean> {
   return (await site.httpStatus(`http://${ADDRESSES[name]}:8008/${role}`)) === 200;
 }
 

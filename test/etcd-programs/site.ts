@@ -36,7 +36,7 @@ export interface Daemon {
   log(): string;
   /** Throws, with the end of its log, if it has ended. */
   demandRunning(): void;
-  kill(): Promise<void>;
+  kill(signal?: NodeJS.Signals): Promise<void>;
 }
 
 /** Machines in network namespaces, which share one directory. All programs end with the network. */
@@ -90,9 +90,9 @@ export class Site {
         if (outer.exitCode !== null || outer.signalCode !== null)
           throw new Error(`${name} has ended: ${log().slice(-500)}`);
       },
-      async kill() {
+      async kill(signal = "SIGKILL") {
         const inner = onlyChildOf(outer.pid);
-        if (inner !== undefined) process.kill(inner, "SIGKILL");
+        if (inner !== undefined) process.kill(inner, signal);
         await ended;
       },
     };
