@@ -9,7 +9,7 @@ import { formatNodeFile, type NodePlan } from "./node-file.ts";
 
 const SEED_BYTES = 32;
 /** The id of a cluster's first principal. */
-const FOUNDER = "admin";
+export const FOUNDER = "admin";
 export const ADMIN_KEY_FILE = "admin.key";
 
 /** The initial secrets of an encrypted cluster: one file for each machine, and the admin's key. */

@@ -11,8 +11,8 @@ import { randomTrip } from "./random-trip.ts";
 const USAGE = `npm run check -- etcd-move [--trips 10] [--seed 1] [--mebibytes 2048] [--value-bytes 4096]
 
 Moves a store from the etcd on the PATH to kvd and back, with random changes in between, and compares its
-keys, leases and history after each move. Then it moves a large store, and measures the memory of kvadm and
-of the door. That needs Linux, and a disk with eight times the store's size.`;
+keys, leases, users and history after each move. Then it moves a large store, and measures the memory of
+kvadm and of the door. That needs Linux, and a disk with eight times the store's size.`;
 
 const MIB = 2 ** 20;
 const MEMORY_MIB_MAX = 500;

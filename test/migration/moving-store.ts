@@ -62,11 +62,12 @@ export class MovingStore {
     );
   }
 
-  async save(urls: readonly string[]): Promise<void> {
+  async save(urls: readonly string[], ...flags: string[]): Promise<void> {
     await outputOf([
       "etcdctl",
       `--endpoints=${urls}`,
       `--dial-timeout=${WAIT_MS_MAX}ms`,
+      ...flags,
       "snapshot",
       "save",
       this.file,

@@ -15,6 +15,7 @@ export async function randomTrip(store: MovingStore, seed: number, changes: numb
   const random = new SeededRandom(seed);
   const toEtcd = () => store.save(store.kvd.doorUrls()).then(() => store.toEtcd());
   for (const move of [() => store.toKvd(seed % 2 === 0 ? "member" : "snapshot"), toEtcd]) {
+    await addUser(store.client, random);
     const middle = await change(store.client, random, changes / 2);
     const revision = await change(store.client, random, changes / 2);
     if (random.isLucky(0.5))
@@ -53,6 +54,31 @@ async function change(client: GrpcClient, random: SeededRandom, count: number): 
   return (random.isLucky(0.5) ? put : await client.call("KV.DeleteRange", last)).header?.revision ?? 0;
 }
 
+async function addUser(client: GrpcClient, random: SeededRandom): Promise<void> {
+  const [name, role] = [`zoe@${random.between(0, 1e9)}`, `équipe:${random.between(0, 1e9)}`];
+  await client.call("Auth.RoleAdd", { name: role });
+  for (const [first, rangeEnd] of [[], [0], [200]].entries()) {
+    const permType = random.pick(["READ", "WRITE", "READWRITE"] as const);
+    const perm = {
+      permType,
+      key: Uint8Array.of(first, ...random.bytes(3)),
+      rangeEnd: Uint8Array.from(rangeEnd),
+    };
+    await client.call("Auth.RoleGrantPermission", { name: role, perm });
+  }
+  await client.call("Auth.UserAdd", { name, options: { noPassword: true } });
+  await client.call("Auth.UserGrantRole", { user: name, role: random.pick([role, role, "root"]) });
+}
+
+async function accessOf(client: GrpcClient): Promise<object> {
+  const access = new Map<string, unknown>();
+  for (const name of (await client.call("Auth.UserList", {})).users)
+    access.set(name, (await client.call("Auth.UserGet", { name })).roles);
+  for (const role of (await client.call("Auth.RoleList", {})).roles)
+    access.set(role, (await client.call("Auth.RoleGet", { role })).perm);
+  return access;
+}
+
 function refusal(error: unknown): undefined {
   if (!(error instanceof EtcdError) || error.code === "Unavailable" || error.code === "Internal") throw error;
 }
@@ -74,6 +100,7 @@ async function contentOf(client: GrpcClient, last: number): Promise<object> {
     kvs,
     past,
     leases,
+    access: await accessOf(client),
     events: await eventsOf(client, oldest + 1, last),
   };
 }

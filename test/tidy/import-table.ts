@@ -212,6 +212,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "etcd",
       "text",
       "files",
+      "settings",
       "monitor",
       "backup",
     ],

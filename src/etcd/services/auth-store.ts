@@ -1,5 +1,5 @@
 import { compareBytes, EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
-import { PRINCIPALS_MAX } from "../../base/limits.ts";
+import { GRANTS_BYTES_MAX, PRINCIPALS_MAX } from "../../base/limits.ts";
 import { KEYLESS_VERIFIER } from "../../base/verifier.ts";
 import { keyAfter } from "../../client/arguments/key-bytes.ts";
 import { passwordHashProblem, roleNameProblem, userNameProblem } from "../../kv/access/access-change.ts";
@@ -7,6 +7,7 @@ import { FIRST_KEY, type Grant } from "../../kv/access/grants.ts";
 import { extended, isUnrestricted, ownGrants, type Principal, ROOT } from "../../kv/access/principal.ts";
 import { Principals, type StoredPrincipal } from "../../kv/access/principals.ts";
 import type { KeyInterval } from "../../kv/key-record.ts";
+import { grantedBytes } from "../../kv/operations/change-access.ts";
 import type { PrincipalRow } from "../../kv/state.ts";
 import type { Permission } from "../protocol/messages.generated.ts";
 import type { KeyRange } from "./intervals.ts";
@@ -49,28 +50,32 @@ export function rolesOf(principal: Principal): readonly string[] {
   return [...(principal.roles ?? []), ...(isUnrestricted(principal) ? [ROOT] : [])].sort();
 }
 
-/** The rows depend only on the store, and ascend as on disk. `leftOut` has a sentence for each thing that does not fit. */
-export function rowsOfAuthStore(store: AuthStore): { rows: PrincipalRow[]; leftOut: string[] } {
+/** The rows depend only on the store, and ascend as on disk. `onMisfit` gets whatever is beyond a limit. */
+export function rowsOfAuthStore(
+  store: AuthStore,
+  onMisfit: (name: string, reason: string) => void,
+): PrincipalRow[] {
   const table = new Principals([]);
-  const leftOut: string[] = [];
-  const fits = (what: string, name: string, problem: string | undefined): boolean => {
+  const fits = (name: string, problem: string | undefined): boolean => {
     const isFull = table.size >= PRINCIPALS_MAX && name !== ROOT;
     const reason = isFull ? `a cluster holds ${PRINCIPALS_MAX} users and roles` : problem;
-    if (reason !== undefined) leftOut.push(`the ${what} ${JSON.stringify(name)} is left out: ${reason}`);
+    if (reason !== undefined) onMisfit(name, reason);
     return reason === undefined;
   };
   table.setAuth(store.isEnabled);
   for (const { name, permissions } of store.roles)
-    if (fits("role", name, roleNameProblem(name))) table.setRole(name, permissions.map(grantOf));
+    if (fits(name, roleNameProblem(name))) table.setRole(name, permissions.map(grantOf));
   for (const { name, passwordHash, roles: all } of store.users) {
-    if (!fits("user", name, userNameProblem(name) ?? passwordHashProblem(passwordHash))) continue;
+    if (!fits(name, userNameProblem(name) ?? passwordHashProblem(passwordHash))) continue;
     const role = all.includes(ROOT) ? "admin" : "none";
     const roles = all.filter((one) => one !== ROOT && table.role(one) !== undefined).sort();
     const user = { role, prefix: EMPTY_BYTES, verifier: KEYLESS_VERIFIER, former: undefined } as const;
     table.set(name, extended(user, { roles, passwordHash }));
   }
+  if (grantedBytes(table) > GRANTS_BYTES_MAX)
+    onMisfit("permissions", `together they may take ${GRANTS_BYTES_MAX} bytes`);
   const keyOf = ({ id }: PrincipalRow): Uint8Array => new TextEncoder().encode(id);
-  return { rows: table.takeRows().sort((left, right) => compareBytes(keyOf(left), keyOf(right))), leftOut };
+  return table.takeRows().sort((left, right) => compareBytes(keyOf(left), keyOf(right)));
 }
 
 /** etcd's users have rights only through roles, so a principal's own rights become the role `kvd:ID`. */

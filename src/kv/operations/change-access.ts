@@ -107,8 +107,7 @@ function limitFailure(change: AccessChange, principals: Principals): Failure | u
       `the cluster has reached its limit of ${PRINCIPALS_MAX} principals and roles; remove unused ones`,
     );
   const added = addedBytes(change, principals);
-  const total = principals.rows().reduce((sum, { principal }) => sum + bytesOf(principal), added);
-  if (added <= 0 || total <= GRANTS_BYTES_MAX) return undefined;
+  if (added <= 0 || grantedBytes(principals) + added <= GRANTS_BYTES_MAX) return undefined;
   return badRequest(
     `all grants together may take ${GRANTS_BYTES_MAX} bytes; remove unused ones, or grant prefixes instead of keys`,
   );
@@ -128,4 +127,9 @@ function bytesOf({ grants = [], roles = [] }: Pick<Principal, "grants" | "roles"
 
 function roleNotFound(name: string): Failure {
   return failure("principal_not_found", "not_applied", `there is no role ${name.slice(0, 128)}`);
+}
+
+/** What all principals and roles together count against GRANTS_BYTES_MAX. */
+export function grantedBytes(principals: Principals): number {
+  return principals.rows().reduce((sum, { principal }) => sum + bytesOf(principal), 0);
 }

@@ -105,14 +105,19 @@ async function survey(importing: Importing): Promise<{ content: Content; keysOfL
 }
 
 async function leftBehind(source: EtcdSource, copiedLeases: number): Promise<readonly string[]> {
-  const leases = await source.leaseCount();
+  const { leases, users, roles } = await source.inventory();
+  const named = (kind: string, names: readonly string[] | undefined) =>
+    names === undefined
+      ? `any ${kind}`
+      : names.length > 0 && `the ${kind} ${names.map((name) => JSON.stringify(name)).join(", ")}`;
   return [
     "the keys' revisions, versions and history",
     copiedLeases > 0 && `the ids of ${copiedLeases} leases`,
     leases === undefined
       ? "any leases without keys"
-      : leases > copiedLeases && `${leases - copiedLeases} leases without keys`,
-    "any users and roles",
+      : leases.length > copiedLeases && `${leases.length - copiedLeases} leases without keys`,
+    named("users", users),
+    named("roles", roles),
   ].filter((part) => part !== false);
 }
 

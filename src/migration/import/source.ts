@@ -78,9 +78,15 @@ export class EtcdSource {
     return TTL < 0 ? undefined : 1000 * Math.min(TTL + 1, grantedTTL);
   }
 
-  /** Undefined if etcd does not tell this user. */
-  async leaseCount(): Promise<number | undefined> {
-    return (await this.#call("Lease.LeaseLeases", {}).catch(() => undefined))?.leases.length;
+  /** What etcd holds besides keys. A list is undefined if etcd does not show it to this user. */
+  async inventory() {
+    const ask = <Name extends MethodName>(name: Name, request: RequestOf<Name>) =>
+      this.#call(name, request).catch(() => undefined);
+    return {
+      leases: (await ask("Lease.LeaseLeases", {}))?.leases,
+      users: (await ask("Auth.UserList", {}))?.users,
+      roles: (await ask("Auth.RoleList", {}))?.roles,
+    };
   }
 
   close(): void {

@@ -1,10 +1,14 @@
 import type { Job } from "../../base/job.ts";
 import { TTL_MS_MAX } from "../../base/limits.ts";
+import { type AuthStore, rowsOfAuthStore } from "../../etcd/services/auth-store.ts";
+import { ROOT } from "../../kv/access/principal.ts";
 import { leaseIdsOf, showEtcdLeaseId, wideIdOf } from "../../kv/lease-id.ts";
-import type { Lease } from "../../kv/state.ts";
+import type { Lease, PrincipalRow } from "../../kv/state.ts";
+import { FOUNDER } from "../../settings/cluster-secrets.ts";
 import { damaged, SnapshotFileError } from "../../storage/snapshots/snapshot-file.ts";
 import { BoltReader, type FoundRow } from "../bolt/bolt-reader.ts";
 import { Census } from "../census.ts";
+import { readAuthBuckets } from "./auth-buckets.ts";
 import { COMPACTION_ROWS, decodeRow, readRevisionKey } from "./buckets.ts";
 import { type EtcdFile, verifiedHash } from "./etcd-file.ts";
 import { EtcdKeys } from "./etcd-keys.ts";
@@ -23,6 +27,8 @@ export interface EtcdStore {
   readonly keys: EtcdKeys;
   /** Their time counts from 0, as in a cluster whose time has not begun. */
   readonly leases: ReadonlyMap<number, Lease>;
+  readonly auth: AuthStore;
+  readonly principals: readonly PrincipalRow[];
   readonly census: Census;
 }
 
@@ -49,7 +55,18 @@ export async function readEtcdStore(file: EtcdFile, scratch: ScratchFile, job: J
   }
   if (orphans > 0)
     job.onNote(`${orphans} keys name a lease that the file lacks; as in etcd, they never expire`);
-  return { file, hash, hasHash: bolt.hasHash, raftIndex, floor, keys, leases, census };
+  const auth = readAuthBuckets(bolt);
+  const principals = rowsOfAuthStore(auth, (name, reason) => census.addMisfit(Buffer.from(name), reason));
+  noteReplacedUser(auth, job);
+  return { file, hash, hasHash: bolt.hasHash, raftIndex, floor, keys, leases, auth, principals, census };
+}
+
+function noteReplacedUser(auth: AuthStore, job: Job): void {
+  if (auth.users.some(({ name, roles }) => name === FOUNDER && !roles.includes(ROOT)))
+    job.onNote(
+      `an encrypted cluster replaces the user "${FOUNDER}" by its own admin: the password is lost, ` +
+        "and a certificate with that name gets all rights; give the user another name in etcd first",
+    );
 }
 
 function readMeta(rows: Iterable<FoundRow>): Pick<EtcdStore, "floor" | "raftIndex"> {

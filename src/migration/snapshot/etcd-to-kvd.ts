@@ -39,7 +39,7 @@ export function stateFromEtcd(store: EtcdStore, membership: Membership, crypto: 
   };
 }
 
-function metaOf({ keys, leases, census, floor }: EtcdStore): MachineMeta {
+function metaOf({ keys, leases, principals, census, floor }: EtcdStore): MachineMeta {
   return {
     ...FRESH_META,
     clusterVersion: CLUSTER_0_4,
@@ -48,11 +48,19 @@ function metaOf({ keys, leases, census, floor }: EtcdStore): MachineMeta {
     keyCount: census.keys,
     expiryCount: census.leasedKeys,
     leaseCount: leases.size,
+    principalCount: principals.length,
     ...(floor > 0 && { floor }),
   };
 }
 
-async function* stateRows({ file, keys, leases, census }: EtcdStore): AsyncGenerator<StateRow | ReplacedRow> {
+async function* stateRows({
+  file,
+  keys,
+  leases,
+  principals,
+  census,
+}: EtcdStore): AsyncGenerator<StateRow | ReplacedRow> {
+  yield* principals;
   for (const [id, lease] of leases) yield { table: "leases", id, lease };
   for await (const item of keys.current("restored")) {
     const { key } = item;

@@ -4,7 +4,9 @@ import { EXIT_CODES } from "../../base/exit-codes.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Job } from "../../base/job.ts";
 import { ProgramError } from "../../base/program-error.ts";
+import { authStoreOf } from "../../etcd/services/auth-store.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
+import type { Principal } from "../../kv/access/principal.ts";
 import { OwnedShards } from "../../kv/shards/owned-shards.ts";
 import type { Row } from "../../kv/slot-effects.ts";
 import type { ReplacedRow } from "../../kv/state.ts";
@@ -14,23 +16,22 @@ import { decodeStoredRow } from "../../storage/format/stored-row.ts";
 import { damaged } from "../../storage/snapshots/snapshot-file.ts";
 import { joinChunks } from "../../storage/snapshots/state-build.ts";
 import { type Buckets, type NewRow, newRow } from "../bolt/bolt-writer.ts";
+import { authBuckets } from "./auth-buckets.ts";
 import { COMPACTION_ROWS, revisionKey } from "./buckets.ts";
 import { KeyBucket } from "./key-bucket.ts";
 import { LeaseBucket } from "./lease-bucket.ts";
 import type { ScratchFile } from "./scratch-file.ts";
 
-const TABLES: readonly RowTable[] = ["keys", "events", "replaced", "leases", "expiries"];
+const TABLES: readonly RowTable[] = ["keys", "events", "replaced", "leases", "expiries", "principals"];
 
 /** etcd's tools expect these, and fill them when they restore the file. */
 const EMPTY_BUCKETS = { alarm: [], cluster: [], members: [], members_removed: [] };
-
-type Progress = Omit<Job, "onNote">;
 
 /** Converts a snapshot of home. The buckets are valid while the scratch file is open, which grows to about the snapshot's size. */
 export async function etcdBuckets(
   snapshot: SnapshotStream,
   scratch: ScratchFile,
-  job: Progress,
+  job: Job,
 ): Promise<Buckets> {
   const { machine } = snapshot.manifest;
   if (!new OwnedShards(GROUP_ZERO, machine.sharding).isWhole) {
@@ -40,13 +41,26 @@ export async function etcdBuckets(
   }
   const keys = new KeyBucket(machine, scratch, job.signal);
   const leases = new LeaseBucket(machine.timeMs);
+  const principals = new Map<string, Principal | undefined>();
   for await (const row of rowsOf(snapshot, job)) {
-    if (row.table === "leases" || row.table === "expiries") leases.add(row);
+    if (row.table === "principals") principals.set(row.id, row.principal);
+    else if (row.table === "leases" || row.table === "expiries") leases.add(row);
     else if (row.table === "keys" || row.table === "events" || row.table === "replaced") await keys.add(row);
   }
   job.onProgress(undefined, "the keys are being sorted");
   await keys.finish((key, leaseId) => leases.newLeaseOf(key, leaseId));
-  return { ...EMPTY_BUCKETS, key: keys, lease: leases, meta: { [Symbol.iterator]: () => metaRows(keys) } };
+  const auth = authStoreOf(
+    [...principals].flatMap(([id, principal]) => (principal ? { id, principal } : [])),
+  );
+  if (!auth.isEnabled && auth.users.length > 0)
+    job.onNote("etcd will not check the users' passwords and rights until you run etcdctl auth enable");
+  return {
+    ...EMPTY_BUCKETS,
+    ...authBuckets(auth),
+    key: keys,
+    lease: leases,
+    meta: { [Symbol.iterator]: () => metaRows(keys) },
+  };
 }
 
 /** The writer reads this bucket after `key`. */
@@ -55,10 +69,7 @@ function* metaRows({ compacted }: KeyBucket): Generator<NewRow> {
     for (const name of COMPACTION_ROWS) yield newRow(Buffer.from(name), revisionKey(compacted));
 }
 
-async function* rowsOf(
-  { manifest, chunks }: SnapshotStream,
-  job: Progress,
-): AsyncGenerator<Row | ReplacedRow> {
+async function* rowsOf({ manifest, chunks }: SnapshotStream, job: Job): AsyncGenerator<Row | ReplacedRow> {
   const crypto = new SystemCrypto();
   let progress = STREAM_START;
   for await (const chunk of chunks) {

@@ -72,5 +72,9 @@ async function convert(
       `kvd: etcd's file needs ${Math.ceil(neededBytes / MIB)} MiB of free space on this node's disk; ${advice}`,
     );
   }
-  return etcdBuckets({ manifest, chunks: pulled.chunks() }, scratch, { signal, onProgress: () => {} });
+  return etcdBuckets({ manifest, chunks: pulled.chunks() }, scratch, {
+    signal,
+    onProgress: () => {},
+    onNote: () => {},
+  });
 }

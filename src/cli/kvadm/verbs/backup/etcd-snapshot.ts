@@ -33,7 +33,7 @@ export async function withEtcdStore<Value>(
 
 /** What `inspect` and `verify` print. */
 export function etcdStoreResult(kind: string, store: EtcdStore): Result {
-  const { file, hash, hasHash, raftIndex, keys, leases, census } = store;
+  const { file, hash, hasHash, raftIndex, keys, leases, auth, census } = store;
   const json = {
     format: "etcd",
     raft_index: raftIndex,
@@ -41,6 +41,9 @@ export function etcdStoreResult(kind: string, store: EtcdStore): Result {
     compacted: keys.compacted,
     keys: census.keys,
     leases: leases.size,
+    users: auth.users.length,
+    roles: auth.roles.length,
+    auth_enabled: auth.isEnabled,
     bytes: file.bytes,
     hash: hash.toString("hex"),
     hash_verified: hasHash,
@@ -54,6 +57,7 @@ export function etcdStoreResult(kind: string, store: EtcdStore): Result {
     ["revision", `${json.revision}, changes known above ${json.compacted}`],
     ["keys", `${json.keys}`],
     ["leases", `${json.leases}`],
+    ["users", `${json.users}, with ${json.roles} roles; authentication is ${auth.isEnabled ? "on" : "off"}`],
     [
       "size",
       `${formatBytes(json.bytes)}, of which the current keys and values have ${formatBytes(census.bytes)}`,

@@ -6,6 +6,7 @@ import { KEY_BYTES_MAX } from "../../../../../src/base/limits.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { newRow } from "../../../../../src/migration/bolt/bolt-writer.ts";
+import { authBuckets } from "../../../../../src/migration/snapshot/auth-buckets.ts";
 import { encodeRow, revisionKey } from "../../../../../src/migration/snapshot/buckets.ts";
 import { snapshotOf } from "../../../../migration/bolt/bolt-files.ts";
 import { FakeTerminal } from "../../../fake-terminal.ts";
@@ -87,5 +88,19 @@ t.test("a key whose lease is missing stays, with a note", async (t) => {
     status: 0,
     stdout: /1 keys/,
     stderr: /1 keys name a lease that the file lacks/,
+  });
+});
+
+t.test("no user is dropped or replaced in silence", async (t) => {
+  const users = ["admin", "#1"].map((name) => ({ name, passwordHash: "", roles: [] }));
+  const file = await snapshotOf({
+    meta: [],
+    key: [],
+    ...authBuckets({ isEnabled: false, users, roles: [] }),
+  });
+  t.match(await run("restore", file), {
+    status: 5,
+    stderr: /replaces the user "admin".*'#1': a user's name must/s,
+    made: "nothing",
   });
 });

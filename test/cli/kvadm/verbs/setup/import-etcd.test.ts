@@ -149,9 +149,13 @@ t.test("with a real etcd", { skip: NO_ETCD, timeout: 600_000 }, async (t) => {
     const evidence = async () =>
       (await probeCluster(client, 60_000)).findings.map((one) => one.evidence).join();
     await grant(1000);
+    etcdctl("user add ada --no-password");
     await interrupted();
     t.match(await evidence(), /an import from etcd was interrupted/);
-    t.match(await copy(plain), { status: 0, stderr: /not copied: .*history; 1 leases without keys/ });
+    t.match(await copy(plain), {
+      status: 0,
+      stderr: /not copied: .*history; 1 leases without keys; the users "ada"\n/,
+    });
     t.notMatch(await evidence(), /import/);
   });
 
