@@ -18,13 +18,28 @@ export async function presentSidePosition({ client, job: { signal } }: Reader): 
 export async function sidePageAt(position: string, { client, job: { signal } }: Reader): Promise<SidePage> {
   const id = Number.parseInt(position, 10);
   const page = await client.operator.sideLog(id, { signal });
-  const [entry] = page.entries;
-  if (entry !== undefined && positionOf(id, entry) === position) return page;
+  const found = findIn(page, id, position);
+  if (found === "same") return page;
   throw new HistoryGap(
-    entry === undefined && page.newest > id
+    found === "forgotten"
       ? "the cluster's history no longer has the changes since the last backup"
       : "the cluster has another history than at the last backup: it was made anew, or set back",
   );
+}
+
+/** Whether the cluster never had the entry of a position. False if it may have forgotten that entry. */
+export async function hasOtherHistory(client: Reader["client"], position: string): Promise<boolean> {
+  const id = Number.parseInt(position, 10);
+  return findIn(await client.operator.sideLog(id), id, position) === "other";
+}
+
+function findIn(
+  { entries: [entry], newest }: SidePage,
+  id: number,
+  position: string,
+): "same" | "forgotten" | "other" {
+  if (entry === undefined) return newest > id ? "forgotten" : "other";
+  return positionOf(id, entry) === position ? "same" : "other";
 }
 
 /** Whether only the marks of backups follow the first entry. */

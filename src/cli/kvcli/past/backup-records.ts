@@ -1,5 +1,5 @@
 import { momentMsOf } from "../../../backup/restore/restore-plan.ts";
-import { toHex } from "../../../base/bytes.ts";
+import { isOtherCluster, withoutCountedLease } from "../../../backup/run/other-cluster.ts";
 import type { Client } from "../../../client/client.ts";
 import type { KeysOptions, RecordSource } from "../../../client/options.ts";
 import { watchedInterval } from "../../../client/watches/watches.ts";
@@ -7,9 +7,6 @@ import type { Run } from "../../shared/program/command.ts";
 import { runJob } from "../../shared/program/job.ts";
 import { print } from "../../shared/program/output.ts";
 import { type Restoring, restoredBackup } from "../../shared/syntax/backup-options.ts";
-
-/** Stands for a lease of another cluster, whose id may belong to an unrelated lease here. */
-const ENDED_LEASE = Number.MAX_SAFE_INTEGER;
 
 /** Gives `use` the keys as the backup in `--from` has them at `--at`, and that moment. */
 export async function withBackupRecords<Result>(
@@ -27,14 +24,11 @@ export async function withBackupRecords<Result>(
     restoredBackup(run, { ...backup, job, interval: watchedInterval(keys) }),
   );
   const moment = new Date(momentMsOf(plan));
-  const isForeign = plan.full.cluster_id !== toHex(client.clusterId);
+  const isForeign = await isOtherCluster(client, await client.revisions(keys), plan);
   const whose = isForeign ? "the backup is of another cluster, and" : "the backup";
   print(run, { note: `kvcli: ${whose} has ${state.keyCount} of these keys at ${moment.toISOString()}\n` });
   async function* records(): ReturnType<RecordSource> {
-    for (const item of state.keys()) {
-      const isEnded = isForeign && item.record.leaseId !== 0;
-      yield isEnded ? { ...item, record: { ...item.record, leaseId: ENDED_LEASE } } : item;
-    }
+    for (const item of state.keys()) yield isForeign ? withoutCountedLease(item) : item;
   }
   try {
     return await use(records, moment);

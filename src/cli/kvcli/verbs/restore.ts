@@ -118,10 +118,14 @@ async function restoreKeys(run: Run, client: Client, keys: KeysOptions, wanted: 
   await confirmRestore(run, "keys");
   const again = writes >= LONG_KEYS_MIN ? repeatOption(wanted, job) : undefined;
   if (again !== undefined) print(run, { note: `kvcli: if this is interrupted, repeat it with ${again}\n` });
-  const counts = await apply(job, report, writes + planned.leave);
+  const { expiring, ...counts } = await apply(job, report, writes + planned.leave);
   const result = appliedResult(job, counts);
   printResult(run, result);
   if (counts.put + counts.delete > 0) tellUndo(run, keys, job);
+  if (expiring > 0) {
+    const note = `kvcli: ${expiring} of the replaced keys got a TTL from the backup, which the undo keeps; a put removes it\n`;
+    print(run, { note });
+  }
   return result.status ?? EXIT_CODES.done;
 }
 
@@ -177,10 +181,16 @@ async function showPlan(run: Run, job: Restore, report: KeyReport): Promise<Coun
   return counts;
 }
 
-async function apply(job: Restore, report: KeyReport, total: number): Promise<Applied> {
-  const counts = { put: 0, delete: 0, leave: 0, changed: 0 };
+async function apply(
+  job: Restore,
+  report: KeyReport,
+  total: number,
+): Promise<Applied & { readonly expiring: number }> {
+  const counts = { put: 0, delete: 0, leave: 0, changed: 0, expiring: 0 };
   const resultOf = (step: RestoreStep): Result | undefined => {
     counts[step.action]++;
+    const { after, timeLeftMs } = step.difference;
+    if (step.action === "put" && after !== undefined && timeLeftMs !== undefined) counts.expiring++;
     if (step.action !== "leave" || step.reason !== "changed") return undefined;
     counts.changed++;
     return stepResult(step);

@@ -486,6 +486,33 @@ t.test("kvcli restores a prefix or a key from a backup, with its lifetime", asyn
   t.match(await restoreKeys("q --from @/nodes"), { status: 7, stderr: /has no backup/ });
 });
 
+t.test("a key from another history gets its lease only if that id cannot have repeated", async (t) => {
+  const counted = await client.grantLease({ ttlMs: HOUR_MS });
+  const random = await client.grantLease({ ttlMs: HOUR_MS, leaseId: 2_115_367_527_017_508 });
+  await client.put("l/counted", "", { leaseId: counted.leaseId });
+  await client.put("l/random", "", { leaseId: random.leaseId });
+  await backup("run --to @/leased");
+  const histories: Record<string, (record: BackupRecord) => BackupRecord> = {
+    restored: (record) => ({ ...record, cluster_id: "00" }),
+    longer: (record) => (record.index === 0 ? record : { ...record, to: 1e9 }),
+    anew: ({ side, ...record }) => ({ ...record, side: { from: `${side?.from}0`, to: `${side?.to}0` } }),
+  };
+  for (const [name, change] of Object.entries(histories)) {
+    copy("leased", "other-history");
+    for (const index of [0, 1]) forge("other-history", index, change);
+    await client.deleteRange({ prefix: "l/" });
+    const { stdout } = await restoreKeys("--prefix l/ --from @/other-history --yes");
+    t.match(stdout, /^leave l.counted .*\nput l.random /, name);
+  }
+});
+
+t.test("a restore tells of the TTLs that its undo would keep", async (t) => {
+  await client.put("mortal", "old", { ttlMs: HOUR_MS });
+  await backup("run --to @/mortal");
+  await client.put("mortal", "new");
+  t.match(await restoreKeys("mortal --from @/mortal --yes"), { stderr: /1 of the replaced keys got a TTL/ });
+});
+
 t.test("once clocks that were ahead are set back, a new full copy has the right times", async (t) => {
   await backup("run --to @/ahead");
   forge("ahead", 1, (record) => ({ ...record, until_ms: record.until_ms + HOUR_MS }));

@@ -1,0 +1,36 @@
+import { toHex } from "../../base/bytes.ts";
+import { hasCode } from "../../base/errors.ts";
+import type { Client } from "../../client/client.ts";
+import type { Revisions } from "../../client/options.ts";
+import type { RangeItem } from "../../wire/reply-messages.ts";
+import type { RestorePlan } from "../restore/restore-plan.ts";
+import { hasOtherHistory } from "./side-feed.ts";
+
+/** Every new cluster counts its leases from 1. Larger ids than this come from chance or from a clock, and do not repeat. */
+const COUNTED_LEASE_MAX = 2 ** 40;
+const ENDED_LEASE = Number.MAX_SAFE_INTEGER;
+
+/** Whether the cluster is known not to continue this backup. One that was made anew from its node files has the old id. */
+export async function isOtherCluster(
+  client: Client,
+  now: Revisions,
+  { full, changes }: RestorePlan,
+): Promise<boolean> {
+  const { to, side } = changes.at(-1) ?? full;
+  if (full.cluster_id !== toHex(client.clusterId)) return true;
+  if (typeof now === "number" && typeof to === "number" && now + 1 < to) return true;
+  try {
+    return side !== undefined && (await hasOtherHistory(client, side.to));
+  } catch (error) {
+    // Only admins may read the side log.
+    if (hasCode(error, "forbidden")) return false;
+    throw error;
+  }
+}
+
+/** Gives a key of another cluster an ended lease, if its lease's id may belong to an unrelated lease here. */
+export function withoutCountedLease(item: RangeItem): RangeItem {
+  const { leaseId } = item.record;
+  const isCounted = leaseId !== 0 && leaseId <= COUNTED_LEASE_MAX;
+  return isCounted ? { ...item, record: { ...item.record, leaseId: ENDED_LEASE } } : item;
+}
