@@ -106,6 +106,8 @@ export interface ObjectWish {
   readonly object: string;
   readonly namespace?: string | undefined;
   readonly from?: string;
+  /** Without `from`: undoes the last deletion that began below this revision. */
+  readonly before?: number;
   readonly roll_back?: boolean;
 }
 

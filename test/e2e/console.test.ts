@@ -244,6 +244,20 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await see(".value", /banner: \|\s+<img/);
   await isTidy("an object");
 
+  // The button of an earlier deletion undoes that one.
+  const twice = "/registry/configmaps/shop/twice";
+  for (const life of ["first", "second"]) {
+    await client.put(twice, life);
+    await client.delete(twice);
+  }
+  await page.goto(`${url}/#kubernetes?object=cm/twice`);
+  await page.locator(".timeline button").nth(1).press("Enter");
+  await see("dialog .primary", "Restore 1 object");
+  await page.locator("dialog .primary").press("Enter");
+  await see("dialog h2", "Restored");
+  await page.goto(`${url}/#keys?at=${twice}`);
+  await see(".value", "first");
+
   // The page follows the loss of the leader, of the majority, and of its own node.
   await press("1");
   await see(".plot", /Processor.*used \d/);

@@ -28,6 +28,7 @@ const TIMELINE: readonly Parameter[] = [
 ];
 const RESTORE: readonly Parameter[] = [
   { name: "from", ...WHOLE, describe: "the revision to restore; by default the one before the deletion" },
+  { name: "before", ...WHOLE, describe: "undoes the last deletion that began below this revision" },
   { name: "seen", ...WHOLE, describe: "from the plan: an object that has changed since then is left" },
   { name: "roll_back", kind: "flag", describe: "also restores objects that exist" },
 ];
@@ -108,7 +109,9 @@ async function restore(registry: Registry, input: Input): Promise<ObjectPlanRepo
   if (input.method === "POST" && seen === undefined)
     throw badRequest("get the plan first, and pass its from and seen");
   const target = await targetOf(registry, typedIn(input));
-  const from = wholeIn(input, "from") ?? (await deletionInHistory(registry, target)).revision - 1;
+  const from =
+    wholeIn(input, "from") ??
+    (await deletionInHistory(registry, target, wholeIn(input, "before"))).revision - 1;
   const wish = { target, from, rollsBack: input.query.flag("roll_back"), objectsMax: OBJECTS_MAX };
   const plan = await planObjects(registry, { ...wish, ...(seen !== undefined && { seen }) });
   const { puts, left } = input.method === "POST" ? await applyObjects(registry, plan) : plan;

@@ -35,7 +35,7 @@ const SHORT_NAMES: Readonly<Record<string, string>> = {
   certificatesigningrequest: "csr",
   configmap: "cm",
   cronjob: "cj",
-  customresourcedefinition: "crd",
+  customresourcedefinition: "crd crds",
   daemonset: "ds",
   deployment: "deploy",
   endpoints: "ep",
@@ -67,7 +67,10 @@ export const BUILT_IN_KINDS: ReadonlyMap<string, Kind> = new Map(
       const singular = kind.toLowerCase();
       const plural = `${singular.replace(/s$/, "se").replace(/y$/, "ie")}s`;
       const folder = FOLDERS[singular] ?? plural;
-      return [folder, { folder, isNamespaced, words: [singular, plural, SHORT_NAMES[singular] ?? singular] }];
+      return [
+        folder,
+        { folder, isNamespaced, words: [singular, plural, ...(SHORT_NAMES[singular]?.split(" ") ?? [])] },
+      ];
     },
   ),
 );

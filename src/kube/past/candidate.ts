@@ -1,6 +1,7 @@
 import type { RestoreStep } from "../../client/replies.ts";
 import { haveSameValue } from "../../kv/history/past-differences.ts";
 import { fieldChanges, isNoise } from "../objects/field-changes.ts";
+import { manifestOf } from "../objects/manifest.ts";
 import { isTransient, type ObjectName, SERVICES } from "../objects/names.ts";
 import { firstFieldLines } from "../objects/object-text.ts";
 import { isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
@@ -20,8 +21,17 @@ export const REASONS = {
 } as const;
 export type Reason = keyof typeof REASONS;
 
+export const NODE_PORT = "node port";
+
 /** These objects record their node or volume, which an older state would make them forget. */
 const BOUND_FOLDERS = ["pods", "persistentvolumeclaims", "persistentvolumes"];
+
+export interface RestoreMode {
+  /** Whether an object that still exists gets its old state too. */
+  readonly rollsBack: boolean;
+  /** Whether the objects go to `kubectl apply`, without their uids and addresses. */
+  readonly asManifests?: boolean;
+}
 
 export interface Owned {
   /** Undefined if its value cannot be read. */
@@ -46,15 +56,14 @@ export interface Candidate extends Owned {
 }
 
 /** Undefined if there is nothing to put back: the object is new, or only its status differs. */
-export function candidateOf(name: ObjectName, step: RestoreStep, rollsBack: boolean): Candidate | undefined {
+export function candidateOf(name: ObjectName, step: RestoreStep, mode: RestoreMode): Candidate | undefined {
   const { before, after } = step.difference;
   if (before === undefined || haveSameValue(before, after)) return undefined;
   const [old, now] = [objectIn(before), objectIn(after)];
   const fate = after === undefined ? "deleted" : fateOf(old, now);
   const changes = fate === "changed" && old && now ? fieldChanges(now, old) : undefined;
   if (changes?.every(isNoise) && !isTerminating(old)) return undefined;
-  const reason =
-    reasonToLeave(name, old, fate, rollsBack) ?? (step.action === "leave" ? "leased" : undefined);
+  const reason = reasonToLeave(name, old, fate, mode) ?? (step.action === "leave" ? "leased" : undefined);
   const fields = reason === undefined ? (changes ?? []).filter((change) => !isNoise(change)) : [];
   return {
     name,
@@ -63,7 +72,7 @@ export function candidateOf(name: ObjectName, step: RestoreStep, rollsBack: bool
     ...ownedOf(old),
     bytes: before.value.length + (after?.value.length ?? 0),
     fields: firstFieldLines(fields),
-    addresses: name.folder === SERVICES ? addressesOf(old) : [],
+    addresses: name.folder === SERVICES ? addressesOf(old && mode.asManifests ? manifestOf(old) : old) : [],
     volume: textAt(old, "spec", "volumeName"),
   };
 }
@@ -82,12 +91,12 @@ function reasonToLeave(
   name: ObjectName,
   old: Fields | undefined,
   fate: Candidate["fate"],
-  rollsBack: boolean,
+  { rollsBack, asManifests }: RestoreMode,
 ): Reason | undefined {
   if (isRemade(name, old)) return "remade";
   if (isTerminating(old)) return "terminating";
-  if (fate === "replaced") return fate;
   const mayRollBack = rollsBack && !hasController(old) && !BOUND_FOLDERS.includes(name.folder);
+  if (fate === "replaced") return mayRollBack && asManifests ? undefined : fate;
   return fate === "changed" && !mayRollBack ? "exists" : undefined;
 }
 
@@ -115,6 +124,6 @@ export function addressesOf(service: Fields | undefined): readonly string[] {
     ...listAt(spec, "clusterIPs").flatMap((ip) =>
       typeof ip === "string" && ip !== "None" ? `address ${ip}` : [],
     ),
-    ...new Set(ports.flatMap((port) => (typeof port === "number" ? `node port ${port}` : []))),
+    ...new Set(ports.flatMap((port) => (typeof port === "number" ? `${NODE_PORT} ${port}` : []))),
   ];
 }

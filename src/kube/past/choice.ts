@@ -10,17 +10,15 @@ import {
   pathOf,
 } from "../objects/names.ts";
 import { isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
-import { type Candidate, candidateOf, type Owned, ownedOf } from "./candidate.ts";
+import { type Candidate, candidateOf, type Owned, ownedOf, type RestoreMode } from "./candidate.ts";
 import { Ownership } from "./ownership.ts";
 import { keyOf, nameOf, namespacedKinds, type Registry } from "./registry.ts";
 
 /** A plan keeps a `Candidate` in memory for each. */
 const CANDIDATES_MAX = 500_000;
 
-export interface Wish {
+export interface Wish extends RestoreMode {
   readonly target: ObjectName;
-  /** Whether an object that still exists gets its old state too. */
-  readonly rollsBack: boolean;
   /** A lower limit for the objects that differ. */
   readonly objectsMax?: number;
 }
@@ -52,7 +50,7 @@ export async function choose(
 async function candidatesIn(
   registry: Registry,
   steps: AsyncIterable<RestoreStep>,
-  { target, rollsBack, objectsMax = CANDIDATES_MAX }: Wish,
+  { target, objectsMax = CANDIDATES_MAX, ...mode }: Wish,
 ): Promise<readonly Candidate[]> {
   const namespace = namespaceOf(target);
   const candidates: Candidate[] = [];
@@ -60,7 +58,7 @@ async function candidatesIn(
     const name = nameOf(registry, step.difference.key);
     // No object owns one in another namespace.
     if (name === undefined || (namespace && name.namespace && name.namespace !== namespace)) continue;
-    const candidate = candidateOf(name, step, rollsBack);
+    const candidate = candidateOf(name, step, mode);
     if (candidate !== undefined && candidates.push(candidate) > objectsMax)
       throw misuse(
         `more than ${objectsMax} objects differ from then; kvcli kube restore takes ${CANDIDATES_MAX}, and kvcli restore any number`,

@@ -11,21 +11,38 @@ export function isPartOfDeletion(record: Pick<KeyRecord, "value"> | undefined): 
   return record === undefined || isTerminating(objectIn(record));
 }
 
-/** The change that began the object's last deletion. Throws `bad_request` if the history has none. */
-export async function deletionInHistory(registry: Registry, target: ObjectName): Promise<KeyChange> {
+/** The change that began the object's last deletion, or the last one below the revision `before`. */
+export async function lastDeletion(
+  registry: Registry,
+  target: ObjectName,
+  before?: number,
+): Promise<KeyChange | "unreadable" | undefined> {
   const { client, signal } = registry;
-  const label = visible(fullLabelOf(target));
   let first: KeyChange | undefined;
   for await (const change of client.history(keyOf(registry, target), { signal })) {
+    if (before !== undefined && change.revision >= before) continue;
     const record = change.kind === "put" ? change.record : undefined;
-    if (record && hasContents(target) && !objectIn(record))
-      throw misuse(
-        `kvd cannot read ${label}, and so cannot tell when its deletion began; name a time with --at`,
-      );
+    if (record && hasContents(target) && !objectIn(record)) return "unreadable";
     if (isPartOfDeletion(record)) first = change;
     else if (first !== undefined) break;
   }
-  if (first !== undefined) return first;
+  return first;
+}
+
+/** Like `lastDeletion`, but throws `bad_request` if that finds no change. */
+export async function deletionInHistory(
+  registry: Registry,
+  target: ObjectName,
+  before?: number,
+): Promise<KeyChange> {
+  const { client, signal } = registry;
+  const label = visible(fullLabelOf(target));
+  const deletion = await lastDeletion(registry, target, before);
+  if (deletion === "unreadable")
+    throw misuse(
+      `kvd cannot read ${label}, and so cannot tell when its deletion began; name a time with --at`,
+    );
+  if (deletion !== undefined) return deletion;
   const { record } = await client.get(keyOf(registry, target), { signal });
   const advice = isPartOfDeletion(record)
     ? "check its name and namespace, or name a backup with --from"

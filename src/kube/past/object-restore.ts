@@ -58,7 +58,7 @@ export async function planObjects(registry: Registry, wish: RestoreWish): Promis
   const left = chosen.filter(({ reason }) => reason !== undefined);
   const isBlocked =
     puts.length === 0 && left.some(({ name, fate }) => fate !== "changed" && pathOf(name) === pathOf(target));
-  return { wish, restore, puts, rounds, left, warnings: await warningsOf(registry, puts), isBlocked };
+  return { wish, restore, puts, rounds, left, warnings: await warningsOf(registry, puts, wish), isBlocked };
 }
 
 async function oldRecord(

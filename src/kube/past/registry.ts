@@ -16,6 +16,8 @@ import { objectIn } from "../objects/stored-object.ts";
 import { at, listAt, textAt } from "../objects/tree.ts";
 
 const BUILT_IN_GROUP = /^(|apps|batch|policy|autoscaling|.*\.k8s\.io)$/;
+/** As in `deployments.v1.apps`. The name of a custom group may begin like this too. */
+const VERSION = /^v\d+((alpha|beta)\d+)?\./;
 
 /** The keys of one Kubernetes cluster, and the job that reads them. */
 export interface Registry extends Job {
@@ -58,19 +60,24 @@ export async function targetOf(
 }
 
 async function kindOf(registry: Registry, typed: string): Promise<Kind> {
-  const [word = "", group = ""] = typed.split(/\.(.*)/);
+  const [word = "", suffix = ""] = typed.split(/\.(.*)/);
+  const group = suffix.replace(VERSION, "");
   const builtIn = [...BUILT_IN_KINDS.values()].find(({ words }) => words.includes(word));
   if (builtIn !== undefined && group === "") return builtIn;
   const found: Kind[] = [];
   for await (const kind of customKinds(registry))
-    if (kind.words.includes(word) && (group === "" || kind.folder.startsWith(`${group}/`))) found.push(kind);
+    if (
+      kind.words.includes(word) &&
+      (group === "" || [group, suffix].some((one) => kind.folder.startsWith(`${one}/`)))
+    )
+      found.push(kind);
   if (found.length > 1) {
     const choices = found.map(({ folder }) => `${word}.${folder.split("/")[0]}`).join(" or ");
     throw misuse(visible(`several groups have the kind '${word}'; write ${choices}`));
   }
   const kind = found[0] ?? (BUILT_IN_GROUP.test(group) ? builtIn : undefined);
   if (kind !== undefined) return kind;
-  if (group.includes(".")) return { folder: `${group}/${word}`, isNamespaced: true, words: [word] };
+  if (suffix.includes(".")) return { folder: `${suffix}/${word}`, isNamespaced: true, words: [word] };
   throw misuse(
     `no kind is named '${visible(typed)}'; see kubectl api-resources, or write PLURAL.GROUP if its definition was deleted`,
   );

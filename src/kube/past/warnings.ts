@@ -2,19 +2,31 @@ import { fullLabelOf, labelOf, pathOf, SERVICES } from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
 import { objectIn } from "../objects/stored-object.ts";
 import { textAt } from "../objects/tree.ts";
-import { addressesOf, type Candidate } from "./candidate.ts";
+import { addressesOf, type Candidate, NODE_PORT, type RestoreMode } from "./candidate.ts";
 import { nameOf, type Registry } from "./registry.ts";
 
 /** What the return of these objects does not bring back, or may disturb. */
-export async function warningsOf(registry: Registry, puts: readonly Candidate[]): Promise<readonly string[]> {
+export async function warningsOf(
+  registry: Registry,
+  puts: readonly Candidate[],
+  { asManifests }: RestoreMode,
+): Promise<readonly string[]> {
   const returning = (folder: string) =>
     puts.filter((one) => one.name.folder === folder && one.fate !== "changed");
   const about = ([first, ...others]: readonly Candidate[], text: string): readonly string[] =>
     first ? [`${labelOf(first.name)}${others.length > 0 ? ` and ${others.length} more` : ""}: ${text}`] : [];
   const claims = returning("persistentvolumeclaims");
-  return [
+  const terminating = puts.filter(({ fate }) => fate === "terminating");
+  const ofManifests = () => [
+    ...about(terminating, "kubectl apply cannot stop the deletion; wait until it has ended"),
     ...about(
-      puts.filter(({ fate }) => fate === "terminating"),
+      claims.filter(({ volume }) => volume !== undefined),
+      "the claim gets a new uid and stays Pending; remove spec.claimRef.uid from its volume, or spec.volumeName from the manifest if the volume is gone",
+    ),
+  ];
+  const ofStoredBytes = async () => [
+    ...about(
+      terminating,
       "the deletion is still under way, and may take more objects; repeat this restore in a minute",
     ),
     ...about(
@@ -22,13 +34,20 @@ export async function warningsOf(registry: Registry, puts: readonly Candidate[])
       "kvd cannot read the value, so it puts the bytes back without a check of owners or of a deletion that had begun",
     ),
     ...about(
-      [...claims, ...returning("persistentvolumes")],
-      "a restore cannot bring back the content of a volume",
-    ),
-    ...about(
       await withLostVolumes(registry, claims),
       "the volume is deleted or bound to another claim, so Kubernetes will mark the claim as Lost",
     ),
+    ...about(
+      returning(SERVICES).filter(({ addresses }) => addresses.some((one) => one.startsWith(NODE_PORT))),
+      "Kubernetes needs up to three minutes to reserve the node port again, and until then may give it to a new Service",
+    ),
+  ];
+  return [
+    ...about(
+      [...claims, ...returning("persistentvolumes")],
+      "a restore cannot bring back the content of a volume",
+    ),
+    ...(asManifests ? ofManifests() : await ofStoredBytes()),
     ...about(returning("pods"), "the containers start anew, without their memory and local files"),
     ...about(returning("jobs"), "a Job that had not finished runs again"),
     ...(await takenAddresses(registry, puts)),

@@ -25,9 +25,10 @@ export async function changes(run: Run): Promise<ExitCode> {
 /** Returns their number. */
 function printChanges(run: KubeRun, since: Date): Promise<number> {
   const how = { isAll: run.args.flag("all"), showsSecrets: run.args.flag("show-secrets") };
+  const typed = run.args.flag("all-namespaces") ? { ...run.typed, namespace: undefined } : run.typed;
   return inRegistry(run, async (registry, clearProgress) => {
     const query = {
-      ...(await selectorOf(registry, run.typed)),
+      ...(await selectorOf(registry, typed)),
       ...(await spanSince(registry, since)),
       ...how,
     };

@@ -4,7 +4,7 @@ import { usageError } from "../../../base/program-error.ts";
 import { fullLabelOf, type ObjectName } from "../../../kube/objects/names.ts";
 import { visible } from "../../../kube/objects/object-text.ts";
 import { type Candidate, REASONS } from "../../../kube/past/candidate.ts";
-import { deletionInHistory } from "../../../kube/past/deletion.ts";
+import { deletionInHistory, lastDeletion } from "../../../kube/past/deletion.ts";
 import {
   applyObjects,
   firstOfEachKind,
@@ -34,7 +34,11 @@ export function restore(run: Run): Promise<ExitCode> {
 async function restoreAt(run: KubeRun, at: Date | undefined): Promise<ExitCode> {
   const { args, client, root } = run;
   const target = await inRegistry(run, (registry) => targetOf(registry, run.typed));
-  const wish = { target, rollsBack: at !== undefined && !args.flag("if-absent") };
+  const wish = {
+    target,
+    rollsBack: at !== undefined && !args.flag("if-absent"),
+    asManifests: args.flag("manifests"),
+  };
   const path = args.optionalPath("from");
   if (path === undefined) return carryOut(run, { ...wish, from: at ?? (await beforeDeletion(run, target)) });
   // Loaded on demand, because they bring LMDB.
@@ -49,6 +53,13 @@ async function beforeDeletion(run: KubeRun, target: ObjectName): Promise<number>
   const { revision, time } = await inRegistry(run, (registry) => deletionInHistory(registry, target));
   const when = time?.toISOString() ?? `revision ${revision}`;
   print(run, { note: `kvcli: the deletion of ${visible(fullLabelOf(target))} began at ${when}\n` });
+  const earlier = await inRegistry(run, (registry) => lastDeletion(registry, target, revision));
+  if (earlier !== "unreadable" && earlier?.time) {
+    const at = new Date(earlier.time.getTime() - 1).toISOString();
+    print(run, {
+      note: `kvcli: it was deleted earlier too; to undo that deletion, add --if-absent --at ${at}\n`,
+    });
+  }
   return revision - 1;
 }
 

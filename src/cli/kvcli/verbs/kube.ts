@@ -18,6 +18,11 @@ const changesCommand: Command = {
   options: {
     since: { type: "string", describe: `from this time on: ${MOMENT_FORMS} [1h]` },
     namespace: { type: "string", alias: "n", describe: "only this namespace; by default all" },
+    "all-namespaces": {
+      type: "boolean",
+      alias: "A",
+      describe: "every namespace, even with -n, as in kubectl",
+    },
     all: { type: "boolean", describe: "also show leases, events and changes of status" },
     full: { type: "boolean", describe: "show long values in full" },
     ...SHARED_OPTIONS,

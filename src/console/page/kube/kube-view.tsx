@@ -134,7 +134,10 @@ function Row({ row, onRestore }: { readonly row: TimelineRow } & Pick<ListProps,
         {lines.length > 0 && <pre>{lines.join("\n")}</pre>}
       </div>
       {onRestore && what !== "created" && (
-        <button type="button" onClick={() => onRestore({ object, namespace, ...rollBack })}>
+        <button
+          type="button"
+          onClick={() => onRestore({ object, namespace, before: revision + 1, ...rollBack })}
+        >
           {rollBack ? "Roll back…" : "Restore…"}
         </button>
       )}

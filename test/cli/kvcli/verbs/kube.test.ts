@@ -90,7 +90,12 @@ test("a namespace comes back from before it was terminating", async (t, client, 
   await client.put(`${root}services/specs/default/other`, valuesOf("services/specs/shop/web")[0]!);
   await client.delete(`${root}persistentvolumes/shop`);
   const warnings =
-    /content of a volume.*as Lost.*other -n default has taken its address 10\..*its node port 3/s;
+    /content of a volume.*as Lost.*reserve.*other -n default has taken its address 10\..*its node port 3/s;
+  t.match(
+    (await kvcli("kube restore ns/shop --manifests")).stderr,
+    /^(?!.*(its address|as Lost|to reserve)).*stays Pending.*taken its node port/s,
+    "manifests have warnings of their own",
+  );
   t.match(await kvcli("kube restore ns/shop"), { status: 2, stdout: warnings, stderr: /needs --yes/ });
   t.equal(await recordOf(client, "namespaces/shop"), undefined);
   t.match(await kvcli("kube restore namespace shop -y"), { status: 0 });
@@ -178,6 +183,26 @@ test("--at rolls an object back, but never over a change after the plan", async 
     ["kube changes --etcd-prefix /other", /no keys below \/other\//],
   ] as const)
     t.match(await kvcli(wrong), { stdout: /^$/, stderr }, wrong);
+});
+
+test("an object that was made anew, or deleted twice, can get its first content", async (t, client, kvcli) => {
+  const key = `${root}configmaps/default/twice`;
+  for (const life of [1, 2]) {
+    await client.put(key, object(`${life}`, [], life));
+    await pause(5);
+    await client.delete(key);
+  }
+  const line = "kube restore cm/twice -y";
+  const [, at] = /deleted earlier too.* (--at \S+)/.exec((await kvcli(line)).stderr) ?? [];
+  t.match(await kvcli(`${line} ${at}`), { status: 1, stdout: /another object has its name/ });
+  t.match(await kvcli(`${line} ${at} --manifests`), { status: 0, stdout: /spec: 1/ });
+  t.match(await kvcli(`${line} ${at} --manifests --if-absent`), { status: 1, stdout: /^$/ });
+});
+
+test("kubectl's other spellings work", async (t, client, kvcli) => {
+  await replay(client);
+  for (const words of ["deployments.v1.apps", "widgets.v1.example.com", "crds", "svc -A -n other"])
+    t.match((await kvcli(`kube changes ${words}`)).stdout, "created", words);
 });
 
 test("the pages of the latest changes miss none and repeat none", async (t, client) => {
