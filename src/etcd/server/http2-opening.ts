@@ -35,11 +35,19 @@ export function openHttp2(socket: Socket, timers: Timers, onOpen: (connection: D
   const frames: Buffer[] = [];
   let rest = Buffer.alloc(0);
   let [readBytes, isAcknowledged, hasBegun, hasSettings, hasAnswered] = [0, false, false, false, false];
+  let written: Promise<unknown> = Promise.resolve();
+  const send = (frame: Buffer): void => {
+    written = new Promise((resolve) => socket.write(frame, resolve));
+  };
   const finish = (): void => {
     cancel();
     const read = Buffer.concat([...frames, rest]);
     socket.off("readable", onReadable).unshift(read);
-    onOpen(hasAnswered && !read.includes(GO_AGENT) ? withoutFirstAck(socket) : socket);
+    // Node's HTTP/2 writes past the socket's queue, and a second write at once on a TLS socket aborts the process.
+    void written.then(() => {
+      if (!socket.destroyed)
+        onOpen(hasAnswered && !read.includes(GO_AGENT) ? withoutFirstAck(socket) : socket);
+    });
   };
   const onReadable = (): void => {
     for (let chunk = socket.read(); chunk !== null; chunk = socket.read()) {
@@ -58,8 +66,7 @@ export function openHttp2(socket: Socket, timers: Timers, onOpen: (connection: D
       const type = frame[TYPE_AT];
       // Node would take the answer to these settings for a breach of the protocol.
       if (type === SETTINGS && frame[FLAGS_AT] === ACK) isAcknowledged = true;
-      else if (type === PING && frame[FLAGS_AT] !== ACK)
-        socket.write(frame.fill(ACK, FLAGS_AT, FLAGS_AT + 1));
+      else if (type === PING && frame[FLAGS_AT] !== ACK) send(frame.fill(ACK, FLAGS_AT, FLAGS_AT + 1));
       else frames.push(type === HEADERS && !hasBegun ? withPlainAuthority(frame) : frame);
       hasBegun ||= type !== SETTINGS && type !== PING && type !== WINDOW_UPDATE;
       hasSettings ||= type === SETTINGS && frame.length > HEAD_BYTES;
@@ -70,7 +77,7 @@ export function openHttp2(socket: Socket, timers: Timers, onOpen: (connection: D
   };
   const acknowledge = (): void => {
     hasAnswered = frames.length > 1;
-    if (hasAnswered) socket.write(SETTINGS_ACK);
+    if (hasAnswered) send(SETTINGS_ACK);
     else answer = timers.after(ACKNOWLEDGE_MS, acknowledge);
   };
   let answer = timers.after(ACKNOWLEDGE_MS, acknowledge);
@@ -81,7 +88,8 @@ export function openHttp2(socket: Socket, timers: Timers, onOpen: (connection: D
   };
   socket.once("close", cancel);
   // Go's client sends no request until it has the server's settings.
-  socket.on("readable", onReadable).write(EMPTY_SETTINGS);
+  socket.on("readable", onReadable);
+  send(EMPTY_SETTINGS);
   onReadable();
 }
 

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { connect, createServer as createHttp2Server } from "node:http2";
-import { type AddressInfo, createServer } from "node:net";
+import { type AddressInfo, createServer, type Socket } from "node:net";
+import { Duplex } from "node:stream";
 import { text } from "node:stream/consumers";
 import t from "tap";
 import { openHttp2 } from "../../../src/etcd/server/http2-opening.ts";
@@ -42,3 +43,15 @@ t.test(
     );
   },
 );
+
+t.test("Node gets the connection only after the door's own writes have ended", async (t) => {
+  const slow = new Duplex({ read: () => {}, write: (_chunk, _encoding, done) => void setImmediate(done) });
+  t.teardown(() => slow.destroy());
+  const [settings, acknowledgement] = ["000006040000000000000200000000", "000000040100000000"];
+  slow.push("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+  slow.push(settings + acknowledgement, "hex");
+  const unwritten = new Promise((resolve) =>
+    openHttp2(slow as Socket, new SystemTimers(), () => resolve(slow.writableLength)),
+  );
+  t.equal(await unwritten, 0);
+});
