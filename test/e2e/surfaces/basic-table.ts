@@ -81,6 +81,6 @@ export const BASIC: Table = [
   [{ kind: "modify", op: "incr", key: "a", argument: "1", ttlMs: 600_000 }, refused("bad_value")],
   [{ kind: "put", key: "new", value: "1", keepTtl: true }, stored(1, 20, 20)],
   [{ kind: "put", key: "", isBare: true, value: "x" }, refused("bad_request")],
-  [{ kind: "put", key: "k".repeat(1_024), value: "x" }, refused("too_large")],
+  [{ kind: "put", key: "k".repeat(1_920), value: "x" }, refused("too_large")],
   [{ kind: "put", key: "t", value: "x", ttlMs: 99 }, refused("bad_request")],
 ];

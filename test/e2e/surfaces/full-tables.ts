@@ -260,7 +260,7 @@ export const FULL: Table = [
   [{ kind: "delete", key: "s", fence: { key: "lock", made: 12 } }, refused("fenced")],
 
   [{ kind: "put", key: "big", value: "v".repeat(1_572_865) }, refused("too_large")],
-  [{ kind: "get", key: "k".repeat(1_024), level: "linearizable" }, refused("too_large")],
+  [{ kind: "get", key: "k".repeat(1_920), level: "linearizable" }, refused("too_large")],
 ];
 
 /** While another client holds the lock, and after it has released it. */

@@ -192,7 +192,7 @@ t.test("an invalid request is refused, and no lease is granted for it", async (t
     json: { detail: /name a lease/ },
   });
   t.match(await ask(`DELETE ${LOCK}`), { status: 400, json: { detail: /lease=ID/ } });
-  for (const path of ["/v1/locks/", "/v1/locks/a%zz", `/v1/locks/${"x".repeat(1_010)}`])
+  for (const path of ["/v1/locks/", "/v1/locks/a%zz", `/v1/locks/${"x".repeat(1_906)}`])
     t.ok([400, 413].includes((await ask(`GET ${path}`)).status), path.slice(0, 20));
   t.match(await ask(`PATCH ${LOCK}`), { status: 405, headers: { allow: "DELETE, GET, POST, PUT" } });
   t.match((await ask("GET /v1/leases")).json, { count: 0 });

@@ -64,7 +64,8 @@ t.test(
   "after a start the groups share each turn, so that the node answers while it applies its log",
   async (t) => {
     const { cluster, client, ended, node } = await spreadCluster(3, 6);
-    for (let round = 0; round < 50; round++)
+    // With more rounds the states would be flushed, and leave little to apply.
+    for (let round = 0; round < 30; round++)
       await ended(Promise.all(Array.from({ length: 20 }, (_, tag) => client.put(`p/{${tag}}`, "v"))));
     node(1).kill();
     const { endTurn } = Groups.prototype;
