@@ -147,7 +147,7 @@ export class BackupDirectory {
 export function refuseUrl(path: string): void {
   if (!/^[a-z][\w+.-]+:\/\//i.test(path)) return;
   throw usageError(
-    `'${path}' is a URL, but a backup is a local directory: name one, and copy it with a tool such as rclone`,
+    `'${path}' is a URL, but kvd uses only local paths: name one, and copy the files with a tool such as rclone`,
   );
 }
 

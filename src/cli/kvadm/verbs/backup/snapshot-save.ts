@@ -1,5 +1,6 @@
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
+import { refuseUrl } from "../../../../backup/format/backup-directory.ts";
 import type { Fetching, Source } from "../../../../backup/snapshot/snapshot-fetch.ts";
 import type { Sink } from "../../../../backup/snapshot/snapshot-job.ts";
 import { type Saved, saveWhole } from "../../../../backup/snapshot/whole-snapshot.ts";
@@ -43,6 +44,7 @@ export const saveSnapshot: Command = {
 
 async function save(run: Run): Promise<Result> {
   const file = run.args.text("file");
+  refuseUrl(file);
   const maxAge = run.args.optionalText("max-age");
   const maxAgeMs = maxAge === undefined ? 0 : parseDuration(maxAge, "--max-age");
   if (file === "-" && run.terminal.isOutputTty) {
