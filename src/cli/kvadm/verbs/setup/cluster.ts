@@ -166,6 +166,8 @@ async function createEncrypted(run: Run): Promise<Result> {
 
   const names = members.map(({ name }) => name).join(", ");
   const [first] = members;
+  // A restored cluster derives its id from the snapshot, too.
+  const id = lost === undefined ? toHex(clusterId) : null;
   const create = lost === undefined ? "kvd init" : "kvadm snapshot restore SNAPSHOT --node-file";
   return {
     kind: "cluster",
@@ -173,12 +175,12 @@ async function createEncrypted(run: Run): Promise<Result> {
       dir: directory,
       key_file: keyFile,
       ca_file: join(directory, AUTHORITY_CERT_FILE),
-      cluster_id: toHex(clusterId),
+      cluster_id: id,
       nodes,
       members: told,
     },
     text: [
-      `${directory}: encrypted cluster ${toHex(clusterId).slice(0, 16)} of ${names}\n`,
+      `${directory}: encrypted cluster ${id === null ? "" : `${id.slice(0, 16)} `}of ${names}\n`,
       "next, on each machine, with its own file:\n",
       told.map(
         ({ endpoint, file }) =>
