@@ -116,7 +116,10 @@ export const principalRevoke = operation({
  */
 function disownLeases(owner: string, { expiries, timeMs }: Draft): void {
   const left = [...expiries.leasesFrom(0, timeMs)].filter(({ lease }) => lease.owner === owner);
-  for (const { id, lease } of left) expiries.setLease(id, { ttlMs: lease.ttlMs, expiresMs: lease.expiresMs });
+  for (const { id, lease } of left) {
+    const { owner: _, ...unowned } = lease;
+    expiries.setLease(id, unowned);
+  }
 }
 
 function versionForId(id: string): ClusterVersion {

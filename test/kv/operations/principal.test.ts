@@ -2,8 +2,9 @@ import t from "tap";
 import { ROTATION_GRACE_MS_MAX } from "../../../src/base/limits.ts";
 import type { Operation } from "../../../src/kv/command.ts";
 import { invalidReason } from "../../../src/kv/command.ts";
+import { leaseIdsOf } from "../../../src/kv/lease-id.ts";
 import { Machine } from "../../../src/kv/machine.ts";
-import { Bench, code } from "../test-bench.ts";
+import { Asker, Bench, code } from "../test-bench.ts";
 import { command, put, testCrypto, text } from "../test-state.ts";
 
 const verifier = (seed: number): Uint8Array => new Uint8Array(32).fill(seed);
@@ -108,5 +109,17 @@ t.test("verifiers have their size, prefixes fit a key, graces end", async (t) =>
     t.match(invalidReason({ ...rotated, graceMs }), { code: "bad_request" });
   t.match(invalidReason({ ...rotated, graceMs: 0, verifier: new Uint8Array(33) }), {
     code: "bad_request",
+  });
+});
+
+t.test("a lease keeps etcd's id when its owner is created again", async (t) => {
+  const asker = new Asker();
+  const ids = leaseIdsOf(-1n);
+  const grant: Operation = { kind: "lease-grant", ttlMs: 1000, owner: "ada", ...ids };
+  for (const operation of [create("ada"), grant, revoke("ada"), create("ada")]) asker.askUpgraded(operation);
+  t.same(asker.bench.machine.expiries.lease(ids.leaseId), {
+    ttlMs: 1000,
+    expiresMs: 1000,
+    wideLeaseId: "-1",
   });
 });
