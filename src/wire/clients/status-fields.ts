@@ -33,7 +33,7 @@ const MEASURES_LIST_MAX = 256;
 type StatusBody = Omit<kvd.StatusReply.$Properties, "id" | "applied" | "revision" | "servedBy" | "leader">;
 
 /** It appears in an alarm and in the name of a counter. */
-const SENDER = /^[!-~]{0,96}$/;
+const SENDER = /^[ -~]{0,96}$/;
 
 export function pingBody({ id, wantsVote, overloadedBy }: RequestOf<"ping">): kvd.PingRequest.$Properties {
   if (overloadedBy !== undefined) return { id, overloaded: true, overloadedBy };

@@ -1,7 +1,7 @@
 import t from "tap";
 import type { NodeId, Slot } from "../../../src/base/ids.ts";
 import { TIME_BUCKETS } from "../../../src/base/time-buckets.ts";
-import { decodeReply, encodeReply } from "../../../src/wire/client-codec.ts";
+import { decodeReply, decodeRequest, encodeReply, encodeRequest } from "../../../src/wire/client-codec.ts";
 import { measuresBody, measuresField } from "../../../src/wire/clients/status-fields.ts";
 import type { Reply } from "../../../src/wire/reply-messages.ts";
 import { kvd } from "../../../src/wire/schema.generated.js";
@@ -99,4 +99,10 @@ t.test("measures that no node gives are refused with a reason", async (t) => {
     [{ timings: new Map([["get", new Array(TIME_BUCKETS + 1).fill(0)]]) }, /90 buckets/],
   ];
   for (const [part, message] of bad) t.throws(() => through({ ...MEASURES, ...part }), { message });
+});
+
+t.test("a report of overload can name a user of etcd with a space, but no control character", async (t) => {
+  const read = (overloadedBy: string) => decodeRequest(encodeRequest({ kind: "ping", id: 0, overloadedBy }));
+  t.same(read("batch jobs"), { kind: "ping", id: 0, overloadedBy: "batch jobs" });
+  t.type(read("a\nb"), "string");
 });
