@@ -4,6 +4,7 @@ import type { Failure } from "../../base/errors.ts";
 import type { GroupId } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
 import type { Request } from "../../wire/request-messages.ts";
+import type { Requester } from "../options.ts";
 import type { Attempt, Call } from "./call.ts";
 
 /** A gateway or a door has room for no more calls, so the queue must turn a heavy sender away before that. */
@@ -18,6 +19,8 @@ export class Backlog {
   readonly #clock: Clock;
   readonly #handler: JobHandler<Attempt>;
   readonly #queues = new Map<GroupId, FairQueue<Attempt>>();
+  /** The requesters that have had an answer while others waited. */
+  readonly #begun = new WeakSet<Requester>();
 
   constructor(clock: Clock, handler: JobHandler<Call>) {
     this.#clock = clock;
@@ -39,7 +42,9 @@ export class Backlog {
     const { requester, giveUpMs: deadlineMs } = options;
     const sender = requester?.sender ?? "";
     const bytes = request.kind === "mutate" ? request.command.length : 0;
-    const attempt = { call, group, sender, connection: requester?.connection, cost, bytes, deadlineMs };
+    // At the end of its connection's line, a caller's next request would be too late, and the earlier ones in vain.
+    const connection = requester && this.#begun.has(requester) ? requester : requester?.connection;
+    const attempt = { call, group, sender, connection, cost, bytes, deadlineMs };
     const place = this.#queueOf(group).add(attempt, nowMs, requester && PROXIED_CALLS_MAX);
     if ("code" in place) return place;
     call.place = place;
@@ -54,6 +59,8 @@ export class Backlog {
     if (place === undefined) return;
     call.place = undefined;
     if (place.state !== "started") this.calls.delete(call);
+    const { requester } = call.options;
+    if (requester && answerBytes !== undefined && this.calls.size > 0) this.#begun.add(requester);
     this.#queueOf(place.job.group).end(place, answerBytes);
   }
 

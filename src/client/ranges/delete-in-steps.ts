@@ -45,7 +45,8 @@ export async function deleteInSteps(
         : { kind: "exactly", keys: expectedCount };
     const stepOptions: ChangeOptions = {
       timeoutMs: Math.max(1, endMs - nowMs()),
-      requester: options.requester,
+      // A busy client drops the requests of a requester that has gone, which would leave the range half deleted.
+      requester: count === 0 ? options.requester : undefined,
       ...(options.signal === undefined ? {} : { signal: options.signal }),
       ...(requestId === undefined ? {} : { requestId }),
       ...(identity === undefined ? {} : { identity }),
