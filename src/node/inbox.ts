@@ -10,8 +10,8 @@ import type { NodeContext } from "./node-context.ts";
 import type { Arrival, Router } from "./requests/router.ts";
 
 /**
- * A message of home that ends a round trip, or nearly so: no later datagram would share the work that it causes. The first
- * two are the only payloads that leave a node at rest.
+ * The messages of home that are handled without waiting for more datagrams, because those would share none of their work.
+ * Only a heartbeat and its acknowledgement let a resting node go on resting.
  */
 export type UrgentMessage = "heartbeat" | "heartbeat-ack" | "accepted";
 

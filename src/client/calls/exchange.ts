@@ -216,7 +216,7 @@ export class Change extends Exchange<Result & Answered> {
 
   fail(final: Failure): void {
     const { writer, refreshTime } = this.context;
-    if (writer.canDateAnew(this.#mutation, final)) return void refreshTime().then(() => this.start());
+    if (writer.resetDeadline(this.#mutation, final)) return void refreshTime().then(() => this.start());
     writer.finish(this.#mutation, final.outcome);
     // The deadline may have come from a wrong estimate of cluster time, so refresh the estimate.
     if (final.code === "expired") void refreshTime();

@@ -22,7 +22,7 @@ export interface Mutation {
   readonly chosen: ChosenIdentity | undefined;
   id: RequestId | undefined;
   command: Uint8Array | undefined;
-  isDatedAnew: boolean;
+  wasDeadlineReset: boolean;
 }
 
 /** Gives each change of one client its request id, and tracks which results the cluster may forget. */
@@ -49,7 +49,7 @@ export class Writer {
       chosen: identity,
       id: requestId,
       command: undefined,
-      isDatedAnew: false,
+      wasDeadlineReset: false,
     };
   }
 
@@ -61,14 +61,14 @@ export class Writer {
   }
 
   /**
-   * Returns true if `refusal` says that the deadline is too far ahead, and the next attempt gets a new one. This
-   * happens at most once for each change. The first node contacted may have reported a wrong cluster time.
+   * Gives the next attempt a new deadline if `refusal` says that this one is too far ahead, and returns whether it did.
+   * This happens at most once for each change. The first node contacted may have reported a wrong cluster time.
    */
-  canDateAnew(mutation: Mutation, refusal: Failure): boolean {
+  resetDeadline(mutation: Mutation, refusal: Failure): boolean {
     if (refusal.code !== "deadline_too_far" || refusal.outcome !== "not_applied") return false;
     const isFixed = mutation.sequence === undefined && mutation.chosen === undefined;
-    if (isFixed || mutation.isDatedAnew) return false;
-    mutation.isDatedAnew = true;
+    if (isFixed || mutation.wasDeadlineReset) return false;
+    mutation.wasDeadlineReset = true;
     mutation.id = undefined;
     mutation.command = undefined;
     return true;

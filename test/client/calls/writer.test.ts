@@ -44,15 +44,15 @@ t.test("a deadline based on a wrong cluster time is recomputed, once", async (t)
   const mutation = writer.begin(PUT, 500, {});
   writer.request(mutation, 1, 100);
   t.notOk(
-    writer.canDateAnew(mutation, { ...tooFar, outcome: "unknown" }),
+    writer.resetDeadline(mutation, { ...tooFar, outcome: "unknown" }),
     "an earlier attempt may be executed",
   );
-  t.ok(writer.canDateAnew(mutation, tooFar));
+  t.ok(writer.resetDeadline(mutation, tooFar));
   t.equal(mutation.command, undefined);
-  t.notOk(writer.canDateAnew(mutation, tooFar));
+  t.notOk(writer.resetDeadline(mutation, tooFar));
   const given = { client: CLIENT, sequence: 9, deadlineMs: 7 };
   t.notOk(
-    writer.canDateAnew(writer.begin(PUT, 500, { requestId: given }), tooFar),
+    writer.resetDeadline(writer.begin(PUT, 500, { requestId: given }), tooFar),
     "a given id keeps its deadline",
   );
 });
@@ -69,7 +69,7 @@ t.test(
       identity: { client, sequence: 4, acknowledged: 0, deadlineMs: 601_000 },
     });
     const tooFar = failure("deadline_too_far", "not_applied", "");
-    t.ok(writer.canDateAnew(mutation, tooFar), "its deadline was made here");
+    t.ok(writer.resetDeadline(mutation, tooFar), "its deadline was made here");
     writer.finish(mutation, "unknown");
     t.equal(writer.begin(PUT, 500, {}).sequence, 1, "no sequence of the client's own was taken");
   },
