@@ -161,6 +161,28 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
     t.match(stderr, /changed later: ada;/);
   });
 
+  await t.test("kvadm names the access that a change leaves in force", async (t) => {
+    t.match(await kvadm(["key", "update", "ada", "--role", "none"]), {
+      status: 0,
+      stderr: /keeps the rights of its etcd roles \(app\)/,
+    });
+    t.match(await kvadm(["key", "rotate", "ada"]), { status: 0, stderr: /password of ada stays valid/ });
+  });
+
+  await t.test("auth enable reaches etcd's file, and the users without a password are named", async (t) => {
+    await t.rejects(admin.call("Auth.AuthEnable", {}), { message: /root user does not exist/ });
+    await admin.call("Auth.UserAdd", { name: "root", password: "secret" });
+    await admin.call("Auth.UserGrantRole", { user: "root", role: "root" });
+    await admin.call("Auth.AuthEnable", {});
+    t.match(await kvadm(["snapshot", "save", path("etcd.db"), "--format", "etcd"]), {
+      status: 0,
+      stderr: /will need a certificate: nightly;/,
+    });
+    t.match(await runProgram("kvadm", ["snapshot", "inspect", path("etcd.db")]), {
+      stdout: /authentication is on/,
+    });
+  });
+
   const { stdout } = await kvadm(["audit"]);
   t.match(stdout, /admin .*granted the role app write for the prefix/);
   t.match(stdout, /admin .*changed the password of ada\n/);

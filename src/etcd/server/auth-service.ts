@@ -45,11 +45,13 @@ function authMethods(store: Store, callers: Callers): Methods<"Auth"> {
       authRevision: 1,
     }),
     async AuthEnable(_, call) {
-      const root = (await store.readAsAdmin(call)).get(ROOT);
-      // etcdctl answers this error by granting the role, and scripts rely on that.
-      if (root !== undefined && !isUnrestricted(root)) throw etcdError("rootRoleMissing");
-      if (callers.needsPrincipal) return store.reply(call);
+      const table = await store.readAsAdmin(call);
+      // An encrypted cluster stores the flag too, because an etcd that starts from its snapshot goes by it.
+      if (table.isAuthEnabled) return store.reply(call);
+      const root = table.get(ROOT);
       if (root === undefined) throw etcdError("rootUserMissing");
+      // etcdctl answers this error by granting the role, and scripts rely on that.
+      if (!isUnrestricted(root)) throw etcdError("rootRoleMissing");
       return store.change(call, { kind: "set-auth", isEnabled: true });
     },
     async AuthDisable(_, call) {

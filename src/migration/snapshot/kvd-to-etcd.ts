@@ -4,12 +4,13 @@ import { EXIT_CODES } from "../../base/exit-codes.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Job } from "../../base/job.ts";
 import { ProgramError } from "../../base/program-error.ts";
-import { authStoreOf } from "../../etcd/services/auth-store.ts";
+import { type AuthStore, authStoreOf } from "../../etcd/services/auth-store.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import type { Principal } from "../../kv/access/principal.ts";
 import { OwnedShards } from "../../kv/shards/owned-shards.ts";
 import type { Row } from "../../kv/slot-effects.ts";
 import type { ReplacedRow } from "../../kv/state.ts";
+import { FOUNDER } from "../../settings/cluster-secrets.ts";
 import type { RowTable } from "../../storage/format/schema.ts";
 import { STREAM_START } from "../../storage/format/snapshot-chunks.ts";
 import { decodeStoredRow } from "../../storage/format/stored-row.ts";
@@ -52,8 +53,7 @@ export async function etcdBuckets(
   const auth = authStoreOf(
     [...principals].flatMap(([id, principal]) => (principal ? { id, principal } : [])),
   );
-  if (!auth.isEnabled && auth.users.length > 0)
-    job.onNote("etcd will not check the users' passwords and rights until you run etcdctl auth enable");
+  noteChangedAccess(auth, job);
   return {
     ...EMPTY_BUCKETS,
     ...authBuckets(auth),
@@ -61,6 +61,20 @@ export async function etcdBuckets(
     lease: leases,
     meta: { [Symbol.iterator]: () => metaRows(keys) },
   };
+}
+
+function noteChangedAccess({ isEnabled, users }: AuthStore, job: Job): void {
+  if (!isEnabled && users.length > 0)
+    job.onNote("etcd will not check the users' passwords and rights until you run etcdctl auth enable");
+  // Every encrypted cluster has the founder, whose key is meant for kvadm.
+  const names = users
+    .filter((user) => user.passwordHash === "" && user.name !== FOUNDER)
+    .map(({ name }) => name);
+  if (names.length > 0)
+    job.onNote(
+      `etcd cannot check kvd's keys, so these users will need a certificate: ${names.join(", ")}; ` +
+        "to let one log in with a password, run kvadm key update ID --password-file FILE, and save again",
+    );
 }
 
 /** The writer reads this bucket after `key`. */

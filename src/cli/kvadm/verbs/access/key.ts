@@ -18,7 +18,7 @@ import { jsonBytes, showKey } from "../../../../text/key-text.ts";
 import { Endpoint } from "../../../../transport/endpoint.ts";
 import type { PrincipalItem } from "../../../../wire/reply-messages.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { tableText } from "../../../shared/program/output.ts";
+import { print, tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { accessOf } from "../../../shared/session/cluster-access.ts";
 import { endpointsOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
@@ -177,6 +177,10 @@ async function update(run: Run): Promise<Result> {
       ...(passwordHash !== undefined && { passwordTag: passwordTagOf(passwordHash) }),
     };
   });
+  if (namesRights(run) && updated.roles !== undefined)
+    print(run, {
+      note: `kvadm: ${id} keeps the rights of its etcd roles (${updated.roles.join(", ")}); etcdctl user revoke-role takes one away\n`,
+    });
   return { kind: "key", json: jsonPrincipal(updated), text: tableOf(run, [updated]) };
 }
 
@@ -190,7 +194,15 @@ async function rotate(run: Run): Promise<Result> {
   const id = run.args.text("id");
   const text = run.args.optionalText("grace");
   const graceMs = text === undefined ? 0 : parseDuration(text, "--grace", { msMax: ROTATION_GRACE_MS_MAX });
-  const format = namedFormat(run) ?? (await withAdmin(run, (client) => presentFormat(client, id)));
+  const present = (await withAdmin(run, (client) => client.principals())).principals.find(
+    (one) => one.id === id,
+  );
+  // A rotation keeps the format, because the principal's clients may know no other.
+  const format = namedFormat(run) ?? present?.format ?? 2;
+  if (present?.passwordTag !== undefined)
+    print(run, {
+      note: `kvadm: the password of ${id} stays valid; kvadm key update changes or removes it\n`,
+    });
   return issue(run, { id, format, write: replaceTokenFile, verb: "rotated" }, (client, verifier) =>
     client.rotatePrincipal(id, { verifier, graceMs }),
   );
@@ -243,11 +255,6 @@ async function newestFormat(client: Client): Promise<KeyFormat> {
   );
   const hasOlder = answers.some((one) => one.status === "fulfilled" && /^0\.[12]\./.test(one.value.version));
   return hasOlder ? 1 : 2;
-}
-
-/** A rotation keeps the format, because the principal's clients may know no other. */
-async function presentFormat(client: Client, id: string): Promise<KeyFormat> {
-  return (await client.principals()).principals.find((one) => one.id === id)?.format ?? 2;
 }
 
 async function revoke(run: Run): Promise<Result> {
