@@ -103,7 +103,7 @@ function putHelp() {
     const isFile = fs.statSync(join(ROOT, "docs", name)).isFile();
     if (isFile) put(`usr/share/doc/kvd/${name}`, source(`docs/${name}`));
   }
-  put("usr/share/doc/kvd/README.md", source("README.md"));
+  for (const name of ["README.md", "SECURITY.md"]) put(`usr/share/doc/kvd/${name}`, source(name));
   put("usr/share/doc/kvd/changelog.gz", zipped(source("CHANGELOG.md")));
   const date = new Date(epoch * 1000).toUTCString().replace("GMT", "+0000");
   const entry = `kvd (${VERSION}) unstable; urgency=medium\n\n  * See changelog.gz.\n\n -- ${MAINTAINER}  ${date}\n`;
