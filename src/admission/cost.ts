@@ -40,7 +40,9 @@ export function costOf(request: Request, operation: Operation | undefined): numb
     case "range":
     case "history":
     case "leases":
-      return "counts" in request ? WALK_COST : Math.min(WALK_COST, (1 + request.limit) * REQUEST_COST);
+      return "counts" in request || "alsoCounts" in request
+        ? WALK_COST
+        : Math.min(WALK_COST, (1 + request.limit) * REQUEST_COST);
     default:
       return undefined;
   }

@@ -128,7 +128,9 @@ function read(found: KeyValue | undefined, revision: number): Outcome {
 /** Throws for an error that no outage explains. */
 function failed(action: Action, error: unknown): Outcome {
   if (!(error instanceof EtcdError)) throw error;
-  const isRefused = isEtcdError(error, "noLeader") || isEtcdError(error, "tooManyRequests");
+  const isRefused = (["noLeader", "tooManyRequests", "overloaded"] as const).some((name) =>
+    isEtcdError(error, name),
+  );
   if (!isRefused && error.code !== "Unavailable" && error.code !== "DeadlineExceeded") throw error;
   return isRefused || action.kind === "get" ? { kind: "not-applied", code: error.code } : { kind: "unknown" };
 }

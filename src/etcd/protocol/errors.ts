@@ -51,6 +51,8 @@ const KNOWN = {
   leaseTtlTooLarge: ["OutOfRange", "etcdserver: too large lease TTL"],
   requestTooLarge: ["InvalidArgument", "etcdserver: request is too large"],
   tooManyRequests: ["ResourceExhausted", "etcdserver: too many requests"],
+  // Go's client retries only the code Unavailable, and it would find the other code by etcd's own text.
+  overloaded: ["Unavailable", "kvd: too many requests; try again"],
   userEmpty: ["InvalidArgument", "etcdserver: user name is empty"],
   userExists: ["FailedPrecondition", "etcdserver: user name already exists"],
   userNotFound: ["FailedPrecondition", "etcdserver: user name not found"],
@@ -101,7 +103,7 @@ const TRANSLATIONS: Record<ErrorCode, KnownError | { readonly code: GrpcCode }> 
   principal_exists: { code: "AlreadyExists" },
   no_leader: "noLeader",
   not_leader: "noLeader",
-  overloaded: "tooManyRequests",
+  overloaded: "overloaded",
   no_space: "noSpace",
   timeout: "timeout",
   lost_leadership: "timeout",

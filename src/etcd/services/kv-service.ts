@@ -80,6 +80,7 @@ async function deleteRange(request: DeleteRangeRequest, call: Call): Promise<Spa
   // etcd deletes all keys or none. So a delete begins only if the cluster answers in time, and then outlives its call.
   await readable(call);
   const { revision, count } = await call.auditedClient.deleteRange({
+    requester: call.options.requester,
     timeoutMs: DELETE_MS,
     ...boundsOf(interval),
   });
