@@ -89,8 +89,8 @@ export class Workload {
   async #connect(): Promise<Client> {
     const client = await this.#open();
     this.#clients.push(client);
-    // The handshake and the search for the leader stay outside the window.
-    await client.get("connect", SET_UP);
+    // The handshake and the search for the leader stay outside the window. Only a write leads there.
+    await client.delete("connect", SET_UP);
     return client;
   }
 
