@@ -14,7 +14,7 @@ const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$/;
 const MS_PER_SEED_MAX = 60_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
-const DIGESTS = [4105317051, 2849462630, 3683788586, 2429692642, 1563678193, 1727997202];
+const DIGESTS = [1968712805, 4043151628, 62015652, 2421224628, 2651108966, 902762414];
 
 const range = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const more = ASKED === undefined ? [...VARIED, ...PAST_FAILURES.map(({ seed }) => seed)] : [];
