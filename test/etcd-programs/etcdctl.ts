@@ -27,7 +27,7 @@ export async function checkEtcdctl(site: Site): Promise<void> {
   const watch = site.start("apps", "watch", ETCDCTL, "watch leased --rev=3");
   for (const [command, printed] of SCRIPT) assert.match(await etcdctl(command), printed);
   await assert.rejects(etcdctl("get a/1 --rev=2"), /required revision has been compacted/);
-  await assert.rejects(etcdctl("user list"), /kvadm key/);
+  await assert.rejects(etcdctl("user list"), /permission denied/);
   site.say("keys, the past, a lock, members and status");
   const [, lease] = (await etcdctl("lease grant 600")).split(" ");
   await etcdctl(`put leased 1 --lease=${lease}`);

@@ -98,7 +98,8 @@ async function deleteAndRestore({ site, kvd, kubectl }: Story): Promise<void> {
   assert.match(changes, /changed +deployment\/web -n shop {2}manager=kubectl\n +spec.replicas: 3 → 5\n/);
   assert.match(changes, /terminating +namespace\/shop\n.*deleted +namespace\/shop\n/s);
   assert.doesNotMatch(changes, /event\/|status\./);
-  await kvd.run("kvadm compact --history 1s");
+  const { revision } = JSON.parse(await kvd.run("kvcli put mark 1 -o json"));
+  await kvd.run(`kvadm compact --history ${revision}`);
   await assert.rejects(kvd.run("kvcli kube restore namespace/archive --yes"), /the history has no deletion/);
   await kvd.run("kvcli kube restore namespace/archive --from backup --identity backup.key --yes");
   site.say("a namespace is back from an encrypted backup, after its history has gone");
