@@ -43,10 +43,10 @@ t.test(
         ["--disk-quota", "1KiB"],
       ]) {
         await withNode(dir, settings, async (client, cluster) => {
-          const refused = client.put("c", "1", { timeoutMs: 1_500 });
+          const refused = client.put("c", "1", { timeoutMs: 30_000 });
           const refusal = await refused.catch((error: unknown) => error);
           t.match(refusal, { failure: { code: "no_space", outcome: "not_applied" } });
-          const leased = client.grantLease({ ttlMs: 60_000, timeoutMs: 1_500 });
+          const leased = client.grantLease({ ttlMs: 60_000, timeoutMs: 30_000 });
           const unleased = await leased.catch((error: unknown) => error);
           t.match(unleased, { failure: { code: "no_space" } });
           t.match(await client.get("kept"), { record: { version: 1 } });
@@ -56,13 +56,14 @@ t.test(
           await client
             .compact(1)
             .catch((error: unknown) => t.match(error, { failure: { code: /^(?!no_space)/ } }));
-          const [address] = cluster.addresses();
-          if (address !== undefined) t.match((await client.status(address)).alarms, [/writes are refused/]);
-          const answer = await fetch(`${cluster.urls()[0]}/kv/set?key=c&value=1&timeout=1s`, {
+          // After a compaction, a write first waits to see whether that has made room.
+          const answer = await fetch(`${cluster.urls()[0]}/kv/set?key=c&value=1&timeout=30s`, {
             method: "POST",
           });
           t.equal(answer.status, 507);
           t.match(await answer.json(), { code: "no_space", outcome: "not_applied" });
+          const [address] = cluster.addresses();
+          if (address !== undefined) t.match((await client.status(address)).alarms, [/writes are refused/]);
         });
       }
       await withNode(dir, [], async (client) => {
