@@ -13,10 +13,10 @@ const ENTRIES = [
   "cli/kvd",
   "cli/kvcli",
   "cli/kvadm",
-  "cli/kvcli/exec/held-guard",
   "daemon/state-worker",
   "daemon/door-process",
   "io/password-worker",
+  "processes/held-guard",
 ];
 /** A program started before this build may still load its old parts. `--package` keeps none of them. */
 const KEPT_MS = process.argv.includes("--package") ? 0 : 24 * 3600 * 1000;

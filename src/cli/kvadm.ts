@@ -1,4 +1,5 @@
 import { CLIENT_EXIT_TABLE } from "../base/exit-codes.ts";
+import { obeySignalsAsFirstProcess } from "../processes/signals.ts";
 import { certCommand } from "./kvadm/verbs/access/cert.ts";
 import { contextCommand } from "./kvadm/verbs/access/context.ts";
 import { keyCommand } from "./kvadm/verbs/access/key.ts";
@@ -32,7 +33,6 @@ import { topCommand } from "./kvadm/verbs/state/top.ts";
 import { devCommand } from "./kvadm/verbs/trial/dev.ts";
 import type { Program } from "./shared/program/program.ts";
 import { runProgram } from "./shared/program/program.ts";
-import { obeySignalsAsFirstProcess } from "./shared/program/signals.ts";
 import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
 import { processTerminal } from "./shared/terminal/terminal.ts";
 

@@ -1,4 +1,5 @@
 import { CLIENT_EXIT_TABLE } from "../base/exit-codes.ts";
+import { obeySignalsAsFirstProcess } from "../processes/signals.ts";
 import { delCommand } from "./kvcli/verbs/del.ts";
 import { diffCommand } from "./kvcli/verbs/diff.ts";
 import { duCommand } from "./kvcli/verbs/du.ts";
@@ -22,7 +23,6 @@ import { assertCommand, waitCommand } from "./kvcli/verbs/wait.ts";
 import { watchCommand } from "./kvcli/verbs/watch.ts";
 import type { Program } from "./shared/program/program.ts";
 import { runProgram } from "./shared/program/program.ts";
-import { obeySignalsAsFirstProcess } from "./shared/program/signals.ts";
 import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
 import { processTerminal } from "./shared/terminal/terminal.ts";
 

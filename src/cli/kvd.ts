@@ -1,5 +1,6 @@
 import { DAEMON_EXIT_TABLE, EXIT_CODES } from "../base/exit-codes.ts";
 import { usageError } from "../base/program-error.ts";
+import { obeySignalsAsFirstProcess } from "../processes/signals.ts";
 import { initCommand } from "./kvd/init.ts";
 import { moveCommand } from "./kvd/move.ts";
 import { nodeKeyCommand } from "./kvd/node-key.ts";
@@ -9,7 +10,6 @@ import { tableText } from "./shared/program/output.ts";
 import type { Program } from "./shared/program/program.ts";
 import { runProgram } from "./shared/program/program.ts";
 import type { Result } from "./shared/program/result.ts";
-import { obeySignalsAsFirstProcess } from "./shared/program/signals.ts";
 import { configOf, SETTING_OPTIONS } from "./shared/settings/config-options.ts";
 import { processTerminal } from "./shared/terminal/terminal.ts";
 

@@ -1,5 +1,6 @@
 import { setFlagsFromString } from "node:v8";
 import { LAB_EXIT_TABLE } from "../base/exit-codes.ts";
+import { obeySignalsAsFirstProcess } from "../processes/signals.ts";
 import { labBlameCommand } from "./kvlab/verbs/blame.ts";
 import { labChiCommand } from "./kvlab/verbs/chi.ts";
 import { labExploreCommand } from "./kvlab/verbs/explore.ts";
@@ -9,7 +10,6 @@ import { labTraceCommand } from "./kvlab/verbs/trace.ts";
 import { labViewCommand } from "./kvlab/verbs/view.ts";
 import type { Program } from "./shared/program/program.ts";
 import { runProgram } from "./shared/program/program.ts";
-import { obeySignalsAsFirstProcess } from "./shared/program/signals.ts";
 import { processTerminal } from "./shared/terminal/terminal.ts";
 
 /** The program that runs kvd's own code in a simulation with faults. */

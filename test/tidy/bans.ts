@@ -13,7 +13,19 @@ export interface Ban {
 }
 
 /** The folders that touch the machine. All others get time and randomness through seams. */
-const MACHINE = ["io", "files", "certificates", "monitor", "backup", "migration", "dev", "daemon", "cli"];
+const MACHINE = [
+  "io",
+  "files",
+  "certificates",
+  "monitor",
+  "backup",
+  "migration",
+  "dev",
+  "processes",
+  "daemon",
+  "diagnosis",
+  "cli",
+];
 /** The console runs in a browser, and polls with its timers. */
 const BROWSER = "console";
 /** The pure folders: every event is an input, so no microtask may hide an order. */

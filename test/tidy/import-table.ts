@@ -180,6 +180,11 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     ],
     outside: ["yaml", "zod", "node:*"],
   },
+  import: {
+    folders: ["base", "kv", "client", "text", "files"],
+    outside: ["papaparse", "zod", "node:crypto"],
+  },
+  processes: { folders: ["base", "io"], files: ["src/dev/process-identity.ts"], outside: ["node:*"] },
   monitor: { folders: ["base", "paxos", "kv", "wire", "io", "client", "text"] },
   backup: {
     rooms: ["snapshot", "format", "restore", "run", "recovery"],
@@ -248,9 +253,27 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "settings",
       "monitor",
       "migration",
+      "processes",
     ],
     files: ["src/console/reports.ts"],
     outside: ["pino", "yaml", "zod", "node:*"],
+  },
+  diagnosis: {
+    folders: [
+      "base",
+      "kv",
+      "transport",
+      "wire",
+      "storage",
+      "io",
+      "recorder",
+      "client",
+      "text",
+      "files",
+      "monitor",
+    ],
+    files: ["src/daemon/fault-file.ts", "src/gateway/monitoring/node-metrics.ts"],
+    outside: ["node:*"],
   },
   cli: {
     rooms: ["shared", "kvcli", "kvadm", "kvd", "kvlab"],
@@ -276,9 +299,12 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "backup",
       "migration",
       "kube",
+      "import",
+      "processes",
+      "diagnosis",
     ],
     files: ["src/console/reports.ts", "src/console/difference.ts"],
-    outside: ["papaparse", "yargs", "yargs/*", "yaml", "zod", "node:*"],
+    outside: ["yargs", "yargs/*", "yaml", "zod", "node:*"],
     // The daemon and its tools must work without the lab.
     exceptions: {
       "src/cli/kvlab/": { folders: ["lab", "view"] },

@@ -4,6 +4,7 @@ import { formatEndpoint } from "../../client/endpoint-text.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import { isSamePlace, type MovedMember } from "../../node/members/roster.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
+import { formatMoved, parseMoved } from "../../settings/moved-text.ts";
 import { dataDirectoryProblem } from "../../storage/directory/data-directory-problem.ts";
 import { readMovedMembers, writeMovedMembers } from "../../storage/directory/text-files.ts";
 import { readLogOffline } from "../../storage/offline/offline-log.ts";
@@ -11,7 +12,6 @@ import type { Command, Run } from "../shared/program/command.ts";
 import type { Result } from "../shared/program/result.ts";
 import { typedAddress } from "../shared/syntax/member-address.ts";
 import { memberNamed } from "../shared/syntax/named-member.ts";
-import { formatMoved, parseMoved } from "./moved-text.ts";
 
 /** `kvd move`: for a cluster whose members all changed address and cannot find each other. */
 export const moveCommand: Command = {

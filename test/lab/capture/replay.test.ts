@@ -1,6 +1,6 @@
 import t from "tap";
 import { ballot, nodeId } from "../../../src/base/ids.ts";
-import { checkHistory } from "../../../src/cli/kvadm/diagnosis/history-check.ts";
+import { checkHistory } from "../../../src/diagnosis/history-check.ts";
 import { replay, replayableRecords } from "../../../src/lab/capture/replay.ts";
 import { BallotCeiling } from "../../../src/paxos/ballot-ceiling.ts";
 import { recordedRun } from "./recorded-run.ts";

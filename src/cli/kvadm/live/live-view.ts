@@ -2,8 +2,8 @@ import { KvdError } from "../../../base/errors.ts";
 import type { ExitCode } from "../../../base/exit-codes.ts";
 import { EXIT_CODES } from "../../../base/exit-codes.ts";
 import { SystemTimers } from "../../../io/system-timers.ts";
-import type { Suspension } from "../../shared/program/signals.ts";
-import { EndSignals, onSignals, onSuspend } from "../../shared/program/signals.ts";
+import type { Suspension } from "../../../processes/signals.ts";
+import { EndSignals, onSignals, onSuspend } from "../../../processes/signals.ts";
 import type { Terminal } from "../../shared/terminal/terminal.ts";
 import { ENTER_SCREEN, LEAVE_SCREEN, repainted } from "./screen.ts";
 

@@ -5,13 +5,13 @@ import { isAmong } from "../../../backup/recovery/recovery-plan.ts";
 import type { StoppedNode } from "../../../backup/recovery/stopped-nodes.ts";
 import { toHex } from "../../../base/bytes.ts";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import type { TitledLine } from "../../../diagnosis/state-lines.ts";
 import type { Scope } from "../../../kv/shards/shard.ts";
 import { groupName } from "../../../monitor/group-survey.ts";
 import { memberOf } from "../../../paxos/membership/membership-step.ts";
 import { jsonBytes } from "../../../text/key-text.ts";
 import { showScope, showShards } from "../../../text/shard-text.ts";
 import type { Json } from "../../shared/program/result.ts";
-import type { TitledLine } from "../diagnosis/state-lines.ts";
 
 /** Describes a recovery as JSON. */
 export function recoveryFields(recovery: Recovery): Readonly<Record<string, unknown>> {

@@ -1,12 +1,12 @@
 import type { ExitCode } from "../../../base/exit-codes.ts";
 import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { lineOfEntry } from "../../../import/entry.ts";
 import type { RangeItem } from "../../../wire/reply-messages.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { PAGE_OPTIONS, pageOf, READ_OPTIONS, REVISION_OPTION, readOptionsOf } from "../data/data-options.ts";
-import { lineOfEntry } from "../data/entry.ts";
 import { pagesUpTo } from "../data/pages-up-to.ts";
 import { pastOf, tellRevisionAt } from "../past/points.ts";
 

@@ -1,6 +1,10 @@
 import type { Options } from "yargs";
 import { usageError } from "../../../base/program-error.ts";
 import { filePieces } from "../../../files/text-file.ts";
+import type { Entry } from "../../../import/entry.ts";
+import { IMPORT_FORMATS, type ImportFormat } from "../../../import/format.ts";
+import type { ImportMode, Tally } from "../../../import/importer.ts";
+import { Importer, refuseInvalid } from "../../../import/importer.ts";
 import { jsonBytes, showKey } from "../../../text/key-text.ts";
 import { shortened } from "../../../text/shortened.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
@@ -8,10 +12,7 @@ import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { FENCE_OPTION, fencedOptionsOf } from "../data/data-options.ts";
-import type { Entry } from "../data/entry.ts";
-import type { ImportMode, Tally } from "../data/importer.ts";
-import { Importer, refuseInvalid } from "../data/importer.ts";
-import { IMPORT_FORMATS, type ImportFormat } from "../import/format.ts";
+import { warningsOf } from "../data/import-warnings.ts";
 
 /** The number of parsed entries that a dry run shows. */
 const SHOWN_KEYS = 5;
@@ -56,7 +57,7 @@ async function importKeys(run: Run): Promise<Result> {
   const isQuiet = run.args.flag("quiet");
   const progress = new ProgressLine(run.terminal, () => performance.now());
   const first: Entry[] = [];
-  const { entriesIn, warningsOf } = await import("../import/entries.ts");
+  const { entriesIn } = await import("../../../import/entries.ts");
   const warn = warningsOf(run);
   const { entries, format } = await entriesIn(piecesOf(run), warn, formatOption(run));
   // A document is already in memory, so check all its entries before writing any.

@@ -6,15 +6,15 @@ import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import type { Client } from "../../../client/client.ts";
 import type { Holder } from "../../../client/replies.ts";
 import { SystemTimers } from "../../../io/system-timers.ts";
+import { EndSignals } from "../../../processes/signals.ts";
 import { parseDuration } from "../../../text/duration.ts";
 import { jsonBytes, refuseReplaced, showKey } from "../../../text/key-text.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { printResult } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
-import { EndSignals } from "../../shared/program/signals.ts";
 import { interrupted, namedTimeoutOf, withClient } from "../../shared/session/session.ts";
 import { readValue, ttlOf } from "../data/data-options.ts";
-import { holdDuring } from "../exec/hold-during.ts";
+import { holdDuring } from "./hold-during.ts";
 import { warnOfOutage } from "./watch.ts";
 
 const HOLD_OPTIONS: Readonly<Record<string, Options>> = {

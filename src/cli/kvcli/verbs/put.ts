@@ -2,6 +2,8 @@ import { EXIT_CODES } from "../../../base/exit-codes.ts";
 import { SLOT_KEYS_MAX, TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../../base/limits.ts";
 import { ProgramError, usageError } from "../../../base/program-error.ts";
 import { filePieces } from "../../../files/text-file.ts";
+import type { Entry } from "../../../import/entry.ts";
+import { FOREIGN_LEASE } from "../../../import/foreign-fields.ts";
 import { jsonBytes, showKey } from "../../../text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
@@ -18,9 +20,8 @@ import {
   WRITE_OPTIONS,
   writeOptionsOf,
 } from "../data/data-options.ts";
-import type { Entry } from "../data/entry.ts";
+import { warningsOf } from "../data/import-warnings.ts";
 import { jsonPrevious, previousLine } from "../data/record-text.ts";
-import { FOREIGN_LEASE } from "../import/foreign-fields.ts";
 
 /** `kvcli put KEY VALUE|-|@FILE`. */
 export const putCommand: Command = {
@@ -134,7 +135,7 @@ async function entriesOf(run: Run): Promise<readonly Entry[]> {
 
 async function entriesOfFile(run: Run, file: string): Promise<readonly Entry[]> {
   const found: Entry[] = [];
-  const { entriesIn, warningsOf } = await import("../import/entries.ts");
+  const { entriesIn } = await import("../../../import/entries.ts");
   const { entries } = await entriesIn(
     file === "-" ? run.terminal.input() : filePieces(file),
     warningsOf(run),

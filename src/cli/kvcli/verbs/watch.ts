@@ -13,10 +13,10 @@ import type { PutChange, RangePage, WatchEvent } from "../../../client/replies.t
 import type { Watch } from "../../../client/watches/watch.ts";
 import { local } from "../../../files/whole-file.ts";
 import { SystemTimers } from "../../../io/system-timers.ts";
+import { untilInterrupted } from "../../../processes/signals.ts";
 import { textOf } from "../../../text/word-bytes.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { printResult } from "../../shared/program/output.ts";
-import { untilInterrupted } from "../../shared/program/signals.ts";
 import { interrupted, namedTimeoutOf, timeoutOf, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
 import type { Terminal } from "../../shared/terminal/terminal.ts";

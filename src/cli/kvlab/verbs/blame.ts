@@ -1,9 +1,9 @@
 import { type BlameOptions, blame, type Sample } from "../../../lab/blame.ts";
+import { untilInterrupted } from "../../../processes/signals.ts";
 import type { TraceLine } from "../../../recorder/trace-line.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { namedFormat } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
-import { untilInterrupted } from "../../shared/program/signals.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { type BlameReport, barOf, blameResult } from "../blame-report.ts";
 import { labRecorder } from "../lab-recorder.ts";

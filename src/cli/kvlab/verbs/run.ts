@@ -1,9 +1,9 @@
 import type { ExitCode } from "../../../base/exit-codes.ts";
 import { EXIT_CODES } from "../../../base/exit-codes.ts";
 import { type CoverageGroup, coverageOf, eventsOf } from "../../../lab/report/coverage.ts";
+import { untilInterrupted } from "../../../processes/signals.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { namedFormat, printForPeople, printResult } from "../../shared/program/output.ts";
-import { untilInterrupted } from "../../shared/program/signals.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { failureText, type LabFailure } from "../failure.ts";
 import { LESSON_OPTION, lessonOf } from "../lesson.ts";

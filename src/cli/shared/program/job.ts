@@ -1,9 +1,9 @@
 import type { Job } from "../../../base/job.ts";
 import { ProgramError } from "../../../base/program-error.ts";
+import { EndSignals } from "../../../processes/signals.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { Run } from "./command.ts";
 import { print } from "./output.ts";
-import { EndSignals } from "./signals.ts";
 
 /** Runs a job. After a signal it rejects with `interrupted` and the `consequence`. */
 export async function runJob<T>(

@@ -1,5 +1,7 @@
 import { EXIT_CODES } from "../../../../base/exit-codes.ts";
 import { usageError } from "../../../../base/program-error.ts";
+import { checkHistory, type HistoryVerdict, type RecordedCall } from "../../../../diagnosis/history-check.ts";
+import type { Contradiction } from "../../../../diagnosis/key-history.ts";
 import { readCapture } from "../../../../files/capture-file.ts";
 import { answerText, requestText } from "../../../../recorder/call-text.ts";
 import type { Capture } from "../../../../recorder/capture.ts";
@@ -8,9 +10,7 @@ import { formatTable } from "../../../../text/table.ts";
 import { coveredMs, missingNotes } from "../../../shared/capture/coverage.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
-import { captureFor, captureOptions } from "../../diagnosis/gather-capture.ts";
-import { checkHistory, type HistoryVerdict, type RecordedCall } from "../../diagnosis/history-check.ts";
-import type { Contradiction } from "../../diagnosis/key-history.ts";
+import { captureFor, captureOptions } from "./capture-options.ts";
 
 const LAST = "5m";
 /** The leader's lease assumes the same bound for a clock. */

@@ -2,6 +2,7 @@ import { KvdError } from "../../../../base/errors.ts";
 import { EXIT_CODES } from "../../../../base/exit-codes.ts";
 import { GROUP_ZERO, type GroupId, type Slot, slot } from "../../../../base/ids.ts";
 import type { Operator } from "../../../../client/operator.ts";
+import { type Comparison, compareStates } from "../../../../diagnosis/state-comparison.ts";
 import { pause } from "../../../../io/system-timers.ts";
 import { formatStateHash } from "../../../../kv/state-hash.ts";
 import {
@@ -21,7 +22,6 @@ import { print } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { ProgressLine } from "../../../shared/terminal/progress-line.ts";
-import { type Comparison, compareStates } from "../../diagnosis/state-comparison.ts";
 import { checkHistoryCommand } from "./check-history.ts";
 
 /** The default time to wait for lagging members. */

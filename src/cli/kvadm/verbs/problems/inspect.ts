@@ -5,6 +5,13 @@ import { EXIT_CODES } from "../../../../base/exit-codes.ts";
 import { formatBallot } from "../../../../base/ids.ts";
 import { usageError } from "../../../../base/program-error.ts";
 import { formatEndpoint } from "../../../../client/endpoint-text.ts";
+import {
+  snapshotFields,
+  snapshotLine,
+  stateFields,
+  stateLines,
+  type TitledLine,
+} from "../../../../diagnosis/state-lines.ts";
 import { SystemCrypto } from "../../../../io/system-crypto.ts";
 import type { Command as LoggedCommand, Operation } from "../../../../kv/command.ts";
 import { groupName } from "../../../../monitor/group-survey.ts";
@@ -29,13 +36,6 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { quoteBytes } from "../../../shared/words/words.ts";
-import {
-  snapshotFields,
-  snapshotLine,
-  stateFields,
-  stateLines,
-  type TitledLine,
-} from "../../diagnosis/state-lines.ts";
 import { GROUP_OPTION, groupOption } from "../../shards/group-option.ts";
 
 const SLOTS_SHOWN = 20;

@@ -9,7 +9,7 @@ import { coveredMs, missingNotes } from "../../../shared/capture/coverage.ts";
 import { groupOf, withGroup } from "../../../shared/capture/group-option.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { captureFor, captureOptions } from "../../diagnosis/gather-capture.ts";
+import { captureFor, captureOptions } from "./capture-options.ts";
 
 const LAST = "60s";
 

@@ -7,6 +7,7 @@ import { pause } from "../../../../io/system-timers.ts";
 import { disagreements } from "../../../../monitor/findings.ts";
 import { type GroupSurvey, groupsInUse, surveyGroups } from "../../../../monitor/group-survey.ts";
 import { groupTable, jsonGroups } from "../../../../monitor/group-table.ts";
+import { jsonMember } from "../../../../monitor/member-json.ts";
 import { doorOf, statusTable } from "../../../../monitor/status-table.ts";
 import {
   bestInformed,
@@ -25,7 +26,6 @@ import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { wrapped } from "../../../shared/terminal/physical-lines.ts";
 import { canShowLive, type LiveSubject, showLive } from "../../live/live-view.ts";
-import { jsonMember } from "../../members/member-json.ts";
 import { askNamedGroup, GROUP_OPTION } from "../../shards/group-option.ts";
 
 const WATCH_MS = 1_000;

@@ -9,9 +9,9 @@ import { DevCluster } from "../../../../dev/cluster.ts";
 import { pause } from "../../../../io/system-timers.ts";
 import { statusTable } from "../../../../monitor/status-table.ts";
 import { surveyMembers } from "../../../../monitor/survey.ts";
+import { END_SIGNALS, onSignals } from "../../../../processes/signals.ts";
 import { columnsOf } from "../../../../text/table.ts";
 import type { Run } from "../../../shared/program/command.ts";
-import { END_SIGNALS, onSignals } from "../../../shared/program/signals.ts";
 import { physicalLines } from "../../../shared/terminal/physical-lines.ts";
 
 const REFRESH_MS = 1_000;

@@ -9,11 +9,11 @@ import { Chaos, type ChaosReport } from "../../../../dev/chaos.ts";
 import { DEFAULT_DEV_DIR, DevCluster, type DevNode, type DevOptions } from "../../../../dev/cluster.ts";
 import { MisuseError } from "../../../../dev/misuse-error.ts";
 import { pause } from "../../../../io/system-timers.ts";
+import { EndSignals } from "../../../../processes/signals.ts";
 import { parseDuration } from "../../../../text/duration.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { formatOf, print, tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
-import { EndSignals } from "../../../shared/program/signals.ts";
 import { etcdctlExports, runDemo } from "./demo.ts";
 
 const SEED_MAX = 2 ** 32 - 1;

@@ -1,0 +1,29 @@
+import type { Options } from "yargs";
+import { gatherCapture } from "../../../../diagnosis/gather-capture.ts";
+import { surveyMembers } from "../../../../monitor/survey.ts";
+import type { Capture } from "../../../../recorder/capture.ts";
+import { parseDuration } from "../../../../text/duration.ts";
+import type { Run } from "../../../shared/program/command.ts";
+import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+
+/** The options of a verb that fetches recordings, by default those of the `last` duration. */
+export function captureOptions(last: string): Readonly<Record<string, Options>> {
+  return {
+    last: { type: "string", describe: `how far to go back [${last}]` },
+    reveal: {
+      type: "string",
+      array: true,
+      nargs: 1,
+      describe: "a key to show by name instead of by its hash; may be repeated",
+    },
+  };
+}
+
+/** Fetches what those options ask for. Without a group, only requests are fetched. */
+export function captureFor(run: Run, last: string, group?: number): Promise<Capture> {
+  const lastMs = parseDuration(run.args.optionalText("last") ?? last, "--last");
+  const options = { lastMs, group, keys: run.args.texts("reveal"), timeoutMs: timeoutOf(run) };
+  return withClient(run, async (client) =>
+    gatherCapture(client, await surveyMembers(client, options.timeoutMs), options),
+  );
+}

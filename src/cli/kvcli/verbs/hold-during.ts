@@ -1,0 +1,94 @@
+import { KvdError } from "../../../base/errors.ts";
+import type { ExitCode } from "../../../base/exit-codes.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError } from "../../../base/program-error.ts";
+import type { Client } from "../../../client/client.ts";
+import type { Lock } from "../../../client/locks/lock.ts";
+import { runHeld } from "../../../processes/held-command.ts";
+import { EndSignals } from "../../../processes/signals.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { withClient } from "../../shared/session/session.ts";
+
+/** A held lock, or the leadership of an election. */
+export interface Held {
+  /** Its name in messages. */
+  readonly title: string;
+  readonly lock: Pick<Lock, "key" | "token" | "leaseId" | "lost" | "heldForMs">;
+  readonly release: () => Promise<void>;
+}
+
+/**
+ * Acquires a lock, holds it while the command `words` runs, and releases it. Without a command, it holds the lock
+ * until the input ends. A signal ends both the wait and the hold.
+ */
+export async function holdDuring(
+  run: Run,
+  words: readonly string[],
+  acquire: (client: Client, signal: AbortSignal) => Promise<Held>,
+): Promise<ExitCode> {
+  const interruption = new EndSignals();
+  try {
+    return await withClient(run, async (client) =>
+      hold(run, await acquire(client, interruption.signal), words, interruption),
+    );
+  } catch (error) {
+    if (interruption.status !== undefined && !(error instanceof ProgramError)) return interruption.status;
+    throw error;
+  } finally {
+    interruption.release();
+  }
+}
+
+async function hold(
+  run: Run,
+  held: Held,
+  words: readonly string[],
+  interruption: EndSignals,
+): Promise<ExitCode> {
+  const { lock } = held;
+  const { lost } = lock;
+  let status: ExitCode = EXIT_CODES.done;
+  let isOverdue = false;
+  try {
+    if (words.length === 0) {
+      await run.terminal.whenInputEnds(AbortSignal.any([lost, interruption.signal]));
+    } else {
+      const environment = {
+        ...run.terminal.environment,
+        KVD_LOCK: Buffer.from(lock.key).toString(),
+        KVD_FENCE: `${lock.token}`,
+        KVD_LEASE: `${lock.leaseId}`,
+      };
+      const heldForMs = (): number => lock.heldForMs;
+      const leavesRunning = run.args.flag("leave-running");
+      const command = { words, environment, lost, heldForMs, interruption, leavesRunning };
+      const end = await runHeld(command);
+      ({ status, isOverdue } = end);
+      tellLeftovers(run, held, end.leftovers);
+    }
+  } finally {
+    if (!lost.aborted) await release(run, held);
+  }
+  if (!lost.aborted && !isOverdue) return words.length === 0 ? (interruption.status ?? status) : status;
+  const why =
+    lost.reason instanceof Error ? `: ${lost.reason.message}` : ": its lease was not confirmed in time";
+  throw new ProgramError(`${held.title} was lost${why}`, { exitCode: EXIT_CODES.lost, code: "lost" });
+}
+
+function tellLeftovers(run: Run, { title }: Held, leftovers: readonly string[]): void {
+  if (leftovers.length === 0) return;
+  run.terminal.err(
+    `kvcli: ended ${leftovers.join(", ")}, which the command had left running: ${title} covers all that it starts. ` +
+      "Let the command wait for it, or leave it running with --leave-running\n",
+  );
+}
+
+/** A failed release is only a delay, because the lease expires anyway. */
+async function release(run: Run, held: Held): Promise<void> {
+  try {
+    await held.release();
+  } catch (error) {
+    if (!(error instanceof KvdError)) throw error;
+    run.terminal.err(`kvcli: ${held.title} will be released when its lease expires: ${error.message}\n`);
+  }
+}
