@@ -3,10 +3,17 @@ import { present } from "../base/assert.ts";
 
 /** A shorter array is cheaper to copy again than to remember. */
 const GATHERED_BYTES_MIN = 1024;
+/** The free bytes on each side of a long message. The usual fields of a command, its request and its route fit. */
+const MARGIN_BYTES = 128;
 
 /**
  * A protobuf writer that copies a long value once, into a buffer of the final size. The library's own copies it into a
- * growing buffer, moves it for the length of each message around it, and copies it out again. Call `reset` before each message.
+ * growing buffer, moves it for the length of each message around it, and copies it out again.
+ *
+ * A long message gets free margins. The first message that has it as its only long field is written into those margins,
+ * so the value stays where it is. The two messages then share memory, and neither may be changed.
+ *
+ * Call `reset` before each message.
  */
 export class GatheringWriter extends protobuf.Writer {
   /** The long arrays, in order, and their places among the other bytes. */
@@ -14,6 +21,8 @@ export class GatheringWriter extends protobuf.Writer {
   #gatheredBytes = 0;
   /** Where each open nested message begins. One byte before that is reserved for its length. */
   #open: { readonly at: number; readonly gathered: number; readonly gatheredBytes: number }[] = [];
+  /** For each long message whose margins are still free: its memory, including them. */
+  readonly #margined = new WeakMap<Uint8Array, Uint8Array>();
 
   override reset(): this {
     this.pos = 0;
@@ -52,17 +61,40 @@ export class GatheringWriter extends protobuf.Writer {
     return this;
   }
 
-  /** The message, in memory of its own. */
+  /** The message. Later messages and changes of the caller's arrays do not affect it. */
   override finish(): Uint8Array {
-    const message = protobuf.Writer.alloc(this.pos + this.#gatheredBytes);
-    let [from, to] = [0, 0];
+    if (this.#gathered.length === 0) return super.finish();
+    return this.#finishInMargins() ?? this.#finishInNewMemory();
+  }
+
+  #finishInMargins(): Uint8Array | undefined {
+    const { at, bytes } = present(this.#gathered[0], "a long message has a long array");
+    const memory = this.#margined.get(bytes);
+    if (memory === undefined || this.#gathered.length > 1) return undefined;
+    const start = bytes.byteOffset - memory.byteOffset - at;
+    if (start < 0 || start + this.pos + bytes.length > memory.length) return undefined;
+    this.#margined.delete(bytes);
+    memory.set(this.buf.subarray(0, at), start);
+    memory.set(this.buf.subarray(at, this.pos), start + at + bytes.length);
+    return this.#messageIn(memory, start);
+  }
+
+  #finishInNewMemory(): Uint8Array {
+    const memory = protobuf.Writer.alloc(this.pos + this.#gatheredBytes + 2 * MARGIN_BYTES);
+    let [from, to] = [0, MARGIN_BYTES];
     for (const { at, bytes } of this.#gathered) {
-      message.set(this.buf.subarray(from, at), to);
-      message.set(bytes, to + at - from);
+      memory.set(this.buf.subarray(from, at), to);
+      memory.set(bytes, to + at - from);
       to += at - from + bytes.length;
       from = at;
     }
-    message.set(this.buf.subarray(from, this.pos), to);
+    memory.set(this.buf.subarray(from, this.pos), to);
+    return this.#messageIn(memory, MARGIN_BYTES);
+  }
+
+  #messageIn(memory: Uint8Array, start: number): Uint8Array {
+    const message = memory.subarray(start, start + this.pos + this.#gatheredBytes);
+    this.#margined.set(message, memory);
     return message;
   }
 }

@@ -106,7 +106,7 @@ export interface Body<Properties> {
 // All messages share this writer, so its buffer has to grow only once.
 const writer = new GatheringWriter();
 
-/** The message after its type byte, in memory of its own. */
+/** The message after its type byte. It must not be changed, because it may share memory with a message inside it. */
 export function encodePayload<Properties>(
   type: number,
   body: Body<Properties>,
@@ -117,7 +117,7 @@ export function encodePayload<Properties>(
   return body.encode(message, writer).finish();
 }
 
-/** Encodes a message without a type byte, in memory of its own. */
+/** Like `encodePayload`, without a type byte. */
 export function encodeBody<Properties>(body: Body<Properties>, message: Properties): Uint8Array {
   writer.reset();
   return body.encode(message, writer).finish();

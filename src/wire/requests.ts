@@ -47,7 +47,6 @@ import { kvd } from "./schema.generated.js";
 interface Declaration<Asked> {
   /** Why a principal may not ask this, naming the right that is missing; undefined when it may. */
   refusal(rights: Rights, request: Asked): string | undefined;
-  /** The payload, in memory of its own. */
   encode(request: Asked): Uint8Array;
   /** The first byte of the payload. */
   readonly type: number;

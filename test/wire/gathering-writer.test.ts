@@ -1,7 +1,11 @@
 import protobuf from "protobufjs/minimal.js";
 import t from "tap";
 import { equalBytes } from "../../src/base/bytes.ts";
+import type { GroupId } from "../../src/base/ids.ts";
+import type { Operation } from "../../src/kv/command.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { decodeRequest, encodeRequest } from "../../src/wire/client-codec.ts";
+import { encodeCommand } from "../../src/wire/commands/command-codec.ts";
 import { GatheringWriter } from "../../src/wire/gathering-writer.ts";
 
 /** Near these lengths a varint grows, or an array is gathered. */
@@ -30,4 +34,53 @@ t.test("a long value never enters the writer's own buffer", async (t) => {
   const writer = new GatheringWriter();
   t.equal(writer.fork().bytes(BYTES).ldelim().finish().length, BYTES.length + 6);
   t.equal(writer.pos, 6);
+});
+
+t.test("messages around a long one are right, whether or not they fit its margins", async (t) => {
+  const shared = new GatheringWriter();
+  const differing = Array.from({ length: 300 }, (_, seed) => seed + 1).filter((seed) => {
+    const random = new SeededRandom(seed);
+    const pairs: (readonly [Uint8Array, Uint8Array])[] = [[BYTES, BYTES]];
+    for (let round = 0; round < 8; round++) {
+      const inner = Array.from({ length: random.pick([1, 1, 1, 2]) }, () => random.pick(pairs.slice(-2)));
+      const [before, after] = [random.bytes(random.below(140)), random.bytes(random.below(140))];
+      const around = (writer: protobuf.Writer, side: 0 | 1): Uint8Array => {
+        writer.bytes(before);
+        for (const pair of inner) writer.bytes(pair[side]);
+        return writer.bytes(after).finish();
+      };
+      pairs.push([around(shared.reset(), 0), around(new protobuf.Writer(), 1)]);
+    }
+    // Compared last, so that a message that has overwritten an earlier one shows.
+    return pairs.some(([gathered, expected]) => !equalBytes(gathered, expected));
+  });
+  t.same(differing, []);
+});
+
+t.test("a write's value is copied once on its way into a request, and once more for a repeat", async (t) => {
+  const identity = { client: new Uint8Array(16), sequence: 9, acknowledged: 8, deadlineMs: 1e12 };
+  const key = BYTES.subarray(0, 60);
+  const put = { kind: "put", key, value: BYTES, previous: true } as const;
+  const update: Operation = {
+    kind: "txn",
+    compares: [{ key, target: "mod-revision", relation: "=", number: 7 }],
+    steps: [put],
+    otherwise: [{ kind: "get", key }],
+  };
+  for (const operation of [put, update]) {
+    const copies = t.capture(Uint8Array.prototype, "set", Uint8Array.prototype.set);
+    const longCopies = () => copies().filter(({ args }) => args[0].length >= BYTES.length).length;
+    const command = encodeCommand(identity, operation);
+    const attempt = (id: number) => {
+      const request = { kind: "mutate", id, timeoutMs: 5000, command, forwarded: false } as const;
+      return encodeRequest({ ...request, principal: "kube-apiserver.1763719000000", group: 3 as GroupId });
+    };
+    const first = attempt(1);
+    const firstCopies = longCopies();
+    const second = attempt(2);
+    const secondCopies = longCopies();
+    copies.restore();
+    t.same([firstCopies, secondCopies], [1, 1], operation.kind);
+    t.match([decodeRequest(first), decodeRequest(second)], [{ id: 1 }, { id: 2 }]);
+  }
 });
