@@ -1,4 +1,4 @@
-// The CRC-32 of zlib, for inputs that are too short for a native call, and for joining the checksums of two parts.
+// The CRC-32 of zlib, for inputs that are too short for a native call.
 // A CRC is linear: appending bytes multiplies the remainder by a power of x, and adds the remainder of those bytes.
 // Source: M. Adler, crc32_combine in zlib.
 
@@ -23,14 +23,6 @@ export function crc32Within(view: DataView, start: number, end: number): number 
   for (; at + 4 <= end; at += 4) remainder = times(FOUR_BYTES, remainder ^ view.getInt32(at, true));
   for (; at < end; at++) remainder = afterByte(remainder, view.getUint8(at));
   return ~remainder >>> 0;
-}
-
-/** The CRC-32 of two parts in a row, given that of each and the length of the second. */
-export function joinedCrc32(first: number, second: number, secondBytes: number): number {
-  let shifted = first | 0;
-  for (let rest = secondBytes; rest !== 0; rest &= rest - 1)
-    shifted = times(tableAt(31 - Math.clz32(rest & -rest)), shifted);
-  return (shifted ^ second) >>> 0;
 }
 
 function afterByte(remainder: number, byte: number): number {

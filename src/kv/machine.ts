@@ -383,7 +383,7 @@ export class Machine {
     draft.author = binding?.author ?? ANONYMOUS;
     // These steps are idempotent, and a repeat has to tell where the move stands now.
     if (command.operation.kind === "move-step") return execute(command.operation, draft);
-    const checksum = this.#crypto.crc32(command.payload);
+    const checksum = (): number => this.#crypto.crc32(command.payload);
     const timeMs = this.#timeMs;
     const verdict = this.#executed.examine(identity, checksum, timeMs, binding);
     // A group without the shard may only repeat a stored answer: another group may have executed the request.
@@ -391,7 +391,7 @@ export class Machine {
     if (refusal !== undefined) return { kind: "failure", failure: refusal };
     if (verdict.kind === "answered") return verdict.outcome;
     const outcome = execute(command.operation, draft);
-    const payloadHash = binding?.fingerprint ?? checksum;
+    const payloadHash = binding?.fingerprint ?? checksum();
     this.#executed.record(slot, verdict.history, { identity, payloadHash, timeMs, outcome });
     return outcome;
   }

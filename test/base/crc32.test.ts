@@ -2,7 +2,7 @@ import { strictEqual } from "node:assert/strict";
 import { crc32 } from "node:zlib";
 import fc from "fast-check";
 import t from "tap";
-import { crc32Within, joinedCrc32 } from "../../src/base/crc32.ts";
+import { crc32Within } from "../../src/base/crc32.ts";
 
 t.test("the checksum of a part is that of zlib", async () => {
   fc.assert(
@@ -15,14 +15,5 @@ t.test("the checksum of a part is that of zlib", async () => {
         strictEqual(crc32Within(new DataView(bytes.buffer), start, end), crc32(bytes.subarray(start, end)));
       },
     ),
-  );
-});
-
-t.test("joined checksums are the checksum of the joined bytes", async () => {
-  fc.assert(
-    fc.property(fc.uint8Array(), fc.oneof(fc.nat(300), fc.nat(2 ** 21)), (first, length) => {
-      const second = new Uint8Array(length).fill(length);
-      strictEqual(joinedCrc32(crc32(first), crc32(second), length), crc32(Buffer.concat([first, second])));
-    }),
   );
 });

@@ -92,10 +92,10 @@ export class ExactlyOnce {
   }
 
   /**
-   * Checks for a repeat, an acknowledged sequence and a passed deadline, in this order (I20). `checksum` is the
-   * payload's CRC-32.
+   * Checks for a repeat, an acknowledged sequence and a passed deadline, in this order (I20). `checksum` gives the
+   * payload's CRC-32, which only a record without a binding needs.
    */
-  examine(identity: RequestIdentity, checksum: number, timeMs: number, binding?: Binding): Verdict {
+  examine(identity: RequestIdentity, checksum: () => number, timeMs: number, binding?: Binding): Verdict {
     const history = this.#historyOf(binding?.client ?? identity.client);
     const { sequence } = identity;
     // An earlier attempt may have been executed before requests were bound to principals. No principal can add such a
@@ -108,7 +108,7 @@ export class ExactlyOnce {
     }
     if (earlier !== undefined)
       return answered(
-        repeat(earlier, typeof earlier.payloadHash === "number" ? checksum : binding?.fingerprint),
+        repeat(earlier, typeof earlier.payloadHash === "number" ? checksum() : binding?.fingerprint),
       );
     if (timeMs > identity.deadlineMs) return answered(expired(identity, timeMs));
     return { kind: "execute", history };

@@ -1,4 +1,4 @@
-import { crc32Within, joinedCrc32 } from "../../base/crc32.ts";
+import { crc32Within } from "../../base/crc32.ts";
 import type { Slot } from "../../base/ids.ts";
 import { EVENT_ROW_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../base/limits.ts";
 import type { Crypto } from "../../base/seams.ts";
@@ -101,7 +101,7 @@ export class FastPutSlot {
     const value = bytes.subarray(valueStart, end);
     const isShort = end - valueStart <= SHORT_VALUE_BYTES_MAX;
     const valueSum = isShort ? crc32Within(view, valueStart, end) : crypto.crc32(value);
-    const checksum = joinedCrc32(crc32Within(view, payloadStart, valueStart), valueSum, end - valueStart);
+    const checksum = (): number => crypto.crc32(bytes.subarray(payloadStart, end));
     const verdict = executed.examine(identity, checksum, timeMs, binding);
     if (verdict.kind === "answered") return verdict.outcome;
     if (binding !== undefined) this.#author = authors.numberOf(binding.author);
@@ -110,7 +110,7 @@ export class FastPutSlot {
       kind: "result",
       result: { kind: "put", revision, createRevision, version, previous: undefined },
     };
-    const payloadHash = binding?.fingerprint ?? checksum;
+    const payloadHash = binding?.fingerprint ?? checksum();
     executed.record(slot, verdict.history, { identity, payloadHash, timeMs, outcome });
     return outcome;
   }

@@ -116,7 +116,10 @@ export class Ledger {
       Array.from(replica.rows.executed, ([slot, records]) => ({ slot, records })),
     );
     for (const [id, { identity, operation }] of this.#executed) {
-      if (table.examine(identity, 0, timeMs).kind === "answered" || keysOfOperation(operation).length === 0)
+      if (
+        table.examine(identity, () => 0, timeMs).kind === "answered" ||
+        keysOfOperation(operation).length === 0
+      )
         continue;
       demand(
         writeRefusal(ownedShards, operation) !== undefined,

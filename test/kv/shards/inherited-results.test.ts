@@ -14,7 +14,7 @@ class Table {
   #slot = slot(1);
 
   execute(identity: RequestIdentity, timeMs = 0): void {
-    const verdict = this.#table.examine(identity, 0, timeMs);
+    const verdict = this.#table.examine(identity, () => 0, timeMs);
     if (verdict.kind !== "execute") return;
     const outcome = { kind: "result", result: { kind: "touch", revision: 1, touched: true } } as const;
     this.#table.record(this.#slot, verdict.history, { identity, payloadHash: 0, timeMs, outcome });
@@ -35,7 +35,7 @@ class Table {
   isSound(timeMs = 0): boolean {
     const restarted = new ExactlyOnce(Array.from(this.#stored, ([at, records]) => ({ slot: at, records })));
     const refuses = (table: ExactlyOnce): boolean =>
-      [...this.#known].every((identity) => table.examine(identity, 0, timeMs).kind === "answered");
+      [...this.#known].every((identity) => table.examine(identity, () => 0, timeMs).kind === "answered");
     return refuses(this.#table) && refuses(restarted) && restarted.size === this.#table.size;
   }
 
