@@ -1,5 +1,5 @@
 import { assert } from "../../base/assert.ts";
-import { concatBytes, EMPTY_BYTES, hasBytesAt } from "../../base/bytes.ts";
+import { concatBytes, EMPTY_BYTES, equalBytes, hasBytesAt } from "../../base/bytes.ts";
 import type { RequestIdentity } from "../command.ts";
 import { ANONYMOUS, type Author } from "../history/authors.ts";
 import { keyText } from "../key-text.ts";
@@ -48,7 +48,7 @@ export function decodeBindings(
   commands: readonly { readonly identity: RequestIdentity }[],
 ): Binding[] {
   const bindings: Binding[] = [];
-  let unbound: Uint8Array | undefined;
+  let unbound: Uint8Array = EMPTY_BYTES;
   let principal: Uint8Array = EMPTY_BYTES;
   let client: Uint8Array = EMPTY_BYTES;
   let author = ANONYMOUS;
@@ -61,7 +61,7 @@ export function decodeBindings(
       principal = length === 0 ? EMPTY_BYTES : bytes.subarray(at, at + length);
       author = authorOf(principal);
     }
-    if (isOtherSender || identity.client !== unbound) {
+    if (isOtherSender || !equalBytes(identity.client, unbound)) {
       unbound = identity.client;
       client = boundClient(unbound, principal);
     }

@@ -9,13 +9,15 @@ const SEARCH_KEYS = SLOT_KEYS_MAX / 32;
 /** The steps of both lists, and those of the transactions in them. */
 export function stepsOf({ steps, otherwise }: Pick<Choice, "steps" | "otherwise">): readonly TxnStep[] {
   const own = [...steps, ...otherwise];
-  return own.concat(own.filter((step) => step.kind === "txn").flatMap(stepsOf));
+  const nested = own.filter((step) => step.kind === "txn");
+  // Each node asks this a dozen times for a transaction, and `flatMap` is slow even for an empty list.
+  return nested.length === 0 ? own : own.concat(nested.flatMap(stepsOf));
 }
 
 /** The compares of a transaction, and those of the transactions in it. */
 export function comparesOf(txn: Choice): readonly Compare[] {
   const nested = stepsOf(txn).filter((step) => step.kind === "txn");
-  return txn.compares.concat(nested.flatMap(({ compares }) => compares));
+  return nested.length === 0 ? txn.compares : txn.compares.concat(nested.flatMap(({ compares }) => compares));
 }
 
 /** A transaction's share of the keys that a slot may change. One that deletes a range takes the whole slot. */

@@ -35,7 +35,7 @@ export const RESULT_REPLY = {
     { head, answer }: { head: ReplyHead; answer: AnswerOf<"result"> },
     writer: protobuf.Writer,
   ): protobuf.Writer {
-    const { result, repeated = false } = answer;
+    const { result, repeated } = answer;
     const declared = BY_KIND.get(result.kind);
     assert(declared !== undefined, "every operation is declared");
 
@@ -50,7 +50,7 @@ export const RESULT_REPLY = {
       resultRevision: result.revision,
     };
     kvd.ResultReply.encode(body, writer);
-    return declared.written.encode({ ...result, repeated }, writer);
+    return declared.written.encode(repeated ? { ...result, repeated } : result, writer);
   },
 };
 
