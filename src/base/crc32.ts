@@ -1,13 +1,11 @@
 // The CRC-32 of zlib, for inputs that are too short for a native call.
 // A CRC is linear: appending bytes multiplies the remainder by a power of x, and adds the remainder of those bytes.
-// Source: M. Adler, crc32_combine in zlib.
 
 const POLYNOMIAL = 0xedb88320;
 
-/** Table k multiplies a remainder by x^(8 * 2^k), which appends 2^k zero bytes. It has 256 products for each byte. */
-const TABLES = [tableOf(afterZeroByte)];
-const ONE_BYTE = tableAt(0);
-const FOUR_BYTES = tableAt(2);
+/** These tables append zero bytes to a remainder. Each has 256 products for each of the remainder's bytes. */
+const ONE_BYTE = tableOf(afterZeroByte);
+const FOUR_BYTES = squared(squared(ONE_BYTE));
 
 /** Goes byte by byte, because a DataView would make V8 move a short array out of its heap. */
 export function shortCrc32(bytes: Uint8Array, seed: number): number {
@@ -36,11 +34,6 @@ function times(table: Int32Array, remainder: number): number {
     (table[512 + ((remainder >>> 16) & 0xff)] as number) ^
     (table[768 + (remainder >>> 24)] as number)
   );
-}
-
-function tableAt(power: number): Int32Array {
-  while (TABLES.length <= power) TABLES.push(squared(TABLES.at(-1) as Int32Array));
-  return TABLES[power] as Int32Array;
 }
 
 function squared(table: Int32Array): Int32Array {

@@ -2,7 +2,7 @@ import protobuf from "protobufjs/minimal.js";
 import { present } from "../base/assert.ts";
 
 /** A shorter array is cheaper to copy again than to remember. */
-const GATHERED_BYTES_MIN = 1024;
+export const GATHERED_BYTES_MIN = 1024;
 /** The free bytes on each side of a long message. The usual fields of a command, its request and its route fit. */
 const MARGIN_BYTES = 128;
 

@@ -60,20 +60,24 @@ t.test("messages around a long one are right, whether or not they fit its margin
 t.test("a write's value is copied once on its way into a request, and once more for a repeat", async (t) => {
   const identity = { client: new Uint8Array(16), sequence: 9, acknowledged: 8, deadlineMs: 1e12 };
   const key = BYTES.subarray(0, 60);
-  const put = { kind: "put", key, value: BYTES, previous: true } as const;
+  const put = { kind: "put", key, value: BYTES, previous: false } as const;
   const update: Operation = {
     kind: "txn",
     compares: [{ key, target: "mod-revision", relation: "=", number: 7 }],
     steps: [put],
     otherwise: [{ kind: "get", key }],
   };
-  for (const operation of [put, update]) {
+  const door = { principal: "kube-apiserver.1763719000000", group: 3 as GroupId };
+  for (const [operation, sender] of [
+    [put, {}],
+    [update, door],
+  ] as const) {
     const copies = t.capture(Uint8Array.prototype, "set", Uint8Array.prototype.set);
     const longCopies = () => copies().filter(({ args }) => args[0].length >= BYTES.length).length;
     const command = encodeCommand(identity, operation);
     const attempt = (id: number) => {
       const request = { kind: "mutate", id, timeoutMs: 5000, command, forwarded: false } as const;
-      return encodeRequest({ ...request, principal: "kube-apiserver.1763719000000", group: 3 as GroupId });
+      return encodeRequest({ ...request, ...sender });
     };
     const first = attempt(1);
     const firstCopies = longCopies();

@@ -8,8 +8,6 @@ import { type HeadRead, withHead } from "./common-fields.ts";
 // What all reads have in common: the consistency that they ask for, and the freshness that they get.
 
 const READ_LEVELS: readonly ReadLevel[] = ["linearizable", "sequential", "stale"];
-export const LINEARIZABLE_LEVEL = wordNumber(READ_LEVELS, "linearizable");
-export const STALE_LEVEL = wordNumber(READ_LEVELS, "stale");
 
 interface ConsistencyBody {
   readonly level: number;

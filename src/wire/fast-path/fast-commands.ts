@@ -13,6 +13,7 @@ import {
   type RequestIdentity,
 } from "../../kv/command.ts";
 import { put } from "../../kv/operations/put.ts";
+import { GATHERED_BYTES_MIN } from "../gathering-writer.ts";
 import { FastReader } from "./fast-reader.ts";
 import { FAST_WRITER, fieldBytes } from "./fast-writer.ts";
 
@@ -30,13 +31,14 @@ const BATCH = {
 const COMMAND = { client: 10, sequence: 17, acknowledged: 25, deadlineMs: 33, payload: 42 } as const;
 const PUT = { key: 10, value: 18 } as const;
 
-/** Undefined for any other operation. */
+/** Undefined for any other operation, and for a long put, which the general writer copies less often. */
 export function writeFastPut(
   { client, sequence, acknowledged, deadlineMs }: RequestIdentity,
   operation: Operation,
 ): Uint8Array | undefined {
   if (operation.kind !== "put" || operation.previous || !isFastPut(operation)) return undefined;
   const { key, value } = operation;
+  if (key.length + value.length >= GATHERED_BYTES_MIN) return undefined;
   return FAST_WRITER.begin(client.length + key.length + value.length)
     .bytes(COMMAND.client, client)
     .double(COMMAND.sequence, sequence)

@@ -5,7 +5,7 @@ const LENGTH_BITS_MAX = 28;
 const DOUBLE = new DataView(new ArrayBuffer(8));
 
 /**
- * Reads protobuf fields in the order in which kvd writes them, for the messages of every put and get. Each method takes
+ * Reads protobuf fields in the order in which kvd writes them, for the messages of a put. Each method takes
  * a tag of one byte, and stays in place if the next field has another. So a message in any other form is not read to
  * its end, and the caller leaves it to the general decoder. Arrays are views.
  */

@@ -4,7 +4,7 @@ const BLOCK_BYTES = 8192;
 const FIXED_BYTES_MAX = 96;
 
 /**
- * Writes the same bytes as the generated encoders, for the messages of every put and get. Messages are written one
+ * Writes the same bytes as the generated encoders, for the messages of a short put. Messages are written one
  * behind the other into a block, where they stay: the general writer copies each one out.
  */
 class FastWriter {
@@ -18,7 +18,7 @@ class FastWriter {
   begin(arrayBytes: number): this {
     const room = FIXED_BYTES_MAX + arrayBytes;
     if (this.#at + room > this.#bytes.length) {
-      this.#buffer = new ArrayBuffer(room > BLOCK_BYTES / 2 ? room : BLOCK_BYTES);
+      this.#buffer = new ArrayBuffer(Math.max(room, BLOCK_BYTES));
       this.#bytes = new Uint8Array(this.#buffer);
       this.#view = new DataView(this.#buffer);
       this.#at = 0;

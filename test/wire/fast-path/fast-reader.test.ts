@@ -23,7 +23,6 @@ import { readFastReply, writeFastReply } from "../../../src/wire/fast-path/fast-
 import { readFastRequest, writeFastRequest } from "../../../src/wire/fast-path/fast-requests.ts";
 import type { Reply } from "../../../src/wire/reply-messages.ts";
 import type { Request } from "../../../src/wire/request-messages.ts";
-import { LINEARIZABLE, STALE } from "../../../src/wire/request-messages.ts";
 import { declarationOf } from "../../../src/wire/requests.ts";
 import { bal } from "../../contract/storage-fixture.ts";
 import { del, put } from "../../kv/test-state.ts";
@@ -71,9 +70,9 @@ function* variantsOf(bytes: Uint8Array) {
   }
 }
 
-/** Around the lengths at which a field's length takes another byte, and at which a message gets a block of its own. */
+/** Around the lengths at which a field's length takes another byte, and at which the general writer takes over. */
 const sized = fc
-  .constantFrom(0, 1, 120, 127, 128, 4000, 4097, 16_383, 16_384)
+  .constantFrom(0, 1, 120, 127, 128, 895, 896, 1023, 1024)
   .map((length) => new Uint8Array(length).fill(length));
 const head = {
   id: count,
@@ -82,30 +81,15 @@ const head = {
   servedBy: name,
   leader: fc.option(hint, { nil: undefined }),
 };
-const level = fc.constantFrom(LINEARIZABLE, STALE);
-const freshness = fc.oneof(level, shape({ level: fc.constant("stale" as const), ageMs: count }));
-const usualReply = fc
-  .tuple(shape(head), record, freshness, fc.boolean())
-  .map(([head, record, freshness, isPut]): Reply => {
-    const { modRevision: revision, createRevision, version } = record;
-    return isPut
-      ? {
-          ...head,
-          body: {
-            kind: "result",
-            result: { kind: "put", revision, createRevision, version, previous: undefined },
-          },
-        }
-      : { ...head, body: { kind: "record", record }, freshness };
-  });
+const usualReply = fc.tuple(shape(head), record).map(
+  ([head, { modRevision: revision, createRevision, version }]): Reply => ({
+    ...head,
+    body: { kind: "result", result: { kind: "put", revision, createRevision, version, previous: undefined } },
+  }),
+);
 const usualRequest = fc
-  .tuple(count, positive, fc.uint8Array({ minLength: 1 }), level, fc.boolean())
-  .map(
-    ([id, timeoutMs, bytes, consistency, isPut]): Request =>
-      isPut
-        ? { kind: "mutate", id, timeoutMs, command: bytes, forwarded: false }
-        : { kind: "get", id, timeoutMs, key: bytes, consistency },
-  );
+  .tuple(count, positive, fc.uint8Array({ minLength: 1 }))
+  .map(([id, timeoutMs, command]): Request => ({ kind: "mutate", id, timeoutMs, command, forwarded: false }));
 
 t.test(
   "the fast encoders give the bytes of the general encoders, also after later ones were written",
