@@ -18,8 +18,12 @@ export interface EtcdOptions {
   readonly endpoints?: readonly string[];
   /** By default the etcd on the PATH. */
   readonly program?: string;
-  /** The files of the authority that clients need a certificate of, and of the members' certificate with its key: one for all, or one each. */
-  readonly tls?: { readonly authority: string; readonly own: string | readonly string[] };
+  readonly tls?: {
+    /** If given, each client needs a certificate from the authority in this file. */
+    readonly authority?: string;
+    /** The file with a member's certificate and key: one for all members, or one for each. */
+    readonly own: string | readonly string[];
+  };
   readonly flags?: readonly string[];
 }
 
@@ -45,8 +49,12 @@ export class EtcdCluster {
   /** Chooses the addresses, and starts nothing. */
   static async plan(options: EtcdOptions): Promise<EtcdCluster> {
     const { endpoints, members = endpoints?.length ?? 1 } = options;
-    const free = async () => endpointsAt(await freePorts(members, "tcp"));
-    return new EtcdCluster(options, endpoints ?? (await free()), await free(), await free());
+    const clients = endpoints ?? endpointsAt(await freePorts(members, "tcp"));
+    const onSameHosts = async () => {
+      const ports = await freePorts(clients.length, "tcp");
+      return clients.map((address, member) => address.replace(/\d+$/, `${ports[member]}`));
+    };
+    return new EtcdCluster(options, clients, await onSameHosts(), await onSameHosts());
   }
 
   static async up(options: EtcdOptions): Promise<EtcdCluster> {
@@ -66,8 +74,8 @@ export class EtcdCluster {
       `--advertise-client-urls=${url}`,
       `--listen-peer-urls=${this.#peerUrls[member]}`,
       `--listen-metrics-urls=${this.healthUrls[member]}`,
-      ...(tls ? [`--cert-file=${ownOf(member)}`, `--key-file=${ownOf(member)}`] : []),
-      ...(tls ? [`--trusted-ca-file=${tls.authority}`, "--client-cert-auth", "--peer-auto-tls"] : []),
+      ...(tls ? [`--cert-file=${ownOf(member)}`, `--key-file=${ownOf(member)}`, "--peer-auto-tls"] : []),
+      ...(tls?.authority ? [`--trusted-ca-file=${tls.authority}`, "--client-cert-auth"] : []),
       "--logger=zap",
       "--log-level=error",
       ...flags,

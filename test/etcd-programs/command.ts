@@ -2,8 +2,8 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { HostNetwork, IS_ROOT, noHostNetworkReason } from "../../bench/systems/host-network.ts";
 import { SOURCES } from "../etcd/go-tests/suites.ts";
-import { HostNetwork, IS_ROOT, noHostNetworkReason } from "../hosts/host-network.ts";
 import {
   CannotRunError,
   type Faults,

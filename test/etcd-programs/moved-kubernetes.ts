@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { EtcdCluster } from "../../bench/systems/etcd-cluster.ts";
 import { ApiServer, type KubeObject } from "./api-server.ts";
 import {
   createDeployment,
@@ -18,7 +19,8 @@ const CONFIG_MAPS = 50;
 
 /** A Kubernetes cluster begins on etcd, and goes on with a copy in kvd. */
 export async function checkMovedKubernetes(site: Site): Promise<void> {
-  const etcd = site.start("apps", "etcd", "etcd --data-dir etcd");
+  const { commands } = await EtcdCluster.plan({ dir: site.directory, endpoints: [ETCD] });
+  const etcd = site.start("apps", "etcd", ...commands);
   const before = await ApiServer.start(site, 6443, `--etcd-servers=http://${ETCD}`);
   const maps = await newConfigMaps(before, "moved");
   for (let index = 0; index < CONFIG_MAPS; index++)

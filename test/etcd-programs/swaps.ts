@@ -21,8 +21,7 @@ const MOVES = [
 ] as const;
 
 export async function checkSwappedKubernetes(site: Site): Promise<void> {
-  const store = new SwappedStore(site, "certificate");
-  await store.start();
+  const store = await SwappedStore.start(site, "certificate");
   await store.etcdctl(`user add ${CLIENT_NAME} --no-password`);
   await store.etcdctl(`user grant-role ${CLIENT_NAME} root`);
   const servers = `--etcd-servers=${DOORS.map((door) => `https://${door}`)}`;
@@ -62,8 +61,7 @@ export async function checkSwappedKubernetes(site: Site): Promise<void> {
 }
 
 export async function checkSwappedPatroni(site: Site): Promise<void> {
-  const store = new SwappedStore(site, "password");
-  await store.start();
+  const store = await SwappedStore.start(site, "password");
   const setup = [
     "user add root:toor",
     "user grant-role root root",

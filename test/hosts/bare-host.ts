@@ -1,6 +1,6 @@
 import { join } from "node:path";
+import type { HostNetwork } from "../../bench/systems/host-network.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
-import type { HostNetwork } from "./host-network.ts";
 import { InnerProgram } from "./inner-program.ts";
 
 type Program = "kvd" | "kvcli" | "kvadm";

@@ -1,10 +1,10 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { HostNetwork, IS_ROOT, noHostNetworkReason } from "../../bench/systems/host-network.ts";
 import { CannotRunError, type Faults, runCheck } from "../long-check.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 import { NO_CAPTURE } from "./capture.ts";
-import { HostNetwork, IS_ROOT, noHostNetworkReason } from "./host-network.ts";
 import { Story } from "./story.ts";
 
 const USAGE = `npm run check -- hosts

@@ -2,12 +2,12 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
+import { HostNetwork, noHostNetworkReason } from "../../bench/systems/host-network.ts";
 import { present } from "../../src/base/assert.ts";
 import { withDirectory } from "../e2e/with-cluster.ts";
 import { until } from "../until.ts";
 import { BareHost } from "./bare-host.ts";
 import { Capture, NO_CAPTURE } from "./capture.ts";
-import { HostNetwork, noHostNetworkReason } from "./host-network.ts";
 
 const SECRETS = { key: "accounts/zanzibar", value: "worth-a-million-doubloons" };
 const IN_CLEAR = "no-secret-at-all";

@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { HostNetwork } from "../../bench/systems/host-network.ts";
 import { present } from "../../src/base/assert.ts";
 import { type Ended, endOf } from "../e2e/programs.ts";
 import { until } from "../until.ts";
-import type { HostNetwork } from "./host-network.ts";
 import { onlyChildOf } from "./only-child.ts";
 
 /** Mounts a root of its own over the common one, and boots it in the host's network and a control group of its own. */

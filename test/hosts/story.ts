@@ -1,10 +1,10 @@
 import { copyFileSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { HostNetwork } from "../../bench/systems/host-network.ts";
 import { present } from "../../src/base/assert.ts";
 import { until } from "../until.ts";
 import { Capture } from "./capture.ts";
-import type { HostNetwork } from "./host-network.ts";
 import { Machine } from "./machine.ts";
 
 const KEY = "accounts/zanzibar";

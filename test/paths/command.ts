@@ -1,4 +1,4 @@
-import { noHostNetworkReason } from "../hosts/host-network.ts";
+import { noHostNetworkReason } from "../../bench/systems/host-network.ts";
 import { CannotRunError, type Faults, numeric, runCheck, TEXT, UsageError } from "../long-check.ts";
 import { type Figures, type Path, PathCluster } from "./cell.ts";
 

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface, type Interface } from "node:readline";
 import type { Writable } from "node:stream";
-import { HostNetwork } from "../hosts/host-network.ts";
+import { HostNetwork } from "../../bench/systems/host-network.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 
 const SOURCE = join(REPOSITORY, "test", "paths", "relay.c");
