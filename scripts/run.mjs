@@ -28,6 +28,7 @@ const PROGRAMS = {
     reshard: ["test/endurance/reshard-command.ts", "moves a million keys between groups under load"],
     undo: ["test/endurance/undo-command.ts", "deletes a million keys, and times their diff and restore"],
     mutants: ["test/mutants/command.ts", "breaks each rule on purpose, to see that a test notices"],
+    seeds: ["test/lab/seeds-command.ts", "replaces the kept seeds that no longer reach their cases"],
     fuzz: ["test/fuzz/command.ts", "gives damaged input to every decoder"],
     "etcd-bad-days": ["test/etcd/bad-days/command.ts", "puts etcd and the door through the same outages"],
     "etcd-compare": ["test/etcd/compare/command.ts", "gives etcd and the door the same random requests"],

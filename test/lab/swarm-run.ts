@@ -24,3 +24,5 @@ export function runStorageTrial(seed: number): Promise<Pick<SimulationResult, "c
     (error: Error) => ({ counts: new Map(), failure: String(error) }),
   );
 }
+
+export const RUNS = { swarm: runSeed, "shard-swarm": runShardSeed, "storage-trial": runStorageTrial };

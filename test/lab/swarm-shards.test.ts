@@ -1,15 +1,16 @@
 import t from "tap";
+import { ADVICE, KEPT_SEEDS, missedBy } from "./kept-seeds.ts";
 import { runShardSeed } from "./swarm-run.ts";
 
-/** Three nodes each, with absences or damaged states among their faults. */
-const SEEDS = [1016, 2006];
+const SEEDS = KEPT_SEEDS.filter(({ run }) => run === "shard-swarm");
 /** Room for a machine that has other things to do. */
 t.setTimeout(SEEDS.length * 60_000);
 
-for (const seed of SEEDS) {
-  t.test(`seed ${seed}: shards move among faults, and the groups act as one store`, async (t) => {
-    const { failure, counts, answered } = await runShardSeed(seed);
+for (const kept of SEEDS) {
+  t.test(`kept seed ${kept.seed}: the groups act as one store while ${kept.about}`, async (t) => {
+    const { failure, counts, answered } = await runShardSeed(kept.seed);
     t.equal(failure, undefined, failure ?? "clean");
-    t.ok(counts.has("move:adopted") && answered > 50, "enough has happened");
+    t.ok(answered > 50, "enough has happened");
+    t.same(missedBy(kept, counts), [], ADVICE);
   });
 }

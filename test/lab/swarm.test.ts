@@ -1,13 +1,11 @@
 import t from "tap";
 import { STORAGE_PATHS } from "../../src/storage/sizes.ts";
-import { PAST_FAILURES } from "./past-failures.ts";
-import { runSeed } from "./swarm-run.ts";
+import { ADVICE, KEPT_SEEDS, missedBy } from "./kept-seeds.ts";
+import { RUNS, runSeed } from "./swarm-run.ts";
 
 /** SEEDS=a..b runs those instead. */
 const ASKED = process.env["SEEDS"];
 const [FIRST, LAST] = (ASKED ?? "1..6").split("..").map(Number) as [number, number];
-/** Small clusters with what the first seeds lack: flipped bits, large values, encryption, packets, and new members. */
-const VARIED = [13, 14, 16, 44, 67];
 /** These need a damaged state, a snapshot on a full disk, or a large old value, so a few clusters may miss them. */
 const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$/;
 /** Room for a machine that has other things to do. */
@@ -16,12 +14,11 @@ const MS_PER_SEED_MAX = 60_000;
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
 const DIGESTS = [1968712805, 4043151628, 62015652, 2421224628, 2651108966, 902762414];
 
-const range = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
-const more = ASKED === undefined ? [...VARIED, ...PAST_FAILURES.map(({ seed }) => seed)] : [];
-const seeds = [...new Set([...range, ...more])];
+const seeds = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
+const kept = ASKED === undefined ? KEPT_SEEDS.filter(({ run }) => run !== "shard-swarm") : [];
 const occurred = new Set<string>();
 
-t.setTimeout(seeds.length * MS_PER_SEED_MAX);
+t.setTimeout((seeds.length + kept.length) * MS_PER_SEED_MAX);
 
 for (const seed of seeds) {
   t.test(`seed ${seed}: nothing acknowledged is lost, and the cluster recovers`, async (t) => {
@@ -32,6 +29,15 @@ for (const seed of seeds) {
     const before = DIGESTS[seed - 1];
     if (before !== undefined)
       t.equal(digest, before, "the digest is as before; if you meant to change it, say why in the commit");
+  });
+}
+
+for (const one of kept) {
+  t.test(`kept seed ${one.seed} passes, and still reaches its case: ${one.about}`, async (t) => {
+    const { failure, counts } = await RUNS[one.run](one.seed);
+    t.equal(failure, undefined, failure ?? "clean");
+    t.same(missedBy(one, counts), [], ADVICE);
+    if (one.run === "swarm") for (const name of counts.keys()) occurred.add(name);
   });
 }
 
@@ -46,5 +52,6 @@ if (ASKED === undefined)
     t.same(
       expected.filter((name) => !occurred.has(name)),
       [],
+      "if one is missing, add it to a case in test/lab/kept-seeds.ts, and run `npm run check -- seeds`",
     );
   });

@@ -1,9 +1,8 @@
 import { StorageTrial } from "../../src/lab/storage-trial.ts";
-import { runSeed, runShardSeed, runStorageTrial } from "../lab/swarm-run.ts";
+import { RUNS, runSeed } from "../lab/swarm-run.ts";
 
 /** Runs seeds FIRST to LAST of this very build, a line of JSON each, and ends with the first that fails. */
 const [first, last] = process.argv.slice(2).map(Number);
-const RUNS = { swarm: runSeed, "shard-swarm": runShardSeed, "storage-trial": runStorageTrial };
 const run = RUNS[process.argv[4] as keyof typeof RUNS] ?? runSeed;
 // The trial would notice most mutants of the storage first, and they would then prove nothing about the cluster's oracles.
 if (run === runSeed) StorageTrial.prototype.run = async () => new Map();

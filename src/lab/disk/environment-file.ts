@@ -14,6 +14,9 @@ export interface StoredPair {
   value: Uint8Array;
 }
 
+/** For each damaged key, what it was before. */
+const SOUND_KEYS = new WeakMap<Uint8Array, Uint8Array>();
+
 interface Table {
   /** Ascending by key, unless one is damaged. */
   readonly rows: StoredPair[];
@@ -47,6 +50,14 @@ export class Version implements ReadTransaction {
     let bytes = 0;
     for (const { smallBytes, largeBytes } of this.tables.values()) bytes += inPages(smallBytes) + largeBytes;
     return bytes;
+  }
+
+  /** Whether a damaged key sends the search for this row to another place than its own. */
+  misleads({ table, key }: RowOperation): boolean {
+    const { rows } = this.table(table);
+    const at = indexOf(rows, key);
+    const [before, after] = [rows[at - 1], rows[at]].map((row) => row && compareBytes(soundKeyOf(row), key));
+    return (before ?? -1) >= 0 || (after ?? 0) < 0;
   }
 
   /** The version after a commit. It lacks each row that was to be appended but is not the last. */
@@ -119,8 +130,10 @@ export class EnvironmentFile {
 
   /** Flips a bit of a row, which stays in its place. */
   flip(row: StoredPair, part: keyof StoredPair, bit: number): void {
+    const soundKey = soundKeyOf(row);
     row[part] = newCopy(row[part]);
     flipBit(row[part], bit);
+    SOUND_KEYS.set(row.key, soundKey);
     this.isDamaged = true;
   }
 
@@ -151,6 +164,10 @@ export function indexOf(rows: readonly StoredPair[], key: Uint8Array): number {
 
 export function flipBit(bytes: Uint8Array, bit: number): void {
   bytes[bit >> 3] = (bytes[bit >> 3] as number) ^ (1 << (bit & 7));
+}
+
+function soundKeyOf({ key }: StoredPair): Uint8Array {
+  return SOUND_KEYS.get(key) ?? key;
 }
 
 function isLarge({ key, value }: StoredPair): boolean {

@@ -30,6 +30,7 @@ export interface Drive {
   onChange?(): void;
   /** Called when readers see a commit that is not durable yet. Throws when the process is to end here. */
   onUnsynced?(): void;
+  onStrayWrite?(): void;
   /** Whether this write fails with an I/O error. */
   failsNow?(): boolean;
   /** The offset at which a write to a file of this size really lands. */
@@ -156,6 +157,7 @@ export class SimulatedDisk implements Disk {
     return new SimulatedEnvironment(options, this.#find(path, EnvironmentFile), {
       wait: () => drive.wait(),
       onUnsynced: () => drive.onUnsynced?.(),
+      onStrayWrite: () => drive.onStrayWrite?.(),
       beginWrite: (growthBytes) => {
         this.#grow(path, growthBytes);
         if (drive.failsNow?.() === true) throw this.#failure("EIO", path);

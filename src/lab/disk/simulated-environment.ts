@@ -24,6 +24,8 @@ export interface EnvironmentDisk {
   beginWrite(growthBytes: number): void;
   /** Called when readers see a commit that is not durable yet. */
   onUnsynced(): void;
+  /** Called when a damaged key has sent the record of a sound key to a wrong place. */
+  onStrayWrite?(): void;
 }
 
 /** An environment as one thread has opened it. */
@@ -136,11 +138,14 @@ export class SimulatedEnvironment implements Environment {
 
   #write(operations: readonly RowOperation[], onDropped: () => void): void {
     const file = this.#file;
-    const next = this.#version().with(operations, onDropped);
+    const before = this.#version();
+    const next = before.with(operations, onDropped);
     const bytes = file.bytesFor(next);
     this.#disk.beginWrite(bytes - file.bytes);
     file.bytes = bytes;
     file.latest = next;
+    if (file.isDamaged && operations.some((one) => one.table === "keys" && before.misleads(one)))
+      this.#disk.onStrayWrite?.();
   }
 
   #sync(): void {

@@ -42,6 +42,8 @@ const SITUATIONS = [
   "change-behind-new-port",
   "read-at-stranded-leader",
   "packets-joined",
+  "large-value",
+  "link-aged-while-roaming",
 ];
 
 const payloads = (prefix: string): readonly string[] =>

@@ -106,6 +106,7 @@ async function changeBehindNat(world: SwarmWorld): Promise<void> {
     await world.runFor(SERVICE_MS_MAX, () => clients.outstanding === 0);
     await awaitWatchers(world, () => (isRoaming && closed() === before ? ROAMING_MS_MAX : SERVICE_MS_MAX));
   }
+  if (isRoaming && closed() > before) world.trace.count("situation:link-aged-while-roaming");
 }
 
 /**

@@ -19,6 +19,7 @@ export class Writes {
     const { random, workload } = this.#program.context;
     const isDelete = random.isLucky(DELETE_CHANCE);
     const isLarge = random.isLucky(workload.largeChance);
+    if (isLarge && !isDelete) this.#program.context.count("situation:large-value");
     const tag = isDelete ? "" : this.#program.nextTag();
     const open = this.#program.invoke(
       worker,

@@ -277,7 +277,7 @@ export class MemberDisk {
   }
 
   #driveOf(alive: () => void, noting: (action: () => void) => () => void): Required<Drive> {
-    const { host, random, sizes = USUAL_SIZES } = this.#options;
+    const { host, random, trace, sizes = USUAL_SIZES } = this.#options;
     const later = (finish: () => void): void => {
       alive();
       const end = (): void => {
@@ -295,6 +295,7 @@ export class MemberDisk {
         if (this.#storage === undefined) this.#pass("start-recovering");
       },
       onUnsynced: () => this.#pass("commit-unsynced"),
+      onStrayWrite: () => trace.count("situation:stray-write"),
       failsNow: () => this.next.delete("failure"),
       landingOf: (offset, offsetMax) => {
         // The second write of a commit that passes the end of the ring could hide what became of the first.
