@@ -1,5 +1,4 @@
-import { compareBytes, concatBytes, equalBytes, prefixEnd, toHex } from "../base/bytes.ts";
-import { KvdError } from "../base/errors.ts";
+import { concatBytes, equalBytes, prefixEnd, toHex } from "../base/bytes.ts";
 import { NAMESPACES, REGISTRY } from "../kube/objects/names.ts";
 import {
   type Admitted,
@@ -23,6 +22,8 @@ import {
 } from "./answers.ts";
 import { escaped, toBase64, unescaped } from "./bytes-text.ts";
 import type { AuditRow, LeaseRow, Load, LockRow, PastKey, PrincipalRow, Space, Stamp } from "./listings.ts";
+import { mapped, merged, type Pages } from "./pages.ts";
+import { ApiError, type Problem, problemOf, refusal, UNREACHABLE } from "./problem.ts";
 import type {
   ClusterReport,
   HistoryReport,
@@ -47,9 +48,6 @@ const SURVEY_MS = 3_000;
 /** A node refuses reads while the cluster changes its leader. These tries outlast that. */
 const READ_TRIES = 5;
 const RETRY_MS = 500;
-
-/** A list that is fetched as it is read, one request for each page. A page may be empty. */
-export type Pages<Item> = AsyncGenerator<readonly Item[], void>;
 
 /** A key, or a folder: the prefix up to and including a slash. */
 export interface Entry {
@@ -109,44 +107,6 @@ export interface ObjectWish {
   /** Without `from`: undoes the last deletion that began below this revision. */
   readonly before?: number;
   readonly roll_back?: boolean;
-}
-
-/** An error as the HTTP interface reports it. */
-export interface Problem {
-  readonly code: string;
-  readonly detail: string;
-  readonly outcome: "not_applied" | "unknown";
-  readonly retryable: boolean;
-  /** With `compacted`: the first revision that is left. */
-  readonly oldest?: number;
-}
-
-const UNREACHABLE: Problem = {
-  code: "unreachable",
-  detail: "the node that serves this page does not answer; check it, or open the console of another member",
-  outcome: "unknown",
-  retryable: true,
-};
-
-/** A request that was refused. */
-export class ApiError extends Error {
-  readonly problem: Problem;
-
-  constructor(problem: Problem) {
-    super(problem.detail);
-    this.problem = problem;
-  }
-}
-
-/** An error for a request that the page refuses without asking the node. */
-export function refusal(detail: string): ApiError {
-  return new ApiError({ code: "bad_request", detail, outcome: "not_applied", retryable: false });
-}
-
-/** Explains an error of `Api`. The browser gives no reason for a failed connection. */
-export function problemOf(error: unknown): Problem {
-  if (error instanceof KvdError) return refusal(error.failure.message).problem;
-  return error instanceof ApiError ? error.problem : UNREACHABLE;
 }
 
 type Options = Pick<RequestInit, "method" | "body" | "signal"> & {
@@ -452,30 +412,6 @@ function pathOf(
     else if (value !== undefined) query.set(name, `${value}`);
   }
   return `${route}?${query}`;
-}
-
-async function* mapped<From, To>(pages: Pages<From>, convert: (row: From) => To): Pages<To> {
-  for await (const page of pages) yield page.map(convert);
-}
-
-/** Merges two lists that ascend by key. A key of both lists gets the row of the first. */
-async function* merged(first: Pages<PastKey>, second: Pages<PastKey>): Pages<PastKey> {
-  const sides = [first, second].map((pages) => ({ pages, rows: [] as readonly PastKey[], isDone: false }));
-  while (sides.some(({ isDone }) => !isDone)) {
-    for (const side of sides)
-      while (side.rows.length === 0 && !side.isDone) {
-        const { done = false, value = [] } = await side.pages.next();
-        Object.assign(side, { rows: value, isDone: done });
-      }
-    // Rows beyond the shorter page have to wait for that list's next page.
-    const [horizon] = sides.flatMap(({ rows }) => rows.slice(-1).map(({ key }) => key)).sort(compareBytes);
-    const isDue = ({ key }: PastKey): boolean => horizon !== undefined && compareBytes(key, horizon) <= 0;
-    const due = new Map(
-      sides.toReversed().flatMap(({ rows }) => rows.filter(isDue).map((row) => [toHex(row.key), row])),
-    );
-    for (const side of sides) side.rows = side.rows.filter((row) => !isDue(row));
-    yield [...due.values()].sort((left, right) => compareBytes(left.key, right.key));
-  }
 }
 
 function entryOf(key: Uint8Array, prefix: Uint8Array): Entry {

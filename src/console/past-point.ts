@@ -1,5 +1,5 @@
 import { MOMENT_FORMS, momentOf } from "../base/moment.ts";
-import { refusal } from "./api.ts";
+import { refusal } from "./problem.ts";
 
 /** One revision, or one for each group of a sharded prefix. */
 const REVISIONS = /^(\d+|\d+=\d+(,\d+=\d+)*)$/;

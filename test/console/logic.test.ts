@@ -1,13 +1,13 @@
 import fc from "fast-check";
 import t from "tap";
 import { concatBytes, equalBytes } from "../../src/base/bytes.ts";
-import { problemOf } from "../../src/console/api.ts";
 import { escaped, excerpt, unescaped, valueBytes, valueText } from "../../src/console/bytes-text.ts";
 import { difference } from "../../src/console/difference.ts";
 import { exactMoment, findingsText } from "../../src/console/figures.ts";
 import { indentedJson } from "../../src/console/indented-json.ts";
 import { pastPoint } from "../../src/console/past-point.ts";
 import { axisEnd, shapesOf } from "../../src/console/plot-shapes.ts";
+import { problemOf } from "../../src/console/problem.ts";
 import { parseKey } from "../../src/text/key-text.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);

@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import { type Problem, problemOf, sleep, type Watched } from "../api.ts";
+import { sleep, type Watched } from "../api.ts";
 import type { Stamp } from "../listings.ts";
+import { type Problem, problemOf } from "../problem.ts";
 import { valueExcerpt } from "../value-excerpt.ts";
 import { type Kind, kindOf } from "./change-kind.tsx";
 import { useViewer } from "./viewer.ts";

@@ -1,7 +1,8 @@
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { EMPTY_BYTES, fromHex } from "../../base/bytes.ts";
-import { Api, problemOf } from "../api.ts";
+import { Api } from "../api.ts";
+import { problemOf } from "../problem.ts";
 import { App } from "./app.tsx";
 import { Notice } from "./notice.tsx";
 import { type Viewer, ViewerContext } from "./viewer.ts";

@@ -1,5 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
-import { type Problem, problemOf, sleep } from "../api.ts";
+import { sleep } from "../api.ts";
+import { type Problem, problemOf } from "../problem.ts";
 
 /** The last answer, and the problem if the requests since then have failed. */
 export interface Polled<Value> {

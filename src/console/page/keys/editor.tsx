@@ -2,8 +2,9 @@ import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { EMPTY_BYTES } from "../../../base/bytes.ts";
 import { DURATION_FORMS, durationMs } from "../../../base/duration.ts";
-import { problemOf, type Stored, type Write } from "../../api.ts";
+import type { Stored, Write } from "../../api.ts";
 import { escaped, unescaped, valueBytes, valueText } from "../../bytes-text.ts";
+import { problemOf } from "../../problem.ts";
 import { Notice } from "../notice.tsx";
 import { useViewer } from "../viewer.ts";
 

@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { type Pages, type Problem, problemOf } from "../../api.ts";
+import type { Pages } from "../../pages.ts";
+import { type Problem, problemOf } from "../../problem.ts";
 import { Notice } from "../notice.tsx";
 
 /** One click makes at most this many requests, so that no search scans a large store unasked. */

@@ -1,9 +1,10 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { toHex } from "../../../base/bytes.ts";
-import { type Problem, problemOf, type Write } from "../../api.ts";
+import type { Write } from "../../api.ts";
 import { escaped } from "../../bytes-text.ts";
 import { counted } from "../../figures.ts";
+import { type Problem, problemOf } from "../../problem.ts";
 import { Notice } from "../notice.tsx";
 import { useViewer } from "../viewer.ts";
 import { Difference, Value } from "./value.tsx";

@@ -1,8 +1,9 @@
 import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { SLOT_KEYS_MAX } from "../../../base/limits.ts";
-import { type Api, problemOf, refusal, type Write } from "../../api.ts";
+import type { Api, Write } from "../../api.ts";
 import { figure } from "../../figures.ts";
+import { problemOf, refusal } from "../../problem.ts";
 import { Notice } from "../notice.tsx";
 import { linkTo } from "../place.ts";
 import { useViewer } from "../viewer.ts";

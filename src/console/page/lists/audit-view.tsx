@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
-import type { Api, Pages } from "../../api.ts";
+import type { Api } from "../../api.ts";
 import type { AuditRow } from "../../listings.ts";
+import type { Pages } from "../../pages.ts";
 import { pastMoment } from "../../past-point.ts";
 import { type Field, Filter } from "../filter.tsx";
 import { usePages } from "../keys/paging.tsx";

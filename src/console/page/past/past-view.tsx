@@ -1,10 +1,10 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import { problemOf } from "../../api.ts";
 import { escaped } from "../../bytes-text.ts";
 import { momentText } from "../../figures.ts";
 import type { PastKey } from "../../listings.ts";
 import { pastPoint } from "../../past-point.ts";
+import { problemOf } from "../../problem.ts";
 import { valueExcerpt } from "../../value-excerpt.ts";
 import { ChangeKind } from "../change-kind.tsx";
 import { type Field, Filter } from "../filter.tsx";

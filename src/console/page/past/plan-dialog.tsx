@@ -1,7 +1,7 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { type Problem, problemOf } from "../../api.ts";
 import { counted, figure } from "../../figures.ts";
+import { type Problem, problemOf } from "../../problem.ts";
 import type { PlanReport } from "../../reports.ts";
 import { Facts } from "../facts.tsx";
 import { Notice } from "../notice.tsx";
