@@ -1,4 +1,5 @@
 import { ANSWER_MUTANTS } from "./answer-mutants.ts";
+import { AUDIT_MUTANTS } from "./audit-mutants.ts";
 import { BACKUP_MUTANTS } from "./backup-mutants.ts";
 import { DOOR_MUTANTS } from "./door-mutants.ts";
 import { JOURNAL_MUTANTS } from "./journal-mutants.ts";
@@ -24,6 +25,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...JOURNAL_MUTANTS,
   ...STORAGE_MUTANTS,
   ...BACKUP_MUTANTS,
+  ...AUDIT_MUTANTS,
   ...ANSWER_MUTANTS,
   ...DOOR_MUTANTS,
   ...LINK_MUTANTS,

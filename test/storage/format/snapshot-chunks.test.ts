@@ -63,7 +63,7 @@ t.test("rows of every length come out of the chunks as they went in", async (t) 
     }),
     { numRuns: 60 },
   );
-  t.pass("60 rows of rows");
+  t.pass("60 random lists of rows");
 });
 
 t.test("a chunk is known by its number and by every bit of it", async (t) => {

@@ -116,3 +116,14 @@ t.test("a transaction that reads a range has a slot to itself", async (t) => {
   for (const id of [1, 2]) enqueue(proposals, id, 10, { ...COMMAND, operation });
   t.equal(proposals.takeBatch().length, 1);
 });
+
+t.test("updates that compare and read single keys, as Kubernetes sends them, share a slot", async (t) => {
+  const proposals = new Proposals();
+  const operation = txnOperation({
+    if: [{ key: "a", revision: 7 }],
+    do: [{ put: "a", value: "b" }],
+    else: [{ get: "a" }],
+  });
+  for (const id of [1, 2, 3]) enqueue(proposals, id, 10, { ...COMMAND, operation });
+  t.equal(proposals.takeBatch().length, 3);
+});
