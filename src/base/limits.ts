@@ -88,7 +88,7 @@ export const LOG_PAGE_BYTES_MAX = MIB;
 /** Keys in one answer to a range, and roughly the bytes of keys and values. */
 export const RANGE_PAGE_KEYS_MAX = 10_000;
 export const RANGE_PAGE_BYTES_MAX = TXN_BYTES_MAX;
-/** The levels of a tree of used space, and the entries of each of its folders. Nobody reads a larger tree. */
+/** The levels of a tree of used space, and the entries of each of its folders. A larger tree would be too long to read. */
 export const USAGE_DEPTH_MAX = 16;
 export const USAGE_LIMIT_MAX = 1_000;
 /**

@@ -16,8 +16,8 @@ const TRUSTED = Buffer.from("300830060604551d2500", "hex");
 const NOT_FOR_CLIENTS = Buffer.from("300ca00a06082b06010505070302", "hex");
 
 /**
- * The authorities of a port. One that has signed another of them only completes that one's chain, and admits nobody:
- * a company's root also signs authorities for other purposes. The signer of the port's own certificate is exempt.
+ * The authorities of a port. An authority that has signed another one in the list only completes the chain, and admits no
+ * clients, because a company's root also signs authorities for other purposes. The signer of the port's own certificate is exempt.
  */
 export class Trust {
   readonly #pair: TlsPair;

@@ -20,7 +20,7 @@ export type StateAnswer =
   | { readonly error: string; readonly isDamage: boolean };
 
 /**
- * The buffers that each belong to one of these arrays alone, and so can be transferred. A message copies the others.
+ * The buffers that can be transferred, because each belongs to only one of these arrays. A message copies the others.
  */
 export function ownBuffers(arrays: readonly Uint8Array[]): ArrayBuffer[] {
   return arrays.flatMap(({ buffer, length }) =>

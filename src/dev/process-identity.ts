@@ -58,7 +58,7 @@ export function readStat(pid: number): ProcessStat | undefined {
   // The command's name stands in parentheses and may contain anything; the fields after it are numbered from 3.
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
   const letter = fields[0] ?? "Z";
-  // The letter is that of the first thread. Files and locks stay held until the last one has ended.
+  // The letter shows only the first thread's state. Files and locks stay held until the last one has ended.
   if (letter === "X" || (letter === "Z" && Number(fields[17]) <= 1)) return undefined;
   return {
     name: text.slice(text.indexOf("(") + 1, text.lastIndexOf(")")),

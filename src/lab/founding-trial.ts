@@ -25,7 +25,7 @@ export interface FoundingTrialResult {
 }
 
 /**
- * Tests how a cluster is founded: members are killed, or wiped and made anew, before they have met, while
+ * Tests how a cluster is founded: members are killed, or wiped and initialised again, before they have met, while
  * they found the cluster, and afterwards. One member, the keeper, keeps its disk. One disk is enough to keep the
  * cluster from being founded twice.
  */

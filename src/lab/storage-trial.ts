@@ -43,7 +43,7 @@ export class StorageTrial {
   readonly #host: Host;
   readonly #disk: MemberDisk;
   readonly #work: StorageWork;
-  /** That of the latest process, once it is open. */
+  /** The storage of the latest process, once it is open. */
   #storage: Storage | undefined;
   #isRefused = false;
 

@@ -175,7 +175,7 @@ export function leaderOf(members: readonly Surveyed[]): Surveyed | undefined {
   return leaders.toSorted((left, right) => roundOf(right) - roundOf(left))[0];
 }
 
-/** The leader's name. That of a leader which this host cannot reach comes from its followers. */
+/** The leader's name. If this host cannot reach the leader, its followers supply the name. */
 export function leaderNameOf(members: readonly Surveyed[]): string | undefined {
   const isFollowed = (name: string): boolean => members.some(({ status }) => status?.leader?.name === name);
   return (

@@ -21,7 +21,7 @@ export interface RequestRecorderDeps {
 
 interface Asked extends CommandFields {
   readonly kind: string;
-  /** The key whose present state the answer may tell. */
+  /** The key whose current state the answer may reveal. */
   readonly key?: Uint8Array | undefined;
 }
 

@@ -269,7 +269,7 @@ export class ReplayedState {
     if (leaseId === 0) return rows(timeLeftMs === undefined ? undefined : this.#ttl(putMs, timeLeftMs));
     const leased = rows({ kind: "lease", leaseId });
     if (this.#hasSideLog || this.#copiedLeases.has(leaseId)) return leased;
-    // The grant of a lease is no change of a key, so only the puts tell of it. A principal with a prefix can use
+    // A grant changes no key, so the backup knows a lease only from its puts. A principal with a prefix can use
     // only a lease that it owns, and the others ignore the owner.
     const ttlMs = Math.max(TTL_MS_MIN, timeLeftMs ?? 0);
     const lease = {

@@ -76,7 +76,7 @@ export function momentMsOf({ full, changes, atMs }: Omit<RestorePlan, "newest">)
   return atMs ?? (changes.at(-1) ?? full).until_ms;
 }
 
-/** Like `changesUpTo`. But if the moment is that of the full copy, the copy alone is better than nothing. */
+/** Like `changesUpTo`. For the full copy's own moment it omits missing or damaged changes, so that the copy can still be restored. */
 async function changesFor(
   directory: BackupDirectory,
   full: BackupRecord,

@@ -40,7 +40,7 @@ export async function visitChanges(
     if (endMs < sinceMs || (directory.folders[at - 1]?.begunMs ?? 0) > untilMs) continue;
     for (let index = 1; index < count; index++) {
       job.onProgress(index / count, `${name}: ${index} of ${count} files read`);
-      // A file's changes go on beyond its record's time, but not beyond that of the next record.
+      // A file may have changes from after its record's time, but not from after the next record's time.
       if (index + 1 < count && directory.record(name, index + 1).until_ms < sinceMs) continue;
       const record = directory.record(name, index);
       await directory.check(record, job.signal);

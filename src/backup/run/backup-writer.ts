@@ -89,7 +89,7 @@ export class BackupWriter {
         await this.#remove(`${name}.part`);
         continue;
       }
-      // Backwards, and each record before its file.
+      // Remove the newest first, and each record before its file, so that a crash leaves no gap.
       const thinned = [...files].filter(
         (file) => /^\d{8}\./.test(file) && Number.parseInt(file, 10) >= count,
       );

@@ -10,7 +10,7 @@ import { hasOtherHistory } from "./side-feed.ts";
 const COUNTED_LEASE_MAX = 2 ** 40;
 const ENDED_LEASE = Number.MAX_SAFE_INTEGER;
 
-/** Whether the cluster is known not to continue this backup. One that was made anew from its node files has the old id. */
+/** Whether the cluster is known not to continue this backup. The id is not enough: a cluster that was created again from its node files keeps it. */
 export async function isOtherCluster(
   client: Client,
   now: Revisions,

@@ -256,7 +256,7 @@ export class Rounds {
     const now = await presentPosition(client, job.signal);
     if (side !== undefined && this.#hasSideLog)
       return !isQuiet(await sidePageAt(side.to, this.#context)) || !hasReached(to, now);
-    // Without a mark the evidence is weaker: a cluster that was made anew has no history of the record's time.
+    // Without a position in the side log, check only that the history reaches back to the record's time. A new cluster's does not.
     if (side === undefined && hasReached(now, to) && (await passTime(client, until_ms, job.signal)))
       return !hasReached(to, now);
     throw new HistoryGap("the cluster's history does not reach back to the last backup");
@@ -312,7 +312,7 @@ export class Rounds {
     const clocksMs = members.flatMap((member) => member.status?.measures?.wallMs ?? []);
     this.#clockMs = believedMs(status.measures.wallMs, clocksMs);
     this.#hasSideLog = (status.clusterVersion ?? 0) >= CLUSTER_0_4;
-    // An earlier leader, or that of another group, may have stamped changes with a clock that is a little ahead.
+    // An earlier leader, or another group's leader, may have stamped changes with a clock that is a little ahead.
     const changesMs = members.flatMap(
       (member) => member.status?.measures?.figures.get("change_time_ms") ?? [],
     );

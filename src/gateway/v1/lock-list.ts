@@ -20,7 +20,7 @@ const LOCK = object({
   time_left_ms: orNull(COUNT),
 });
 
-/** `/v1/locks`. The store does not know locks, so this looks for their keys among those of the leases. */
+/** `/v1/locks`. The store does not know locks, so this looks for lock keys among the keys of the leases. */
 export const LOCK_LIST: Route = {
   method: "GET",
   path: "/v1/locks",

@@ -62,7 +62,7 @@ export function managerOf(
   const known = new Set(listAt(before, "metadata", "managedFields").map(stampOf));
   const entries = listAt(after, "metadata", "managedFields");
   const renewed = entries.filter((entry) => !known.has(stampOf(entry)));
-  // Times have whole seconds, and an entry for `scale` has none. Then the owner of the new values tells.
+  // No entry may look new: times have whole seconds, and an entry for `scale` has no time. Then use the owner of the changed fields.
   const suspects =
     renewed.length > 0 ? renewed : entries.filter((entry) => changes.some((change) => owns(entry, change)));
   const [manager, ...others] = new Set(suspects.map((entry) => textAt(entry, "manager")));

@@ -73,7 +73,7 @@ async function oldRecord(
   return (await client.get(key, { signal })).record;
 }
 
-/** Shortens a plan to a few objects for each kind and outcome, and to one where Kubernetes makes them anew. */
+/** Shortens a plan to a few objects for each kind and outcome, or to one object if Kubernetes recreates them itself. */
 export function firstOfEachKind(candidates: readonly Candidate[]): readonly Candidate[] {
   const counts = new Map<string, number>();
   return candidates.filter(({ name, fate, reason }) => {

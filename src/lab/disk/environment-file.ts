@@ -93,7 +93,7 @@ export class EnvironmentFile {
   #durable: Version | undefined;
   /** The size of the file. */
   bytes = 2 * PAGE_BYTES;
-  /** Those of all readers. */
+  /** The versions that readers hold. */
   readonly pins: Version[] = [];
   isDamaged = false;
 

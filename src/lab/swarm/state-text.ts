@@ -9,7 +9,7 @@ export function stateText(state: StateRows): string {
   return JSON.stringify(all, (_, value: unknown) => canonical(value));
 }
 
-/** Bytes as text, and fields in one order, because rows that went through a snapshot were built anew. */
+/** Bytes as text, and fields in one order, because rows that went through a snapshot are new objects. */
 function canonical(value: unknown): unknown {
   if (value instanceof Uint8Array) return toHex(value);
   if (typeof value !== "object" || value === null || Array.isArray(value)) return value;

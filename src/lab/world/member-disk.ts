@@ -57,7 +57,7 @@ export class MemberDisk {
   #identity: FoundingIdentity;
   /** Undefined until the first start has made the data directory. */
   volume: Volume | undefined;
-  /** That of the present process, once it is open. */
+  /** The storage of the present process, once it is open. */
   #storage: Storage | undefined;
   #disk: SimulatedDisk | undefined;
   /** For each write or sync under way, the function that ends it. */
@@ -162,7 +162,7 @@ export class MemberDisk {
     this.volume = volume;
   }
 
-  /** Puts an empty disk in its place, on which the node is made anew. */
+  /** Puts an empty disk in its place, on which the node is initialised again. */
   wipe(): void {
     this.replace({ volume: undefined });
     this.#identity = { ...this.#identity, incarnation: this.#options.random.bytes(16) };

@@ -30,7 +30,7 @@ import { isOfAcceptor, payloadName } from "./payload-names.ts";
 import { addressText, type WorldContext } from "./simulated-network.ts";
 import { watchedTransport } from "./watched-transport.ts";
 
-/** So short that encrypted links are made anew within a run. */
+/** So short that encrypted links are replaced within a run. */
 const LINK_AGE_MS_MAX = 20_000;
 
 export interface MemberOptions extends WorldContext {

@@ -160,7 +160,7 @@ function differs(key: Uint8Array): ProgramError {
 
 /**
  * The leases that have ended in etcd since the copied revision, or "changed" if anything else has happened to a key.
- * The end of a lease is no change, because leases expire without any client.
+ * An expired lease does not count as a change, because leases expire without any client.
  */
 async function endedLeases(
   source: EtcdSource,

@@ -81,7 +81,7 @@ export class KeyBucket implements AsyncIterable<NewRow> {
 
   async *[Symbol.asyncIterator](): AsyncGenerator<NewRow> {
     let revision = 0;
-    // A key without a change is waiting for its replaced record.
+    // A key maps to undefined while it waits for its replaced record.
     const changes = new Map<string, Change | undefined>();
     for await (const [entry, stored] of this.#byRevision.entries()) {
       const next = Number(entry.readBigInt64BE());

@@ -30,7 +30,7 @@ export class LeaseBucket {
 
   /**
    * In etcd only leases expire, so a key with a TTL of its own gets a lease for the time that it has left. So does a key that is
-   * still to be deleted after the end of its lease, which nobody may renew any more. Undefined for all other keys.
+   * still to be deleted after the end of its lease, which can no longer be renewed. Undefined for all other keys.
    */
   newLeaseOf(key: Uint8Array, leaseId: number): bigint | undefined {
     const expiresMs = leaseId === 0 ? this.#expiries.get(keyText(key)) : this.#timeMs;

@@ -110,7 +110,7 @@ export class PhaseOne {
     if (collected === undefined || collected.isComplete) return undefined;
     if (collected.next < learned) {
       // Slots that were learned meanwhile need no report. They were not reported as empty either, so the
-      // reported range begins anew.
+      // reported range restarts after them.
       collected.from = learned;
       collected.next = learned;
     }

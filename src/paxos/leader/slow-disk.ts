@@ -9,7 +9,7 @@ export const SLOW_WRITE_MS = ELECTION_TIMEOUT_MS_MIN / 4;
 const AGAIN_MS = 60_000;
 /** A disk must be worse for this long. Under load any disk has a slow write now and then. */
 export const LASTING_MS = 2_000;
-/** The evidence begins anew after this long without a slow write. */
+/** Earlier slow writes are forgotten after this long without a new one. */
 const GAP_MS = 400;
 
 /** Decides whether a leader should hand over because its disk is slower than another member's. */

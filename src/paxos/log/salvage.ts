@@ -145,7 +145,7 @@ export class Salvage {
   }
 
   /**
-   * Counts the slots in [from, last) that some log holds. Below the lowest first kept slot there are none.
+   * Counts the slots in [from, last) that some log holds. It skips the slots that every log has dropped.
    */
   private _heldFrom(from: Slot, last: number): number {
     const firstKept = Math.min(...this._logs.map(({ recovered }) => recovered.firstKept));

@@ -187,7 +187,7 @@ export class Model {
     return this.#log[place];
   }
 
-  /** The place at which the changes of a revision begin, or those after it when it has none. */
+  /** The index of the first change at or after this revision. */
   placeOf(revision: number): number {
     return this.#changeCounts[Math.min(revision, this.#changeCounts.length) - 1] ?? 0;
   }

@@ -6,7 +6,7 @@ import { parseDuration } from "../../../../text/duration.ts";
 import type { Run } from "../../../shared/program/command.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 
-/** The options of a verb that fetches recordings, by default those of the `last` duration. */
+/** The options of a verb that fetches recordings. `last` is the default of `--last`. */
 export function captureOptions(last: string): Readonly<Record<string, Options>> {
   return {
     last: { type: "string", describe: `how far to go back [${last}]` },
