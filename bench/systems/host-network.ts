@@ -131,7 +131,9 @@ export class HostNetwork {
     const { sharesPids } = this.#options;
     const outer = present(this.#holder.pid, "unshare has started");
     const holder = sharesPids ? outer : present(childrenOf(outer)[0], "the namespaces are held");
-    const namespaces = ["--net", "--mount", ...(sharesPids ? [] : ["--pid"]), ...(IS_ROOT ? [] : ["--user"])];
+    // Without this option nsenter calls setgroups, which such a user namespace forbids.
+    const user = IS_ROOT ? [] : ["--user", "--preserve-credentials"];
+    const namespaces = ["--net", "--mount", ...(sharesPids ? [] : ["--pid"]), ...user];
     const there = host === "bridge" ? words : ["ip", "netns", "exec", host, ...words];
     return ["nsenter", "--target", `${holder}`, ...namespaces, "--", ...there];
   }
