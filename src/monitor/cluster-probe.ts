@@ -7,7 +7,7 @@ import { answeredOf, diagnose, type Finding, worstFirst } from "./findings.ts";
 import { groupFindings } from "./group-findings.ts";
 import { type GroupSurvey, surveyGroups } from "./group-survey.ts";
 import { nodeFindings } from "./node-findings.ts";
-import { pathFindings } from "./path-findings.ts";
+import { hasDoubtfulPath, leaderPathFindings, pathFindings } from "./path-findings.ts";
 import { MEASURING_MS, NODE_TIMEOUT_MS, type Surveyed, surveyAgain, surveyMembers } from "./survey.ts";
 
 /** This key exists from the first write of `kvadm import-etcd` until its copy is final. */
@@ -18,6 +18,28 @@ export interface ClusterProbe {
   readonly groups: GroupSurvey | undefined;
   /** The worst first. */
   readonly findings: readonly Finding[];
+}
+
+/** The check of `kvadm health`. It surveys a second time only if a path of the leader is in doubt. */
+export async function checkCluster(client: Client, timeoutMs: number): Promise<ClusterProbe> {
+  const members = await surveyMembers(client, timeoutMs);
+  const groups = await surveyGroups(client, members);
+  const findings = [
+    ...diagnose(members),
+    ...(await doubtfulPathFindings(client, members)),
+    ...groupFindings(groups),
+    ...(await endpointFindings(client)).filter(({ severity }) => severity !== "advice"),
+  ];
+  return { members, groups, findings: worstFirst(findings) };
+}
+
+async function doubtfulPathFindings(
+  client: Client,
+  members: readonly Surveyed[],
+): Promise<readonly Finding[]> {
+  if (!hasDoubtfulPath(members)) return [];
+  await pause(MEASURING_MS);
+  return leaderPathFindings(members, await surveyAgain(client, members));
 }
 
 /** Surveys the members twice, and has them probe their paths in between. */
@@ -45,6 +67,7 @@ export function findingsOf(before: readonly Surveyed[], members: readonly Survey
   const answered = answeredOf(members);
   return worstFirst([
     ...diagnose(members),
+    ...leaderPathFindings(before, members),
     ...answered.flatMap(nodeFindings),
     ...clusterFindings(answered),
     ...pathFindings(before, members),
@@ -52,7 +75,7 @@ export function findingsOf(before: readonly Surveyed[], members: readonly Survey
 }
 
 /** The problems of the endpoints at which no member is known. */
-export async function endpointFindings(client: Client): Promise<readonly Finding[]> {
+async function endpointFindings(client: Client): Promise<readonly Finding[]> {
   const own = client.members.map(formatEndpoint);
   const others = () => client.contacts.filter(({ endpoint, isGiven }) => isGiven && !own.includes(endpoint));
   const unknown = others().filter(({ obstacle }) => obstacle === undefined);

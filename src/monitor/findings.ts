@@ -1,6 +1,6 @@
 import { equalBytes } from "../base/bytes.ts";
 import type { NodeStatus } from "../wire/status-messages.ts";
-import { hasMajority, leaderOf, linkOf, outageOf, type Surveyed } from "./survey.ts";
+import { hasMajority, linkOf, outageOf, type Surveyed } from "./survey.ts";
 
 /**
  * `critical`: data or service is at risk now. `warning`: the next fault may do more harm than it should. `advice`:
@@ -26,10 +26,6 @@ export interface Answered extends Surveyed {
 
 /** The tolerated lag. A busy group chooses several thousand slots a second. */
 export const LAG_SLOTS_MAX = 10_000;
-/** The tolerated share of lost packets. */
-const LOSS_MAX = 0.01;
-/** A third of the shortest election timeout. Above it, heartbeats risk being late. */
-const RTT_MS_MAX = 100;
 
 /** The alarm of a node that has found another's log to differ from its own. */
 const DISAGREEMENT = /^(group \d+: )?disagreement: ([^;]*)/;
@@ -150,7 +146,7 @@ export function disagreements(members: readonly Surveyed[]): readonly Finding[] 
 }
 
 function ownFindings(member: Answered, answered: readonly Answered[]): readonly Finding[] {
-  return [...alarms(member), ...damage(member), ...lag(member, answered), ...paths(member, answered)];
+  return [...alarms(member), ...damage(member), ...lag(member, answered), ...partitions(member, answered)];
 }
 
 function alarms({ name, status }: Answered): readonly Finding[] {
@@ -234,33 +230,16 @@ function lag({ name, status }: Answered, answered: readonly Answered[]): readonl
   ];
 }
 
-function paths({ name, status }: Answered, answered: readonly Answered[]): readonly Finding[] {
-  const isLeader = leaderOf(answered)?.name === name;
+function partitions({ name, status }: Answered, answered: readonly Answered[]): readonly Finding[] {
   return status.peers
-    .filter((peer) => answered.some((other) => other.name === peer.name))
-    .flatMap((peer): readonly Finding[] => {
-      const from = { severity: "warning", subject: name } as const;
-      if (!peer.up) {
-        return [
-          {
-            ...from,
-            evidence: `no link to ${peer.name}, which answers others`,
-            consequence: "a partition between the two: elections may take longer",
-            remedy: `look at the path between the hosts of ${name} and ${peer.name}, in both directions`,
-          },
-        ];
-      }
-      // Only the leader measures continuously; figures for other paths may be stale.
-      if (!isLeader || (peer.loss <= LOSS_MAX && peer.rttMs <= RTT_MS_MAX)) return [];
-      return [
-        {
-          ...from,
-          evidence: `to ${peer.name}: round trip ${peer.rttMs.toFixed(1)} ms, loss ${(peer.loss * 100).toFixed(1)} %`,
-          consequence: "writes wait for it, and heartbeats may come late",
-          remedy: `ping and mtr between the hosts of ${name} and ${peer.name}; is a host or a switch overloaded?`,
-        },
-      ];
-    });
+    .filter((peer) => !peer.up && answered.some((other) => other.name === peer.name))
+    .map((peer) => ({
+      severity: "warning",
+      subject: name,
+      evidence: `no link to ${peer.name}, which answers others`,
+      consequence: "a partition between the two: elections may take longer",
+      remedy: `look at the path between the hosts of ${name} and ${peer.name}, in both directions`,
+    }));
 }
 
 function mixedVersions(answered: readonly Answered[]): readonly Finding[] {

@@ -1,25 +1,75 @@
-import type { PathStatus } from "../wire/status-messages.ts";
+import type { PathStatus, PeerStatus } from "../wire/status-messages.ts";
 import { type Answered, answeredOf, type Finding } from "./findings.ts";
-import type { Surveyed } from "./survey.ts";
+import { leaderOf, linkOf, type Surveyed } from "./survey.ts";
 
 /** A loss rate from fewer packets is not meaningful. */
 const PACKETS_MIN = 20;
 const LOSS_MAX = 0.1;
 /** Losing this many large packets in a row is not chance if small ones get through. */
 const LARGE_LOST_MIN = 10;
+/** Writes wait for the leader's paths, so less loss is tolerated there. */
+const LEADER_LOSS_MAX = 0.01;
+/** A third of the shortest election timeout. Above it, heartbeats risk being late. */
 const RTT_MS_MAX = 100;
+/** Between two surveys, an idle link sends at most this many keep-alives. */
+const IDLE_PACKETS_MAX = 1;
+/** One fast sample takes an eighth off a smoothed round trip. The jitter of a slow path takes off less than this. */
+const RTT_FALL_MAX = 0.1;
 
 /** Finds problems on the paths between members, from the packets sent between two surveys. */
 export function pathFindings(before: readonly Surveyed[], after: readonly Surveyed[]): readonly Finding[] {
   return answeredOf(after).flatMap((member) => {
-    const earlier = before.find(({ name }) => name === member.name)?.status;
+    const earlier = before.find(({ name }) => name === member.name);
     return member.status.peers.flatMap((peer): readonly Finding[] => {
       if (!peer.up || peer.path === undefined) return [];
-      const was = earlier?.peers.find(({ name }) => name === peer.name)?.path;
+      const was = linkOf(earlier, peer.name);
       const way = { member, to: peer.name, path: peer.path };
-      return [...smallMtu(way), ...loss(way, was), ...slow(way, peer.rttMs)];
+      return [
+        ...smallMtu(way),
+        ...loss(way, was?.path),
+        ...(isStillSlow(was, peer) ? [slow(way, peer)] : []),
+      ];
     });
   });
+}
+
+/** Whether a path of the leader looks slow or lossy. Only a second survey tells whether it still is. */
+export function hasDoubtfulPath(members: readonly Surveyed[]): boolean {
+  const peers = leaderOf(members)?.status?.peers ?? [];
+  return peers.some(({ rttMs, loss }) => rttMs > RTT_MS_MAX || loss > LEADER_LOSS_MAX);
+}
+
+/** The leader's paths that were slow or lossy between two surveys. */
+export function leaderPathFindings(
+  before: readonly Surveyed[],
+  after: readonly Surveyed[],
+): readonly Finding[] {
+  const leader = leaderOf(after);
+  if (leader === undefined) return [];
+  const earlier = before.find(({ name }) => name === leader.name);
+  return answeredOf(after).flatMap(({ name }): readonly Finding[] => {
+    const [was, peer] = [linkOf(earlier, name), linkOf(leader, name)];
+    if (peer === undefined || !(isStillSlow(was, peer) || isStillLossy(was, peer))) return [];
+    return [
+      {
+        severity: "warning",
+        subject: leader.name,
+        evidence: `to ${name}: round trip ${peer.rttMs.toFixed(1)} ms, loss ${(peer.loss * 100).toFixed(1)} %`,
+        consequence: "writes wait for it, and heartbeats may come late",
+        remedy: `ping and mtr between the hosts of ${leader.name} and ${name}; is a host or a switch overloaded?`,
+      },
+    ];
+  });
+}
+
+/** A link's figures change only with its traffic, so an idle link keeps those of a stall that is long over. */
+function isStillSlow(was: PeerStatus | undefined, now: PeerStatus): boolean {
+  const isUsed = (now.path?.acked ?? 0) - (was?.path?.acked ?? 0) > IDLE_PACKETS_MAX;
+  return isUsed && now.rttMs > Math.max(RTT_MS_MAX, (1 - RTT_FALL_MAX) * (was?.rttMs ?? 0));
+}
+
+function isStillLossy(was: PeerStatus | undefined, now: PeerStatus): boolean {
+  return now.loss > LEADER_LOSS_MAX && (now.path?.lost ?? 0) > (was?.path?.lost ?? 0);
 }
 
 interface Way {
@@ -59,15 +109,12 @@ function loss({ member, to, path }: Way, was: PathStatus | undefined): readonly 
   ];
 }
 
-function slow({ member, to }: Way, rttMs: number): readonly Finding[] {
-  if (rttMs <= RTT_MS_MAX) return [];
-  return [
-    {
-      severity: "warning",
-      subject: member.name,
-      evidence: `to ${to}: a round trip takes ${rttMs.toFixed(0)} ms`,
-      consequence: "heartbeats arrive late and elections take longer when they depend on this path",
-      remedy: `ping and mtr between the hosts of ${member.name} and ${to}; is a host or a switch overloaded?`,
-    },
-  ];
+function slow({ member, to }: Way, { rttMs }: PeerStatus): Finding {
+  return {
+    severity: "warning",
+    subject: member.name,
+    evidence: `to ${to}: a round trip takes ${rttMs.toFixed(0)} ms`,
+    consequence: "heartbeats arrive late and elections take longer when they depend on this path",
+    remedy: `ping and mtr between the hosts of ${member.name} and ${to}; is a host or a switch overloaded?`,
+  };
 }

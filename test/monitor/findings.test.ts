@@ -85,16 +85,6 @@ t.test("each thing that is wrong is found where it is, the worst first", async (
       members({}, { peers: [path("n3", { up: false })] }),
       { subject: "n2", evidence: /no link to n3/ },
     ],
-    [
-      "loss",
-      members({ peers: [path("n2", { loss: 0.05 })] }),
-      { subject: "n1", evidence: /n2.* loss 5.0 %/ },
-    ],
-    [
-      "a slow path",
-      members({ peers: [path("n3", { rttMs: 140 })] }),
-      { evidence: /n3: round trip 140.0 ms/ },
-    ],
     ["two versions", members({ version: "1.1.0" }), { subject: "cluster", evidence: /1\.0\.0 and 1\.1\.0/ }],
   ];
   for (const [what, input, expected] of cases) {

@@ -1,8 +1,11 @@
 import t from "tap";
-import { pathFindings } from "../../src/monitor/path-findings.ts";
+import { hasDoubtfulPath, leaderPathFindings, pathFindings } from "../../src/monitor/path-findings.ts";
 import { pathTo, surveyed } from "./surveyed.ts";
 
-const from = (...peers: ReturnType<typeof pathTo>[]) => surveyed([{ status: { peers } }]);
+const from = (...peers: ReturnType<typeof pathTo>[]) =>
+  surveyed([{ status: { role: "leader", serving: true, peers } }, {}]);
+const slow = (acked: number, rttMs: number) => from(pathTo("n2", { acked }, rttMs));
+const lossy = (lost: number) => from({ ...pathTo("n2", { lost }), loss: 0.05 });
 
 t.test("a path that carries what it was given has no finding", async (t) => {
   const before = from(pathTo("n2", { acked: 100, lost: 90 }));
@@ -37,5 +40,23 @@ t.test("large packets that all vanish while small ones pass are an MTU", async (
 });
 
 t.test("a long round trip is a finding between any two", async (t) => {
-  t.match(pathFindings([], from(pathTo("n2", {}, 140))), [{ evidence: "to n2: a round trip takes 140 ms" }]);
+  t.match(pathFindings(slow(10, 145), slow(42, 140)), [{ evidence: "to n2: a round trip takes 140 ms" }]);
+});
+
+t.test("the leader's slow or lossy path is a finding while it is in use", async (t) => {
+  t.notOk(hasDoubtfulPath(slow(10, 100)));
+  t.ok(hasDoubtfulPath(slow(10, 140)));
+  t.match(leaderPathFindings(slow(10, 145), slow(12, 140)), [
+    { subject: "n1", evidence: /n2: round trip 140.0 ms/ },
+  ]);
+  t.ok(hasDoubtfulPath(lossy(3)));
+  t.match(leaderPathFindings(lossy(3), lossy(4)), [{ subject: "n1", evidence: /n2.* loss 5.0 %/ }]);
+});
+
+t.test("the figures that a past stall has left on a link are no finding", async (t) => {
+  for (const find of [pathFindings, leaderPathFindings]) {
+    t.same(find(slow(10, 140), slow(11, 140)), [], "only a keep-alive has passed");
+    t.same(find(slow(10, 140), slow(42, 123)), [], "test packets came back at once");
+    t.same(find(lossy(3), lossy(3)), [], "nothing more was lost");
+  }
 });

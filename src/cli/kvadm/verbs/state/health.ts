@@ -3,10 +3,9 @@ import { join } from "node:path";
 import { KvdError } from "../../../../base/errors.ts";
 import { EXIT_CODES, type ExitCode } from "../../../../base/exit-codes.ts";
 import { ProgramError } from "../../../../base/program-error.ts";
-import { type ClusterProbe, endpointFindings, probeCluster } from "../../../../monitor/cluster-probe.ts";
-import { diagnose, doctorText, type Finding, worstFirst } from "../../../../monitor/findings.ts";
-import { groupFindings } from "../../../../monitor/group-findings.ts";
-import { isSharded, surveyGroups } from "../../../../monitor/group-survey.ts";
+import { type ClusterProbe, checkCluster, probeCluster } from "../../../../monitor/cluster-probe.ts";
+import { doctorText, type Finding, worstFirst } from "../../../../monitor/findings.ts";
+import { isSharded } from "../../../../monitor/group-survey.ts";
 import { memberNamed, outageOf, type Surveyed, surveyMembers } from "../../../../monitor/survey.ts";
 import { columnsOf, formatTable } from "../../../../text/table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
@@ -174,13 +173,8 @@ function answer({ kind, node, holds, otherwise }: YesOrNo): Result {
   };
 }
 
-function survey(run: Run): Promise<Pick<ClusterProbe, "members" | "findings">> {
-  return withClient(run, async (client) => {
-    const members = await surveyMembers(client, timeoutOf(run));
-    const groups = await surveyGroups(client, members);
-    const strangers = (await endpointFindings(client)).filter(({ severity }) => severity !== "advice");
-    return { members, findings: worstFirst([...diagnose(members), ...groupFindings(groups), ...strangers]) };
-  });
+function survey(run: Run): Promise<ClusterProbe> {
+  return withClient(run, (client) => checkCluster(client, timeoutOf(run)));
 }
 
 const WRITES = 50;
