@@ -14,7 +14,7 @@ const textOf = (path: string): string => readFileSync(join(REPOSITORY, path), "u
 const GUIDE = "docs/OPERATIONS.md";
 const TROUBLESHOOTING = "docs/TROUBLESHOOTING.md";
 const RECOVERY = "docs/RECOVERY.md";
-const BESIDES_RESTORES = /^.*?(?=\n## A lost cluster)|\n## Space and load.*/gs;
+const BESIDES_RESTORES = /^.*?(?=\n## A lost cluster)/s;
 const INCIDENT = /^## What just happened\?.*?(?=^## )/ms;
 const PLAIN_CLUSTER = /^## A plain cluster on one host\n.*/ms;
 

@@ -24,7 +24,6 @@ export type Treatment =
   /** No test runs it; `why` gives the reason. */
   | { readonly kind: "untried"; readonly why: string };
 
-const SETTINGS = "'data_dir: /var/lib/kvd/n1\\nsecurity: plain\\nhttp:\\n  listen: 127.0.0.1:7481\\n";
 const START = "kvd start --config /etc/kvd/n1.yaml";
 const FOUNDERS = ["n1", "n2", "n3"];
 
@@ -89,13 +88,22 @@ async function restoreOthers(host: Host): Promise<void> {
   for (const name of FOUNDERS) start(host, name);
 }
 
-/** Repeats the steps of the plain cluster for a second and a third node, as the document says. */
-async function startOthers(host: Host): Promise<void> {
-  for (const number of ["2", "3"]) {
-    const theirs = (text: string) => text.replaceAll("n1", `n${number}`).replace("7481", `748${number}`);
-    await done(host, theirs("kvd init --cluster cluster.yaml --node n1 --data-dir /var/lib/kvd/n1"));
-    await done(host, theirs(`printf ${SETTINGS}' > /etc/kvd/n1.yaml`));
-    host.start(`n${number}`, theirs(START));
+/** Writes the settings of the plain nodes. The document's loop cannot, because this host has other ports. */
+async function configurePlain(host: Host): Promise<void> {
+  for (const name of FOUNDERS) {
+    const settings = `data_dir: /var/lib/kvd/${name}\nsecurity: plain\nhttp:\n  listen: 127.0.0.1:748${name.slice(1)}\n`;
+    writeFileSync(host.here(`/etc/kvd/${name}.yaml`), host.here(settings));
+  }
+}
+
+/** Creates and starts the plain nodes, as the user who runs the test. */
+async function startPlain(host: Host): Promise<void> {
+  for (const name of FOUNDERS) {
+    await done(
+      host,
+      `kvd init --cluster /etc/kvd/cluster.yaml --node ${name} --config /etc/kvd/${name}.yaml`,
+    );
+    start(host, name);
   }
 }
 
@@ -146,12 +154,6 @@ function inside(as: string): Treatment {
   return { kind: "seen", by: "test/systemd/inside.sh", as };
 }
 
-/** The README has the same commands, which that test takes from there. */
-const AS_IN_README: Treatment = {
-  kind: "seen",
-  by: "test/e2e/encrypted-cluster.test.ts",
-  as: "## Three machines",
-};
 const RUNS: Treatment = { kind: "runs" };
 /** These go on until a key is pressed. */
 const LIVE = /^kvadm (?:status -w|top)(?: |$)/;
@@ -164,11 +166,12 @@ const HARMLESS = /^(?:kvadm|kvcli|kvd|kvlab|curl|mkdir|printf|export|until) /;
  */
 const TABLE: Readonly<Record<string, Treatment>> = {
   // A plain cluster.
-  "kvd init --cluster cluster.yaml --node n1 ...": {
+  "kvadm cluster new n1=127.0.0.1:7401 ...": {
     kind: "runs",
-    before: (host) => done(host, "mkdir -p /var/lib/kvd"),
+    before: (host) => done(host, "mkdir -p /etc/kvd /var/lib/kvd"),
   },
-  "kvd start --config /etc/kvd/n1.yaml": { kind: "starts", node: "n1", meanwhile: startOthers },
+  "for i in 1 2 3; do\n  printf ...": { kind: "acted", by: configurePlain },
+  "systemctl enable --now kvd@n1 kvd@n2 kvd@n3": { kind: "acted", by: startPlain },
   "kvd start --data-dir /var/lib/kvd/n4 ...": {
     kind: "starts",
     node: "n4",
@@ -180,8 +183,6 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm status --group ...": { kind: "seen", by: "test/e2e/shard-verbs.test.ts", as: "status --group 2" },
   "kvadm status": { kind: "runs", before: (host) => ready(host, ...FOUNDERS), shows: /n1.*n2.*n3/s },
   "kvcli put greeting hello ...": { kind: "runs", shows: /hello/ },
-  "kvd init prod/n1.node --data-dir /var/lib/kvd/main": AS_IN_README,
-  "kvd start --data-dir /var/lib/kvd/main": AS_IN_README,
   "kvadm cluster new n1=10.0.0.1=PUBLIC ...": {
     kind: "seen",
     by: "test/cli/shared/settings/new-node.test.ts",
@@ -218,11 +219,8 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "systemctl daemon-reload": inBlock("Install from a clone"),
   "systemctl enable --now kvd": inBlock("Install from a clone"),
   "systemd-analyze security": inside("systemd-analyze security"),
-  "kvadm cluster new n1=127.0.0.1:7401 n2=127.0.0.1:7402 n3=127.0.0.1:7403 -f ...":
-    inBlock("Several nodes on one host"),
   "for i in 1 2 3; do ...": inBlock("Several nodes on one host"),
   "chgrp kvd ...": inBlock("Several nodes on one host"),
-  "systemctl enable --now kvd@n1 kvd@n2 kvd@n3": inBlock("Several nodes on one host"),
   "systemctl stop kvd": inside("systemctl stop kvd"),
   "systemctl status kvd": inside("systemctl status --no-pager"),
   "journalctl -u kvd ...": inside("journalctl --no-pager -u"),
