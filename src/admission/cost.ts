@@ -10,8 +10,8 @@ export const REQUEST_COST = 1024;
 /** A request that walks over keys may have to visit thousands, and only its answer tells. */
 const WALK_COST = 32 * REQUEST_COST;
 
-/** The operations of operators and the renewals of leases are missing here, because they must not wait behind data. */
-const DATA_OPERATIONS = new Set<Operation["kind"]>([
+/** The operations of operators are missing here, because they must not wait. */
+const QUEUED_OPERATIONS = new Set<Operation["kind"]>([
   "put",
   "put-all",
   "delete",
@@ -21,17 +21,18 @@ const DATA_OPERATIONS = new Set<Operation["kind"]>([
   "txn",
   "touch",
   "lease-grant",
+  "lease-keep-alive",
   "lease-revoke",
 ]);
 
 /**
  * The cost of a request without its answer. `operation` is that of a write. Undefined for a request that never waits:
- * one that keeps the cluster or a lease alive, and a watch, which the node paces by itself.
+ * one that keeps the cluster alive, and a watch, which the node paces by itself.
  */
 export function costOf(request: Request, operation: Operation | undefined): number | undefined {
   switch (request.kind) {
     case "mutate": {
-      if (operation === undefined || !DATA_OPERATIONS.has(operation.kind)) return undefined;
+      if (operation === undefined || !QUEUED_OPERATIONS.has(operation.kind)) return undefined;
       const walkCost = Math.floor(WALK_COST * Math.min(1, workInKeys(operation) / SLOT_KEYS_MAX));
       return REQUEST_COST + request.command.length + walkCost;
     }
@@ -46,6 +47,11 @@ export function costOf(request: Request, operation: Operation | undefined): numb
     default:
       return undefined;
   }
+}
+
+/** Whether the request must not wait behind data, although too many of its kind have to wait. */
+export function isUrgent(operation: Operation | undefined): boolean {
+  return operation?.kind === "lease-keep-alive";
 }
 
 /** False if the request was turned away, which says nothing about the cost of serving it. */

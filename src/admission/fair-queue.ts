@@ -16,6 +16,8 @@ const NOTICE_MS = 2 * SWEEP_MS;
 const OVERLOAD_MS = 500;
 /** A sender's only request starts at once, unless it costs more than this. */
 const LIGHT_COST_MAX = 8 * REQUEST_COST;
+/** This many urgent requests of a connection start at once, and take no room in the window. Further ones are a flood. */
+export const URGENT_MAX = 64;
 /**
  * The bytes of the requests that may be refused early, in each period and in one go. Many senders repeat a refused
  * request at once, and receiving it over and over would take the time of those that can be served.
@@ -34,6 +36,8 @@ export interface Job {
   readonly sender: string;
   /** Any value that is the same for the requests of one connection. */
   readonly connection: unknown;
+  /** Urgent jobs have a line of their own in their connection's share. */
+  readonly isUrgent: boolean;
   readonly cost: number;
   /** The bytes that its sender has to send again after a refusal. */
   readonly bytes: number;
@@ -86,7 +90,11 @@ export class FairQueue<Work extends Job> {
   add(job: Work, nowMs: number, openMax = Number.POSITIVE_INFINITY): Place<Work> | Failure {
     const { cost } = job;
     const sender = this.#root.child(job.sender);
-    const share = sender.child(job.connection);
+    const share = sender.child(job.connection).child(job.isUrgent);
+    if (job.isUrgent && share.open < URGENT_MAX) {
+      share.count(1, 0);
+      return { job, cost: 0, share, state: "started", sinceMs: nowMs, cohort: undefined };
+    }
     const place: Place<Work> = { job, cost, share, state: "waiting", sinceMs: nowMs, cohort: undefined };
     const isFree = this.#root.waitingCost === 0 && this.#window.hasRoom;
     if (isFree || (sender.open === 0 && cost <= LIGHT_COST_MAX)) {
@@ -173,21 +181,20 @@ export class FairQueue<Work extends Job> {
     this.#sweptMs = nowMs;
     this.#period.wasFull = true;
     const late: Place<Work>[] = [];
-    for (const sender of this.#root.children.values())
-      for (const { items } of sender.children.values()) {
-        let costAhead = 0;
-        items.filter((place) => {
-          if (place.state !== "waiting") return false;
-          const waitedMs = nowMs - place.sinceMs;
-          if (waitedMs >= OVERLOAD_MS) this.#period.wasSlow = true;
-          const isOver = nowMs + Math.min(NOTICE_MS, waitedMs) >= place.job.deadlineMs;
-          // A job that has a place keeps it, unless even twice the rate would not do.
-          const isLate = isOver || this.#refusesEarly(place.job, costAhead / 2, nowMs);
-          if (isLate) late.push(place);
-          else costAhead += place.cost;
-          return !isLate;
-        });
-      }
+    for (const items of this.#root.lines()) {
+      let costAhead = 0;
+      items.filter((place) => {
+        if (place.state !== "waiting") return false;
+        const waitedMs = nowMs - place.sinceMs;
+        if (waitedMs >= OVERLOAD_MS) this.#period.wasSlow = true;
+        const isOver = nowMs + Math.min(NOTICE_MS, waitedMs) >= place.job.deadlineMs;
+        // A job that has a place keeps it, unless even twice the rate would not do.
+        const isLate = isOver || this.#refusesEarly(place.job, costAhead / 2, nowMs);
+        if (isLate) late.push(place);
+        else costAhead += place.cost;
+        return !isLate;
+      });
+    }
     for (const place of late) this.#refuse(place);
   }
 

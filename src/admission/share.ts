@@ -2,9 +2,9 @@ import { Heap } from "../kv/heap.ts";
 import { Fifo } from "../transport/fifo.ts";
 
 /**
- * A node of the tree that decides whose turn it is: the whole queue, a sender, or one connection of a sender. Only
- * connections hold items. The children of a share get equal parts of its service, by weighted fair queueing: the next
- * turn goes to the child that would finish first if all were served at once.
+ * A node of the tree that decides whose turn it is: the whole queue, a sender, one connection of a sender, or one line of
+ * a connection. Only lines hold items. The children of a share get equal parts of its service, by weighted fair queueing:
+ * the next turn goes to the child that would finish first if all were served at once.
  */
 export class Share<Item extends { readonly cost: number }> {
   readonly parent: Share<Item> | undefined;
@@ -76,6 +76,12 @@ export class Share<Item extends { readonly cost: number }> {
     return parent.costUntil(
       Math.min(parent.waitingCost, cost * (parent.#turns.size + (this.#hasTurn ? 0 : 1))),
     );
+  }
+
+  /** The items of each line below that has any. */
+  *lines(): Iterable<Fifo<Item>> {
+    if (this.items.length > 0) yield this.items;
+    for (const child of this.children.values()) yield* child.lines();
   }
 
   /** Forgets the shares below that have no open item. */

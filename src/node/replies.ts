@@ -19,6 +19,8 @@ export interface Origin {
   readonly onAnswer?: AnswerObserver | undefined;
   /** Counts the bytes of the answer, if a client has sent the request to this node. */
   readonly meter?: Meter | undefined;
+  /** Set once a read has the state that it needs, and only waits for this node's time. */
+  isAnswerable?: boolean;
   /** The entrance sets this while it holds the request. It gets the reply, and its encoded size. */
   onReplied?: ((reply: Reply, bytes: number) => void) | undefined;
 }

@@ -1,5 +1,11 @@
 import t from "tap";
-import { FairQueue, type Job, type Place, WAITING_COST_MAX } from "../../src/admission/fair-queue.ts";
+import {
+  FairQueue,
+  type Job,
+  type Place,
+  URGENT_MAX,
+  WAITING_COST_MAX,
+} from "../../src/admission/fair-queue.ts";
 import { WINDOW_COST_MIN } from "../../src/admission/window.ts";
 
 const KIB = 1024;
@@ -22,7 +28,15 @@ class Bench {
   add(count: number, fields: Partial<Job> = {}, openMax?: number): number {
     const before = this.#places.size;
     for (let index = 0; index < count; index++) {
-      const job = { sender: "a", connection: 1, cost: 16 * KIB, bytes: 0, deadlineMs: 1e9, ...fields };
+      const job = {
+        sender: "a",
+        connection: 1,
+        isUrgent: false,
+        cost: 16 * KIB,
+        bytes: 0,
+        deadlineMs: 1e9,
+        ...fields,
+      };
       const place = this.#queue.add(job, this.nowMs, openMax);
       if ("code" in place) continue;
       this.#places.set(job, place);
@@ -140,4 +154,29 @@ t.test("jobs that never end do not block the others for long", async (t) => {
   bench.add(20);
   for (const ms of [1000, 1000, 0]) bench.pass(ms);
   t.equal(bench.underWay.length, 20);
+});
+
+t.test("urgent jobs start at once beside a full window, and take no room in it", async (t) => {
+  const bench = new Bench();
+  bench.add(URGENT_MAX, { isUrgent: true });
+  bench.add(100);
+  const data = WINDOW_COST_MIN / (16 * KIB);
+  t.equal(bench.underWay.length, URGENT_MAX + data);
+  bench.add(URGENT_MAX + 1, { isUrgent: true, connection: 2 });
+  t.equal(bench.underWay.length, 2 * URGENT_MAX + data, "each connection has its own bound");
+});
+
+t.test("a flood of urgent jobs shares its connection's part with the data, and takes no other", async (t) => {
+  const bench = new Bench();
+  bench.add(2000);
+  bench.add(2000, { isUrgent: true });
+  bench.add(2000, { sender: "b" });
+  bench.serve(200);
+  bench.served.length = 0;
+  bench.serve(800);
+  t.equal(
+    bench.tenths(({ sender }) => sender === "b"),
+    5,
+  );
+  t.equal(bench.served.filter(({ isUrgent }) => isUrgent).length, 200);
 });

@@ -35,13 +35,7 @@ const RULES: readonly Omit<Mutant, "invariants">[] = [
     name: "renewals-wait",
     breaks: "the renewal of a lease waits behind data",
     detectors: [TRIAL],
-    apply: () =>
-      override(
-        cost,
-        "costOf",
-        (costOf) => (request, operation) =>
-          operation?.kind === "lease-keep-alive" ? cost.REQUEST_COST : costOf(request, operation),
-      ),
+    apply: () => override(cost, "isUrgent", () => () => false),
   },
   {
     name: "late-work-is-served",

@@ -1,4 +1,4 @@
-import { costOf } from "../../admission/cost.ts";
+import { costOf, isUrgent } from "../../admission/cost.ts";
 import { FairQueue, type JobHandler } from "../../admission/fair-queue.ts";
 import type { Failure } from "../../base/errors.ts";
 import type { GroupId } from "../../base/ids.ts";
@@ -44,7 +44,16 @@ export class Backlog {
     const bytes = request.kind === "mutate" ? request.command.length : 0;
     // At the end of its connection's line, a caller's next request would be too late, and the earlier ones in vain.
     const connection = requester && this.#begun.has(requester) ? requester : requester?.connection;
-    const attempt = { call, group, sender, connection, cost, bytes, deadlineMs };
+    const attempt = {
+      call,
+      group,
+      sender,
+      connection,
+      isUrgent: isUrgent(options.operation),
+      cost,
+      bytes,
+      deadlineMs,
+    };
     const place = this.#queueOf(group).add(attempt, nowMs, requester && PROXIED_CALLS_MAX);
     if ("code" in place) return place;
     call.place = place;

@@ -13,6 +13,7 @@ import {
   CALLS_MAX,
   CROWDED_SHARE,
   HELD_BYTES_MAX,
+  limitFor,
   MESSAGE_BYTES_MAX,
   OPEN_MESSAGE_BYTES_MAX,
   STRANGER_CALLS_MAX,
@@ -160,7 +161,7 @@ export class Calls {
     const handler = services[method.service]?.[method.name];
     if (handler === undefined) throw unimplemented(method.path);
     if (this.#isStopping || this.#options.node.isSilent) throw etcdError("stopped");
-    if (this.#open.size > CALLS_MAX) throw etcdError("tooManyRequests");
+    if (this.#open.size > limitFor(method, CALLS_MAX)) throw etcdError("tooManyRequests");
     if (needsLeader && this.#options.node.isLeaderless) throw etcdError("noLeader");
     return handler;
   }

@@ -14,6 +14,14 @@ export const CALLS_MAX = 16_384;
 export const STRANGER_CALLS_MAX = 1024;
 /** The requests that are being received, and the responses that are being built or have not been read yet. */
 export const HELD_BYTES_MAX = 512 * 2 ** 20;
+/** These keep leases alive, or ask for the member's health. They still find room when other calls have used up a limit. */
+const URGENT_METHODS = new Set(["LeaseKeepAlive", "Status", "Alarm", "Check"]);
+const URGENT_FACTOR = 5 / 4;
+
+/** What a call of this method may reach, of `CALLS_MAX` or `HELD_BYTES_MAX`. */
+export function limitFor(method: { readonly name: string }, limit: number): number {
+  return URGENT_METHODS.has(method.name) ? URGENT_FACTOR * limit : limit;
+}
 
 /** How long a new connection may take for its handshake, and an HTTP request for its head. */
 export const OPENING_MS = 10_000;

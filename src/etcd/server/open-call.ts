@@ -9,7 +9,7 @@ import type { ResponseHeader } from "../protocol/messages.generated.ts";
 import type { Call } from "../protocol/service.ts";
 import type { Caller } from "./callers.ts";
 import type { Exchange, RequestReader } from "./exchange.ts";
-import { HELD_BYTES_MAX, REQUEST_MS, SHORT_STALL_MS, STALL_MS } from "./limits.ts";
+import { HELD_BYTES_MAX, limitFor, REQUEST_MS, SHORT_STALL_MS, STALL_MS } from "./limits.ts";
 import type { LocalNode } from "./local-node.ts";
 
 /** What the calls of one door share. */
@@ -124,7 +124,7 @@ export class OpenCall implements Call, Requester {
 
   hold(bytes: number): void {
     if (this.#isOver) throw new EtcdError("Canceled", "context canceled");
-    if (this.#context.heldBytes + bytes > HELD_BYTES_MAX) throw etcdError("tooManyRequests");
+    this.#demandRoom(bytes);
     this.#holdResponse(this.#responseBytes + bytes);
   }
 
@@ -239,8 +239,13 @@ export class OpenCall implements Call, Requester {
   }
 
   #receive(bytes: number): void {
-    if (this.#context.heldBytes + bytes > HELD_BYTES_MAX) throw etcdError("tooManyRequests");
+    this.#demandRoom(bytes);
     this.#holdRequest(this.#requestBytes + bytes);
+  }
+
+  #demandRoom(bytes: number): void {
+    if (this.#context.heldBytes + bytes > limitFor(this.exchange.method, HELD_BYTES_MAX))
+      throw etcdError("tooManyRequests");
   }
 
   #holdRequest(bytes: number): void {

@@ -160,13 +160,12 @@ export class Entrance {
 }
 
 /**
- * Whether a second attempt could not do better. It could for a read that has begun, because this replica may lag, and
- * for a write of another group, because the relay learns late that such a group has a new leader.
+ * Whether a second attempt could not do better. It could for a read that waits for a quorum or for this replica to catch
+ * up, and for a write of another group, because the relay learns late that such a group has a new leader.
  */
 function isInGoodHands({ place: { state, job } }: Held): boolean {
-  return (
-    state === "waiting" || (job.command !== undefined && (job.request.group ?? GROUP_ZERO) === GROUP_ZERO)
-  );
+  if (state === "waiting" || job.origin.isAnswerable) return true;
+  return job.command !== undefined && (job.request.group ?? GROUP_ZERO) === GROUP_ZERO;
 }
 
 /** A small integer, because a map finds those far sooner than a text. A client's id is random. */

@@ -1,4 +1,4 @@
-import { costOf } from "../../admission/cost.ts";
+import { costOf, isUrgent } from "../../admission/cost.ts";
 import { failure } from "../../base/errors.ts";
 import { GROUP_ZERO, type GroupId, NOBODY } from "../../base/ids.ts";
 import { encodeShape } from "../../base/shape.ts";
@@ -107,6 +107,7 @@ export class Router {
       author: write && this.#context.rights.senderOf(rights, write.principal),
       sender: principal || (arrival.client ?? write?.source ?? "(members)"),
       connection: arrival.link,
+      isUrgent: isUrgent(command?.operation),
       // A waiting request keeps its whole payload in memory, whatever that holds.
       cost: Math.max(cost, payload.length),
       bytes: payload.length,
@@ -395,6 +396,14 @@ export class Router {
     const isForwarded = kind === "mutate" && request.forwarded;
     if (isForwarded || !TIMED.has(kind)) return { link, id, meter, onReplied: undefined };
     const onAnswer = this.#context.recorder?.onRequest(request.group ?? GROUP_ZERO, link, request);
-    return { link, id, timed: { kind, sinceMs: nowMs }, onAnswer, meter, onReplied: undefined };
+    return {
+      link,
+      id,
+      timed: { kind, sinceMs: nowMs },
+      onAnswer,
+      meter,
+      isAnswerable: false,
+      onReplied: undefined,
+    };
   }
 }

@@ -58,6 +58,11 @@ async function openDoor(
       },
     },
     Cluster: { MemberList: async () => ({}) },
+    Lease: {
+      async *LeaseKeepAlive(requests) {
+        for await (const { ID } of requests) yield { ID, TTL: 5 };
+      },
+    },
     Watch: {
       async *Watch(requests, call) {
         world.calls.push(call);
@@ -349,21 +354,33 @@ t.test("without a leader, only the calls that ask for one end", async (t) => {
   await t.resolves(etcd.call("KV.Put", {}, { metadata }));
 });
 
-t.test("calls are refused while the door's memory or its number of calls is used up", async (t) => {
-  const { etcd, world, calls, isIdle } = await openDoor(t);
-  const tooMany = { code: "ResourceExhausted", message: "etcdserver: too many requests" };
-  const holder = etcd.stream("Watch.Watch");
-  (await until("the stream", async () => world.calls[0])).hold(HELD_BYTES_MAX);
-  await t.rejects(etcd.call("KV.Put", {}), tooMany);
-  holder.cancel();
-  await isIdle();
-  const others = Array.from({ length: CALLS_MAX }, () => idleExchange());
-  for (const exchange of others) calls.serve(exchange);
-  await t.rejects(etcd.call("KV.Put", {}), tooMany);
-  others[0]?.output.emit("close");
-  await until("room for a call", async () => calls.count < CALLS_MAX);
-  await t.resolves(etcd.call("KV.Put", {}));
-});
+t.test(
+  "calls, but not renewals, are refused while the door's memory or its number of calls is used up",
+  async (t) => {
+    const { etcd, world, calls, isIdle } = await openDoor(t);
+    const renew = async () => {
+      const stream = etcd.stream("Lease.LeaseKeepAlive");
+      stream.send({ ID: 7n });
+      const { value } = await stream[Symbol.asyncIterator]().next();
+      stream.cancel();
+      return value;
+    };
+    const tooMany = { code: "ResourceExhausted", message: "etcdserver: too many requests" };
+    const holder = etcd.stream("Watch.Watch");
+    (await until("the stream", async () => world.calls[0])).hold(HELD_BYTES_MAX);
+    await t.rejects(etcd.call("KV.Put", {}), tooMany);
+    t.match(await renew(), { TTL: 5 });
+    holder.cancel();
+    await isIdle();
+    const others = Array.from({ length: CALLS_MAX }, () => idleExchange());
+    for (const exchange of others) calls.serve(exchange);
+    await t.rejects(etcd.call("KV.Put", {}), tooMany);
+    t.match(await renew(), { TTL: 5 });
+    others[0]?.output.emit("close");
+    await until("room for a call", async () => calls.count < CALLS_MAX);
+    await t.resolves(etcd.call("KV.Put", {}));
+  },
+);
 
 t.test("a crowded door soon drops the calls that stall, and keeps the others", async (t) => {
   const { etcd, world, calls, figure } = await openDoor(t);

@@ -4,6 +4,7 @@ import { slot } from "../../../src/base/ids.ts";
 import { Alarms } from "../../../src/node/health/alarms.ts";
 import { type Origin, Replies } from "../../../src/node/replies.ts";
 import { Entrance } from "../../../src/node/requests/entrance.ts";
+import { PastReads } from "../../../src/node/requests/reads/past-reads.ts";
 import { encodedCommand } from "../../../src/node/requests/writes/encoded-command.ts";
 import type { LinkId } from "../../../src/transport/service.ts";
 import { decodeReply } from "../../../src/wire/client-codec.ts";
@@ -38,7 +39,14 @@ function setUp() {
     });
     const origin = { link: link as LinkId, id };
     const request = { kind: "mutate", id, timeoutMs: 9000, command: bytes, forwarded: false } as const;
-    const job = { sender: author, connection: link, cost: 4 * WINDOW_COST_MIN, bytes: 0, deadlineMs: 9000 };
+    const job = {
+      sender: author,
+      connection: link,
+      isUrgent: false,
+      cost: 4 * WINDOW_COST_MIN,
+      bytes: 0,
+      deadlineMs: 9000,
+    };
     if (entrance.enter({ ...job, origin, request, command, author }, 0)) started.push(id);
     return origin;
   };
@@ -102,4 +110,17 @@ t.test("a burst outlasts the leader's death, and each write is executed once", a
   leader().scrap();
   const revisions = (await ended(Promise.all(puts))).map((answer) => answer.revision);
   t.same([new Set(revisions).size, Math.max(...revisions)], [1000, revision + 1000]);
+});
+
+t.test("a read is not sent again while its node searches for the answer", async (t) => {
+  const { cluster, client, ended } = virtualCluster(3);
+  const { revision } = await ended(client.put("k", "v"));
+  await ended(client.put("k", "w"));
+  const searches = t.capture(PastReads.prototype, "add", PastReads.prototype.add);
+  const run = t.capture(PastReads.prototype, "run", () => false);
+  const read = client.get("k", { revision, timeoutMs: 20_000 });
+  await cluster.runFor(8_000);
+  run.restore();
+  t.same((await ended(read)).record?.value, text("v"));
+  t.equal(searches().length, 1);
 });

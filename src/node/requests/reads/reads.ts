@@ -150,6 +150,7 @@ export class Reads {
   #answerInTurn(read: WaitingRead, isConfirmed: boolean): void {
     const { clock, state } = this.#context;
     const { kind } = read.request;
+    read.origin.isAnswerable = true;
     if (this.isTurnSpent && (kind === "get" || kind === "range"))
       return this.#waiting.waitFor({ applied: state.applied, revision: 0, isConfirmed }, [read]);
     const startMs = clock.nowMs();
@@ -163,7 +164,8 @@ export class Reads {
     if (consistency.level === "linearizable") return this.#tell(read, LINEARIZABLE);
     const ageMs = this.#staleness.ageMs(this.#ageClock.nowMs());
     if (consistency.level === "stale" && !isConfirmed && consistency.maxStalenessMs !== undefined) {
-      if (ageMs === undefined || ageMs > consistency.maxStalenessMs) return this.#waiting.arrive(read);
+      read.origin.isAnswerable = ageMs !== undefined && ageMs <= consistency.maxStalenessMs;
+      if (!read.origin.isAnswerable) return this.#waiting.arrive(read);
     }
     const level = isConfirmed ? "linearizable" : consistency.level;
     this.#tell(read, ageMs === undefined ? { level } : { level, ageMs: Math.ceil(ageMs) });
