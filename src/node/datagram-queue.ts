@@ -45,6 +45,11 @@ export class DatagramQueue {
     this.#onDropped = onDropped;
   }
 
+  /** Whether packets of clients wait, here or in the socket. */
+  get isBehind(): boolean {
+    return this.#isCongested && !this.#queues.packet.isEmpty;
+  }
+
   take(datagram: Uint8Array, from: Address): void {
     const kind = this.#kindOf(datagram);
     // Even the hellos of one pass could take longer than a heartbeat may wait.

@@ -1,5 +1,5 @@
 import { HEARTBEAT_MS, TICK_MS } from "../base/limits.ts";
-import type { Address, Timers } from "../base/seams.ts";
+import type { Address, Clock, Timers } from "../base/seams.ts";
 import { Ticker } from "../base/ticker.ts";
 import type { Membership } from "../paxos/membership/membership.ts";
 import type { LinkId } from "../transport/service.ts";
@@ -24,6 +24,12 @@ const FOLLOWER_REST_MS = LEADER_REST_MS + 2 * TICK_MS;
 export const CROWD_DATAGRAMS = 8;
 /** A turn ends after this many passes at the latest, so that it gathers requests for only a few milliseconds. */
 export const PASSES_MAX = 8;
+
+/**
+ * While packets wait, receiving goes first for this long in each turn. A request should wait at the entrance, where it
+ * is acknowledged. Its client would send an unread one again, and soon take the node for dead.
+ */
+export const CATCH_UP_MS = 4 * TICK_MS;
 
 /** The door has no socket. This stands for its address. */
 export const DOOR_ADDRESS: Address = { host: "127.0.0.1", port: 0 };
@@ -50,6 +56,7 @@ interface LoopParts {
  * | any other datagram, or a turn that left work  | after this pass of the event loop, or up to `PASSES_MAX`       |
  * |                                               | passes while many clients send                                 |
  *
+ * While packets of clients wait, a scheduled turn goes on for up to `CATCH_UP_MS`, and a tick does not end it.
  * A follower that begins a commit at a scheduled end leaves the rest until that commit is done; see `#onTurnDue`.
  */
 export class Loop {
@@ -57,6 +64,7 @@ export class Loop {
   readonly #parts: LoopParts;
   readonly #groups: Groups;
   readonly #ticker: Ticker;
+  readonly #datagrams: DatagramQueue;
   readonly #turns: TurnSchedule;
   readonly #inbox: Inbox;
   readonly #mover: Mover;
@@ -71,21 +79,21 @@ export class Loop {
     this.#parts = parts;
     this.#groups = groups;
     this.#ticker = new Ticker(context, (lateMs) => this.#onTimer(lateMs));
-    this.#turns = new TurnSchedule(context.timers, () => this.#onTurnDue());
+    this.#datagrams = new DatagramQueue(
+      context.timers,
+      (datagram) => this.#kindOf(datagram),
+      (datagram, from) => this.#onDatagram(datagram, from),
+      (kind) => context.counters.add(`dropped_${kind}_overload`),
+    );
+    this.#turns = new TurnSchedule(context, this.#datagrams, () => this.#onTurnDue());
     this.#inbox = new Inbox(context, groups, router, members);
     this.#mover = new Mover(context, groups, router);
     this.#logWriter = new LogWriter(context, groups, members.disks, () => this.#endTurnEarly());
   }
 
   start(): void {
-    const { timers, network, doorStream, counters } = this.#context;
-    const queue = new DatagramQueue(
-      timers,
-      (datagram) => this.#kindOf(datagram),
-      (datagram, from) => this.#onDatagram(datagram, from),
-      (kind) => counters.add(`dropped_${kind}_overload`),
-    );
-    network.onDatagram((datagram, from) => queue.take(datagram, from));
+    const { network, doorStream } = this.#context;
+    network.onDatagram((datagram, from) => this.#datagrams.take(datagram, from));
     // The queue drops what it has no room for, and the stream would not send that again.
     doorStream?.onMessage((message) => this.#onDatagram(message, DOOR_ADDRESS));
     this.#ticker.start();
@@ -174,7 +182,8 @@ export class Loop {
     this.#context.auditNotes.send(router);
     this.change(members.upkeep.tick());
     principalsCopy.tick();
-    this.#endTurn();
+    if (this.#turns.isScheduled && this.#datagrams.isBehind) transport.flush(nowMs);
+    else this.#endTurn();
     this.#planTick(hasSentHeartbeat);
   }
 
@@ -226,19 +235,28 @@ export class Loop {
   }
 }
 
+interface TurnSystem {
+  readonly timers: Pick<Timers, "soon">;
+  readonly clock: Pick<Clock, "nowMs">;
+}
+
 /**
  * Ends a turn once the datagrams that already wait are taken. Requests of different clients share no datagram, so
  * without further passes a crowd of them would be cut into small batches, each with a commit and a round of messages.
  */
 export class TurnSchedule {
-  readonly #timers: Pick<Timers, "soon">;
+  readonly #system: TurnSystem;
+  readonly #datagrams: Pick<DatagramQueue, "isBehind">;
   readonly #onDue: () => void;
   /** The passes of the scheduled turn, the present one included; 0 when none is scheduled. */
   #passes = 0;
   #requests = 0;
+  /** When the scheduled turn first found packets waiting. */
+  #behindSinceMs: number | undefined;
 
-  constructor(timers: Pick<Timers, "soon">, onDue: () => void) {
-    this.#timers = timers;
+  constructor(system: TurnSystem, datagrams: Pick<DatagramQueue, "isBehind">, onDue: () => void) {
+    this.#system = system;
+    this.#datagrams = datagrams;
     this.#onDue = onDue;
   }
 
@@ -257,14 +275,22 @@ export class TurnSchedule {
 
   #nextPass(): void {
     this.#passes++;
-    this.#timers.soon(this.#onPassEnded);
+    this.#system.timers.soon(this.#onPassEnded);
   }
 
   readonly #onPassEnded = (): void => {
     const isCrowded = this.#requests >= CROWD_DATAGRAMS;
     this.#requests = 0;
-    if (isCrowded && this.#passes < PASSES_MAX) return this.#nextPass();
+    if ((isCrowded && this.#passes < PASSES_MAX) || this.#isCatchingUp()) return this.#nextPass();
     this.#passes = 0;
+    this.#behindSinceMs = undefined;
     this.#onDue();
   };
+
+  #isCatchingUp(): boolean {
+    if (!this.#datagrams.isBehind) return false;
+    const nowMs = this.#system.clock.nowMs();
+    this.#behindSinceMs ??= nowMs;
+    return nowMs - this.#behindSinceMs < CATCH_UP_MS;
+  }
 }

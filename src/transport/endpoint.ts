@@ -46,7 +46,7 @@ import type {
  * A tick this late means that this process was paused. Answers may wait in the socket, so time-outs are
  * checked only at the next tick.
  */
-const LATE_TICK_MS = 5 * TICK_MS;
+const LATE_TICK_MS = 4 * TICK_MS;
 
 /** Idle links get only this many ticks in an idle time-out. Ticking a thousand links every time took a fifteenth of a core. */
 const SWEEPS_PER_TIMEOUT = 30;
@@ -84,13 +84,14 @@ export class Endpoint implements TransportService {
   readonly #reception: Reception;
   /** Links with something to send; a link is on it once. */
   readonly #flushable = new Fifo<Link>();
-  /** The links that get every tick. */
-  readonly #busy = new Set<Link>();
+  /** The links that cannot wait for the next sweep, each with a time before which a tick has no work for it. */
+  readonly #busy = new Map<Link, number>();
   #sweptMs = Number.NEGATIVE_INFINITY;
   #endings: Ending[] = [];
   readonly #silences = new Map<LinkId, Silence>();
   #linkIdNext = 1;
-  #tickedMs = Number.NEGATIVE_INFINITY;
+  /** When the next tick should come. */
+  #expectedMs = Number.NEGATIVE_INFINITY;
   #wasLate = false;
 
   constructor(options: EndpointOptions, services: EndpointServices) {
@@ -213,8 +214,8 @@ export class Endpoint implements TransportService {
   tick(nowMs: number): void {
     this.#reportEndings();
     this.#noteStall(nowMs);
-    const isLate = nowMs - this.#tickedMs > LATE_TICK_MS && !this.#wasLate;
-    this.#tickedMs = nowMs;
+    const isLate = nowMs - this.#expectedMs > LATE_TICK_MS && !this.#wasLate;
+    this.#expectedMs = nowMs + TICK_MS;
     this.#wasLate = isLate;
     if (isLate) return;
     this.#reception.tick(nowMs);
@@ -231,12 +232,27 @@ export class Endpoint implements TransportService {
     }
     const isSweep = nowMs - this.#sweptMs >= this.#options.idleTimeoutMs / SWEEPS_PER_TIMEOUT;
     if (isSweep) this.#sweptMs = nowMs;
-    for (const link of isSweep ? this.#byId.values() : this.#busy) {
-      link.peer.protection.tick(nowMs);
-      const reason = link.tick(nowMs);
-      if (reason !== undefined) this.#bringDown(link, reason);
-      else if (!link.isBusy) this.#busy.delete(link);
-    }
+    if (isSweep) for (const link of this.#byId.values()) this.#tickLink(link, nowMs);
+    else for (const [link, dueMs] of this.#busy) if (dueMs <= nowMs) this.#tickLink(link, nowMs);
+  }
+
+  #tickLink(link: Link, nowMs: number): void {
+    link.peer.protection.tick(nowMs);
+    const reason = link.tick(nowMs);
+    if (reason !== undefined) return this.#bringDown(link, reason);
+    const dueMs = link.tickDueMs;
+    if (dueMs === Number.POSITIVE_INFINITY) this.#busy.delete(link);
+    else this.#busy.set(link, dueMs);
+  }
+
+  tickDueMs(): number {
+    let dueMs = this.#attempts.size > 0 ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
+    for (const link of this.#busy.keys()) dueMs = Math.min(dueMs, link.tickDueMs);
+    return dueMs;
+  }
+
+  expectTick(atMs: number): void {
+    this.#expectedMs = atMs;
   }
 
   flush(nowMs: number): void {
@@ -249,7 +265,7 @@ export class Endpoint implements TransportService {
       const link = this.#flushable.shift() as Link;
       link.isFlushWanted = false;
       link.flush(nowMs);
-      if (link.isBusy && this.#byId.has(link.id)) this.#busy.add(link);
+      if (this.#byId.has(link.id)) this.#busy.set(link, Number.NEGATIVE_INFINITY);
     }
   }
 
@@ -267,8 +283,8 @@ export class Endpoint implements TransportService {
 
   /** Notes a pause of this process, which would otherwise inflate the round-trip samples. */
   #noteStall(nowMs: number): void {
-    const sinceMs = nowMs - this.#tickedMs;
-    if (sinceMs > LATE_TICK_MS && sinceMs < Number.POSITIVE_INFINITY) this.#context.stalledUntilMs = nowMs;
+    const lateMs = nowMs - this.#expectedMs;
+    if (lateMs > LATE_TICK_MS && lateMs < Number.POSITIVE_INFINITY) this.#context.stalledUntilMs = nowMs;
   }
 
   /**
@@ -312,7 +328,7 @@ export class Endpoint implements TransportService {
     const isElsewhere = from.port !== peer.address.port || from.host !== peer.address.host;
     if (isElsewhere && !peer.mayMove) return this.#drops.count("wrong_source");
     const newest = peer.protection.newestOpened;
-    this.#busy.add(link);
+    this.#busy.set(link, Number.NEGATIVE_INFINITY);
     const reason = link.receive(datagram, nowMs);
     if (reason !== undefined && this.#byId.has(link.id)) return this.#bringDown(link, reason);
     if (link.takeEcho(nowMs)) this.#explain(link.id, peer.address);

@@ -272,17 +272,21 @@ export class Link {
     this.#received.add(number);
     this.#heardMs = nowMs;
     this.#nowMs = nowMs;
-    if (ackBlock.count > 0) this.#onAckBlock(ackBlock, nowMs);
+    const isBehindGap = number > this.#acknowledger.largest + 1;
+    if (ackBlock.count > 0) this.#onAckBlock(ackBlock, isBehindGap);
     const isEliciting = kind === "eliciting";
-    this.#tally.onReceived(number > this.#acknowledger.largest + 1, datagram.length);
+    this.#tally.onReceived(isBehindGap, datagram.length);
     this.#acknowledger.onReceived(number, { bytes: datagram.length, isEliciting }, nowMs);
     if (this.#acknowledger.isDue(nowMs)) this.#context.wantsFlush(this);
     return this.#deliver(payload, frames);
   }
 
-  /** Whether it needs every tick. Its other time-outs take seconds. */
-  get isBusy(): boolean {
-    return this.#sent.oldest !== undefined || this.#acknowledger.isPending || this.#windows.isPaced;
+  /** When a tick has work, unless the link sends or receives before. Leaves out the time-outs that take seconds. */
+  get tickDueMs(): number {
+    if (this.#acknowledger.isPending || this.#windows.isPaced) return Number.NEGATIVE_INFINITY;
+    const oldest = this.#sent.oldest;
+    if (oldest === undefined) return Number.POSITIVE_INFINITY;
+    return oldest.number < this.#sent.largestAcked ? Number.NEGATIVE_INFINITY : this.#probeDueMs(oldest);
   }
 
   /** Checks all time-outs. Returns why the link ended, if it did. */
@@ -364,8 +368,13 @@ export class Link {
     this.#outbox.onLost(packet);
   }
 
-  #onAckBlock(block: AckBlock, nowMs: number): void {
+  /** `isBehindGap`: an earlier acknowledgement may have been lost, so this one says nothing about the peer's delay. */
+  #onAckBlock(block: AckBlock, isBehindGap: boolean): void {
+    const nowMs = this.#nowMs;
+    const oldest = this.#sent.oldest;
+    const waitedMs = nowMs - (oldest?.sentMs ?? nowMs);
     this.#sent.acknowledge(block, this.#onAcked);
+    if (!isBehindGap && this.#sent.oldest !== oldest) this.#rtt.onAnswer(waitedMs, nowMs);
     this.#detectLost(nowMs);
     this.#resume();
   }
@@ -389,13 +398,9 @@ export class Link {
    */
   #probe(nowMs: number): DownReason | undefined {
     const oldest = this.#sent.oldest;
-    if (oldest === undefined) return undefined;
-    const sinceMs = Math.max(oldest.sentMs, this.#probeMs);
-    const isIdle = this.#isIdle();
-    const probeMs = this.#rtt.probeMs(this.#probes, this.#kind.probeMsMax);
-    if (nowMs - sinceMs < Math.max(probeMs, isIdle ? IDLE_PROBE_MS : 0)) return undefined;
+    if (oldest === undefined || nowMs < this.#probeDueMs(oldest)) return undefined;
     if (this.#probes === 0) this.#probingSinceMs = nowMs;
-    this.#probes += isIdle ? IDLE_PROBE_WEIGHT : 1;
+    this.#probes += this.#isIdle() ? IDLE_PROBE_WEIGHT : 1;
     this.#probeMs = nowMs;
     // Above the safe size, packets from the peer do not show that the path works: it may drop only the large ones.
     const silentSinceMs = this.#size.isFound
@@ -412,6 +417,11 @@ export class Link {
     this.#packer.probe(PROBE_PACKETS);
     this.#context.wantsFlush(this);
     return undefined;
+  }
+
+  #probeDueMs(oldest: SentPacket): number {
+    const probeMs = this.#rtt.probeMs(this.#probes, this.#kind.probeMsMax);
+    return Math.max(oldest.sentMs, this.#probeMs) + Math.max(probeMs, this.#isIdle() ? IDLE_PROBE_MS : 0);
   }
 
   /** Whether the link has been answered before, and only keep-alives are in flight: no message and no padded packet. */

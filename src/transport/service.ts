@@ -166,6 +166,10 @@ export interface TransportService {
   peek(datagram: Uint8Array): LinkId | "hello" | undefined;
   /** Time-outs, probes, keep-alives, hellos: call every TICK_MS or so; a late call is harmless. */
   tick(nowMs: number): void;
+  /** When a tick is needed next, as of the last flush. Infinite if a few ticks in a second are enough. */
+  tickDueMs(): number;
+  /** Says that the next tick comes only at this time, so that the wait is not taken for a pause of the process. */
+  expectTick(atMs: number): void;
   /**
    * Transmits everything that the windows allow. An acknowledgement gets its own packet only when it is due.
    */

@@ -95,6 +95,14 @@ export class StreamTransport implements TransportService {
     this.#datagrams.tick(nowMs);
   }
 
+  tickDueMs(): number {
+    return this.#datagrams.tickDueMs();
+  }
+
+  expectTick(atMs: number): void {
+    this.#datagrams.expectTick(atMs);
+  }
+
   flush(nowMs: number): void {
     this.#datagrams.flush(nowMs);
     this.#peer.stream.flush();

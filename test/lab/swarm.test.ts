@@ -12,7 +12,7 @@ const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$/;
 const MS_PER_SEED_MAX = 60_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
-const DIGESTS = [1968712805, 4043151628, 62015652, 2421224628, 2651108966, 902762414];
+const DIGESTS = [3073463519, 561741200, 2695325380, 3282591494, 3293349949, 1940278288];
 
 const seeds = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const kept = ASKED === undefined ? KEPT_SEEDS.filter(({ run }) => run !== "shard-swarm") : [];

@@ -1,14 +1,23 @@
 import t from "tap";
-import { CROWD_DATAGRAMS, PASSES_MAX, TurnSchedule } from "../../src/node/loop.ts";
+import { CATCH_UP_MS, CROWD_DATAGRAMS, PASSES_MAX, TurnSchedule } from "../../src/node/loop.ts";
 
-/** Runs passes of the loop with these numbers of requests. Returns the passes, from 1, at whose end a turn ended. */
-function turnsOf(requests: readonly number[]): number[] {
+/**
+ * Runs passes of the loop with these numbers of requests, each of 1 ms. Packets wait during the first `behind` passes.
+ * Returns the passes, from 1, at whose end a turn ended.
+ */
+function turnsOf(requests: readonly number[], behind = 0): number[] {
   const waiting: (() => void)[] = [];
   const ended: number[] = [];
   let pass = 0;
-  const turns = new TurnSchedule({ soon: (action) => void waiting.push(action) }, () => ended.push(pass));
+  const system = {
+    timers: { soon: (action: () => void) => void waiting.push(action) },
+    clock: { nowMs: () => pass },
+  };
+  const datagrams = { isBehind: false };
+  const turns = new TurnSchedule(system, datagrams, () => ended.push(pass));
   for (const count of requests) {
     pass++;
+    datagrams.isBehind = pass <= behind;
     for (let left = count; left > 0; left--) {
       turns.onRequests();
       turns.schedule();
@@ -29,4 +38,10 @@ t.test("a crowd shares one turn, which ends even if nothing more comes", async (
 
 t.test("an endless crowd cannot keep a turn from ending", async (t) => {
   t.same(turnsOf(new Array(2 * PASSES_MAX).fill(32)), [PASSES_MAX, 2 * PASSES_MAX]);
+});
+
+t.test("while packets wait, receiving goes first, but only for a bounded time in each turn", async (t) => {
+  t.same(turnsOf(new Array(22).fill(1), 20), [21, 22]);
+  const passes = CATCH_UP_MS + 1;
+  t.same(turnsOf(new Array(2 * passes).fill(1), Number.POSITIVE_INFINITY), [passes, 2 * passes]);
 });

@@ -294,7 +294,7 @@ t.test("packets grow with the path, and a link ends that has become too small fo
   world.filter = (_from, _to, datagram) => datagram.length <= carriedBytes;
   const { a, b } = world.pair({ unfragmentedBytes: () => 1472 });
   const reliable = () => (a.endpoint.stats(a.link)?.lost ?? 0) === 0;
-  a.endpoint.sendMessage(a.link, numbered(0, 200_000));
+  a.endpoint.sendMessage(a.link, numbered(0, 500_000));
   t.ok(world.runUntil(() => b.payloads.length === 1, 1000));
   world.run(20);
   t.equal(a.endpoint.stats(a.link)?.datagramBytes, 1452);
@@ -315,8 +315,9 @@ t.test("packets grow with the path, and a link ends that has become too small fo
   a.endpoint.connect(b.address, Uint8Array.of(1), world.nowMs);
   t.ok(world.runUntil(() => a.ups.length === 2, 1000));
   b.payloads.length = 0;
-  a.endpoint.sendMessage(a.link, numbered(6, 200_000));
+  a.endpoint.sendMessage(a.link, numbered(6, 500_000));
   t.ok(world.runUntil(() => b.payloads.some((payload) => indexOf(payload) === 6), 2000));
+  world.run(20);
   t.equal(a.endpoint.stats(a.link)?.datagramBytes, 1232);
 });
 
@@ -356,4 +357,35 @@ t.test("the largest datagram of one side binds both", async (t) => {
   for (const { endpoint, link } of [a, b]) endpoint.sendMessage(link, numbered(0, 100_000));
   t.ok(world.runUntil(() => a.payloads.length + b.payloads.length === 2, 1000));
   t.ok(longest > 1200 && longest <= 1300, `${longest} bytes`);
+});
+
+t.test("a peer that acknowledges late is not sent everything twice, for as long as that lasts", async (t) => {
+  const world = new LossyWorld(1);
+  const { a, b } = world.pair();
+  world.run(200);
+  let held: (() => void)[] | undefined;
+  let sent = 0;
+  world.filter = (from, _to, datagram) => {
+    if (from.port !== a.address.port) return true;
+    if (datagram.length > 500) sent++;
+    const copy = datagram.slice();
+    return held?.push(() => b.endpoint.receive(copy, from, world.nowMs)) === undefined;
+  };
+  /** How often a message is sent while the peer reads nothing for 100 ms. */
+  const copiesOf = (index: number): number => {
+    [held, sent] = [[], 0];
+    a.endpoint.sendMessage(a.link, numbered(index, 500));
+    world.run(100);
+    for (const deliver of held) deliver();
+    held = undefined;
+    world.run(100);
+    return sent;
+  };
+  t.ok(copiesOf(0) > 1, "the first delay is a surprise");
+  t.same([copiesOf(1), copiesOf(2)], [1, 1]);
+  for (let index = 3; index < 53; index++) {
+    a.endpoint.sendMessage(a.link, numbered(index, 500));
+    world.run(100);
+  }
+  t.ok(copiesOf(53) > 1, "five seconds of prompt answers later");
 });

@@ -40,6 +40,8 @@ export interface KnownNode {
   probedMs: number;
   /** Its last answer to a probe: when it came, and the first attempt on which the node still worked. */
   held: { readonly atMs: number; readonly from: number | undefined };
+  /** Until this time it counts as busy with this client's requests, and is given longer to answer. */
+  busyUntilMs: number;
   /** How many times in a row the node has refused this client's key or handshake. */
   refusals: number;
   /** Why the node does not serve this client, if that is known. The text follows its address in a sentence. */
@@ -119,6 +121,7 @@ export class Directory {
       quietSinceMs: 0,
       probedMs: 0,
       held: { atMs: 0, from: undefined },
+      busyUntilMs: 0,
       refusals: 0,
       obstacle: undefined,
       fullUntilMs: 0,

@@ -6,7 +6,6 @@ import type { GroupId, Slot } from "../../base/ids.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Address, Random } from "../../base/seams.ts";
 import { SerialMap } from "../../base/serial-map.ts";
-import { Ticker } from "../../base/ticker.ts";
 import type { LinkId } from "../../transport/service.ts";
 import { encodeRequest } from "../../wire/client-codec.ts";
 import { routedPayload } from "../../wire/clients/shard-codec.ts";
@@ -23,6 +22,7 @@ import type { ClientSystem, LinksHandler } from "./links.ts";
 import { Links } from "./links.ts";
 import { QuorumReads } from "./quorum-reads.ts";
 import { MOVED_RETRY_MS } from "./sections.ts";
+import { TickTimer } from "./tick-timer.ts";
 
 /** Requests that may wait for an answer at once; more are refused here, before they cost memory. */
 export const OUTSTANDING_MAX = 65_536;
@@ -30,7 +30,7 @@ export const OUTSTANDING_MAX = 65_536;
 const SWEEP_MS = 50;
 /** A tick this late means that the process itself was held up. */
 const LATE_TICK_MS = 90;
-/** Without calls, ticks only keep the links alive. */
+/** Ticks come this rarely without calls, when they only keep the links alive, and while all calls wait at busy nodes. */
 const REST_MS = 250;
 /** A client without links has no work for ticks. */
 const UNLINKED_REST_MS = 60_000;
@@ -65,7 +65,7 @@ export class Dispatcher implements LinksHandler {
   readonly quorumReads: QuorumReads;
   readonly #system: ClientSystem;
   readonly #random: Random;
-  readonly #ticker: Ticker;
+  readonly #timer: TickTimer;
   readonly #isOnlyUnsharded: boolean;
   /** By attempt id; an abandoned attempt stays until its call is settled. */
   readonly #attempts = new SerialMap<Call>();
@@ -77,6 +77,8 @@ export class Dispatcher implements LinksHandler {
   /** Whether the last tick put the sweep off. Two in a row never do, or a slow process would never time out. */
   #wasLate = false;
   #lastSweepMs: number;
+  /** No call times out before this. */
+  #giveUpMs = Number.POSITIVE_INFINITY;
   #isClosed = false;
   #isFetchingMap = false;
   /** Replica reads since the last sweep. With enough of them, the client opens links to more members. */
@@ -97,8 +99,8 @@ export class Dispatcher implements LinksHandler {
       refuse: (call, reason) => this.#onBacklogRefusal(call, reason),
     });
     this.#lastSweepMs = system.clock.nowMs();
-    this.#ticker = new Ticker(system, (lateMs) => this.#tick(lateMs));
-    this.#ticker.start();
+    this.#timer = new TickTimer(system, (lateMs) => this.#tick(lateMs));
+    this.planTick(Number.POSITIVE_INFINITY, this.#lastSweepMs);
   }
 
   start(options: CallOptions): Call {
@@ -112,10 +114,13 @@ export class Dispatcher implements LinksHandler {
       );
       return call;
     }
-    this.#ticker.wake();
     this.#unsettled += 1;
+    this.#giveUpMs = Math.min(this.#giveUpMs, options.giveUpMs);
     if (options.target.kind === "replica") this.#replicaReads += 1;
-    this.#dispatch(call, this.#system.clock.nowMs());
+    const nowMs = this.#system.clock.nowMs();
+    this.#dispatch(call, nowMs);
+    // Only a late tick shows a pause of this process, and the pause may begin before the flush.
+    if (this.#unsettled === 1) this.planTick(Number.POSITIVE_INFINITY, nowMs);
     this.links.onRequest(options.changes);
     return call;
   }
@@ -131,7 +136,7 @@ export class Dispatcher implements LinksHandler {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#ticker.stop();
+    this.#timer.stop();
     for (const call of this.#unsettledCalls()) this.abandon(call, "the client was closed");
     this.links.close();
   }
@@ -150,7 +155,10 @@ export class Dispatcher implements LinksHandler {
     if (call === undefined) return;
     if (reply.body.kind === "events" && reply.body.isPart && call.options.takesPart?.(reply.body)) return;
     const isCurrent = call.phase.kind === "sent" && call.phase.id === reply.id;
-    if (isCurrent && wasServed(reply)) this.#backlog.leave(call, bytes);
+    if (isCurrent && wasServed(reply)) {
+      if (call.place !== undefined && call.phase.kind === "sent") this.links.onServed(node, call.phase.atMs);
+      this.#backlog.leave(call, bytes);
+    }
     if (reply.body.kind !== "failure") {
       this.#finish(call);
       call.options.settle(reply);
@@ -164,6 +172,10 @@ export class Dispatcher implements LinksHandler {
   onFlush(): void {
     this.#backlog.run();
     this.quorumReads.ask();
+  }
+
+  planTick(dueMs: number, nowMs: number): number {
+    return this.#timer.tickBy(Math.min(dueMs, this.#tickDueMs(nowMs)), nowMs);
   }
 
   onOpen(): void {
@@ -430,8 +442,16 @@ export class Dispatcher implements LinksHandler {
       this.#sweep(nowMs);
     }
     this.links.tick(nowMs);
-    if (this.#unsettled > 0) this.#ticker.wake();
-    else this.#ticker.rest(this.links.count > 0 ? REST_MS : UNLINKED_REST_MS);
+  }
+
+  /** When the calls need a tick. */
+  #tickDueMs(nowMs: number): number {
+    if (this.#backingOff.length > 0 || this.#backlog.calls.size > 0 || this.quorumReads.isWaiting)
+      return nowMs;
+    if (this.#unsettled === 0) return nowMs + (this.links.count > 0 ? REST_MS : UNLINKED_REST_MS);
+    const isPatient = this.#parked.length === 0 && this.links.areBusy(nowMs);
+    const patientUntilMs = isPatient ? Math.min(this.#giveUpMs, this.#lastSweepMs + REST_MS) : 0;
+    return Math.max(this.#lastSweepMs + SWEEP_MS, patientUntilMs);
   }
 
   /** Does not blame the nodes for a pause of this process. Retries and new links would only make an overload worse. */
@@ -457,7 +477,9 @@ export class Dispatcher implements LinksHandler {
   }
 
   #sweep(nowMs: number): void {
+    this.#giveUpMs = Number.POSITIVE_INFINITY;
     for (const call of this.#unsettledCalls()) {
+      this.#giveUpMs = Math.min(this.#giveUpMs, call.options.giveUpMs);
       if (nowMs >= call.options.giveUpMs) this.#fail(call, timeUp(call, this.#silenceReason(call)));
       else if (call.phase.kind === "sent") this.#retryIfLost(call, call.phase, nowMs);
       else if (call.phase.kind === "queued" && call.options.requester?.isOver) this.abandon(call, GONE);
@@ -470,7 +492,7 @@ export class Dispatcher implements LinksHandler {
   /** Retries an attempt that is overdue. A request for data may only be waiting for its turn, so its node is asked first. */
   #retryIfLost(call: Call, phase: Extract<CallPhase, { kind: "sent" }>, nowMs: number): void {
     const { node, id, atMs, timeoutMs } = phase;
-    const isLagging = this.#isHeldUpByLag(call);
+    const isLagging = this.#isHeldUpByLag(call, nowMs);
     if (nowMs - atMs < (isLagging ? doubled(LAGGING_TIMEOUT_MS, call) : timeoutMs)) return;
     if (call.place !== undefined) {
       const { held } = node;
@@ -489,11 +511,12 @@ export class Dispatcher implements LinksHandler {
    * Whether the call's replica has reported a lag since it was asked, and another one could take the call. In any
    * other case an early retry would only add to the load.
    */
-  #isHeldUpByLag({ phase, options, group }: Call): boolean {
+  #isHeldUpByLag({ phase, options, group }: Call, nowMs: number): boolean {
     if (phase.kind !== "sent" || options.target.kind !== "replica") return false;
     if (options.waitMs || group !== GROUP_ZERO) return false;
     const { node, id, token } = phase;
     if (node.repliedAfterId < id || node.applied >= token) return false;
+    if (this.directory.nextToOpen(nowMs) !== undefined) return true;
     return [...this.directory.nodes()].some((other) => other !== node && other.phase.kind === "up");
   }
 

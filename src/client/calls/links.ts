@@ -81,6 +81,8 @@ export interface LinksHandler {
   onReply(reply: Reply, node: KnownNode, bytes: number): void;
   /** The requests of this turn are about to leave. */
   onFlush(): void;
+  /** The links need a tick by `dueMs`. Returns when the next one comes. */
+  planTick(dueMs: number, nowMs: number): number;
   /** A link came up: requests that waited for one may leave. */
   onOpen(): void;
   /** The link to `node` is gone, and with it the answers to what was sent on it. */
@@ -178,6 +180,7 @@ export class Links implements LinkHandler {
    * the next.
    */
   onRequest(changes: boolean): void {
+    this.flushSoon();
     const further = ++this.#requestsOfTurn - (changes ? FIRST_CHANGES : FIRST_READS);
     if (further >= 0 && further % PART === 0) this.#transport.flush(this.#system.clock.nowMs());
   }
@@ -189,13 +192,18 @@ export class Links implements LinkHandler {
       this.#handler.onFlush();
       this.#isFlushDue = false;
       this.#requestsOfTurn = 0;
-      this.#transport.flush(this.#system.clock.nowMs());
+      this.#flush(this.#system.clock.nowMs());
     });
   }
 
   tick(nowMs: number): void {
     this.#transport.tick(nowMs);
+    this.#flush(nowMs);
+  }
+
+  #flush(nowMs: number): void {
     this.#transport.flush(nowMs);
+    this.#transport.expectTick(this.#handler.planTick(this.#transport.tickDueMs(), nowMs));
   }
 
   /** Probes the links that have been quiet while an answer is due, and gives up on the silent ones. */
@@ -206,8 +214,7 @@ export class Links implements LinkHandler {
       const { link } = node.phase;
       // A stream loses nothing, so a new link would only repeat what the node still holds.
       if (isStreamLink(link)) continue;
-      const isBusy = node.held.from !== undefined && nowMs - node.held.atMs < BUSY_MS;
-      const isPressing = node.outstanding > node.longPolls && !isBusy;
+      const isPressing = node.outstanding > node.longPolls && nowMs >= node.busyUntilMs;
       const { probeMs, silenceMs } = isPressing ? PRESSING : WAITING;
       const quietMs = nowMs - node.quietSinceMs;
       const stats = this.#transport.stats(link);
@@ -219,12 +226,25 @@ export class Links implements LinkHandler {
         this.#names.doubt(node.address);
         this.#close(node, link, nowMs + REOPEN_MS);
       } else if (quietMs >= probeMs && nowMs - node.probedMs >= probeMs) {
-        if (node.probedMs < node.quietSinceMs && isPressing) this.#alertAnother(node, nowMs);
-        node.probedMs = nowMs;
-        // The transport already repeats whatever is not acknowledged.
+        // The transport repeats whatever is not acknowledged. A node that has acknowledged a request has woken the others.
         if (stats?.queuedBytes === 0) this.send(node, link, PROBE, nowMs);
+        else if (node.probedMs < node.quietSinceMs && isPressing) this.#alertAnother(node, nowMs);
+        node.probedMs = nowMs;
       }
     }
+  }
+
+  /** Call when the node has served a request. While its answers stay slow, a probe would only confirm that it is busy. */
+  onServed(node: KnownNode, sentMs: number): void {
+    const nowMs = this.#system.clock.nowMs();
+    if (nowMs < node.busyUntilMs && nowMs - sentMs >= PRESSING.probeMs) node.busyUntilMs = nowMs + BUSY_MS;
+  }
+
+  /** Whether each node that owes an answer is known to be busy. */
+  areBusy(nowMs: number): boolean {
+    for (const node of this.#byLink.values())
+      if (node.outstanding > 0 && nowMs >= node.busyUntilMs) return false;
+    return true;
   }
 
   /** Whether a request of this size may still be on its way. A probe would overtake it if it needs several packets. */
@@ -297,8 +317,10 @@ export class Links implements LinkHandler {
     }
     const { body } = reply;
     if (body.kind === "failure" && body.failure.code === "forbidden" && this.#takeNewKey()) return;
-    if (body.kind === "pong" && reply.id === PROBE_ID)
+    if (body.kind === "pong" && reply.id === PROBE_ID) {
       node.held = { atMs: this.#system.clock.nowMs(), from: body.heldFrom };
+      node.busyUntilMs = body.heldFrom === undefined ? 0 : node.held.atMs + BUSY_MS;
+    }
     this.#handler.onReply(reply, node, payload.length);
   }
 

@@ -135,6 +135,11 @@ export class QuorumReads {
     this.#ping(follower, (vote) => note("follower", vote));
   }
 
+  /** Whether `tick` may have work. */
+  get isWaiting(): boolean {
+    return this.#awaited.size > 0;
+  }
+
   tick(nowMs: number): void {
     for (const round of this.#awaited) {
       if (nowMs < round.giveUpMs) continue;

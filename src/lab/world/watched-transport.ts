@@ -102,6 +102,14 @@ class WatchedTransport implements TransportService {
     this.#watcher.afterTick?.(this.#transport);
   }
 
+  tickDueMs(): number {
+    return this.#transport.tickDueMs();
+  }
+
+  expectTick(atMs: number): void {
+    this.#transport.expectTick(atMs);
+  }
+
   flush(nowMs: number): void {
     this.#transport.flush(nowMs);
   }

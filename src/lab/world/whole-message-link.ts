@@ -166,6 +166,11 @@ export class WholeMessageLink {
     return undefined;
   }
 
+  /** Whether it needs every tick. */
+  get isBusy(): boolean {
+    return this.#outgoing.size > 0 || this.#acks.length > 0 || !this.#isProven;
+  }
+
   /** Handles everything that depends on time. Returns why the link ended, if it did. */
   tick(nowMs: number): DownReason | undefined {
     const { idleTimeoutMs } = this.#context;

@@ -25,7 +25,7 @@ import {
 import { decodePacket, encodePacket, PACKET_KIND, type WholeMessagePacket } from "./whole-message-packet.ts";
 
 /** A tick this late means that the process stood still, and has not read what arrived meanwhile. */
-const LATE_TICK_MS = 5 * TICK_MS;
+const LATE_TICK_MS = 4 * TICK_MS;
 
 interface HalfOpen extends LinkClaim {
   readonly connection: number;
@@ -54,7 +54,7 @@ export class WholeMessageTransport implements TransportService {
   #answers: { readonly to: Address; readonly datagram: Uint8Array }[] = [];
   #endings: LinkId[] = [];
   #linkIdNext = 1;
-  #tickedMs = Number.NEGATIVE_INFINITY;
+  #expectedMs = Number.NEGATIVE_INFINITY;
   #wasLate = false;
   #isTickDue = false;
 
@@ -130,8 +130,8 @@ export class WholeMessageTransport implements TransportService {
   tick(nowMs: number): void {
     this.#reportEndings();
     this.#isTickDue = true;
-    const isLate = nowMs - this.#tickedMs > LATE_TICK_MS && !this.#wasLate;
-    this.#tickedMs = nowMs;
+    const isLate = nowMs - this.#expectedMs > LATE_TICK_MS && !this.#wasLate;
+    this.#expectedMs = nowMs + TICK_MS;
     this.#wasLate = isLate;
     if (isLate) return;
     for (const halfOpen of this.#halfOpen.values())
@@ -145,6 +145,15 @@ export class WholeMessageTransport implements TransportService {
       const reason = link.tick(nowMs);
       if (reason !== undefined) this.#bringDown(link, reason);
     }
+  }
+
+  tickDueMs(): number {
+    const isBusy = this.#attempts.size > 0 || [...this.#byId.values()].some((link) => link.isBusy);
+    return isBusy ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
+  }
+
+  expectTick(atMs: number): void {
+    this.#expectedMs = atMs;
   }
 
   flush(nowMs: number): void {

@@ -22,6 +22,10 @@ const PERIOD_MS = 2000;
 const QUEUE_FACTOR = 1.25;
 const QUEUE_MS_MIN = 5;
 
+/** A late acknowledgement delays the probes of this long, by this many times its own delay. */
+const LATE_LASTS_MS = 4000;
+const LATE_FACTOR = 3;
+
 /** Smoothed round-trip time and what follows from it. Times in ms. Source: RFC 9002, 5 and 6. */
 export class RttEstimator {
   #smoothedMs = RTT_INITIAL_MS;
@@ -32,6 +36,9 @@ export class RttEstimator {
   #presentMs = Number.POSITIVE_INFINITY;
   #formerMs = Number.POSITIVE_INFINITY;
   #periodEndMs = Number.NEGATIVE_INFINITY;
+  /** The longest recent wait for an acknowledgement that came after the time-out, and when that is forgotten. */
+  #lateMs = 0;
+  #lateUntilMs = 0;
 
   get smoothedMs(): number {
     return this.#smoothedMs;
@@ -70,6 +77,19 @@ export class RttEstimator {
     this.#smoothedMs += (adjusted - this.#smoothedMs) / 8;
   }
 
+  /**
+   * Call with the wait for the acknowledgement of a packet, if neither was lost. Samples miss the worst waits: they come
+   * from the newest packet, and not from times when this process was held up. Probes during such waits would only
+   * lengthen them. Source: RFC 4015, which also raises the time-out after a needless retransmission.
+   */
+  onAnswer(waitedMs: number, nowMs: number): void {
+    if (nowMs >= this.#lateUntilMs) this.#lateMs = 0;
+    if (waitedMs <= Math.max(PROBE_MS_MIN, this.#timeoutMs()) || waitedMs < this.#lateMs / LATE_FACTOR)
+      return;
+    this.#lateMs = Math.max(this.#lateMs, waitedMs);
+    this.#lateUntilMs = nowMs + LATE_LASTS_MS;
+  }
+
   /** A packet this much older than one that was acknowledged is lost. */
   get lossDelayMs(): number {
     return Math.max(LOSS_DELAY_MS_MIN, (9 / 8) * Math.max(this.#smoothedMs, this.#latestMs));
@@ -78,7 +98,7 @@ export class RttEstimator {
   /** How long to wait for an acknowledgement before the probe after `unanswered` earlier ones. */
   probeMs(unanswered: number, capMs = PROBE_MS_MAX): number {
     const timeoutMs = this.#timeoutMs();
-    const first = Math.max(PROBE_MS_MIN, timeoutMs);
+    const first = Math.max(PROBE_MS_MIN, timeoutMs, LATE_FACTOR * this.#lateMs);
     // A path slower than the cap is still given its round trip.
     return Math.max(timeoutMs, Math.min(capMs, first * 2 ** Math.min(unanswered, 10)));
   }

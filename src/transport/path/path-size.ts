@@ -5,8 +5,11 @@
 const SIZES = [1232, 1400, 1452, 8952];
 /** Several probes guard against random loss. */
 const PROBES_PER_SIZE = 3;
-/** A search starts after this many well-filled packets have arrived. */
-const FULL_MIN = 32;
+/**
+ * A search starts after this many well-filled packets have arrived. It costs both ends as much as some fifty packets, and
+ * on Ethernet it saves one in six, so it does not pay for a link that sends less.
+ */
+export const FULL_MIN = 256;
 const SEARCH_AGAIN_MS = 600_000;
 /** Large packets lost for this many round trips in a row, and for LOST_MS_MAX, mean a black hole. */
 const LOST_ROUNDS_MAX = 8;

@@ -1,5 +1,5 @@
 import t from "tap";
-import { isLoopback } from "../../../src/client/calls/links.ts";
+import { isLoopback, Links } from "../../../src/client/calls/links.ts";
 import { PACKET_OFFSET, PACKET_TYPE } from "../../../src/transport/packets/packet.ts";
 import { FakeNode, threeNodes, World } from "../world.ts";
 
@@ -226,3 +226,24 @@ t.test("a long burst begins to leave within its turn, and a short one does not",
   t.notOk(await leavesEarly(31, () => client.get("a")));
   client.close();
 });
+
+t.test(
+  "a client that waits at a busy node rarely wakes, opens no other link, and times out exactly",
+  async (t) => {
+    const { world, nodes } = threeNodes();
+    const client = world.client({ endpoints: [nodes[0].address] });
+    await world.resolve(client.put("a", "1"));
+    nodes[0].intercept = ({ kind }) => (kind === "ping" ? { kind: "pong", heldFrom: 1 } : "drop");
+    const packetsElsewhere: Uint8Array[] = [];
+    for (const { address } of nodes.slice(1))
+      world.sockets.set(`${address.host}:${address.port}`, (datagram) => packetsElsewhere.push(datagram));
+    const ticks = t.capture(Links.prototype, "tick", Links.prototype.tick);
+    const startMs = world.nowMs();
+    await t.rejects(world.resolve(client.put("a", "2", { timeoutMs: 3_100 })), /no answer within/);
+    const [tookMs, count] = [world.nowMs() - startMs, ticks().length];
+    t.ok(count <= 30, `${count} ticks`);
+    t.ok(tookMs >= 3_100 && tookMs <= 3_160, `${tookMs} ms`);
+    t.same(packetsElsewhere, []);
+    client.close();
+  },
+);

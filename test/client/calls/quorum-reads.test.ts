@@ -173,7 +173,10 @@ t.test("a get whose value waits for its round can be aborted", async (t) => {
     t.match(error.message, /aborted/);
     return cluster.scheduler.nowMs - startMs;
   });
-  present(cluster.members[0], "it exists").host.after(3 * HOP_MS, () => controller.abort());
+  present(cluster.members[0], "it exists").host.after(3 * HOP_MS, () => {
+    cluster.scheduler.notePromises();
+    controller.abort();
+  });
   t.ok(Number(await ended(get)) < 4 * HOP_MS);
 });
 

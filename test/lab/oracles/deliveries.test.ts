@@ -53,6 +53,8 @@ class End {
       measure: nothing,
       receive: nothing,
       tick: nothing,
+      tickDueMs: () => 0,
+      expectTick: nothing,
       flush: nothing,
       stats: () => {
         const path = { windowBytes: 0, datagramBytes: 1200, acked: 0, lost: 0, largeLost: 0 };

@@ -1,10 +1,10 @@
 import t from "tap";
-import { PathSize } from "../../../src/transport/path/path-size.ts";
+import { FULL_MIN, PathSize } from "../../../src/transport/path/path-size.ts";
 
 /** A path that carries packets up to `carriedBytes`, and how many probes were sent. */
 function search(size: PathSize, carriedBytes: number, nowMs: number): number {
   let probes = 0;
-  for (let count = 0; count < 32; count++) size.onArrived(full(size, nowMs), nowMs);
+  for (let count = 0; count < FULL_MIN; count++) size.onArrived(full(size, nowMs), nowMs);
   for (;;) {
     const sent: number[] = [];
     for (let bytes = size.takeProbe(); bytes !== undefined; bytes = size.takeProbe()) sent.push(bytes);
@@ -48,7 +48,7 @@ t.test("a search that failed is not repeated for minutes", async (t) => {
 
 t.test("one lost probe of several does not end the search", async (t) => {
   const size = new PathSize(1200, () => 1472);
-  for (let count = 0; count < 32; count++) size.onArrived(full(size, 0), 0);
+  for (let count = 0; count < FULL_MIN; count++) size.onArrived(full(size, 0), 0);
   const bytes = size.takeProbe() as number;
   const probe = { bytes, sentMs: 0, triesPath: true };
   size.onLost(probe, 5);
@@ -80,7 +80,7 @@ t.test("a probe that arrives only as IP fragments does not count", async (t) => 
     () => 1472,
     () => fragmented,
   );
-  for (let count = 0; count < 32; count++) size.onArrived(full(size, 0), 0);
+  for (let count = 0; count < FULL_MIN; count++) size.onArrived(full(size, 0), 0);
   for (let bytes = size.takeProbe(); bytes !== undefined; bytes = size.takeProbe()) {
     if (bytes > 1300) fragmented++;
     size.onArrived({ bytes, sentMs: 0, triesPath: true }, 0);

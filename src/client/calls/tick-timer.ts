@@ -1,0 +1,43 @@
+import { TICK_MS } from "../../base/limits.ts";
+import type { Clock, Timer, Timers } from "../../base/seams.ts";
+
+/**
+ * Ticks only when something is due. A process may hold a thousand clients that wait for a busy node, and a tick of each
+ * every TICK_MS would take a whole processor.
+ */
+export class TickTimer {
+  readonly #system: { readonly clock: Clock; readonly timers: Timers };
+  readonly #onTick: (lateMs: number) => void;
+  #timer: Timer | undefined;
+  /** The time of the next tick. Infinite while none is planned. */
+  #dueMs = Number.POSITIVE_INFINITY;
+
+  /** `onTick` gets the delay of the tick, and has to plan the next. */
+  constructor(system: { readonly clock: Clock; readonly timers: Timers }, onTick: (lateMs: number) => void) {
+    this.#system = system;
+    this.#onTick = onTick;
+  }
+
+  /** Brings the next tick forward to `dueMs`, but no nearer than TICK_MS. Returns the time of that tick. */
+  tickBy(dueMs: number, nowMs: number): number {
+    const delayMs = Math.max(TICK_MS, Math.ceil(dueMs - nowMs));
+    if (nowMs + delayMs < this.#dueMs - 1) {
+      this.#timer?.cancel();
+      this.#timer = this.#system.timers.after(delayMs, this.#tick);
+      this.#dueMs = nowMs + delayMs;
+    }
+    return this.#dueMs;
+  }
+
+  /** No tick follows, whatever is planned later. */
+  stop(): void {
+    this.#timer?.cancel();
+    this.#dueMs = Number.NEGATIVE_INFINITY;
+  }
+
+  readonly #tick = (): void => {
+    const lateMs = this.#system.clock.nowMs() - this.#dueMs;
+    this.#dueMs = Number.POSITIVE_INFINITY;
+    this.#onTick(lateMs);
+  };
+}
