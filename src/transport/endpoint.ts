@@ -1,6 +1,5 @@
 import { assert } from "../base/assert.ts";
 import { EMPTY_BYTES } from "../base/bytes.ts";
-import { TICK_MS } from "../base/limits.ts";
 import type { Address } from "../base/seams.ts";
 import { MemoryBudget } from "./delivery/memory-budget.ts";
 import { Drops } from "./drops.ts";
@@ -31,6 +30,7 @@ import {
 } from "./packets/packet.ts";
 import { ChecksumProtection, type Protection } from "./packets/protection.ts";
 import { datagramBytesFor, windowOffered } from "./path/path.ts";
+import { Pauses } from "./pauses.ts";
 import type {
   DownReason,
   EndpointOptions,
@@ -41,12 +41,6 @@ import type {
   Urgency,
   Withdrawable,
 } from "./service.ts";
-
-/**
- * A tick this late means that this process was paused. Answers may wait in the socket, so time-outs are
- * checked only at the next tick.
- */
-const LATE_TICK_MS = 4 * TICK_MS;
 
 /** Idle links get only this many ticks in an idle time-out. Ticking a thousand links every time took a fifteenth of a core. */
 const SWEEPS_PER_TIMEOUT = 30;
@@ -90,9 +84,7 @@ export class Endpoint implements TransportService {
   #endings: Ending[] = [];
   readonly #silences = new Map<LinkId, Silence>();
   #linkIdNext = 1;
-  /** When the next tick should come. */
-  #expectedMs = Number.NEGATIVE_INFINITY;
-  #wasLate = false;
+  readonly #pauses = new Pauses();
 
   constructor(options: EndpointOptions, services: EndpointServices) {
     this.#options = options;
@@ -214,10 +206,7 @@ export class Endpoint implements TransportService {
   tick(nowMs: number): void {
     this.#reportEndings();
     this.#noteStall(nowMs);
-    const isLate = nowMs - this.#expectedMs > LATE_TICK_MS && !this.#wasLate;
-    this.#expectedMs = nowMs + TICK_MS;
-    this.#wasLate = isLate;
-    if (isLate) return;
+    if (this.#pauses.skipsTick(nowMs)) return;
     this.#reception.tick(nowMs);
     this.#reportSilences();
     for (const attempt of this.#attempts.values()) {
@@ -252,7 +241,7 @@ export class Endpoint implements TransportService {
   }
 
   expectTick(atMs: number): void {
-    this.#expectedMs = atMs;
+    this.#pauses.expectedMs = atMs;
   }
 
   flush(nowMs: number): void {
@@ -283,8 +272,7 @@ export class Endpoint implements TransportService {
 
   /** Notes a pause of this process, which would otherwise inflate the round-trip samples. */
   #noteStall(nowMs: number): void {
-    const lateMs = nowMs - this.#expectedMs;
-    if (lateMs > LATE_TICK_MS && lateMs < Number.POSITIVE_INFINITY) this.#context.stalledUntilMs = nowMs;
+    if (this.#pauses.isEnding(nowMs)) this.#context.stalledUntilMs = nowMs;
   }
 
   /**

@@ -7,6 +7,7 @@ import { EMPTY_MAP, groupOf } from "../../kv/shards/map.ts";
 import type { LinkId } from "../../transport/service.ts";
 import type { ShardView } from "../../wire/clients/shard-codec.ts";
 import { SHARD_VIEW } from "../../wire/clients/shard-codec.ts";
+import type { Reply } from "../../wire/reply-messages.ts";
 import type { LeaderHint } from "../../wire/status-messages.ts";
 import { formatEndpoint } from "../endpoint-text.ts";
 import type { Target } from "./target.ts";
@@ -166,6 +167,19 @@ export class Directory {
     else this.#groupLeaders.set(group, node);
   }
 
+  /** Follows what a reply of `node` says about the group's leader. */
+  learnLeader(group: GroupId, { leader, servedBy }: Reply, node: KnownNode): void {
+    const known = this.leaderOf(group);
+    if (leader === undefined) {
+      if (known === node) this.setLeader(group, undefined);
+    } else if (leader.name === servedBy) {
+      // Keep the address from which the leader answered, even if the membership has another.
+      this.setLeader(group, node);
+    } else if (known?.address.port !== leader.port || known.address.host !== leader.host) {
+      this.setLeader(group, this.named(leader));
+    }
+  }
+
   /** Forgets the node as the leader of every group. */
   depose(node: KnownNode): void {
     for (const group of [GROUP_ZERO, ...this.#groupLeaders.keys()])
@@ -198,6 +212,20 @@ export class Directory {
       if (node.phase.kind === "closed" && node.phase.notBeforeMs <= nowMs) return node;
     }
     return undefined;
+  }
+
+  /** Continues the sentence "no answer". `refusal` is the last one from any node. */
+  silenceReason(target: Target, refusal: string | undefined): string {
+    const asked = target.kind === "node" ? [this.add(target.address)] : [...this.nodes()];
+    if (refusal !== undefined && target.kind !== "node") return `: ${refusal}`;
+    const known = asked.flatMap(({ endpoint, obstacle }) =>
+      obstacle ? [`${endpoint} ${obstacle.text}`] : [],
+    );
+    if (known.length > 0) return `: ${known.join("; ")}`;
+    if (refusal !== undefined) return `: ${refusal}`;
+    if (this.members.length > 0) return "";
+    const endpoints = asked.map(({ endpoint }) => endpoint).join(", ");
+    return ` from ${endpoints}: is kvd running there? The network has to pass UDP packets of 1,200 bytes`;
   }
 
   #chooseReplica(avoid: KnownNode | undefined, nowMs: number): Choice {

@@ -2,7 +2,7 @@ import { wasServed } from "../../admission/cost.ts";
 import { assert, unreachable } from "../../base/assert.ts";
 import type { Failure } from "../../base/errors.ts";
 import { failure } from "../../base/errors.ts";
-import type { GroupId, Slot } from "../../base/ids.ts";
+import type { Slot } from "../../base/ids.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Address, Random } from "../../base/seams.ts";
 import { SerialMap } from "../../base/serial-map.ts";
@@ -12,8 +12,9 @@ import { routedPayload } from "../../wire/clients/shard-codec.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import { LINEARIZABLE } from "../../wire/request-messages.ts";
 import type { ClientOptions } from "../options.ts";
+import { ATTEMPT_TIMEOUT_MS, AttemptTimeouts } from "./attempt-timeouts.ts";
 import { Backlog } from "./backlog.ts";
-import type { Call, CallOptions, CallPhase } from "./call.ts";
+import type { Call, CallOptions } from "./call.ts";
 import { backOffMs, newCall, PARKED, QUEUED, SETTLED, timeUp, verdict } from "./call.ts";
 import { ClusterTime } from "./cluster-time.ts";
 import type { KnownNode } from "./directory.ts";
@@ -34,15 +35,6 @@ const LATE_TICK_MS = 90;
 const REST_MS = 250;
 /** A client without links has no work for ticks. */
 const UNLINKED_REST_MS = 60_000;
-/** After this long an attempt is retried elsewhere, unless its node still holds it. The time-out doubles each time. */
-const ATTEMPT_TIMEOUT_MS = 2_000;
-/** The time-out at a node that forwards the request is shorter, because its leader may be dead. */
-const FORWARD_TIMEOUT_MS = 500;
-/** The time-out at a replica that is behind the session's token, as after a restart. Another may answer sooner. */
-const LAGGING_TIMEOUT_MS = 500;
-/** A node's word that it holds an attempt is good for this long, and its word that it does not. */
-const HELD_MS = 1_000;
-const NOT_HELD_MS = 200;
 /** Added to the back-off after `overloaded`, because a quick retry only adds to the load. */
 const OVERLOADED_MS = { min: 250, max: 1_000 };
 const REDIRECTS_MAX = 2;
@@ -69,6 +61,7 @@ export class Dispatcher implements LinksHandler {
   readonly #isOnlyUnsharded: boolean;
   /** By attempt id; an abandoned attempt stays until its call is settled. */
   readonly #attempts = new SerialMap<Call>();
+  readonly #timeouts: AttemptTimeouts;
   readonly #backlog: Backlog;
   #parked: Call[] = [];
   #backingOff: Call[] = [];
@@ -93,6 +86,7 @@ export class Dispatcher implements LinksHandler {
     this.#random = system.random;
     this.links = new Links({ directory: this.directory, time: this.time, handler: this }, system);
     const { directory } = this;
+    this.#timeouts = new AttemptTimeouts(directory, this.links);
     this.quorumReads = new QuorumReads({ clock: system.clock, directory, start: (call) => this.start(call) });
     this.#backlog = new Backlog(system.clock, {
       start: (call) => this.#onTurn(call),
@@ -149,9 +143,9 @@ export class Dispatcher implements LinksHandler {
     }
     const call = this.#attempts.get(reply.id);
     // Only home's replies carry a token. Other replies do not name their group, so it is taken from the call.
-    if (reply.applied > 0) this.#learnLeader(GROUP_ZERO, reply, node);
+    if (reply.applied > 0) this.directory.learnLeader(GROUP_ZERO, reply, node);
     else if (call?.phase.kind === "sent" && call.phase.id === reply.id)
-      this.#learnLeader(call.group, reply, node);
+      this.directory.learnLeader(call.group, reply, node);
     if (call === undefined) return;
     if (reply.body.kind === "events" && reply.body.isPart && call.options.takesPart?.(reply.body)) return;
     const isCurrent = call.phase.kind === "sent" && call.phase.id === reply.id;
@@ -306,9 +300,7 @@ export class Dispatcher implements LinksHandler {
     if (node.outstanding === node.longPolls) node.quietSinceMs = nowMs;
     node.outstanding += 1;
     if (waitMs > 0) node.longPolls += 1;
-    const isForwarded = target.kind === "leader" && node !== this.directory.leaderOf(group);
-    const baseMs = isForwarded ? FORWARD_TIMEOUT_MS : ATTEMPT_TIMEOUT_MS;
-    const timeoutMs = waitMs + doubled(baseMs, call);
+    const timeoutMs = waitMs + this.#timeouts.of(call, node);
     call.phase = { kind: "sent", id, node, atMs: nowMs, timeoutMs, token: this.token };
     this.#attempts.set(id, call);
   }
@@ -397,18 +389,6 @@ export class Dispatcher implements LinksHandler {
     });
   }
 
-  #learnLeader(group: GroupId, { leader, servedBy }: Reply, node: KnownNode): void {
-    const known = this.directory.leaderOf(group);
-    if (leader === undefined) {
-      if (known === node) this.directory.setLeader(group, undefined);
-    } else if (leader.name === servedBy) {
-      // Keep the address from which the leader answered, even if the membership has another.
-      this.directory.setLeader(group, node);
-    } else if (known?.address.port !== leader.port || known.address.host !== leader.host) {
-      this.directory.setLeader(group, this.directory.named(leader));
-    }
-  }
-
   #finish(call: Call): void {
     assert(call.phase.kind !== "settled", "a call ends once");
     if (call.phase.kind === "sent") {
@@ -426,6 +406,10 @@ export class Dispatcher implements LinksHandler {
     if (call.phase.kind === "settled") return;
     this.#finish(call);
     call.options.fail(final);
+  }
+
+  #timeOut(call: Call): void {
+    this.#fail(call, timeUp(call, this.directory.silenceReason(call.options.target, this.links.lastRefusal)));
   }
 
   #tick(lateMs: number): void {
@@ -470,7 +454,7 @@ export class Dispatcher implements LinksHandler {
     for (const call of waiting) {
       if (call.phase.kind !== "backing-off") continue;
       // An attempt after the time-out would only make the outcome unknown.
-      if (nowMs >= call.options.giveUpMs) this.#fail(call, timeUp(call, this.#silenceReason(call)));
+      if (nowMs >= call.options.giveUpMs) this.#timeOut(call);
       else if (call.phase.untilMs > nowMs) this.#backingOff.push(call);
       else this.#dispatch(call, nowMs);
     }
@@ -480,44 +464,14 @@ export class Dispatcher implements LinksHandler {
     this.#giveUpMs = Number.POSITIVE_INFINITY;
     for (const call of this.#unsettledCalls()) {
       this.#giveUpMs = Math.min(this.#giveUpMs, call.options.giveUpMs);
-      if (nowMs >= call.options.giveUpMs) this.#fail(call, timeUp(call, this.#silenceReason(call)));
-      else if (call.phase.kind === "sent") this.#retryIfLost(call, call.phase, nowMs);
+      if (nowMs >= call.options.giveUpMs) this.#timeOut(call);
+      else if (call.phase.kind === "sent" && this.#timeouts.isLost(call, call.phase, nowMs))
+        this.#tryElsewhere(call, call.phase.node, nowMs);
       else if (call.phase.kind === "queued" && call.options.requester?.isOver) this.abandon(call, GONE);
     }
     this.links.watchSilence(nowMs);
     this.#dispatchParked(nowMs);
     this.#spread(nowMs);
-  }
-
-  /** Retries an attempt that is overdue. A request for data may only be waiting for its turn, so its node is asked first. */
-  #retryIfLost(call: Call, phase: Extract<CallPhase, { kind: "sent" }>, nowMs: number): void {
-    const { node, id, atMs, timeoutMs } = phase;
-    const isLagging = this.#isHeldUpByLag(call, nowMs);
-    if (nowMs - atMs < (isLagging ? doubled(LAGGING_TIMEOUT_MS, call) : timeoutMs)) return;
-    if (call.place !== undefined) {
-      const { held } = node;
-      const isHeld = held.from !== undefined && held.from <= id;
-      if (nowMs - held.atMs > (isHeld ? HELD_MS : NOT_HELD_MS)) return this.links.probe(node, nowMs);
-      if (isHeld) return;
-      if (this.links.mayBeSending(node, call.place.job.bytes)) {
-        call.phase = { ...phase, atMs: nowMs };
-        return;
-      }
-    }
-    this.#tryElsewhere(call, node, nowMs);
-  }
-
-  /**
-   * Whether the call's replica has reported a lag since it was asked, and another one could take the call. In any
-   * other case an early retry would only add to the load.
-   */
-  #isHeldUpByLag({ phase, options, group }: Call, nowMs: number): boolean {
-    if (phase.kind !== "sent" || options.target.kind !== "replica") return false;
-    if (options.waitMs || group !== GROUP_ZERO) return false;
-    const { node, id, token } = phase;
-    if (node.repliedAfterId < id || node.applied >= token) return false;
-    if (this.directory.nextToOpen(nowMs) !== undefined) return true;
-    return [...this.directory.nodes()].some((other) => other !== node && other.phase.kind === "up");
   }
 
   /** Opens one more link when reads are coming that any replica may serve. */
@@ -537,25 +491,6 @@ export class Dispatcher implements LinksHandler {
     for (const call of this.#backingOff) if (call.phase.kind === "backing-off") calls.push(call);
     return calls;
   }
-
-  #silenceReason({ options: { target } }: Call): string {
-    const asked = target.kind === "node" ? [this.directory.add(target.address)] : [...this.directory.nodes()];
-    const refusal = this.links.lastRefusal;
-    if (refusal !== undefined && target.kind !== "node") return `: ${refusal}`;
-    const known = asked.flatMap(({ endpoint, obstacle }) =>
-      obstacle ? [`${endpoint} ${obstacle.text}`] : [],
-    );
-    if (known.length > 0) return `: ${known.join("; ")}`;
-    if (refusal !== undefined) return `: ${refusal}`;
-    if (this.directory.members.length > 0) return "";
-    const endpoints = asked.map(({ endpoint }) => endpoint).join(", ");
-    return ` from ${endpoints}: is kvd running there? The network has to pass UDP packets of 1,200 bytes`;
-  }
-}
-
-/** Doubles a time-out for each attempt of the call that got no answer, up to 16 times `baseMs`. */
-function doubled(baseMs: number, call: Call): number {
-  return baseMs << Math.min(call.abandoned.length, 4);
 }
 
 /** Ends the call's current attempt. The phase changes with the node's counts, so no attempt is subtracted twice. */

@@ -1,12 +1,12 @@
 import { unreachable } from "../../base/assert.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { TICK_MS } from "../../base/limits.ts";
 import type { Address } from "../../base/seams.ts";
 import { Drops } from "../../transport/drops.ts";
 import { Attempt } from "../../transport/handshake/attempt.ts";
 import { HANDSHAKE_TIMEOUT_MS } from "../../transport/handshake/handshake.ts";
 import { type Remote, UNPROVEN } from "../../transport/handshake/keyring.ts";
 import { readU32 } from "../../transport/packets/octets.ts";
+import { Pauses } from "../../transport/pauses.ts";
 import type {
   DownReason,
   EndpointOptions,
@@ -23,9 +23,6 @@ import {
   type WholeMessagePeer,
 } from "./whole-message-link.ts";
 import { decodePacket, encodePacket, PACKET_KIND, type WholeMessagePacket } from "./whole-message-packet.ts";
-
-/** A tick this late means that the process stood still, and has not read what arrived meanwhile. */
-const LATE_TICK_MS = 4 * TICK_MS;
 
 interface HalfOpen extends LinkClaim {
   readonly connection: number;
@@ -54,8 +51,7 @@ export class WholeMessageTransport implements TransportService {
   #answers: { readonly to: Address; readonly datagram: Uint8Array }[] = [];
   #endings: LinkId[] = [];
   #linkIdNext = 1;
-  #expectedMs = Number.NEGATIVE_INFINITY;
-  #wasLate = false;
+  readonly #pauses = new Pauses();
   #isTickDue = false;
 
   constructor(options: EndpointOptions, deps: EndpointServices) {
@@ -130,10 +126,7 @@ export class WholeMessageTransport implements TransportService {
   tick(nowMs: number): void {
     this.#reportEndings();
     this.#isTickDue = true;
-    const isLate = nowMs - this.#expectedMs > LATE_TICK_MS && !this.#wasLate;
-    this.#expectedMs = nowMs + TICK_MS;
-    this.#wasLate = isLate;
-    if (isLate) return;
+    if (this.#pauses.skipsTick(nowMs)) return;
     for (const halfOpen of this.#halfOpen.values())
       if (halfOpen.untilMs <= nowMs) this.#dropHalfOpen(halfOpen);
     for (const attempt of this.#attempts.values()) {
@@ -153,7 +146,7 @@ export class WholeMessageTransport implements TransportService {
   }
 
   expectTick(atMs: number): void {
-    this.#expectedMs = atMs;
+    this.#pauses.expectedMs = atMs;
   }
 
   flush(nowMs: number): void {
