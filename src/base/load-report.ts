@@ -13,7 +13,7 @@ export interface LoadQuestion {
 }
 
 /** Numbers of requests, and the bytes of them and their answers. */
-export interface Usage {
+export interface Traffic {
   readonly reads: number;
   readonly writes: number;
   readonly bytes: number;
@@ -27,24 +27,24 @@ export interface LoadReport {
   readonly spanMs: number;
   /** Whether the figures come from a sample, or rows were left out. */
   readonly isEstimate: boolean;
-  readonly total: Usage;
+  readonly total: Traffic;
   /** The heaviest first. */
-  readonly rows: readonly (Usage & { readonly name: Uint8Array })[];
+  readonly rows: readonly (Traffic & { readonly name: Uint8Array })[];
 }
 
 /** Orders the heaviest first. */
-export function heavierFirst(sort: LoadQuestion["sort"]): (left: Usage, right: Usage) => number {
-  const weight = ({ reads, writes, bytes }: Usage): number => (sort === "bytes" ? bytes : reads + writes);
+export function heavierFirst(sort: LoadQuestion["sort"]): (left: Traffic, right: Traffic) => number {
+  const weight = ({ reads, writes, bytes }: Traffic): number => (sort === "bytes" ? bytes : reads + writes);
   return (left, right) => weight(right) - weight(left);
 }
 
-export const NO_USAGE: Usage = { reads: 0, writes: 0, bytes: 0 };
+export const NO_TRAFFIC: Traffic = { reads: 0, writes: 0, bytes: 0 };
 
 /** `sum` plus `times` times `usage`. */
-export function addUsage(sum: Usage, usage: Usage, times = 1): Usage {
+export function addTraffic(sum: Traffic, traffic: Traffic, times = 1): Traffic {
   return {
-    reads: sum.reads + times * usage.reads,
-    writes: sum.writes + times * usage.writes,
-    bytes: sum.bytes + times * usage.bytes,
+    reads: sum.reads + times * traffic.reads,
+    writes: sum.writes + times * traffic.writes,
+    bytes: sum.bytes + times * traffic.bytes,
   };
 }

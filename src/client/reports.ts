@@ -2,14 +2,14 @@ import { equalBytes, prefixEnd } from "../base/bytes.ts";
 import { failure, hasCode, KvdError } from "../base/errors.ts";
 import { AUDIT_PAGE_MAX, LOAD_ROWS_MAX } from "../base/limits.ts";
 import {
-  addUsage,
+  addTraffic,
   heavierFirst,
   LOAD_GROUPINGS,
   LOAD_ORDERS,
   type LoadQuestion,
   type LoadReport,
-  NO_USAGE,
-  type Usage,
+  NO_TRAFFIC,
+  type Traffic,
 } from "../base/load-report.ts";
 import { decodeShape, type Shape } from "../base/shape.ts";
 import { AUDIT_KINDS, type AuditKind, type AuditEntry as StoredEntry } from "../kv/audit/entry.ts";
@@ -86,7 +86,7 @@ export interface LoadOptions extends RequestOptions {
 export interface ClusterLoad {
   /** The heaviest first. A client without a principal is named by its address in brackets. */
   readonly rows: LoadReport["rows"];
-  readonly total: Usage;
+  readonly total: Traffic;
   readonly isEstimate: boolean;
   /** The members that gave no answer. Their load is missing. */
   readonly silent: readonly string[];
@@ -183,15 +183,18 @@ export async function clusterLoad(caller: Caller, options: LoadOptions): Promise
   };
 }
 
-function summed(reports: readonly LoadReport[]): { rows: (Usage & { name: Uint8Array })[]; total: Usage } {
-  const byName = new Map<string, Usage>();
-  let total = NO_USAGE;
+function summed(reports: readonly LoadReport[]): {
+  rows: (Traffic & { name: Uint8Array })[];
+  total: Traffic;
+} {
+  const byName = new Map<string, Traffic>();
+  let total = NO_TRAFFIC;
   for (const report of reports) {
     const perSecond = 1_000 / Math.max(1_000, report.spanMs);
-    total = addUsage(total, report.total, perSecond);
+    total = addTraffic(total, report.total, perSecond);
     for (const row of report.rows) {
       const name = keyText(row.name);
-      byName.set(name, addUsage(byName.get(name) ?? NO_USAGE, row, perSecond));
+      byName.set(name, addTraffic(byName.get(name) ?? NO_TRAFFIC, row, perSecond));
     }
   }
   return { rows: [...byName].map(([name, usage]) => ({ name: textBytes(name), ...usage })), total };

@@ -117,7 +117,7 @@ export class SideLog {
     return this.#rows.splice(0);
   }
 
-  /** The entries from an id on; with 0, only the newest. It has none if that entry is gone, and two if there are two. */
+  /** The entries from an id on; for 0, only the newest. Empty if that entry is gone, and otherwise at least two, if two exist. */
   page(from: number): SidePage {
     const first = from || this.#newest;
     const entries: SideEntry[] = [];

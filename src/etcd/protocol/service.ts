@@ -14,7 +14,7 @@ export interface Door {
 }
 
 /** One call of a method, over gRPC or JSON. */
-export interface Call {
+export interface DoorCall {
   /** Undefined if the door asks for no login. */
   readonly rights: Rights | undefined;
   /** The caller's IP address. */
@@ -53,10 +53,10 @@ type Handler<Signature> = Signature extends {
   streams: infer Streams;
 }
   ? Streams extends "none"
-    ? (request: Request, call: Call) => Promise<Sparse<Response>>
+    ? (request: Request, call: DoorCall) => Promise<Sparse<Response>>
     : Streams extends "responses"
-      ? (request: Request, call: Call) => AsyncIterable<Sparse<Response>>
-      : (requests: AsyncIterable<Request>, call: Call) => AsyncIterable<Sparse<Response>>
+      ? (request: Request, call: DoorCall) => AsyncIterable<Sparse<Response>>
+      : (requests: AsyncIterable<Request>, call: DoorCall) => AsyncIterable<Sparse<Response>>
   : never;
 
 /** The methods of a service of etcd.proto, such as `Service<"KV">`. */

@@ -7,7 +7,7 @@ import { isUnrestricted, ROOT } from "../../kv/access/principal.ts";
 import type { ReadonlyPrincipals } from "../../kv/access/principals.ts";
 import { EtcdError, etcdError, invalid, type KnownError } from "../protocol/errors.ts";
 import type { HeaderResponse } from "../protocol/messages.generated.ts";
-import type { Call, Service } from "../protocol/service.ts";
+import type { DoorCall, Service } from "../protocol/service.ts";
 import { exactInterval, grantOf, permissionOf, rolesOf } from "../services/auth-store.ts";
 import type { Callers } from "./callers.ts";
 import type { LocalNode } from "./local-node.ts";
@@ -72,7 +72,7 @@ function userMethods(store: Store): Methods<"User"> {
       await store.readAsAdmin(call);
       if (id === "") throw etcdError("userEmpty");
       const passwordHash = options?.noPassword ? "" : await hashOf(password);
-      // Nobody learns this key. It keeps the certificates that kvadm has issued for an earlier user from fitting.
+      // This key is never shown. It invalidates the certificates that kvadm has issued for an earlier user of this name.
       const verifier = verifierOf(newToken(""));
       const rights = { role: "none", prefix: EMPTY_BYTES, grants: [] } as const;
       return store.change(call, { kind: "add-principal", id, verifier, passwordHash, ...rights }, OF_USER);
@@ -120,7 +120,7 @@ function roleMethods(store: Store, { isEncrypted }: Callers): Methods<"Role"> {
     async RoleGet({ role }, call) {
       const table = await store.read();
       if (!table.get(call.rights?.id ?? "")?.roles?.includes(role)) await store.readAsAdmin(call);
-      // An encrypted cluster's first admin has the role root, although nobody has added it.
+      // An encrypted cluster's first admin has the role root, even if no request has granted it.
       const grants = table.role(role) ?? (isEncrypted && role === ROOT ? [] : undefined);
       if (grants === undefined) throw etcdError("roleNotFound");
       return { ...store.reply(call), perm: grants.map(permissionOf) };
@@ -160,7 +160,7 @@ class Store {
     this.#callers = callers;
   }
 
-  reply(call: Call): HeaderResponse {
+  reply(call: DoorCall): HeaderResponse {
     return { header: call.header(this.#node.view?.status.revision ?? 0) };
   }
 
@@ -170,7 +170,7 @@ class Store {
     return this.#node.table;
   }
 
-  async readAsAdmin({ rights }: Call): Promise<ReadonlyPrincipals> {
+  async readAsAdmin({ rights }: DoorCall): Promise<ReadonlyPrincipals> {
     const table = await this.read();
     const caller = rights && table.get(rights.id);
     if (this.#callers.needsPrincipal && !(caller && isUnrestricted(caller)))
@@ -179,17 +179,21 @@ class Store {
   }
 
   /** As in etcd, root keeps its rights for as long as clients must log in. */
-  async protectRoot(call: Call): Promise<void> {
+  async protectRoot(call: DoorCall): Promise<void> {
     await this.readAsAdmin(call);
     if (this.#callers.needsPrincipal) throw etcdError("invalidAuthManagement");
   }
 
-  change(call: Call, change: AccessChange, errors: Errors = {}): Promise<HeaderResponse> {
+  change(call: DoorCall, change: AccessChange, errors: Errors = {}): Promise<HeaderResponse> {
     return this.settle(call, call.auditedClient.changeAccess(change, call.options), errors);
   }
 
   /** Answers once this door goes by the change. */
-  async settle(call: Call, change: Promise<{ revision: number }>, errors: Errors): Promise<HeaderResponse> {
+  async settle(
+    call: DoorCall,
+    change: Promise<{ revision: number }>,
+    errors: Errors,
+  ): Promise<HeaderResponse> {
     const { revision } = await change.catch((error: unknown) => {
       const known = error instanceof KvdError && errors[error.failure.code];
       throw known ? etcdError(known) : error;

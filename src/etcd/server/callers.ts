@@ -26,7 +26,7 @@ const TRUSTED_MS = 400;
 /** What a connection shows about its other end. */
 export type Peer = Omit<Credentials, "headers" | "login" | "isForStatus">;
 
-export interface Caller {
+export interface DoorCaller {
   readonly principal: Principal;
   /** Limited to the principal's rights. */
   readonly client: Client;
@@ -35,9 +35,9 @@ export interface Caller {
 /** Finds out who makes a call, with the gateway's authenticator. */
 export class Callers {
   /** The caller of a method that needs no principal. It has no rights. */
-  readonly stranger: Caller;
+  readonly stranger: DoorCaller;
   /** The caller of the other methods while the door asks for no login. It has all rights. */
-  readonly anyone: Caller;
+  readonly anyone: DoorCaller;
   readonly isEncrypted: boolean;
   readonly #client: Client;
   readonly #node: LocalNode;
@@ -47,7 +47,7 @@ export class Callers {
   readonly #passwords: PasswordChecks;
   #confirming: Promise<void> | undefined;
   /** The callers that were admitted under `#view`, by their token or else by their connection. */
-  readonly #admitted = new Map<string | Peer, Caller>();
+  readonly #admitted = new Map<string | Peer, DoorCaller>();
   #view: NodeView | undefined;
   /** By the principal's stored record, so that a client goes when its principal does. */
   readonly #clients = new WeakMap<object, Client>();
@@ -112,7 +112,7 @@ export class Callers {
   }
 
   /** The caller, if it can be told without hashing a token or waiting. */
-  known(peer: Peer, token: string | undefined): Caller | undefined {
+  known(peer: Peer, token: string | undefined): DoorCaller | undefined {
     if (!this.needsPrincipal) return this.anyone;
     const { ageMs = Number.POSITIVE_INFINITY } = this.#node.principals();
     const isCurrent = this.#view === this.#node.view && ageMs <= TRUSTED_MS;
@@ -120,7 +120,7 @@ export class Callers {
   }
 
   /** A token wins over the connection's certificate. `isForStatus` accepts an old table of principals. */
-  async admit(peer: Peer, token: string | undefined, isForStatus = false): Promise<Caller> {
+  async admit(peer: Peer, token: string | undefined, isForStatus = false): Promise<DoorCaller> {
     if (token === undefined && peer.subject === undefined) throw etcdError("userEmpty");
     let admission = await this.#authenticate(peer, token, isForStatus);
     if (admission.kind === "refused") {
@@ -145,8 +145,8 @@ export class Callers {
     peer: Peer,
     token: string | undefined,
     shouldWait: () => boolean,
-  ): Promise<Caller | undefined> {
-    let attempt: Promise<Caller | undefined> | undefined;
+  ): Promise<DoorCaller | undefined> {
+    let attempt: Promise<DoorCaller | undefined> | undefined;
     while (shouldWait()) {
       attempt ??= this.admit(peer, token).catch(async (error: unknown) => {
         if (!isEtcdError(error, "noLeader")) throw error;

@@ -4,10 +4,10 @@ import { CallCounts } from "../metrics/call-counts.ts";
 import type { Fields } from "../protocol/codec.ts";
 import { type EtcdError, etcdError, isEtcdError, toEtcdError } from "../protocol/errors.ts";
 import type { RangeRequest, TxnRequest } from "../protocol/messages.generated.ts";
-import type { Call, Services } from "../protocol/service.ts";
+import type { DoorCall, Services } from "../protocol/service.ts";
 import { isSerializable } from "../services/serializable-txn.ts";
 import type { Callers } from "./callers.ts";
-import type { Exchange } from "./exchange.ts";
+import type { HttpExchange } from "./exchange.ts";
 import type { FirstRevision } from "./first-revision.ts";
 import {
   CALLS_MAX,
@@ -27,7 +27,7 @@ const OPEN_METHODS = new Set(["Authenticate", "MemberList", "Check"]);
 /** These report on a node without a leader too, so they make do with its last table of principals. */
 const STATUS_METHODS = new Set(["Status", "Alarm"]);
 
-type Handler = (requests: unknown, call: Call) => Promise<Fields> | AsyncIterable<Fields>;
+type Handler = (requests: unknown, call: DoorCall) => Promise<Fields> | AsyncIterable<Fields>;
 
 export interface CallsOptions {
   readonly services: Services;
@@ -66,7 +66,7 @@ export class Calls {
     ];
   }
 
-  serve(exchange: Exchange): void {
+  serve(exchange: HttpExchange): void {
     const call = new OpenCall(exchange, this.#options.callers.stranger, this.#context);
     this.#open.add(call);
     exchange.output.on("close", () => {
@@ -156,7 +156,7 @@ export class Calls {
   }
 
   /** Throws if the door must refuse the call for a reason that does not depend on the caller. */
-  #handlerOf({ method, needsLeader }: Exchange): Handler {
+  #handlerOf({ method, needsLeader }: HttpExchange): Handler {
     const services = this.#options.services as Readonly<Record<string, Readonly<Record<string, Handler>>>>;
     const handler = services[method.service]?.[method.name];
     if (handler === undefined) throw unimplemented(method.path);
@@ -202,9 +202,9 @@ export class Calls {
 
   /**
    * Go's client gives up a stream's watches at "no leader", and resumes them after a timeout. etcd says "no leader" only to a
-   * stream that asks for one, and never while it starts, because it serves nobody before its first leader.
+   * stream that asks for one, and never while it starts, because it takes no calls before its first leader.
    */
-  #noLeader({ needsLeader }: Exchange): EtcdError {
+  #noLeader({ needsLeader }: HttpExchange): EtcdError {
     const { isLeaderless, hasHadLeader } = this.#options.node;
     return etcdError(needsLeader && isLeaderless && hasHadLeader ? "noLeader" : "timeout");
   }

@@ -125,7 +125,7 @@ export class DoorServer {
     this.#listener.sweep();
   }
 
-  /** Anybody may scrape, so scrapes that overlap share their work and their memory. */
+  /** Scrapes need no login, so scrapes that overlap share their work and their memory. */
   #scrape(): Promise<Buffer> {
     this.#scraping ??= this.#metrics().finally(() => {
       this.#scraping = undefined;

@@ -16,7 +16,7 @@ export interface RequestReader {
 }
 
 /** One call as its transport sees it, which is gRPC or JSON over HTTP/1.1. */
-export interface Exchange {
+export interface HttpExchange {
   readonly method: Method<MessageName>;
   readonly peer: Peer;
   readonly token: string | undefined;

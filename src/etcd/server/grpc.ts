@@ -11,7 +11,7 @@ import { METHODS } from "../protocol/messages.generated.ts";
 import type { Method } from "../protocol/schema.ts";
 import type { Peer } from "./callers.ts";
 import type { Calls } from "./calls.ts";
-import { type Exchange, type RequestReader, timeoutMsOf } from "./exchange.ts";
+import { type HttpExchange, type RequestReader, timeoutMsOf } from "./exchange.ts";
 import { PARTS_MAX } from "./limits.ts";
 
 const BY_PATH = new Map(METHODS.map((method) => [method.path, method]));
@@ -47,7 +47,7 @@ function statusOf({ code, message }: EtcdError): OutgoingHttpHeaders {
   return { "grpc-status": GRPC_CODES.indexOf(code), "grpc-message": text };
 }
 
-class GrpcExchange implements Exchange {
+class GrpcExchange implements HttpExchange {
   readonly method: Method<MessageName>;
   readonly peer: Peer;
   readonly token: string | undefined;

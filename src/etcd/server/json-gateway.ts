@@ -10,7 +10,7 @@ import { METHODS } from "../protocol/messages.generated.ts";
 import type { Method } from "../protocol/schema.ts";
 import type { Peer } from "./callers.ts";
 import type { Calls } from "./calls.ts";
-import { type Exchange, type RequestReader, timeoutMsOf } from "./exchange.ts";
+import { type HttpExchange, type RequestReader, timeoutMsOf } from "./exchange.ts";
 import { type HealthChecks, healthChecksOf } from "./health.ts";
 import { PARTS_MAX } from "./limits.ts";
 import { unimplemented } from "./unimplemented.ts";
@@ -118,7 +118,7 @@ function closeWithConnection(response: HttpResponse, socket: Socket): void {
   response.once("socket", () => socket.off("close", close));
 }
 
-class JsonExchange implements Exchange {
+class JsonExchange implements HttpExchange {
   readonly method: Method<MessageName>;
   readonly peer: Peer;
   readonly token: string | undefined;

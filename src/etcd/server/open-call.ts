@@ -6,9 +6,9 @@ import type { CallCounts, MethodCounts } from "../metrics/call-counts.ts";
 import type { Fields } from "../protocol/codec.ts";
 import { EtcdError, etcdError, type GrpcCode, invalid } from "../protocol/errors.ts";
 import type { ResponseHeader } from "../protocol/messages.generated.ts";
-import type { Call } from "../protocol/service.ts";
-import type { Caller } from "./callers.ts";
-import type { Exchange, RequestReader } from "./exchange.ts";
+import type { DoorCall } from "../protocol/service.ts";
+import type { DoorCaller } from "./callers.ts";
+import type { HttpExchange, RequestReader } from "./exchange.ts";
 import { HELD_BYTES_MAX, limitFor, REQUEST_MS, SHORT_STALL_MS, STALL_MS } from "./limits.ts";
 import type { LocalNode } from "./local-node.ts";
 
@@ -22,7 +22,7 @@ export interface CallContext {
 }
 
 /** The last view that each connection has used, and the client that it is a view of. */
-const VIEWS = new WeakMap<Exchange["peer"], { readonly of: Client; readonly view: Client }>();
+const VIEWS = new WeakMap<HttpExchange["peer"], { readonly of: Client; readonly view: Client }>();
 
 /** A caller's clock starts before the door's. So one that leaves this shortly before the deadline has run out of time. */
 const DEADLINE_LEAD_MS = 100;
@@ -30,10 +30,10 @@ const DEADLINE_LEAD_MS = 100;
 const incomplete = (): EtcdError => invalid("the request is incomplete");
 
 /** A call from its first header until its last byte was read: its requests, its responses and the memory of both. */
-export class OpenCall implements Call, Requester {
-  readonly exchange: Exchange;
+export class OpenCall implements DoorCall, Requester {
+  readonly exchange: HttpExchange;
   readonly deadlineMs: number | undefined;
-  caller: Caller;
+  caller: DoorCaller;
   readonly #context: CallContext;
   readonly #counts: MethodCounts;
   readonly #startMs: number;
@@ -47,7 +47,7 @@ export class OpenCall implements Call, Requester {
   #sendingMs: number | undefined;
   #hasResponded = false;
 
-  constructor(exchange: Exchange, caller: Caller, context: CallContext) {
+  constructor(exchange: HttpExchange, caller: DoorCaller, context: CallContext) {
     this.exchange = exchange;
     this.caller = caller;
     this.#context = context;
@@ -58,7 +58,7 @@ export class OpenCall implements Call, Requester {
     this.deadlineMs = timeoutMs === undefined ? undefined : this.#startMs + timeoutMs;
   }
 
-  get rights(): Call["rights"] {
+  get rights(): DoorCall["rights"] {
     return this.caller.principal.rights;
   }
 
@@ -107,7 +107,7 @@ export class OpenCall implements Call, Requester {
     return this.exchange.peer;
   }
 
-  get options(): Call["options"] {
+  get options(): DoorCall["options"] {
     if (this.deadlineMs === undefined) return { timeoutMs: REQUEST_MS, requester: this };
     const leftMs = Math.ceil(this.deadlineMs - this.#context.clock.nowMs());
     return { timeoutMs: Math.max(1, Math.min(REQUEST_MS, leftMs)), requester: this };

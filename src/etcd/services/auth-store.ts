@@ -27,7 +27,7 @@ export interface AuthStore {
 
 const ACCESS_OF = { READ: "read", WRITE: "write", READWRITE: "read-write" } as const;
 const TYPE_OF = { read: "READ", write: "WRITE", "read-write": "READWRITE" } as const;
-/** As the end of a range, it means that the range has none. */
+/** The end of a range without an upper bound. */
 const NO_END = Uint8Array.of(0);
 
 /** Unlike `intervalOf`, this keeps the bounds as they are, so that a role shows what it was given. */

@@ -3,7 +3,7 @@ import type { TxnDo } from "../../client/arguments/txn.ts";
 import type { TxnReply } from "../../client/replies.ts";
 import { EtcdError, etcdError } from "../protocol/errors.ts";
 import type { LeaderKey } from "../protocol/messages.generated.ts";
-import type { Call, Door, Service } from "../protocol/service.ts";
+import type { Door, DoorCall, Service } from "../protocol/service.ts";
 import { keyValueOf } from "./key-value.ts";
 import { throughOutages } from "./outages.ts";
 import { Queue } from "./queue.ts";
@@ -65,7 +65,7 @@ export function electionService(door: Door): Service<"Election"> {
 /** Runs the step if the leader's key still exists. */
 function asLeader(
   leader: LeaderKey | undefined,
-  call: Call,
+  call: DoorCall,
   step: (key: Uint8Array) => TxnDo,
 ): Promise<TxnReply> {
   if (leader === undefined) throw new EtcdError("Unknown", '"leader" field must be provided');

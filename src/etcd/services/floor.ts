@@ -1,6 +1,6 @@
 import type { ReadLevel } from "../../client/options.ts";
 import { type EtcdError, etcdError } from "../protocol/errors.ts";
-import type { Call } from "../protocol/service.ts";
+import type { DoorCall } from "../protocol/service.ts";
 
 /** The revisions that a caller of the door may read, both included. */
 export interface Readable {
@@ -10,7 +10,7 @@ export interface Readable {
 }
 
 /** Asks the store each time, because a Compact may have come through another door. */
-export async function readable(call: Call, consistency: ReadLevel = "linearizable"): Promise<Readable> {
+export async function readable(call: DoorCall, consistency: ReadLevel = "linearizable"): Promise<Readable> {
   const { floor, compacted, revision } = await call.client.floor({ ...call.options, consistency });
   return { oldest: Math.max(floor, compacted), revision };
 }

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { encodeFrame, PREFIX_BYTES } from "../protocol/codec.ts";
 import type { HashKVResponse } from "../protocol/messages.generated.ts";
-import type { Call } from "../protocol/service.ts";
+import type { DoorCall } from "../protocol/service.ts";
 import { readable, revisionError } from "./floor.ts";
 import { keyValueOf } from "./key-value.ts";
 import { View } from "./view.ts";
@@ -11,8 +11,8 @@ import { View } from "./view.ts";
  * Hashes this member's copy of all keys at a revision, or below 1 at the current one. etcd also hashes the history, in the
  * layout of its own file, so its hash of the same keys is another.
  */
-export async function hashKeys(wanted: number, call: Call): Promise<HashKVResponse> {
-  // A follower may not know of the last write yet, and would seem to differ. Without a leader it has nobody to ask.
+export async function hashKeys(wanted: number, call: DoorCall): Promise<HashKVResponse> {
+  // A follower may not know of the last write yet, and would seem to differ. Without a leader it cannot find out.
   const revisions = await readable(call, call.serializable === "stale" ? "stale" : "linearizable");
   const refusal = revisionError(wanted, revisions);
   if (refusal !== undefined) throw refusal;

@@ -10,7 +10,7 @@ import type {
   RequestOp,
 } from "../protocol/messages.generated.ts";
 import type { Sparse } from "../protocol/schema.ts";
-import type { Call, Service } from "../protocol/service.ts";
+import type { DoorCall, Service } from "../protocol/service.ts";
 import { readable } from "./floor.ts";
 import { boundsOf, intervalOf, isOneKey } from "./intervals.ts";
 import { ListCounts } from "./list-counts.ts";
@@ -42,7 +42,7 @@ export function kvService(txnOperationsMax: number): Service<"KV"> {
   };
 }
 
-async function put(request: PutRequest, call: Call): Promise<Sparse<PutResponse>> {
+async function put(request: PutRequest, call: DoorCall): Promise<Sparse<PutResponse>> {
   checkPut(request);
   const { key, value, lease } = request;
   const leaseId = lease === 0n ? undefined : leaseIdsOf(lease).leaseId;
@@ -54,7 +54,7 @@ async function put(request: PutRequest, call: Call): Promise<Sparse<PutResponse>
 async function putInTxn(
   request: PutRequest,
   leaseId: number | undefined,
-  call: Call,
+  call: DoorCall,
 ): Promise<Sparse<PutResponse>> {
   try {
     const { header, responsePut } = await alone({ requestPut: request }, call);
@@ -66,7 +66,10 @@ async function putInTxn(
   }
 }
 
-async function deleteRange(request: DeleteRangeRequest, call: Call): Promise<Sparse<DeleteRangeResponse>> {
+async function deleteRange(
+  request: DeleteRangeRequest,
+  call: DoorCall,
+): Promise<Sparse<DeleteRangeResponse>> {
   checkKey(request);
   const interval = intervalOf(request);
   if (request.prevKv || interval === undefined) {
@@ -88,7 +91,7 @@ async function deleteRange(request: DeleteRangeRequest, call: Call): Promise<Spa
 }
 
 /** Runs one operation as a transaction. */
-async function alone(operation: RequestOp, call: Call) {
+async function alone(operation: RequestOp, call: DoorCall) {
   const request = { compare: [], success: [operation], failure: [] };
   checkPermitted(request, call.rights);
   const { header, responses } = await txn(request, call);
@@ -96,7 +99,7 @@ async function alone(operation: RequestOp, call: Call) {
 }
 
 /** Moves only the floor, so kvd's own clients keep their history for as long as there is space for it. */
-async function compact({ revision: wanted }: CompactionRequest, call: Call): Promise<CompactionResponse> {
+async function compact({ revision: wanted }: CompactionRequest, call: DoorCall): Promise<CompactionResponse> {
   if (wanted < 0) throw etcdError("compacted");
   if (!Number.isSafeInteger(wanted)) throw etcdError("futureRevision");
   const { revision, previousFloor } = await call.auditedClient.raiseFloor(wanted, call.options);

@@ -16,7 +16,7 @@ import type {
   LeaseTimeToLiveResponse,
 } from "../protocol/messages.generated.ts";
 import type { Sparse } from "../protocol/schema.ts";
-import type { Call, Service } from "../protocol/service.ts";
+import type { DoorCall, Service } from "../protocol/service.ts";
 import { readable } from "./floor.ts";
 import { randomLeaseId } from "./key-value.ts";
 
@@ -43,7 +43,7 @@ export function leaseService(): Service<"Lease"> {
 
 async function grant(
   request: LeaseGrantRequest,
-  call: Call,
+  call: DoorCall,
   nextId: () => number,
 ): Promise<Sparse<LeaseGrantResponse>> {
   if (request.TTL > TTL_SECONDS_MAX) throw etcdError("leaseTtlTooLarge");
@@ -58,14 +58,14 @@ async function grant(
   }
 }
 
-async function revoke({ ID }: LeaseRevokeRequest, call: Call): Promise<LeaseRevokeResponse> {
+async function revoke({ ID }: LeaseRevokeRequest, call: DoorCall): Promise<LeaseRevokeResponse> {
   const { leaseId } = leaseIdsOf(ID);
   if (leaseId === 0) throw etcdError("leaseNotFound");
   return { header: call.header((await call.client.revokeLease(leaseId, call.options)).revision) };
 }
 
 /** A time to live of 0 says that there is no such lease. */
-async function renew({ ID }: LeaseKeepAliveRequest, call: Call): Promise<LeaseKeepAliveResponse> {
+async function renew({ ID }: LeaseKeepAliveRequest, call: DoorCall): Promise<LeaseKeepAliveResponse> {
   const { leaseId } = leaseIdsOf(ID);
   try {
     if (leaseId !== 0) {
@@ -81,7 +81,7 @@ async function renew({ ID }: LeaseKeepAliveRequest, call: Call): Promise<LeaseKe
 /** A time to live of -1 says that there is no such lease. */
 async function timeToLive(
   { ID, keys }: LeaseTimeToLiveRequest,
-  call: Call,
+  call: DoorCall,
 ): Promise<Sparse<LeaseTimeToLiveResponse>> {
   const { lease, revision } = await call.client.lease(leaseIdsOf(ID).leaseId, call.options);
   const header = call.header(revision);
@@ -90,7 +90,7 @@ async function timeToLive(
   return { header, ID, TTL, grantedTTL: secondsOf(lease.ttlMs), keys: keys ? lease.keys : [] };
 }
 
-async function list(call: Call): Promise<LeaseLeasesResponse> {
+async function list(call: DoorCall): Promise<LeaseLeasesResponse> {
   const leases: LeaseStatus[] = [];
   for (let from = 0; ; ) {
     const page = await call.client.leases({ ...call.options, from });

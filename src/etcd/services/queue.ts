@@ -6,7 +6,7 @@ import type { KeyChange } from "../../client/replies.ts";
 import { leaseIdsOf } from "../../kv/lease-id.ts";
 import type { RangeItem } from "../../wire/reply-messages.ts";
 import { EtcdError } from "../protocol/errors.ts";
-import type { Call, Door } from "../protocol/service.ts";
+import type { Door, DoorCall } from "../protocol/service.ts";
 import { randomLeaseId } from "./key-value.ts";
 import { throughOutages } from "./outages.ts";
 
@@ -27,9 +27,9 @@ export interface Place {
 export class Queue {
   readonly prefix: Uint8Array;
   readonly #door: Door;
-  readonly #call: Call;
+  readonly #call: DoorCall;
 
-  constructor(name: Uint8Array, door: Door, call: Call) {
+  constructor(name: Uint8Array, door: Door, call: DoorCall) {
     this.prefix = concatBytes([name, bytesOf("/")]);
     this.#door = door;
     this.#call = call;

@@ -3,7 +3,7 @@ import { RANGE_PAGE_KEYS_MAX } from "../../base/limits.ts";
 import { keyAfter } from "../../client/arguments/key-bytes.ts";
 import type { KeyInterval } from "../../kv/key-record.ts";
 import type { RangeRequest, RangeResponse } from "../protocol/messages.generated.ts";
-import type { Call } from "../protocol/service.ts";
+import type { DoorCall } from "../protocol/service.ts";
 import { readable, revisionError } from "./floor.ts";
 import { intervalOf, isOneKey } from "./intervals.ts";
 import { keyValueOf } from "./key-value.ts";
@@ -12,7 +12,7 @@ import { firstKeys, isFiltered, isInKeyOrder, select } from "./selection.ts";
 import { View } from "./view.ts";
 
 /** Answers a Range. The header has the store's revision, also when an earlier one is read. */
-export function range(request: RangeRequest, call: Call, lists: ListCounts): Promise<RangeResponse> {
+export function range(request: RangeRequest, call: DoorCall, lists: ListCounts): Promise<RangeResponse> {
   const { revision, keysOnly, countOnly } = request;
   const isGet = isOneKey(request) && revision <= 0 && !keysOnly && !countOnly && !isFiltered(request);
   if (isGet) return get(request, call);
@@ -23,7 +23,7 @@ export function range(request: RangeRequest, call: Call, lists: ListCounts): Pro
   return isList ? list(request, interval, call, lists) : read(request, interval, call);
 }
 
-async function get(request: RangeRequest, call: Call): Promise<RangeResponse> {
+async function get(request: RangeRequest, call: DoorCall): Promise<RangeResponse> {
   const { key, serializable } = request;
   const options = serializable ? { ...call.options, consistency: call.serializable } : call.options;
   const { record, revision } = await call.client.get(key, options);
@@ -36,7 +36,7 @@ async function get(request: RangeRequest, call: Call): Promise<RangeResponse> {
 async function list(
   request: RangeRequest,
   interval: KeyInterval,
-  call: Call,
+  call: DoorCall,
   lists: ListCounts,
 ): Promise<RangeResponse> {
   const { revision, keysOnly } = request;
@@ -72,7 +72,7 @@ async function list(
 async function read(
   request: RangeRequest,
   interval: KeyInterval | undefined,
-  call: Call,
+  call: DoorCall,
 ): Promise<RangeResponse> {
   const consistency = request.serializable ? call.serializable : "linearizable";
   const isPast = request.revision > 0;

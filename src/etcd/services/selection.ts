@@ -1,7 +1,7 @@
 import { compareBytes, EMPTY_BYTES, ownedBytes } from "../../base/bytes.ts";
 import { EtcdError } from "../protocol/errors.ts";
 import type { KeyValue, RangeRequest, RangeResponse } from "../protocol/messages.generated.ts";
-import type { Call } from "../protocol/service.ts";
+import type { DoorCall } from "../protocol/service.ts";
 import { keyValueOf } from "./key-value.ts";
 import type { View } from "./view.ts";
 
@@ -31,7 +31,7 @@ export type Selection = Omit<RangeResponse, "header">;
 export async function select(
   request: RangeRequest,
   view: Keys,
-  call: Pick<Call, "hold">,
+  call: Pick<DoorCall, "hold">,
 ): Promise<Selection> {
   if (request.countOnly) return { kvs: [], more: false, count: await view.count() };
   const limit = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY;
@@ -65,7 +65,7 @@ interface Found {
 export async function firstKeys(
   view: Pick<Keys, "pages">,
   { wanted, keysOnly }: { readonly wanted: number; readonly keysOnly: boolean },
-  call: Pick<Call, "hold">,
+  call: Pick<DoorCall, "hold">,
 ): Promise<Found> {
   const kvs: KeyValue[] = [];
   let bytes = 0;
@@ -84,7 +84,7 @@ export async function firstKeys(
 async function bestKeys(
   view: Keys,
   { wanted, request }: { readonly wanted: number; readonly request: RangeRequest },
-  call: Pick<Call, "hold">,
+  call: Pick<DoorCall, "hold">,
 ): Promise<Found> {
   const order = orderOf(request);
   const kvs: KeyValue[] = [];

@@ -2,7 +2,7 @@ import { compareBytes, EMPTY_BYTES } from "../../base/bytes.ts";
 import { related } from "../../kv/operations/compare.ts";
 import type { Compare, KeyValue, TxnRequest, TxnResponse } from "../protocol/messages.generated.ts";
 import type { Sparse } from "../protocol/schema.ts";
-import type { Call } from "../protocol/service.ts";
+import type { DoorCall } from "../protocol/service.ts";
 import { readable, revisionError } from "./floor.ts";
 import { intervalOf, type KeyRange } from "./intervals.ts";
 import { keyValueOf } from "./key-value.ts";
@@ -35,7 +35,7 @@ export function isSerializable({ success, failure }: TxnRequest): boolean {
 }
 
 /** Answers such a transaction from one revision of the node's own state, so it needs no leader. */
-export async function serializableTxn(request: TxnRequest, call: Call): Promise<Sparse<TxnResponse>> {
+export async function serializableTxn(request: TxnRequest, call: DoorCall): Promise<Sparse<TxnResponse>> {
   const revisions = await readable(call, call.serializable);
   const { revision } = revisions;
   let succeeded = true;
@@ -53,7 +53,7 @@ export async function serializableTxn(request: TxnRequest, call: Call): Promise<
   return { header: call.header(revision), succeeded, responses };
 }
 
-function viewOf(keys: KeyRange, revision: number, call: Call): View {
+function viewOf(keys: KeyRange, revision: number, call: DoorCall): View {
   const interval = intervalOf(keys);
   return new View(call, interval === undefined ? [] : [{ ...interval, revision }], call.serializable);
 }

@@ -10,14 +10,14 @@ import type {
   TxnResponse,
 } from "../protocol/messages.generated.ts";
 import type { Sparse } from "../protocol/schema.ts";
-import type { Call } from "../protocol/service.ts";
+import type { DoorCall } from "../protocol/service.ts";
 import { intervalOf, isBelow, overlap } from "./intervals.ts";
 import { writeOf } from "./request-checks.ts";
 import { firstKeys, select } from "./selection.ts";
 import { type Part, View } from "./view.ts";
 
 /** What the store says about a transaction, or about a nested one. */
-export interface Outcome {
+export interface TxnResult {
   readonly succeeded: boolean;
   readonly answers: readonly TxnAnswer[];
 }
@@ -28,14 +28,14 @@ export interface Step {
   readonly answer: TxnAnswer;
 }
 
-function branchOf(request: TxnRequest, { succeeded, answers }: Outcome): Step[] {
+function branchOf(request: TxnRequest, { succeeded, answers }: TxnResult): Step[] {
   return (succeeded ? request.success : request.failure).map((operation, index) => {
     return { operation, answer: present(answers[index], "the store answers each step") };
   });
 }
 
 /** The ranges, puts and deletes that ran, in their order. */
-export function stepsOf(request: TxnRequest, outcome: Outcome): Step[] {
+export function stepsOf(request: TxnRequest, outcome: TxnResult): Step[] {
   return branchOf(request, outcome).flatMap((step) => {
     const { operation, answer } = step;
     return operation.requestTxn && answer.kind === "txn" ? stepsOf(operation.requestTxn, answer) : step;
@@ -47,16 +47,16 @@ export function stepsOf(request: TxnRequest, outcome: Outcome): Step[] {
  * a step sees the transaction's revision where earlier steps have written, and elsewhere the revision before.
  */
 export class TxnReply {
-  readonly #call: Call;
+  readonly #call: DoorCall;
   readonly #request: TxnRequest;
-  readonly #outcome: Outcome;
+  readonly #outcome: TxnResult;
   readonly #steps: readonly Step[];
   /** The index of the first step that changed a key; -1 if none did. */
   readonly #firstChange: number;
   readonly #before: number;
   readonly #after: number;
 
-  constructor(call: Call, request: TxnRequest, outcome: Outcome & { readonly revision: number }) {
+  constructor(call: DoorCall, request: TxnRequest, outcome: TxnResult & { readonly revision: number }) {
     this.#call = call;
     this.#request = request;
     this.#outcome = outcome;
@@ -74,7 +74,7 @@ export class TxnReply {
     const responses = (
       await Promise.all(this.#steps.map((step, index) => this.#respond(step, index)))
     ).values();
-    const nested = (request: TxnRequest, outcome: Outcome): Sparse<TxnResponse> => ({
+    const nested = (request: TxnRequest, outcome: TxnResult): Sparse<TxnResponse> => ({
       header: {},
       succeeded: outcome.succeeded,
       responses: branchOf(request, outcome).map(({ operation: { requestTxn }, answer }) =>

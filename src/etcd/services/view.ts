@@ -3,7 +3,7 @@ import { keyAfter } from "../../client/arguments/key-bytes.ts";
 import type { ReadLevel } from "../../client/options.ts";
 import type { KeyInterval } from "../../kv/key-record.ts";
 import type { RangeItem } from "../../wire/reply-messages.ts";
-import type { Call } from "../protocol/service.ts";
+import type { DoorCall } from "../protocol/service.ts";
 import { boundsOf } from "./intervals.ts";
 
 /** An interval as it was after `revision`. Without one it is read at the revision of its first page. */
@@ -15,12 +15,12 @@ export interface Part extends KeyInterval {
 export class View {
   /** The revision at which a part without one is read; 0 until the first answer. */
   revision = 0;
-  readonly #call: Call;
+  readonly #call: DoorCall;
   readonly #parts: readonly Part[];
   readonly #consistency: ReadLevel;
 
   /** The parts ascend and do not overlap. */
-  constructor(call: Call, parts: readonly Part[], consistency: ReadLevel = "linearizable") {
+  constructor(call: DoorCall, parts: readonly Part[], consistency: ReadLevel = "linearizable") {
     this.#call = call;
     this.#parts = parts;
     this.#consistency = consistency;

@@ -1,5 +1,5 @@
 import { AUDIT_PAGE_MAX, LOAD_DEPTH_MAX, LOAD_ROWS_MAX } from "../../base/limits.ts";
-import { LOAD_GROUPINGS, LOAD_ORDERS, type Usage } from "../../base/load-report.ts";
+import { LOAD_GROUPINGS, LOAD_ORDERS, type Traffic } from "../../base/load-report.ts";
 import { MOMENT_FORMS } from "../../base/moment.ts";
 import type { AuditEntry, AuditOptions, AuditPage, ClusterLoad } from "../../client/reports.ts";
 import { furtherAccessText } from "../../kv/access/access-change.ts";
@@ -168,7 +168,7 @@ export function auditEntryJson({
 
 /** The load, as HTTP and kvadm show it. */
 export function loadJson(by: string, { rows, total, isEstimate, silent }: ClusterLoad): Json {
-  const rates = ({ reads, writes, bytes }: Usage): Json => ({
+  const rates = ({ reads, writes, bytes }: Traffic): Json => ({
     reads_per_s: Math.round(10 * reads) / 10,
     writes_per_s: Math.round(10 * writes) / 10,
     bytes_per_s: Math.round(bytes),

@@ -7,7 +7,7 @@ import { keyText } from "../key-text.ts";
 // A client chooses its own id, so the leader adds to a batch who sent each command, and a strong hash of its payload.
 // Layout for each command: the fingerprint, the length of its `senderName` in one byte, and that name.
 
-/** A fingerprint is this much of a SHA-256: enough that nobody can find two payloads with the same. */
+/** The bytes of a SHA-256 that a fingerprint keeps: enough to rule out collisions. */
 export const FINGERPRINT_BYTES = 16;
 
 /** How the exactly-once table knows a command. */

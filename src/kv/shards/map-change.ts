@@ -201,7 +201,7 @@ function withTargets(map: ShardMap, { prefix, targets }: Omit<ShardedPrefix, "ow
 
 function withMove(map: ShardMap): ShardMap | string {
   if (map.move !== undefined) return "a move is under way";
-  // Nobody serves the shards of a lost group, so they go first.
+  // The shards of a lost group are out of service, so they move first.
   const lost = map.groups.find(({ id, isLost }) => isLost && isInUse(map, id))?.id;
   for (const { prefix, owners, targets } of map.prefixes) {
     const first = owners.findIndex((owner, shard) => owner !== targets[shard] && owner === (lost ?? owner));

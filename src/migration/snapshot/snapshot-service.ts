@@ -2,7 +2,7 @@ import { KvdError } from "../../base/errors.ts";
 import { ProgramError } from "../../base/program-error.ts";
 import type { Address } from "../../base/seams.ts";
 import { EtcdError } from "../../etcd/protocol/errors.ts";
-import type { Call, Service } from "../../etcd/protocol/service.ts";
+import type { DoorCall, Service } from "../../etcd/protocol/service.ts";
 import { diskSpace } from "../../io/disk-space.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import { decodeManifest } from "../../storage/format/snapshot-manifest.ts";
@@ -50,7 +50,7 @@ export function snapshotMethod(node: SnapshotNode): Service<"Maintenance">["Snap
 
 async function convert(
   { address, dataDirectory }: SnapshotNode,
-  call: Call,
+  call: DoorCall,
   scratch: ScratchFile,
 ): Promise<Buckets> {
   const {

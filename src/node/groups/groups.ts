@@ -27,7 +27,7 @@ const GROUP_TICK_MS = HEARTBEAT_MS + 2;
 const FENCE_MS = HOME_AGE_MS_MAX + 2_000;
 
 /**
- * Nobody knows the last revision of a lost group. No group makes this many revisions in a millisecond, so a multiple of
+ * The last revision of a lost group is unknown. No group makes this many revisions in a millisecond, so a multiple of
  * the cluster time is above it, also when its shards come from an earlier loss.
  */
 const REVISIONS_PER_MS_MAX = 1_000;
@@ -168,7 +168,7 @@ export class Groups {
     return timeMs - (this.#lostSinceMs.get(id) ?? timeMs) >= FENCE_MS;
   }
 
-  /** A page for the move out of a lost group, if this node is its survivor or it has none. Undefined until it may be read. */
+  /** A page for the move out of a lost group, if this node is its survivor, or if no member survived. Undefined until it may be read. */
   salvage({ id, members }: ShardGroup, epoch: number, cursor: CopyCursor): CopyPage | undefined {
     const { move } = this.map;
     if (move?.epoch !== epoch || move.from !== id || !this.isFenced(id)) return undefined;

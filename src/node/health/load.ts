@@ -1,12 +1,12 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { KEY_BYTES_MAX, LOAD_ROWS_MAX } from "../../base/limits.ts";
 import {
-  addUsage,
+  addTraffic,
   heavierFirst,
   type LoadQuestion,
   type LoadReport,
-  NO_USAGE,
-  type Usage,
+  NO_TRAFFIC,
+  type Traffic,
 } from "../../base/load-report.ts";
 import { declarationOf } from "../../kv/command.ts";
 import { keyText, textBytes } from "../../kv/key-text.ts";
@@ -118,11 +118,11 @@ export class Load {
   report(question: LoadQuestion, nowMs: number): Omit<LoadReport, "node" | "members"> {
     const present = this.#windowAt(nowMs);
     const windows = [this.#previous, present].filter(({ index }) => index >= present.index - 1);
-    const byName = new Map<string, Usage>();
+    const byName = new Map<string, Traffic>();
     for (const { samples, weight } of windows) {
       for (const sample of samples) {
         const name = nameOf(sample, question);
-        byName.set(name, addUsage(byName.get(name) ?? NO_USAGE, sample, weight));
+        byName.set(name, addTraffic(byName.get(name) ?? NO_TRAFFIC, sample, weight));
       }
     }
     const all = [...byName].sort(([, left], [, right]) => heavierFirst(question.sort)(left, right));
@@ -130,8 +130,8 @@ export class Load {
     return {
       spanMs: Math.ceil(nowMs - this.#startMs - Math.max(0, present.index - 1) * WINDOW_MS),
       isEstimate: kept.length < all.length || windows.some(({ weight }) => weight > 1),
-      total: all.reduce((sum, [, usage]) => addUsage(sum, usage), NO_USAGE),
-      rows: kept.map(([name, usage]) => ({ name: textBytes(name), ...usage })),
+      total: all.reduce((sum, [, traffic]) => addTraffic(sum, traffic), NO_TRAFFIC),
+      rows: kept.map(([name, traffic]) => ({ name: textBytes(name), ...traffic })),
     };
   }
 

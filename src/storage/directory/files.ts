@@ -12,7 +12,7 @@ export const ROOMY_BYTES = 64 * 1024 * 1024;
 
 const { O_CREAT, O_DSYNC, O_RDONLY, O_WRONLY } = fs.constants;
 
-/** The machine's file system. What it makes is for the owner alone. */
+/** The machine's file system. Only the owner may use the files that it makes. */
 export const SYSTEM_FILES: Files = {
   exists: (path) => fs.existsSync(path),
   isDirectory: (path) => fs.statSync(path).isDirectory(),

@@ -49,7 +49,7 @@ export function lacksKey(directory: string, table: string, key: Uint8Array): boo
   try {
     return withTrees(directory, (file, [, main]) => !hasKey(file, main, table, key));
   } catch {
-    // Whoever opens the environment deals with a damaged or unreadable file.
+    // The code that opens the environment reports a damaged or unreadable file.
     return false;
   }
 }

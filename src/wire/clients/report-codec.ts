@@ -4,7 +4,7 @@ import {
   LOAD_ORDERS,
   type LoadQuestion,
   type LoadReport,
-  type Usage,
+  type Traffic,
 } from "../../base/load-report.ts";
 import {
   BOOLEAN,
@@ -35,15 +35,15 @@ const LOAD_QUESTION = struct<LoadQuestion>({
 
 const SIDE_QUESTION = struct<{ from: number }>({ from: WHOLE });
 
-const USAGE_FIELDS = { reads: WHOLE, writes: WHOLE, bytes: WHOLE };
+const TRAFFIC_FIELDS = { reads: WHOLE, writes: WHOLE, bytes: WHOLE };
 
 export const LOAD_REPORT = struct<LoadReport>({
   node: TEXT,
   members: listOf(TEXT),
   spanMs: WHOLE,
   isEstimate: BOOLEAN,
-  total: struct<Usage>(USAGE_FIELDS),
-  rows: listOf(struct({ name: BYTES, ...USAGE_FIELDS })),
+  total: struct<Traffic>(TRAFFIC_FIELDS),
+  rows: listOf(struct({ name: BYTES, ...TRAFFIC_FIELDS })),
 });
 
 export function auditBody({ id, timeoutMs, question }: RequestOf<"audit">): kvd.ReportRequest.$Properties {

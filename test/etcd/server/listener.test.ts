@@ -16,10 +16,10 @@ import { encodeFrame, PREFIX_BYTES } from "../../../src/etcd/protocol/codec.ts";
 import { EtcdError } from "../../../src/etcd/protocol/errors.ts";
 import { GrpcClient } from "../../../src/etcd/protocol/grpc-client.ts";
 import { METHODS } from "../../../src/etcd/protocol/messages.generated.ts";
-import type { Call, Services } from "../../../src/etcd/protocol/service.ts";
+import type { DoorCall, Services } from "../../../src/etcd/protocol/service.ts";
 import { Callers } from "../../../src/etcd/server/callers.ts";
 import { Calls } from "../../../src/etcd/server/calls.ts";
-import type { Exchange } from "../../../src/etcd/server/exchange.ts";
+import type { HttpExchange } from "../../../src/etcd/server/exchange.ts";
 import { FirstRevision } from "../../../src/etcd/server/first-revision.ts";
 import {
   CALLS_MAX,
@@ -45,7 +45,7 @@ async function openDoor(
   t: Test,
   { hasKeys = false, hasLeader = true, tls = undefined as TlsPair | undefined } = {},
 ) {
-  const world = { nowMs: 0, hasLeader, sent: 0, calls: [] as Call[], faults: [] as unknown[] };
+  const world = { nowMs: 0, hasLeader, sent: 0, calls: [] as DoorCall[], faults: [] as unknown[] };
   const services: Services = {
     KV: {
       Range: async ({ limit }) => ({ kvs: [{ value: new Uint8Array(limit * 2 ** 20) }] }),
@@ -413,12 +413,12 @@ t.test("calls without a principal displace only each other", async (t) => {
 });
 
 /** A call whose request never comes. A real stream would cost a hundred times as much. */
-function idleExchange(path = PUT): Exchange {
+function idleExchange(path = PUT): HttpExchange {
   const events = new EventEmitter();
   return {
     ...{ method: METHODS.find((method) => method.path === path), peer: {}, input: events, output: events },
     ...{ reader: () => ({}), end: () => undefined, destroy: () => events.emit("close") },
-  } as unknown as Exchange;
+  } as unknown as HttpExchange;
 }
 
 t.test("a connection ends when its client certificate expires", async (t) => {

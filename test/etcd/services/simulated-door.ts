@@ -5,7 +5,7 @@ import { toEtcdError } from "../../../src/etcd/protocol/errors.ts";
 import type { RequestOf, ResponseOf } from "../../../src/etcd/protocol/grpc-client.ts";
 import { type KeyValue, METHODS, type Messages } from "../../../src/etcd/protocol/messages.generated.ts";
 import type { Sparse } from "../../../src/etcd/protocol/schema.ts";
-import type { Call } from "../../../src/etcd/protocol/service.ts";
+import type { DoorCall } from "../../../src/etcd/protocol/service.ts";
 import { kvService } from "../../../src/etcd/services/kv-service.ts";
 import { leaseService } from "../../../src/etcd/services/lease-service.ts";
 import { threeNodes } from "../../client/world.ts";
@@ -28,7 +28,7 @@ export function sent<Name extends MessageName>(name: Name, message: Sparse<Messa
 }
 
 /** A call without a deadline or a limit on its memory. */
-export function callOf(client: Client): Call {
+export function callOf(client: Client): DoorCall {
   return {
     client,
     auditedClient: client,
@@ -66,7 +66,7 @@ export class SimulatedDoor {
     return door;
   }
 
-  call(): Call {
+  call(): DoorCall {
     return {
       ...callOf(this.caller),
       hold: (count) => {
@@ -83,7 +83,7 @@ export class SimulatedDoor {
   async ask<Name extends Unary>(name: Name, request: RequestOf<Name>): Promise<ResponseOf<Name>> {
     const method = METHODS.find((one) => `${one.service}.${one.name}` === name);
     if (method === undefined) throw new Error(`there is no method ${name}`);
-    const handle = this.#methods[method.name] as (request: unknown, call: Call) => Promise<object>;
+    const handle = this.#methods[method.name] as (request: unknown, call: DoorCall) => Promise<object>;
     try {
       const response = await this.wait(handle(sent(method.request, request as object), this.call()));
       return sent(method.response, response) as ResponseOf<Name>;

@@ -7,7 +7,7 @@ import type { Client } from "../../../src/client/client.ts";
 import { GrpcClient } from "../../../src/etcd/protocol/grpc-client.ts";
 import type { WatchCreateRequest, WatchResponse } from "../../../src/etcd/protocol/messages.generated.ts";
 import type { Sparse } from "../../../src/etcd/protocol/schema.ts";
-import type { Call } from "../../../src/etcd/protocol/service.ts";
+import type { DoorCall } from "../../../src/etcd/protocol/service.ts";
 import type { WatchLimits } from "../../../src/etcd/services/watch/stream.ts";
 import { watchService } from "../../../src/etcd/services/watch-service.ts";
 import { keysOf } from "../../../src/io/principal-token.ts";
@@ -50,7 +50,7 @@ function localService(t: Test, client: Client, limits: Partial<WatchLimits> = {}
     const ending = new AbortController();
     t.teardown(() => ending.abort());
     const header = (revision: number) => ({ revision, clusterId: 1n, memberId: 1n, raftTerm: 1 });
-    const call: Call = {
+    const call: DoorCall = {
       client,
       auditedClient: client,
       rights: undefined,

@@ -1,5 +1,5 @@
 import { present } from "../../../base/assert.ts";
-import { LOAD_GROUPINGS, type Usage } from "../../../base/load-report.ts";
+import { LOAD_GROUPINGS, type Traffic } from "../../../base/load-report.ts";
 import type { ClusterLoad, LoadOptions } from "../../../client/reports.ts";
 import { formatBytes } from "../../../monitor/status-table.ts";
 import { showKey } from "../../../text/key-text.ts";
@@ -41,8 +41,8 @@ export class LoadView implements LiveSubject {
 
 export function loadText(load: ClusterLoad, { by, sort = "requests" }: LoadOptions, columns: number): string {
   const { rows, total, isEstimate, silent } = load;
-  const weight = ({ reads, writes, bytes }: Usage): number => (sort === "bytes" ? bytes : reads + writes);
-  const cells = (name: string, usage: Usage): readonly string[] => [
+  const weight = ({ reads, writes, bytes }: Traffic): number => (sort === "bytes" ? bytes : reads + writes);
+  const cells = (name: string, usage: Traffic): readonly string[] => [
     name,
     rateText(usage.reads),
     rateText(usage.writes),

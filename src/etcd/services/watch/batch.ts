@@ -1,7 +1,7 @@
 import { failure, KvdError } from "../../../base/errors.ts";
 import type { Timers } from "../../../base/seams.ts";
 import { pause } from "../../../client/calls/pause.ts";
-import type { Call } from "../../protocol/service.ts";
+import type { DoorCall } from "../../protocol/service.ts";
 import { type Change, type Cursor, changeBytes } from "./cursor.ts";
 import type { Feed } from "./feed.ts";
 import { LAG_MS, readPage } from "./pages.ts";
@@ -12,13 +12,13 @@ const BATCH_BYTES = 2 ** 20;
 const [CATCH_UP_BYTES, CATCH_UP_CHANGES] = [16 * 2 ** 20, 500];
 
 /** Changes of whole revisions. With them, the cursor has all of its changes below `next`. */
-export interface Batch {
+export interface WatchBatch {
   readonly changes: readonly Change[];
   readonly next: number;
 }
 
 /** The next changes of a due cursor, up to revision `upTo`. Undefined if the feed no longer has them. */
-export function recentBatch(cursor: Cursor, { recent }: Feed, upTo: number): Batch | undefined {
+export function recentBatch(cursor: Cursor, { recent }: Feed, upTo: number): WatchBatch | undefined {
   if (cursor.next < recent.oldest) return undefined;
   const last = Math.min(upTo, cursor.last);
   const changes: Change[] = [];
@@ -33,7 +33,7 @@ export function recentBatch(cursor: Cursor, { recent }: Feed, upTo: number): Bat
 }
 
 interface PastSource {
-  readonly call: Call;
+  readonly call: DoorCall;
   readonly timers: Timers;
   readonly revisionBytesMax: number;
 }
@@ -43,7 +43,7 @@ export async function pastBatch(
   cursor: Pick<Cursor, "scope" | "next">,
   upTo: number,
   source: PastSource,
-): Promise<Batch> {
+): Promise<WatchBatch> {
   const { call, timers, revisionBytesMax } = source;
   const { client, signal } = call;
   const { scope, next: from } = cursor;
@@ -68,7 +68,7 @@ export async function catchUpBatch(
   { scope, next }: Cursor,
   upTo: number,
   source: PastSource,
-): Promise<Batch> {
+): Promise<WatchBatch> {
   const changes: Change[] = [];
   let bytes = 0;
   for (let from = next; ; ) {

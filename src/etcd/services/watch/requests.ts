@@ -3,7 +3,7 @@ import { copyBytes } from "../../../base/bytes.ts";
 import { KvdError } from "../../../base/errors.ts";
 import type { Timers } from "../../../base/seams.ts";
 import type { WatchCreateRequest, WatchRequest } from "../../protocol/messages.generated.ts";
-import type { Call } from "../../protocol/service.ts";
+import type { DoorCall } from "../../protocol/service.ts";
 import { boundsOf, intervalOf } from "../intervals.ts";
 import { throughOutages } from "../outages.ts";
 import type { Scope } from "./cursor.ts";
@@ -33,7 +33,7 @@ export type CheckedRequest =
 /** The requests of a stream, in their order. They wait in a queue, so they must be small whatever the caller has sent. */
 export function checkedRequests(
   requests: AsyncIterable<WatchRequest>,
-  call: Call,
+  call: DoorCall,
   timers: Timers,
 ): AsyncIterator<CheckedRequest> {
   return Readable.from(requests)
@@ -41,7 +41,7 @@ export function checkedRequests(
     [Symbol.asyncIterator]();
 }
 
-function check(request: WatchRequest, call: Call, timers: Timers): CheckedRequest | Promise<Creation> {
+function check(request: WatchRequest, call: DoorCall, timers: Timers): CheckedRequest | Promise<Creation> {
   const { createRequest, cancelRequest, progressRequest } = request;
   if (cancelRequest !== undefined) return { kind: "cancel", watchId: cancelRequest.watchId };
   if (createRequest === undefined) return { kind: progressRequest === undefined ? "empty" : "progress" };
@@ -56,7 +56,7 @@ function check(request: WatchRequest, call: Call, timers: Timers): CheckedReques
   return throughOutages(() => askNode(kept, scope, call), timers, call.signal);
 }
 
-async function askNode(settings: Settings, scope: Scope | undefined, call: Call): Promise<Creation> {
+async function askNode(settings: Settings, scope: Scope | undefined, call: DoorCall): Promise<Creation> {
   const { client, signal } = call;
   // As in etcd, a watch begins at the node's revision and needs no leader.
   const local = { consistency: call.serializable, signal };

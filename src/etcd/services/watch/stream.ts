@@ -4,7 +4,7 @@ import { pause } from "../../../client/calls/pause.ts";
 import { type EtcdError, etcdError, toEtcdError } from "../../protocol/errors.ts";
 import type { Event, WatchCreateRequest, WatchResponse } from "../../protocol/messages.generated.ts";
 import type { Sparse } from "../../protocol/schema.ts";
-import type { Call, Door } from "../../protocol/service.ts";
+import type { Door, DoorCall } from "../../protocol/service.ts";
 import { keyValueOf } from "../key-value.ts";
 import { RETRY_MS, throughOutages } from "../outages.ts";
 import { catchUpBatch, pastBatch, recentBatch } from "./batch.ts";
@@ -50,7 +50,7 @@ export class WatchStream {
   readonly #door: Door;
   readonly #feeds: Feeds;
   readonly #limits: WatchLimits;
-  readonly #call: Call;
+  readonly #call: DoorCall;
   readonly #watches = new Map<bigint, Watch>();
   /** The watches that may have events to send, in the order of their turns. */
   readonly #due = new Set<Watch>();
@@ -64,7 +64,7 @@ export class WatchStream {
   #resume: (() => void) | undefined;
   readonly #wake = (): void => this.#resume?.();
 
-  constructor(door: Door, feeds: Feeds, limits: WatchLimits, call: Call) {
+  constructor(door: Door, feeds: Feeds, limits: WatchLimits, call: DoorCall) {
     this.#door = door;
     this.#feeds = feeds;
     this.#limits = limits;
