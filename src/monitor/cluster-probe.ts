@@ -38,18 +38,30 @@ async function doubtfulPathFindings(
   members: readonly Surveyed[],
 ): Promise<readonly Finding[]> {
   if (!hasDoubtfulPath(members)) return [];
-  await pause(MEASURING_MS);
+  await measurePaths(client, members, MEASURING_MS);
   return leaderPathFindings(members, await surveyAgain(client, members));
+}
+
+/**
+ * Has the members send test packets, because an idle link measures nothing, and waits for those. An older member refuses,
+ * and so does any for a caller that is no admin.
+ */
+async function measurePaths(
+  client: Client,
+  members: readonly Surveyed[],
+  timeoutMs: number,
+): Promise<PromiseSettledResult<void>[]> {
+  const limits = { timeoutMs: Math.min(timeoutMs, MEASURING_MS) };
+  const measuring = answeredOf(members).map(({ address }) => client.operator.measurePaths(address, limits));
+  const measured = await Promise.allSettled(measuring);
+  await pause(MEASURING_MS);
+  return measured;
 }
 
 /** Surveys the members twice, and has them probe their paths in between. */
 export async function probeCluster(client: Client, timeoutMs: number): Promise<ClusterProbe> {
   const before = await surveyMembers(client, timeoutMs);
-  const limits = { timeoutMs: Math.min(timeoutMs, MEASURING_MS) };
-  const measuring = answeredOf(before).map(({ address }) => client.operator.measurePaths(address, limits));
-  // An older member rejects this request; its other findings are still reported.
-  const measured = await Promise.allSettled(measuring);
-  await pause(MEASURING_MS);
+  const measured = await measurePaths(client, before, timeoutMs);
   const members = await surveyAgain(client, before);
   const groups = await surveyGroups(client, members);
   const findings = [
