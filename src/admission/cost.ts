@@ -49,7 +49,7 @@ export function costOf(request: Request, operation: Operation | undefined): numb
   }
 }
 
-/** Whether the request must not wait behind data, although too many of its kind have to wait. */
+/** Whether the request may skip the queue, as `URGENT_MAX` of each connection do. */
 export function isUrgent(operation: Operation | undefined): boolean {
   return operation?.kind === "lease-keep-alive";
 }

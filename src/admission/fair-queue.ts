@@ -91,9 +91,9 @@ export class FairQueue<Work extends Job> {
     const { cost } = job;
     const sender = this.#root.child(job.sender);
     const share = sender.child(job.connection).child(job.isUrgent);
-    if (job.isUrgent && share.open < URGENT_MAX) {
-      share.count(1, 0);
-      return { job, cost: 0, share, state: "started", sinceMs: nowMs, cohort: undefined };
+    if (job.isUrgent && share.skipping < URGENT_MAX) {
+      share.skipping++;
+      return { job, cost, share, state: "started", sinceMs: nowMs, cohort: undefined };
     }
     const place: Place<Work> = { job, cost, share, state: "waiting", sinceMs: nowMs, cohort: undefined };
     const isFree = this.#root.waitingCost === 0 && this.#window.hasRoom;
@@ -119,7 +119,8 @@ export class FairQueue<Work extends Job> {
     const { state, cost, share, cohort } = place;
     if (state === "ended") return;
     place.state = "ended";
-    if (cohort === undefined) return share.count(-1, -cost);
+    if (state === "waiting") return share.count(-1, -cost);
+    if (cohort === undefined) return void share.skipping--;
     share.count(-1, 0);
     this.#window.leave(cohort, cost);
     if (answerBytes === undefined) return;

@@ -14,6 +14,8 @@ export class Share<Item extends { readonly cost: number }> {
   waitingCost = 0;
   /** The items here or below that wait or are under way. */
   open = 0;
+  /** The urgent items of a line that are under way without a turn. They do not count as open. */
+  skipping = 0;
   /** The children that have items. */
   readonly #turns = new Heap<Share<Item>>((left, right) => left.#finish < right.#finish);
   #hasTurn = false;
@@ -104,7 +106,12 @@ export class Share<Item extends { readonly cost: number }> {
 
   #schedule(child: Share<Item>): void {
     child.#hasTurn = true;
-    child.#finish = child.#served + ((child.#turns.first ?? child).items.peek()?.cost ?? 0);
+    child.#finish = child.#served + child.#nextCost();
     this.#turns.push(child);
+  }
+
+  #nextCost(): number {
+    const { first } = this.#turns;
+    return first === undefined ? (this.items.peek()?.cost ?? 0) : first.#nextCost();
   }
 }

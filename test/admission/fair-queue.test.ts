@@ -180,3 +180,19 @@ t.test("a flood of urgent jobs shares its connection's part with the data, and t
   );
   t.equal(bench.served.filter(({ isUrgent }) => isUrgent).length, 200);
 });
+
+t.test("a sender's only request starts at once, also while it renews a lease", async (t) => {
+  const bench = new Bench();
+  bench.add(100);
+  bench.add(1, { sender: "b", isUrgent: true });
+  bench.add(1, { sender: "b", cost: KIB });
+  t.match(bench.underWay.at(-1), { sender: "b", isUrgent: false });
+});
+
+t.test("small requests do not wait behind a large one of each other sender", async (t) => {
+  const bench = new Bench();
+  for (let sender = 0; sender < 20; sender++) bench.add(2, { sender: `heavy ${sender}`, cost: 1024 * KIB });
+  bench.add(10, { sender: "light", cost: KIB });
+  bench.serve(11);
+  t.equal(bench.served.filter(({ sender }) => sender === "light").length, 10);
+});
