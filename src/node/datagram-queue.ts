@@ -45,9 +45,9 @@ export class DatagramQueue {
     this.#onDropped = onDropped;
   }
 
-  /** Whether packets of clients wait, here or in the socket. */
+  /** Whether packets of clients wait here. */
   get isBehind(): boolean {
-    return this.#isCongested && !this.#queues.packet.isEmpty;
+    return !this.#queues.packet.isEmpty;
   }
 
   take(datagram: Uint8Array, from: Address): void {

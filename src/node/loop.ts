@@ -182,7 +182,7 @@ export class Loop {
     this.#context.auditNotes.send(router);
     this.change(members.upkeep.tick());
     principalsCopy.tick();
-    if (this.#turns.isScheduled && this.#datagrams.isBehind) transport.flush(nowMs);
+    if (this.#turns.isCatchingUp) this.#send();
     else this.#endTurn();
     this.#planTick(hasSentHeartbeat);
   }
@@ -228,10 +228,15 @@ export class Loop {
     const hasMore = this.#groups.endTurn();
     const hasAsked = this.#mover.run();
     this.#parts.members.peers.followRoster();
-    // Accepts leave before this node's write begins. The commit queue holds the messages that must wait for it.
+    this.#send();
+    this.#turns.onEnded();
+    if (hasMore || hasAsked || entrance.isReady) this.#turns.schedule();
+  }
+
+  /** Accepts leave before this node's write begins. The commit queue holds the messages that must wait for it. */
+  #send(): void {
     this.#context.transport.flush(this.#context.clock.nowMs());
     this.#logWriter.begin();
-    if (hasMore || hasAsked || entrance.isReady) this.#turns.schedule();
   }
 }
 
@@ -251,8 +256,7 @@ export class TurnSchedule {
   /** The passes of the scheduled turn, the present one included; 0 when none is scheduled. */
   #passes = 0;
   #requests = 0;
-  /** When the scheduled turn first found packets waiting. */
-  #behindSinceMs: number | undefined;
+  #endedMs = Number.NEGATIVE_INFINITY;
 
   constructor(system: TurnSystem, datagrams: Pick<DatagramQueue, "isBehind">, onDue: () => void) {
     this.#system = system;
@@ -262,6 +266,17 @@ export class TurnSchedule {
 
   get isScheduled(): boolean {
     return this.#passes > 0;
+  }
+
+  /** Whether the scheduled turn goes on, because packets wait. */
+  get isCatchingUp(): boolean {
+    if (!this.isScheduled || !this.#datagrams.isBehind) return false;
+    return this.#system.clock.nowMs() - this.#endedMs < CATCH_UP_MS;
+  }
+
+  /** Call when a turn has done all its work. One that was due may have left some to the next tick. */
+  onEnded(): void {
+    this.#endedMs = this.#system.clock.nowMs();
   }
 
   /** Call for each datagram that held a request. */
@@ -281,16 +296,8 @@ export class TurnSchedule {
   readonly #onPassEnded = (): void => {
     const isCrowded = this.#requests >= CROWD_DATAGRAMS;
     this.#requests = 0;
-    if ((isCrowded && this.#passes < PASSES_MAX) || this.#isCatchingUp()) return this.#nextPass();
+    if ((isCrowded && this.#passes < PASSES_MAX) || this.isCatchingUp) return this.#nextPass();
     this.#passes = 0;
-    this.#behindSinceMs = undefined;
     this.#onDue();
   };
-
-  #isCatchingUp(): boolean {
-    if (!this.#datagrams.isBehind) return false;
-    const nowMs = this.#system.clock.nowMs();
-    this.#behindSinceMs ??= nowMs;
-    return nowMs - this.#behindSinceMs < CATCH_UP_MS;
-  }
 }

@@ -220,9 +220,10 @@ export class Endpoint implements TransportService {
       this.#services.handler.onDown(attempt.id, "no_answer", EMPTY_BYTES);
     }
     const isSweep = nowMs - this.#sweptMs >= this.#options.idleTimeoutMs / SWEEPS_PER_TIMEOUT;
-    if (isSweep) this.#sweptMs = nowMs;
-    if (isSweep) for (const link of this.#byId.values()) this.#tickLink(link, nowMs);
-    else for (const [link, dueMs] of this.#busy) if (dueMs <= nowMs) this.#tickLink(link, nowMs);
+    if (isSweep) {
+      this.#sweptMs = nowMs;
+      for (const link of this.#byId.values()) this.#tickLink(link, nowMs);
+    } else for (const [link, dueMs] of this.#busy) if (dueMs <= nowMs) this.#tickLink(link, nowMs);
   }
 
   #tickLink(link: Link, nowMs: number): void {

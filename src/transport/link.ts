@@ -420,7 +420,7 @@ export class Link {
   }
 
   #probeDueMs(oldest: SentPacket): number {
-    const probeMs = this.#rtt.probeMs(this.#probes, this.#kind.probeMsMax);
+    const probeMs = this.#rtt.probeMs(this.#probes, this.#kind.probeMsMax, oldest.sentMs);
     return Math.max(oldest.sentMs, this.#probeMs) + Math.max(probeMs, this.#isIdle() ? IDLE_PROBE_MS : 0);
   }
 

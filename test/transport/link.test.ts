@@ -378,14 +378,16 @@ t.test("a peer that acknowledges late is not sent everything twice, for as long 
     world.run(100);
     for (const deliver of held) deliver();
     held = undefined;
-    world.run(100);
-    return sent;
+    const copies = sent;
+    // Prompt answers in between make the smoothed round trip short again.
+    for (let count = 0; count < 40; count++) {
+      a.endpoint.sendMessage(a.link, numbered(index, 50));
+      world.run(20);
+    }
+    return copies;
   };
   t.ok(copiesOf(0) > 1, "the first delay is a surprise");
   t.same([copiesOf(1), copiesOf(2)], [1, 1]);
-  for (let index = 3; index < 53; index++) {
-    a.endpoint.sendMessage(a.link, numbered(index, 500));
-    world.run(100);
-  }
-  t.ok(copiesOf(53) > 1, "five seconds of prompt answers later");
+  world.run(5000);
+  t.ok(copiesOf(3) > 1, "five seconds later");
 });

@@ -1,4 +1,5 @@
 import type { Job, Place } from "../../admission/fair-queue.ts";
+import { assert } from "../../base/assert.ts";
 import { type ErrorCode, type Failure, failure } from "../../base/errors.ts";
 import { GROUP_ZERO, type GroupId, type Slot } from "../../base/ids.ts";
 import type { Random } from "../../base/seams.ts";
@@ -173,4 +174,14 @@ export function timeUp(call: Call, reason: string): Failure {
 export function backOffMs(attempt: number, random: Random): number {
   const ceiling = Math.min(BACK_OFF_MS_MAX, BACK_OFF_BASE_MS * 2 ** Math.min(attempt, 10));
   return 1 + random.below(ceiling);
+}
+
+/** Ends the call's current attempt. The phase changes with the node's counts, so no attempt is subtracted twice. */
+export function endAttempt(call: Call): void {
+  assert(call.phase.kind === "sent", "only an attempt that was sent can end");
+  const { node } = call.phase;
+  call.phase = PARKED;
+  node.outstanding -= 1;
+  if (call.options.waitMs) node.longPolls -= 1;
+  assert(node.longPolls >= 0 && node.outstanding >= node.longPolls, "a node's attempts are counted exactly");
 }

@@ -15,7 +15,7 @@ import type { ClientOptions } from "../options.ts";
 import { ATTEMPT_TIMEOUT_MS, AttemptTimeouts } from "./attempt-timeouts.ts";
 import { Backlog } from "./backlog.ts";
 import type { Call, CallOptions } from "./call.ts";
-import { backOffMs, newCall, PARKED, QUEUED, SETTLED, timeUp, verdict } from "./call.ts";
+import { backOffMs, endAttempt, newCall, PARKED, QUEUED, SETTLED, timeUp, verdict } from "./call.ts";
 import { ClusterTime } from "./cluster-time.ts";
 import type { KnownNode } from "./directory.ts";
 import { Directory } from "./directory.ts";
@@ -142,23 +142,22 @@ export class Dispatcher implements LinksHandler {
       node.repliedAfterId = this.#lastId;
     }
     const call = this.#attempts.get(reply.id);
+    const current = call?.phase.kind === "sent" && call.phase.id === reply.id ? call.phase : undefined;
     // Only home's replies carry a token. Other replies do not name their group, so it is taken from the call.
     if (reply.applied > 0) this.directory.learnLeader(GROUP_ZERO, reply, node);
-    else if (call?.phase.kind === "sent" && call.phase.id === reply.id)
-      this.directory.learnLeader(call.group, reply, node);
+    else if (call && current) this.directory.learnLeader(call.group, reply, node);
     if (call === undefined) return;
     if (reply.body.kind === "events" && reply.body.isPart && call.options.takesPart?.(reply.body)) return;
-    const isCurrent = call.phase.kind === "sent" && call.phase.id === reply.id;
-    if (isCurrent && wasServed(reply)) {
-      if (call.place !== undefined && call.phase.kind === "sent") this.links.onServed(node, call.phase.atMs);
+    if (current && call.place && wasServed(reply)) {
+      this.links.onServed(node, current.atMs);
       this.#backlog.leave(call, bytes);
     }
     if (reply.body.kind !== "failure") {
       this.#finish(call);
       call.options.settle(reply);
-    } else if (isCurrent) {
+    } else if (current) {
       this.#attempts.delete(reply.id);
-      leave(call);
+      endAttempt(call);
       this.#onFailure(call, reply.body.failure, node);
     }
   }
@@ -315,7 +314,7 @@ export class Dispatcher implements LinksHandler {
   #tryElsewhere(call: Call, node: KnownNode, nowMs: number): void {
     if (call.phase.kind !== "sent") return;
     call.abandoned = [...call.abandoned, call.phase.id];
-    leave(call);
+    endAttempt(call);
     call.isDoubtful = true;
     call.retries += 1;
     call.avoid = node;
@@ -393,7 +392,7 @@ export class Dispatcher implements LinksHandler {
     assert(call.phase.kind !== "settled", "a call ends once");
     if (call.phase.kind === "sent") {
       this.#attempts.delete(call.phase.id);
-      leave(call);
+      endAttempt(call);
     }
     for (const id of call.abandoned) this.#attempts.delete(id);
     this.#backlog.leave(call);
@@ -491,14 +490,4 @@ export class Dispatcher implements LinksHandler {
     for (const call of this.#backingOff) if (call.phase.kind === "backing-off") calls.push(call);
     return calls;
   }
-}
-
-/** Ends the call's current attempt. The phase changes with the node's counts, so no attempt is subtracted twice. */
-function leave(call: Call): void {
-  assert(call.phase.kind === "sent", "only an attempt that was sent can end");
-  const { node } = call.phase;
-  call.phase = PARKED;
-  node.outstanding -= 1;
-  if (call.options.waitMs) node.longPolls -= 1;
-  assert(node.longPolls >= 0 && node.outstanding >= node.longPolls, "a node's attempts are counted exactly");
 }

@@ -226,16 +226,21 @@ export class Links implements LinkHandler {
         this.#names.doubt(node.address);
         this.#close(node, link, nowMs + REOPEN_MS);
       } else if (quietMs >= probeMs && nowMs - node.probedMs >= probeMs) {
-        // The transport repeats whatever is not acknowledged. A node that has acknowledged a request has woken the others.
+        // The transport repeats whatever is not acknowledged.
         if (stats?.queuedBytes === 0) this.send(node, link, PROBE, nowMs);
+        // A node that has acknowledged the request has woken the others itself.
         else if (node.probedMs < node.quietSinceMs && isPressing) this.#alertAnother(node, nowMs);
         node.probedMs = nowMs;
       }
     }
   }
 
-  /** Call when the node has served a request. While its answers stay slow, a probe would only confirm that it is busy. */
+  /**
+   * Call when the node has served a request. A client with one request at a time hears nothing between two answers, and
+   * while these stay slow, each probe would only confirm that the node is busy.
+   */
   onServed(node: KnownNode, sentMs: number): void {
+    if (node.outstanding - node.longPolls > 1) return;
     const nowMs = this.#system.clock.nowMs();
     if (nowMs < node.busyUntilMs && nowMs - sentMs >= PRESSING.probeMs) node.busyUntilMs = nowMs + BUSY_MS;
   }

@@ -22,9 +22,10 @@ const PERIOD_MS = 2000;
 const QUEUE_FACTOR = 1.25;
 const QUEUE_MS_MIN = 5;
 
-/** A late acknowledgement delays the probes of this long, by this many times its own delay. */
-const LATE_LASTS_MS = 4000;
+/** After a late acknowledgement, a probe waits this many times as long as that did. */
 const LATE_FACTOR = 3;
+/** It does so for the packets that leave within this time. */
+const LATE_LASTS_MS = 4000;
 
 /** Smoothed round-trip time and what follows from it. Times in ms. Source: RFC 9002, 5 and 6. */
 export class RttEstimator {
@@ -78,7 +79,7 @@ export class RttEstimator {
   }
 
   /**
-   * Call with the wait for the acknowledgement of a packet, if neither was lost. Samples miss the worst waits: they come
+   * Call with the wait for an acknowledgement, unless it or its packet was lost. Samples miss the worst waits: they come
    * from the newest packet, and not from times when this process was held up. Probes during such waits would only
    * lengthen them. Source: RFC 4015, which also raises the time-out after a needless retransmission.
    */
@@ -95,10 +96,11 @@ export class RttEstimator {
     return Math.max(LOSS_DELAY_MS_MIN, (9 / 8) * Math.max(this.#smoothedMs, this.#latestMs));
   }
 
-  /** How long to wait for an acknowledgement before the probe after `unanswered` earlier ones. */
-  probeMs(unanswered: number, capMs = PROBE_MS_MAX): number {
+  /** How long a packet that left at `sentMs` waits for its acknowledgement before the probe after `unanswered` earlier ones. */
+  probeMs(unanswered: number, capMs = PROBE_MS_MAX, sentMs = 0): number {
+    const lateMs = sentMs < this.#lateUntilMs ? this.#lateMs : 0;
     const timeoutMs = this.#timeoutMs();
-    const first = Math.max(PROBE_MS_MIN, timeoutMs, LATE_FACTOR * this.#lateMs);
+    const first = Math.max(PROBE_MS_MIN, timeoutMs, LATE_FACTOR * lateMs);
     // A path slower than the cap is still given its round trip.
     return Math.max(timeoutMs, Math.min(capMs, first * 2 ** Math.min(unanswered, 10)));
   }
