@@ -26,6 +26,8 @@ export class Applier {
   readonly #context: GroupContext;
   readonly #queries: Queries;
   readonly #snapshots: Snapshots;
+  /** Set by a long run, and cleared by the next tick. Otherwise each of several datagrams could begin one before a heartbeat. */
+  isPaused = false;
 
   constructor(context: GroupContext, queries: Queries, snapshots: Snapshots) {
     this.#context = context;
@@ -43,7 +45,8 @@ export class Applier {
   /** Applies what is chosen, slot by slot. `groups` share the turn. True when there is more to do at once. */
   run(groups = 1): boolean {
     const { state, time, proposals, compaction, clock } = this.#context;
-    const endMs = clock.nowMs() + RUN_MS / groups;
+    if (this.isPaused) return state.isBehind;
+    const startMs = clock.nowMs();
     for (let count = 0; count < SLOTS_PER_TURN_MAX / groups; count++) {
       const value = state.next();
       if (value === undefined) return false;
@@ -56,7 +59,9 @@ export class Applier {
       compaction.note(state.machine);
       if (value.kind === "batch" && settled?.kind !== "mine") time.onApplied();
       if (settled !== undefined) this.#answer(settled, outcomes);
-      if (clock.nowMs() >= endMs) break;
+      const tookMs = clock.nowMs() - startMs;
+      this.isPaused = tookMs >= RUN_MS;
+      if (tookMs >= RUN_MS / groups) break;
     }
     return state.isBehind;
   }

@@ -143,12 +143,14 @@ export class Group {
   /** Whether a leader is known and nothing is under way. */
   get isIdle(): boolean {
     const { leader, chosen, end, damaged, needed } = this.consensus.view;
+    if (this.#applier.isPaused) return false;
     return leader !== NOBODY && chosen === end && damaged === 0 && needed === undefined;
   }
 
   /** Checks all time-outs. True when this node leads and has sent its heartbeat. */
   tick(): boolean {
     const effects = this.#take({ kind: "tick" });
+    this.#applier.isPaused = false;
     this.#follow(effects);
     this.keepHouse();
     return effects.messages.some(({ message }) => message.kind === "heartbeat");

@@ -4,8 +4,8 @@ import { GROUP_ZERO } from "../../src/base/ids.ts";
 import { Applier } from "../../src/node/applier.ts";
 import { fakeContext } from "./fake-context.ts";
 
-/** How many of 100 chosen slots are applied in each turn, if every slot takes `slotMs`. */
-function slotsPerTurn(slotMs: number, groups = 1): number[] {
+/** How many of 100 chosen slots are applied in each turn, if every slot takes `slotMs`. A tick follows every few turns. */
+function slotsPerTurn(slotMs: number, groups = 1, turnsPerTick = 1): number[] {
   let applied = 0;
   const ignore = () => undefined;
   const context = fakeContext({
@@ -32,7 +32,7 @@ function slotsPerTurn(slotMs: number, groups = 1): number[] {
   for (let hasMore = true; hasMore; ) {
     const before = applied;
     hasMore = applier.run(groups);
-    turns.push(applied - before);
+    if (turns.push(applied - before) % turnsPerTick === 0) applier.isPaused = false;
   }
   return turns;
 }
@@ -42,4 +42,9 @@ t.test("slow slots end a turn early, so that the node can answer heartbeats betw
   t.same(slotsPerTurn(5), Array(25).fill(4));
   t.same(slotsPerTurn(5, 2), Array(50).fill(2), "groups share the time");
   t.same(slotsPerTurn(500), Array(100).fill(1), "every turn makes progress");
+});
+
+t.test("after a slow slot, no turn applies another before a tick could send a heartbeat", async (t) => {
+  t.same(slotsPerTurn(500, 1, 3).slice(0, 6), [1, 0, 0, 1, 0, 0]);
+  t.same(slotsPerTurn(0, 1, 3), [64, 36], "quick slots need no tick");
 });
