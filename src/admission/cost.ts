@@ -2,6 +2,7 @@ import { SLOT_KEYS_MAX } from "../base/limits.ts";
 import { type Operation, workInKeys } from "../kv/command.ts";
 import type { Reply } from "../wire/reply-messages.ts";
 import type { Request } from "../wire/request-messages.ts";
+import { WINDOW_COST_MIN } from "./window.ts";
 
 // Cost is counted in bytes. Other work counts as the bytes that take about as long to handle.
 
@@ -9,6 +10,8 @@ import type { Request } from "../wire/request-messages.ts";
 export const REQUEST_COST = 1024;
 /** A request that walks over keys may have to visit thousands, and only its answer tells. */
 const WALK_COST = 32 * REQUEST_COST;
+/** A write that may walk over all the keys of a slot. It holds up every later write, so the smallest window takes only two. */
+const SLOT_COST = WINDOW_COST_MIN / 2;
 
 /** The operations of operators are missing here, because they must not wait. */
 const QUEUED_OPERATIONS = new Set<Operation["kind"]>([
@@ -33,7 +36,8 @@ export function costOf(request: Request, operation: Operation | undefined): numb
   switch (request.kind) {
     case "mutate": {
       if (operation === undefined || !QUEUED_OPERATIONS.has(operation.kind)) return undefined;
-      const walkCost = Math.floor(WALK_COST * Math.min(1, workInKeys(operation) / SLOT_KEYS_MAX));
+      const share = workInKeys(operation) / SLOT_KEYS_MAX;
+      const walkCost = share >= 1 ? SLOT_COST : Math.floor(WALK_COST * share);
       return REQUEST_COST + request.command.length + walkCost;
     }
     case "get":

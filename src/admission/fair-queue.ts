@@ -14,8 +14,8 @@ const SWEEP_MS = 50;
 const NOTICE_MS = 2 * SWEEP_MS;
 /** A wait of this length counts as overload. */
 const OVERLOAD_MS = 500;
-/** A sender's only request starts at once, unless it costs more than this. */
-const LIGHT_COST_MAX = 8 * REQUEST_COST;
+/** A sender with fewer requests than this, of which none waits, is light. Its small requests start at once. */
+export const LIGHT = { openMax: 8, costMax: 8 * REQUEST_COST };
 /** This many urgent requests of a connection start at once, and take no room in the window. Further ones are a flood. */
 export const URGENT_MAX = 64;
 /**
@@ -97,7 +97,8 @@ export class FairQueue<Work extends Job> {
     }
     const place: Place<Work> = { job, cost, share, state: "waiting", sinceMs: nowMs, cohort: undefined };
     const isFree = this.#root.waitingCost === 0 && this.#window.hasRoom;
-    if (isFree || (sender.open === 0 && cost <= LIGHT_COST_MAX)) {
+    const isLight = sender.open < LIGHT.openMax && sender.waitingCost === 0 && cost <= LIGHT.costMax;
+    if (isFree || isLight) {
       share.count(1, 0);
       this.#start(place, nowMs);
       return place;

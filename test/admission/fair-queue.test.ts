@@ -2,6 +2,7 @@ import t from "tap";
 import {
   FairQueue,
   type Job,
+  LIGHT,
   type Place,
   URGENT_MAX,
   WAITING_COST_MAX,
@@ -98,11 +99,13 @@ t.test("the parts are equal in cost, whether it lies in requests or in answers",
   }
 });
 
-t.test("a sender's only small request starts although the window is full", async (t) => {
+t.test("a light sender's few small requests start although the window is full", async (t) => {
   const bench = new Bench();
   bench.add(100);
-  bench.add(2, { sender: "b", cost: KIB });
-  t.equal(bench.underWay.length, WINDOW_COST_MIN / (16 * KIB) + 1);
+  bench.add(LIGHT.openMax + 1, { sender: "b", cost: KIB });
+  bench.add(1, { sender: "c", cost: LIGHT.costMax + 1 });
+  bench.add(1, { sender: "c", cost: KIB });
+  t.equal(bench.underWay.length, WINDOW_COST_MIN / (16 * KIB) + LIGHT.openMax);
 });
 
 t.test("a sender that fills the queue leaves room for another", async (t) => {
@@ -181,10 +184,10 @@ t.test("a flood of urgent jobs shares its connection's part with the data, and t
   t.equal(bench.served.filter(({ isUrgent }) => isUrgent).length, 200);
 });
 
-t.test("a sender's only request starts at once, also while it renews a lease", async (t) => {
+t.test("a sender's only request starts at once, also while it renews leases", async (t) => {
   const bench = new Bench();
   bench.add(100);
-  bench.add(1, { sender: "b", isUrgent: true });
+  bench.add(LIGHT.openMax, { sender: "b", isUrgent: true });
   bench.add(1, { sender: "b", cost: KIB });
   t.match(bench.underWay.at(-1), { sender: "b", isUrgent: false });
 });
@@ -192,7 +195,7 @@ t.test("a sender's only request starts at once, also while it renews a lease", a
 t.test("small requests do not wait behind a large one of each other sender", async (t) => {
   const bench = new Bench();
   for (let sender = 0; sender < 20; sender++) bench.add(2, { sender: `heavy ${sender}`, cost: 1024 * KIB });
-  bench.add(10, { sender: "light", cost: KIB });
+  bench.add(10, { sender: "light", cost: 16 * KIB });
   bench.serve(11);
   t.equal(bench.served.filter(({ sender }) => sender === "light").length, 10);
 });
