@@ -32,7 +32,7 @@ const NO_BODY = new Uint8Array();
 
 /** Handles one request, from its head to its answer. Throws errors that `problemOf` explains. */
 export async function exchange(found: Route, request: FastifyRequest, scope: RequestScope): Promise<Answer> {
-  const route = isHistoryPath(restOf(request)) ? (found.history ?? found) : found;
+  const route = routeOf(found, request);
   const input = inputOf(route, request, new Date(scope.clock.wallMs()));
   const plan = route.plan(input);
   // The sender relies on its condition, so a write must not ignore it.
@@ -80,17 +80,34 @@ function refuseAccess({ rights }: Principal, touch: KeyAccess): void {
 }
 
 function inputOf(route: Route, request: FastifyRequest, now: Date): Input {
-  const { url = "" } = request.raw;
-  const question = url.indexOf("?");
   return {
     method: request.method as Method,
-    query: new Parameters(question === -1 ? "" : url.slice(question + 1), route.parameters),
+    query: queryOf(route, request),
     headers: request.headers,
     rest: restOf(request),
     segments: segmentsOf(request),
     body: request.body instanceof Uint8Array ? request.body : NO_BODY,
     now,
   };
+}
+
+function routeOf(found: Route, request: FastifyRequest): Route {
+  return isHistoryPath(restOf(request)) ? (found.history ?? found) : found;
+}
+
+function queryOf(route: Route, { raw: { url = "" } }: FastifyRequest): Parameters {
+  const question = url.indexOf("?");
+  return new Parameters(question === -1 ? "" : url.slice(question + 1), route.parameters);
+}
+
+/** The request's `timeout` in ms, if it has one. Throws an HttpError if its parameters are not valid. */
+export function timeoutOf(route: Route, request: FastifyRequest): number | undefined {
+  return queryOf(routeOf(route, request), request).duration("timeout", TIMEOUT_MS_MAX);
+}
+
+/** The name under which a request gets its share of a busy node. */
+export function senderOf({ rights }: Principal, request: FastifyRequest): string {
+  return rights?.id ?? request.ip;
 }
 
 function segmentsOf({ params }: FastifyRequest): Input["segments"] {
@@ -105,7 +122,7 @@ function contextOf(input: Input, scope: RequestScope, change: FencedOptions): Co
   const timeoutMs = input.query.duration("timeout", TIMEOUT_MS_MAX);
   const { principal, reply } = scope;
   const requester = {
-    sender: principal.rights?.id ?? reply.request.ip,
+    sender: senderOf(principal, reply.request),
     connection: reply.request.socket,
     isOver: false,
   };

@@ -25,7 +25,8 @@ import {
   refuseIndirectBody,
 } from "./access/request-guards.ts";
 import { TlsIdentities } from "./access/tls-identities.ts";
-import { ConditionalError, clusterHeaders, exchange, send } from "./exchange.ts";
+import { Entrance } from "./entrance.ts";
+import { ConditionalError, clusterHeaders, exchange, send, senderOf } from "./exchange.ts";
 import { HttpError, notFound } from "./http/http-error.ts";
 import { protectedUrl } from "./http/item-path.ts";
 import { doubtful, PROBLEM_TYPE, type Problem, problemOf } from "./http/problem.ts";
@@ -83,11 +84,13 @@ export class Gateway {
   readonly #app: FastifyInstance;
   readonly #services: GatewayServices;
   readonly #identities: TlsIdentities | undefined;
+  readonly #entrance: Entrance;
   readonly #stopping = new AbortController();
   readonly #principals = new WeakMap<FastifyRequest, Principal>();
 
   constructor(options: GatewayOptions, services: GatewayServices) {
     this.#services = services;
+    this.#entrance = new Entrance(services.timers);
     // Every open request listens to this signal. Node would warn of a leak from the eleventh on.
     setMaxListeners(0, this.#stopping.signal);
     const metrics = new ProcessMetrics();
@@ -96,7 +99,7 @@ export class Gateway {
     const routes = [...allRoutes({ ...options, processMetrics }), documentRoute(options)];
     if (services.consoleSource !== undefined) routes.push(...consoleRoutes(options, services.consoleSource));
     this.#app = fastify({
-      serverFactory: (onRequest) => boundedServer(onRequest, options),
+      serverFactory: (onRequest) => boundedServer(onRequest, options, services.timers),
       exposeHeadRoutes: false,
       rewriteUrl: ({ url }) => protectedUrl(url ?? "/"),
       routerOptions: { maxParamLength: PATH_CHARACTERS_MAX },
@@ -168,22 +171,28 @@ export class Gateway {
       url: route.path,
       // A limit of 0 would refuse the empty body that clients announce.
       bodyLimit: Math.max(1, route.bodyBytesMax),
-      onRequest: async (request) => this.#admit(route, request),
+      onRequest: async (request, reply) => {
+        const principal = await this.#admit(route, request);
+        this.#principals.set(request, principal);
+        await this.#entrance.enter(route, senderOf(principal, request), reply);
+        // The caller has gone while it waited, so nothing is done for it.
+        if (request.socket.destroyed) reply.hijack();
+      },
       handler: async (request, reply) => {
         const { client, crypto, timers, clock } = this.#services;
         const principal = this.#principals.get(request) as Principal;
         const scope = { client, stopping: this.#stopping.signal, principal, reply, crypto, timers, clock };
-        const answer = await exchange(route, request, scope);
+        const answer = await this.#entrance.serve(request, () => exchange(route, request, scope));
         return send(reply.header("Kvd-Request-Id", request.id), answer, client);
       },
     });
   }
 
-  async #admit(route: Route, request: FastifyRequest): Promise<void> {
+  async #admit(route: Route, request: FastifyRequest): Promise<Principal> {
     refuseIndirectBody(request.headers);
     // These routes expose no stored data. Probes have no token, and must work while authentication is
     // unavailable.
-    if (route.access === "none") return void this.#principals.set(request, ANONYMOUS);
+    if (route.access === "none") return ANONYMOUS;
     const { authenticate } = this.#services;
     const admission = await authenticate({
       headers: request.headers,
@@ -198,7 +207,7 @@ export class Gateway {
       const code = admission.status === 401 ? "unauthenticated" : "forbidden";
       throw new HttpError(admission.status, code, admission.message, challenge);
     }
-    this.#principals.set(request, admission.principal);
+    return admission.principal;
   }
 
   #refuse(error: unknown, request: FastifyRequest, reply: FastifyReply): FastifyReply {

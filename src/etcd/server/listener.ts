@@ -15,11 +15,11 @@ import type { Address, Timers } from "../../base/seams.ts";
 import { type TlsPair, Trust } from "../../certificates/trust.ts";
 import { refuseConnection } from "../../gateway/access/connection-refusal.ts";
 import { TlsIdentities } from "../../gateway/access/tls-identities.ts";
+import { Intake } from "../../gateway/intake.ts";
 import type { Door } from "../protocol/service.ts";
 import type { Peer } from "./callers.ts";
 import { serveGrpc } from "./grpc.ts";
 import { openHttp2 } from "./http2-opening.ts";
-import { Intake } from "./intake.ts";
 import { type JsonOptions, serveJson } from "./json-gateway.ts";
 import { CALLS_MAX, CONNECTIONS_MAX, HELD_BYTES_MAX, OPENING_MS } from "./limits.ts";
 

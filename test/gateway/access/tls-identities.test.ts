@@ -6,6 +6,7 @@ import t, { type Test } from "tap";
 import type { Principal } from "../../../src/gateway/access/access.ts";
 import { Authenticator } from "../../../src/gateway/access/authenticator.ts";
 import { Gateway } from "../../../src/gateway/gateway.ts";
+import { SystemTimers } from "../../../src/io/system-timers.ts";
 import { DAY_MS, type Issued, issue } from "../../certificates/site.ts";
 import { threeNodes } from "../../client/world.ts";
 
@@ -46,7 +47,7 @@ async function serve(t: Test, ca: string) {
     {
       client,
       clock,
-      timers: world,
+      timers: new SystemTimers(),
       random: world,
       crypto: world.crypto,
       onFault: (error) => t.error(error),

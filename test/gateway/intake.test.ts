@@ -1,5 +1,5 @@
 import t from "tap";
-import { Intake, PASS_CALLS, WAITING_CALLS_MAX } from "../../../src/etcd/server/intake.ts";
+import { Intake, PASS_CALLS, WAITING_CALLS_MAX } from "../../src/gateway/intake.ts";
 
 function setUp() {
   const passEnds: (() => void)[] = [];

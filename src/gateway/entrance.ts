@@ -1,0 +1,90 @@
+import type { FastifyReply, FastifyRequest } from "fastify";
+import { failure, KvdError } from "../base/errors.ts";
+import { VALUE_BYTES_MAX } from "../base/limits.ts";
+import type { Timers } from "../base/seams.ts";
+import { timeoutOf } from "./exchange.ts";
+import type { Route } from "./http/route.ts";
+import { Intake } from "./intake.ts";
+import { type Upload, Uploads } from "./uploads.ts";
+
+/** The requests that begin in one pass of the event loop. The node needs several passes for each write. */
+export const PASS_REQUESTS = 4;
+/** One read of a socket brings this much anyway, so such a body needs no room. */
+const SMALL_BODY_BYTES = 64 * 1024;
+/** The default of the parameter `timeout`. */
+const TIMEOUT_MS = 5_000;
+
+const TOO_MUCH = failure(
+  "overloaded",
+  "not_applied",
+  "more requests wait than this node can take in time; try again later, or send fewer at once",
+);
+
+/** Holds requests back before their bodies are read, because the gateway shares its event loop with the node. */
+export class Entrance {
+  readonly #timers: Timers;
+  readonly #requests: Intake;
+  /** Node reads and discards the body of a refused request. Hundreds of them at once would stall the loop. */
+  readonly #refusals: Intake;
+  readonly #uploads: Uploads;
+  readonly #uploadOf = new WeakMap<FastifyRequest, Upload>();
+
+  constructor(timers: Timers) {
+    this.#timers = timers;
+    this.#requests = new Intake(timers, PASS_REQUESTS);
+    this.#refusals = new Intake(timers, 1);
+    this.#uploads = new Uploads(timers);
+  }
+
+  /** Resolves when the body may be read, or the caller has gone. Rejects with `overloaded` if that would be too late. */
+  async enter(route: Route, sender: string, reply: FastifyReply): Promise<void> {
+    const { request } = reply;
+    await this.#turn(route, sender, request);
+    const bytes = await this.#expectedBytes(route, request);
+    // A body above the route's limit is refused unread.
+    if (bytes <= SMALL_BODY_BYTES || bytes > route.bodyBytesMax || request.socket.destroyed) return;
+    // In a long line every body would begin just before its caller gives up, and all work would be in vain.
+    const waitMs = (timeoutOf(route, request) ?? TIMEOUT_MS) / 2;
+    await new Promise<void>((begin, reject) => {
+      const refuse = () => this.#refusals.add(sender, () => reject(new KvdError(TOO_MUCH)));
+      const upload = { sender, bytes, waitMs, begin, refuse };
+      this.#uploadOf.set(request, upload);
+      reply.raw.once("close", () => {
+        // A change goes on without its caller, so `serve` frees the room of a complete body.
+        if (request.body === undefined) this.#uploads.end(upload);
+        begin();
+      });
+      this.#uploads.add(upload);
+    });
+  }
+
+  /** Runs `work` for a request whose body has arrived, and then frees its room. */
+  serve<Result>(request: FastifyRequest, work: () => Promise<Result>): Promise<Result> {
+    const upload = this.#uploadOf.get(request);
+    if (upload === undefined) return work();
+    this.#uploads.onRead(upload, request.body instanceof Uint8Array ? request.body.length : 0);
+    return work().finally(() => this.#uploads.end(upload));
+  }
+
+  #turn(route: Route, sender: string, request: FastifyRequest): Promise<void> {
+    return new Promise((begin, reject) => {
+      let isLate = false;
+      const timer = this.#timers.after(timeoutOf(route, request) ?? TIMEOUT_MS, () => {
+        isLate = true;
+      });
+      // Each route has its own line, so renewals and health checks do not wait behind data.
+      this.#requests.add(`${route.path} ${sender}`, () => {
+        timer.cancel();
+        if (isLate) reject(new KvdError(TOO_MUCH));
+        else begin();
+      });
+    });
+  }
+
+  /** A body in chunks does not tell its size. It counts as a large value, unless all of it arrives in this pass. */
+  async #expectedBytes({ bodyBytesMax }: Route, { headers, raw }: FastifyRequest): Promise<number> {
+    if (headers["transfer-encoding"] === undefined) return Number(headers["content-length"] ?? 0);
+    await new Promise<void>((resolve) => this.#timers.soon(resolve));
+    return raw.complete ? 0 : Math.min(bodyBytesMax, VALUE_BYTES_MAX);
+  }
+}
