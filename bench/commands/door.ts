@@ -24,7 +24,8 @@ const SETTLE_MS_MAX = 30_000;
 interface Contender {
   readonly cluster: Cluster;
   readonly bystander: CommandLine;
-  readonly library?: CommandLine;
+  /** One process serves the calm load and then the burst, so that neither window pays for compiling the library. */
+  readonly library?: Generator;
 }
 
 interface Result extends LoadResult {
@@ -86,7 +87,8 @@ async function kvdContender(kvd: Kvd): Promise<Contender> {
     env: { KVD_ENDPOINTS: kvd.endpoints.join(), KVD_KEY_FILE: kvd.keyFile, KVD_TIMEOUT: "60s" },
   });
   const { authority } = present(kvd.certificates, "the nodes are encrypted");
-  return { cluster, bystander: [ETCD_GENERATOR, authority, certificate], library: kvd.generator };
+  const library = new Generator(onClientHost(kvd.generator), kvd.directory);
+  return { cluster, bystander: [ETCD_GENERATOR, authority, certificate], library };
 }
 
 /** etcd's members run on the hosts of kvd's nodes, so they use the same certificates. */
@@ -99,15 +101,14 @@ async function measure(contender: Contender, of: UsersLoad, calmTiming: Timing):
   const { cluster } = contender;
   const { name: system, directory } = cluster.system;
   const endpoints = cluster.system.endpoints.join();
-  const start = (command: CommandLine) => new Generator(onClientHost(command), directory);
   const isBurst = of.calm !== undefined;
   // The start is the hardest part of a burst, so all of it is recorded.
   const timing = isBurst ? { warmUpMs: 0, windowMs: calmTiming.warmUpMs + calmTiming.windowMs } : calmTiming;
   if (of.load.op !== "put") await cluster.fill({ ...of.load, op: "put" });
-  const bystander = isBurst ? start(contender.bystander) : undefined;
+  const bystander = isBurst ? new Generator(onClientHost(contender.bystander), directory) : undefined;
   bystander?.send("bystand", { endpoints });
   await bystander?.read();
-  const library = of.isLibrary && contender.library && start(contender.library);
+  const library = of.isLibrary && contender.library;
   const generator = library ?? cluster.generator;
   generator.send("window", { ...of.load, ...timing, endpoints });
   await generator.read(timing.warmUpMs);
@@ -117,7 +118,8 @@ async function measure(contender: Contender, of: UsersLoad, calmTiming: Timing):
   const result: LoadResult = JSON.parse(await generator.read());
   bystander?.mark();
   const seen: BystanderResult | undefined = bystander && JSON.parse(await bystander.read());
-  await Promise.all([bystander?.stop(), library?.stop()]);
+  // A thousand idle clients would disturb the later loads.
+  if (isBurst) await Promise.all([bystander?.stop(), library?.stop()]);
   return {
     ...result,
     system,
