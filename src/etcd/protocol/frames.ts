@@ -24,6 +24,11 @@ export class FrameReader {
     return this.#heldBytes;
   }
 
+  /** The size of the incomplete frame, once `next` has seen its prefix. */
+  get neededBytes(): number {
+    return this.#neededBytes;
+  }
+
   push(chunk: Buffer): void {
     this.#chunks.push(chunk);
     this.#heldBytes += chunk.length;

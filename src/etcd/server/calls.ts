@@ -1,4 +1,5 @@
-import type { Clock } from "../../base/seams.ts";
+import type { Clock, Timers } from "../../base/seams.ts";
+import { Uploads } from "../../gateway/uploads.ts";
 import { equalRights } from "../../kv/access/rights.ts";
 import { CallCounts } from "../metrics/call-counts.ts";
 import type { Fields } from "../protocol/codec.ts";
@@ -35,6 +36,7 @@ export interface CallsOptions {
   readonly node: LocalNode;
   readonly firstRevision: FirstRevision;
   readonly clock: Clock;
+  readonly timers: Timers;
   /** Gets each error that is a bug. */
   readonly onFault: (error: unknown) => void;
 }
@@ -51,7 +53,8 @@ export class Calls {
 
   constructor(options: CallsOptions) {
     this.#options = options;
-    this.#context = { clock: options.clock, node: options.node, counts: this.counts, heldBytes: 0 };
+    const { clock, node, timers } = options;
+    this.#context = { clock, node, counts: this.counts, uploads: new Uploads(timers), heldBytes: 0 };
   }
 
   get count(): number {

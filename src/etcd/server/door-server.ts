@@ -67,7 +67,15 @@ export class DoorServer {
       KV: kvService(options.txnOperationsMax),
       Maintenance: { ...maintenanceService(node, options.version), Snapshot: options.snapshot },
     });
-    const calls = new Calls({ services, callers, node, firstRevision, clock, onFault: options.onFault });
+    const calls = new Calls({
+      services,
+      callers,
+      node,
+      firstRevision,
+      clock,
+      timers: door.timers,
+      onFault: options.onFault,
+    });
     this.#reports = {
       version: options.version,
       healthProblem: (checks) => this.#healthProblem(checks),

@@ -10,6 +10,8 @@ export interface RequestReader {
   readonly heldBytes: number;
   /** The size of the last request, if it came compressed. */
   readonly inflatedBytes?: number;
+  /** The size of the incomplete request, if the transport announces it. */
+  readonly neededBytes?: number;
   push(chunk: Buffer): void;
   /** The next request, if it is complete. */
   next(): unknown;

@@ -129,6 +129,10 @@ class GrpcReader implements RequestReader {
     return this.#frames.inflatedBytes;
   }
 
+  get neededBytes(): number {
+    return this.#frames.neededBytes;
+  }
+
   push(chunk: Buffer): void {
     this.#frames.push(chunk);
   }

@@ -2,6 +2,7 @@ import { once, setMaxListeners } from "node:events";
 import type { Clock } from "../../base/seams.ts";
 import type { Client } from "../../client/client.ts";
 import type { ReadLevel, Requester } from "../../client/options.ts";
+import type { Upload, Uploads } from "../../gateway/uploads.ts";
 import type { CallCounts, MethodCounts } from "../metrics/call-counts.ts";
 import type { Fields } from "../protocol/codec.ts";
 import { EtcdError, etcdError, type GrpcCode, invalid } from "../protocol/errors.ts";
@@ -9,7 +10,14 @@ import type { ResponseHeader } from "../protocol/messages.generated.ts";
 import type { DoorCall } from "../protocol/service.ts";
 import type { DoorCaller } from "./callers.ts";
 import type { HttpExchange, RequestReader } from "./exchange.ts";
-import { HELD_BYTES_MAX, limitFor, REQUEST_MS, SHORT_STALL_MS, STALL_MS } from "./limits.ts";
+import {
+  HELD_BYTES_MAX,
+  limitFor,
+  REQUEST_MS,
+  SHORT_STALL_MS,
+  SMALL_MESSAGE_BYTES_MAX,
+  STALL_MS,
+} from "./limits.ts";
 import type { LocalNode } from "./local-node.ts";
 
 /** What the calls of one door share. */
@@ -17,6 +25,7 @@ export interface CallContext {
   readonly clock: Clock;
   readonly node: LocalNode;
   readonly counts: CallCounts;
+  readonly uploads: Uploads;
   /** The sum over all calls. */
   heldBytes: number;
 }
@@ -46,6 +55,7 @@ export class OpenCall implements DoorCall, Requester {
   #receivingMs: number | undefined;
   #sendingMs: number | undefined;
   #hasResponded = false;
+  #upload: Upload | undefined;
 
   constructor(exchange: HttpExchange, caller: DoorCaller, context: CallContext) {
     this.exchange = exchange;
@@ -138,7 +148,8 @@ export class OpenCall implements DoorCall, Requester {
         try {
           this.#push(chunk, reader);
           const request = reader.next();
-          if (request === undefined) return;
+          if (request === undefined) return this.#awaitRoom(reader.neededBytes ?? 0);
+          if (this.#upload !== undefined) this.#context.uploads.onRead(this.#upload, this.#upload.bytes);
           this.#receive(reader.inflatedBytes ?? 0);
           this.#receivingMs = undefined;
           resolve(request);
@@ -223,7 +234,30 @@ export class OpenCall implements DoorCall, Requester {
     this.#counts.onEnd(code, this.#context.clock.nowMs() - this.#startMs);
     this.#holdRequest(0);
     this.#isOver = true;
+    if (this.#upload !== undefined) this.#context.uploads.end(this.#upload);
     this.#controller?.abort();
+  }
+
+  /**
+   * Leaves the rest of a large request with its caller until it has a turn. Hundreds that arrive side by side would all
+   * be complete only at their deadlines.
+   */
+  #awaitRoom(bytes: number): void {
+    if (bytes <= SMALL_MESSAGE_BYTES_MAX || this.#upload !== undefined) return;
+    const { input, timeoutMs = Number.POSITIVE_INFINITY } = this.exchange;
+    input.pause();
+    this.#upload = {
+      sender: this.sender,
+      bytes,
+      waitMs: Math.min(REQUEST_MS, timeoutMs / 2),
+      begin: () => input.resume(),
+      refuse: () => {
+        this.end(etcdError("overloaded"));
+        // A caller that went on sending would crowd out the others. `expire` resets its stream.
+        input.pause();
+      },
+    };
+    this.#context.uploads.add(this.#upload);
   }
 
   #push(chunk: Buffer, reader: RequestReader): void {

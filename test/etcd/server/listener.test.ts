@@ -27,6 +27,7 @@ import {
   LEADERLESS_MS,
   MESSAGE_BYTES_MAX,
   OPENING_MS,
+  REQUEST_MS,
   SHORT_STALL_MS,
   SILENT_MS,
   STALL_MS,
@@ -34,6 +35,8 @@ import {
 } from "../../../src/etcd/server/limits.ts";
 import { Listener } from "../../../src/etcd/server/listener.ts";
 import { LocalNode, type NodeView } from "../../../src/etcd/server/local-node.ts";
+import type { OpenCall } from "../../../src/etcd/server/open-call.ts";
+import { ROOM_BYTES } from "../../../src/gateway/uploads.ts";
 import { SystemTimers } from "../../../src/io/system-timers.ts";
 import { DAY_MS, issue } from "../../certificates/site.ts";
 import { until } from "../../until.ts";
@@ -99,6 +102,7 @@ async function openDoor(
     node,
     firstRevision: new FirstRevision(client, node),
     clock,
+    timers,
     onFault: (error) => world.faults.push(error),
   });
   const listener = new Listener(
@@ -381,6 +385,30 @@ t.test(
     await t.resolves(etcd.call("KV.Put", {}));
   },
 );
+
+t.test("large requests are read in turn, and refused if theirs comes too late", async (t) => {
+  const { etcd, world, calls, pending, figure, isIdle } = await openDoor(t);
+  const put = (key: string, bytes: number) =>
+    etcd.call("KV.Put", { key: Buffer.from(key), value: new Uint8Array(bytes) }).then(
+      () => "OK",
+      (error: EtcdError) => error.code,
+    );
+  const room = ROOM_BYTES / 2 / 2 ** 20;
+  for (let count = 0; count < room; count++) void put("wait", 2 ** 20);
+  await until("the room is taken", async () => world.calls.length === room);
+  const waits = () => [...pending].filter(({ delayMs }) => delayMs === REQUEST_MS);
+  const late = [put("a", 2 ** 20), put("b", 2 ** 20)];
+  await until("two requests wait", async () => waits().length === 2);
+  t.equal(await put("small", 100_000), "OK");
+  t.ok(figure("held_bytes")! < (room + 0.5) * 2 ** 20, "their bytes stay with the caller");
+  waits()[0]?.action();
+  (world.calls[0] as OpenCall).end(undefined);
+  t.same(await Promise.all(late), ["Unavailable", "OK"]);
+  for (const call of world.calls) (call as OpenCall).end(undefined);
+  world.nowMs += SHORT_STALL_MS + 1;
+  calls.sweep();
+  await isIdle();
+});
 
 t.test("a crowded door soon drops the calls that stall, and keeps the others", async (t) => {
   const { etcd, world, calls, figure } = await openDoor(t);
