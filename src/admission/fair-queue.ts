@@ -13,7 +13,7 @@ const SWEEP_MS = 50;
 /** A refusal leaves this long before the deadline, so that the caller learns that nothing has happened. */
 const NOTICE_MS = 2 * SWEEP_MS;
 /** A wait of this length counts as overload. */
-const OVERLOAD_MS = 500;
+export const OVERLOAD_MS = 500;
 /** A sender with fewer requests than this, of which none waits, is light. Its small requests start at once. */
 export const LIGHT = { openMax: 8, costMax: 8 * REQUEST_COST };
 /** This many urgent requests of a connection start at once, and take no room in the window. Further ones are a flood. */

@@ -445,6 +445,11 @@ export class Client {
     return this.#ranges.page(options);
   }
 
+  /** For a gateway: call when a request of `sender` has waited `waitedMs` before it reached this client. */
+  noteWait(sender: string, waitedMs: number): void {
+    this.#dispatcher.noteWait(sender, waitedMs);
+  }
+
   /** For the etcd door: a page of unsharded keys, together with a count and the revisions that may be read. */
   listPage(query: ListQuery, options: ReadOptions = {}): Promise<ListPage> {
     return listPage({ ...this.#system, caller: this.#caller, dispatcher: this.#dispatcher }, query, options);

@@ -1,7 +1,8 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { failure, KvdError } from "../base/errors.ts";
 import { VALUE_BYTES_MAX } from "../base/limits.ts";
-import type { Timers } from "../base/seams.ts";
+import type { Clock, Timers } from "../base/seams.ts";
+import type { Client } from "../client/client.ts";
 import { timeoutOf } from "./exchange.ts";
 import type { Route } from "./http/route.ts";
 import { Intake } from "./intake.ts";
@@ -20,17 +21,24 @@ const TOO_MUCH = failure(
   "more requests wait than this node can take in time; try again later, or send fewer at once",
 );
 
+interface EntranceServices {
+  readonly client: Client;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
 /** Holds requests back before their bodies are read, because the gateway shares its event loop with the node. */
 export class Entrance {
-  readonly #timers: Timers;
+  readonly #services: EntranceServices;
   readonly #requests: Intake;
   /** Node reads and discards the body of a refused request. Hundreds of them at once would stall the loop. */
   readonly #refusals: Intake;
   readonly #uploads: Uploads;
   readonly #uploadOf = new WeakMap<FastifyRequest, Upload>();
 
-  constructor(timers: Timers) {
-    this.#timers = timers;
+  constructor(services: EntranceServices) {
+    const { timers } = services;
+    this.#services = services;
     this.#requests = new Intake(timers, PASS_REQUESTS);
     this.#refusals = new Intake(timers, 1);
     this.#uploads = new Uploads(timers);
@@ -68,14 +76,13 @@ export class Entrance {
 
   #turn(route: Route, sender: string, request: FastifyRequest): Promise<void> {
     return new Promise((begin, reject) => {
-      let isLate = false;
-      const timer = this.#timers.after(timeoutOf(route, request) ?? TIMEOUT_MS, () => {
-        isLate = true;
-      });
+      const { clock, client } = this.#services;
+      const sinceMs = clock.nowMs();
       // Each route has its own line, so renewals and health checks do not wait behind data.
       this.#requests.add(`${route.path} ${sender}`, () => {
-        timer.cancel();
-        if (isLate) reject(new KvdError(TOO_MUCH));
+        const waitedMs = clock.nowMs() - sinceMs;
+        client.noteWait(sender, waitedMs);
+        if (waitedMs > (timeoutOf(route, request) ?? TIMEOUT_MS)) reject(new KvdError(TOO_MUCH));
         else begin();
       });
     });
@@ -84,7 +91,7 @@ export class Entrance {
   /** A body in chunks does not tell its size. It counts as a large value, unless all of it arrives in this pass. */
   async #expectedBytes({ bodyBytesMax }: Route, { headers, raw }: FastifyRequest): Promise<number> {
     if (headers["transfer-encoding"] === undefined) return Number(headers["content-length"] ?? 0);
-    await new Promise<void>((resolve) => this.#timers.soon(resolve));
+    await new Promise<void>((resolve) => this.#services.timers.soon(resolve));
     return raw.complete ? 0 : Math.min(bodyBytesMax, VALUE_BYTES_MAX);
   }
 }

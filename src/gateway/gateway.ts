@@ -69,7 +69,7 @@ export interface GatewayServices {
   /** The gateway does not close it. */
   readonly client: Client;
   readonly timers: Timers;
-  readonly clock: Pick<Clock, "wallMs">;
+  readonly clock: Clock;
   readonly random: Random;
   readonly crypto: Pick<Crypto, "sha256">;
   readonly authenticate: Authenticate;
@@ -90,7 +90,7 @@ export class Gateway {
 
   constructor(options: GatewayOptions, services: GatewayServices) {
     this.#services = services;
-    this.#entrance = new Entrance(services.timers);
+    this.#entrance = new Entrance(services);
     // Every open request listens to this signal. Node would warn of a leak from the eleventh on.
     setMaxListeners(0, this.#stopping.signal);
     const metrics = new ProcessMetrics();

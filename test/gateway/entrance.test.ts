@@ -92,7 +92,7 @@ t.test("a request whose turn comes after its timeout is refused", async (t) => {
   await until(() => seen.arrived === 3 * PASS_REQUESTS);
   world.stall(2_000);
   t.match((await world.resolve(answers)).at(-1)?.json(), { status: 503, code: "overloaded" });
-  t.equal(seen.begun.length, 2 * PASS_REQUESTS);
+  t.equal(seen.begun.length, PASS_REQUESTS);
 });
 
 t.test("a body in chunks waits for room, unless it has arrived whole", async (t) => {

@@ -119,6 +119,10 @@ export class Dispatcher implements LinksHandler {
     return call;
   }
 
+  noteWait(sender: string, waitedMs: number): void {
+    this.#backlog.noteWait(sender, waitedMs);
+  }
+
   /** Ends a call whose caller has lost interest; `reason` goes into the message. */
   abandon(call: Call, reason: string): void {
     if (call.phase.kind === "settled") return;

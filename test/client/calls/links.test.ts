@@ -247,3 +247,21 @@ t.test(
     client.close();
   },
 );
+
+t.test("a long wait before a gateway's client is reported to its node, once in a second", async (t) => {
+  const { world, nodes } = threeNodes();
+  const client = world.client();
+  await world.resolve(client.put("a", "1"));
+  nodes[0].intercept = ({ kind }) => (kind === "mutate" ? "drop" : undefined);
+  client.put("a", "2").catch(() => undefined);
+  for (let count = 0; count < 15; count++) {
+    client.noteWait("hog", 600);
+    client.noteWait("light", 100);
+    await world.run(100);
+  }
+  const blamed = nodes[0].received.flatMap(
+    (request) => (request.kind === "ping" && request.overloadedBy) || [],
+  );
+  t.same(blamed, ["hog", "hog"]);
+  client.close();
+});

@@ -20,7 +20,7 @@ const ADMITTED = /^400 /;
 async function serve(t: Test, ca: string) {
   const { world } = threeNodes();
   const client = world.client({ endpoints: [world.nodes[0]!.address] });
-  const clock = { days: 0, wallMs: (): number => Date.now() + clock.days * DAY_MS };
+  const clock = { days: 0, nowMs: () => 0, wallMs: (): number => Date.now() + clock.days * DAY_MS };
   const stored = { role: "admin", prefix: Buffer.of(), verifier: Buffer.of(1), former: undefined } as const;
   let sweep = (): void => {};
   const authenticator = new Authenticator({
