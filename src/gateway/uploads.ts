@@ -2,7 +2,7 @@ import type { Timer, Timers } from "../base/seams.ts";
 
 /** The bytes of large bodies that may be under way. One sender gets half, so that there is room for the others. */
 export const ROOM_BYTES = 16 * 2 ** 20;
-/** A body that takes longer to arrive gives its room up until it is complete, so that a slow sender blocks nobody. */
+/** A body that takes longer to arrive gives its room up until it is complete, so that a slow sender blocks no other. */
 export const READING_MS = 500;
 /** A request that takes longer gives its room up, too: it may be waiting for a lock. */
 export const SERVING_MS = 5_000;
