@@ -12,7 +12,7 @@ import {
   slot,
 } from "../../../src/base/ids.ts";
 import { EVENT_ROW_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../../src/base/limits.ts";
-import type { Batch, Operation } from "../../../src/kv/command.ts";
+import type { Operation } from "../../../src/kv/command.ts";
 import { encodeBindings } from "../../../src/kv/exactly-once/bindings.ts";
 import { Machine } from "../../../src/kv/machine.ts";
 import { keyHash } from "../../../src/kv/memtable/key-index.ts";
@@ -47,7 +47,9 @@ class Replica {
     const puts = takesShortcut ? scanFastPuts(bytes) : undefined;
     const fast = puts && this.#machine.applyFast(this.#slot, puts, this.#overlay);
     if (fast !== undefined) this.shortcuts++;
-    const { effects, outcomes } = fast ?? this.#machine.apply(this.#slot, decodeBatch(bytes) as Batch);
+    const batch = decodeBatch(bytes);
+    if (typeof batch === "string") throw new Error(`the batch is malformed: ${batch}`);
+    const { effects, outcomes } = fast ?? this.#machine.apply(this.#slot, batch);
     this.#overlay.add(effects);
     this.#hash = this.#hasher.extend(this.#hash, effects);
     this.#slot = offsetSlot(this.#slot, 1);
@@ -110,9 +112,9 @@ const someOther = fc.oneof(
   fc.constantFrom<Operation>(
     putOf(new Uint8Array(0), text("v")),
     putOf(new Uint8Array(KEY_BYTES_MAX + 1), text("v")),
-    putOf(text("k"), new Uint8Array(VALUE_BYTES_MAX + 1)),
   ),
 );
+const tooLongPut = fc.constant<Operation>(putOf(text("k"), new Uint8Array(VALUE_BYTES_MAX + 1)));
 
 /** `back` and `unacknowledged` count from the client's next sequence, so some commands are repeats or come too late. */
 const someCommand = (operation: fc.Arbitrary<Operation>) =>
@@ -126,8 +128,10 @@ const someCommand = (operation: fc.Arbitrary<Operation>) =>
 
 const someSlot = fc.record({
   commands: fc.oneof(
-    { weight: 2, arbitrary: fc.array(someCommand(somePut), { maxLength: 12 }) },
-    fc.array(someCommand(fc.oneof(somePut, someOther)), { maxLength: 4 }),
+    { weight: 20, arbitrary: fc.array(someCommand(somePut), { maxLength: 12 }) },
+    { weight: 10, arbitrary: fc.array(someCommand(fc.oneof(somePut, someOther)), { maxLength: 4 }) },
+    // A leader gives such a command a slot of its own. Three of them would exceed the limit of a message.
+    { weight: 1, arbitrary: fc.tuple(someCommand(tooLongPut)) },
   ),
   laterMs: fc.constantFrom(0, 1, 1000, 100_000),
   round: fc.constantFrom(1, 2, 2, 2),
