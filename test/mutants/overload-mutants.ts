@@ -3,6 +3,7 @@ import { FairQueue } from "../../src/admission/fair-queue.ts";
 import { Share } from "../../src/admission/share.ts";
 import { Window } from "../../src/admission/window.ts";
 import { Links } from "../../src/client/calls/links.ts";
+import { LateAccepts } from "../../src/node/members/late-accepts.ts";
 import { Entrance } from "../../src/node/requests/entrance.ts";
 import { Reads } from "../../src/node/requests/reads/reads.ts";
 import { SlowDisk } from "../../src/paxos/leader/slow-disk.ts";
@@ -71,6 +72,12 @@ const RULES: readonly Omit<Mutant, "invariants">[] = [
     breaks: "a node answers all its reads before it does anything else",
     detectors: [TRIAL],
     apply: () => overrideGetter(Reads.prototype, "isTurnSpent", () => false),
+  },
+  {
+    name: "late-follower-must-fetch",
+    breaks: "a leader withdraws each Accept as soon as its slot is chosen",
+    detectors: [testFile("node/members/late-accepts")],
+    apply: () => override(LateAccepts.prototype, "comingFrom", () => () => Number.POSITIVE_INFINITY),
   },
   {
     name: "backlog-stays-secret",

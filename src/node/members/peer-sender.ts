@@ -15,6 +15,7 @@ import { encodeRest } from "../../wire/members/rest-codec.ts";
 import { encodeSnapshotMessage, type SnapshotMessage } from "../../wire/members/snapshot-codec.ts";
 import type { GroupContext } from "../group-context.ts";
 import type { Agreement } from "./agreement.ts";
+import { LateAccepts } from "./late-accepts.ts";
 import type { EncodedMessage } from "./spare-followers.ts";
 import { SpareFollowers } from "./spare-followers.ts";
 
@@ -26,12 +27,15 @@ export class PeerSender {
   readonly #context: GroupContext;
   readonly #agreement: Pick<Agreement, "toTell" | "isSetAside">;
   readonly spare: SpareFollowers;
+  /** Only home has them, because the links have no memory to spare for each of many groups. */
+  readonly #late: LateAccepts | undefined;
   /** One past the highest slot that this process has written to its disk. Heartbeats report it. */
   durableEnd = 0;
 
   constructor(context: GroupContext, agreement: Pick<Agreement, "toTell" | "isSetAside">) {
     this.#context = context;
     this.#agreement = agreement;
+    this.#late = context.group === GROUP_ZERO ? new LateAccepts() : undefined;
     this.spare = new SpareFollowers(context.groupRoster, (to, encoded) => this.#post(to, encoded));
   }
 
@@ -53,6 +57,7 @@ export class PeerSender {
     });
     const encoded = { message, payload };
     const nowMs = clock.nowMs();
+    if (message.kind === "accept") this.#late?.add(message, nowMs);
     for (const node of to) this.spare.send(node, encoded, nowMs);
   }
 
@@ -85,13 +90,20 @@ export class PeerSender {
     }
   }
 
-  /** Stops retransmitting messages about chosen slots or old ballots. A member that lacks a slot fetches it. */
+  /** Whether this slot's Accept is on its way to the member, so that a page would only bring it twice. */
+  isComing(to: NodeId, wanted: Slot): boolean {
+    return this.#late !== undefined && wanted >= this.#late.comingFrom(to, this.#context.peers.linkTo(to));
+  }
+
+  /** Stops retransmitting messages about old ballots, and about chosen slots after their grace. A member that lacks a slot fetches it. */
   withdraw({ promised, chosen }: Pick<ReplicaView, "promised" | "chosen">): void {
-    const { transport, groupRoster, peers } = this.#context;
+    const { transport, groupRoster, peers, group, clock } = this.#context;
+    this.#late?.expire(promised, clock.nowMs());
     for (const { id } of groupRoster.members) {
       const link = peers.linkTo(id);
-      if (link !== undefined)
-        transport.withdraw(link, { channel: this.#context.group, epoch: promised, position: chosen });
+      if (link === undefined) continue;
+      const position = Math.min(chosen, this.#late?.comingFrom(id, link) ?? chosen);
+      transport.withdraw(link, { channel: group, epoch: promised, position });
     }
   }
 
@@ -101,8 +113,10 @@ export class PeerSender {
     const link = this.#countedLink(to, payload);
     if (link === undefined) return;
     if (message.kind === "heartbeat" || message.kind === "heartbeat-ack")
-      transport.sendDatagram(link, payload);
-    else transport.sendMessage(link, payload, subjectOf(this.#context.group, message));
+      return void transport.sendDatagram(link, payload);
+    const isTaken = transport.sendMessage(link, payload, subjectOf(this.#context.group, message));
+    if (message.kind === "accept") this.#late?.onAccept(to, link, message, isTaken);
+    if (message.kind === "chosen") this.#late?.onPage(to, link, message);
   }
 
   /** The link to a member, if there is one. Counts the payload as sent over it, or as unsent. */

@@ -63,6 +63,8 @@ export class CatchUp {
     }
     const isStalled = this._stalledAt === log.learned;
     this._stalledAt = log.learned;
+    // A leader does not answer while the slot's Accept is on its way.
+    if (this._state.kind === "asking" && !this._isMissing(this._state.wanted)) this._state = IDLE;
     if (this._state.kind === "asking") {
       if (nowMs - this._state.sentMs < ANSWER_MS) return;
       this._avoid = this._state.peer;
@@ -116,10 +118,14 @@ export class CatchUp {
    * truncated it, because then it will become available again.
    */
   private _noteUnavailable(wanted: Slot): void {
-    const { log, peers } = this._deps;
-    if (!peers.isAnyTruncatedAbove(wanted)) return;
-    const isMissing = (slot: Slot): boolean => slot === log.learned || log.isDamaged(slot);
-    this._unavailable = [...this._unavailable.filter((slot) => slot !== wanted && isMissing(slot)), wanted];
+    if (!this._deps.peers.isAnyTruncatedAbove(wanted)) return;
+    const others = this._unavailable.filter((slot) => slot !== wanted && this._isMissing(slot));
+    this._unavailable = [...others, wanted];
+  }
+
+  private _isMissing(slot: Slot): boolean {
+    const { log } = this._deps;
+    return slot === log.learned || log.isDamaged(slot);
   }
 
   /** True when the page brought anything new. */

@@ -59,6 +59,18 @@ t.test("a silent or unhelpful member is passed over for another", async (t) => {
   t.same(again[0]?.to, [n(2)]);
 });
 
+t.test("once a wanted slot has come in another way, the next gap is fetched without a time-out", async (t) => {
+  const bench = new Bench();
+  tell(bench, 2, 5);
+  bench.run(20);
+  tell(bench, 3, 5);
+  bench.receive(3, page(1, 1, 5));
+  const asked = bench
+    .run(30)
+    .flatMap(({ messages }) => messages.filter(({ message }) => message.kind === "fetch"));
+  t.match(asked, [{ message: { from: s(2) } }]);
+});
+
 t.test("a late, repeated or overlapping page does no harm", async (t) => {
   const bench = new Bench();
   bench.receive(2, page(1, 3, 9));
