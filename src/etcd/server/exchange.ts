@@ -10,8 +10,8 @@ export interface RequestReader {
   readonly heldBytes: number;
   /** The size of the last request, if it came compressed. */
   readonly inflatedBytes?: number;
-  /** The size of the incomplete request, if the transport announces it. */
-  readonly neededBytes?: number;
+  /** The expected size of the incomplete request. */
+  readonly neededBytes: number;
   push(chunk: Buffer): void;
   /** The next request, if it is complete. */
   next(): unknown;
@@ -26,6 +26,8 @@ export interface HttpExchange {
   readonly needsLeader: boolean;
   readonly timeoutMs: number | undefined;
   readonly input: Readable;
+  /** Whether a caller that is still sending reads no answer until the door has taken all of its request. */
+  readonly sendsAllFirst: boolean;
   /** Emits `close` when the exchange is over, for whichever reason. */
   readonly output: Writable;
   reader(messageBytesMax: number): RequestReader;

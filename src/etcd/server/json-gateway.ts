@@ -12,7 +12,7 @@ import type { Peer } from "./callers.ts";
 import type { Calls } from "./calls.ts";
 import { type HttpExchange, type RequestReader, timeoutMsOf } from "./exchange.ts";
 import { type HealthChecks, healthChecksOf } from "./health.ts";
-import { PARTS_MAX } from "./limits.ts";
+import { PARTS_MAX, SMALL_MESSAGE_BYTES_MAX } from "./limits.ts";
 import { unimplemented } from "./unimplemented.ts";
 
 const BY_PATH = new Map(METHODS.flatMap((method) => method.jsonPaths.map((path) => [path, method] as const)));
@@ -126,6 +126,7 @@ class JsonExchange implements HttpExchange {
   readonly timeoutMs: number | undefined;
   readonly input: HttpRequest;
   readonly output: HttpResponse;
+  readonly sendsAllFirst = true;
   readonly emptyRequest: Fields;
 
   constructor(request: HttpRequest, response: HttpResponse, peer: Peer, method: Method<MessageName>) {
@@ -142,8 +143,13 @@ class JsonExchange implements HttpExchange {
   }
 
   reader(messageBytesMax: number): RequestReader {
+    const length = this.input.headers["content-length"];
     // Base64 needs four bytes for three.
-    return new JsonReader(this.method.request, 1.5 * messageBytesMax);
+    return new JsonReader(
+      this.method.request,
+      1.5 * messageBytesMax,
+      length === undefined ? undefined : Number(length),
+    );
   }
 
   encode(response: Fields): Buffer {
@@ -190,15 +196,23 @@ class JsonReader implements RequestReader {
   heldBytes = 0;
   readonly #name: MessageName;
   readonly #bytesMax: number;
+  readonly #announcedBytes: number | undefined;
   /** The beginning of the next object, which was scanned, and the bytes after that. */
   #scanned: Buffer[] = [];
   #rest: Buffer = Buffer.alloc(0);
   #depth = 0;
   #place: "outside" | "string" | "escape" = "outside";
 
-  constructor(name: MessageName, bytesMax: number) {
+  constructor(name: MessageName, bytesMax: number, announcedBytes: number | undefined) {
     this.#name = name;
     this.#bytesMax = bytesMax;
+    this.#announcedBytes = announcedBytes;
+  }
+
+  /** A body in chunks does not tell its size. Once it is no longer small, it counts as the largest. */
+  get neededBytes(): number {
+    const guess = this.heldBytes > SMALL_MESSAGE_BYTES_MAX ? this.#bytesMax : 0;
+    return Math.min(this.#bytesMax, this.#announcedBytes ?? guess);
   }
 
   push(chunk: Buffer): void {

@@ -148,8 +148,8 @@ export class OpenCall implements DoorCall, Requester {
         try {
           this.#push(chunk, reader);
           const request = reader.next();
-          if (request === undefined) return this.#awaitRoom(reader.neededBytes ?? 0);
-          if (this.#upload !== undefined) this.#context.uploads.onRead(this.#upload, this.#upload.bytes);
+          if (request === undefined) return this.#awaitRoom(reader.neededBytes);
+          if (this.#upload !== undefined) this.#context.uploads.onRead(this.#upload, this.#requestBytes);
           this.#receive(reader.inflatedBytes ?? 0);
           this.#receivingMs = undefined;
           resolve(request);
@@ -244,7 +244,7 @@ export class OpenCall implements DoorCall, Requester {
    */
   #awaitRoom(bytes: number): void {
     if (bytes <= SMALL_MESSAGE_BYTES_MAX || this.#upload !== undefined) return;
-    const { input, timeoutMs = Number.POSITIVE_INFINITY } = this.exchange;
+    const { input, sendsAllFirst, timeoutMs = Number.POSITIVE_INFINITY } = this.exchange;
     input.pause();
     this.#upload = {
       sender: this.sender,
@@ -254,7 +254,7 @@ export class OpenCall implements DoorCall, Requester {
       refuse: () => {
         this.end(etcdError("overloaded"));
         // A caller that went on sending would crowd out the others. `expire` resets its stream.
-        input.pause();
+        if (!sendsAllFirst) input.pause();
       },
     };
     this.#context.uploads.add(this.#upload);

@@ -410,6 +410,26 @@ t.test("large requests are read in turn, and refused if theirs comes too late", 
   await isIdle();
 });
 
+t.test("large requests in JSON wait in the same line, whether they tell their size or not", async (t) => {
+  const { etcd, post, world, pending, isIdle } = await openDoor(t);
+  const room = ROOM_BYTES / 2 / 2 ** 20;
+  const value = Buffer.alloc(2 ** 20);
+  for (let count = 0; count < room; count++) void etcd.call("KV.Put", { key: Buffer.from("wait"), value });
+  await until("the room is taken", async () => world.calls.length === room);
+  const waits = () => [...pending].filter(({ delayMs }) => delayMs === REQUEST_MS);
+  const body = JSON.stringify({ value: value.toString("base64") });
+  const sized = post("/v3/kv/put", body);
+  await until("the first request waits", async () => waits().length === 1);
+  const chunked = post("/v3/kv/put", body, { "transfer-encoding": "chunked" });
+  await until("the second one waits", async () => waits().length === 2);
+  t.match(await answerOf(post("/v3/kv/put", "{}")), /^200/);
+  waits()[0]?.action();
+  t.match(await answerOf(sized), /^503/);
+  for (const call of world.calls) (call as OpenCall).end({});
+  t.match(await answerOf(chunked), /^200/);
+  await isIdle();
+});
+
 t.test("a crowded door soon drops the calls that stall, and keeps the others", async (t) => {
   const { etcd, world, calls, figure } = await openDoor(t);
   etcd.stream("Watch.Watch");
