@@ -86,12 +86,12 @@ export class Share<Item extends { readonly cost: number }> {
     for (const child of this.children.values()) yield* child.lines();
   }
 
-  /** Forgets the shares below that have no open item. */
+  /** Forgets the shares below that have no item, whether open or skipping. */
   prune(): void {
     if (this.waitingCost === 0) while (this.#turns.size > 0) this.shift();
     for (const [key, child] of this.children) {
-      if (child.open === 0) this.children.delete(key);
-      else child.prune();
+      child.prune();
+      if (child.open + child.skipping + child.children.size === 0) this.children.delete(key);
     }
   }
 

@@ -169,6 +169,15 @@ t.test("urgent jobs start at once beside a full window, and take no room in it",
   t.equal(bench.underWay.length, 2 * URGENT_MAX + data, "each connection has its own bound");
 });
 
+t.test("the bound of urgent jobs holds while they stay unanswered for seconds", async (t) => {
+  const bench = new Bench();
+  bench.add(URGENT_MAX, { isUrgent: true });
+  bench.pass(1_000);
+  bench.add(100, { sender: "b" });
+  bench.add(URGENT_MAX, { isUrgent: true });
+  t.equal(bench.underWay.filter(({ isUrgent }) => isUrgent).length, URGENT_MAX);
+});
+
 t.test("a flood of urgent jobs shares its connection's part with the data, and takes no other", async (t) => {
   const bench = new Bench();
   bench.add(2000);
