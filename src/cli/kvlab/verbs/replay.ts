@@ -104,7 +104,7 @@ async function replay(run: Run): Promise<ExitCode> {
       transcriptText({ members, width: widthFor(Object.keys(members).length) }, window.lines),
       window.lines.length === 0 && stretch !== undefined && page === undefined ? emptyText(outcome) : "",
       failure === undefined
-        ? cleanText(outcome, (stretch ?? page) !== undefined)
+        ? cleanText(outcome, (stretch ?? page) === undefined ? adviceFor(window.lines) : "")
         : `\n${failureText(failure)}`,
     ],
   });
@@ -143,8 +143,12 @@ function emptyText({ virtualMs }: SeedOutcome): string {
   return `nothing was recorded there: the run goes from 0 to ${virtualMs.toFixed(0)} ms\n`;
 }
 
-function cleanText({ seed, virtualMs, events, operations }: SeedOutcome, isShown: boolean): string {
-  const advice = isShown ? "" : "; above is its last second, --from MS --to MS shows another part";
+function adviceFor(lastSecond: readonly TraceLine[]): string {
+  const shown = lastSecond.length === 0 ? "nothing happened in its last second" : "above is its last second";
+  return `; ${shown}, --from MS --to MS shows another part`;
+}
+
+function cleanText({ seed, virtualMs, events, operations }: SeedOutcome, advice: string): string {
   return `seed ${seed}: nothing was broken in ${virtualMs.toFixed(0)} ms, ${events} events, ${operations} operations${advice}\n`;
 }
 
