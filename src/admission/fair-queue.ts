@@ -13,7 +13,7 @@ const SWEEP_MS = 50;
 /** A refusal leaves this long before the deadline, so that the caller learns that nothing has happened. */
 const NOTICE_MS = 2 * SWEEP_MS;
 /** A wait of this length counts as overload. */
-export const OVERLOAD_MS = 500;
+const OVERLOAD_MS = 500;
 /** A sender with fewer requests than this, of which none waits, is light. Its small requests start at once. */
 export const LIGHT = { openMax: 8, costMax: 8 * REQUEST_COST };
 /** This many urgent requests of a connection start at once, and take no room in the window. Further ones are a flood. */
@@ -148,6 +148,11 @@ export class FairQueue<Work extends Job> {
     }
   }
 
+  /** A wait before this queue is overload too. Senders take turns there, so only a heavy one waits long. */
+  noteWait(sender: string, waitedMs: number): void {
+    if (waitedMs >= OVERLOAD_MS) this.#period.lateSender = sender;
+  }
+
   /** Call often. Once in each second of overload, returns the sender with the most waiting work. */
   tick(nowMs: number): string | undefined {
     const period = this.#period;
@@ -155,7 +160,7 @@ export class FairQueue<Work extends Job> {
     else if (nowMs - this.#sweptMs >= SWEEP_MS) this.#sweep(nowMs);
     if (nowMs - period.sinceMs < PERIOD_MS) return undefined;
     this.#turnOver(nowMs);
-    return period.wasSlow ? this.#heaviestSender() : undefined;
+    return (period.wasSlow ? this.#heaviestSender() : undefined) ?? period.lateSender;
   }
 
   #start(place: Place<Work>, nowMs: number): void {
@@ -227,8 +232,10 @@ interface Period {
   wasEmpty: boolean;
   wasFull: boolean;
   wasSlow: boolean;
+  /** The last sender that has waited too long before it reached this queue. */
+  lateSender: string | undefined;
 }
 
 function newPeriod(sinceMs: number): Period {
-  return { sinceMs, startedCost: 0, wasEmpty: false, wasFull: false, wasSlow: false };
+  return { sinceMs, startedCost: 0, wasEmpty: false, wasFull: false, wasSlow: false, lateSender: undefined };
 }

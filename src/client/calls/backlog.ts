@@ -1,7 +1,7 @@
 import { costOf, isUrgent } from "../../admission/cost.ts";
-import { FairQueue, type JobHandler, OVERLOAD_MS } from "../../admission/fair-queue.ts";
+import { FairQueue, type JobHandler } from "../../admission/fair-queue.ts";
 import type { Failure } from "../../base/errors.ts";
-import type { GroupId } from "../../base/ids.ts";
+import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import type { Requester } from "../options.ts";
@@ -9,7 +9,6 @@ import type { Attempt, Call } from "./call.ts";
 
 /** A gateway or a door has room for no more calls, so the queue must turn a heavy sender away before that. */
 const PROXIED_CALLS_MAX = 16_384;
-const REPORT_MS = 1_000;
 
 /**
  * The calls that wait until earlier ones are answered. This is how a sender feels back pressure, and it keeps the links
@@ -22,10 +21,6 @@ export class Backlog {
   readonly #queues = new Map<GroupId, FairQueue<Attempt>>();
   /** The requesters that have had an answer while others waited. */
   readonly #begun = new WeakSet<Requester>();
-
-  /** The last sender that has waited too long before it reached this client, and when one was last reported. */
-  #lateSender: string | undefined;
-  #reportedMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock, handler: JobHandler<Call>) {
     this.#clock = clock;
@@ -78,9 +73,8 @@ export class Backlog {
     this.#queueOf(place.job.group).end(place, answerBytes);
   }
 
-  /** A wait before this client is overload too. Senders take turns there, so only a heavy one waits long. */
   noteWait(sender: string, waitedMs: number): void {
-    if (waitedMs >= OVERLOAD_MS) this.#lateSender = sender;
+    this.#queueOf(GROUP_ZERO).noteWait(sender, waitedMs);
   }
 
   /** Starts the calls for which there is room now. */
@@ -93,11 +87,6 @@ export class Backlog {
     for (const queue of this.#queues.values()) {
       const heaviest = queue.tick(nowMs);
       if (heaviest !== undefined) onOverload(heaviest);
-    }
-    if (this.#lateSender !== undefined && nowMs - this.#reportedMs >= REPORT_MS) {
-      onOverload(this.#lateSender);
-      this.#lateSender = undefined;
-      this.#reportedMs = nowMs;
     }
     this.run();
   }

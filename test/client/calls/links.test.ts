@@ -254,7 +254,7 @@ t.test("a long wait before a gateway's client is reported to its node, once in a
   await world.resolve(client.put("a", "1"));
   nodes[0].intercept = ({ kind }) => (kind === "mutate" ? "drop" : undefined);
   client.put("a", "2").catch(() => undefined);
-  for (let count = 0; count < 15; count++) {
+  for (let count = 0; count < 25; count++) {
     client.noteWait("hog", 600);
     client.noteWait("light", 100);
     await world.run(100);
