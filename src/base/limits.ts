@@ -205,6 +205,8 @@ export const SNAPSHOT_BYTES_PER_SECOND = 32 * MIB;
 /** A storage step that takes longer than this counts as a failed disk, and the process stops. */
 export const STORAGE_HANG_MS = 10_000;
 
+/** The timeout of a request, unless its caller gives one. */
+export const DEFAULT_TIMEOUT_MS = 5_000;
 /** A request is refused when its deadline is further ahead than this in cluster time. */
 export const DEADLINE_AHEAD_MS_MAX = 15 * 60_000;
 /**

@@ -1,6 +1,6 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { failure, KvdError } from "../base/errors.ts";
-import { VALUE_BYTES_MAX } from "../base/limits.ts";
+import { DEFAULT_TIMEOUT_MS, VALUE_BYTES_MAX } from "../base/limits.ts";
 import type { Clock, Timers } from "../base/seams.ts";
 import type { Client } from "../client/client.ts";
 import { timeoutOf } from "./exchange.ts";
@@ -12,8 +12,6 @@ import { type Upload, Uploads } from "./uploads.ts";
 export const PASS_REQUESTS = 4;
 /** One read of a socket brings this much anyway, so such a body needs no room. */
 const SMALL_BODY_BYTES = 64 * 1024;
-/** The default of the parameter `timeout`. */
-const TIMEOUT_MS = 5_000;
 
 const TOO_MUCH = failure(
   "overloaded",
@@ -52,7 +50,7 @@ export class Entrance {
     // A body above the route's limit is refused unread.
     if (bytes <= SMALL_BODY_BYTES || bytes > route.bodyBytesMax || request.socket.destroyed) return;
     // In a long line every body would begin just before its caller gives up, and all work would be in vain.
-    const waitMs = (timeoutOf(route, request) ?? TIMEOUT_MS) / 2;
+    const waitMs = (timeoutOf(route, request) ?? DEFAULT_TIMEOUT_MS) / 2;
     await new Promise<void>((begin, reject) => {
       const refuse = () => this.#refusals.add(sender, () => reject(new KvdError(TOO_MUCH)));
       const upload = { sender, bytes, waitMs, begin, refuse };
@@ -82,7 +80,7 @@ export class Entrance {
       this.#requests.add(`${route.path} ${sender}`, () => {
         const waitedMs = clock.nowMs() - sinceMs;
         client.noteWait(sender, waitedMs);
-        if (waitedMs > (timeoutOf(route, request) ?? TIMEOUT_MS)) reject(new KvdError(TOO_MUCH));
+        if (waitedMs > (timeoutOf(route, request) ?? DEFAULT_TIMEOUT_MS)) reject(new KvdError(TOO_MUCH));
         else begin();
       });
     });

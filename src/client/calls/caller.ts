@@ -1,6 +1,6 @@
 import { KvdError } from "../../base/errors.ts";
 import type { GroupId } from "../../base/ids.ts";
-import { DEADLINE_AHEAD_MS_MAX, SOURCE_CHARACTERS_MAX } from "../../base/limits.ts";
+import { DEADLINE_AHEAD_MS_MAX, DEFAULT_TIMEOUT_MS, SOURCE_CHARACTERS_MAX } from "../../base/limits.ts";
 import type { Clock } from "../../base/seams.ts";
 import { narrowed, type Rights, senderName } from "../../kv/access/rights.ts";
 import type { Operation, Result } from "../../kv/command.ts";
@@ -18,7 +18,6 @@ import type { Target } from "./target.ts";
 import { executorOf } from "./target.ts";
 import type { Writer } from "./writer.ts";
 
-const TIMEOUT_MS = 5_000;
 /** A node would drop a request with a much longer name. No principal's id and serial need so many. */
 const NAME_CHARACTERS_MAX = 96;
 /** Leaves a margin, because this client's estimate of cluster time may be ahead. */
@@ -55,7 +54,7 @@ export class Caller {
 
   constructor(session: ClientSession) {
     this.#session = session;
-    this.timeoutMs = session.options.timeoutMs ?? TIMEOUT_MS;
+    this.timeoutMs = session.options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
     const { dispatcher, writer } = session;
     this.#exchangeDeps = {
       dispatcher,

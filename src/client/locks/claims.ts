@@ -1,4 +1,5 @@
 import { failure, KvdError } from "../../base/errors.ts";
+import { DEFAULT_TIMEOUT_MS } from "../../base/limits.ts";
 import type { Clock, Timers } from "../../base/seams.ts";
 import { Deadline } from "../arguments/deadline.ts";
 import { bytesOf } from "../arguments/key-bytes.ts";
@@ -10,7 +11,6 @@ import { type LockQueue, type NewContender, type QueueRequests, waitingFor } fro
 /** The timeout for leaving the queue after the caller's own timeout has passed. */
 const LEAVE_MS = 2_000;
 /** The default timeout. */
-const TIMEOUT_MS = 5_000;
 
 export interface ClaimRequests extends QueueRequests {
   readonly clock: Clock;
@@ -40,7 +40,7 @@ export async function claimPlace(
   requests: ClaimRequests,
 ): Promise<Claim | undefined> {
   const { name, leaseId } = wanted;
-  const { waitMs = 0, timeoutMs = TIMEOUT_MS } = options;
+  const { waitMs = 0, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
   const deadline = new Deadline({ ...options, timeoutMs: waitMs + timeoutMs }, requests);
   const key = contenderKey(name, leaseId);
   const ended = new AbortController();
