@@ -42,6 +42,11 @@ export class Entrance {
     this.#uploads = new Uploads(timers);
   }
 
+  /** Call for each new connection. */
+  onAccepted(): void {
+    this.#requests.onAccepted(this.#services.clock.nowMs());
+  }
+
   /** Resolves when the body may be read, or the caller has gone. Rejects with `overloaded` if that would be too late. */
   async enter(route: Route, sender: string, reply: FastifyReply): Promise<void> {
     const { request } = reply;

@@ -31,6 +31,7 @@ import { HttpError, notFound } from "./http/http-error.ts";
 import { protectedUrl } from "./http/item-path.ts";
 import { doubtful, PROBLEM_TYPE, type Problem, problemOf } from "./http/problem.ts";
 import type { Route } from "./http/route.ts";
+import { LISTEN_BACKLOG } from "./intake.ts";
 import { type ConsoleSource, consoleRoutes } from "./monitoring/console-routes.ts";
 import type { HealthOptions } from "./monitoring/health-routes.ts";
 import { ProcessMetrics } from "./monitoring/process-metrics.ts";
@@ -108,6 +109,7 @@ export class Gateway {
       frameworkErrors: (error, request, reply) => this.#refuse(error, request, reply),
     });
     const { server } = this.#app;
+    server.on("connection", () => this.#entrance.onAccepted());
     if (server instanceof TlsServer && options.tls !== undefined) {
       this.#identities = new TlsIdentities(server, options.tls, services.clock);
       answerPlainHttp(server, (error, connection) => refuseConnection(error, connection, services.timers));
@@ -145,7 +147,7 @@ export class Gateway {
 
   /** Returns the address that it listens on. Rejects when the port is taken. */
   async listen({ host, port }: Address): Promise<Address> {
-    await this.#app.listen({ host, port });
+    await this.#app.listen({ host, port, backlog: LISTEN_BACKLOG });
     const address = this.#app.server.address();
     return typeof address === "object" && address !== null ? { host, port: address.port } : { host, port };
   }

@@ -4,7 +4,7 @@ import { createServer as createTlsServer } from "node:https";
 import type { Socket } from "node:net";
 import type { Timers } from "../base/seams.ts";
 import { type TlsPair, Trust } from "../certificates/trust.ts";
-import { Intake } from "./intake.ts";
+import { Intake, PASS_HANDSHAKES } from "./intake.ts";
 
 /**
  * A request's head must have arrived this long after the connection began, or after its last answer. It also
@@ -16,8 +16,6 @@ const REQUEST_MS = 60_000;
 const IDLE_MS = 75_000;
 /** The interval between checks of these time limits. */
 const CHECK_MS = 1_000;
-/** The TLS handshakes that begin in one pass of the event loop. Each takes a millisecond or more. */
-export const PASS_HANDSHAKES = 2;
 
 export interface ServerOptions {
   /** Connections beyond this are closed at once, since the node needs file descriptors, too. */

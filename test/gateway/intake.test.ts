@@ -1,5 +1,5 @@
 import t from "tap";
-import { Intake, PASS_CALLS, WAITING_CALLS_MAX } from "../../src/gateway/intake.ts";
+import { ACCEPTING_MS, Intake, PASS_CALLS, WAITING_CALLS_MAX } from "../../src/gateway/intake.ts";
 
 function setUp() {
   const passEnds: (() => void)[] = [];
@@ -9,7 +9,7 @@ function setUp() {
     const connection = {};
     for (let index = 0; index < calls; index++) intake.add(connection, () => begun.push(`${name}${index}`));
   };
-  return { passEnds, begun, connect };
+  return { intake, passEnds, begun, connect };
 }
 
 t.test("a burst begins over several passes and in order, and another connection overtakes it", async (t) => {
@@ -25,6 +25,38 @@ t.test("a burst begins over several passes and in order, and another connection 
     Array.from({ length: 1000 }, (_, index) => `a${index}`),
   );
 });
+
+t.test(
+  "calls wait while each pass accepts a connection, and begin in the first pass without one",
+  async (t) => {
+    const { intake, passEnds, begun, connect } = setUp();
+    for (let pass = 0; pass < 5; pass++) {
+      intake.onAccepted(0);
+      connect(`c${pass}`, 1);
+      passEnds.shift()?.();
+    }
+    t.same(begun, []);
+    passEnds.shift()?.();
+    t.equal(begun.length, 5);
+    t.same(passEnds, [], "an idle intake asks for no pass");
+  },
+);
+
+t.test(
+  "a flood of connections holds calls back only briefly, and as many begin as were accepted",
+  async (t) => {
+    const { intake, passEnds, begun, connect } = setUp();
+    connect("a", 1000);
+    begun.length = 0;
+    const accepted = 2 * PASS_CALLS;
+    for (let count = 1; count <= accepted; count++) {
+      t.equal(begun.length, 0);
+      intake.onAccepted(count === accepted ? ACCEPTING_MS : 0);
+      passEnds.shift()?.();
+    }
+    t.equal(begun.length, accepted);
+  },
+);
 
 t.test("only a bounded number of calls wait", async (t) => {
   const { begun, connect } = setUp();

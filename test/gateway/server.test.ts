@@ -2,7 +2,8 @@ import { once } from "node:events";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import t from "tap";
-import { boundedServer, PASS_HANDSHAKES } from "../../src/gateway/server.ts";
+import { PASS_HANDSHAKES } from "../../src/gateway/intake.ts";
+import { boundedServer } from "../../src/gateway/server.ts";
 import { threeNodes } from "../client/world.ts";
 import { TEST_CERT, TEST_KEY } from "./certificate.ts";
 

@@ -15,7 +15,7 @@ import type { Address, Timers } from "../../base/seams.ts";
 import { type TlsPair, Trust } from "../../certificates/trust.ts";
 import { refuseConnection } from "../../gateway/access/connection-refusal.ts";
 import { TlsIdentities } from "../../gateway/access/tls-identities.ts";
-import { Intake } from "../../gateway/intake.ts";
+import { Intake, LISTEN_BACKLOG, PASS_HANDSHAKES } from "../../gateway/intake.ts";
 import type { Door } from "../protocol/service.ts";
 import type { Peer } from "./callers.ts";
 import { serveGrpc } from "./grpc.ts";
@@ -46,6 +46,7 @@ export class Listener {
   readonly #options: JsonOptions;
   readonly #timers: Timers;
   readonly #intake: Intake;
+  readonly #handshakes: Intake;
   readonly #port = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS });
   readonly #tls: TlsServer | undefined;
   readonly #http: HttpServer;
@@ -59,6 +60,7 @@ export class Listener {
     this.#options = options;
     this.#timers = timers;
     this.#intake = new Intake(timers);
+    this.#handshakes = new Intake(timers, PASS_HANDSHAKES);
     this.#port.maxConnections = CONNECTIONS_MAX;
     this.#port.on("connection", (socket) => this.#accept(socket)).on("drop", () => this.#dropped++);
     this.#http = this.#openHttp();
@@ -75,7 +77,7 @@ export class Listener {
 
   /** Rejects with the system's error. */
   async listen({ host, port }: Address): Promise<void> {
-    await once(this.#port.listen({ host, port, backlog: 4096 }), "listening");
+    await once(this.#port.listen({ host, port, backlog: LISTEN_BACKLOG }), "listening");
     // Such as running out of file descriptors, which costs only the connection that was being accepted.
     this.#port.on("error", () => this.#dropped++);
     // Node begins to watch for slow heads at this event.
@@ -133,7 +135,10 @@ export class Listener {
       if (isTls) socket.destroy();
       else if (start.toString("latin1") === HTTP2_START) this.#serveHttp2(socket);
       else this.#http.emit("connection", socket);
-    } else if (isTls) this.#tls.emit("connection", socket);
+    } else if (isTls)
+      this.#handshakes.add(socket.remoteAddress, () => {
+        if (!socket.destroyed) this.#tls?.emit("connection", socket);
+      });
     else refuseConnection(Object.assign(new Error(), { code: "ERR_SSL_HTTP_REQUEST" }), socket, this.#timers);
   }
 
