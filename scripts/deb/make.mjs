@@ -104,6 +104,8 @@ function putHelp() {
     if (isFile) put(`usr/share/doc/kvd/${name}`, source(`docs/${name}`));
   }
   for (const name of ["README.md", "SECURITY.md"]) put(`usr/share/doc/kvd/${name}`, source(name));
+  for (const name of ["prometheus-alerts.yaml", "grafana-dashboard.json"])
+    put(`usr/share/kvd/${name}`, source(`conf/${name}`));
   put("usr/share/doc/kvd/changelog.gz", zipped(source("CHANGELOG.md")));
   const date = new Date(epoch * 1000).toUTCString().replace("GMT", "+0000");
   const entry = `kvd (${VERSION}) unstable; urgency=medium\n\n  * See changelog.gz.\n\n -- ${MAINTAINER}  ${date}\n`;

@@ -69,6 +69,7 @@ check "no data is made by it" not test -e /var/lib/kvd/main
 check "kvd has a version" kvd --version
 check "the units have no fault" systemd-analyze verify --man=no kvd.service kvd@n1.service kvd-backup.timer
 check "the manual page that the unit names is there" test -s /usr/share/man/man8/kvd.8.gz
+check "the alerts are where the manual says" test -s "$(grep -o '/usr/share/.*alerts.yaml' /usr/share/doc/kvd/OPERATIONS.md)"
 check "bash completes kvcli" bash -c '. /usr/share/bash-completion/completions/kvcli && complete -p kvcli'
 check "settings are for root and the group kvd" equal "$(stat -c '%U %G %a' /etc/kvd/kvd.yaml)" "root kvd 640"
 
