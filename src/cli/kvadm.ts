@@ -86,8 +86,17 @@ export const KVADM: Program = {
   exitTable: CLIENT_EXIT_TABLE,
 };
 
+/** Some releases of Node 20 call the curve of encrypted backups experimental, in every run. An operator cannot act on that. */
+function hideCurveWarning(): void {
+  const printers = process.listeners("warning");
+  process.removeAllListeners("warning").on("warning", (warning) => {
+    if (!warning.message.includes("X25519")) for (const print of printers) print(warning);
+  });
+}
+
 /** The entry point of bin/kvadm. */
 export async function main(): Promise<void> {
   obeySignalsAsFirstProcess();
+  hideCurveWarning();
   process.exitCode = await runProgram(KVADM, process.argv.slice(2), processTerminal(KVADM.name));
 }

@@ -1,3 +1,4 @@
+import { statSync } from "node:fs";
 import { SYSTEM_BACKUP_DISK } from "../../../../backup/disk.ts";
 import { refuseInvalidRecipients } from "../../../../backup/format/encryption.ts";
 import { BackupWriter } from "../../../../backup/run/backup-writer.ts";
@@ -56,6 +57,7 @@ async function backUp(run: Run): Promise<Result> {
   const settings = await settingsOf(run);
   const writer = await BackupWriter.open(path, SYSTEM_BACKUP_DISK);
   try {
+    warnOfOtherOwner(run, path);
     return await runJob(run, "what was saved before is whole", (job) =>
       withSource(run, async (source) => {
         // A line of progress would stay between the results of a run that follows.
@@ -71,6 +73,15 @@ async function backUp(run: Run): Promise<Result> {
   } finally {
     writer.close();
   }
+}
+
+/** The files of a backup are for their owner only. So a run by root would break the chain of a timer's next run. */
+function warnOfOtherOwner({ terminal }: Run, path: string): void {
+  const { uid } = statSync(path);
+  if (uid === 0 || uid === process.getuid?.()) return;
+  terminal.err(
+    `warning: '${path}' belongs to another user, who cannot read the files of this run; to give them to that user: chown -R ${uid} '${path}'\n`,
+  );
 }
 
 async function settingsOf({ args }: Run): Promise<BackupSettings> {

@@ -639,3 +639,13 @@ t.test("a cluster that was made anew under the same id gets a full copy", async 
   t.match(await backup("restore @/anew --out @/out.snap --force"), { stderr: /follows a gap.*made anew/ });
   t.match(await json("verify @/anew"), { spans: { length: 2 }, damaged: { length: 0 } });
 });
+
+t.test(
+  "root is warned that the directory's owner cannot read what it writes",
+  { skip: process.getuid?.() !== 0 && "needs root" },
+  async (t) => {
+    t.match(await backup("run --to @/owned"), { status: 0, stderr: /^$/ });
+    fs.chownSync(join(root, "owned"), 1234, 1234);
+    t.match(await backup("run --to @/owned"), { status: 0, stderr: /another user.* chown -R 1234 / });
+  },
+);
