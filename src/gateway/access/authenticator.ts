@@ -23,7 +23,8 @@ const PLAIN = "a token came over plain HTTP, where others can read it: use https
  * One message for every reason: a caller that does not know the secret must not learn whether the id exists.
  */
 const UNKNOWN = "the token is not valid: it is unknown, revoked, or was rotated";
-const UNKNOWN_CERTIFICATE = "its principal is unknown or revoked, or its key was rotated; see kvadm key ls";
+const UNKNOWN_CERTIFICATE =
+  "its principal is unknown or revoked, or its key was rotated; see kvadm key ls and kvadm key create";
 
 export interface PrincipalSource {
   /** The table of the node in this process. */
@@ -222,7 +223,8 @@ export function bearerOf(
 }
 
 function refusedCertificate(why: string): Admission {
-  return refused(401, `the client certificate is not valid (${why}); kvadm cert issue makes a new one`);
+  const remedy = "kvadm cert issue makes a new one; if the node has tls.ca, name that authority with --ca";
+  return refused(401, `the client certificate is not valid (${why}); ${remedy}`);
 }
 
 function refused(status: 401 | 403, message: string): Admission {

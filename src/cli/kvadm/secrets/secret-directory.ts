@@ -38,7 +38,8 @@ async function refuseFull(directory: string): Promise<void> {
     throw cannotWrite(directory, error);
   });
   if (names.length === 0) return;
-  const message = `'${directory}' is not empty (${names[0]}): name another directory; existing files are never overwritten`;
+  const example = names.find((name) => !name.startsWith(".")) ?? names[0];
+  const message = `'${directory}' is not empty (${example}): name another directory; existing files are never overwritten`;
   throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "exists" });
 }
 

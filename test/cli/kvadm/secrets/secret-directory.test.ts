@@ -27,7 +27,7 @@ t.test("an empty directory is taken, and nothing is ever written over", async (t
   t.equal(modeOf(path), 0o700);
   await t.rejects(writeSecretDirectory(path, FILES), {
     code: "exists",
-    message: /is not empty \(\.gitignore\)/,
+    message: /is not empty \(a\)/,
   });
   writeFileSync(join(dir, "file"), "");
   await t.rejects(writeSecretDirectory(join(dir, "file"), FILES), { code: "file" });

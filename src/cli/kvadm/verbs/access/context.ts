@@ -55,10 +55,12 @@ async function add(run: Run): Promise<Result> {
   const context = { name, endpoints, keyFile: file && resolve(file) };
   const { current, all } = await readContexts(terminal);
   await writeContexts(terminal, { current, all: [...all.filter((one) => one.name !== name), context] });
+  const former = all.find((one) => one.name === name);
+  const replaced = former === undefined ? "" : `, in place of the earlier context with ${former.endpoints}`;
   return {
     kind: "context",
     json: jsonContext(context, current),
-    text: `${name}: ${endpoints}\n${current === name ? "" : `next: kvadm context use ${name}\n`}`,
+    text: `${name}: ${endpoints}${replaced}\n${current === name ? "" : `next: kvadm context use ${name}\n`}`,
   };
 }
 

@@ -161,7 +161,7 @@ async function createNode(
     ...(commands.length > 0 && { shard_commands: commands }),
   };
   const why = mustSkip
-    ? "and above all that the lost cluster has used"
+    ? "and jump to 15 digits, above all that the lost cluster has used"
     : "the file's own; if clients have seen later ones, restore with --after-loss";
   const text =
     `${directory}: node ${name} of the new cluster ${json.cluster_id.slice(0, 16)}, ${keyCount} keys; ` +

@@ -188,7 +188,7 @@ async function createEncrypted(run: Run): Promise<Result> {
       ),
       lost === undefined
         ? "  or, with the package: copy the file to /etc/kvd/, then systemctl enable --now kvd\n"
-        : "",
+        : "  or, with the package: restore to /var/lib/kvd/main, give that to the user kvd, then systemctl enable --now kvd\n",
       first === undefined
         ? ""
         : `then, here: kvcli -E ${shortEndpoint(first)} --key-file ${keyFile} put a 1\n`,
