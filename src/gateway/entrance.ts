@@ -29,8 +29,6 @@ interface EntranceServices {
 export class Entrance {
   readonly #services: EntranceServices;
   readonly #requests: Intake;
-  /** Node reads and discards the body of a refused request. Hundreds of them at once would stall the loop. */
-  readonly #refusals: Intake;
   readonly #uploads: Uploads;
   readonly #uploadOf = new WeakMap<FastifyRequest, Upload>();
 
@@ -38,7 +36,6 @@ export class Entrance {
     const { timers } = services;
     this.#services = services;
     this.#requests = new Intake(timers, PASS_REQUESTS);
-    this.#refusals = new Intake(timers, 1);
     this.#uploads = new Uploads(timers);
   }
 
@@ -57,7 +54,7 @@ export class Entrance {
     // In a long line every body would begin just before its caller gives up, and all work would be in vain.
     const waitMs = (timeoutOf(route, request) ?? DEFAULT_TIMEOUT_MS) / 2;
     await new Promise<void>((begin, reject) => {
-      const refuse = () => this.#refusals.add(sender, () => reject(new KvdError(TOO_MUCH)));
+      const refuse = () => reject(new KvdError(TOO_MUCH));
       const upload = { sender, bytes, waitMs, begin, refuse };
       this.#uploadOf.set(request, upload);
       reply.raw.once("close", () => {

@@ -6,7 +6,7 @@ export const PASS_CALLS = 32;
 export const PASS_HANDSHAKES = 2;
 /** Beyond this many, each further call begins at once, so that the limits of later stages see it. */
 export const WAITING_CALLS_MAX = 4_096;
-/** Calls wait for at most this long while connections are accepted. Then one call for each of those may begin. */
+/** Calls wait for at most this long while connections are accepted. Then as many calls may begin as connections have come. */
 export const ACCEPTING_MS = 20;
 /** The connections that the system keeps until they are accepted. A client beyond them tries again only after a second. */
 export const LISTEN_BACKLOG = 4_096;
@@ -72,5 +72,6 @@ export class Intake {
       this.#waiting--;
       this.#begin(line.shift() as () => void);
     }
+    this.#left = Math.min(this.#left, this.#passCalls);
   };
 }

@@ -1,4 +1,5 @@
 import type { Timer, Timers } from "../base/seams.ts";
+import { Intake } from "./intake.ts";
 
 /** The bytes of large bodies that may be under way. One sender gets half, so that there is room for the others. */
 export const ROOM_BYTES = 16 * 2 ** 20;
@@ -30,20 +31,23 @@ interface Sender {
  */
 export class Uploads {
   readonly #timers: Pick<Timers, "after">;
+  /** Node reads and discards the body of a refused request. Hundreds of them at once would stall the loop. */
+  readonly #refusals: Intake;
   /** In the order of their turns. */
   readonly #senders = new Map<string, Sender>();
   /** Each timer ends a wait, or a hold on room. */
   readonly #open = new Map<Upload, { readonly heldBytes: number; readonly timer: Timer }>();
   #heldBytes = 0;
 
-  constructor(timers: Pick<Timers, "after">) {
+  constructor(timers: Pick<Timers, "after" | "soon">) {
     this.#timers = timers;
+    this.#refusals = new Intake(timers, 1);
   }
 
   add(upload: Upload): void {
     const timer = this.#timers.after(upload.waitMs, () => {
       this.end(upload);
-      upload.refuse();
+      this.#refusals.add(upload.sender, upload.refuse);
     });
     this.#open.set(upload, { heldBytes: 0, timer });
     this.#senderOf(upload).waiting.add(upload);

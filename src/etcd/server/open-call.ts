@@ -246,11 +246,16 @@ export class OpenCall implements DoorCall, Requester {
     if (bytes <= SMALL_MESSAGE_BYTES_MAX || this.#upload !== undefined) return;
     const { input, sendsAllFirst, timeoutMs = Number.POSITIVE_INFINITY } = this.exchange;
     input.pause();
+    // This wait is the door's doing, so it must not count as a stall of the caller.
+    this.#receivingMs = Number.POSITIVE_INFINITY;
     this.#upload = {
       sender: this.sender,
       bytes,
       waitMs: Math.min(REQUEST_MS, timeoutMs / 2),
-      begin: () => input.resume(),
+      begin: () => {
+        this.#receivingMs = this.#context.clock.nowMs();
+        input.resume();
+      },
       refuse: () => {
         this.end(etcdError("overloaded"));
         // A caller that went on sending would crowd out the others. `expire` resets its stream.

@@ -411,7 +411,7 @@ t.test("large requests are read in turn, and refused if theirs comes too late", 
 });
 
 t.test("large requests in JSON wait in the same line, whether they tell their size or not", async (t) => {
-  const { etcd, post, world, pending, isIdle } = await openDoor(t);
+  const { etcd, post, world, calls, pending, isIdle } = await openDoor(t);
   const room = ROOM_BYTES / 2 / 2 ** 20;
   const value = Buffer.alloc(2 ** 20);
   for (let count = 0; count < room; count++) void etcd.call("KV.Put", { key: Buffer.from("wait"), value });
@@ -423,6 +423,8 @@ t.test("large requests in JSON wait in the same line, whether they tell their si
   const chunked = post("/v3/kv/put", body, { "transfer-encoding": "chunked" });
   await until("the second one waits", async () => waits().length === 2);
   t.match(await answerOf(post("/v3/kv/put", "{}")), /^200/);
+  world.nowMs += STALL_MS + 1;
+  calls.sweep();
   waits()[0]?.action();
   t.match(await answerOf(sized), /^503/);
   for (const call of world.calls) (call as OpenCall).end({});
