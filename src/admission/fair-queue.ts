@@ -153,7 +153,7 @@ export class FairQueue<Work extends Job> {
     if (waitedMs >= OVERLOAD_MS) this.#period.lateSender = sender;
   }
 
-  /** Call often. Once in each second of overload, returns the sender with the most waiting work. */
+  /** Call often. Once in each second of overload, returns the sender with the most waiting work, or else the late one. */
   tick(nowMs: number): string | undefined {
     const period = this.#period;
     if (this.#root.waitingCost === 0) period.wasEmpty = true;

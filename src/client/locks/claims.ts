@@ -10,7 +10,6 @@ import { type LockQueue, type NewContender, type QueueRequests, waitingFor } fro
 
 /** The timeout for leaving the queue after the caller's own timeout has passed. */
 const LEAVE_MS = 2_000;
-/** The default timeout. */
 
 export interface ClaimRequests extends QueueRequests {
   readonly clock: Clock;
