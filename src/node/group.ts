@@ -96,7 +96,11 @@ export class Group {
 
   /** Takes a member's message, and what travels beside it: cluster time, and the hash of the sender's state. */
   receive(from: NodeId, { message, state, timeMs }: Received): void {
-    if (message.kind === "fetch" && this.peerSender.isComing(from, message.from)) return;
+    if (
+      message.kind === "fetch" &&
+      this.peerSender.isComing(from, this.consensus.view.promised, message.from)
+    )
+      return;
     // Other groups have no spare followers: they tick too seldom, and share their packets anyway.
     if (this.id === GROUP_ZERO) this.peerSender.spare.onReceived(from, message, this.consensus.view.chosen);
     if (message.kind === "heartbeat-ack") this.#ackedMs.set(from, this.consensus.clock.nowMs());

@@ -157,6 +157,10 @@ export class Endpoint implements TransportService {
     return this.#byId.get(id)?.sendMessage(payload, about, urgency) ?? false;
   }
 
+  isOnItsWay(id: LinkId, about: Withdrawable): boolean {
+    return this.#byId.get(id)?.isOnItsWay(about) ?? false;
+  }
+
   withdraw(id: LinkId, below: Withdrawable): void {
     this.#byId.get(id)?.withdraw(below);
   }

@@ -185,6 +185,10 @@ export class Link {
     return true;
   }
 
+  isOnItsWay(about: Withdrawable): boolean {
+    return this.#outbox.isOnItsWay(about);
+  }
+
   withdraw(below: Withdrawable): void {
     this.#outbox.withdraw(below);
     if (this.#outbox.hasAbandons) this.#context.wantsFlush(this);

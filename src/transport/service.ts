@@ -158,6 +158,8 @@ export interface TransportService {
   sendMessage(link: LinkId, payload: Uint8Array, about?: Withdrawable, urgency?: Urgency): boolean;
   /** The next flush sends this many padded packets of the safe size, to measure loss and round trip. */
   measure(link: LinkId, packets: number): void;
+  /** Whether a message with exactly this subject is neither acknowledged nor withdrawn yet. */
+  isOnItsWay(link: LinkId, about: Withdrawable): boolean;
   /** Forgets unsent and unacknowledged messages whose epoch or position is less than that of `below`. */
   withdraw(link: LinkId, below: Withdrawable): void;
   /** Takes ownership of `datagram`, and may decrypt it in place. */

@@ -116,6 +116,10 @@ export class StreamTransport implements TransportService {
     this.#datagrams.measure(link, packets);
   }
 
+  isOnItsWay(link: LinkId, about: Withdrawable): boolean {
+    return this.#datagrams.isOnItsWay(link, about);
+  }
+
   withdraw(link: LinkId, below: Withdrawable): void {
     this.#datagrams.withdraw(link, below);
   }

@@ -144,6 +144,20 @@ export function transportContract(t: Test, open: TransportFactory): void {
     t.equal(a.endpoint.stats(a.link)?.queuedBytes, 0);
   });
 
+  t.test("a message is on its way until it is acknowledged or withdrawn", async (t) => {
+    const world = new LossyWorld(1, open);
+    const { a } = world.pair();
+    const subjects = [10, 11, 12].map((position) => ({ epoch: 5, position }));
+    const onTheirWay = () => subjects.map((about) => a.endpoint.isOnItsWay(a.link, about));
+    for (const about of subjects.slice(0, 2)) a.endpoint.sendMessage(a.link, numbered(0, 100), about);
+    t.same(onTheirWay(), [true, true, false]);
+    t.notOk(a.endpoint.isOnItsWay(a.link, { epoch: 6, position: 10 }));
+    a.endpoint.withdraw(a.link, { epoch: 5, position: 11 });
+    t.same(onTheirWay(), [false, true, false]);
+    world.run(1000);
+    t.same(onTheirWay(), [false, false, false]);
+  });
+
   t.test("a forged hello does not replace a live link", async (t) => {
     const world = new LossyWorld(1, open);
     const hellos: Uint8Array[] = [];

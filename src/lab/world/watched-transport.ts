@@ -89,6 +89,10 @@ class WatchedTransport implements TransportService {
     return isQueued;
   }
 
+  isOnItsWay(link: LinkId, about: Withdrawable): boolean {
+    return this.#transport.isOnItsWay(link, about);
+  }
+
   withdraw(link: LinkId, below: Withdrawable): void {
     this.#transport.withdraw(link, below);
   }

@@ -127,6 +127,13 @@ export class WholeMessageLink {
     return true;
   }
 
+  isOnItsWay({ channel = 0, epoch, position }: Withdrawable): boolean {
+    return [...this.#outgoing.values()].some(
+      ({ about }) =>
+        about?.position === position && about.epoch === epoch && (about.channel ?? 0) === channel,
+    );
+  }
+
   withdraw(below: Withdrawable): void {
     for (const message of this.#outgoing.values()) {
       const { about } = message;

@@ -97,6 +97,10 @@ export class WholeMessageTransport implements TransportService {
     return this.#byId.get(id)?.sendMessage(payload, about) ?? false;
   }
 
+  isOnItsWay(id: LinkId, about: Withdrawable): boolean {
+    return this.#byId.get(id)?.isOnItsWay(about) ?? false;
+  }
+
   withdraw(id: LinkId, below: Withdrawable): void {
     this.#byId.get(id)?.withdraw(below);
   }

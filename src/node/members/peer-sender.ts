@@ -57,7 +57,7 @@ export class PeerSender {
     });
     const encoded = { message, payload };
     const nowMs = clock.nowMs();
-    if (message.kind === "accept") this.#late?.add(message, nowMs);
+    if (message.kind === "accept") this.#late?.onAccept(message, nowMs);
     for (const node of to) this.spare.send(node, encoded, nowMs);
   }
 
@@ -91,18 +91,22 @@ export class PeerSender {
   }
 
   /** Whether this slot's Accept is on its way to the member, so that a page would only bring it twice. */
-  isComing(to: NodeId, wanted: Slot): boolean {
-    return this.#late !== undefined && wanted >= this.#late.comingFrom(to, this.#context.peers.linkTo(to));
+  isComing(to: NodeId, ballot: Ballot, wanted: Slot): boolean {
+    const { transport, peers, group } = this.#context;
+    const [link, firstKept] = [peers.linkTo(to), this.#late?.firstKept(to)];
+    // Without the grace, the next tick withdraws it.
+    if (link === undefined || firstKept === undefined || wanted < firstKept) return false;
+    return transport.isOnItsWay(link, { channel: group, epoch: ballot, position: wanted });
   }
 
   /** Stops retransmitting messages about old ballots, and about chosen slots after their grace. A member that lacks a slot fetches it. */
   withdraw({ promised, chosen }: Pick<ReplicaView, "promised" | "chosen">): void {
     const { transport, groupRoster, peers, group, clock } = this.#context;
-    this.#late?.expire(promised, clock.nowMs());
+    this.#late?.expire(clock.nowMs());
     for (const { id } of groupRoster.members) {
       const link = peers.linkTo(id);
       if (link === undefined) continue;
-      const position = Math.min(chosen, this.#late?.comingFrom(id, link) ?? chosen);
+      const position = Math.min(chosen, this.#late?.firstKept(id) ?? chosen);
       transport.withdraw(link, { channel: group, epoch: promised, position });
     }
   }
@@ -113,10 +117,9 @@ export class PeerSender {
     const link = this.#countedLink(to, payload);
     if (link === undefined) return;
     if (message.kind === "heartbeat" || message.kind === "heartbeat-ack")
-      return void transport.sendDatagram(link, payload);
-    const isTaken = transport.sendMessage(link, payload, subjectOf(this.#context.group, message));
-    if (message.kind === "accept") this.#late?.onAccept(to, link, message, isTaken);
-    if (message.kind === "chosen") this.#late?.onPage(to, link, message);
+      transport.sendDatagram(link, payload);
+    else transport.sendMessage(link, payload, subjectOf(this.#context.group, message));
+    if (message.kind === "chosen") this.#late?.onPage(to, message);
   }
 
   /** The link to a member, if there is one. Counts the payload as sent over it, or as unsent. */

@@ -63,8 +63,11 @@ export class CatchUp {
     }
     const isStalled = this._stalledAt === log.learned;
     this._stalledAt = log.learned;
-    // A leader does not answer while the slot's Accept is on its way.
-    if (this._state.kind === "asking" && !this._isMissing(this._state.wanted)) this._state = IDLE;
+    // The slot has come by its Accept, so the leader will not answer.
+    if (this._state.kind === "asking" && !this._isMissing(this._state.wanted)) {
+      this._state = IDLE;
+      this._unanswered = 0;
+    }
     if (this._state.kind === "asking") {
       if (nowMs - this._state.sentMs < ANSWER_MS) return;
       this._avoid = this._state.peer;

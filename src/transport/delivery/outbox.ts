@@ -77,7 +77,8 @@ export class Outbox {
   /** False, and nothing queued, when the message is too long or the memory of the link is used up. */
   submit(payload: Uint8Array, about: Withdrawable | undefined, urgency: Urgency = "prompt"): boolean {
     if (payload.length > this.#limits.messageBytesMax) return false;
-    if (about !== undefined && this.#isOnItsWay(about)) return true;
+    // Callers repeat unanswered messages, and on a slow path the copies would pile up faster than they leave.
+    if (about !== undefined && this.isOnItsWay(about)) return true;
     const heldBytes = payload.length + MESSAGE_OVERHEAD_BYTES;
     if (this.#heldBytes + heldBytes > this.#limits.heldBytesMax) {
       this.#purge();
@@ -90,6 +91,11 @@ export class Outbox {
     if (payload.length <= this.#wholeBytesMax) this.#whole.push(message);
     else this.#fragmented.submit(message);
     return true;
+  }
+
+  isOnItsWay(about: Withdrawable): boolean {
+    const held = this.#byPosition.get(positionKey(about));
+    return held?.about?.epoch === about.epoch && !this.#marks.isWithdrawn(held);
   }
 
   /** Returns this link's memory to the shared budget. */
@@ -146,15 +152,6 @@ export class Outbox {
       else if (message.state === "open" && this.#marks.isWithdrawn(message)) this.#finishWhole(message);
       else if (message.state === "open") this.#again.push(message);
     }
-  }
-
-  /**
-   * Detects a repeat of a message that is still held. Callers repeat unanswered messages, and on a slow path
-   * the copies would pile up faster than they leave.
-   */
-  #isOnItsWay(about: Withdrawable): boolean {
-    const held = this.#byPosition.get(positionKey(about));
-    return held?.about?.epoch === about.epoch && !this.#marks.isWithdrawn(held);
   }
 
   /** The whole message to send next; withdrawn ones in front of it are forgotten. */

@@ -49,6 +49,7 @@ class End {
       close: nothing,
       sendDatagram: nothing,
       sendMessage: () => true,
+      isOnItsWay: () => false,
       withdraw: nothing,
       measure: nothing,
       receive: nothing,

@@ -1,5 +1,6 @@
 import t from "tap";
 import { ballot, GROUP_ZERO, type GroupId, nodeId, slot } from "../../../src/base/ids.ts";
+import { IN_FLIGHT_SLOTS_MAX } from "../../../src/base/limits.ts";
 import { GRACE_BYTES_MAX, GRACE_MS } from "../../../src/node/members/late-accepts.ts";
 import { PeerSender } from "../../../src/node/members/peer-sender.ts";
 import { Roster } from "../../../src/node/members/roster.ts";
@@ -13,8 +14,8 @@ const FOLLOWER = nodeId(2);
 /** A leader's sender, and the link to its only follower. */
 class Leader {
   nowMs = 0;
-  link = 7 as LinkId;
-  hasRoom = true;
+  /** The slots whose Accepts the link holds. */
+  readonly held = new Set<number>();
   ballot = ballot(1, nodeId(1));
   readonly #sender: PeerSender;
   #next = 1;
@@ -25,12 +26,15 @@ class Leader {
       group,
       clock: { nowMs: () => this.nowMs },
       transport: {
-        sendMessage: () => this.hasRoom,
+        sendMessage: (_link: LinkId, _payload: Uint8Array, about?: Withdrawable) =>
+          this.held.add(about?.position ?? 0).size > 0,
+        isOnItsWay: (_link: LinkId, { position }: Withdrawable) => this.held.has(position),
         withdraw: (_link: LinkId, { position }: Withdrawable) => {
-          this.#withdrawn = position;
+          this.#withdrawn = Math.max(this.#withdrawn, position);
+          for (const one of this.held) if (one < position) this.held.delete(one);
         },
       },
-      peers: { linkTo: (node: number) => (node === FOLLOWER ? this.link : undefined) },
+      peers: { linkTo: (node: number) => (node === FOLLOWER ? (7 as LinkId) : undefined) },
       groupRoster: new Roster({}, membershipOf(3)),
       homeRest: { onSent: () => false },
     });
@@ -60,7 +64,7 @@ class Leader {
     const chosen = Array.from({ length: this.#next - 1 }, (_, index) => slot(index + 1));
     return {
       kept: chosen.filter((one) => one >= this.#withdrawn),
-      coming: chosen.filter((one) => this.#sender.isComing(FOLLOWER, one)),
+      coming: chosen.filter((one) => this.#sender.isComing(FOLLOWER, this.ballot, one)),
     };
   }
 }
@@ -85,41 +89,35 @@ t.test("late Accepts hold a bounded part of the link's memory", async (t) => {
   t.same(leader.tick(), both(3, 4, 5, 6));
 });
 
-t.test("a follower gets a page for each Accept that it may have missed", async (t) => {
-  const misses = {
-    "a new link": (leader: Leader) => {
-      leader.link = 8 as LinkId;
-    },
-    "a new ballot": (leader: Leader) => {
-      leader.ballot = ballot(2, nodeId(1));
-    },
-  };
-  for (const [name, miss] of Object.entries(misses)) {
-    const leader = new Leader();
-    leader.choose(2);
-    miss(leader);
-    t.same(leader.tick(), both(), name);
-    leader.choose(1);
-    t.same(leader.tick(), both(3), name);
-  }
+t.test("a follower gets a page for an Accept that the link does not hold, whatever the reason", async (t) => {
   const leader = new Leader();
-  for (const hasRoom of [true, false, true]) {
-    leader.hasRoom = hasRoom;
-    leader.choose(1);
-  }
-  t.same(leader.tick(), both(3), "a full link");
+  leader.choose(3);
+  leader.held.delete(2);
+  t.same(leader.tick(), { kept: [1, 2, 3], coming: [1, 3] });
 });
 
-t.test("a follower that is far behind has the path for its pages, until one reaches the end", async (t) => {
+t.test("a new ballot ends the grace of the earlier one", async (t) => {
   const leader = new Leader();
-  leader.choose(4);
-  leader.sendPage(1, 2);
+  leader.choose(2);
+  leader.ballot = ballot(2, nodeId(1));
   leader.choose(1);
-  t.same(leader.tick(), both());
-  leader.sendPage(3, 3);
-  leader.choose(1);
-  t.same(leader.tick(), both(6));
+  t.same(leader.tick(), both(3));
 });
+
+t.test(
+  "a follower that is far behind has the path for its pages, until one comes near the end",
+  async (t) => {
+    const leader = new Leader();
+    leader.choose(IN_FLIGHT_SLOTS_MAX + 2);
+    leader.nowMs = GRACE_MS;
+    leader.sendPage(1, 1);
+    leader.choose(1);
+    t.same(leader.tick(), both());
+    leader.sendPage(2, 2);
+    leader.choose(1);
+    t.same(leader.tick(), both(IN_FLIGHT_SLOTS_MAX + 4));
+  },
+);
 
 t.test("another group gives no grace", async (t) => {
   const leader = new Leader(1 as GroupId);

@@ -61,6 +61,7 @@ function harness(records: readonly PeerRecord[] = []) {
     close: (link) => void closed.push(link),
     sendDatagram: () => undefined,
     sendMessage: () => true,
+    isOnItsWay: () => false,
     withdraw: () => undefined,
     measure: () => undefined,
     receive: () => undefined,
