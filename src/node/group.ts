@@ -7,6 +7,7 @@ import { Applier } from "./applier.ts";
 import type { GroupClock } from "./cluster-clock.ts";
 import type { Consensus } from "./consensus.ts";
 import { type GroupContext, type GroupCore, groupContext } from "./group-context.ts";
+import { LagAlarm } from "./health/lag-alarm.ts";
 import { Notices } from "./health/notices.ts";
 import { Reclaimer } from "./health/reclaimer.ts";
 import { Agreement } from "./members/agreement.ts";
@@ -42,6 +43,7 @@ export class Group {
   /** When each member last acknowledged a heartbeat of this node. */
   readonly #ackedMs = new Map<NodeId, number>();
   readonly #notices: Notices;
+  readonly #lag: LagAlarm;
   /** The values last passed to the protocol. */
   #leaseMs = 0;
   #logKeptFrom: Slot | undefined;
@@ -57,6 +59,7 @@ export class Group {
     this.replies = context.replies;
     this.#agreement = new Agreement(context);
     this.#notices = new Notices(context);
+    this.#lag = new LagAlarm(context.alarms);
     this.peerSender = new PeerSender(context, this.#agreement);
     this.writes = new Writes(context);
     this.reclaimer = new Reclaimer(context);
@@ -96,11 +99,11 @@ export class Group {
 
   /** Takes a member's message, and what travels beside it: cluster time, and the hash of the sender's state. */
   receive(from: NodeId, { message, state, timeMs }: Received): void {
-    if (
-      message.kind === "fetch" &&
-      this.peerSender.isComing(from, this.consensus.view.promised, message.from)
-    )
-      return;
+    if (message.kind === "fetch") {
+      if (this.peerSender.isComing(from, this.consensus.view.promised, message.from)) return;
+      this.snapshots.onLogFetch(from, message.from, this.context.clock.nowMs());
+    }
+    if (message.kind === "heartbeat") this.#lag.onHeartbeat(message.chosen);
     // Other groups have no spare followers: they tick too seldom, and share their packets anyway.
     if (this.id === GROUP_ZERO) this.peerSender.spare.onReceived(from, message, this.consensus.view.chosen);
     if (message.kind === "heartbeat-ack") this.#ackedMs.set(from, this.consensus.clock.nowMs());
@@ -168,6 +171,7 @@ export class Group {
     this.snapshots.tick(nowMs);
     this.#install();
     this.#keepLog(nowMs);
+    this.#lag.tick(this.state.applied, nowMs);
     this.reclaimer.tick();
     const turn = flushTurn(this.context.groupRoster.members, this.context.self, this.consensus.view.leader);
     this.state.flush(nowMs, this.#onFlushed, turn, this.context.measures.stateCommits);

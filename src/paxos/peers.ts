@@ -51,6 +51,10 @@ export class Peers {
     return this._peers.some((peer) => peer.firstKept > slot);
   }
 
+  hasTruncated(id: NodeId, slot: Slot): boolean {
+    return this._peers.some((peer) => peer.id === id && peer.firstKept > slot);
+  }
+
   /**
    * A member that should have the chosen value of `slot`: `preferred` if it does, else each of them in turn.
    * `avoid` is asked only when there is no other.

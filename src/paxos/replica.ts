@@ -118,7 +118,7 @@ export class Replica {
     this._acceptor = new Acceptor({ log, outbox, ceiling: this._ceiling, progress }, recovered);
     this._election = new Election(configuration, deps.random, nowMs);
     this._truncation = new Truncation(log, outbox, options.tail ?? WITHOUT_BOUNDS);
-    this._catchUp = new CatchUp({ log, learner: this._learner, peers: this._peers, outbox });
+    this._catchUp = new CatchUp({ log, learner: this._learner, peers: this._peers, outbox, configuration });
     this._remoteRead = new RemoteRead(outbox, deps.random.below(2 ** 31));
     this._proposer = new Proposer({
       self,

@@ -112,6 +112,7 @@ export class Space {
   #isShort = false;
   #isAtLimit = false;
   #isLogLarge = false;
+  #isLogCheap = false;
   #isFreeing = false;
   #usedBytes = 0;
   /** The last look at which the used space had fallen, or no write had to wait for that; and the peak since. */
@@ -174,6 +175,11 @@ export class Space {
   /** Whether the log takes more of the quota than is left, so that it should be truncated. */
   get isLogLarge(): boolean {
     return this.#isLogLarge;
+  }
+
+  /** Whether the log may grow for a member that is behind: there is room, and it is no larger than the state. */
+  get isLogCheap(): boolean {
+    return this.#isLogCheap;
   }
 
   /** Call with the size of each command that is admitted. It will be in the log and in the state. */
@@ -315,6 +321,7 @@ export class Space {
     this.#isShort = this.#isAtLimit || usedBytes >= SHORT_PART * (usedBytes + this.#marginBytes());
     this.#isLogLarge =
       logBytes > Math.max(leftBytes, (this.#limits.quotaBytes ?? 0) * LARGE_LOG_PART, FREED_BYTES_MIN);
+    this.#isLogCheap = logBytes <= stateBytes && !this.#isShort && !this.#isLogLarge && !this.isLogShort;
   }
 
   /** Once writes are refused, only a compaction makes them wait again, since flushes and snapshots go on all the time. */

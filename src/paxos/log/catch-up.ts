@@ -1,5 +1,6 @@
 import { NOBODY, type NodeId, offsetSlot, type Slot } from "../../base/ids.ts";
 import { PAGE_BYTES_MAX, PAGE_SLOTS_MAX } from "../../base/limits.ts";
+import type { Configuration } from "../membership/configuration.ts";
 import type { ChosenMessage, FetchMessage } from "../messages.ts";
 import type { Outbox } from "../outbox.ts";
 import type { Peers } from "../peers.ts";
@@ -23,6 +24,7 @@ export interface CatchUpDeps {
   readonly learner: Learner;
   readonly peers: Peers;
   readonly outbox: Outbox;
+  readonly configuration: Pick<Configuration, "others">;
 }
 
 /**
@@ -42,6 +44,8 @@ export class CatchUp {
   private _unserved: Slot | undefined;
   /** Requests in a row that got no answer. */
   private _unanswered = 0;
+  /** The members that were asked for one slot, although they were not known to have it. */
+  private _tried: { readonly wanted: Slot; readonly members: NodeId[] } | undefined;
   /** Missing slots that, as far as this node can tell, no member's log holds any more. */
   private _unavailable: readonly Slot[] = [];
 
@@ -105,7 +109,9 @@ export class CatchUp {
     const isFutile = damaged === undefined || damaged === this._unserved;
     for (const wanted of isFutile ? [log.learned, damaged] : [damaged, log.learned]) {
       if (wanted === undefined) continue;
-      const peer = peers.holderOf(wanted, leader === this._avoid ? NOBODY : leader, this._avoid);
+      const peer =
+        peers.holderOf(wanted, leader === this._avoid ? NOBODY : leader, this._avoid) ??
+        this._nextUntried(wanted);
       if (peer === undefined) {
         this._noteUnavailable(wanted);
         continue;
@@ -114,6 +120,23 @@ export class CatchUp {
       outbox.send(peer, { kind: "fetch", from: wanted });
       return;
     }
+  }
+
+  /**
+   * A follower hears only from its leader. Another member may still have a slot that the leader has truncated, above all
+   * the one that has just given this node a snapshot. So each is asked once, before the slot counts as unavailable.
+   */
+  private _nextUntried(wanted: Slot): NodeId | undefined {
+    const { log, peers, configuration } = this._deps;
+    if (wanted !== log.learned || !peers.isAnyTruncatedAbove(wanted)) return undefined;
+    if (this._tried?.wanted !== wanted) {
+      this._tried = { wanted, members: [] };
+      this._unanswered = 0;
+    }
+    const { members } = this._tried;
+    const next = configuration.others.find((id) => !members.includes(id) && !peers.hasTruncated(id, wanted));
+    if (next !== undefined) members.push(next);
+    return next;
   }
 
   /**

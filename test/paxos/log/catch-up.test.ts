@@ -59,17 +59,20 @@ t.test("a silent or unhelpful member is passed over for another", async (t) => {
   t.same(again[0]?.to, [n(2)]);
 });
 
-t.test("once a wanted slot has come in another way, the next gap is fetched without a time-out", async (t) => {
-  const bench = new Bench();
-  tell(bench, 2, 5);
-  bench.run(20);
-  tell(bench, 3, 5);
-  bench.receive(3, page(1, 1, 5));
-  const asked = bench
-    .run(30)
-    .flatMap(({ messages }) => messages.filter(({ message }) => message.kind === "fetch"));
-  t.match(asked, [{ message: { from: s(2) } }]);
-});
+t.test(
+  "once a wanted slot has come in another way, the next gap is fetched without a time-out",
+  async (t) => {
+    const bench = new Bench();
+    tell(bench, 2, 5);
+    bench.run(20);
+    tell(bench, 3, 5);
+    bench.receive(3, page(1, 1, 5));
+    const asked = bench
+      .run(30)
+      .flatMap(({ messages }) => messages.filter(({ message }) => message.kind === "fetch"));
+    t.match(asked, [{ message: { from: s(2) } }]);
+  },
+);
 
 t.test("a late, repeated or overlapping page does no harm", async (t) => {
   const bench = new Bench();
@@ -119,6 +122,23 @@ t.test("a snapshot is needed only for a slot that no log has", async (t) => {
   t.equal(needed(), s(2));
   bench.receive(3, page(1, 3, 500));
   t.equal(needed(), undefined, "it came after all");
+});
+
+t.test("a member that was never heard of is asked once before a snapshot is needed", async (t) => {
+  for (const hasIt of [true, false]) {
+    const bench = new Bench();
+    tell(bench, 2, 500);
+    bench.run(20);
+    bench.receive(2, { ...page(1, 0, 500), firstKept: s(400) });
+    const asked = bench
+      .run(30)
+      .flatMap(({ messages }) => messages.filter(({ message }) => message.kind === "fetch"));
+    t.match(asked, { length: 1, 0: { to: [n(3)] } });
+    t.equal(bench.replica.view(bench.nowMs).needed, undefined);
+    bench.receive(3, hasIt ? page(1, 3, 500) : page(1, 0, 1));
+    bench.run(30);
+    t.equal(bench.replica.view(bench.nowMs).needed, hasIt ? undefined : s(2));
+  }
 });
 
 t.test("the wait for a vanished member that has the slot is bounded", async (t) => {

@@ -9,14 +9,16 @@ import type { SnapshotMaker } from "./snapshot-maker.ts";
 const PIN_MS = 60_000;
 /** A member that has asked for nothing for this long is not fetching any more. */
 const FETCHING_MS = 10_000;
+/** A member that catches up from the log asks for its next page well within this time. */
+export const READING_MS = 2_000;
 
 /** A member's claim on the snapshot and the log. */
 interface Pin {
   /** The log from here on. */
   readonly from: Slot;
-  readonly askedMs: number;
-  /** Whether it was offered a snapshot, whose chunks it may ask for. */
-  readonly isOffered: boolean;
+  readonly untilMs: number;
+  /** Until when it may ask for chunks of the snapshot that it was offered; 0 without an offer. */
+  readonly fetchingUntilMs: number;
 }
 
 /** Offers the own snapshot to members that need one, and hands its chunks out. */
@@ -43,7 +45,7 @@ export class SnapshotServer {
     const least = ask.least > firstKept ? ask.least : firstKept;
     const isSame = ask.hash === undefined || (latest !== undefined && equalBytes(latest.hash, ask.hash));
     if (latest !== undefined && isSame && latest.watermark >= least) {
-      this.#pins.set(from, { from: latest.watermark, askedMs: nowMs, isOffered: true });
+      this.#pinOffer(from, latest.watermark, nowMs);
       this.#peerSender.sendSnapshot(from, {
         kind: "snapshot-offer",
         answer: "offered",
@@ -54,7 +56,7 @@ export class SnapshotServer {
       this.#peerSender.sendSnapshot(from, { kind: "snapshot-offer", answer: "none" });
     } else {
       // The snapshot that is made will reach at least as far as the state does now.
-      this.#pins.set(from, { from: state.durable, askedMs: nowMs, isOffered: false });
+      this.#pins.set(from, { from: state.durable, untilMs: nowMs + PIN_MS, fetchingUntilMs: 0 });
       this.#maker.want(least);
       this.#peerSender.sendSnapshot(from, { kind: "snapshot-offer", answer: "making" });
     }
@@ -65,26 +67,40 @@ export class SnapshotServer {
     const { hash, index } = ask;
     const { latest } = snapshotStorage;
     const isThere = latest !== undefined && equalBytes(latest.hash, hash) && index < latest.chunks;
-    if (isThere) this.#pins.set(from, { from: latest.watermark, askedMs: nowMs, isOffered: true });
+    if (isThere) this.#pinOffer(from, latest.watermark, nowMs);
     const content = isThere ? snapshotStorage.readChunk(index) : undefined;
     this.#peerSender.sendSnapshot(from, { kind: "chunk", hash, index, content });
   }
 
+  /**
+   * Keeps the log under a member that is reading it. Under heavy writes the tail lasts only seconds, so that member would
+   * need one snapshot after the other. One that falls ever further behind is given up when a snapshot has become cheaper.
+   */
+  onLogFetch(from: NodeId, wanted: Slot, nowMs: number): void {
+    const { consensus, space } = this.#context;
+    if (wanted < consensus.view.firstKept) return;
+    const { untilMs = 0, fetchingUntilMs = 0 } = this.#pins.get(from) ?? {};
+    const readingUntilMs = space.isLogCheap ? nowMs + READING_MS : 0;
+    this.#pins.set(from, { from: wanted, untilMs: Math.max(untilMs, readingUntilMs), fetchingUntilMs });
+  }
+
   /** Whether a member is fetching the snapshot, which must not be replaced meanwhile. */
   isFetched(nowMs: number): boolean {
-    for (const { askedMs, isOffered } of this.#pins.values()) {
-      if (isOffered && nowMs - askedMs < FETCHING_MS) return true;
-    }
+    for (const { fetchingUntilMs } of this.#pins.values()) if (nowMs < fetchingUntilMs) return true;
     return false;
   }
 
-  /** From where the log is kept for members that fetch a snapshot; undefined: none does. */
+  /** From where the log is kept for members that fetch a snapshot or the log; undefined: none does. */
   neededFrom(nowMs: number): Slot | undefined {
     let lowest: Slot | undefined;
-    for (const [node, { from, askedMs }] of this.#pins) {
-      if (nowMs - askedMs >= PIN_MS) this.#pins.delete(node);
+    for (const [node, { from, untilMs }] of this.#pins) {
+      if (nowMs >= untilMs) this.#pins.delete(node);
       else if (lowest === undefined || from < lowest) lowest = from;
     }
     return lowest;
+  }
+
+  #pinOffer(member: NodeId, from: Slot, nowMs: number): void {
+    this.#pins.set(member, { from, untilMs: nowMs + PIN_MS, fetchingUntilMs: nowMs + FETCHING_MS });
   }
 }

@@ -51,7 +51,7 @@ export class Snapshots {
     return this.#maker.isPaused;
   }
 
-  /** The first slot that the log must keep to continue a snapshot; undefined if no snapshot needs the log. */
+  /** The first slot that the log must keep to continue a snapshot, or for a member that reads it; undefined if there is none. */
   logNeededFrom(nowMs: number): Slot | undefined {
     const asked = this.#server.neededFrom(nowMs);
     if (!this.#isAlone()) return asked;
@@ -71,6 +71,11 @@ export class Snapshots {
   /** Call with the size of each applied value. */
   onApplied(bytes: number): void {
     this.#maker.note(bytes);
+  }
+
+  /** Call when a member asks for the log from this slot on. */
+  onLogFetch(from: NodeId, wanted: Slot, nowMs: number): void {
+    this.#server.onLogFetch(from, wanted, nowMs);
   }
 
   onMessage(from: NodeId, message: SnapshotMessage, nowMs: number): void {

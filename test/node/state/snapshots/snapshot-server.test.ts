@@ -1,6 +1,6 @@
 import t from "tap";
 import { nodeId, type Slot } from "../../../../src/base/ids.ts";
-import { SnapshotServer } from "../../../../src/node/state/snapshots/snapshot-server.ts";
+import { READING_MS, SnapshotServer } from "../../../../src/node/state/snapshots/snapshot-server.ts";
 import type { SnapshotMessage } from "../../../../src/wire/members/snapshot-codec.ts";
 import { fakeContext } from "../../fake-context.ts";
 import { chunkOf, FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
@@ -12,11 +12,13 @@ function setUp(firstKept: number, needed?: Slot) {
   const snapshots = new FakeSnapshots();
   const sent: SnapshotMessage[] = [];
   const wanted: number[] = [];
+  const space = { isLogCheap: true };
   const server = new SnapshotServer(
     fakeContext({
       state: { durable: at(90) },
       consensus: { view: { firstKept: at(firstKept), chosen: at(100), needed } },
       snapshotStorage: snapshots,
+      space,
     }),
     { want: (least) => wanted.push(least) },
     { sendSnapshot: (_, message) => sent.push(message) },
@@ -25,7 +27,7 @@ function setUp(firstKept: number, needed?: Slot) {
     server.onAsk(N2, { kind: "snapshot-ask", least: at(least), hash }, nowMs);
     return sent.pop();
   };
-  return { snapshots, server, wanted, ask, sent };
+  return { snapshots, space, server, wanted, ask, sent };
 }
 
 t.test("an offered snapshot is recent enough, and the log continues it", async (t) => {
@@ -85,4 +87,25 @@ t.test("the log that follows stays until the member has had time to fetch it", a
   t.equal(server.isFetched(11_000), false);
   t.equal(server.neededFrom(60_999), at(40));
   t.equal(server.neededFrom(61_000), undefined);
+});
+
+t.test("the log is kept under a member that reads it, while that is cheaper than a snapshot", async (t) => {
+  const { server, space } = setUp(30);
+  server.onLogFetch(N2, at(29), 0);
+  t.equal(server.neededFrom(0), undefined, "that slot is gone already");
+  server.onLogFetch(N2, at(30), 0);
+  server.onLogFetch(N2, at(35), 100);
+  t.equal(server.neededFrom(100 + READING_MS - 1), at(35));
+  space.isLogCheap = false;
+  server.onLogFetch(N2, at(36), 100 + READING_MS - 1);
+  t.equal(server.neededFrom(100 + READING_MS), undefined);
+});
+
+t.test("a member that has its snapshot gives the log after it up as it reads", async (t) => {
+  const { snapshots, server, space, ask } = setUp(30);
+  snapshots.latest = manifestAt(40);
+  space.isLogCheap = false;
+  ask(10);
+  server.onLogFetch(N2, at(70), 20_000);
+  t.equal(server.neededFrom(50_000), at(70));
 });
