@@ -53,6 +53,14 @@ export function costOf(request: Request, operation: Operation | undefined): numb
   }
 }
 
+/**
+ * The same for a request that a gateway or a door makes for one of its callers. Its watchers that have fallen behind each
+ * read pages of their own, and hundreds of those would fill its one link to the node.
+ */
+export function proxiedCostOf(request: Request, operation: Operation | undefined): number | undefined {
+  return request.kind === "watch" && request.waitMs === 0 ? WALK_COST : costOf(request, operation);
+}
+
 /** Whether the request may skip the queue, as `URGENT_MAX` of each connection do. */
 export function isUrgent(operation: Operation | undefined): boolean {
   return operation?.kind === "lease-keep-alive";

@@ -42,6 +42,13 @@ export class Intake {
     this.#waiting++;
   }
 
+  /** Counts the call that has just begun as this many more, because it has proved expensive. */
+  charge(calls: number): void {
+    if (this.#left <= 0) return;
+    this.#left -= calls;
+    if (this.#left <= 0) this.#timers.soon(this.#onPassEnded);
+  }
+
   /**
    * Call for each new connection. Node accepts only one in a pass, so calls wait while more arrive. Behind long passes, the
    * last of a thousand connections would wait for seconds, and it may be a check of health.
@@ -49,12 +56,11 @@ export class Intake {
   onAccepted(nowMs: number): void {
     if (this.#accepted.count++ === 0) this.#accepted.sinceMs = nowMs;
     this.#skipsPass = nowMs - this.#accepted.sinceMs < ACCEPTING_MS;
-    if (this.#left > 0) this.#timers.soon(this.#onPassEnded);
-    this.#left = 0;
+    this.charge(this.#left);
   }
 
   #begin(begin: () => void): void {
-    if (--this.#left === 0) this.#timers.soon(this.#onPassEnded);
+    this.charge(1);
     begin();
   }
 

@@ -1,4 +1,4 @@
-import { costOf, isUrgent } from "../../admission/cost.ts";
+import { costOf, isUrgent, proxiedCostOf } from "../../admission/cost.ts";
 import { FairQueue, type JobHandler } from "../../admission/fair-queue.ts";
 import type { Failure } from "../../base/errors.ts";
 import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
@@ -37,9 +37,9 @@ export class Backlog {
   enter(call: Call, request: Request, nowMs: number): "now" | "later" | Failure {
     if (call.place !== undefined) return "now";
     const { group, options } = call;
-    const cost = costOf(request, options.operation);
-    if (cost === undefined) return "now";
     const { requester, giveUpMs: deadlineMs } = options;
+    const cost = (requester === undefined ? costOf : proxiedCostOf)(request, options.operation);
+    if (cost === undefined) return "now";
     const sender = requester?.sender ?? "";
     const bytes = request.kind === "mutate" ? request.command.length : 0;
     // At the end of its connection's line, a caller's next request would be too late, and the earlier ones in vain.

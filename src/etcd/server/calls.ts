@@ -1,4 +1,5 @@
 import type { Clock, Timers } from "../../base/seams.ts";
+import { Intake } from "../../gateway/intake.ts";
 import { Uploads } from "../../gateway/uploads.ts";
 import { equalRights } from "../../kv/access/rights.ts";
 import { CallCounts } from "../metrics/call-counts.ts";
@@ -54,7 +55,14 @@ export class Calls {
   constructor(options: CallsOptions) {
     this.#options = options;
     const { clock, node, timers } = options;
-    this.#context = { clock, node, counts: this.counts, uploads: new Uploads(timers), heldBytes: 0 };
+    this.#context = {
+      clock,
+      node,
+      counts: this.counts,
+      uploads: new Uploads(timers),
+      responses: new Intake(timers),
+      heldBytes: 0,
+    };
   }
 
   get count(): number {

@@ -2,6 +2,8 @@
 export const MESSAGE_BYTES_MAX = 2 * 2 ** 20;
 /** A larger request waits for room before it is read. Flow control lets a caller send half as much unasked. */
 export const SMALL_MESSAGE_BYTES_MAX = 128 * 1024;
+/** A response of a stream counts as one call for each so many bytes, since it takes about as long to encode and encrypt. */
+export const BYTES_PER_CALL = 16 * 1024;
 /** A method that needs no principal has only small requests. */
 export const OPEN_MESSAGE_BYTES_MAX = 4096;
 /** The compares and operations of one request together. That is far more than a transaction may run. */

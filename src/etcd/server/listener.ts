@@ -165,17 +165,7 @@ export class Listener {
       // A reset by the caller also closes the stream, and that ends the call.
       stream.on("error", () => {});
       if (this.#identities?.hasLapsed(socket)) socket.destroy();
-      else if (headers["content-type"]?.startsWith("application/grpc"))
-        this.#intake.add(peer, () => {
-          if (!stream.closed && !stream.destroyed) serveGrpc(stream, headers, peer, this.#options.calls);
-        });
-      else if (!stream.closed && !stream.destroyed)
-        serveJson(
-          new Http2ServerRequest(stream, headers, {}, []),
-          new Http2ServerResponse(stream),
-          peer,
-          this.#options,
-        );
+      else this.#intake.add(peer, () => this.#serveStream(stream, headers, peer));
     });
     server.once("session", (session) => {
       this.#sessions.add(session);
@@ -188,6 +178,14 @@ export class Listener {
     openHttp2(socket, this.#timers, (connection) =>
       this.#isAccepting ? server.emit("connection", connection) : socket.destroy(),
     );
+  }
+
+  #serveStream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, peer: Peer): void {
+    if (stream.closed || stream.destroyed) return;
+    if (headers["content-type"]?.startsWith("application/grpc"))
+      return serveGrpc(stream, headers, peer, this.#options.calls);
+    const request = new Http2ServerRequest(stream, headers, {}, []);
+    serveJson(request, new Http2ServerResponse(stream), peer, this.#options);
   }
 
   #openHttp(): HttpServer {
@@ -204,7 +202,9 @@ export class Listener {
       if (this.#identities?.hasLapsed(request.socket)) return void request.socket.destroy();
       const peer = peers.get(request.socket) ?? this.#peerOf(request.socket);
       peers.set(request.socket, peer);
-      serveJson(request, response, peer, this.#options);
+      this.#intake.add(peer, () => {
+        if (!request.socket.destroyed) serveJson(request, response, peer, this.#options);
+      });
     });
   }
 

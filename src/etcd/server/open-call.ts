@@ -1,7 +1,9 @@
 import { once, setMaxListeners } from "node:events";
+import { DEFAULT_TIMEOUT_MS } from "../../base/limits.ts";
 import type { Clock } from "../../base/seams.ts";
 import type { Client } from "../../client/client.ts";
 import type { ReadLevel, Requester } from "../../client/options.ts";
+import type { Intake } from "../../gateway/intake.ts";
 import type { Upload, Uploads } from "../../gateway/uploads.ts";
 import type { CallCounts, MethodCounts } from "../metrics/call-counts.ts";
 import type { Fields } from "../protocol/codec.ts";
@@ -11,6 +13,7 @@ import type { DoorCall } from "../protocol/service.ts";
 import type { DoorCaller } from "./callers.ts";
 import type { HttpExchange, RequestReader } from "./exchange.ts";
 import {
+  BYTES_PER_CALL,
   HELD_BYTES_MAX,
   limitFor,
   REQUEST_MS,
@@ -26,6 +29,8 @@ export interface CallContext {
   readonly node: LocalNode;
   readonly counts: CallCounts;
   readonly uploads: Uploads;
+  /** Paces the responses of streams. One write can be due at thousands of watches. */
+  readonly responses: Intake;
   /** The sum over all calls. */
   heldBytes: number;
 }
@@ -190,8 +195,8 @@ export class OpenCall implements DoorCall, Requester {
 
   /** Sends a response of a stream, and returns when the caller is ready for the next. */
   async send(response: Fields): Promise<void> {
-    if (this.#isOver) return;
-    const bytes = this.#encode(response);
+    const bytes = await this.#encodeInTurn(response);
+    if (bytes === undefined || this.#isOver) return;
     this.#hasResponded = true;
     if (!this.exchange.write(bytes)) {
       this.#holdResponse(bytes.length);
@@ -244,7 +249,8 @@ export class OpenCall implements DoorCall, Requester {
    */
   #awaitRoom(bytes: number): void {
     if (bytes <= SMALL_MESSAGE_BYTES_MAX || this.#upload !== undefined) return;
-    const { input, sendsAllFirst, timeoutMs = Number.POSITIVE_INFINITY } = this.exchange;
+    // A caller that tells no deadline may still have one, and its leaving is not noticed while its input is paused.
+    const { input, sendsAllFirst, timeoutMs = DEFAULT_TIMEOUT_MS } = this.exchange;
     input.pause();
     // This wait is the door's doing, so it must not count as a stall of the caller.
     this.#receivingMs = Number.POSITIVE_INFINITY;
@@ -269,6 +275,22 @@ export class OpenCall implements DoorCall, Requester {
     this.#counts.receivedBytes += chunk.length;
     this.#receive(chunk.length);
     reader.push(chunk);
+  }
+
+  /** Each method of each sender has its own line, so renewals do not wait behind events. Undefined if the call has ended. */
+  #encodeInTurn(response: Fields): Promise<Buffer | undefined> {
+    const { responses } = this.#context;
+    return new Promise((resolve, reject) =>
+      responses.add(`${this.exchange.method.name} ${this.sender}`, () => {
+        try {
+          const bytes = this.#isOver ? undefined : this.#encode(response);
+          responses.charge(Math.floor((bytes?.length ?? 0) / BYTES_PER_CALL));
+          resolve(bytes);
+        } catch (error) {
+          reject(error);
+        }
+      }),
+    );
   }
 
   #encode(response: Fields): Buffer {

@@ -7,6 +7,7 @@ import { setImmediate } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import { gzipSync } from "node:zlib";
 import t, { type Test } from "tap";
+import { DEFAULT_TIMEOUT_MS } from "../../../src/base/limits.ts";
 import type { Timers } from "../../../src/base/seams.ts";
 import { Authority } from "../../../src/certificates/authority.ts";
 import type { TlsPair } from "../../../src/certificates/trust.ts";
@@ -27,7 +28,6 @@ import {
   LEADERLESS_MS,
   MESSAGE_BYTES_MAX,
   OPENING_MS,
-  REQUEST_MS,
   SHORT_STALL_MS,
   SILENT_MS,
   STALL_MS,
@@ -396,7 +396,7 @@ t.test("large requests are read in turn, and refused if theirs comes too late", 
   const room = ROOM_BYTES / 2 / 2 ** 20;
   for (let count = 0; count < room; count++) void put("wait", 2 ** 20);
   await until("the room is taken", async () => world.calls.length === room);
-  const waits = () => [...pending].filter(({ delayMs }) => delayMs === REQUEST_MS);
+  const waits = () => [...pending].filter(({ delayMs }) => delayMs === DEFAULT_TIMEOUT_MS / 2);
   const late = [put("a", 2 ** 20), put("b", 2 ** 20)];
   await until("two requests wait", async () => waits().length === 2);
   t.equal(await put("small", 100_000), "OK");
@@ -416,7 +416,7 @@ t.test("large requests in JSON wait in the same line, whether they tell their si
   const value = Buffer.alloc(2 ** 20);
   for (let count = 0; count < room; count++) void etcd.call("KV.Put", { key: Buffer.from("wait"), value });
   await until("the room is taken", async () => world.calls.length === room);
-  const waits = () => [...pending].filter(({ delayMs }) => delayMs === REQUEST_MS);
+  const waits = () => [...pending].filter(({ delayMs }) => delayMs === DEFAULT_TIMEOUT_MS / 2);
   const body = JSON.stringify({ value: value.toString("base64") });
   const sized = post("/v3/kv/put", body);
   await until("the first request waits", async () => waits().length === 1);

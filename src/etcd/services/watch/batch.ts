@@ -50,7 +50,7 @@ export async function pastBatch(
   const changes: Change[] = [];
   let bytes = 0;
   for (let skip = 0; ; ) {
-    const page = await readPage(client, scope, { from, skip, signal });
+    const page = await readPage(client, scope, { from, skip, signal, requester: call.options.requester });
     changes.push(...page.changes);
     if (page.next > from) {
       const next = Math.min(page.next, upTo + 1);

@@ -59,7 +59,7 @@ function check(request: WatchRequest, call: DoorCall, timers: Timers): CheckedRe
 async function askNode(settings: Settings, scope: Scope | undefined, call: DoorCall): Promise<Creation> {
   const { client, signal } = call;
   // As in etcd, a watch begins at the node's revision and needs no leader.
-  const local = { consistency: call.serializable, signal };
+  const local = { consistency: call.serializable, signal, requester: call.options.requester };
   // The feed has every right. So one key is read with the caller's rights, which also finds a sharded range.
   const trial =
     scope &&
