@@ -14,7 +14,10 @@ const SWEEP_MS = 50;
 const NOTICE_MS = 2 * SWEEP_MS;
 /** A wait of this length counts as overload. */
 const OVERLOAD_MS = 500;
-/** A sender with fewer requests than this, of which none waits, is light. Its small requests start at once. */
+/**
+ * A connection with fewer requests than this, of which none waits, is light. Its small requests start at once, but no more
+ * than this many of one sender.
+ */
 export const LIGHT = { openMax: 8, costMax: 8 * REQUEST_COST };
 /** This many urgent requests of a connection start at once, and take no room in the window. Further ones are a flood. */
 export const URGENT_MAX = 64;
@@ -34,7 +37,7 @@ const TOO_MUCH = failure(
 export interface Job {
   /** Its principal, or else the address of its client. */
   readonly sender: string;
-  /** Any value that is the same for the requests of one connection. */
+  /** Any value that is the same for the requests of one connection. `FIRST` goes before the sender's other ones. */
   readonly connection: unknown;
   /** Urgent jobs have a line of their own in their connection's share. */
   readonly isUrgent: boolean;
@@ -52,6 +55,8 @@ export interface Place<Work> {
   state: "waiting" | "started" | "ended";
   sinceMs: number;
   cohort: Cohort | undefined;
+  /** Its sender's share, if it has started as a light job. */
+  lightOf?: Share<Place<Work>>;
 }
 
 /** Gets the jobs that had to wait. Only `run` and `tick` call it. */
@@ -90,15 +95,20 @@ export class FairQueue<Work extends Job> {
   add(job: Work, nowMs: number, openMax = Number.POSITIVE_INFINITY): Place<Work> | Failure {
     const { cost } = job;
     const sender = this.#root.child(job.sender);
-    const share = sender.child(job.connection).child(job.isUrgent);
+    const connection = sender.child(job.connection);
+    const share = connection.child(job.isUrgent);
     if (job.isUrgent && share.skipping < URGENT_MAX) {
       share.skipping++;
       return { job, cost, share, state: "started", sinceMs: nowMs, cohort: undefined };
     }
     const place: Place<Work> = { job, cost, share, state: "waiting", sinceMs: nowMs, cohort: undefined };
     const isFree = this.#root.waitingCost === 0 && this.#window.hasRoom;
-    const isLight = sender.open < LIGHT.openMax && sender.waitingCost === 0 && cost <= LIGHT.costMax;
-    if (isFree || isLight) {
+    const isLight = connection.open < LIGHT.openMax && connection.waitingCost === 0 && cost <= LIGHT.costMax;
+    if (isFree || (isLight && sender.skipping < LIGHT.openMax)) {
+      if (!isFree) {
+        place.lightOf = sender;
+        sender.skipping++;
+      }
       share.count(1, 0);
       this.#start(place, nowMs);
       return place;
@@ -122,6 +132,7 @@ export class FairQueue<Work extends Job> {
     place.state = "ended";
     if (state === "waiting") return share.count(-1, -cost);
     if (cohort === undefined) return void share.skipping--;
+    if (place.lightOf !== undefined) place.lightOf.skipping--;
     share.count(-1, 0);
     this.#window.leave(cohort, cost);
     if (answerBytes === undefined) return;

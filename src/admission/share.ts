@@ -1,6 +1,9 @@
 import { Heap } from "../kv/heap.ts";
 import { Fifo } from "../transport/fifo.ts";
 
+/** The key of the child that goes before all others. */
+export const FIRST = Symbol("first");
+
 /**
  * A node of the tree that decides whose turn it is: the whole queue, a sender, one connection of a sender, or one line of
  * a connection. Only lines hold items. The children of a share get equal parts of its service, by weighted fair queueing:
@@ -14,8 +17,10 @@ export class Share<Item extends { readonly cost: number }> {
   waitingCost = 0;
   /** The items here or below that wait or are under way. */
   open = 0;
-  /** The urgent items of a line that are under way without a turn. They do not count as open. */
+  /** Under way without a turn: at a line its urgent items, which do not count as open, and at a sender its light ones. */
   skipping = 0;
+  /** Whether it goes before its siblings, instead of sharing with them. */
+  readonly #isFirst: boolean;
   /** The children that have items. */
   readonly #turns = new Heap<Share<Item>>((left, right) => left.#finish < right.#finish);
   #hasTurn = false;
@@ -25,14 +30,15 @@ export class Share<Item extends { readonly cost: number }> {
   #served = 0;
   #finish = 0;
 
-  constructor(parent?: Share<Item>) {
+  constructor(parent?: Share<Item>, isFirst = false) {
     this.parent = parent;
+    this.#isFirst = isFirst;
   }
 
   child(key: unknown): Share<Item> {
     const known = this.children.get(key);
     if (known !== undefined) return known;
-    const child = new Share(this);
+    const child = new Share(this, key === FIRST);
     this.children.set(key, child);
     return child;
   }
@@ -75,9 +81,8 @@ export class Share<Item extends { readonly cost: number }> {
   costUntil(cost: number): number {
     const { parent } = this;
     if (parent === undefined) return cost;
-    return parent.costUntil(
-      Math.min(parent.waitingCost, cost * (parent.#turns.size + (this.#hasTurn ? 0 : 1))),
-    );
+    const sharers = this.#isFirst ? 1 : parent.#turns.size + (this.#hasTurn ? 0 : 1);
+    return parent.costUntil(Math.min(parent.waitingCost, cost * sharers));
   }
 
   /** The items of each line below that has any. */
@@ -106,7 +111,7 @@ export class Share<Item extends { readonly cost: number }> {
 
   #schedule(child: Share<Item>): void {
     child.#hasTurn = true;
-    child.#finish = child.#served + child.#nextCost();
+    child.#finish = child.#isFirst ? Number.NEGATIVE_INFINITY : child.#served + child.#nextCost();
     this.#turns.push(child);
   }
 

@@ -7,6 +7,7 @@ import {
   URGENT_MAX,
   WAITING_COST_MAX,
 } from "../../src/admission/fair-queue.ts";
+import { FIRST } from "../../src/admission/share.ts";
 import { WINDOW_COST_MIN } from "../../src/admission/window.ts";
 
 const KIB = 1024;
@@ -199,6 +200,33 @@ t.test("a sender's only request starts at once, also while it renews leases", as
   bench.add(LIGHT.openMax, { sender: "b", isUrgent: true });
   bench.add(1, { sender: "b", cost: KIB });
   t.match(bench.underWay.at(-1), { sender: "b", isUrgent: false });
+});
+
+t.test("a few small requests of a busy sender's quiet connections start at once", async (t) => {
+  const bench = new Bench();
+  bench.add(100);
+  const small = () => bench.underWay.filter(({ cost }) => cost === KIB).length;
+  for (let connection = 2; connection < 100; connection++) bench.add(1, { connection, cost: KIB });
+  t.equal(small(), LIGHT.openMax);
+  bench.serve(500);
+  bench.add(100);
+  bench.add(1, { connection: 2, cost: KIB });
+  t.equal(small(), 1, "the bound is free again");
+});
+
+t.test("the first line goes before its sender's connections, but not before other senders", async (t) => {
+  const bench = new Bench();
+  bench.add(300, { sender: "b" });
+  bench.add(300);
+  bench.add(300, { connection: FIRST });
+  bench.serve(WINDOW_COST_MIN / (16 * KIB));
+  bench.served.length = 0;
+  bench.serve(200);
+  const tenths = [({ sender }: Job) => sender === "b", ({ connection }: Job) => connection === FIRST];
+  t.same(
+    tenths.map((holds) => bench.tenths(holds)),
+    [5, 5],
+  );
 });
 
 t.test("small requests do not wait behind a large one of each other sender", async (t) => {

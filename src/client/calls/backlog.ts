@@ -1,5 +1,6 @@
 import { costOf, isUrgent, proxiedCostOf } from "../../admission/cost.ts";
 import { FairQueue, type JobHandler } from "../../admission/fair-queue.ts";
+import { FIRST } from "../../admission/share.ts";
 import type { Failure } from "../../base/errors.ts";
 import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
@@ -9,6 +10,8 @@ import type { Attempt, Call } from "./call.ts";
 
 /** A gateway or a door has room for no more calls, so the queue must turn a heavy sender away before that. */
 const PROXIED_CALLS_MAX = 16_384;
+/** A caller goes first for this long after its first answer. One that takes longer must not hold up the others. */
+const FIRST_MS = 5_000;
 
 /**
  * The calls that wait until earlier ones are answered. This is how a sender feels back pressure, and it keeps the links
@@ -19,8 +22,8 @@ export class Backlog {
   readonly #clock: Clock;
   readonly #handler: JobHandler<Attempt>;
   readonly #queues = new Map<GroupId, FairQueue<Attempt>>();
-  /** The requesters that have had an answer while others waited. */
-  readonly #begun = new WeakSet<Requester>();
+  /** When each requester first had an answer while others waited. */
+  readonly #begunMs = new WeakMap<Requester, number>();
 
   constructor(clock: Clock, handler: JobHandler<Call>) {
     this.#clock = clock;
@@ -42,8 +45,7 @@ export class Backlog {
     if (cost === undefined) return "now";
     const sender = requester?.sender ?? "";
     const bytes = request.kind === "mutate" ? request.command.length : 0;
-    // At the end of its connection's line, a caller's next request would be too late, and the earlier ones in vain.
-    const connection = requester && this.#begun.has(requester) ? requester : requester?.connection;
+    const connection = requester && this.#lineOf(requester, call, request, nowMs);
     const attempt = {
       call,
       group,
@@ -69,7 +71,8 @@ export class Backlog {
     call.place = undefined;
     if (place.state !== "started") this.calls.delete(call);
     const { requester } = call.options;
-    if (requester && answerBytes !== undefined && this.calls.size > 0) this.#begun.add(requester);
+    if (requester && answerBytes !== undefined && this.calls.size > 0 && !this.#begunMs.has(requester))
+      this.#begunMs.set(requester, this.#clock.nowMs());
     this.#queueOf(place.job.group).end(place, answerBytes);
   }
 
@@ -89,6 +92,17 @@ export class Backlog {
       if (heaviest !== undefined) onOverload(heaviest);
     }
     this.run();
+  }
+
+  /**
+   * A call that has begun is finished before its sender's next one begins. If thirty long lists took turns page by page,
+   * all of them would end too late. A watch never finishes, and renewals have their own bound for each connection.
+   */
+  #lineOf(requester: Requester, call: Call, request: Request, nowMs: number): unknown {
+    const begunMs = this.#begunMs.get(requester);
+    if (begunMs === undefined || request.kind === "watch" || isUrgent(call.options.operation))
+      return requester.connection;
+    return nowMs - begunMs < FIRST_MS ? FIRST : requester;
   }
 
   #queueOf(group: GroupId): FairQueue<Attempt> {

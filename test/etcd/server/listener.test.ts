@@ -295,6 +295,21 @@ t.test("a caller that does not read holds up its stream, and is dropped in the e
   await isIdle();
 });
 
+t.test("a pass of the event loop encodes only one large response of a stream", async (t) => {
+  const { etcd, world } = await openDoor(t);
+  const streams = 20;
+  for (let count = 0; count < streams; count++) etcd.stream("Watch.Watch");
+  await until("all streams", async () => world.calls.length === streams);
+  let encoded = 0;
+  for (const call of world.calls as OpenCall[]) {
+    call.exchange.encode = () => Buffer.alloc(2 ** 20, encoded++);
+    void call.send({});
+  }
+  await Promise.resolve();
+  t.equal(encoded, 1);
+  await until("all have had their turn", async () => encoded === streams);
+});
+
 t.test("a deadline ends a call, and so does a request that never arrives whole", async (t) => {
   const { raw, world, calls, figure, isIdle } = await openDoor(t);
   const wait = encodeFrame("PutRequest", { key: Buffer.from("wait") });
