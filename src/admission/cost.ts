@@ -54,8 +54,8 @@ export function costOf(request: Request, operation: Operation | undefined): numb
 }
 
 /**
- * The same for a request that a gateway or a door makes for one of its callers. Its watchers that have fallen behind each
- * read pages of their own, and hundreds of those would fill its one link to the node.
+ * The cost of a request that a gateway or a door makes for one of its callers. There a page of past changes is queued too:
+ * each watcher that has fallen behind reads its own, and hundreds of those would fill the one link to the node.
  */
 export function proxiedCostOf(request: Request, operation: Operation | undefined): number | undefined {
   return request.kind === "watch" && request.waitMs === 0 ? WALK_COST : costOf(request, operation);

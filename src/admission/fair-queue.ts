@@ -104,10 +104,10 @@ export class FairQueue<Work extends Job> {
     const place: Place<Work> = { job, cost, share, state: "waiting", sinceMs: nowMs, cohort: undefined };
     const isFree = this.#root.waitingCost === 0 && this.#window.hasRoom;
     const isLight = connection.open < LIGHT.openMax && connection.waitingCost === 0 && cost <= LIGHT.costMax;
-    if (isFree || (isLight && sender.skipping < LIGHT.openMax)) {
+    if (isFree || (isLight && sender.light < LIGHT.openMax)) {
       if (!isFree) {
         place.lightOf = sender;
-        sender.skipping++;
+        sender.light++;
       }
       share.count(1, 0);
       this.#start(place, nowMs);
@@ -132,7 +132,7 @@ export class FairQueue<Work extends Job> {
     place.state = "ended";
     if (state === "waiting") return share.count(-1, -cost);
     if (cohort === undefined) return void share.skipping--;
-    if (place.lightOf !== undefined) place.lightOf.skipping--;
+    if (place.lightOf !== undefined) place.lightOf.light--;
     share.count(-1, 0);
     this.#window.leave(cohort, cost);
     if (answerBytes === undefined) return;

@@ -17,8 +17,10 @@ export class Share<Item extends { readonly cost: number }> {
   waitingCost = 0;
   /** The items here or below that wait or are under way. */
   open = 0;
-  /** Under way without a turn: at a line its urgent items, which do not count as open, and at a sender its light ones. */
+  /** The urgent items of a line that are under way without a turn. They do not count as open. */
   skipping = 0;
+  /** The open items of a sender that have started without a turn, because they are light. */
+  light = 0;
   /** Whether it goes before its siblings, instead of sharing with them. */
   readonly #isFirst: boolean;
   /** The children that have items. */
@@ -62,7 +64,8 @@ export class Share<Item extends { readonly cost: number }> {
     const item = child.shift();
     const cost = item?.cost ?? 0;
     child.#served += cost;
-    this.#virtualTime += cost / (this.#turns.size + 1);
+    // The others get no credit for what goes first, or a newcomer would wait until they had spent it.
+    if (!child.#isFirst) this.#virtualTime += cost / (this.#turns.size + 1);
     child.#hasTurn = false;
     if (child.items.length + child.#turns.size > 0) this.#schedule(child);
     return item;
@@ -73,7 +76,7 @@ export class Share<Item extends { readonly cost: number }> {
     const { parent } = this;
     if (parent === undefined) return;
     this.#served += cost;
-    parent.#virtualTime += cost / (parent.#turns.size + (this.#hasTurn ? 0 : 1));
+    if (!this.#isFirst) parent.#virtualTime += cost / (parent.#turns.size + (this.#hasTurn ? 0 : 1));
     parent.charge(cost);
   }
 

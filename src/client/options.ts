@@ -52,6 +52,8 @@ export interface Requester {
   readonly sender: string;
   /** Any value that is the same for all calls on one connection. */
   readonly connection: unknown;
+  /** A stream has no end that would be worth hurrying to. */
+  readonly isStream?: boolean;
   /** Whether it has stopped waiting. A request that still waits for its turn is then dropped. */
   readonly isOver: boolean;
 }

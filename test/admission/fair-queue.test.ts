@@ -229,6 +229,16 @@ t.test("the first line goes before its sender's connections, but not before othe
   );
 });
 
+t.test("a connection earns no credit while the first line is served", async (t) => {
+  const bench = new Bench();
+  bench.add(300);
+  bench.add(300, { connection: FIRST });
+  bench.serve(300, 20, () => 16 * KIB);
+  bench.add(1, { connection: "new" });
+  bench.serve(50);
+  t.ok(bench.served.some(({ connection }) => connection === "new"));
+});
+
 t.test("small requests do not wait behind a large one of each other sender", async (t) => {
   const bench = new Bench();
   for (let sender = 0; sender < 20; sender++) bench.add(2, { sender: `heavy ${sender}`, cost: 1024 * KIB });

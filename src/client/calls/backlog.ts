@@ -45,7 +45,7 @@ export class Backlog {
     if (cost === undefined) return "now";
     const sender = requester?.sender ?? "";
     const bytes = request.kind === "mutate" ? request.command.length : 0;
-    const connection = requester && this.#lineOf(requester, call, request, nowMs);
+    const connection = requester && this.#lineOf(requester, nowMs);
     const attempt = {
       call,
       group,
@@ -96,12 +96,11 @@ export class Backlog {
 
   /**
    * A call that has begun is finished before its sender's next one begins. If thirty long lists took turns page by page,
-   * all of them would end too late. A watch never finishes, and renewals have their own bound for each connection.
+   * all of them would end too late.
    */
-  #lineOf(requester: Requester, call: Call, request: Request, nowMs: number): unknown {
+  #lineOf(requester: Requester, nowMs: number): unknown {
     const begunMs = this.#begunMs.get(requester);
-    if (begunMs === undefined || request.kind === "watch" || isUrgent(call.options.operation))
-      return requester.connection;
+    if (begunMs === undefined || requester.isStream) return requester.connection;
     return nowMs - begunMs < FIRST_MS ? FIRST : requester;
   }
 
