@@ -43,7 +43,8 @@ export class Group {
   /** When each member last acknowledged a heartbeat of this node. */
   readonly #ackedMs = new Map<NodeId, number>();
   readonly #notices: Notices;
-  readonly #lag: LagAlarm;
+  /** Only home has it, because a node that returns would raise hundreds of alarms for its other groups. */
+  readonly #lag: LagAlarm | undefined;
   /** The values last passed to the protocol. */
   #leaseMs = 0;
   #logKeptFrom: Slot | undefined;
@@ -59,7 +60,7 @@ export class Group {
     this.replies = context.replies;
     this.#agreement = new Agreement(context);
     this.#notices = new Notices(context);
-    this.#lag = new LagAlarm(context.alarms);
+    this.#lag = this.id === GROUP_ZERO ? new LagAlarm(context.alarms) : undefined;
     this.peerSender = new PeerSender(context, this.#agreement);
     this.writes = new Writes(context);
     this.reclaimer = new Reclaimer(context);
@@ -103,7 +104,6 @@ export class Group {
       if (this.peerSender.isComing(from, this.consensus.view.promised, message.from)) return;
       this.snapshots.onLogFetch(from, message.from, this.context.clock.nowMs());
     }
-    if (message.kind === "heartbeat") this.#lag.onHeartbeat(message.chosen);
     // Other groups have no spare followers: they tick too seldom, and share their packets anyway.
     if (this.id === GROUP_ZERO) this.peerSender.spare.onReceived(from, message, this.consensus.view.chosen);
     if (message.kind === "heartbeat-ack") this.#ackedMs.set(from, this.consensus.clock.nowMs());
@@ -111,6 +111,9 @@ export class Group {
     if (message.kind === "heartbeat" && message.ballot >= this.consensus.view.promised)
       this.time.hear(timeMs, message.ballot);
     this.step({ kind: "received", from, message });
+    // A node that is set aside or has no state has an alarm of its own.
+    if (message.kind === "heartbeat" && !this.isSetAside && !this.state.isLost)
+      this.#lag?.onHeartbeat(message.chosen);
     if (state === undefined || this.isSetAside) return;
     // Another hash proves a wrong state only if the logs are equal. The protocol does not compare them for a heartbeat
     // with an old ballot, or at a watermark whose digest this node lacks.
@@ -171,7 +174,7 @@ export class Group {
     this.snapshots.tick(nowMs);
     this.#install();
     this.#keepLog(nowMs);
-    this.#lag.tick(this.state.applied, nowMs);
+    this.#lag?.tick(this.state.applied, nowMs);
     this.reclaimer.tick();
     const turn = flushTurn(this.context.groupRoster.members, this.context.self, this.consensus.view.leader);
     this.state.flush(nowMs, this.#onFlushed, turn, this.context.measures.stateCommits);

@@ -77,7 +77,7 @@ const RULES: readonly Omit<Mutant, "invariants">[] = [
     name: "late-follower-must-fetch",
     breaks: "a leader withdraws each Accept as soon as its slot is chosen",
     detectors: [testFile("node/members/late-accepts")],
-    apply: () => override(LateAccepts.prototype, "firstKept", () => () => undefined),
+    apply: () => override(LateAccepts.prototype, "firstInGrace", () => () => undefined),
   },
   {
     name: "backlog-stays-secret",

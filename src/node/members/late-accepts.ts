@@ -46,7 +46,7 @@ export class LateAccepts {
   }
 
   /** The lowest slot whose Accept to this member has the grace; undefined if none has. */
-  firstKept(to: NodeId): Slot | undefined {
+  firstInGrace(to: NodeId): Slot | undefined {
     return this.#farBehind.has(to) ? undefined : this.#recent.peek()?.slot;
   }
 

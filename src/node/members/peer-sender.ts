@@ -93,9 +93,9 @@ export class PeerSender {
   /** Whether this slot's Accept is on its way to the member, so that a page would only bring it twice. */
   isComing(to: NodeId, ballot: Ballot, wanted: Slot): boolean {
     const { transport, peers, group } = this.#context;
-    const [link, firstKept] = [peers.linkTo(to), this.#late?.firstKept(to)];
+    const [link, firstInGrace] = [peers.linkTo(to), this.#late?.firstInGrace(to)];
     // Without the grace, the next tick withdraws it.
-    if (link === undefined || firstKept === undefined || wanted < firstKept) return false;
+    if (link === undefined || firstInGrace === undefined || wanted < firstInGrace) return false;
     return transport.isOnItsWay(link, { channel: group, epoch: ballot, position: wanted });
   }
 
@@ -106,7 +106,7 @@ export class PeerSender {
     for (const { id } of groupRoster.members) {
       const link = peers.linkTo(id);
       if (link === undefined) continue;
-      const position = Math.min(chosen, this.#late?.firstKept(id) ?? chosen);
+      const position = Math.min(chosen, this.#late?.firstInGrace(id) ?? chosen);
       transport.withdraw(link, { channel: group, epoch: promised, position });
     }
   }

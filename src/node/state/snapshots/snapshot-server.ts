@@ -10,12 +10,13 @@ const PIN_MS = 60_000;
 /** A member that has asked for nothing for this long is not fetching any more. */
 const FETCHING_MS = 10_000;
 /** A member that catches up from the log asks for its next page well within this time. */
-export const READING_MS = 2_000;
+export const LOG_PIN_MS = 2_000;
 
 /** A member's claim on the snapshot and the log. */
 interface Pin {
   /** The log from here on. */
   readonly from: Slot;
+  /** When the claim ends, unless the member asks again. */
   readonly untilMs: number;
   /** Until when it may ask for chunks of the snapshot that it was offered; 0 without an offer. */
   readonly fetchingUntilMs: number;
@@ -78,9 +79,10 @@ export class SnapshotServer {
    */
   onLogFetch(from: NodeId, wanted: Slot, nowMs: number): void {
     const { consensus, space } = this.#context;
-    if (wanted < consensus.view.firstKept) return;
+    // Two members that lack the same damaged slot would keep asking, and each would keep its log for the other.
+    if (wanted < consensus.view.firstKept || consensus.view.damaged > 0) return;
     const { untilMs = 0, fetchingUntilMs = 0 } = this.#pins.get(from) ?? {};
-    const readingUntilMs = space.isLogCheap ? nowMs + READING_MS : 0;
+    const readingUntilMs = space.isLogCheap ? nowMs + LOG_PIN_MS : 0;
     this.#pins.set(from, { from: wanted, untilMs: Math.max(untilMs, readingUntilMs), fetchingUntilMs });
   }
 

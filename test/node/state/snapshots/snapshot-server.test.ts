@@ -1,6 +1,6 @@
 import t from "tap";
 import { nodeId, type Slot } from "../../../../src/base/ids.ts";
-import { READING_MS, SnapshotServer } from "../../../../src/node/state/snapshots/snapshot-server.ts";
+import { LOG_PIN_MS, SnapshotServer } from "../../../../src/node/state/snapshots/snapshot-server.ts";
 import type { SnapshotMessage } from "../../../../src/wire/members/snapshot-codec.ts";
 import { fakeContext } from "../../fake-context.ts";
 import { chunkOf, FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
@@ -95,10 +95,10 @@ t.test("the log is kept under a member that reads it, while that is cheaper than
   t.equal(server.neededFrom(0), undefined, "that slot is gone already");
   server.onLogFetch(N2, at(30), 0);
   server.onLogFetch(N2, at(35), 100);
-  t.equal(server.neededFrom(100 + READING_MS - 1), at(35));
+  t.equal(server.neededFrom(100 + LOG_PIN_MS - 1), at(35));
   space.isLogCheap = false;
-  server.onLogFetch(N2, at(36), 100 + READING_MS - 1);
-  t.equal(server.neededFrom(100 + READING_MS), undefined);
+  server.onLogFetch(N2, at(36), 100 + LOG_PIN_MS - 1);
+  t.equal(server.neededFrom(100 + LOG_PIN_MS), undefined);
 });
 
 t.test("a member that has its snapshot gives the log after it up as it reads", async (t) => {
