@@ -14,6 +14,7 @@ export const LISTEN_BACKLOG = 4_096;
 /**
  * Spreads the beginnings of many calls over several passes of the event loop, one line after the other. One pass can
  * bring thousands of calls to the gateway or the door, and no answer or renewal would pass while it handles them all.
+ * Handshakes, refusals and the responses of streams count as calls here.
  */
 export class Intake {
   readonly #timers: Pick<Timers, "soon">;

@@ -60,7 +60,7 @@ export class Calls {
       node,
       counts: this.counts,
       uploads: new Uploads(timers),
-      responses: new Intake(timers),
+      responses: { small: new Intake(timers), large: new Intake(timers) },
       heldBytes: 0,
     };
   }

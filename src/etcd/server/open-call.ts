@@ -29,8 +29,8 @@ export interface CallContext {
   readonly node: LocalNode;
   readonly counts: CallCounts;
   readonly uploads: Uploads;
-  /** Paces the responses of streams. One write can be due at thousands of watches. */
-  readonly responses: Intake;
+  /** These pace the responses of streams, because one write can be due at thousands of watches. */
+  readonly responses: { readonly small: Intake; readonly large: Intake };
   /** The sum over all calls. */
   heldBytes: number;
 }
@@ -60,6 +60,7 @@ export class OpenCall implements DoorCall, Requester {
   #receivingMs: number | undefined;
   #sendingMs: number | undefined;
   #hasResponded = false;
+  #lastSize: keyof CallContext["responses"] = "small";
   #upload: Upload | undefined;
 
   constructor(exchange: HttpExchange, caller: DoorCaller, context: CallContext) {
@@ -120,6 +121,10 @@ export class OpenCall implements DoorCall, Requester {
 
   get connection(): unknown {
     return this.exchange.peer;
+  }
+
+  get isStream(): boolean {
+    return this.exchange.method.streams !== "none";
   }
 
   get options(): DoorCall["options"] {
@@ -277,14 +282,19 @@ export class OpenCall implements DoorCall, Requester {
     reader.push(chunk);
   }
 
-  /** Each method of each sender has its own line, so renewals do not wait behind events. Undefined if the call has ended. */
+  /**
+   * Undefined if the call has ended. Only encoding tells the size, so a stream waits with those whose last response was
+   * like its own. Renewals and small events then do not take turns with megabytes.
+   */
   #encodeInTurn(response: Fields): Promise<Buffer | undefined> {
-    const { responses } = this.#context;
+    const responses = this.#context.responses[this.#lastSize];
     return new Promise((resolve, reject) =>
       responses.add(`${this.exchange.method.name} ${this.sender}`, () => {
         try {
           const bytes = this.#isOver ? undefined : this.#encode(response);
-          responses.charge(Math.floor((bytes?.length ?? 0) / BYTES_PER_CALL));
+          const calls = Math.floor((bytes?.length ?? 0) / BYTES_PER_CALL);
+          this.#lastSize = calls === 0 ? "small" : "large";
+          responses.charge(calls);
           resolve(bytes);
         } catch (error) {
           reject(error);

@@ -308,6 +308,16 @@ t.test("a pass of the event loop encodes only one large response of a stream", a
   await Promise.resolve();
   t.equal(encoded, 1);
   await until("all have had their turn", async () => encoded === streams);
+  const [quiet, ...busy] = world.calls.reverse() as OpenCall[];
+  const sizes: number[] = [];
+  for (const call of [...busy, quiet] as OpenCall[])
+    call.exchange.encode = () =>
+      Buffer.alloc(call === quiet ? 0 : 2 ** 20, sizes.push(call === quiet ? 0 : 1));
+  await quiet?.send({});
+  sizes.length = 0;
+  for (const call of [...busy, quiet]) void call?.send({});
+  await until("all are encoded", async () => sizes.length === streams);
+  t.ok(sizes.indexOf(0) <= 1, "a stream of small responses does not wait for those of large ones");
 });
 
 t.test("a deadline ends a call, and so does a request that never arrives whole", async (t) => {
