@@ -51,13 +51,13 @@ export class Intake {
   }
 
   /**
-   * Call for each new connection. Node accepts only one in a pass, so calls wait while more arrive. Behind long passes, the
-   * last of a thousand connections would wait for seconds, and it may be a check of health.
+   * Call for each new connection. Node accepts only one in a pass, so a busy intake begins no calls while more arrive.
+   * Behind long passes, the last of a thousand connections would wait for seconds, and it may be a check of health.
    */
   onAccepted(nowMs: number): void {
+    if (this.#waiting === 0) return;
     if (this.#accepted.count++ === 0) this.#accepted.sinceMs = nowMs;
     this.#skipsPass = nowMs - this.#accepted.sinceMs < ACCEPTING_MS;
-    this.charge(this.#left);
   }
 
   #begin(begin: () => void): void {

@@ -30,6 +30,9 @@ t.test(
   "calls wait while each pass accepts a connection, and begin in the first pass without one",
   async (t) => {
     const { intake, passEnds, begun, connect } = setUp();
+    intake.onAccepted(0);
+    connect("a", PASS_CALLS + 1);
+    t.equal(begun.splice(0).length, PASS_CALLS, "an idle intake holds nothing back");
     for (let pass = 0; pass < 5; pass++) {
       intake.onAccepted(0);
       connect(`c${pass}`, 1);
@@ -37,7 +40,7 @@ t.test(
     }
     t.same(begun, []);
     passEnds.shift()?.();
-    t.equal(begun.length, 5);
+    t.equal(begun.length, 6);
     t.same(passEnds, [], "an idle intake asks for no pass");
   },
 );
