@@ -51,7 +51,7 @@ t.test("nothing outlasts its authority, and an extension keeps what was issued v
 });
 
 t.test("one's own RSA authority signs, from files with a BOM, CRLF and other certificates", async (t) => {
-  const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 1024 });
+  const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
   const statement = { subject: { CN: "own" }, publicKey, expiryMs: Date.now() + DAY_MS };
   const own = signCertificate({ ...statement, use: { kind: "authority" } }, privateKey);
   const saved = (text: string) => `\ufeff${text.replaceAll("\n", "\r\n")}`;

@@ -47,7 +47,12 @@ t.test("the npm package works in an empty folder, without a registry", { timeout
     const inherited = Object.entries(process.env).filter(
       ([name]) => !/^(?:npm_|KVD_|TAP|NODE_OPTIONS)/i.test(name),
     );
-    const env = { ...Object.fromEntries(inherited), npm_config_cache: join(folder, "cache") };
+    // npm may warn of the settings in this user's own file.
+    const settings = {
+      npm_config_cache: join(folder, "cache"),
+      npm_config_userconfig: join(folder, "npmrc"),
+    };
+    const env = { ...Object.fromEntries(inherited), ...settings };
     const run = (program: string, args: readonly string[], more = {}) =>
       execFileSync(program, args, { cwd: folder, env: { ...env, ...more }, encoding: "utf8" });
     // No scripts: the build that runs this test is up to date.

@@ -79,7 +79,10 @@ t.test("the revision stays, even above the last row, unless the cluster was lost
     stdout: /1 keys; revisions continue above 9,/,
     made: "node",
   });
-  t.match(await run("restore", file, "--after-loss"), { status: 0, stdout: /above 1000009, and above all/ });
+  t.match(await run("restore", file, "--after-loss"), {
+    status: 0,
+    stdout: /above 1000009, and jump to 15 digits/,
+  });
 });
 
 t.test("a key whose lease is missing stays, with a note", async (t) => {
