@@ -10,6 +10,8 @@ import type { RunSize, SwarmPlan } from "./world/swarm-plan.ts";
 const STATE_LOST = /^the state is lost/;
 /** Expected alarm while a slow disk or network lets requests pile up. */
 const OVERLOADED = /^overloaded by /;
+/** Expected alarm while faults keep a member from catching up. It must have ended by the end of the run. */
+const BEHIND = /^behind: /;
 /** Expected alarms of a member whose disk was filled. */
 const NO_ROOM = /free on the disk|no room/;
 /**
@@ -156,6 +158,7 @@ function judge(world: SwarmWorld, size: RunSize): void {
     const alarm = [...member.alarms].find(
       (text) =>
         !OVERLOADED.test(text) &&
+        !(BEHIND.test(text) && !member.status()?.alarms.includes(text)) &&
         !STALE_HELLO.test(text) &&
         !isAboutReplaced(world, text) &&
         !(member.storage.wasFilled && NO_ROOM.test(text)) &&
