@@ -125,6 +125,11 @@ export class FairQueue<Work extends Job> {
     return place;
   }
 
+  /** About how long the newest job of a line will wait. */
+  waitOf({ share }: Place<Work>): number {
+    return this.#window.timeFor(share.costUntil(share.waitingCost));
+  }
+
   /** Gives a place up, unless that has happened. `answerBytes` is undefined if its job was not served. */
   end(place: Place<Work>, answerBytes?: number): void {
     const { state, cost, share, cohort } = place;

@@ -34,6 +34,11 @@ export class Window {
     return this.#young.cost + this.#old.cost + count * this.#answerBytes < this.#costMax;
   }
 
+  /** About how long it takes to serve this much, by the latest answers. */
+  timeFor(cost: number): number {
+    return (this.latencyMs * cost) / this.#costMax;
+  }
+
   /** Takes room for a request. Pass the result to `leave`. */
   enter(cost: number): Cohort {
     this.#young.count++;

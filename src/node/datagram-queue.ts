@@ -14,8 +14,20 @@ export const SHARES = {
   hello: { served: 8, waitingMax: 1024, bytesMax: Number.POSITIVE_INFINITY },
 } as const satisfies Record<Deferrable, unknown>;
 
+/** A sender's turn takes up to this many datagrams, so that one acknowledgement covers a request and its repeats. */
+export const TURN_DATAGRAMS = 4;
+
 /** A full pass serves only this part of the shares, so that reading catches up. */
 export const FULL_PASS_PART = 1 / 8;
+
+export interface Receiver {
+  /** Undefined for a datagram that must not wait, or that costs less to handle than to keep. */
+  readonly kindOf: (datagram: Uint8Array) => Deferrable | undefined;
+  readonly handle: DatagramHandler;
+  /** This packet has to wait for the turns of so many senders. */
+  readonly onWait: (packet: Uint8Array, senders: number) => void;
+  readonly onDropped: (kind: Deferrable) => void;
+}
 
 /**
  * Keeps each pass of the event loop short and the socket empty when a crowd of clients sends. While the socket has a backlog,
@@ -23,26 +35,16 @@ export const FULL_PASS_PART = 1 / 8;
  */
 export class DatagramQueue {
   readonly #timers: Pick<Timers, "soon">;
-  /** Undefined for a datagram that must not wait, or that costs less to handle than to keep. */
-  readonly #kindOf: (datagram: Uint8Array) => Deferrable | undefined;
-  readonly #handle: DatagramHandler;
-  readonly #onDropped: (kind: Deferrable) => void;
+  readonly #receiver: Receiver;
   readonly #queues = { packet: new Queue(SHARES.packet), hello: new Queue(SHARES.hello) };
   /** The datagrams read since `#onPassEnded` last ran. To save callbacks, it runs only after PASS_DATAGRAMS or while any wait. */
   #read = 0;
   #isWatching = false;
   #isCongested = false;
 
-  constructor(
-    timers: Pick<Timers, "soon">,
-    kindOf: (datagram: Uint8Array) => Deferrable | undefined,
-    handle: DatagramHandler,
-    onDropped: (kind: Deferrable) => void,
-  ) {
+  constructor(timers: Pick<Timers, "soon">, receiver: Receiver) {
     this.#timers = timers;
-    this.#kindOf = kindOf;
-    this.#handle = handle;
-    this.#onDropped = onDropped;
+    this.#receiver = receiver;
   }
 
   /** Whether packets of clients wait here. */
@@ -51,12 +53,14 @@ export class DatagramQueue {
   }
 
   take(datagram: Uint8Array, from: Address): void {
-    const kind = this.#kindOf(datagram);
+    const { kindOf, handle, onWait, onDropped } = this.#receiver;
+    const kind = kindOf(datagram);
     // Even the hellos of one pass could take longer than a heartbeat may wait.
     const waits = kind === "hello" || (kind === "packet" && this.#isCongested);
     if (++this.#read === PASS_DATAGRAMS || waits) this.#watch();
-    if (!waits) this.#handle(datagram, from);
-    else if (!this.#queues[kind].add(datagram, from)) this.#onDropped(kind);
+    if (!waits) return handle(datagram, from);
+    if (kind === "packet") onWait(datagram, this.#queues.packet.senders);
+    if (!this.#queues[kind].add(datagram, from)) onDropped(kind);
   }
 
   #watch(): void {
@@ -69,8 +73,8 @@ export class DatagramQueue {
     const { packet, hello } = this.#queues;
     const isFull = this.#read >= PASS_DATAGRAMS;
     this.#read = 0;
-    packet.serve(isFull ? FULL_PASS_PART : 1, this.#handle);
-    hello.serve(isFull ? FULL_PASS_PART : 1, this.#handle);
+    packet.serve(isFull ? FULL_PASS_PART : 1, this.#receiver.handle);
+    hello.serve(isFull ? FULL_PASS_PART : 1, this.#receiver.handle);
     this.#isCongested = isFull || !packet.isEmpty || !hello.isEmpty;
     this.#isWatching = false;
     if (this.#isCongested) this.#watch();
@@ -89,6 +93,7 @@ class Queue {
   #bytes = 0;
   /** The fraction of a datagram that earlier passes have left over. */
   #credit = 0;
+  #servedInTurn = 0;
 
   constructor(share: (typeof SHARES)[Deferrable]) {
     this.#share = share;
@@ -96,6 +101,10 @@ class Queue {
 
   get isEmpty(): boolean {
     return this.#count === 0;
+  }
+
+  get senders(): number {
+    return this.#lines.size;
   }
 
   /** False when there is no room. */
@@ -117,14 +126,20 @@ class Queue {
     const credit = this.#credit + part * this.#share.served;
     this.#credit = credit % 1;
     for (let left = Math.floor(credit); left > 0; left--) {
-      const line = this.#turns.shift();
+      const line = this.#turns.peek();
       const next = line?.shift();
       if (line === undefined || next === undefined) return;
-      if (line.length > 0) this.#turns.push(line);
-      else this.#lines.delete(next.from.port);
+      if (line.length === 0) this.#lines.delete(next.from.port);
+      if (line.length === 0 || ++this.#servedInTurn === TURN_DATAGRAMS) this.#endTurn(line);
       this.#count--;
       this.#bytes -= next.datagram.length;
       handle(next.datagram, next.from);
     }
+  }
+
+  #endTurn(line: Line): void {
+    this.#servedInTurn = 0;
+    this.#turns.shift();
+    if (line.length > 0) this.#turns.push(line);
   }
 }

@@ -31,6 +31,9 @@ export const PASSES_MAX = 8;
  */
 export const CATCH_UP_MS = 4 * TICK_MS;
 
+/** What the turn of one waiting sender takes on a starved machine. Too short a guess would bring needless repeats. */
+const SENDER_MS = 1;
+
 /** The door has no socket. This stands for its address. */
 export const DOOR_ADDRESS: Address = { host: "127.0.0.1", port: 0 };
 
@@ -79,12 +82,12 @@ export class Loop {
     this.#parts = parts;
     this.#groups = groups;
     this.#ticker = new Ticker(context, (lateMs) => this.#onTimer(lateMs));
-    this.#datagrams = new DatagramQueue(
-      context.timers,
-      (datagram) => this.#kindOf(datagram),
-      (datagram, from) => this.#onDatagram(datagram, from),
-      (kind) => context.counters.add(`dropped_${kind}_overload`),
-    );
+    this.#datagrams = new DatagramQueue(context.timers, {
+      kindOf: (datagram) => this.#kindOf(datagram),
+      handle: (datagram, from) => this.#onDatagram(datagram, from),
+      onWait: (packet, senders) => this.#onWait(packet, senders * SENDER_MS),
+      onDropped: (kind) => context.counters.add(`dropped_${kind}_overload`),
+    });
     this.#turns = new TurnSchedule(context, this.#datagrams, () => this.#onTurnDue());
     this.#inbox = new Inbox(context, groups, router, members);
     this.#mover = new Mover(context, groups, router);
@@ -119,6 +122,11 @@ export class Loop {
     return this.#parts.members.peers.memberOf(link) === undefined ? "packet" : undefined;
   }
 
+  #onWait(packet: Uint8Array, waitMs: number): void {
+    const link = this.#context.transport.peek(packet);
+    if (typeof link === "number") this.#parts.router.waitNotices.onWait(link, waitMs);
+  }
+
   #onDatagram(datagram: Uint8Array, from: Address): void {
     if (this.#isStopped) return;
     const nowMs = this.#context.clock.nowMs();
@@ -146,6 +154,7 @@ export class Loop {
   /** Nothing can be answered over this link any more. */
   onLinkDown(link: LinkId): void {
     this.#parts.router.entrance.onLinkDown(link);
+    this.#parts.router.waitNotices.onLinkDown(link);
     for (const { queries } of this.#groups.all) queries.onLinkDown(link);
   }
 

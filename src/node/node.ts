@@ -213,6 +213,7 @@ export class KvdNode {
           this.#members.handshakes.onUp(link, body, initiator);
         },
         onPayload: (link, payload) => this.#loop.onPayload(link, payload),
+        onNudge: () => this.#loop.wake(),
         onSilence: (link, cause) => this.#members.handshakes.onSilence(link, cause),
         onDown: (link, reason, detail) => {
           this.#context.sources.onDown(link);

@@ -62,6 +62,12 @@ export class Replies {
     if (this.#send(origin, body) && reason.code === "forbidden") refusals.add(reason.message);
   }
 
+  /** Tells a client something that it has not asked for. The notice is neither acknowledged nor sent again. */
+  notify(link: LinkId, body: ReplyBody): void {
+    const { name: servedBy, transport } = this.#context;
+    transport.sendDatagram(link, encodeReply({ ...this.head, id: 0, body, servedBy }));
+  }
+
   /** Gives a client the answer of the leader to which its request was forwarded. */
   passOn(origin: Origin, { body, applied, revision, leader, freshness }: Reply): void {
     const { name: servedBy } = this.#context;

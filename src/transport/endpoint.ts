@@ -3,7 +3,7 @@ import { EMPTY_BYTES } from "../base/bytes.ts";
 import type { Address } from "../base/seams.ts";
 import { MemoryBudget } from "./delivery/memory-budget.ts";
 import { Drops } from "./drops.ts";
-import { explainSilence, type Silence } from "./echo.ts";
+import { echoPacket, explainSilence, type Silence } from "./echo.ts";
 import { Fifo } from "./fifo.ts";
 import { Attempt } from "./handshake/attempt.ts";
 import { COOKIE_BYTES } from "./handshake/cookies.ts";
@@ -163,6 +163,14 @@ export class Endpoint implements TransportService {
 
   withdraw(id: LinkId, below: Withdrawable): void {
     this.#byId.get(id)?.withdraw(below);
+  }
+
+  nudge(to: Address): void {
+    this.#services.transmit(to, echoPacket(PACKET_TYPE.echoRequest, PACKET_BYTES_MIN, this.#checksum));
+  }
+
+  expectDelay(id: LinkId, delayMs: number, untilMs: number): void {
+    this.#byId.get(id)?.expectDelay(delayMs, untilMs);
   }
 
   measure(id: LinkId, packets: number): void {

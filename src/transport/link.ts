@@ -200,6 +200,10 @@ export class Link {
     this.#context.wantsFlush(this);
   }
 
+  expectDelay(delayMs: number, untilMs: number): void {
+    this.#rtt.expectDelay(delayMs, untilMs);
+  }
+
   measure(packets: number): void {
     this.#packer.measure(packets);
     this.#context.wantsFlush(this);

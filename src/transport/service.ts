@@ -69,6 +69,8 @@ export interface LinkHandler {
    * that show the cause can be forged.
    */
   onSilence?(link: LinkId, cause: Silence): void;
+  /** A peer has called `nudge`, or has sent an echo request for another reason. It is not authenticated. */
+  onNudge?(): void;
 }
 
 export interface EndpointOptions {
@@ -156,6 +158,10 @@ export interface TransportService {
    * still on its way is a repeat: it is not sent again, and the call returns true.
    */
   sendMessage(link: LinkId, payload: Uint8Array, about?: Withdrawable, urgency?: Urgency): boolean;
+  /** Sends one small datagram at once, which reaches the peer's `onNudge`. It needs no link. */
+  nudge(to: Address): void;
+  /** The peer is crowded, and may read packets late. Until `untilMs`, the link waits at least `delayMs` before a probe. */
+  expectDelay(link: LinkId, delayMs: number, untilMs: number): void;
   /** The next flush sends this many padded packets of the safe size, to measure loss and round trip. */
   measure(link: LinkId, packets: number): void;
   /** Whether a message with exactly this subject is neither acknowledged nor withdrawn yet. */

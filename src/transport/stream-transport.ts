@@ -112,6 +112,14 @@ export class StreamTransport implements TransportService {
     return this.#isUp(link) ? this.#peer.remote : this.#datagrams.remoteOf(link);
   }
 
+  nudge(to: Address): void {
+    this.#datagrams.nudge(to);
+  }
+
+  expectDelay(link: LinkId, delayMs: number, untilMs: number): void {
+    this.#datagrams.expectDelay(link, delayMs, untilMs);
+  }
+
   measure(link: LinkId, packets: number): void {
     this.#datagrams.measure(link, packets);
   }

@@ -21,13 +21,13 @@ const MEMBERS_MAX = 3;
 
 export const KEPT_SEEDS: readonly KeptSeed[] = [
   {
-    seed: 160,
+    seed: 243,
     run: "swarm",
     about: "bits flip in the log, and the power fails during a write",
     reaches: ["fault:flipped-bit", "fault:torn-rows"],
   },
   {
-    seed: 277,
+    seed: 828,
     run: "swarm",
     about: "large values meet a damaged entry and a blackout",
     reaches: ["fault:damage", "fault:blackout", "situation:large-value"],

@@ -12,7 +12,7 @@ const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$/;
 const MS_PER_SEED_MAX = 60_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
-const DIGESTS = [3113790036, 3512949807, 1413825420, 2327366401, 3692343789, 2784005261];
+const DIGESTS = [3954782099, 3739695223, 3203475377, 2806925860, 1093028792, 4007507437];
 
 const seeds = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const kept = ASKED === undefined ? KEPT_SEEDS.filter(({ run }) => run !== "shard-swarm") : [];

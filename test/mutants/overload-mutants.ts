@@ -6,6 +6,7 @@ import { Links } from "../../src/client/calls/links.ts";
 import { LateAccepts } from "../../src/node/members/late-accepts.ts";
 import { Entrance } from "../../src/node/requests/entrance.ts";
 import { Reads } from "../../src/node/requests/reads/reads.ts";
+import { WaitNotices } from "../../src/node/requests/wait-notices.ts";
 import { SlowDisk } from "../../src/paxos/leader/slow-disk.ts";
 import { type Mutant, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
@@ -84,6 +85,12 @@ const RULES: readonly Omit<Mutant, "invariants">[] = [
     breaks: "a gateway does not tell its node that its callers wait",
     detectors: [TRIAL],
     apply: () => override(Links.prototype, "reportOverload", () => () => {}),
+  },
+  {
+    name: "crowd-is-not-told",
+    breaks: "a node does not tell its clients that their requests have to wait",
+    detectors: [testFile("lab/overload/crowd")],
+    apply: () => override(WaitNotices.prototype, "onWait", () => () => {}),
   },
   {
     name: "one-slow-write-moves-the-leader",

@@ -5,6 +5,7 @@ import {
   FULL_PASS_PART,
   PASS_DATAGRAMS,
   SHARES,
+  TURN_DATAGRAMS,
 } from "../../src/node/datagram-queue.ts";
 
 const FROM = { host: "127.0.0.1", port: 1 };
@@ -17,21 +18,25 @@ const many = (count: number, kind: Kind): Kind[] => new Array(count).fill(kind);
 function setUp(bytes = 8) {
   const waiting: (() => void)[] = [];
   const handled: Uint8Array[] = [];
+  const waits: number[] = [];
   const dropped: Deferrable[] = [];
   const kindOf = (datagram: Uint8Array): Kind => KINDS[datagram[0] as number] as Kind;
   const queue = new DatagramQueue(
     { soon: (action) => void waiting.push(action) },
-    (datagram) => (kindOf(datagram) === "member" ? undefined : (kindOf(datagram) as Deferrable)),
-    (datagram) => handled.push(datagram),
-    (kind) => dropped.push(kind),
+    {
+      kindOf: (datagram) => (kindOf(datagram) === "member" ? undefined : (kindOf(datagram) as Deferrable)),
+      handle: (datagram) => handled.push(datagram),
+      onWait: (_packet, senders) => waits.push(senders),
+      onDropped: (kind) => dropped.push(kind),
+    },
   );
   let count = 0;
-  const pass = (kinds: readonly Kind[] = [], from = FROM): Kind[] => {
+  const pass = (kinds: readonly Kind[] = [], fromOf = (_index: number) => FROM): Kind[] => {
     const before = handled.length;
-    for (const kind of kinds) {
+    for (const [index, kind] of kinds.entries()) {
       const datagram = new Uint8Array(bytes).fill(KINDS.indexOf(kind), 0, 1);
       new DataView(datagram.buffer).setUint32(4, count++);
-      queue.take(datagram, from);
+      queue.take(datagram, fromOf(index));
     }
     for (const action of waiting.splice(0)) action();
     return handled.slice(before).map(kindOf);
@@ -40,7 +45,7 @@ function setUp(bytes = 8) {
     while (waiting.length > 0) pass();
   };
   const numbers = (): number[] => handled.map(({ buffer }) => new DataView(buffer).getUint32(4));
-  return { pass, drain, numbers, dropped, isIdle: () => waiting.length === 0 };
+  return { pass, drain, numbers, waits, dropped, isIdle: () => waiting.length === 0 };
 }
 
 t.test("without a backlog, packets are handled as they come and need no callback", async (t) => {
@@ -94,6 +99,22 @@ t.test("a client's packet does not wait behind the backlog of another client", a
   const { pass, numbers } = setUp();
   for (let index = 0; index < 20; index++) pass(many(PASS_DATAGRAMS, "packet"));
   const before = numbers().length;
-  pass(["packet"], { ...FROM, port: 2 });
-  t.equal(numbers()[before + 1], 20 * PASS_DATAGRAMS);
+  pass(["packet"], () => ({ ...FROM, port: 2 }));
+  const ahead = numbers().indexOf(20 * PASS_DATAGRAMS) - before;
+  t.ok(ahead > 0 && ahead <= TURN_DATAGRAMS, `${ahead} packets go first`);
+});
+
+t.test("a sender's packets are served together, and each learns how many senders wait", async (t) => {
+  const { pass, drain, numbers, waits } = setUp();
+  pass(many(PASS_DATAGRAMS, "packet"));
+  const ports = [1, 2, 3, 1, 2, 3];
+  pass(many(ports.length, "packet"), (index) => ({ ...FROM, port: ports[index] as number }));
+  drain();
+  t.same(waits, [0, 1, 2, 3, 3, 3]);
+  t.same(
+    numbers()
+      .slice(PASS_DATAGRAMS)
+      .map((number) => ports[number - PASS_DATAGRAMS]),
+    [1, 1, 2, 2, 3, 3],
+  );
 });

@@ -517,6 +517,7 @@ const body: fc.Arbitrary<ReplyBody> = fc.oneof(
   }),
   shape({ kind: fc.constant("status" as const), status }),
   fc.constant<ReplyBody>({ kind: "pong" }),
+  fc.integer({ min: 1 }).map((waitMs): ReplyBody => ({ kind: "pong", waitMs })),
   fc.integer({ min: 1 }).map((heldFrom): ReplyBody => ({ kind: "pong", heldFrom })),
   shape({
     kind: fc.constant("pong" as const),

@@ -10,6 +10,7 @@ import { SHARD_VIEW } from "../../wire/clients/shard-codec.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import type { LeaderHint } from "../../wire/status-messages.ts";
 import { formatEndpoint } from "../endpoint-text.ts";
+import { Patience } from "./patience.ts";
 import type { Target } from "./target.ts";
 
 /** A handshake that takes longer than this no longer holds up requests that another node could take. */
@@ -41,8 +42,7 @@ export interface KnownNode {
   probedMs: number;
   /** Its last answer to a probe: when it came, and the first attempt on which the node still worked. */
   held: { readonly atMs: number; readonly from: number | undefined };
-  /** Until this time it counts as busy with this client's requests, and is given longer to answer. */
-  busyUntilMs: number;
+  readonly patience: Patience;
   /** How many times in a row the node has refused this client's key or handshake. */
   refusals: number;
   /** Why the node does not serve this client, if that is known. The text follows its address in a sentence. */
@@ -122,7 +122,7 @@ export class Directory {
       quietSinceMs: 0,
       probedMs: 0,
       held: { atMs: 0, from: undefined },
-      busyUntilMs: 0,
+      patience: new Patience(),
       refusals: 0,
       obstacle: undefined,
       fullUntilMs: 0,

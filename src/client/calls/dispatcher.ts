@@ -152,10 +152,7 @@ export class Dispatcher implements LinksHandler {
     else if (call && current) this.directory.learnLeader(call.group, reply, node);
     if (call === undefined) return;
     if (reply.body.kind === "events" && reply.body.isPart && call.options.takesPart?.(reply.body)) return;
-    if (current && call.place && wasServed(reply)) {
-      this.links.onServed(node, current.atMs);
-      this.#backlog.leave(call, bytes);
-    }
+    if (current && wasServed(reply)) this.#backlog.leave(call, bytes);
     if (reply.body.kind !== "failure") {
       this.#finish(call);
       call.options.settle(reply);

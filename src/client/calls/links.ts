@@ -19,10 +19,11 @@ import { isStreamLink } from "../../transport/stream-transport.ts";
 import { decodeReply, encodeRequest } from "../../wire/client-codec.ts";
 import { decodeHelloReply, encodeHello } from "../../wire/members/hello-codec.ts";
 import type { HelloReply } from "../../wire/members/hello-messages.ts";
-import type { Reply } from "../../wire/reply-messages.ts";
+import type { AnswerOf, Reply } from "../../wire/reply-messages.ts";
 import type { ClusterTime } from "./cluster-time.ts";
 import type { Directory, KnownNode } from "./directory.ts";
 import { LeaderTimeoutScale } from "./leader-timeout-scale.ts";
+import { PRESSING } from "./patience.ts";
 
 type Welcome = Extract<HelloReply, { kind: "welcome" }>;
 
@@ -30,12 +31,6 @@ const LINKS_MAX = 1024;
 /** Keep-alives leave at a third of this, and they are most of what an idle client costs a node. */
 export const IDLE_TIMEOUT_MS = 15_000;
 const STUCK_TIMEOUT_MS = 5_000;
-/** A silent node gets a probe after `probeMs`, and counts as dead after `silenceMs`. */
-const PRESSING = { probeMs: 150, silenceMs: 400 };
-/** Longer times for links that only wait, so that thousands of watchers do not keep a node busy with probes. */
-const WAITING = { probeMs: 500, silenceMs: 1_300 };
-/** They also hold for this long after a node has said that it is busy with the client's requests. */
-const BUSY_MS = 2_000;
 /** A node that went silent is not tried again before this. */
 const REOPEN_MS = 200;
 /** A host whose name is not known is looked up again after this long. */
@@ -214,8 +209,8 @@ export class Links implements LinkHandler {
       const { link } = node.phase;
       // A stream loses nothing, so a new link would only repeat what the node still holds.
       if (isStreamLink(link)) continue;
-      const isPressing = node.outstanding > node.longPolls && nowMs >= node.busyUntilMs;
-      const { probeMs, silenceMs } = isPressing ? PRESSING : WAITING;
+      const limits = node.patience.limits(node.outstanding > node.longPolls, nowMs);
+      const { probeMs, silenceMs } = limits;
       const quietMs = nowMs - node.quietSinceMs;
       const stats = this.#transport.stats(link);
       const rttMs = stats?.rttMs || RTT_INITIAL_MS;
@@ -229,26 +224,16 @@ export class Links implements LinkHandler {
         // The transport repeats whatever is not acknowledged.
         if (stats?.queuedBytes === 0) this.send(node, link, PROBE, nowMs);
         // A node that has acknowledged the request has woken the others itself.
-        else if (node.probedMs < node.quietSinceMs && isPressing) this.#alertAnother(node, nowMs);
+        else if (node.probedMs < node.quietSinceMs && limits === PRESSING) this.#alertAnother(node, nowMs);
         node.probedMs = nowMs;
       }
     }
   }
 
-  /**
-   * Call when the node has served a request. A client with one request at a time hears nothing between two answers, and
-   * while these stay slow, each probe would only confirm that the node is busy.
-   */
-  onServed(node: KnownNode, sentMs: number): void {
-    if (node.outstanding - node.longPolls > 1) return;
-    const nowMs = this.#system.clock.nowMs();
-    if (nowMs < node.busyUntilMs && nowMs - sentMs >= PRESSING.probeMs) node.busyUntilMs = nowMs + BUSY_MS;
-  }
-
   /** Whether each node that owes an answer is known to be busy. */
   areBusy(nowMs: number): boolean {
     for (const node of this.#byLink.values())
-      if (node.outstanding > 0 && nowMs >= node.busyUntilMs) return false;
+      if (node.outstanding > 0 && !node.patience.isBusy(nowMs)) return false;
     return true;
   }
 
@@ -322,10 +307,7 @@ export class Links implements LinkHandler {
     }
     const { body } = reply;
     if (body.kind === "failure" && body.failure.code === "forbidden" && this.#takeNewKey()) return;
-    if (body.kind === "pong" && reply.id === PROBE_ID) {
-      node.held = { atMs: this.#system.clock.nowMs(), from: body.heldFrom };
-      node.busyUntilMs = body.heldFrom === undefined ? 0 : node.held.atMs + BUSY_MS;
-    }
+    if (body.kind === "pong" && reply.id === PROBE_ID) this.#onPong(body, node, link);
     this.#handler.onReply(reply, node, payload.length);
   }
 
@@ -395,13 +377,27 @@ export class Links implements LinkHandler {
     return hasPair && reason === "hint" && detail[0] === HINT.wrongSecret;
   }
 
-  /** Wakes a resting cluster, so that its election runs while this client still waits for the silent node. */
+  /**
+   * Wakes a resting cluster, so that its election runs while this client still waits for the silent node. This opens no
+   * link, because a crowd that overloads the leader would all make a handshake at once.
+   */
   #alertAnother(silent: KnownNode, nowMs: number): void {
-    for (const [link, node] of this.#byLink) {
-      if (node !== silent && node.phase.kind === "up") return void this.send(node, link, PROBE, nowMs);
+    const linked = [...this.#byLink.values()].find((node) => node !== silent && node.phase.kind === "up");
+    const other = linked ?? this.#directory.nextToOpen(nowMs);
+    const at = other && this.#names.at(other.address);
+    if (at !== undefined) this.#transport.nudge(at);
+  }
+
+  /** Takes the answer to a probe, or the notice of a wait. */
+  #onPong({ heldFrom, waitMs }: AnswerOf<"pong">, node: KnownNode, link: LinkId): void {
+    const nowMs = this.#system.clock.nowMs();
+    if (waitMs === undefined) {
+      node.held = { atMs: nowMs, from: heldFrom };
+      node.patience.onProbeAnswered(heldFrom !== undefined, nowMs);
+    } else {
+      const { probeMs, untilMs } = node.patience.onWaitNotice(waitMs, nowMs);
+      this.#transport.expectDelay(link, probeMs, untilMs);
     }
-    const closed = this.#directory.nextToOpen(nowMs);
-    if (closed !== undefined) this.open(closed);
   }
 
   #onNameFound(node: KnownNode): void {

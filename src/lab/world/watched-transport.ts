@@ -57,6 +57,7 @@ class WatchedTransport implements TransportService {
           watcher.onPayload(payload, link);
           handler.onPayload(link, payload);
         },
+        onNudge: () => handler.onNudge?.(),
         onDown: (link, reason, detail) => {
           watcher.onDown?.(link);
           handler.onDown(link, reason, detail);
@@ -108,6 +109,14 @@ class WatchedTransport implements TransportService {
 
   tickDueMs(): number {
     return this.#transport.tickDueMs();
+  }
+
+  nudge(to: Address): void {
+    this.#transport.nudge(to);
+  }
+
+  expectDelay(link: LinkId, delayMs: number, untilMs: number): void {
+    this.#transport.expectDelay(link, delayMs, untilMs);
   }
 
   expectTick(atMs: number): void {

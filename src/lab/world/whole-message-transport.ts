@@ -167,6 +167,15 @@ export class WholeMessageTransport implements TransportService {
     this.#isTickDue = false;
   }
 
+  /** A ping that belongs to no link. */
+  nudge(to: Address): void {
+    this.#deps.transmit(to, greeting({ kind: PACKET_KIND.ping, receiver: 0, number: 0, body: EMPTY_BYTES }));
+  }
+
+  expectDelay(): void {
+    // These links never share a processor with a crowd.
+  }
+
   measure(): void {
     // A simulated path needs no measuring.
   }
@@ -187,6 +196,7 @@ export class WholeMessageTransport implements TransportService {
 
   #onLinkPacket(packet: WholeMessagePacket, from: Address, nowMs: number): void {
     const { receiver } = packet;
+    if (receiver === 0) return this.#deps.handler.onNudge?.();
     const link = this.#byConnection.get(receiver) ?? this.#prove(receiver, from, nowMs);
     if (link === undefined) return this.#drops.count("unknown_connection");
     if (!isSame(link.peer.address, from)) return this.#drops.count("wrong_source");

@@ -21,7 +21,7 @@ const DROPPED = failure(
   "the first attempt of this request was given up; try again",
 );
 
-/** A request for data. Its `connection` is its link. */
+/** A request for data. */
 export interface Entrant extends Job {
   readonly origin: Origin;
   readonly request: Request;
@@ -37,6 +37,13 @@ interface Held {
   repeats: readonly Origin[];
 }
 
+export interface EntranceHandler {
+  /** A request has arrived over this link, and will wait for about this long. */
+  onWait(link: LinkId, waitMs: number): void;
+  /** Gets each request that had to wait, when its turn has come. */
+  start(entrant: Entrant): void;
+}
+
 const NO_REPEATS: readonly Origin[] = [];
 
 /** The node's queue. Every request for data passes it, and is held from its arrival until its answer. */
@@ -44,22 +51,19 @@ export class Entrance {
   readonly overload: Overload;
   readonly #context: NodeContext;
   readonly #relay: Pick<Relay, "refuse" | "replies">;
+  readonly #handler: EntranceHandler;
   readonly #queue: FairQueue<Entrant>;
   readonly #byLink = new Map<LinkId, Map<number, Held>>();
   /** By `hashOf`. A collision only hides a repeat, which the state machine then detects. */
   readonly #writes = new Map<number, Held>();
 
-  /** `start` gets each request that had to wait, when its turn has come. */
-  constructor(
-    context: NodeContext,
-    relay: Pick<Relay, "refuse" | "replies">,
-    start: (entrant: Entrant) => void,
-  ) {
+  constructor(context: NodeContext, relay: Pick<Relay, "refuse" | "replies">, handler: EntranceHandler) {
     this.#context = context;
     this.#relay = relay;
+    this.#handler = handler;
     this.overload = new Overload(context);
     this.#queue = new FairQueue(context.clock, {
-      start,
+      start: (entrant) => handler.start(entrant),
       refuse: (entrant, reason) => this.#refuse(entrant, reason),
     });
   }
@@ -84,6 +88,7 @@ export class Entrance {
     else ofLink.set(origin.id, held);
     if (command !== undefined) this.#writes.set(hashOf(command), held);
     origin.onReplied = (reply, bytes) => this.#onReplied(held, reply, bytes);
+    if (place.state === "waiting") this.#handler.onWait(origin.link, this.#queue.waitOf(place));
     return place.state === "started";
   }
 

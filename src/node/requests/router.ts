@@ -1,4 +1,5 @@
 import { costOf, isUrgent } from "../../admission/cost.ts";
+import { toHex } from "../../base/bytes.ts";
 import { failure } from "../../base/errors.ts";
 import { GROUP_ZERO, type GroupId, NOBODY } from "../../base/ids.ts";
 import { encodeShape } from "../../base/shape.ts";
@@ -28,6 +29,7 @@ import { OperatorRequests } from "./operator/operator-requests.ts";
 import { ReadVotes } from "./reads/read-votes.ts";
 import { untimedReason } from "./reads/time-reads.ts";
 import type { Relay } from "./relay.ts";
+import { WaitNotices } from "./wait-notices.ts";
 import { type EncodedCommand, encodedCommand } from "./writes/encoded-command.ts";
 
 /** A request to write, and its command if that has been decoded. */
@@ -54,6 +56,7 @@ const WAITING_PART = 0.8;
 /** Takes the requests that arrive: checks the rights of the asker, and hands each to the part that answers it. */
 export class Router {
   readonly entrance: Entrance;
+  readonly waitNotices: WaitNotices;
   readonly #context: NodeContext;
   readonly #groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage">;
   readonly #relay: Relay;
@@ -73,7 +76,11 @@ export class Router {
     this.#groups = groups;
     this.#relay = relay;
     this.#status = status;
-    this.entrance = new Entrance(context, relay, (entrant) => this.#resume(entrant));
+    this.waitNotices = new WaitNotices(context, groups.home);
+    this.entrance = new Entrance(context, relay, {
+      start: (entrant) => this.#resume(entrant),
+      onWait: (link, waitMs) => this.waitNotices.onWait(link, waitMs),
+    });
     this.#readVotes = new ReadVotes(context.self, groups.home.consensus);
   }
 
@@ -106,7 +113,8 @@ export class Router {
       command,
       author: write && this.#context.rights.senderOf(rights, write.principal),
       sender: principal || (arrival.client ?? write?.source ?? "(members)"),
-      connection: arrival.link,
+      // A member's link carries the writes of many clients, and each of them gets a share.
+      connection: command && arrival.client === undefined ? toHex(command.identity.client) : arrival.link,
       isUrgent: isUrgent(command?.operation),
       // A waiting request keeps its whole payload in memory, whatever that holds.
       cost: Math.max(cost, payload.length),

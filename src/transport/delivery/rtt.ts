@@ -40,6 +40,9 @@ export class RttEstimator {
   /** The longest recent wait for an acknowledgement that came after the time-out, and when that is forgotten. */
   #lateMs = 0;
   #lateUntilMs = 0;
+  /** The delay that a crowded peer has announced, and when that is forgotten. */
+  #announcedMs = 0;
+  #announcedUntilMs = 0;
 
   get smoothedMs(): number {
     return this.#smoothedMs;
@@ -91,6 +94,12 @@ export class RttEstimator {
     this.#lateUntilMs = nowMs + LATE_LASTS_MS;
   }
 
+  /** No packet that leaves before `untilMs` is probed sooner than after `delayMs`. */
+  expectDelay(delayMs: number, untilMs: number): void {
+    this.#announcedMs = delayMs;
+    this.#announcedUntilMs = untilMs;
+  }
+
   /** A packet this much older than one that was acknowledged is lost. */
   get lossDelayMs(): number {
     return Math.max(LOSS_DELAY_MS_MIN, (9 / 8) * Math.max(this.#smoothedMs, this.#latestMs));
@@ -101,8 +110,9 @@ export class RttEstimator {
     const lateMs = sentMs < this.#lateUntilMs ? this.#lateMs : 0;
     const timeoutMs = this.#timeoutMs();
     const first = Math.max(PROBE_MS_MIN, timeoutMs, LATE_FACTOR * lateMs);
+    const announcedMs = sentMs < this.#announcedUntilMs ? this.#announcedMs : 0;
     // A path slower than the cap is still given its round trip.
-    return Math.max(timeoutMs, Math.min(capMs, first * 2 ** Math.min(unanswered, 10)));
+    return Math.max(timeoutMs, announcedMs, Math.min(capMs, first * 2 ** Math.min(unanswered, 10)));
   }
 
   /** Losing every packet for this long is persistent congestion. Infinite before the first sample. */

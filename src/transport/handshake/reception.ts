@@ -105,9 +105,10 @@ export class Reception {
   }
 
   onEcho(datagram: Uint8Array, from: Address, nowMs: number): void {
-    const { drops, sealing } = this.#endpoint;
+    const { drops, sealing, handler } = this.#endpoint;
     if (datagram.length > HELLO_BYTES || sealing.checksum.open(datagram) === undefined)
       return drops.count("bad_tag");
+    handler.onNudge?.();
     if (!this.#echoes.take(nowMs)) return drops.count("echo_limited");
     this.#answer(from, echoPacket(PACKET_TYPE.echoReply, datagram.length, sealing.checksum));
   }

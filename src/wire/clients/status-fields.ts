@@ -52,9 +52,10 @@ export function readPing(reader: protobuf.Reader): Request {
 
 export function pongBody(
   head: ReplyHead,
-  { vote, prefix, heldFrom }: AnswerOf<"pong">,
+  { vote, prefix, heldFrom, waitMs }: AnswerOf<"pong">,
 ): kvd.PongReply.$Properties {
-  if (vote === undefined) return { ...head, prefix: prefix ?? null, heldFrom: heldFrom ?? null };
+  if (vote === undefined)
+    return { ...head, prefix: prefix ?? null, heldFrom: heldFrom ?? null, waitMs: waitMs ?? null };
   const { id, applied, revision, servedBy, leader } = head;
   const { ballot, epoch, index = 0 } = vote;
   return { id, applied, revision, servedBy, leader, ballot, epoch, index };
@@ -66,6 +67,7 @@ export function pongField(body: kvd.PongReply): AnswerOf<"pong"> {
       kind: "pong",
       ...(body.prefix.length > 0 && { prefix: bytesField(body.prefix) }),
       ...(body.heldFrom !== 0 && { heldFrom: countField(body.heldFrom, "id") }),
+      ...(body.waitMs !== 0 && { waitMs: countField(body.waitMs, "wait") }),
     };
   const ballot = usedBallotField(body.ballot, "ballot");
   const index = body.index === 0 ? undefined : slotField(body.index, "index");

@@ -248,6 +248,22 @@ t.test(
   },
 );
 
+t.test("a client whose leader is quiet nudges another node, and makes no handshake with it", async (t) => {
+  const { world, nodes } = threeNodes();
+  const client = world.client({ endpoints: [nodes[0].address] });
+  await world.resolve(client.put("a", "1"));
+  await world.run(100);
+  const typesAt = nodes.map(({ address }) => {
+    const types: unknown[] = [];
+    world.sockets.set(`${address.host}:${address.port}`, (packet) => types.push(packet[PACKET_OFFSET.type]));
+    return types;
+  });
+  client.put("a", "2").catch(() => undefined);
+  await world.run(350);
+  t.same(typesAt.slice(1).flat(), [PACKET_TYPE.echoRequest]);
+  client.close();
+});
+
 t.test("a long wait before a gateway's client is reported to its node, once in a second", async (t) => {
   const { world, nodes } = threeNodes();
   const client = world.client();

@@ -51,6 +51,8 @@ class End {
       sendMessage: () => true,
       isOnItsWay: () => false,
       withdraw: nothing,
+      nudge: nothing,
+      expectDelay: nothing,
       measure: nothing,
       receive: nothing,
       tick: nothing,

@@ -17,6 +17,7 @@ import { virtualCluster } from "../virtual-cluster.ts";
 function setUp() {
   const sent: Reply[] = [];
   const started: number[] = [];
+  const waits: unknown[] = [];
   const sendMessage = (_link: LinkId, payload: Uint8Array) => sent.push(decodeReply(payload) as Reply) > 0;
   const context = fakeContext({
     name: "n1",
@@ -27,7 +28,7 @@ function setUp() {
   const entrance = new Entrance(
     context,
     { replies, refuse: (origin, _request, reason) => replies.refuse(origin, reason) },
-    ({ origin }) => started.push(origin.id),
+    { start: ({ origin }) => started.push(origin.id), onWait: (...wait) => waits.push(wait) },
   );
   const put = (id: number, { link = 1, sequence = id, author = "web", value = "v" } = {}): Origin => {
     const identity = { client: new Uint8Array(16), sequence, acknowledged: 0, deadlineMs: 9 };
@@ -57,7 +58,7 @@ function setUp() {
     });
     entrance.run();
   };
-  return { context, entrance, put, answer, sent, started };
+  return { context, entrance, put, answer, sent, started, waits };
 }
 
 t.test("a repeat shares the answer of its first attempt, also over a new link", async (t) => {
@@ -89,6 +90,18 @@ t.test("a waiting request never starts after its caller or its link has gone", a
   t.equal(entrance.heldFrom(first.link), 1);
   answer(first);
   t.same([started, entrance.heldFrom(first.link)], [[1, 4], 4]);
+});
+
+t.test("the wait of a request is guessed from the last answers and the work ahead of it", async (t) => {
+  const { context, put, answer, waits } = setUp();
+  const first = put(1);
+  context.clock.nowMs = () => 160;
+  answer(first);
+  for (const link of [2, 3, 4]) put(link, { link });
+  t.same(waits, [
+    [3, 40],
+    [4, 80],
+  ]);
 });
 
 t.test("an overload raises an alarm while it lasts, and its seconds are counted by sender", async (t) => {

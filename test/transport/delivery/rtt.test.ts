@@ -35,6 +35,13 @@ t.test("congestion is persistent after three time-outs, and never without a samp
   t.equal(rtt.persistentMs, 3 * (40 + 4 * 20 + ACK_DELAY_MS_MAX));
 });
 
+t.test("a delay that the peer has announced holds for the packets that leave before its end", async (t) => {
+  const rtt = new RttEstimator();
+  rtt.sample(1, 0, 0);
+  rtt.expectDelay(800, 3000);
+  t.same([rtt.probeMs(0, undefined, 2999), rtt.probeMs(0, undefined, 3000)], [800, PROBE_MS_MIN]);
+});
+
 t.test("probes back off up to a cap, and wait at least the round trip", async (t) => {
   const fast = new RttEstimator();
   for (let count = 0; count < 20; count++) fast.sample(0.2, 0, 0);

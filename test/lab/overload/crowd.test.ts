@@ -1,0 +1,60 @@
+import t from "tap";
+import { present } from "../../../src/base/assert.ts";
+import { settledPromises } from "../../../src/io/settled-promises.ts";
+import { SystemCrypto } from "../../../src/io/system-crypto.ts";
+import { openEndpoint, SlowCluster } from "../../../src/lab/overload/cluster.ts";
+import { FOUNDER } from "../../../src/lab/world/encrypted-transport.ts";
+import { watchedTransport } from "../../../src/lab/world/watched-transport.ts";
+import { decodeRequest } from "../../../src/wire/client-codec.ts";
+
+const VALUE = new Uint8Array(12_000);
+
+/** Clients that each make one put at a time. Returns what those at the leader and at a follower did once all had begun. */
+async function crowd(sizes: readonly [atLeader: number, atFollower: number]) {
+  const cluster = new SlowCluster({ seed: 1, crypto: new SystemCrypto(), settle: settledPromises }, () => {});
+  const { host, members } = cluster;
+  const counts = sizes.map(() => ({ puts: 0, pings: 0, linksLost: 0 }));
+  let isCounting = false;
+  const story = async () => {
+    await host.sleep(2000);
+    for (const [index, count] of counts.entries()) {
+      const member = present(
+        members.find(({ isServing }) => isServing === (index === 0)),
+        "one member leads",
+      );
+      const watcher = {
+        onPayload: () => {},
+        onQueued: (payload: Uint8Array) => {
+          const request = decodeRequest(payload);
+          if (isCounting && typeof request !== "string" && request.kind === "ping") count.pings++;
+        },
+        onDown: () => void count.linksLost++,
+      };
+      for (let left = sizes[index] ?? 0; left > 0; left--) {
+        const client = cluster.client(FOUNDER, member, watchedTransport(openEndpoint, watcher));
+        const loop = async () => {
+          for (;;) {
+            await client.put("key", VALUE);
+            if (isCounting) count.puts++;
+          }
+        };
+        loop().catch(cluster.scheduler.fail);
+        await host.sleep(5);
+      }
+    }
+    await host.sleep(1000);
+    isCounting = true;
+    await host.sleep(5000);
+  };
+  await cluster.play(story());
+  return counts as [(typeof counts)[0], (typeof counts)[0]];
+}
+
+t.test("a crowd waits without probes, and the clients of a follower get their shares too", async (t) => {
+  const [direct, forwarded] = await crowd([150, 15]);
+  const seen = JSON.stringify({ direct, forwarded });
+  t.ok(direct.puts > 150 && direct.puts < 150 * 20, `each put waits longer than a probe would: ${seen}`);
+  t.ok(direct.pings <= direct.puts / 50, seen);
+  t.same([direct.linksLost, forwarded.linksLost], [0, 0]);
+  t.ok(forwarded.puts / 15 >= (0.7 * direct.puts) / 150, seen);
+});
