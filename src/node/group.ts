@@ -102,7 +102,7 @@ export class Group {
   receive(from: NodeId, { message, state, timeMs }: Received): void {
     if (message.kind === "fetch") {
       if (this.peerSender.isComing(from, this.consensus.view.promised, message.from)) return;
-      this.snapshots.onLogFetch(from, message.from, this.context.clock.nowMs());
+      this.snapshots.pins.onLogFetch(from, message.from, this.context.clock.nowMs());
     }
     // Other groups have no spare followers: they tick too seldom, and share their packets anyway.
     if (this.id === GROUP_ZERO) this.peerSender.spare.onReceived(from, message, this.consensus.view.chosen);

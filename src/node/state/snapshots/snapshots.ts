@@ -3,6 +3,7 @@ import { isOnlyVoter } from "../../../paxos/membership/membership-step.ts";
 import type { SnapshotMessage } from "../../../wire/members/snapshot-codec.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { PeerSender } from "../../members/peer-sender.ts";
+import { Pins } from "./pins.ts";
 import { type FetchNotices, type ReadyState, SnapshotFetch } from "./snapshot-fetch.ts";
 import { SnapshotMaker } from "./snapshot-maker.ts";
 import { SnapshotSavers } from "./snapshot-savers.ts";
@@ -13,6 +14,7 @@ export class Snapshots {
   readonly #context: GroupContext;
   readonly #maker: SnapshotMaker;
   readonly #server: SnapshotServer;
+  readonly pins: Pins;
   /** Serves operators that save a snapshot. */
   readonly savers: SnapshotSavers;
   readonly #fetch: SnapshotFetch;
@@ -24,7 +26,8 @@ export class Snapshots {
   constructor(context: GroupContext, peerSender: PeerSender, notices: FetchNotices) {
     this.#context = context;
     this.#maker = new SnapshotMaker(context, context.options.snapshotPeriod);
-    this.#server = new SnapshotServer(context, this.#maker, peerSender);
+    this.pins = new Pins(context);
+    this.#server = new SnapshotServer(context, this.#maker, peerSender, this.pins);
     this.savers = new SnapshotSavers(context, this.#maker);
     this.#fetch = new SnapshotFetch(context, peerSender, notices);
   }
@@ -51,9 +54,9 @@ export class Snapshots {
     return this.#maker.isPaused;
   }
 
-  /** The first slot that the log must keep to continue a snapshot, or for a member that reads it; undefined if there is none. */
+  /** The first slot that the log must keep, if any. A snapshot may need it, or a member that is fetching the log. */
   logNeededFrom(nowMs: number): Slot | undefined {
-    const asked = this.#server.neededFrom(nowMs);
+    const asked = this.pins.neededFrom(nowMs);
     if (!this.#isAlone()) return asked;
     const { snapshotStorage, consensus, space } = this.#context;
     const own = snapshotStorage.latest?.watermark ?? (1 as Slot);
@@ -71,11 +74,6 @@ export class Snapshots {
   /** Call with the size of each applied value. */
   onApplied(bytes: number): void {
     this.#maker.note(bytes);
-  }
-
-  /** Call when a member asks for the log from this slot on. */
-  onLogFetch(from: NodeId, wanted: Slot, nowMs: number): void {
-    this.#server.onLogFetch(from, wanted, nowMs);
   }
 
   onMessage(from: NodeId, message: SnapshotMessage, nowMs: number): void {
@@ -100,7 +98,7 @@ export class Snapshots {
     if (space.isLogShort || space.isLogLarge || this.#maker.savesRoom) this.#freeLog();
     if (space.isAtLimit && this.#maker.isOversized) this.#maker.want(state.durable);
     // A snapshot that is being fetched is not replaced, and none is half written when another state is installed.
-    const isServed = this.#server.isFetched(nowMs) || this.savers.isSaving(nowMs);
+    const isServed = this.pins.isFetched(nowMs) || this.savers.isSaving(nowMs);
     if (this.ready === undefined && !isServed && !state.isLost)
       this.#maker.tick(nowMs, consensus.view.firstKept);
     this.#reportRoom();

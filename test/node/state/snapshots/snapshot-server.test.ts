@@ -1,6 +1,7 @@
 import t from "tap";
 import { nodeId, type Slot } from "../../../../src/base/ids.ts";
-import { LOG_PIN_MS, SnapshotServer } from "../../../../src/node/state/snapshots/snapshot-server.ts";
+import { Pins } from "../../../../src/node/state/snapshots/pins.ts";
+import { SnapshotServer } from "../../../../src/node/state/snapshots/snapshot-server.ts";
 import type { SnapshotMessage } from "../../../../src/wire/members/snapshot-codec.ts";
 import { fakeContext } from "../../fake-context.ts";
 import { chunkOf, FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
@@ -12,22 +13,23 @@ function setUp(firstKept: number, needed?: Slot) {
   const snapshots = new FakeSnapshots();
   const sent: SnapshotMessage[] = [];
   const wanted: number[] = [];
-  const space = { isLogCheap: true };
+  const context = fakeContext({
+    state: { durable: at(90) },
+    consensus: { view: { firstKept: at(firstKept), chosen: at(100), needed } },
+    snapshotStorage: snapshots,
+  });
+  const pins = new Pins(context);
   const server = new SnapshotServer(
-    fakeContext({
-      state: { durable: at(90) },
-      consensus: { view: { firstKept: at(firstKept), chosen: at(100), needed } },
-      snapshotStorage: snapshots,
-      space,
-    }),
+    context,
     { want: (least) => wanted.push(least) },
     { sendSnapshot: (_, message) => sent.push(message) },
+    pins,
   );
   const ask = (least: number, nowMs = 0, hash?: Uint8Array): SnapshotMessage | undefined => {
     server.onAsk(N2, { kind: "snapshot-ask", least: at(least), hash }, nowMs);
     return sent.pop();
   };
-  return { snapshots, space, server, wanted, ask, sent };
+  return { snapshots, pins, server, wanted, ask, sent };
 }
 
 t.test("an offered snapshot is recent enough, and the log continues it", async (t) => {
@@ -75,37 +77,16 @@ t.test("chunks are of the snapshot that was asked for, or none", async (t) => {
 });
 
 t.test("the log that follows stays until the member has had time to fetch it", async (t) => {
-  const { snapshots, server, ask } = setUp(1);
-  t.equal(server.neededFrom(0), undefined);
+  const { snapshots, pins, ask } = setUp(1);
+  t.equal(pins.neededFrom(0), undefined);
   ask(10);
-  t.equal(server.neededFrom(0), at(90), "what is being made begins with the present state");
-  t.equal(server.isFetched(0), false, "nothing is given yet: it may be made");
+  t.equal(pins.neededFrom(0), at(90), "what is being made begins with the present state");
+  t.equal(pins.isFetched(0), false, "nothing is given yet: it may be made");
   snapshots.latest = manifestAt(40);
   ask(10, 1000);
-  t.equal(server.neededFrom(1000), at(40));
-  t.equal(server.isFetched(1000), true);
-  t.equal(server.isFetched(11_000), false);
-  t.equal(server.neededFrom(60_999), at(40));
-  t.equal(server.neededFrom(61_000), undefined);
-});
-
-t.test("the log is kept under a member that reads it, while that is cheaper than a snapshot", async (t) => {
-  const { server, space } = setUp(30);
-  server.onLogFetch(N2, at(29), 0);
-  t.equal(server.neededFrom(0), undefined, "that slot is gone already");
-  server.onLogFetch(N2, at(30), 0);
-  server.onLogFetch(N2, at(35), 100);
-  t.equal(server.neededFrom(100 + LOG_PIN_MS - 1), at(35));
-  space.isLogCheap = false;
-  server.onLogFetch(N2, at(36), 100 + LOG_PIN_MS - 1);
-  t.equal(server.neededFrom(100 + LOG_PIN_MS), undefined);
-});
-
-t.test("a member that has its snapshot gives the log after it up as it reads", async (t) => {
-  const { snapshots, server, space, ask } = setUp(30);
-  snapshots.latest = manifestAt(40);
-  space.isLogCheap = false;
-  ask(10);
-  server.onLogFetch(N2, at(70), 20_000);
-  t.equal(server.neededFrom(50_000), at(70));
+  t.equal(pins.neededFrom(1000), at(40));
+  t.equal(pins.isFetched(1000), true);
+  t.equal(pins.isFetched(11_000), false);
+  t.equal(pins.neededFrom(60_999), at(40));
+  t.equal(pins.neededFrom(61_000), undefined);
 });
