@@ -275,6 +275,24 @@ t.test("a state that is not of this log is not taken", async (t) => {
   await behind.close();
 });
 
+t.test("a rebuilt state that is damaged at once is rebuilt again, but not for ever", async (t) => {
+  const remediesAfter = async (damages: number): Promise<readonly string[]> => {
+    const path = await filled(t);
+    const remedies: string[] = [];
+    const damage = (): void => {
+      if (remedies.length < damages) truncateSync(join(path, `state-${remedies.length + 1}`, "data.mdb"), 0);
+    };
+    const onStateLost = (_reason: string, remedy: string): void => {
+      if (remedies.push(remedy) <= 2) damage();
+    };
+    damage();
+    await (await openDataDirectory(path, { ...deps, onStateLost })).close();
+    return remedies;
+  };
+  t.same(await remediesAfter(2), ["rebuilt", "rebuilt"]);
+  t.same(await remediesAfter(3), ["rebuilt", "rebuilt", "fetched"]);
+});
+
 t.test("state directories that the pointer does not name are removed", async (t) => {
   const path = await filled(t);
   cpSync(join(path, "state-1"), join(path, "state-2"), { recursive: true });

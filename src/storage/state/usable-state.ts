@@ -12,6 +12,9 @@ import { emptyState, isAlone } from "./founding-state.ts";
 import { NewStateDirectory } from "./new-state-directory.ts";
 import { createStateDirectory, removeOtherStates, StateDirectory } from "./state-directory.ts";
 
+/** A disk that has damaged one state may damage the next. If it always does, the start must still end. */
+const REBUILDS_MAX = 2;
+
 /** The parts of one group on disk, from which its state is opened or rebuilt. */
 export interface StateSource {
   readonly group: GroupId;
@@ -29,6 +32,7 @@ export interface StateSource {
 export async function openUsableState(
   deps: GroupDeps,
   source: StateSource,
+  rebuildsLeft = REBUILDS_MAX,
 ): Promise<StateDirectory | undefined> {
   const { dataDirectory: path, log } = deps;
   const { group, log: recovered, stateNumber } = source;
@@ -39,15 +43,14 @@ export async function openUsableState(
   } catch (error) {
     const number = stateNumber + 1;
     const reason = group === GROUP_ZERO ? reasonOf(error) : `group ${group}: ${reasonOf(error)}`;
-    if (!(await makeState(number, deps, source))) {
+    if (rebuildsLeft === 0 || !(await makeState(number, deps, source))) {
       if (isAlone(recovered.membership.membership, log.identity.node)) throw unusableState(path, error);
       deps.onStateLost?.(reason, "fetched");
       return undefined;
     }
     deps.onStateLost?.(reason, "rebuilt");
     await commitOrFail(log, deps, [pointerOperation(deps.crypto, group, number)]);
-    removeOtherStates(deps, number);
-    return StateDirectory.open(number, deps, recovered);
+    return openUsableState(deps, { ...source, stateNumber: number }, rebuildsLeft - 1);
   }
 }
 
