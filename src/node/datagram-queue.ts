@@ -1,4 +1,4 @@
-import type { Address, DatagramHandler, Timers } from "../base/seams.ts";
+import type { Address, Clock, DatagramHandler, Timers } from "../base/seams.ts";
 import { Fifo } from "../transport/fifo.ts";
 
 /** Node reads at most this many datagrams in one pass of its event loop. After a full pass, more are probably waiting. */
@@ -20,12 +20,20 @@ export const TURN_DATAGRAMS = 4;
 /** A full pass serves only this part of the shares, so that reading catches up. */
 export const FULL_PASS_PART = 1 / 8;
 
+/** A turn counts as no longer than this, which it takes on a starved machine. One pause must not look like a long queue. */
+export const TURN_MS_MAX = 1;
+
+interface System {
+  readonly timers: Pick<Timers, "soon">;
+  readonly clock: Pick<Clock, "nowMs">;
+}
+
 export interface Receiver {
   /** Undefined for a datagram that must not wait, or that costs less to handle than to keep. */
   readonly kindOf: (datagram: Uint8Array) => Deferrable | undefined;
   readonly handle: DatagramHandler;
-  /** This packet has to wait for the turns of so many senders. */
-  readonly onWait: (packet: Uint8Array, senders: number) => void;
+  /** This packet will wait for about this long. */
+  readonly onWait: (packet: Uint8Array, waitMs: number) => void;
   readonly onDropped: (kind: Deferrable) => void;
 }
 
@@ -34,7 +42,7 @@ export interface Receiver {
  * their datagrams are only read, and wait here. Those of members never wait.
  */
 export class DatagramQueue {
-  readonly #timers: Pick<Timers, "soon">;
+  readonly #system: System;
   readonly #receiver: Receiver;
   readonly #queues = { packet: new Queue(SHARES.packet), hello: new Queue(SHARES.hello) };
   /** The datagrams read since `#onPassEnded` last ran. To save callbacks, it runs only after PASS_DATAGRAMS or while any wait. */
@@ -42,8 +50,8 @@ export class DatagramQueue {
   #isWatching = false;
   #isCongested = false;
 
-  constructor(timers: Pick<Timers, "soon">, receiver: Receiver) {
-    this.#timers = timers;
+  constructor(system: System, receiver: Receiver) {
+    this.#system = system;
     this.#receiver = receiver;
   }
 
@@ -59,14 +67,14 @@ export class DatagramQueue {
     const waits = kind === "hello" || (kind === "packet" && this.#isCongested);
     if (++this.#read === PASS_DATAGRAMS || waits) this.#watch();
     if (!waits) return handle(datagram, from);
-    if (kind === "packet") onWait(datagram, this.#queues.packet.senders);
+    if (kind === "packet") onWait(datagram, this.#queues.packet.guessWait(this.#system.clock.nowMs()));
     if (!this.#queues[kind].add(datagram, from)) onDropped(kind);
   }
 
   #watch(): void {
     if (this.#isWatching) return;
     this.#isWatching = true;
-    this.#timers.soon(this.#onPassEnded);
+    this.#system.timers.soon(this.#onPassEnded);
   }
 
   readonly #onPassEnded = (): void => {
@@ -94,6 +102,8 @@ class Queue {
   /** The fraction of a datagram that earlier passes have left over. */
   #credit = 0;
   #servedInTurn = 0;
+  /** When the queue was last empty, and the turns that have ended since. */
+  #backlog = { sinceMs: 0, turns: 0 };
 
   constructor(share: (typeof SHARES)[Deferrable]) {
     this.#share = share;
@@ -103,8 +113,11 @@ class Queue {
     return this.#count === 0;
   }
 
-  get senders(): number {
-    return this.#lines.size;
+  /** Call before each `add`. How long a further sender would wait, at the speed of the present backlog so far. */
+  guessWait(nowMs: number): number {
+    if (this.isEmpty) this.#backlog = { sinceMs: nowMs, turns: 0 };
+    const { sinceMs, turns } = this.#backlog;
+    return this.#lines.size * Math.min(TURN_MS_MAX, (nowMs - sinceMs) / (turns + 1));
   }
 
   /** False when there is no room. */
@@ -139,6 +152,7 @@ class Queue {
 
   #endTurn(line: Line): void {
     this.#servedInTurn = 0;
+    this.#backlog.turns++;
     this.#turns.shift();
     if (line.length > 0) this.#turns.push(line);
   }

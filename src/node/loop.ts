@@ -31,9 +31,6 @@ export const PASSES_MAX = 8;
  */
 export const CATCH_UP_MS = 4 * TICK_MS;
 
-/** What the turn of one waiting sender takes on a starved machine. Too short a guess would bring needless repeats. */
-const SENDER_MS = 1;
-
 /** The door has no socket. This stands for its address. */
 export const DOOR_ADDRESS: Address = { host: "127.0.0.1", port: 0 };
 
@@ -82,10 +79,10 @@ export class Loop {
     this.#parts = parts;
     this.#groups = groups;
     this.#ticker = new Ticker(context, (lateMs) => this.#onTimer(lateMs));
-    this.#datagrams = new DatagramQueue(context.timers, {
+    this.#datagrams = new DatagramQueue(context, {
       kindOf: (datagram) => this.#kindOf(datagram),
       handle: (datagram, from) => this.#onDatagram(datagram, from),
-      onWait: (packet, senders) => this.#onWait(packet, senders * SENDER_MS),
+      onWait: (packet, waitMs) => this.#onWait(packet, waitMs),
       onDropped: (kind) => context.counters.add(`dropped_${kind}_overload`),
     });
     this.#turns = new TurnSchedule(context, this.#datagrams, () => this.#onTurnDue());

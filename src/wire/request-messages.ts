@@ -63,6 +63,8 @@ type Question =
       readonly principal?: string;
       /** The address of the client for which they send it. */
       readonly source?: string;
+      /** The number of the link over which a forwarded request has come to its first node. */
+      readonly clientLink?: number;
     }
   | {
       readonly kind: "get";

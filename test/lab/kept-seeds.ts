@@ -21,7 +21,7 @@ const MEMBERS_MAX = 3;
 
 export const KEPT_SEEDS: readonly KeptSeed[] = [
   {
-    seed: 243,
+    seed: 160,
     run: "swarm",
     about: "bits flip in the log, and the power fails during a write",
     reaches: ["fault:flipped-bit", "fault:torn-rows"],
@@ -41,7 +41,7 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     needs: ({ transport, joiners }) => transport === "packets" && joiners > 0,
   },
   {
-    seed: 42,
+    seed: 223,
     run: "swarm",
     about: "an encrypted link reaches its greatest age while watches move to new ports",
     reaches: ["situation:link-aged-while-roaming"],

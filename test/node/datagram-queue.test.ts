@@ -6,6 +6,7 @@ import {
   PASS_DATAGRAMS,
   SHARES,
   TURN_DATAGRAMS,
+  TURN_MS_MAX,
 } from "../../src/node/datagram-queue.ts";
 
 const FROM = { host: "127.0.0.1", port: 1 };
@@ -18,15 +19,16 @@ const many = (count: number, kind: Kind): Kind[] => new Array(count).fill(kind);
 function setUp(bytes = 8) {
   const waiting: (() => void)[] = [];
   const handled: Uint8Array[] = [];
+  const clock = { ms: 0 };
   const waits: number[] = [];
   const dropped: Deferrable[] = [];
   const kindOf = (datagram: Uint8Array): Kind => KINDS[datagram[0] as number] as Kind;
   const queue = new DatagramQueue(
-    { soon: (action) => void waiting.push(action) },
+    { timers: { soon: (action) => void waiting.push(action) }, clock: { nowMs: () => clock.ms } },
     {
       kindOf: (datagram) => (kindOf(datagram) === "member" ? undefined : (kindOf(datagram) as Deferrable)),
       handle: (datagram) => handled.push(datagram),
-      onWait: (_packet, senders) => waits.push(senders),
+      onWait: (_packet, waitMs) => waits.push(waitMs),
       onDropped: (kind) => dropped.push(kind),
     },
   );
@@ -45,7 +47,7 @@ function setUp(bytes = 8) {
     while (waiting.length > 0) pass();
   };
   const numbers = (): number[] => handled.map(({ buffer }) => new DataView(buffer).getUint32(4));
-  return { pass, drain, numbers, waits, dropped, isIdle: () => waiting.length === 0 };
+  return { clock, pass, drain, numbers, waits, dropped, isIdle: () => waiting.length === 0 };
 }
 
 t.test("without a backlog, packets are handled as they come and need no callback", async (t) => {
@@ -104,13 +106,27 @@ t.test("a client's packet does not wait behind the backlog of another client", a
   t.ok(ahead > 0 && ahead <= TURN_DATAGRAMS, `${ahead} packets go first`);
 });
 
-t.test("a sender's packets are served together, and each learns how many senders wait", async (t) => {
-  const { pass, drain, numbers, waits } = setUp();
+t.test("the guess of a wait follows the speed of the turns, but not a pause", async (t) => {
+  const waitAfter = (passMs: number): number | undefined => {
+    const { clock, pass, waits } = setUp();
+    let port = 0;
+    for (let count = 0; count < 11; count++, clock.ms += passMs)
+      pass(many(PASS_DATAGRAMS, "packet"), () => ({ ...FROM, port: port++ }));
+    return waits.at(-1);
+  };
+  // Nine passes have served 72 senders, and 247 wait.
+  t.same(
+    [0.73, 100].map(waitAfter).map((waitMs) => Math.round(waitMs ?? 0)),
+    [22, 247 * TURN_MS_MAX],
+  );
+});
+
+t.test("a sender's packets are served together", async (t) => {
+  const { pass, drain, numbers } = setUp();
   pass(many(PASS_DATAGRAMS, "packet"));
   const ports = [1, 2, 3, 1, 2, 3];
   pass(many(ports.length, "packet"), (index) => ({ ...FROM, port: ports[index] as number }));
   drain();
-  t.same(waits, [0, 1, 2, 3, 3, 3]);
   t.same(
     numbers()
       .slice(PASS_DATAGRAMS)

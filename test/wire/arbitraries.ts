@@ -164,6 +164,14 @@ export const request: fc.Arbitrary<Request> = fc.oneof(
     forwarded: fc.boolean(),
   }),
   shape({
+    kind: fc.constant("mutate" as const),
+    id: count,
+    timeoutMs: amount,
+    command: bytes({ minLength: 1, maxLength: 400 }),
+    forwarded: fc.constant(true),
+    clientLink: fc.integer().filter((link) => link !== 0),
+  }),
+  shape({
     kind: fc.constant("get" as const),
     id: count,
     timeoutMs: amount,

@@ -42,7 +42,7 @@ export interface KnownNode {
   probedMs: number;
   /** Its last answer to a probe: when it came, and the first attempt on which the node still worked. */
   held: { readonly atMs: number; readonly from: number | undefined };
-  readonly patience: Patience;
+  patience: Patience;
   /** How many times in a row the node has refused this client's key or handshake. */
   refusals: number;
   /** Why the node does not serve this client, if that is known. The text follows its address in a sentence. */

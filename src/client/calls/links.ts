@@ -23,7 +23,7 @@ import type { AnswerOf, Reply } from "../../wire/reply-messages.ts";
 import type { ClusterTime } from "./cluster-time.ts";
 import type { Directory, KnownNode } from "./directory.ts";
 import { LeaderTimeoutScale } from "./leader-timeout-scale.ts";
-import { PRESSING } from "./patience.ts";
+import { Patience, PRESSING } from "./patience.ts";
 
 type Welcome = Extract<HelloReply, { kind: "welcome" }>;
 
@@ -209,7 +209,7 @@ export class Links implements LinkHandler {
       const { link } = node.phase;
       // A stream loses nothing, so a new link would only repeat what the node still holds.
       if (isStreamLink(link)) continue;
-      const limits = node.patience.limits(node.outstanding > node.longPolls, nowMs);
+      const limits = node.patience.limits(node.outstanding > node.longPolls, node.quietSinceMs);
       const { probeMs, silenceMs } = limits;
       const quietMs = nowMs - node.quietSinceMs;
       const stats = this.#transport.stats(link);
@@ -224,7 +224,7 @@ export class Links implements LinkHandler {
         // The transport repeats whatever is not acknowledged.
         if (stats?.queuedBytes === 0) this.send(node, link, PROBE, nowMs);
         // A node that has acknowledged the request has woken the others itself.
-        else if (node.probedMs < node.quietSinceMs && limits === PRESSING) this.#alertAnother(node, nowMs);
+        else if (limits === PRESSING) this.#alertAnother(node, nowMs);
         node.probedMs = nowMs;
       }
     }
@@ -245,7 +245,7 @@ export class Links implements LinkHandler {
 
   /** Asks the node which attempts it still holds, unless it was asked just now. */
   probe(node: KnownNode, nowMs: number): void {
-    if (node.phase.kind !== "up" || nowMs - node.probedMs < PRESSING.probeMs) return;
+    if (node.phase.kind !== "up" || nowMs - node.probedMs < node.patience.limits(true, nowMs).probeMs) return;
     node.probedMs = nowMs;
     this.send(node, node.phase.link, PROBE, nowMs);
   }
@@ -288,6 +288,7 @@ export class Links implements LinkHandler {
       return;
     }
     node.phase = { kind: "up", link };
+    node.patience = new Patience();
     node.refusals = 0;
     node.obstacle = undefined;
     this.#mayBeOlder.delete(node);
@@ -384,8 +385,12 @@ export class Links implements LinkHandler {
   #alertAnother(silent: KnownNode, nowMs: number): void {
     const linked = [...this.#byLink.values()].find((node) => node !== silent && node.phase.kind === "up");
     const other = linked ?? this.#directory.nextToOpen(nowMs);
-    const at = other && this.#names.at(other.address);
-    if (at !== undefined) this.#transport.nudge(at);
+    if (other !== undefined) this.#nudge(other);
+  }
+
+  #nudge(node: KnownNode): void {
+    const send = (at: Address | undefined): void => at && this.#transport.nudge(at);
+    send(this.#names.at(node.address, () => send(this.#names.at(node.address))));
   }
 
   /** Takes the answer to a probe, or the notice of a wait. */
@@ -394,10 +399,9 @@ export class Links implements LinkHandler {
     if (waitMs === undefined) {
       node.held = { atMs: nowMs, from: heldFrom };
       node.patience.onProbeAnswered(heldFrom !== undefined, nowMs);
-    } else {
-      const { probeMs, untilMs } = node.patience.onWaitNotice(waitMs, nowMs);
-      this.#transport.expectDelay(link, probeMs, untilMs);
-    }
+    } else node.patience.onWaitNotice(waitMs, nowMs);
+    const { repeatMs, untilMs } = node.patience.busy;
+    this.#transport.expectDelay(link, repeatMs, untilMs);
   }
 
   #onNameFound(node: KnownNode): void {

@@ -2,44 +2,53 @@
 export interface Limits {
   readonly probeMs: number;
   readonly silenceMs: number;
+  /** The transport repeats no packet sooner. */
+  readonly repeatMs: number;
 }
 
 /** For a node that owes an answer, and has given no reason to be slow. */
-export const PRESSING: Limits = { probeMs: 150, silenceMs: 400 };
+export const PRESSING: Limits = { probeMs: 150, silenceMs: 400, repeatMs: 0 };
 /** For a busy node, and for links that only wait, so that thousands of watchers do not keep a node busy with probes. */
-const WAITING: Limits = { probeMs: 500, silenceMs: 1_300 };
-/** A node counts as busy for this long after it has said so. */
+const WAITING: Limits = { probeMs: 500, silenceMs: 1_300, repeatMs: 0 };
+/** A node counts as busy for this long after it has said so, and for the wait that it has announced. */
 const BUSY_MS = 2_000;
-/** No announced wait delays a probe for longer, because the node may die meanwhile. */
-const PROBE_MS_MAX = 2_000;
+/** An announced wait counts within these bounds: it is only a guess, and the node may die meanwhile. */
+const WAIT_MS = { min: 400, max: 1_000 };
 
 /** How long one node may be quiet, by what it has said about its load. Times are on the client's monotonic clock. */
 export class Patience {
-  #holdsUntilMs = 0;
-  #announced = WAITING;
-  #announcedUntilMs = 0;
+  #busy = WAITING;
+  #untilMs = 0;
 
-  isBusy(nowMs: number): boolean {
-    return nowMs < this.#holdsUntilMs || nowMs < this.#announcedUntilMs;
+  /** The limits that hold while the node is busy, and when that ends. */
+  get busy(): Limits & { readonly untilMs: number } {
+    return { ...this.#busy, untilMs: this.#untilMs };
   }
 
-  /** `isAnswerDue` is false if the node has only requests that it may hold open. */
-  limits(isAnswerDue: boolean, nowMs: number): Limits {
-    if (nowMs < this.#announcedUntilMs) return this.#announced;
-    return isAnswerDue && !this.isBusy(nowMs) ? PRESSING : WAITING;
+  isBusy(nowMs: number): boolean {
+    return nowMs < this.#untilMs;
+  }
+
+  /**
+   * The limits of a silence are those of its beginning, or the node could be given up without a probe. `isAnswerDue` is
+   * false if the node has only requests that it may hold open.
+   */
+  limits(isAnswerDue: boolean, quietSinceMs: number): Limits {
+    if (this.isBusy(quietSinceMs)) return this.#busy;
+    return isAnswerDue ? PRESSING : WAITING;
   }
 
   /** The node has answered a probe. `holds`: it still works on requests of this client. */
   onProbeAnswered(holds: boolean, nowMs: number): void {
-    this.#holdsUntilMs = holds ? nowMs + BUSY_MS : 0;
+    if (!holds || !this.isBusy(nowMs)) this.#busy = WAITING;
+    this.#untilMs = holds ? Math.max(this.#untilMs, nowMs + BUSY_MS) : 0;
   }
 
-  /** The node has announced a wait. Returns how long probes should wait from now on, and until when. */
-  onWaitNotice(waitMs: number, nowMs: number): { readonly probeMs: number; readonly untilMs: number } {
-    // The wait is a guess, and needless probes from a crowd would make it longer.
-    const probeMs = Math.max(WAITING.probeMs, Math.min(PROBE_MS_MAX, 2 * waitMs));
-    this.#announced = { probeMs, silenceMs: Math.max(WAITING.silenceMs, probeMs + WAITING.probeMs) };
-    this.#announcedUntilMs = nowMs + probeMs + BUSY_MS;
-    return { probeMs, untilMs: this.#announcedUntilMs };
+  onWaitNotice(waitMs: number, nowMs: number): void {
+    const repeatMs = Math.max(WAIT_MS.min, Math.min(WAIT_MS.max, waitMs));
+    const probeMs = Math.max(WAITING.probeMs, 2 * Math.min(WAIT_MS.max, waitMs));
+    // There must be time to repeat a lost probe, because an overloaded node loses packets.
+    this.#busy = { probeMs, repeatMs, silenceMs: probeMs + repeatMs + PRESSING.silenceMs };
+    this.#untilMs = nowMs + repeatMs + BUSY_MS;
   }
 }

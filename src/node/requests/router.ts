@@ -1,5 +1,4 @@
 import { costOf, isUrgent } from "../../admission/cost.ts";
-import { toHex } from "../../base/bytes.ts";
 import { failure } from "../../base/errors.ts";
 import { GROUP_ZERO, type GroupId, NOBODY } from "../../base/ids.ts";
 import { encodeShape } from "../../base/shape.ts";
@@ -114,7 +113,8 @@ export class Router {
       author: write && this.#context.rights.senderOf(rights, write.principal),
       sender: principal || (arrival.client ?? write?.source ?? "(members)"),
       // A member's link carries the writes of many clients, and each of them gets a share.
-      connection: command && arrival.client === undefined ? toHex(command.identity.client) : arrival.link,
+      connection:
+        write && arrival.client === undefined ? `${arrival.link} ${write.clientLink}` : arrival.link,
       isUrgent: isUrgent(command?.operation),
       // A waiting request keeps its whole payload in memory, whatever that holds.
       cost: Math.max(cost, payload.length),
@@ -306,7 +306,13 @@ export class Router {
     } else if (this.#mayPass(origin, write, rights))
       this.#relay.send(
         origin,
-        { ...request, forwarded: true, principal: sender ?? "", source: source ?? "" },
+        {
+          ...request,
+          forwarded: true,
+          principal: sender ?? "",
+          source: source ?? "",
+          clientLink: origin.link,
+        },
         leader,
       );
   }

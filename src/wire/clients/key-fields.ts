@@ -26,6 +26,7 @@ export function readMutate(reader: protobuf.Reader): Request {
     command: body.command,
     forwarded: body.forwarded,
     ...(body.source !== "" && { source: textField(body.source, SOURCE_CHARACTERS_MAX, "source") }),
+    ...(body.forwarded && body.clientLink !== 0 && { clientLink: body.clientLink }),
   } as const;
   return body.principal === "" ? request : { ...request, principal: principalIdField(body.principal) };
 }

@@ -259,8 +259,8 @@ t.test("a client whose leader is quiet nudges another node, and makes no handsha
     return types;
   });
   client.put("a", "2").catch(() => undefined);
-  await world.run(350);
-  t.same(typesAt.slice(1).flat(), [PACKET_TYPE.echoRequest]);
+  await world.run(380);
+  t.same(typesAt.slice(1).flat(), [PACKET_TYPE.echoRequest, PACKET_TYPE.echoRequest], "one may be lost");
   client.close();
 });
 
