@@ -23,6 +23,9 @@ export const FULL_PASS_PART = 1 / 8;
 /** A turn counts as no longer than this, which it takes on a starved machine. One pause must not look like a long queue. */
 export const TURN_MS_MAX = 1;
 
+/** A principal with this many waiting senders may fill only this part of a queue, so that there is room for the others. */
+export const CROWD = { senders: 16, part: 7 / 8 };
+
 interface System {
   readonly timers: Pick<Timers, "soon">;
   readonly clock: Pick<Clock, "nowMs">;
@@ -31,9 +34,11 @@ interface System {
 export interface Receiver {
   /** Undefined for a datagram that must not wait, or that costs less to handle than to keep. */
   readonly kindOf: (datagram: Uint8Array) => Deferrable | undefined;
+  /** The principal that a datagram claims to come from, or else its host. */
+  readonly principalOf: (datagram: Uint8Array, from: Address) => string;
   readonly handle: DatagramHandler;
-  /** This packet will wait for about this long. */
-  readonly onWait: (packet: Uint8Array, waitMs: number) => void;
+  /** This datagram will wait for about this long. */
+  readonly onWait: (datagram: Uint8Array, principal: string, waitMs: number) => void;
   readonly onDropped: (kind: Deferrable) => void;
 }
 
@@ -61,14 +66,16 @@ export class DatagramQueue {
   }
 
   take(datagram: Uint8Array, from: Address): void {
-    const { kindOf, handle, onWait, onDropped } = this.#receiver;
+    const { kindOf, principalOf, handle, onWait, onDropped } = this.#receiver;
     const kind = kindOf(datagram);
     // Even the hellos of one pass could take longer than a heartbeat may wait.
     const waits = kind === "hello" || (kind === "packet" && this.#isCongested);
     if (++this.#read === PASS_DATAGRAMS || waits) this.#watch();
     if (!waits) return handle(datagram, from);
-    if (kind === "packet") onWait(datagram, this.#queues.packet.guessWait(this.#system.clock.nowMs()));
-    if (!this.#queues[kind].add(datagram, from)) onDropped(kind);
+    const principal = principalOf(datagram, from);
+    const waitMs = this.#queues[kind].add({ datagram, from }, principal, this.#system.clock.nowMs());
+    if (waitMs === undefined) onDropped(kind);
+    else onWait(datagram, principal, waitMs);
   }
 
   #watch(): void {
@@ -89,21 +96,20 @@ export class DatagramQueue {
   };
 }
 
-type Line = Fifo<{ readonly datagram: Uint8Array; readonly from: Address }>;
+interface Waiting {
+  readonly datagram: Uint8Array;
+  readonly from: Address;
+}
 
-/** The waiting datagrams of one kind. Their senders take turns, so that none of them takes this node for dead. */
+/** The waiting datagrams of one kind. Principals take turns, and so do the senders of each. */
 class Queue {
   readonly #share: (typeof SHARES)[Deferrable];
-  /** By the sender's port, which nearly always differs, and is cheaper to look up than its address. */
-  readonly #lines = new Map<number, Line>();
-  readonly #turns = new Fifo<Line>();
+  /** A sender is known by its port, which nearly always differs, and is cheaper to look up than its address. */
+  readonly #principals = new Turns<string, Turns<number, Fifo<Waiting>>>();
   #count = 0;
   #bytes = 0;
   /** The fraction of a datagram that earlier passes have left over. */
   #credit = 0;
-  #servedInTurn = 0;
-  /** When the queue was last empty, and the turns that have ended since. */
-  #backlog = { sinceMs: 0, turns: 0 };
 
   constructor(share: (typeof SHARES)[Deferrable]) {
     this.#share = share;
@@ -113,47 +119,83 @@ class Queue {
     return this.#count === 0;
   }
 
-  /** Call before each `add`. How long a further sender would wait, at the speed of the present backlog so far. */
-  guessWait(nowMs: number): number {
-    if (this.isEmpty) this.#backlog = { sinceMs: nowMs, turns: 0 };
-    const { sinceMs, turns } = this.#backlog;
-    return this.#lines.size * Math.min(TURN_MS_MAX, (nowMs - sinceMs) / (turns + 1));
-  }
-
-  /** False when there is no room. */
-  add(datagram: Uint8Array, from: Address): boolean {
+  /** Returns about how long the datagram will wait, or undefined when there is no room. */
+  add(waiting: Waiting, principal: string, nowMs: number): number | undefined {
     const { waitingMax, bytesMax } = this.#share;
-    if (this.#count >= waitingMax || this.#bytes >= bytesMax) return false;
-    const line: Line = this.#lines.get(from.port) ?? new Fifo();
-    if (line.length === 0) {
-      this.#lines.set(from.port, line);
-      this.#turns.push(line);
-    }
-    line.push({ datagram, from });
+    const part = (this.#principals.find(principal)?.length ?? 0) >= CROWD.senders ? CROWD.part : 1;
+    if (this.#count >= part * waitingMax || this.#bytes >= part * bytesMax) return undefined;
+    const senders = this.#principals.lineOf(principal, () => new Turns(nowMs));
+    senders.lineOf(waiting.from.port, () => new Fifo()).push(waiting);
     this.#count++;
-    this.#bytes += datagram.length;
-    return true;
+    this.#bytes += waiting.datagram.length;
+    return senders.roundMs(nowMs);
   }
 
   serve(part: number, handle: DatagramHandler): void {
     const credit = this.#credit + part * this.#share.served;
     this.#credit = credit % 1;
     for (let left = Math.floor(credit); left > 0; left--) {
-      const line = this.#turns.peek();
-      const next = line?.shift();
-      if (line === undefined || next === undefined) return;
-      if (line.length === 0) this.#lines.delete(next.from.port);
-      if (line.length === 0 || ++this.#servedInTurn === TURN_DATAGRAMS) this.#endTurn(line);
+      const next = this.#principals.shift();
+      if (next === undefined) return;
       this.#count--;
       this.#bytes -= next.datagram.length;
       handle(next.datagram, next.from);
     }
   }
+}
 
-  #endTurn(line: Line): void {
+interface Line {
+  /** 0 if nothing waits. */
+  readonly length: number;
+  shift(): Waiting | undefined;
+}
+
+/** Lines that take turns. A line exists only while something waits in it. */
+class Turns<Key, Inner extends Line> implements Line {
+  readonly #sinceMs: number;
+  readonly #lines = new Map<Key, Inner>();
+  readonly #order = new Fifo<Key>();
+  #servedInTurn = 0;
+  #ended = 0;
+
+  constructor(nowMs = 0) {
+    this.#sinceMs = nowMs;
+  }
+
+  get length(): number {
+    return this.#lines.size;
+  }
+
+  /** About how long it takes until each line has had a turn, at the speed so far. */
+  roundMs(nowMs: number): number {
+    return this.length * Math.min(TURN_MS_MAX, (nowMs - this.#sinceMs) / (this.#ended + 1));
+  }
+
+  find(key: Key): Inner | undefined {
+    return this.#lines.get(key);
+  }
+
+  /** The caller has to add something to the line. */
+  lineOf(key: Key, make: () => Inner): Inner {
+    const known = this.#lines.get(key);
+    if (known !== undefined) return known;
+    const line = make();
+    this.#lines.set(key, line);
+    this.#order.push(key);
+    return line;
+  }
+
+  shift(): Waiting | undefined {
+    const key = this.#order.peek();
+    const line = key === undefined ? undefined : this.#lines.get(key);
+    if (key === undefined || line === undefined) return undefined;
+    const next = line.shift();
+    if (line.length > 0 && ++this.#servedInTurn < TURN_DATAGRAMS) return next;
     this.#servedInTurn = 0;
-    this.#backlog.turns++;
-    this.#turns.shift();
-    if (line.length > 0) this.#turns.push(line);
+    this.#ended++;
+    this.#order.shift();
+    if (line.length > 0) this.#order.push(key);
+    else this.#lines.delete(key);
+    return next;
   }
 }

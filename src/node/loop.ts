@@ -2,6 +2,7 @@ import { HEARTBEAT_MS, TICK_MS } from "../base/limits.ts";
 import type { Address, Clock, Timers } from "../base/seams.ts";
 import { Ticker } from "../base/ticker.ts";
 import type { Membership } from "../paxos/membership/membership.ts";
+import { principalOfHello } from "../transport/handshake/sealed-handshake.ts";
 import type { LinkId } from "../transport/service.ts";
 import type { PrincipalsCopy } from "./access/known-principals.ts";
 import type { LinkLifetimes } from "./access/link-lifetimes.ts";
@@ -30,6 +31,9 @@ export const PASSES_MAX = 8;
  * is acknowledged. Its client would send an unread one again, and soon take the node for dead.
  */
 export const CATCH_UP_MS = 4 * TICK_MS;
+
+/** The sender that the alarm of overload names for handshakes. */
+const NEW_CLIENTS = "(new clients)";
 
 /** The door has no socket. This stands for its address. */
 export const DOOR_ADDRESS: Address = { host: "127.0.0.1", port: 0 };
@@ -82,7 +86,8 @@ export class Loop {
     this.#datagrams = new DatagramQueue(context, {
       kindOf: (datagram) => this.#kindOf(datagram),
       handle: (datagram, from) => this.#onDatagram(datagram, from),
-      onWait: (packet, waitMs) => this.#onWait(packet, waitMs),
+      principalOf: (datagram, from) => this.#principalOf(datagram) ?? from.host,
+      onWait: (datagram, principal, waitMs) => this.#onWait(datagram, principal, waitMs),
       onDropped: (kind) => context.counters.add(`dropped_${kind}_overload`),
     });
     this.#turns = new TurnSchedule(context, this.#datagrams, () => this.#onTurnDue());
@@ -119,9 +124,18 @@ export class Loop {
     return this.#parts.members.peers.memberOf(link) === undefined ? "packet" : undefined;
   }
 
-  #onWait(packet: Uint8Array, waitMs: number): void {
-    const link = this.#context.transport.peek(packet);
-    if (typeof link === "number") this.#parts.router.waitNotices.onWait(link, waitMs);
+  #principalOf(datagram: Uint8Array): string | undefined {
+    const link = this.#context.transport.peek(datagram);
+    if (link === undefined) return undefined;
+    return link === "hello" ? principalOfHello(datagram) : this.#context.rights.of(link)?.id;
+  }
+
+  #onWait(datagram: Uint8Array, principal: string, waitMs: number): void {
+    const { entrance, waitNotices } = this.#parts.router;
+    const link = this.#context.transport.peek(datagram);
+    // Anybody can put any name into a hello, so that name must not appear in an alarm.
+    entrance.noteWait(link === "hello" ? NEW_CLIENTS : principal, waitMs);
+    if (typeof link === "number") waitNotices.onWait(link, waitMs);
   }
 
   #onDatagram(datagram: Uint8Array, from: Address): void {

@@ -28,7 +28,8 @@ function setUp(bytes = 8) {
     {
       kindOf: (datagram) => (kindOf(datagram) === "member" ? undefined : (kindOf(datagram) as Deferrable)),
       handle: (datagram) => handled.push(datagram),
-      onWait: (_packet, waitMs) => waits.push(waitMs),
+      principalOf: (_datagram, { host }) => host,
+      onWait: (_datagram, _principal, waitMs) => waits.push(waitMs),
       onDropped: (kind) => dropped.push(kind),
     },
   );
@@ -106,6 +107,19 @@ t.test("a client's packet does not wait behind the backlog of another client", a
   t.ok(ahead > 0 && ahead <= TURN_DATAGRAMS, `${ahead} packets go first`);
 });
 
+t.test("another principal neither waits behind a crowd nor finds the queue full", async (t) => {
+  for (const kind of ["packet", "hello"] as const) {
+    const { pass, numbers, dropped } = setUp();
+    let port = 0;
+    while (dropped.length === 0) pass(many(PASS_DATAGRAMS, kind), () => ({ ...FROM, port: port++ }));
+    const [before, drops] = [numbers().length, dropped.length];
+    pass([kind], () => ({ host: "other", port: 1 }));
+    const ahead = numbers().indexOf(port) - before;
+    t.ok(ahead >= 0 && ahead <= TURN_DATAGRAMS, `${kind}: ${ahead} go first`);
+    t.equal(dropped.length, drops);
+  }
+});
+
 t.test("the guess of a wait follows the speed of the turns, but not a pause", async (t) => {
   const waitAfter = (passMs: number): number | undefined => {
     const { clock, pass, waits } = setUp();
@@ -114,10 +128,10 @@ t.test("the guess of a wait follows the speed of the turns, but not a pause", as
       pass(many(PASS_DATAGRAMS, "packet"), () => ({ ...FROM, port: port++ }));
     return waits.at(-1);
   };
-  // Nine passes have served 72 senders, and 247 wait.
+  // Nine passes have served 72 senders, and 248 wait.
   t.same(
     [0.73, 100].map(waitAfter).map((waitMs) => Math.round(waitMs ?? 0)),
-    [22, 247 * TURN_MS_MAX],
+    [22, 248 * TURN_MS_MAX],
   );
 });
 

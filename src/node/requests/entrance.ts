@@ -125,6 +125,11 @@ export class Entrance {
     this.#byLink.delete(link);
   }
 
+  /** Call when this sender's packets wait to be read, which is overload too. */
+  noteWait(sender: string, waitMs: number): void {
+    this.#queue.noteWait(sender, waitMs);
+  }
+
   /** Starts the requests for which answers have made room. */
   run(): void {
     this.#queue.run();

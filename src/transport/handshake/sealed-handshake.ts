@@ -124,11 +124,18 @@ export function isPrincipalsHello(datagram: Uint8Array): boolean {
   return isSealed && datagram[OFFSET.idLength] !== 0;
 }
 
+/** The id that an encrypted hello names, unchecked. Empty for a member. */
+export function principalOfHello(datagram: Uint8Array): string {
+  return String.fromCharCode(
+    ...datagram.subarray(OFFSET.id, OFFSET.id + (datagram[OFFSET.idLength] as number)),
+  );
+}
+
 /** Checks the proof of an encrypted hello, which is cheap. */
 export function checkSealed(datagram: Uint8Array, sealing: HandshakeCrypto): SealedHello | HelloFault {
   if (datagram.length !== HELLO_BYTES || receiverOf(datagram) !== 0) return "hello_malformed";
-  const noiseAt = OFFSET.id + (datagram[OFFSET.idLength] as number);
-  const id = String.fromCharCode(...datagram.subarray(OFFSET.id, noiseAt));
+  const id = principalOfHello(datagram);
+  const noiseAt = OFFSET.id + id.length;
   const psk = pskOf(id, datagram, sealing);
   return typeof psk === "string" ? psk : { datagram, id, noiseAt, psk };
 }
