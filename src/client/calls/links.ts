@@ -379,13 +379,15 @@ export class Links implements LinkHandler {
   }
 
   /**
-   * Wakes a resting cluster, so that its election runs while this client still waits for the silent node. This opens no
-   * link, because a crowd that overloads the leader would all make a handshake at once.
+   * Wakes a resting cluster, so that its election runs while this client still waits for the silent node. Only the
+   * second alert opens a link. By then a crowded node has sent its notice, and the crowd is spared the handshakes.
    */
   #alertAnother(silent: KnownNode, nowMs: number): void {
     const linked = [...this.#byLink.values()].find((node) => node !== silent && node.phase.kind === "up");
     const other = linked ?? this.#directory.nextToOpen(nowMs);
-    if (other !== undefined) this.#nudge(other);
+    if (other === undefined) return;
+    if (other === linked || silent.probedMs < silent.quietSinceMs) this.#nudge(other);
+    else this.open(other);
   }
 
   #nudge(node: KnownNode): void {

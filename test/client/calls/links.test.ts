@@ -248,21 +248,26 @@ t.test(
   },
 );
 
-t.test("a client whose leader is quiet nudges another node, and makes no handshake with it", async (t) => {
-  const { world, nodes } = threeNodes();
-  const client = world.client({ endpoints: [nodes[0].address] });
-  await world.resolve(client.put("a", "1"));
-  await world.run(100);
-  const typesAt = nodes.map(({ address }) => {
-    const types: unknown[] = [];
-    world.sockets.set(`${address.host}:${address.port}`, (packet) => types.push(packet[PACKET_OFFSET.type]));
-    return types;
-  });
-  client.put("a", "2").catch(() => undefined);
-  await world.run(380);
-  t.same(typesAt.slice(1).flat(), [PACKET_TYPE.echoRequest, PACKET_TYPE.echoRequest], "one may be lost");
-  client.close();
-});
+t.test(
+  "a client whose leader is quiet first nudges another node, and only later opens a link to it",
+  async (t) => {
+    const { world, nodes } = threeNodes();
+    const client = world.client({ endpoints: [nodes[0].address] });
+    await world.resolve(client.put("a", "1"));
+    await world.run(100);
+    const typesAt = nodes.map(({ address }) => {
+      const types: unknown[] = [];
+      world.sockets.set(`${address.host}:${address.port}`, (packet) =>
+        types.push(packet[PACKET_OFFSET.type]),
+      );
+      return types;
+    });
+    client.put("a", "2").catch(() => undefined);
+    await world.run(380);
+    t.same(typesAt.slice(1).flat(), [PACKET_TYPE.echoRequest, PACKET_TYPE.hello]);
+    client.close();
+  },
+);
 
 t.test("a long wait before a gateway's client is reported to its node, once in a second", async (t) => {
   const { world, nodes } = threeNodes();
