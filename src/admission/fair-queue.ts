@@ -8,8 +8,9 @@ import { type Cohort, Window } from "./window.ts";
 export const WAITING_COST_MAX = 256 * 2 ** 20;
 /** The rate of service is measured over this time. */
 const PERIOD_MS = 1_000;
-/** The waiting requests are checked at this interval. */
+/** The waiting requests are checked at this interval, or at the longer one while none of them is near its deadline. */
 const SWEEP_MS = 50;
+const CALM_SWEEP_MS = 250;
 /** A refusal leaves this long before the deadline, so that the caller learns that nothing has happened. */
 const NOTICE_MS = 2 * SWEEP_MS;
 /** A wait of this length counts as overload. */
@@ -73,6 +74,8 @@ export class FairQueue<Work extends Job> {
   readonly #window = new Window();
   #period: Period;
   #sweptMs = Number.NEGATIVE_INFINITY;
+  /** No waiting job has to be refused before this. */
+  #calmUntilMs = Number.NEGATIVE_INFINITY;
   /** The cost that is served in one ms. Infinite until requests have waited for a whole period. */
   #rate = Number.POSITIVE_INFINITY;
   #refusableBytes = EARLY_REFUSALS.bytesMax;
@@ -122,6 +125,7 @@ export class FairQueue<Work extends Job> {
     if (fill > 1 || this.#refusesEarly(job, costAhead, nowMs)) return TOO_MUCH;
     share.count(1, cost);
     share.push(place);
+    this.#noteDeadline(job, costAhead);
     return place;
   }
 
@@ -173,7 +177,7 @@ export class FairQueue<Work extends Job> {
   tick(nowMs: number): string | undefined {
     const period = this.#period;
     if (this.#root.waitingCost === 0) period.wasEmpty = true;
-    else if (nowMs - this.#sweptMs >= SWEEP_MS) this.#sweep(nowMs);
+    else if (nowMs - this.#sweptMs >= SWEEP_MS && nowMs >= this.#calmUntilMs) this.#sweep(nowMs);
     if (nowMs - period.sinceMs < PERIOD_MS) return undefined;
     this.#turnOver(nowMs);
     return (period.wasSlow ? this.#heaviestSender() : undefined) ?? period.lateSender;
@@ -200,8 +204,13 @@ export class FairQueue<Work extends Job> {
     return true;
   }
 
+  #noteDeadline({ deadlineMs }: Work, costAhead: number): void {
+    this.#calmUntilMs = Math.min(this.#calmUntilMs, deadlineMs - NOTICE_MS - costAhead / this.#rate);
+  }
+
   #sweep(nowMs: number): void {
     this.#sweptMs = nowMs;
+    this.#calmUntilMs = nowMs + CALM_SWEEP_MS;
     this.#period.wasFull = true;
     const late: Place<Work>[] = [];
     for (const items of this.#root.lines()) {
@@ -214,7 +223,10 @@ export class FairQueue<Work extends Job> {
         // A job that has a place keeps it, unless even twice the rate would not do.
         const isLate = isOver || this.#refusesEarly(place.job, costAhead / 2, nowMs);
         if (isLate) late.push(place);
-        else costAhead += place.cost;
+        else {
+          this.#noteDeadline(place.job, costAhead);
+          costAhead += place.cost;
+        }
         return !isLate;
       });
     }

@@ -415,14 +415,16 @@ export class Link {
       ? this.#probingSinceMs
       : Math.max(this.#heardMs, this.#probingSinceMs);
     if (this.#probes > PROBES_UNTIL_SILENT && nowMs - silentSinceMs >= SILENCE_MS_MIN) return "silent";
-    for (let count = 0; count < PROBE_PACKETS; count++) {
+    // A crowded peer probably has the packets, and has not read them yet. A ping costs it less than their copies.
+    const packets = this.#rtt.isDelayed(oldest.sentMs) ? 0 : PROBE_PACKETS;
+    for (let count = 0; count < packets; count++) {
       const packet = this.#sent.oldestCarrier();
       if (packet === undefined) break;
       // The packet still counts as in flight, so that a late acknowledgement still gives a round-trip sample.
       this.#retransmit(packet);
       packet.carryNothing();
     }
-    this.#packer.probe(PROBE_PACKETS);
+    this.#packer.probe(packets);
     this.#context.wantsFlush(this);
     return undefined;
   }

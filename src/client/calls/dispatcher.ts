@@ -31,7 +31,7 @@ export const OUTSTANDING_MAX = 65_536;
 const SWEEP_MS = 50;
 /** A tick this late means that the process itself was held up. */
 const LATE_TICK_MS = 90;
-/** Ticks come this rarely without calls, when they only keep the links alive, and while all calls wait at busy nodes. */
+/** Ticks come this rarely without calls, when they only keep the links alive. Calls at busy nodes need no more. */
 const REST_MS = 250;
 /** A client without links has no work for ticks. */
 const UNLINKED_REST_MS = 60_000;
@@ -112,6 +112,7 @@ export class Dispatcher implements LinksHandler {
     this.#giveUpMs = Math.min(this.#giveUpMs, options.giveUpMs);
     if (options.target.kind === "replica") this.#replicaReads += 1;
     const nowMs = this.#system.clock.nowMs();
+    this.#giveUpMs = Math.min(this.#giveUpMs, options.giveUpMs);
     this.#dispatch(call, nowMs);
     // Only a late tick shows a pause of this process, and the pause may begin before the flush.
     if (this.#unsettled === 1) this.planTick(Number.POSITIVE_INFINITY, nowMs);
@@ -433,9 +434,10 @@ export class Dispatcher implements LinksHandler {
     if (this.#backingOff.length > 0 || this.#backlog.calls.size > 0 || this.quorumReads.isWaiting)
       return nowMs;
     if (this.#unsettled === 0) return nowMs + (this.links.count > 0 ? REST_MS : UNLINKED_REST_MS);
-    const isPatient = this.#parked.length === 0 && this.links.areBusy(nowMs);
-    const patientUntilMs = isPatient ? Math.min(this.#giveUpMs, this.#lastSweepMs + REST_MS) : 0;
-    return Math.max(this.#lastSweepMs + SWEEP_MS, patientUntilMs);
+    const patientUntilMs = this.#parked.length === 0 ? this.links.patientUntilMs(nowMs) : undefined;
+    const restUntilMs =
+      patientUntilMs === undefined ? 0 : Math.max(patientUntilMs, this.#lastSweepMs + REST_MS);
+    return Math.max(this.#lastSweepMs + SWEEP_MS, Math.min(this.#giveUpMs, restUntilMs));
   }
 
   /** Does not blame the nodes for a pause of this process. Retries and new links would only make an overload worse. */

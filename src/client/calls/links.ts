@@ -230,11 +230,16 @@ export class Links implements LinkHandler {
     }
   }
 
-  /** Whether each node that owes an answer is known to be busy. */
-  areBusy(nowMs: number): boolean {
-    for (const node of this.#byLink.values())
-      if (node.outstanding > 0 && !node.patience.isBusy(nowMs)) return false;
-    return true;
+  /** When the next probe is due, if each node that owes an answer is known to be busy. */
+  patientUntilMs(nowMs: number): number | undefined {
+    let untilMs: number | undefined;
+    for (const { outstanding, patience, quietSinceMs } of this.#byLink.values()) {
+      if (outstanding === 0) continue;
+      if (!patience.isBusy(nowMs)) return undefined;
+      const probeMs = quietSinceMs + patience.limits(true, nowMs).probeMs;
+      untilMs = Math.min(probeMs, untilMs ?? probeMs);
+    }
+    return untilMs ?? nowMs;
   }
 
   /** Whether a request of this size may still be on its way. A probe would overtake it if it needs several packets. */

@@ -1,6 +1,8 @@
 import { TICK_MS } from "../../base/limits.ts";
 import type { Clock, Timer, Timers } from "../../base/seams.ts";
 
+const LATE_MS = 2 * TICK_MS;
+
 /**
  * Ticks only when something is due. A process may hold a thousand clients that wait for a busy node, and a tick of each
  * every TICK_MS would take a whole processor.
@@ -23,7 +25,7 @@ export class TickTimer {
     const delayMs = Math.max(TICK_MS, Math.ceil(dueMs - nowMs));
     if (nowMs + delayMs < this.#dueMs - 1) {
       this.#timer?.cancel();
-      this.#timer = this.#system.timers.after(delayMs, this.#tick);
+      this.#timer = this.#system.timers.after(delayMs, this.#onTimer);
       this.#dueMs = nowMs + delayMs;
     }
     return this.#dueMs;
@@ -35,7 +37,14 @@ export class TickTimer {
     this.#dueMs = Number.NEGATIVE_INFINITY;
   }
 
+  /** Node may run timer after timer without reading a socket, so a late tick first lets the waiting answers in. */
+  readonly #onTimer = (): void => {
+    if (this.#system.clock.nowMs() - this.#dueMs > LATE_MS) this.#system.timers.soon(this.#tick);
+    else this.#tick();
+  };
+
   readonly #tick = (): void => {
+    if (this.#dueMs === Number.NEGATIVE_INFINITY) return;
     const lateMs = this.#system.clock.nowMs() - this.#dueMs;
     this.#dueMs = Number.POSITIVE_INFINITY;
     this.#onTick(lateMs);

@@ -100,6 +100,11 @@ export class RttEstimator {
     this.#announcedUntilMs = untilMs;
   }
 
+  /** Whether the peer has announced a delay for a packet that left at this time. */
+  isDelayed(sentMs: number): boolean {
+    return sentMs < this.#announcedUntilMs && this.#announcedMs > 0;
+  }
+
   /** A packet this much older than one that was acknowledged is lost. */
   get lossDelayMs(): number {
     return Math.max(LOSS_DELAY_MS_MIN, (9 / 8) * Math.max(this.#smoothedMs, this.#latestMs));
@@ -110,7 +115,7 @@ export class RttEstimator {
     const lateMs = sentMs < this.#lateUntilMs ? this.#lateMs : 0;
     const timeoutMs = this.#timeoutMs();
     const first = Math.max(PROBE_MS_MIN, timeoutMs, LATE_FACTOR * lateMs);
-    const announcedMs = sentMs < this.#announcedUntilMs ? this.#announcedMs : 0;
+    const announcedMs = this.isDelayed(sentMs) ? this.#announcedMs : 0;
     // A path slower than the cap is still given its round trip.
     return Math.max(timeoutMs, announcedMs, Math.min(capMs, first * 2 ** Math.min(unanswered, 10)));
   }
