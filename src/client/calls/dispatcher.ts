@@ -31,7 +31,7 @@ export const OUTSTANDING_MAX = 65_536;
 const SWEEP_MS = 50;
 /** A tick this late means that the process itself was held up. */
 const LATE_TICK_MS = 90;
-/** Ticks come this rarely without calls, when they only keep the links alive. Calls at busy nodes need no more. */
+/** Ticks come this rarely without calls, when they only keep the links alive. Calls at busy nodes get them no more often. */
 const REST_MS = 250;
 /** A client without links has no work for ticks. */
 const UNLINKED_REST_MS = 60_000;
@@ -112,7 +112,6 @@ export class Dispatcher implements LinksHandler {
     this.#giveUpMs = Math.min(this.#giveUpMs, options.giveUpMs);
     if (options.target.kind === "replica") this.#replicaReads += 1;
     const nowMs = this.#system.clock.nowMs();
-    this.#giveUpMs = Math.min(this.#giveUpMs, options.giveUpMs);
     this.#dispatch(call, nowMs);
     // Only a late tick shows a pause of this process, and the pause may begin before the flush.
     if (this.#unsettled === 1) this.planTick(Number.POSITIVE_INFINITY, nowMs);

@@ -2,7 +2,7 @@
 export interface Limits {
   readonly probeMs: number;
   readonly silenceMs: number;
-  /** The transport repeats no packet sooner. */
+  /** The transport asks no sooner whether a packet has arrived. */
   readonly repeatMs: number;
 }
 

@@ -1,6 +1,7 @@
 import { TICK_MS } from "../../base/limits.ts";
 import type { Clock, Timer, Timers } from "../../base/seams.ts";
 
+/** A timer this late has waited behind other work of the process. */
 const LATE_MS = 2 * TICK_MS;
 
 /**
