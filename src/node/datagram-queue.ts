@@ -24,7 +24,7 @@ export const FULL_PASS_PART = 1 / 8;
 export const TURN_MS_MAX = 1;
 
 /** A principal with this many waiting senders may fill only this part of a queue, so that there is room for the others. */
-export const CROWD = { senders: 16, part: 7 / 8 };
+const CROWD = { senders: 16, part: 7 / 8 };
 
 interface System {
   readonly timers: Pick<Timers, "soon">;

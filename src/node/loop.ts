@@ -133,7 +133,7 @@ export class Loop {
   #onWait(datagram: Uint8Array, principal: string, waitMs: number): void {
     const { entrance, waitNotices } = this.#parts.router;
     const link = this.#context.transport.peek(datagram);
-    // Anybody can put any name into a hello, so that name must not appear in an alarm.
+    // The principal that a hello names is not authenticated yet, so the alarm must not blame it.
     entrance.noteWait(link === "hello" ? NEW_CLIENTS : principal, waitMs);
     if (typeof link === "number") waitNotices.onWait(link, waitMs);
   }

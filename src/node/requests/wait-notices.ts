@@ -3,9 +3,9 @@ import type { NodeContext } from "../node-context.ts";
 import type { Replies } from "../replies.ts";
 
 /** A shorter wait ends before the client begins to doubt the node. */
-export const TOLD_WAIT_MS_MIN = 100;
+const TOLD_WAIT_MS_MIN = 100;
 /** A notice is repeated after this long, before its client forgets it. It is repeated sooner if the wait has doubled. */
-export const NOTICE_EVERY_MS = 1_000;
+const NOTICE_EVERY_MS = 1_000;
 
 /**
  * Tells clients that their requests have to wait. Otherwise each client of a crowd would repeat its packets, ask whether
