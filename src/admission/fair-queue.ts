@@ -131,7 +131,8 @@ export class FairQueue<Work extends Job> {
 
   /** About how long the newest job of a line will wait. */
   waitOf({ share }: Place<Work>): number {
-    return this.#window.timeFor(share.costUntil(share.waitingCost));
+    const cost = share.costUntil(share.waitingCost);
+    return Math.max(this.#window.timeFor(cost), cost / this.#rate);
   }
 
   /** Gives a place up, unless that has happened. `answerBytes` is undefined if its job was not served. */

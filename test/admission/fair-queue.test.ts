@@ -51,16 +51,24 @@ class Bench {
     for (let index = 0; index < count; index++) {
       this.pass(eachMs);
       const job = this.underWay.shift();
-      if (job === undefined) continue;
-      this.served.push(job);
-      this.#queue.end(this.#places.get(job) as Place<Job>, answerBytes(job));
+      if (job !== undefined) this.end(job, answerBytes(job));
     }
+  }
+
+  end(job: Job, answerBytes = 0): void {
+    this.served.push(job);
+    this.#queue.end(this.#places.get(job) as Place<Job>, answerBytes);
   }
 
   pass(ms: number): void {
     this.#queue.run();
     this.nowMs += ms;
     this.blamed.add(this.#queue.tick(this.nowMs));
+  }
+
+  /** The wait that the queue expects for its newest job. */
+  get waitMs(): number {
+    return this.#queue.waitOf([...this.#places.values()].at(-1) as Place<Job>);
   }
 
   /** The part of the served jobs for which this holds, in tenths. */
@@ -131,6 +139,21 @@ t.test("once the rate is known, a job whose turn would come too late is refused 
     "a sender that insists has to wait for its refusals",
   );
 });
+
+t.test(
+  "the expected wait follows the rate of service, even if each job is quick once it has begun",
+  async (t) => {
+    const bench = new Bench();
+    bench.add(1000, { cost: WINDOW_COST_MIN });
+    for (let turn = 0; turn < 20; turn++) {
+      bench.pass(0);
+      for (const job of bench.underWay.splice(0)) bench.end(job);
+      bench.nowMs += 100;
+    }
+    const turnsLeft = (1000 - bench.served.length) / (bench.served.length / 20);
+    t.ok(bench.waitMs > 25 * turnsLeft && bench.waitMs < 200 * turnsLeft, `${bench.waitMs} ms`);
+  },
+);
 
 t.test("every job is served or refused before its deadline", async (t) => {
   const bench = new Bench();

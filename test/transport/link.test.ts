@@ -57,6 +57,23 @@ t.test("a lost last packet is sent again by a probe", async (t) => {
   t.ok(world.runUntil(() => b.payloads.length === 1, 100));
 });
 
+t.test("a crowded peer is probed late and with a bare ping, whose answer shows the loss", async (t) => {
+  const world = new LossyWorld(1);
+  const { a, b } = world.pair();
+  world.run(200);
+  a.endpoint.expectDelay(a.link, 400, world.nowMs + 1000);
+  const sizes: number[] = [];
+  world.filter = (from, _to, { length }) => from.port !== a.address.port || sizes.push(length) > 1;
+  a.endpoint.sendMessage(a.link, numbered(0, 500));
+  world.run(390);
+  t.equal(sizes.length, 1);
+  t.ok(world.runUntil(() => b.payloads.length === 1, 60));
+  t.same(
+    sizes.map((bytes) => bytes > 500),
+    [true, false, true],
+  );
+});
+
 t.test("an unanswered keep-alive is repeated slowly, and its link ends as soon as a busy one", async (t) => {
   const world = new LossyWorld(1);
   const { a } = world.pair();

@@ -31,8 +31,10 @@ export const OUTSTANDING_MAX = 65_536;
 const SWEEP_MS = 50;
 /** A tick this late means that the process itself was held up. */
 const LATE_TICK_MS = 90;
-/** Ticks come this rarely without calls, when they only keep the links alive. Calls at busy nodes get them no more often. */
-const REST_MS = 250;
+/** Calls at busy nodes are checked at this interval at most. */
+const BUSY_SWEEP_MS = 250;
+/** Ticks come this rarely while they only keep the links alive. */
+const REST_MS = 2_000;
 /** A client without links has no work for ticks. */
 const UNLINKED_REST_MS = 60_000;
 /** Added to the back-off after `overloaded`, because a quick retry only adds to the load. */
@@ -114,7 +116,7 @@ export class Dispatcher implements LinksHandler {
     const nowMs = this.#system.clock.nowMs();
     this.#dispatch(call, nowMs);
     // Only a late tick shows a pause of this process, and the pause may begin before the flush.
-    if (this.#unsettled === 1) this.planTick(Number.POSITIVE_INFINITY, nowMs);
+    if (this.#unsettled === 1) this.#timer.tickBy(this.#tickDueMs(nowMs), nowMs);
     this.links.onRequest(options.changes);
     return call;
   }
@@ -169,7 +171,7 @@ export class Dispatcher implements LinksHandler {
   }
 
   planTick(dueMs: number, nowMs: number): number {
-    return this.#timer.tickBy(Math.min(dueMs, this.#tickDueMs(nowMs)), nowMs);
+    return this.#timer.tickAt(Math.min(dueMs, this.#tickDueMs(nowMs)), nowMs);
   }
 
   onOpen(): void {
@@ -432,11 +434,12 @@ export class Dispatcher implements LinksHandler {
   #tickDueMs(nowMs: number): number {
     if (this.#backingOff.length > 0 || this.#backlog.calls.size > 0 || this.quorumReads.isWaiting)
       return nowMs;
-    if (this.#unsettled === 0) return nowMs + (this.links.count > 0 ? REST_MS : UNLINKED_REST_MS);
+    const sweptMs = this.#lastSweepMs;
+    if (this.#unsettled === 0) return sweptMs + (this.links.count > 0 ? REST_MS : UNLINKED_REST_MS);
     const patientUntilMs = this.#parked.length === 0 ? this.links.patientUntilMs(nowMs) : undefined;
-    const restUntilMs =
-      patientUntilMs === undefined ? 0 : Math.max(patientUntilMs, this.#lastSweepMs + REST_MS);
-    return Math.max(this.#lastSweepMs + SWEEP_MS, Math.min(this.#giveUpMs, restUntilMs));
+    if (patientUntilMs === undefined) return sweptMs + SWEEP_MS;
+    const restUntilMs = Math.max(sweptMs + BUSY_SWEEP_MS, Math.min(sweptMs + REST_MS, patientUntilMs));
+    return Math.max(sweptMs + SWEEP_MS, Math.min(this.#giveUpMs, restUntilMs));
   }
 
   /** Does not blame the nodes for a pause of this process. Retries and new links would only make an overload worse. */

@@ -40,8 +40,10 @@ export class Patience {
 
   /** The node has answered a probe. `holds`: it still works on requests of this client. */
   onProbeAnswered(holds: boolean, nowMs: number): void {
-    if (!holds || !this.isBusy(nowMs)) this.#busy = WAITING;
-    this.#untilMs = holds ? Math.max(this.#untilMs, nowMs + BUSY_MS) : 0;
+    if (!this.isBusy(nowMs)) this.#busy = WAITING;
+    if (holds) this.#untilMs = Math.max(this.#untilMs, nowMs + BUSY_MS);
+    // A notice stays, because the node relies on that and does not repeat it for the next request.
+    else if (this.#busy === WAITING) this.#untilMs = 0;
   }
 
   onWaitNotice(waitMs: number, nowMs: number): void {

@@ -3,6 +3,8 @@ import type { Clock, Timer, Timers } from "../../base/seams.ts";
 
 /** A timer this late has waited behind other work of the process. */
 const LATE_MS = 2 * TICK_MS;
+/** A tick is put off only by more than this, because a new timer has its cost too. */
+const PUT_OFF_MS_MIN = 200;
 
 /**
  * Ticks only when something is due. A process may hold a thousand clients that wait for a busy node, and a tick of each
@@ -24,18 +26,27 @@ export class TickTimer {
   /** Brings the next tick forward to `dueMs`, but no nearer than TICK_MS. Returns the time of that tick. */
   tickBy(dueMs: number, nowMs: number): number {
     const delayMs = Math.max(TICK_MS, Math.ceil(dueMs - nowMs));
-    if (nowMs + delayMs < this.#dueMs - 1) {
-      this.#timer?.cancel();
-      this.#timer = this.#system.timers.after(delayMs, this.#onTimer);
-      this.#dueMs = nowMs + delayMs;
-    }
+    if (nowMs + delayMs < this.#dueMs - 1) this.#set(delayMs, nowMs);
     return this.#dueMs;
+  }
+
+  /** Like `tickBy`, for a caller that knows of no work before `dueMs`. An overdue tick stays, because it shows a pause. */
+  tickAt(dueMs: number, nowMs: number): number {
+    if (nowMs < this.#dueMs && dueMs > this.#dueMs + PUT_OFF_MS_MIN)
+      this.#set(Math.ceil(dueMs - nowMs), nowMs);
+    return this.tickBy(dueMs, nowMs);
   }
 
   /** No tick follows, whatever is planned later. */
   stop(): void {
     this.#timer?.cancel();
     this.#dueMs = Number.NEGATIVE_INFINITY;
+  }
+
+  #set(delayMs: number, nowMs: number): void {
+    this.#timer?.cancel();
+    this.#timer = this.#system.timers.after(delayMs, this.#onTimer);
+    this.#dueMs = nowMs + delayMs;
   }
 
   /** Node may run timer after timer without reading a socket, so a late tick first lets the waiting answers in. */

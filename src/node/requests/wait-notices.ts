@@ -4,8 +4,10 @@ import type { Replies } from "../replies.ts";
 
 /** A shorter wait ends before the client begins to doubt the node. */
 const TOLD_WAIT_MS_MIN = 100;
-/** A notice is repeated after this long, before its client forgets it. It is repeated sooner if the wait has doubled. */
+/** A notice is repeated after this long, before its client forgets it. */
 const NOTICE_EVERY_MS = 1_000;
+/** It is repeated sooner if the wait has grown by this factor. A client asks after twice the wait that it was told. */
+const GROWTH = 1.5;
 
 /**
  * Tells clients that their requests have to wait. Otherwise each client of a crowd would repeat its packets, ask whether
@@ -29,7 +31,8 @@ export class WaitNotices {
     if (waitMs < TOLD_WAIT_MS_MIN) return;
     const nowMs = this.#context.clock.nowMs();
     const told = this.#told.get(link);
-    const isKnown = told !== undefined && nowMs - told.atMs < NOTICE_EVERY_MS && waitMs < 2 * told.waitMs;
+    const isKnown =
+      told !== undefined && nowMs - told.atMs < NOTICE_EVERY_MS && waitMs < GROWTH * told.waitMs;
     if (isKnown || this.#context.rights.isMember(link)) return;
     this.#told.set(link, { atMs: nowMs, waitMs });
     this.#home.replies.notify(link, { kind: "pong", waitMs: Math.round(waitMs) });

@@ -27,12 +27,19 @@ t.test("an announced wait delays probes and repeats, and leaves time to repeat a
   );
 });
 
-t.test("a notice lasts while the node holds requests, and ends when it holds none", async (t) => {
+t.test("a node that holds no requests any more has to answer promptly again", async (t) => {
+  const patience = new Patience();
+  patience.onProbeAnswered(true, 0);
+  patience.onProbeAnswered(false, 500);
+  t.same(patience.limits(true, 500), PRESSING);
+});
+
+t.test("a notice lasts longer while the node holds requests, and no answer cuts it short", async (t) => {
   const patience = told(400);
   patience.onProbeAnswered(true, 2000);
   t.match(patience.busy, { repeatMs: 400, untilMs: 4000 });
   patience.onProbeAnswered(false, 3000);
-  t.same([patience.busy.untilMs, patience.limits(true, 3000)], [0, PRESSING]);
+  t.same([patience.limits(true, 3999).probeMs, patience.limits(true, 4000)], [800, PRESSING]);
 });
 
 t.test("a notice that has ended does not return with a later probe", async (t) => {

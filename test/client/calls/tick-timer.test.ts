@@ -25,3 +25,26 @@ t.test("a late tick first lets the waiting answers in", async (t) => {
 t.test("a late tick does not follow a stop", async (t) => {
   t.same(await orderAfter(200, (timer) => timer.stop()), ["answer"]);
 });
+
+/** Plans a tick in 100 ms, and learns at `nowMs` that nothing is due before `dueMs`. Returns the times of the ticks. */
+async function ticksAfter(nowMs: number, dueMs: number) {
+  const world = new World();
+  const ticks: number[] = [];
+  const timer = new TickTimer({ clock: world, timers: world }, () => ticks.push(world.nowMs()));
+  timer.tickBy(100, 0);
+  world.stall(nowMs);
+  timer.tickAt(dueMs, nowMs);
+  await world.run(2000);
+  return ticks;
+}
+
+t.test("a tick is put off if that gains enough, and brought forward in any case", async (t) => {
+  t.same(
+    [await ticksAfter(0, 1000), await ticksAfter(0, 300), await ticksAfter(0, 50)],
+    [[1000], [100], [50]],
+  );
+});
+
+t.test("an overdue tick is not put off", async (t) => {
+  t.same(await ticksAfter(400, 1000), [400]);
+});

@@ -22,15 +22,15 @@ t.test("a short wait is not announced, and a member is told of none", async (t) 
   t.same(sent, []);
 });
 
-t.test("a link gets one notice in a second, unless the wait has doubled", async (t) => {
+t.test("a link gets one notice in a second, unless the wait has grown by half", async (t) => {
   const { clock, notices, sent } = setUp();
-  for (const waitMs of [100.2, 199, 300, 100]) notices.onWait(CLIENT, waitMs);
+  for (const waitMs of [100.2, 150, 151, 100]) notices.onWait(CLIENT, waitMs);
   notices.onWait(OTHER, 150);
   clock.ms = 1000;
   notices.onWait(CLIENT, 120);
   t.same(sent, [
     [CLIENT, 100],
-    [CLIENT, 300],
+    [CLIENT, 151],
     [OTHER, 150],
     [CLIENT, 120],
   ]);
