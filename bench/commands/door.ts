@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { present } from "../../src/base/assert.ts";
 import { mtuOf, NETWORK_OPTIONS } from "../cluster/options.ts";
 import { usageOf } from "../cluster/process-usage.ts";
-import { choices, commandLine, positive, runCommand } from "../command-line.ts";
+import { choices, commandLine, positive, runCommand, whole } from "../command-line.ts";
 import { type BystanderResult, USERS_LOADS, type UsersLoad } from "../load/etcd-users.ts";
 import type { LoadResult, Timing } from "../load/load.ts";
 import { Report } from "../report/report.ts";
@@ -18,6 +18,7 @@ import { type CommandLine, outputOf } from "../systems/processes.ts";
 
 const SYSTEMS = ["kvd", "etcd"] as const;
 const NAMES = USERS_LOADS.map(({ name }) => name);
+const ROUNDS_MAX = 100;
 const SETTLE_MS_MAX = 30_000;
 
 /** A running system, with the clients that it has besides its generator. */
@@ -36,6 +37,12 @@ interface Result extends LoadResult {
   readonly bystander: BystanderResult | undefined;
 }
 
+/** One round of a burst. */
+interface Round extends Result {
+  /** Its rate, divided by the mean rate of the calm windows before and after it. */
+  readonly share: number;
+}
+
 await runCommand(async () => {
   const options = commandLine(
     "door",
@@ -46,11 +53,13 @@ await runCommand(async () => {
     .option("systems", { type: "string", default: SYSTEMS.join(), describe: "the systems to measure" })
     .option("seconds", { type: "number", default: 6, describe: "the length of a measured window" })
     .option("warm-up", { type: "number", default: 6, describe: "the unrecorded seconds before each window" })
-    .example("$0 --mtu 1500", "the tables of the manual, in about seven minutes")
-    .example("$0 --systems kvd --only update,update-burst", "one burst, and the load to compare it with")
+    .option("rounds", { type: "number", default: 3, describe: "how often each burst comes" })
+    .example("$0 --mtu 1500", "the tables of the manual, in about twelve minutes")
+    .example("$0 --systems kvd --only update-burst", "one burst, in about two minutes")
     .parseSync();
   const names = choices("only", options.only ?? NAMES.join(), NAMES);
   const systems = choices("systems", options.systems, SYSTEMS);
+  const rounds = whole("rounds", options.rounds, ROUNDS_MAX);
   const timing = {
     warmUpMs: Math.ceil(1000 * positive("warm-up", options["warm-up"])),
     windowMs: Math.ceil(1000 * positive("seconds", options.seconds)),
@@ -63,20 +72,14 @@ await runCommand(async () => {
   for (const system of systems)
     contenders.push(await (system === "kvd" ? kvdContender(kvd) : etcdContender(kvd)));
   const results: Result[] = [];
+  const bursts: (readonly Round[])[] = [];
   for (const load of USERS_LOADS.filter(({ name }) => names.includes(name)))
     for (const contender of contenders.filter(({ library }) => library || !load.isLibrary)) {
-      const result = await measure(contender, load, timing);
-      console.error(
-        `${load.name} at ${result.system}: ${textOf(result.rate)} a second, ${result.errors} errors`,
-      );
-      results.push(result);
-      const { cluster } = contender;
-      // The other system must not pay for writes that this one has put off.
-      if (contenders.length > 1)
-        await cluster.waitFor(async () => !(await cluster.system.hasDeferredWork?.()), SETTLE_MS_MAX);
+      if (load.calm === undefined) results.push(await measure(contender, load, timing));
+      else bursts.push(await measureBurst(contender, load, timing, rounds));
     }
-  report.add(loadTable(results));
-  if (results.some(({ bystander }) => bystander)) report.add(burstTable(results));
+  report.add(loadTable([...results, ...bursts.map(middleOf)]));
+  if (bursts.length > 0) report.add(burstTable(bursts));
 });
 
 async function kvdContender(kvd: Kvd): Promise<Contender> {
@@ -97,19 +100,53 @@ async function etcdContender({ certificates }: Kvd): Promise<Contender> {
   return { cluster, bystander: cluster.system.generator };
 }
 
-async function measure(contender: Contender, of: UsersLoad, calmTiming: Timing): Promise<Result> {
-  const { cluster } = contender;
-  const { name: system, directory } = cluster.system;
-  const endpoints = cluster.system.endpoints.join();
-  const isBurst = of.calm !== undefined;
+/**
+ * A machine's speed drifts, and nodes get faster as they warm up. So bursts and calm windows take turns, and differ only
+ * in the number of calls in flight.
+ */
+async function measureBurst(
+  contender: Contender,
+  burst: UsersLoad,
+  timing: Timing,
+  rounds: number,
+): Promise<readonly Round[]> {
+  const calm = present(
+    USERS_LOADS.find(({ name }) => name === burst.calm),
+    "a burst has a calm load",
+  );
   // The start is the hardest part of a burst, so all of it is recorded.
-  const timing = isBurst ? { warmUpMs: 0, windowMs: calmTiming.warmUpMs + calmTiming.windowMs } : calmTiming;
+  const unbroken = { warmUpMs: 0, windowMs: timing.warmUpMs + timing.windowMs };
+  const measured: Round[] = [];
+  let before = await measureBeside(contender, calm, timing);
+  while (measured.length < rounds) {
+    const result = await measureBeside(contender, burst, unbroken);
+    const after = await measureBeside(contender, calm, timing);
+    measured.push({ ...result, share: result.rate / ((before.rate + after.rate) / 2) });
+    before = after;
+  }
+  // Idle clients would disturb the later loads.
+  if (burst.isLibrary) await contender.library?.stop();
+  return measured;
+}
+
+/** Measures a load while a bystander renews leases and makes single calls. */
+function measureBeside(contender: Contender, of: UsersLoad, timing: Timing): Promise<Result> {
+  const { directory } = contender.cluster.system;
+  return measure(contender, of, timing, new Generator(onClientHost(contender.bystander), directory));
+}
+
+async function measure(
+  { cluster, library }: Contender,
+  of: UsersLoad,
+  timing: Timing,
+  bystander?: Generator,
+): Promise<Result> {
+  const { name: system } = cluster.system;
+  const endpoints = cluster.system.endpoints.join();
   if (of.load.op !== "put") await cluster.fill({ ...of.load, op: "put" });
-  const bystander = isBurst ? new Generator(onClientHost(contender.bystander), directory) : undefined;
   bystander?.send("bystand", { endpoints });
   await bystander?.read();
-  const library = of.isLibrary && contender.library;
-  const generator = library ?? cluster.generator;
+  const generator = (of.isLibrary && library) ?? cluster.generator;
   generator.send("window", { ...of.load, ...timing, endpoints });
   await generator.read(timing.warmUpMs);
   const before = usageOf(cluster.pids());
@@ -118,20 +155,17 @@ async function measure(contender: Contender, of: UsersLoad, calmTiming: Timing):
   const result: LoadResult = JSON.parse(await generator.read());
   bystander?.mark();
   const seen: BystanderResult | undefined = bystander && JSON.parse(await bystander.read());
-  // A thousand idle clients would disturb the later loads.
-  if (isBurst) await Promise.all([bystander?.stop(), library?.stop()]);
-  return {
-    ...result,
-    system,
-    of,
-    rate: result.ops / result.secs,
-    cpuUsPerCall: cpuUs / result.ops,
-    bystander: seen,
-  };
+  await bystander?.stop();
+  const rate = result.ops / result.secs;
+  console.error(`${of.name} at ${system}: ${textOf(rate)} a second, ${result.errors} errors`);
+  // The next window must not pay for writes that this one has put off.
+  await cluster.waitFor(async () => !(await cluster.system.hasDeferredWork?.()), SETTLE_MS_MAX);
+  return { ...result, system, of, rate, cpuUsPerCall: cpuUs / result.ops, bystander: seen };
 }
 
 function loadTable(results: readonly Result[]) {
-  const rows = [...new Set(results.map(({ of }) => of))].map((load) => {
+  const loads = USERS_LOADS.filter((load) => results.some(({ of }) => of === load));
+  const rows = loads.map((load) => {
     const [kvd, etcd] = SYSTEMS.map((name) =>
       results.find(({ system, of }) => system === name && of === load),
     );
@@ -150,7 +184,7 @@ function loadTable(results: readonly Result[]) {
   });
   return {
     title: "Successful calls a second",
-    notes: results.flatMap(warningsOf),
+    notes: results.filter(({ of }) => of.calm === undefined).flatMap(warningsOf),
     columns: {
       load: "load",
       kvd: "kvd",
@@ -175,24 +209,47 @@ function warningsOf({ system, of, errors, errorsByCode = {}, ops, watchEvents = 
   ].map((warning) => `${system}, "${of.title}": ${warning}.`);
 }
 
-function burstTable(results: readonly Result[]) {
-  const rows = results.flatMap(({ system, of, rate, bystander }) => {
-    if (bystander === undefined) return [];
-    const calm = results.find((other) => other.system === system && other.of.name === of.calm);
-    return { burst: of.title, system, share: calm && rate / calm.rate, ...bystander };
+function burstTable(bursts: readonly (readonly Round[])[]) {
+  const rows = bursts.map((rounds) => {
+    const { system, of } = middleOf(rounds);
+    const seen = (figure: "leasesLost" | "leadersChanged" | "ops" | "errors" | "p99") =>
+      rounds.map(({ bystander }) => present(bystander, "a burst has a bystander")[figure]);
+    return {
+      burst: of.title,
+      system,
+      share: sum(rounds.map(({ share }) => share)) / rounds.length,
+      shares: rounds.map(({ share }) => share.toFixed(2)).join(" "),
+      leasesLost: sum(seen("leasesLost")),
+      leadersChanged: sum(seen("leadersChanged")),
+      ops: sum(seen("ops")),
+      errors: sum(seen("errors")),
+      p99: Math.max(...seen("p99")),
+    };
   });
   return {
     title: "During the bursts",
+    notes: bursts.flat().flatMap(warningsOf),
     columns: {
       burst: "burst",
       system: "system",
       share: "rate, to that at 64 in flight",
+      shares: "in each round",
       leasesLost: "leases lost",
       leadersChanged: "leaders changed",
       ops: "bystander: successes",
       errors: "failures",
-      p99: "p99 ms",
+      p99: "worst p99 ms",
     },
     rows,
   };
+}
+
+/** The round with the median rate, or the slower of two. */
+function middleOf(rounds: readonly Round[]): Round {
+  const sorted = rounds.toSorted((left, right) => left.rate - right.rate);
+  return present(sorted[Math.floor((sorted.length - 1) / 2)], "a burst has a round");
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
 }
