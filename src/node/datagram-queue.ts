@@ -1,3 +1,4 @@
+import { equalBytes } from "../base/bytes.ts";
 import type { Address, Clock, DatagramHandler, Timers } from "../base/seams.ts";
 import { Fifo } from "../transport/fifo.ts";
 
@@ -7,11 +8,23 @@ export const PASS_DATAGRAMS = 32;
 /** What may wait: a packet on a client's link, and a client's hello, which costs as much as dozens of packets. */
 export type Deferrable = "packet" | "hello";
 
-/** The datagrams that are served in a pass that has emptied the socket, and the most that may wait. */
+/** The datagrams that are served in a pass that has emptied the socket, and the bounds of those that wait. */
 export const SHARES = {
-  packet: { served: 64, waitingMax: 8192, bytesMax: 8 * 1024 * 1024 },
-  // A long queue of hellos would be answered after their senders have given up.
-  hello: { served: 8, waitingMax: 1024, bytesMax: Number.POSITIVE_INFINITY },
+  packet: {
+    served: 64,
+
+    waitingMax: 8192,
+    bytesMax: 8 * 1024 * 1024,
+    waitMsMax: Number.POSITIVE_INFINITY,
+  },
+  // An older hello would be answered after its sender has given up.
+  hello: {
+    served: 8,
+
+    waitingMax: 1024,
+    bytesMax: Number.POSITIVE_INFINITY,
+    waitMsMax: 2_000,
+  },
 } as const satisfies Record<Deferrable, unknown>;
 
 /** A sender's turn takes up to this many datagrams, so that one acknowledgement covers a request and its repeats. */
@@ -19,6 +32,9 @@ export const TURN_DATAGRAMS = 4;
 
 /** A full pass serves only this part of the shares, so that reading catches up. */
 export const FULL_PASS_PART = 1 / 8;
+
+/** It serves one more hello for each this many ms of other work, or clients that are served would shut new ones out. */
+export const HELLO_EVERY_MS = 4;
 
 /** A turn counts as no longer than this, which it takes on a starved machine. One pause must not look like a long queue. */
 export const TURN_MS_MAX = 1;
@@ -37,6 +53,8 @@ export interface Receiver {
   /** The principal that a datagram claims to come from, or else its host. */
   readonly principalOf: (datagram: Uint8Array, from: Address) => string;
   readonly handle: DatagramHandler;
+  /** Gets each hello that would wait behind a crowd. Returns whether it is worth keeping. */
+  readonly screen: (hello: Uint8Array, from: Address) => boolean;
   /** This datagram will wait for about this long. */
   readonly onWait: (datagram: Uint8Array, principal: string, waitMs: number) => void;
   readonly onDropped: (kind: Deferrable) => void;
@@ -52,6 +70,7 @@ export class DatagramQueue {
   readonly #queues = { packet: new Queue(SHARES.packet), hello: new Queue(SHARES.hello) };
   /** The datagrams read since `#onPassEnded` last ran. To save callbacks, it runs only after PASS_DATAGRAMS or while any wait. */
   #read = 0;
+  #passEndedMs = 0;
   #isWatching = false;
   #isCongested = false;
 
@@ -66,14 +85,21 @@ export class DatagramQueue {
   }
 
   take(datagram: Uint8Array, from: Address): void {
-    const { kindOf, principalOf, handle, onWait, onDropped } = this.#receiver;
+    const { kindOf, principalOf, handle, screen, onWait, onDropped } = this.#receiver;
     const kind = kindOf(datagram);
     // Even the hellos of one pass could take longer than a heartbeat may wait.
     const waits = kind === "hello" || (kind === "packet" && this.#isCongested);
     if (++this.#read === PASS_DATAGRAMS || waits) this.#watch();
     if (!waits) return handle(datagram, from);
     const principal = principalOf(datagram, from);
-    const waitMs = this.#queues[kind].add({ datagram, from }, principal, this.#system.clock.nowMs());
+    const queue = this.#queues[kind];
+    if (
+      kind === "hello" &&
+      queue.isCrowd(principal) &&
+      (queue.has(datagram, from, principal) || !screen(datagram, from))
+    )
+      return;
+    const waitMs = queue.add({ datagram, from, sinceMs: this.#system.clock.nowMs() }, principal);
     if (waitMs === undefined) onDropped(kind);
     else onWait(datagram, principal, waitMs);
   }
@@ -88,17 +114,35 @@ export class DatagramQueue {
     const { packet, hello } = this.#queues;
     const isFull = this.#read >= PASS_DATAGRAMS;
     this.#read = 0;
-    packet.serve(isFull ? FULL_PASS_PART : 1, this.#receiver.handle);
-    hello.serve(isFull ? FULL_PASS_PART : 1, this.#receiver.handle);
+    const { clock } = this.#system;
+    const part = isFull ? FULL_PASS_PART : 1;
+    this.#serve("packet", part * SHARES.packet.served);
+    const earned = Math.floor((clock.nowMs() - this.#passEndedMs) / HELLO_EVERY_MS);
+    this.#serve("hello", Math.min(SHARES.hello.served, part * SHARES.hello.served + earned));
+    this.#passEndedMs = clock.nowMs();
     this.#isCongested = isFull || !packet.isEmpty || !hello.isEmpty;
     this.#isWatching = false;
     if (this.#isCongested) this.#watch();
   };
+
+  #serve(kind: Deferrable, count: number): void {
+    const staleMs = this.#system.clock.nowMs() - SHARES[kind].waitMsMax;
+    for (let left = count; left > 0; ) {
+      const next = this.#queues[kind].shift();
+      if (next === undefined) return;
+      if (next.sinceMs < staleMs) this.#receiver.onDropped(kind);
+      else {
+        left--;
+        this.#receiver.handle(next.datagram, next.from);
+      }
+    }
+  }
 }
 
 interface Waiting {
   readonly datagram: Uint8Array;
   readonly from: Address;
+  readonly sinceMs: number;
 }
 
 /** The waiting datagrams of one kind. Principals take turns, and so do the senders of each. */
@@ -108,8 +152,6 @@ class Queue {
   readonly #principals = new Turns<string, Turns<number, Fifo<Waiting>>>();
   #count = 0;
   #bytes = 0;
-  /** The fraction of a datagram that earlier passes have left over. */
-  #credit = 0;
 
   constructor(share: (typeof SHARES)[Deferrable]) {
     this.#share = share;
@@ -119,10 +161,21 @@ class Queue {
     return this.#count === 0;
   }
 
+  isCrowd(principal: string): boolean {
+    return (this.#principals.find(principal)?.length ?? 0) >= CROWD.senders;
+  }
+
+  /** Whether the same datagram is the next of its sender. */
+  has(datagram: Uint8Array, { port }: Address, principal: string): boolean {
+    const next = this.#principals.find(principal)?.find(port)?.peek();
+    return next !== undefined && equalBytes(next.datagram, datagram);
+  }
+
   /** Returns about how long the datagram will wait, or undefined when there is no room. */
-  add(waiting: Waiting, principal: string, nowMs: number): number | undefined {
+  add(waiting: Waiting, principal: string): number | undefined {
+    const nowMs = waiting.sinceMs;
     const { waitingMax, bytesMax } = this.#share;
-    const part = (this.#principals.find(principal)?.length ?? 0) >= CROWD.senders ? CROWD.part : 1;
+    const part = this.isCrowd(principal) ? CROWD.part : 1;
     if (this.#count >= part * waitingMax || this.#bytes >= part * bytesMax) return undefined;
     const senders = this.#principals.lineOf(principal, () => new Turns(nowMs));
     senders.lineOf(waiting.from.port, () => new Fifo()).push(waiting);
@@ -131,16 +184,12 @@ class Queue {
     return senders.roundMs(nowMs);
   }
 
-  serve(part: number, handle: DatagramHandler): void {
-    const credit = this.#credit + part * this.#share.served;
-    this.#credit = credit % 1;
-    for (let left = Math.floor(credit); left > 0; left--) {
-      const next = this.#principals.shift();
-      if (next === undefined) return;
-      this.#count--;
-      this.#bytes -= next.datagram.length;
-      handle(next.datagram, next.from);
-    }
+  shift(): Waiting | undefined {
+    const next = this.#principals.shift();
+    if (next === undefined) return undefined;
+    this.#count--;
+    this.#bytes -= next.datagram.length;
+    return next;
   }
 }
 

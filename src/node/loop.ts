@@ -86,6 +86,7 @@ export class Loop {
     this.#datagrams = new DatagramQueue(context, {
       kindOf: (datagram) => this.#kindOf(datagram),
       handle: (datagram, from) => this.#onDatagram(datagram, from),
+      screen: (hello, from) => this.#screen(hello, from),
       principalOf: (datagram, from) => this.#principalOf(datagram) ?? from.host,
       onWait: (datagram, principal, waitMs) => this.#onWait(datagram, principal, waitMs),
       onDropped: (kind) => context.counters.add(`dropped_${kind}_overload`),
@@ -128,6 +129,11 @@ export class Loop {
     const link = this.#context.transport.peek(datagram);
     if (link === undefined) return undefined;
     return link === "hello" ? principalOfHello(datagram) : this.#context.rights.of(link)?.id;
+  }
+
+  #screen(hello: Uint8Array, from: Address): boolean {
+    this.#turns.schedule();
+    return this.#context.transport.screen(hello, from, this.#context.clock.nowMs());
   }
 
   #onWait(datagram: Uint8Array, principal: string, waitMs: number): void {

@@ -215,6 +215,10 @@ export class Endpoint implements TransportService {
     return isPrincipalsHello(datagram) ? "hello" : this.#byConnection.get(receiverOf(datagram))?.id;
   }
 
+  screen(hello: Uint8Array, from: Address, nowMs: number): boolean {
+    return this.#reception.screen(hello, from, nowMs);
+  }
+
   tick(nowMs: number): void {
     this.#reportEndings();
     this.#noteStall(nowMs);
@@ -248,7 +252,8 @@ export class Endpoint implements TransportService {
   }
 
   tickDueMs(): number {
-    let dueMs = this.#attempts.size > 0 ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
+    let dueMs = Number.POSITIVE_INFINITY;
+    for (const attempt of this.#attempts.values()) dueMs = Math.min(dueMs, attempt.tickDueMs);
     for (const link of this.#busy.keys()) dueMs = Math.min(dueMs, link.tickDueMs);
     return dueMs;
   }
@@ -406,6 +411,7 @@ export class Endpoint implements TransportService {
     if (attempt?.opening.onCookie === undefined) return this.#drops.count("reply_unexpected");
     attempt.opening.onCookie(cookie);
     attempt.renew();
+    this.#services.handler.onCrowded?.(attempt.id);
   }
 
   #addLink(

@@ -69,6 +69,8 @@ export interface LinkHandler {
    * that show the cause can be forged.
    */
   onSilence?(link: LinkId, cause: Silence): void;
+  /** The peer of a handshake has asked for a cookie. So it is alive, and other handshakes may come first. */
+  onCrowded?(link: LinkId): void;
   /** A peer has called `nudge`, or has sent an echo request for another reason. It is not authenticated. */
   onNudge?(): void;
 }
@@ -172,6 +174,11 @@ export interface TransportService {
   receive(datagram: Uint8Array, from: Address, nowMs: number): void;
   /** The link that a datagram claims to belong to, or "hello" for a principal's. Cheap, because it checks nothing. */
   peek(datagram: Uint8Array): LinkId | "hello" | undefined;
+  /**
+   * Call for a hello that would have to wait. If it lacks a cookie, its sender gets one instead, which also slows that
+   * sender down. Returns whether the hello is worth keeping.
+   */
+  screen(hello: Uint8Array, from: Address, nowMs: number): boolean;
   /** Time-outs, probes, keep-alives, hellos: call every TICK_MS or so; a late call is harmless. */
   tick(nowMs: number): void;
   /** When a tick is needed next, as of the last flush. Infinite if a few ticks in a second are enough. */

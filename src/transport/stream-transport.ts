@@ -136,6 +136,10 @@ export class StreamTransport implements TransportService {
     return this.#datagrams.peek(datagram);
   }
 
+  screen(hello: Uint8Array, from: Address, nowMs: number): boolean {
+    return this.#datagrams.screen(hello, from, nowMs);
+  }
+
   stats(link: LinkId): LinkStats | undefined {
     return this.#datagrams.stats(link);
   }

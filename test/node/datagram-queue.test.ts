@@ -3,6 +3,7 @@ import {
   DatagramQueue,
   type Deferrable,
   FULL_PASS_PART,
+  HELLO_EVERY_MS,
   PASS_DATAGRAMS,
   SHARES,
   TURN_DATAGRAMS,
@@ -16,7 +17,7 @@ type Kind = (typeof KINDS)[number];
 const many = (count: number, kind: Kind): Kind[] => new Array(count).fill(kind);
 
 /** `pass` reads datagrams of these kinds, ends the pass, and returns the kinds that were handled in it. */
-function setUp(bytes = 8) {
+function setUp(bytes = 8, screen = () => true) {
   const waiting: (() => void)[] = [];
   const handled: Uint8Array[] = [];
   const clock = { ms: 0 };
@@ -28,6 +29,7 @@ function setUp(bytes = 8) {
     {
       kindOf: (datagram) => (kindOf(datagram) === "member" ? undefined : (kindOf(datagram) as Deferrable)),
       handle: (datagram) => handled.push(datagram),
+      screen,
       principalOf: (_datagram, { host }) => host,
       onWait: (_datagram, _principal, waitMs) => waits.push(waitMs),
       onDropped: (kind) => dropped.push(kind),
@@ -48,7 +50,7 @@ function setUp(bytes = 8) {
     while (waiting.length > 0) pass();
   };
   const numbers = (): number[] => handled.map(({ buffer }) => new DataView(buffer).getUint32(4));
-  return { clock, pass, drain, numbers, waits, dropped, isIdle: () => waiting.length === 0 };
+  return { queue, clock, pass, drain, numbers, waits, dropped, isIdle: () => waiting.length === 0 };
 }
 
 t.test("without a backlog, packets are handled as they come and need no callback", async (t) => {
@@ -75,6 +77,41 @@ t.test("hellos always wait, and a pass takes only a few", async (t) => {
   const { served } = SHARES.hello;
   t.same(pass([...many(2 * served + 1, "hello"), "packet"]), ["packet", ...many(served, "hello")]);
   t.same([pass(), pass(), pass()], [many(served, "hello"), ["hello"], []]);
+});
+
+t.test("a full pass serves one hello, and more after other work", async (t) => {
+  const { clock, pass } = setUp();
+  const full = many(PASS_DATAGRAMS, "hello");
+  const served = [0, 2 * HELLO_EVERY_MS, 100, 0].map((workMs) => {
+    clock.ms += workMs;
+    return pass(full).length;
+  });
+  t.same(served, [1, 3, SHARES.hello.served, 1]);
+});
+
+t.test("a hello that has waited too long is dropped, and takes no turn", async (t) => {
+  const { clock, pass, dropped } = setUp();
+  pass(many(PASS_DATAGRAMS, "hello"));
+  clock.ms = SHARES.hello.waitMsMax + 1;
+  t.same(pass(["hello"]), ["hello"]);
+  t.equal(dropped.length, PASS_DATAGRAMS - 1);
+});
+
+t.test("the hellos of a crowd are screened, and those of another principal are not", async (t) => {
+  const { pass, drain, numbers } = setUp(8, () => false);
+  pass(many(PASS_DATAGRAMS, "hello"), (port) => ({ ...FROM, port }));
+  pass(["hello"], () => ({ host: "other", port: 1 }));
+  drain();
+  t.equal(numbers().length, 17);
+  t.ok(numbers().includes(PASS_DATAGRAMS));
+});
+
+t.test("in a crowd, the repeat of a waiting hello is not kept", async (t) => {
+  const { queue, drain, numbers } = setUp();
+  const hello = new Uint8Array(8).fill(KINDS.indexOf("hello"), 0, 1);
+  for (let count = 0; count < 60; count++) queue.take(hello, { ...FROM, port: count % 20 });
+  drain();
+  t.equal(numbers().length, 20);
 });
 
 t.test("an endless flood starves neither packets nor hellos, and its excess is dropped", async (t) => {

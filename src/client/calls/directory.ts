@@ -15,13 +15,15 @@ import type { Target } from "./target.ts";
 
 /** A handshake that takes longer than this no longer holds up requests that another node could take. */
 const OPENING_TIMEOUT_MS = 150;
+/** No further node is greeted for this long while one is crowded. More handshakes would only slow them all down. */
+const CROWDED_OPENING_MS = 2_000;
 
 const REFUSALS_MIN = 2;
 
 /** Times in ms on the client's monotonic clock. */
 export type NodePhase =
   | { readonly kind: "closed"; readonly notBeforeMs: number }
-  | { readonly kind: "opening"; readonly link: LinkId; readonly sinceMs: number }
+  | { readonly kind: "opening"; readonly link: LinkId; readonly sinceMs: number; readonly isCrowded?: true }
   | { readonly kind: "up"; readonly link: LinkId };
 
 /** A node that this client has heard of. */
@@ -235,7 +237,7 @@ export class Directory {
     for (let index = 0; index < nodes.length; index++) {
       const node = nodes[(index + this.#rotation) % nodes.length] as KnownNode;
       if (node.phase.kind === "up" && node !== avoid) return { kind: "send", node, link: node.phase.link };
-      isOpening ||= node.phase.kind === "opening" && nowMs - node.phase.sinceMs < OPENING_TIMEOUT_MS;
+      isOpening ||= isWorthWaiting(node, nowMs);
     }
     if (isOpening) return WAIT;
     const closed = this.nextToOpen(nowMs);
@@ -255,6 +257,13 @@ function chooseNode(node: KnownNode, nowMs: number): Choice {
     default:
       return unreachable(node.phase);
   }
+}
+
+function isWorthWaiting({ phase }: KnownNode, nowMs: number): boolean {
+  return (
+    phase.kind === "opening" &&
+    nowMs - phase.sinceMs < (phase.isCrowded ? CROWDED_OPENING_MS : OPENING_TIMEOUT_MS)
+  );
 }
 
 function isReachable(node: KnownNode, nowMs: number): boolean {

@@ -436,7 +436,8 @@ export class Dispatcher implements LinksHandler {
       return nowMs;
     const sweptMs = this.#lastSweepMs;
     if (this.#unsettled === 0) return sweptMs + (this.links.count > 0 ? REST_MS : UNLINKED_REST_MS);
-    const patientUntilMs = this.#parked.length === 0 ? this.links.patientUntilMs(nowMs) : undefined;
+    const mayRest = this.#parked.length === 0 || this.links.isQueueing;
+    const patientUntilMs = mayRest ? this.links.patientUntilMs(nowMs) : undefined;
     if (patientUntilMs === undefined) return sweptMs + SWEEP_MS;
     const restUntilMs = Math.max(sweptMs + BUSY_SWEEP_MS, Math.min(sweptMs + REST_MS, patientUntilMs));
     return Math.max(sweptMs + SWEEP_MS, Math.min(this.#giveUpMs, restUntilMs));

@@ -145,6 +145,13 @@ export class Links implements LinkHandler {
     return this.#byLink.size;
   }
 
+  /** Whether a handshake waits at a crowded node. */
+  get isQueueing(): boolean {
+    for (const { phase } of this.#byLink.values())
+      if (phase.kind === "opening" && phase.isCrowded) return true;
+    return false;
+  }
+
   open(node: KnownNode): void {
     const nowMs = this.#system.clock.nowMs();
     const at = this.#names.at(node.address, () => this.#onNameFound(node));
@@ -292,8 +299,11 @@ export class Links implements LinkHandler {
       this.#close(node, link, nowMs + REFUSED_MS);
       return;
     }
+    const waitedMs = node.phase.kind === "opening" && node.phase.isCrowded ? nowMs - node.phase.sinceMs : 0;
     node.phase = { kind: "up", link };
     node.patience = new Patience();
+    // The first requests will wait too, and a node that is given up for that gets one more handshake.
+    if (waitedMs >= PRESSING.probeMs) this.#onWait(node, link, waitedMs);
     node.refusals = 0;
     node.obstacle = undefined;
     this.#mayBeOlder.delete(node);
@@ -335,6 +345,11 @@ export class Links implements LinkHandler {
     if (isRefusal) node.refusals++;
     if (isRefusal) this.refusalCode = isForeign ? "foreign_cluster" : "forbidden";
     this.#forget(node, link, this.#system.clock.nowMs() + (isRefusal ? REFUSED_MS : REOPEN_MS));
+  }
+
+  onCrowded(link: LinkId): void {
+    const node = this.#byLink.get(link);
+    if (node?.phase.kind === "opening") node.phase = { ...node.phase, isCrowded: true };
   }
 
   onSilence(link: LinkId, cause: Silence): void {
@@ -402,12 +417,20 @@ export class Links implements LinkHandler {
 
   /** Takes the answer to a probe, or the notice of a wait. */
   #onPong({ heldFrom, waitMs }: AnswerOf<"pong">, node: KnownNode, link: LinkId): void {
+    if (waitMs !== undefined) return this.#onWait(node, link, waitMs);
     const nowMs = this.#system.clock.nowMs();
-    if (waitMs === undefined) {
-      node.held = { atMs: nowMs, from: heldFrom };
-      node.patience.onProbeAnswered(heldFrom !== undefined, nowMs);
-    } else node.patience.onWaitNotice(waitMs, nowMs);
-    const { repeatMs, untilMs } = node.patience.busy;
+    node.held = { atMs: nowMs, from: heldFrom };
+    node.patience.onProbeAnswered(heldFrom !== undefined, nowMs);
+    this.#delayProbes(node, link);
+  }
+
+  #onWait(node: KnownNode, link: LinkId, waitMs: number): void {
+    node.patience.onWaitNotice(waitMs, this.#system.clock.nowMs());
+    this.#delayProbes(node, link);
+  }
+
+  #delayProbes({ patience }: KnownNode, link: LinkId): void {
+    const { repeatMs, untilMs } = patience.busy;
     this.#transport.expectDelay(link, repeatMs, untilMs);
   }
 

@@ -18,6 +18,7 @@ import { watchedTransport } from "../world/watched-transport.ts";
  */
 const MESSAGE_MS = 0.05;
 const BYTES_PER_MS = { request: 24_000, other: 8_000, reply: 1_000 };
+const KEY_EXCHANGE_MS = 2;
 const MEMBERS = 3;
 const CLIENT_PORT_FIRST = 20_000;
 
@@ -45,7 +46,14 @@ export class SlowCluster {
     const shared = { scheduler, network, trace, crypto, onStep, onDown: () => undefined };
     this.members = keysOfNodes(MEMBERS, crypto).map((keys, index) => {
       const charge = (payload: Uint8Array): void => member.host.processor.charge(costMsOf(payload));
-      const openTransport = watchedTransport(openEndpoint, { onPayload: charge, onQueued: charge });
+      const openSlowEndpoint: TransportFactory = (options, { handler, ...services }) => {
+        const admit: typeof handler.admit = (...hello) => {
+          member.host.processor.charge(KEY_EXCHANGE_MS);
+          return handler.admit(...hello);
+        };
+        return openEndpoint(options, { ...services, handler: { ...handler, admit } });
+      };
+      const openTransport = watchedTransport(openSlowEndpoint, { onPayload: charge, onQueued: charge });
       const member: Member = new Member(index, genesis, clusterId, {
         ...shared,
         keys,

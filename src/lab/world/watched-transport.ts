@@ -57,6 +57,7 @@ class WatchedTransport implements TransportService {
           watcher.onPayload(payload, link);
           handler.onPayload(link, payload);
         },
+        onCrowded: (link) => handler.onCrowded?.(link),
         onNudge: () => handler.onNudge?.(),
         onDown: (link, reason, detail) => {
           watcher.onDown?.(link);
@@ -137,6 +138,10 @@ class WatchedTransport implements TransportService {
 
   peek(datagram: Uint8Array): LinkId | "hello" | undefined {
     return this.#transport.peek(datagram);
+  }
+
+  screen(hello: Uint8Array, from: Address, nowMs: number): boolean {
+    return this.#transport.screen(hello, from, nowMs);
   }
 
   remoteOf(link: LinkId): Remote | undefined {

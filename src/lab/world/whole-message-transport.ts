@@ -186,6 +186,10 @@ export class WholeMessageTransport implements TransportService {
 
   peek(): undefined {}
 
+  screen(): boolean {
+    return true;
+  }
+
   remoteOf(id: LinkId): Remote | undefined {
     return this.#byId.has(id) ? UNPROVEN : undefined;
   }

@@ -4,6 +4,8 @@ import { HANDSHAKE_TIMEOUT_MS, HELLO_REPEAT_MS } from "./handshake.ts";
 
 /** Bounds the extra hellos that forged cookies can cause. */
 const RENEWALS_MAX = 2;
+/** A responder that asks for a cookie is crowded. Its handshakes take longer, and quick repeats would hold them up. */
+const CROWDED = { repeatMs: 500, timeoutMs: 2 * HANDSHAKE_TIMEOUT_MS };
 /** After this long without an answer, a probe looks for the cause. */
 const SUSPECT_MS = 300;
 /** An overloaded process may read its socket only once in a second. If it gave up by the clock, it would never connect. */
@@ -45,7 +47,14 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
 
   /** Call when the hello has got a cookie. The next flush sends it again, at most RENEWALS_MAX times. */
   renew(): void {
-    if (this.#renewals++ < RENEWALS_MAX) this.#dueMs = Number.NEGATIVE_INFINITY;
+    if (this.#renewals++ >= RENEWALS_MAX) return;
+    this.#dueMs = Number.NEGATIVE_INFINITY;
+    this.#repeatMs = CROWDED.repeatMs;
+  }
+
+  /** When a tick is needed next. */
+  get tickDueMs(): number {
+    return this.hasCookie ? this.#dueMs : Number.NEGATIVE_INFINITY;
   }
 
   get hasCookie(): boolean {
@@ -61,7 +70,8 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
 
   /** Call once in each tick. */
   isExpired(nowMs: number): boolean {
-    return ++this.#ticks >= TICKS_MIN && nowMs - this.#startedMs >= HANDSHAKE_TIMEOUT_MS;
+    const timeoutMs = this.hasCookie ? CROWDED.timeoutMs : HANDSHAKE_TIMEOUT_MS;
+    return ++this.#ticks >= TICKS_MIN && nowMs - this.#startedMs >= timeoutMs;
   }
 
   /** Undefined when the hello was repeated, because the answer may belong to any copy (Karn's rule). */

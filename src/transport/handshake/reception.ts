@@ -98,6 +98,14 @@ export class Reception {
     if (hint !== undefined) this.#hint(hint, datagram, from, nowMs);
   }
 
+  /** Whether an encrypted hello is worth keeping for later. If it lacks a good cookie, its sender gets one now. */
+  screen(hello: Uint8Array, from: Address, nowMs: number): boolean {
+    const { drops, sealing } = this.#endpoint;
+    if (sealing.keyring === undefined || this.#hasCookie(hello, from, nowMs)) return true;
+    if (sealing.checksum.open(hello) === undefined) return refused(drops, "hello_malformed");
+    return this.#hellos.take(nowMs) ? this.#askForCookie(hello, from, nowMs) : refused(drops, "hello_flood");
+  }
+
   /** Handles a hello of another protocol version. Its length and checksum are the same in all versions. */
   onForeignHello(datagram: Uint8Array, from: Address, nowMs: number): void {
     const isSound = this.#endpoint.sealing.checksum.open(datagram) !== undefined;
@@ -175,16 +183,24 @@ export class Reception {
   #isWelcome(datagram: Uint8Array, from: Address, nowMs: number): boolean {
     const { drops } = this.#endpoint;
     if (!this.#hellos.take(nowMs)) return refused(drops, "hello_flood");
-    const connection = readU32(datagram, HELLO_SENDER_AT);
-    const cookie = datagram.subarray(COOKIE_AT, COOKIE_AT + COOKIE_BYTES);
-    const hasCookie = cookie.some((byte) => byte !== 0);
-    if (hasCookie && this.#cookies.isGood(cookie, from, connection, nowMs)) {
+    if (this.#hasCookie(datagram, from, nowMs)) {
       return this.#proven.take(from.host, nowMs) || refused(drops, "source_limited");
     }
     const isSparing = this.#unproven.take(from.host, nowMs);
     if (isSparing && this.#halfOpen.size < HALF_OPEN_CALM && this.#calm.take(nowMs)) return true;
-    this.#answerInClear(PACKET_TYPE.cookie, this.#cookies.make(from, connection, nowMs), datagram, from);
-    return refused(drops, "cookie_asked");
+    return this.#askForCookie(datagram, from, nowMs);
+  }
+
+  #hasCookie(hello: Uint8Array, from: Address, nowMs: number): boolean {
+    const cookie = hello.subarray(COOKIE_AT, COOKIE_AT + COOKIE_BYTES);
+    const connection = readU32(hello, HELLO_SENDER_AT);
+    return cookie.some((byte) => byte !== 0) && this.#cookies.isGood(cookie, from, connection, nowMs);
+  }
+
+  #askForCookie(hello: Uint8Array, from: Address, nowMs: number): false {
+    const cookie = this.#cookies.make(from, readU32(hello, HELLO_SENDER_AT), nowMs);
+    this.#answerInClear(PACKET_TYPE.cookie, cookie, hello, from);
+    return refused(this.#endpoint.drops, "cookie_asked");
   }
 
   #admit(arrival: Arrival, from: Address, nowMs: number): void {

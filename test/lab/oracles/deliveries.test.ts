@@ -64,6 +64,7 @@ class End {
         return { rttMs: 1, loss: 0, queuedBytes: this.queuedBytes, inFlightBytes: 0, ...path };
       },
       peek: () => undefined,
+      screen: () => true,
       remoteOf: () => undefined,
       drops: () => new Map(),
     };

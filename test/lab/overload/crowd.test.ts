@@ -5,6 +5,8 @@ import { SystemCrypto } from "../../../src/io/system-crypto.ts";
 import { openEndpoint, SlowCluster } from "../../../src/lab/overload/cluster.ts";
 import { FOUNDER } from "../../../src/lab/world/encrypted-transport.ts";
 import { watchedTransport } from "../../../src/lab/world/watched-transport.ts";
+import { isPrincipalsHello } from "../../../src/transport/handshake/sealed-handshake.ts";
+import type { TransportFactory } from "../../../src/transport/service.ts";
 import { decodeRequest } from "../../../src/wire/client-codec.ts";
 
 const VALUE = new Uint8Array(12_000);
@@ -57,4 +59,32 @@ t.test("a crowd waits without probes, and the clients of a follower get their sh
   t.ok(direct.pings <= direct.puts / 50, seen);
   t.same([direct.linksLost, forwarded.linksLost], [0, 0]);
   t.ok(forwarded.puts / 15 >= (0.7 * direct.puts) / 150, seen);
+});
+
+t.test("a crowd that connects at once is served with few hellos, and loses no link", async (t) => {
+  const CLIENTS = 1200;
+  const cluster = new SlowCluster({ seed: 1, crypto: new SystemCrypto(), settle: settledPromises }, () => {});
+  const seen = { hellos: 0, linksLost: 0 };
+  const counting: TransportFactory = (options, { transmit, ...services }) =>
+    openEndpoint(options, {
+      ...services,
+      transmit: (to, datagram) => {
+        if (isPrincipalsHello(datagram)) seen.hellos++;
+        transmit(to, datagram);
+      },
+    });
+  const open = watchedTransport(counting, { onPayload: () => {}, onDown: () => void seen.linksLost++ });
+  const story = async () => {
+    await cluster.host.sleep(2000);
+    const leader = present(
+      cluster.members.find(({ isServing }) => isServing),
+      "one member leads",
+    );
+    const clients = Array.from({ length: CLIENTS }, () => cluster.client(FOUNDER, leader, open));
+    await Promise.all(clients.map((client) => client.put("key", "", { timeoutMs: 20_000 })));
+    t.ok(leader.isServing, "the leader is the same");
+  };
+  await cluster.play(story());
+  t.ok(seen.hellos < 4 * CLIENTS, `${seen.hellos} hellos`);
+  t.equal(seen.linksLost, 0);
 });

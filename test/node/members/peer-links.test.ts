@@ -73,6 +73,7 @@ function harness(records: readonly PeerRecord[] = []) {
     flush: () => undefined,
     stats: () => undefined,
     peek: () => undefined,
+    screen: () => true,
     remoteOf: () => undefined,
     drops: () => new Map(),
   };

@@ -184,3 +184,26 @@ t.test("a client that got a cookie knows that the node is busy, and sends no ech
   world.run(1000);
   t.same({ causes, probes }, { causes: ["busy"], probes: 0 });
 });
+
+t.test("a hello that would wait gets a cookie, and its sender then repeats it slowly", async (t) => {
+  const world = new LossyWorld(1, encrypted(PRINCIPAL));
+  const [node, client] = [world.host(), world.host()];
+  const startMs = world.nowMs;
+  const screened: [seconds: number, isKept: boolean][] = [];
+  world.filter = (from, to, hello) => {
+    if (to.port !== node.address.port) return true;
+    const seconds = Math.round((world.nowMs - startMs) / 250) / 4;
+    screened.push([seconds, node.endpoint.screen(hello.slice(), from, world.nowMs)]);
+    return false;
+  };
+  client.endpoint.connect(node.address, NOTHING, startMs);
+  t.notOk(world.runUntil(() => client.downs.length > 0, 5900));
+  t.ok(world.runUntil(() => client.downs.length > 0, 200));
+  t.same(screened, [
+    [0, false],
+    [0, true],
+    [0.5, true],
+    [1.5, true],
+    [3.5, true],
+  ]);
+});
