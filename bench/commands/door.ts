@@ -41,6 +41,7 @@ interface Result extends LoadResult {
 interface Round extends Result {
   /** Its rate, divided by the mean rate of the calm windows before and after it. */
   readonly share: number;
+  readonly after: Result;
 }
 
 await runCommand(async () => {
@@ -100,10 +101,7 @@ async function etcdContender({ certificates }: Kvd): Promise<Contender> {
   return { cluster, bystander: cluster.system.generator };
 }
 
-/**
- * A machine's speed drifts, and nodes get faster as they warm up. So bursts and calm windows take turns, and differ only
- * in the number of calls in flight.
- */
+/** A machine's speed drifts, and nodes get faster as they warm up. So bursts and calm windows take turns. */
 async function measureBurst(
   contender: Contender,
   burst: UsersLoad,
@@ -121,7 +119,7 @@ async function measureBurst(
   while (measured.length < rounds) {
     const result = await measureBeside(contender, burst, unbroken);
     const after = await measureBeside(contender, calm, timing);
-    measured.push({ ...result, share: result.rate / ((before.rate + after.rate) / 2) });
+    measured.push({ ...result, after, share: result.rate / ((before.rate + after.rate) / 2) });
     before = after;
   }
   // Idle clients would disturb the later loads.
@@ -212,23 +210,23 @@ function warningsOf({ system, of, errors, errorsByCode = {}, ops, watchEvents = 
 function burstTable(bursts: readonly (readonly Round[])[]) {
   const rows = bursts.map((rounds) => {
     const { system, of } = middleOf(rounds);
-    const seen = (figure: "leasesLost" | "leadersChanged" | "ops" | "errors" | "p99") =>
-      rounds.map(({ bystander }) => present(bystander, "a burst has a bystander")[figure]);
+    // A burst is also to blame for what goes wrong in the calm window after it.
+    const windows = rounds.flatMap((round) => [round, round.after]);
     return {
       burst: of.title,
       system,
       share: sum(rounds.map(({ share }) => share)) / rounds.length,
       shares: rounds.map(({ share }) => share.toFixed(2)).join(" "),
-      leasesLost: sum(seen("leasesLost")),
-      leadersChanged: sum(seen("leadersChanged")),
-      ops: sum(seen("ops")),
-      errors: sum(seen("errors")),
-      p99: Math.max(...seen("p99")),
+      leasesLost: sum(figuresOf("leasesLost", windows)),
+      leadersChanged: sum(figuresOf("leadersChanged", windows)),
+      ops: sum(figuresOf("ops", rounds)),
+      errors: sum(figuresOf("errors", windows)),
+      p99: Math.max(...figuresOf("p99", rounds)),
     };
   });
   return {
     title: "During the bursts",
-    notes: bursts.flat().flatMap(warningsOf),
+    notes: bursts.flat().flatMap((round) => [round, round.after].flatMap(warningsOf)),
     columns: {
       burst: "burst",
       system: "system",
@@ -242,6 +240,13 @@ function burstTable(bursts: readonly (readonly Round[])[]) {
     },
     rows,
   };
+}
+
+function figuresOf(
+  figure: "leasesLost" | "leadersChanged" | "ops" | "errors" | "p99",
+  windows: readonly Result[],
+): number[] {
+  return windows.map(({ bystander }) => present(bystander, "a burst has a bystander")[figure]);
 }
 
 /** The round with the median rate, or the slower of two. */

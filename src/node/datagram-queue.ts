@@ -10,21 +10,9 @@ export type Deferrable = "packet" | "hello";
 
 /** The datagrams that are served in a pass that has emptied the socket, and the bounds of those that wait. */
 export const SHARES = {
-  packet: {
-    served: 64,
-
-    waitingMax: 8192,
-    bytesMax: 8 * 1024 * 1024,
-    waitMsMax: Number.POSITIVE_INFINITY,
-  },
-  // An older hello would be answered after its sender has given up.
-  hello: {
-    served: 8,
-
-    waitingMax: 1024,
-    bytesMax: Number.POSITIVE_INFINITY,
-    waitMsMax: 2_000,
-  },
+  packet: { served: 64, waitingMax: 8192, bytesMax: 8 * 2 ** 20, waitMsMax: Number.POSITIVE_INFINITY },
+  // A sender that still wants its answer repeats the hello within this time.
+  hello: { served: 8, waitingMax: 1024, bytesMax: Number.POSITIVE_INFINITY, waitMsMax: 2_500 },
 } as const satisfies Record<Deferrable, unknown>;
 
 /** A sender's turn takes up to this many datagrams, so that one acknowledgement covers a request and its repeats. */
@@ -33,7 +21,7 @@ export const TURN_DATAGRAMS = 4;
 /** A full pass serves only this part of the shares, so that reading catches up. */
 export const FULL_PASS_PART = 1 / 8;
 
-/** It serves one more hello for each this many ms of other work, or clients that are served would shut new ones out. */
+/** A full pass serves one more hello for every this many ms of other work, or busy clients would shut new ones out. */
 export const HELLO_EVERY_MS = 4;
 
 /** A turn counts as no longer than this, which it takes on a starved machine. One pause must not look like a long queue. */
@@ -93,13 +81,10 @@ export class DatagramQueue {
     if (!waits) return handle(datagram, from);
     const principal = principalOf(datagram, from);
     const queue = this.#queues[kind];
-    if (
-      kind === "hello" &&
-      queue.isCrowd(principal) &&
-      (queue.has(datagram, from, principal) || !screen(datagram, from))
-    )
-      return;
-    const waitMs = queue.add({ datagram, from, sinceMs: this.#system.clock.nowMs() }, principal);
+    const waiting = { datagram, from, sinceMs: this.#system.clock.nowMs() };
+    const isInCrowd = kind === "hello" && queue.isCrowd(principal);
+    if (isInCrowd && (queue.renew(waiting, principal) || !screen(datagram, from))) return;
+    const waitMs = queue.add(waiting, principal);
     if (waitMs === undefined) onDropped(kind);
     else onWait(datagram, principal, waitMs);
   }
@@ -142,7 +127,7 @@ export class DatagramQueue {
 interface Waiting {
   readonly datagram: Uint8Array;
   readonly from: Address;
-  readonly sinceMs: number;
+  sinceMs: number;
 }
 
 /** The waiting datagrams of one kind. Principals take turns, and so do the senders of each. */
@@ -165,10 +150,12 @@ class Queue {
     return (this.#principals.find(principal)?.length ?? 0) >= CROWD.senders;
   }
 
-  /** Whether the same datagram is the next of its sender. */
-  has(datagram: Uint8Array, { port }: Address, principal: string): boolean {
-    const next = this.#principals.find(principal)?.find(port)?.peek();
-    return next !== undefined && equalBytes(next.datagram, datagram);
+  /** Whether this repeats its sender's next datagram. That one then keeps its place, and counts as new. */
+  renew({ datagram, from, sinceMs }: Waiting, principal: string): boolean {
+    const next = this.#principals.find(principal)?.find(from.port)?.peek();
+    if (next === undefined || !equalBytes(next.datagram, datagram)) return false;
+    next.sinceMs = sinceMs;
+    return true;
   }
 
   /** Returns about how long the datagram will wait, or undefined when there is no room. */

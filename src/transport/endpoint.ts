@@ -6,7 +6,7 @@ import { Drops } from "./drops.ts";
 import { echoPacket, explainSilence, type Silence } from "./echo.ts";
 import { Fifo } from "./fifo.ts";
 import { Attempt } from "./handshake/attempt.ts";
-import { COOKIE_BYTES } from "./handshake/cookies.ts";
+import { COOKIE_BYTES, CROWDED_COOKIE } from "./handshake/cookies.ts";
 import { type Greeting, isRefusal, type Opening } from "./handshake/handshake.ts";
 import type { Credentials, Remote } from "./handshake/keyring.ts";
 import { openPlain } from "./handshake/plain-handshake.ts";
@@ -21,6 +21,7 @@ import {
   DATAGRAM_BYTES_MAX,
   DATAGRAM_BYTES_SAFE,
   MAGIC_BITS,
+  numberOf,
   PACKET_BYTES_MIN,
   PACKET_OFFSET,
   PACKET_TYPE,
@@ -411,6 +412,8 @@ export class Endpoint implements TransportService {
     if (attempt?.opening.onCookie === undefined) return this.#drops.count("reply_unexpected");
     attempt.opening.onCookie(cookie);
     attempt.renew();
+    if (numberOf(datagram) !== CROWDED_COOKIE) return;
+    attempt.slowDown();
     this.#services.handler.onCrowded?.(attempt.id);
   }
 

@@ -69,7 +69,7 @@ export interface LinkHandler {
    * that show the cause can be forged.
    */
   onSilence?(link: LinkId, cause: Silence): void;
-  /** The peer of a handshake has asked for a cookie. So it is alive, and other handshakes may come first. */
+  /** The peer of a handshake is alive, but many other handshakes come first. */
   onCrowded?(link: LinkId): void;
   /** A peer has called `nudge`, or has sent an echo request for another reason. It is not authenticated. */
   onNudge?(): void;
@@ -181,7 +181,7 @@ export interface TransportService {
   screen(hello: Uint8Array, from: Address, nowMs: number): boolean;
   /** Time-outs, probes, keep-alives, hellos: call every TICK_MS or so; a late call is harmless. */
   tick(nowMs: number): void;
-  /** When a tick is needed next, as of the last flush. Infinite if a few ticks in a second are enough. */
+  /** When a tick is needed next, as of the last flush. Infinite if one every few seconds is enough. */
   tickDueMs(): number;
   /** Says that the next tick comes only at this time, so that the wait is not taken for a pause of the process. */
   expectTick(atMs: number): void;

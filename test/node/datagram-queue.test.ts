@@ -106,10 +106,13 @@ t.test("the hellos of a crowd are screened, and those of another principal are n
   t.ok(numbers().includes(PASS_DATAGRAMS));
 });
 
-t.test("in a crowd, the repeat of a waiting hello is not kept", async (t) => {
-  const { queue, drain, numbers } = setUp();
+t.test("in a crowd, the repeat of a waiting hello only keeps that from getting stale", async (t) => {
+  const { queue, clock, drain, numbers } = setUp();
   const hello = new Uint8Array(8).fill(KINDS.indexOf("hello"), 0, 1);
-  for (let count = 0; count < 60; count++) queue.take(hello, { ...FROM, port: count % 20 });
+  for (const ms of [0, 1000, SHARES.hello.waitMsMax + 1]) {
+    clock.ms = ms;
+    for (let port = 0; port < 20; port++) queue.take(hello, { ...FROM, port });
+  }
   drain();
   t.equal(numbers().length, 20);
 });

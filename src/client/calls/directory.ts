@@ -15,7 +15,7 @@ import type { Target } from "./target.ts";
 
 /** A handshake that takes longer than this no longer holds up requests that another node could take. */
 const OPENING_TIMEOUT_MS = 150;
-/** No further node is greeted for this long while one is crowded. More handshakes would only slow them all down. */
+/** A request without any link waits this long for a crowded node. Greeting the others too would slow them all down. */
 const CROWDED_OPENING_MS = 2_000;
 
 const REFUSALS_MIN = 2;

@@ -31,7 +31,7 @@ export const OUTSTANDING_MAX = 65_536;
 const SWEEP_MS = 50;
 /** A tick this late means that the process itself was held up. */
 const LATE_TICK_MS = 90;
-/** Calls at busy nodes are checked at this interval at most. */
+/** Calls at busy nodes are checked no more often than this. */
 const BUSY_SWEEP_MS = 250;
 /** Ticks come this rarely while they only keep the links alive. */
 const REST_MS = 2_000;

@@ -302,7 +302,7 @@ export class Links implements LinkHandler {
     const waitedMs = node.phase.kind === "opening" && node.phase.isCrowded ? nowMs - node.phase.sinceMs : 0;
     node.phase = { kind: "up", link };
     node.patience = new Patience();
-    // The first requests will wait too, and a node that is given up for that gets one more handshake.
+    // The first requests will wait too. Giving the node up for that would cost it another handshake.
     if (waitedMs >= PRESSING.probeMs) this.#onWait(node, link, waitedMs);
     node.refusals = 0;
     node.obstacle = undefined;

@@ -4,7 +4,7 @@ import { HANDSHAKE_TIMEOUT_MS, HELLO_REPEAT_MS } from "./handshake.ts";
 
 /** Bounds the extra hellos that forged cookies can cause. */
 const RENEWALS_MAX = 2;
-/** A responder that asks for a cookie is crowded. Its handshakes take longer, and quick repeats would hold them up. */
+/** The handshakes of a crowded responder take longer, and quick repeats would hold them up. */
 const CROWDED = { repeatMs: 500, timeoutMs: 2 * HANDSHAKE_TIMEOUT_MS };
 /** After this long without an answer, a probe looks for the cause. */
 const SUSPECT_MS = 300;
@@ -18,6 +18,7 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
   readonly to: Address;
   readonly opening: Opening;
   #isProbed = false;
+  #isCrowded = false;
   readonly #startedMs: number;
   #dueMs: number;
   #repeatMs = HELLO_REPEAT_MS;
@@ -47,14 +48,20 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
 
   /** Call when the hello has got a cookie. The next flush sends it again, at most RENEWALS_MAX times. */
   renew(): void {
-    if (this.#renewals++ >= RENEWALS_MAX) return;
-    this.#dueMs = Number.NEGATIVE_INFINITY;
-    this.#repeatMs = CROWDED.repeatMs;
+    if (this.#renewals++ < RENEWALS_MAX) this.#dueMs = Number.NEGATIVE_INFINITY;
+  }
+
+  /** Call when the responder has said that it is crowded. */
+  slowDown(): void {
+    this.#isCrowded = true;
+    this.#repeatMs = Math.max(this.#repeatMs, CROWDED.repeatMs);
   }
 
   /** When a tick is needed next. */
   get tickDueMs(): number {
-    return this.hasCookie ? this.#dueMs : Number.NEGATIVE_INFINITY;
+    return this.#isCrowded
+      ? Math.min(this.#dueMs, this.#startedMs + CROWDED.timeoutMs)
+      : Number.NEGATIVE_INFINITY;
   }
 
   get hasCookie(): boolean {
@@ -70,7 +77,7 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
 
   /** Call once in each tick. */
   isExpired(nowMs: number): boolean {
-    const timeoutMs = this.hasCookie ? CROWDED.timeoutMs : HANDSHAKE_TIMEOUT_MS;
+    const timeoutMs = this.#isCrowded ? CROWDED.timeoutMs : HANDSHAKE_TIMEOUT_MS;
     return ++this.#ticks >= TICKS_MIN && nowMs - this.#startedMs >= timeoutMs;
   }
 

@@ -7,7 +7,7 @@ import type { LinkPeer } from "../link.ts";
 import { readU32 } from "../packets/octets.ts";
 import { PACKET_OFFSET, PACKET_TYPE, type PacketType, writeHeader } from "../packets/packet.ts";
 import type { LinkClaim, LinkHandler } from "../service.ts";
-import { COOKIE_BYTES, Cookies } from "./cookies.ts";
+import { COOKIE_BYTES, Cookies, CROWDED_COOKIE } from "./cookies.ts";
 import { type HalfOpen, HalfOpenTable, helloKey } from "./half-open.ts";
 import { type Arrival, type Greeting, HELLO_BYTES, HELLO_SENDER_AT, refusalGreeting } from "./handshake.ts";
 import { HINT, type Hint, hintPayload } from "./hint.ts";
@@ -71,6 +71,7 @@ export class Reception {
   readonly #unproven = new Sources(UNPROVEN_SOURCE);
   readonly #proven = new Sources(PROVEN_SOURCE);
   readonly #hellos = new TokenBucket(HELLOS_MAX, 0);
+  readonly #screened = new TokenBucket(HELLOS_MAX, 0);
   readonly #calm = new TokenBucket(HELLOS_CALM, 0);
   readonly #hints = new TokenBucket(HINTS_MAX, 0);
   readonly #echoes = new TokenBucket(HINTS_MAX, 0);
@@ -101,9 +102,10 @@ export class Reception {
   /** Whether an encrypted hello is worth keeping for later. If it lacks a good cookie, its sender gets one now. */
   screen(hello: Uint8Array, from: Address, nowMs: number): boolean {
     const { drops, sealing } = this.#endpoint;
-    if (sealing.keyring === undefined || this.#hasCookie(hello, from, nowMs)) return true;
+    if (sealing.keyring === undefined) return true;
     if (sealing.checksum.open(hello) === undefined) return refused(drops, "hello_malformed");
-    return this.#hellos.take(nowMs) ? this.#askForCookie(hello, from, nowMs) : refused(drops, "hello_flood");
+    if (!this.#screened.take(nowMs)) return refused(drops, "hello_flood");
+    return this.#hasCookie(hello, from, nowMs) || this.#askForCookie(hello, from, nowMs, CROWDED_COOKIE);
   }
 
   /** Handles a hello of another protocol version. Its length and checksum are the same in all versions. */
@@ -197,9 +199,9 @@ export class Reception {
     return cookie.some((byte) => byte !== 0) && this.#cookies.isGood(cookie, from, connection, nowMs);
   }
 
-  #askForCookie(hello: Uint8Array, from: Address, nowMs: number): false {
+  #askForCookie(hello: Uint8Array, from: Address, nowMs: number, number = 0): false {
     const cookie = this.#cookies.make(from, readU32(hello, HELLO_SENDER_AT), nowMs);
-    this.#answerInClear(PACKET_TYPE.cookie, cookie, hello, from);
+    this.#answerInClear({ type: PACKET_TYPE.cookie, number }, cookie, hello, from);
     return refused(this.#endpoint.drops, "cookie_asked");
   }
 
@@ -247,17 +249,22 @@ export class Reception {
   #hint(hint: Hint, hello: Uint8Array, from: Address, nowMs: number): void {
     if (!this.#hints.take(nowMs)) return this.#endpoint.drops.count("hint_limited");
     this.#answerInClear(
-      PACKET_TYPE.hint,
+      { type: PACKET_TYPE.hint, number: 0 },
       hintPayload(hint, this.#endpoint.sealing.keyring?.clusterId),
       hello,
       from,
     );
   }
 
-  #answerInClear(type: PacketType, payload: Uint8Array, hello: Uint8Array, from: Address): void {
+  #answerInClear(
+    header: { readonly type: PacketType; readonly number: number },
+    payload: Uint8Array,
+    hello: Uint8Array,
+    from: Address,
+  ): void {
     const length = PACKET_OFFSET.payload + payload.length;
     const answer = new Uint8Array(length + TAG_BYTES);
-    writeHeader(answer, { type, receiver: readU32(hello, HELLO_SENDER_AT), number: 0 });
+    writeHeader(answer, { ...header, receiver: readU32(hello, HELLO_SENDER_AT) });
     answer.set(payload, PACKET_OFFSET.payload);
     this.#answer(from, this.#endpoint.sealing.checksum.seal(answer, length));
   }

@@ -8,6 +8,19 @@ t.test("loopback is 127.0.0.0/8 and ::1, nothing else", async (t) => {
   for (const host of ["10.0.0.1", "0.0.0.0", "::", "128.0.0.1"]) t.notOk(isLoopback({ host, port: 1 }), host);
 });
 
+t.test("an idle client keeps its link, and seldom wakes", async (t) => {
+  const { world } = threeNodes();
+  const client = world.client();
+  await world.resolve(client.put("a", "1"));
+  const ticks = t.capture(Links.prototype, "tick", Links.prototype.tick);
+  const opens = t.capture(Links.prototype, "open", Links.prototype.open);
+  await world.run(60_000);
+  await world.resolve(client.put("a", "2"));
+  t.ok(ticks.calls.length < 60, `${ticks.calls.length} ticks`);
+  t.equal(opens.calls.length, 0);
+  client.close();
+});
+
 t.test("a live leader that is slow to answer is probed, not given up", async (t) => {
   const { world, nodes } = threeNodes();
   const client = world.client();

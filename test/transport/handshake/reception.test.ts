@@ -183,6 +183,10 @@ t.test("a client that got a cookie knows that the node is busy, and sends no ech
   client.endpoint.connect(node.address, NOTHING, world.nowMs);
   world.run(1000);
   t.same({ causes, probes }, { causes: ["busy"], probes: 0 });
+  t.ok(
+    world.runUntil(() => client.downs.length > 0, 2100),
+    "but it does not wait as for a crowded one",
+  );
 });
 
 t.test("a hello that would wait gets a cookie, and its sender then repeats it slowly", async (t) => {
@@ -198,6 +202,7 @@ t.test("a hello that would wait gets a cookie, and its sender then repeats it sl
   };
   client.endpoint.connect(node.address, NOTHING, startMs);
   t.notOk(world.runUntil(() => client.downs.length > 0, 5900));
+  t.equal(client.endpoint.tickDueMs(), startMs + 6000, "no tick is needed before it gives up");
   t.ok(world.runUntil(() => client.downs.length > 0, 200));
   t.same(screened, [
     [0, false],
