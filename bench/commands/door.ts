@@ -55,8 +55,8 @@ await runCommand(async () => {
     .option("seconds", { type: "number", default: 6, describe: "the length of a measured window" })
     .option("warm-up", { type: "number", default: 6, describe: "the unrecorded seconds before each window" })
     .option("rounds", { type: "number", default: 3, describe: "how often each burst comes" })
-    .example("$0 --mtu 1500", "the tables of the manual, in about twelve minutes")
-    .example("$0 --systems kvd --only update-burst", "one burst, in about two minutes")
+    .example("$0 --mtu 1500", "the tables of the manual, in about 17 minutes")
+    .example("$0 --systems kvd --only update-burst", "one burst, in about three minutes")
     .parseSync();
   const names = choices("only", options.only ?? NAMES.join(), NAMES);
   const systems = choices("systems", options.systems, SYSTEMS);
