@@ -342,7 +342,9 @@ export class Link {
 
   readonly #onAcked = (packet: SentPacket): void => {
     const { ackBlock, stalledUntilMs } = this.#context;
-    if (packet.number === ackBlock.highs[0] && packet.sentMs >= stalledUntilMs) {
+    // The queue of a crowded peer is no part of the path. As a round trip, it would hide that peer's death for many seconds.
+    const isSample = packet.sentMs >= stalledUntilMs && !this.#rtt.isDelayed(packet.sentMs);
+    if (packet.number === ackBlock.highs[0] && isSample) {
       this.#rtt.sample(this.#nowMs - packet.sentMs, ackBlock.delayMs, this.#nowMs);
     }
     this.#probes = 0;

@@ -74,6 +74,21 @@ t.test("a crowded peer is probed late and with a bare ping, whose answer shows t
   );
 });
 
+t.test("the wait at a crowded peer does not count as a round trip", async (t) => {
+  const world = new LossyWorld(1);
+  const { a, b } = world.pair();
+  world.run(200);
+  const rttMs = a.endpoint.stats(a.link)?.rttMs;
+  a.endpoint.expectDelay(a.link, 1000, world.nowMs + 1000);
+  const held: Uint8Array[] = [];
+  world.filter = (from, _to, datagram) => from.port !== a.address.port || held.push(datagram.slice()) > 1;
+  a.endpoint.sendMessage(a.link, numbered(0, 500));
+  world.run(900);
+  for (const datagram of held) b.endpoint.receive(datagram, a.address, world.nowMs);
+  world.run(50);
+  t.match(a.endpoint.stats(a.link), { queuedBytes: 0, rttMs });
+});
+
 t.test("an unanswered keep-alive is repeated slowly, and its link ends as soon as a busy one", async (t) => {
   const world = new LossyWorld(1);
   const { a } = world.pair();
