@@ -299,11 +299,11 @@ export class Links implements LinkHandler {
       this.#close(node, link, nowMs + REFUSED_MS);
       return;
     }
-    const waitedMs = node.phase.kind === "opening" && node.phase.isCrowded ? nowMs - node.phase.sinceMs : 0;
+    const isCrowded = node.phase.kind === "opening" && node.phase.isCrowded;
     node.phase = { kind: "up", link };
     node.patience = new Patience();
-    // The first requests will wait too. Giving the node up for that would cost it another handshake.
-    if (waitedMs >= PRESSING.probeMs) this.#onWait(node, link, waitedMs);
+    // Even its first notice may come late. Giving the node up for that would cost it another handshake.
+    if (isCrowded) this.#onWait(node, link, 0);
     node.refusals = 0;
     node.obstacle = undefined;
     this.#mayBeOlder.delete(node);
