@@ -16,6 +16,8 @@ t.test("history below the floor stays while there is space, and then goes from i
   await ended(client.raiseFloor(9));
   t.equal(await compactedAfter(10_000), 0);
   Object.defineProperty(context.space, "isShort", { value: true });
+  // An idle node notices it only at its next tick, so a request wakes it.
+  await ended(client.get("key"));
   t.equal(await compactedAfter(900), 4);
   t.equal(await compactedAfter(20_000), 8, "a watch can still start at the floor");
   Object.defineProperty(context.space, "isAtLimit", { value: true });

@@ -46,10 +46,10 @@ t.test("a stretch of a seed is shown in columns, and all of it goes to the file"
 });
 
 t.test("a clean seed without a stretch shows its last second, and says how to choose another", async (t) => {
-  // One member, which still has work in that second.
-  const { status, stdout } = await kvlab("replay", "13");
+  // Its one member still has work in that second.
+  const { status, stdout } = await kvlab("replay", SMALL_SEED);
   t.equal(status, 0);
-  t.match(stdout, / is leader .*\nseed 13: nothing was broken in .*; above is its last second, --from MS/s);
+  t.match(stdout, / is leader .*\nseed 21: nothing was broken in .*; above is its last second, --from MS/s);
 });
 
 t.test("an invalid seed is refused", async (t) => {
