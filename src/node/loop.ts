@@ -132,6 +132,7 @@ export class Loop {
   }
 
   #screen(hello: Uint8Array, from: Address): boolean {
+    // The cookie leaves at the end of a turn.
     this.#turns.schedule();
     return this.#context.transport.screen(hello, from, this.#context.clock.nowMs());
   }
