@@ -8,10 +8,11 @@ export type ClusterVersion = (typeof CLUSTER_VERSIONS)[number];
 export const CLUSTER_0_2 = 0;
 export const CLUSTER_0_3 = 1;
 export const CLUSTER_0_4 = 2;
-export const CLUSTER_LATEST = CLUSTER_0_4;
+export const CLUSTER_0_5 = 3;
+export const CLUSTER_LATEST = CLUSTER_0_5;
 
-export const CLUSTER_VERSIONS = [CLUSTER_0_2, CLUSTER_0_3, CLUSTER_0_4] as const;
-const RELEASES = ["0.2.0", "0.3.0", "0.4.0"] as const;
+export const CLUSTER_VERSIONS = [CLUSTER_0_2, CLUSTER_0_3, CLUSTER_0_4, CLUSTER_0_5] as const;
+const RELEASES = ["0.2.0", "0.3.0", "0.4.0", "0.5.0"] as const;
 
 export function releaseOf(version: ClusterVersion): string {
   return RELEASES[version];

@@ -14,7 +14,7 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../base/layout.ts";
  * It added `mustSkip` to the mark, and the table `side`.
  * Older records are read as they are.
  */
-export const FORMAT_VERSION = 20;
+export const FORMAT_VERSION = 21;
 /** From this version on the log has a row for its journal. */
 export const FORMAT_VERSION_JOURNAL = 16;
 /** The oldest version that this kvd opens. Opening a directory gives it the present version. */
