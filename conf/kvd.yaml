@@ -109,6 +109,14 @@ security: auto
   # A file; by default those in tls.pem, or none if `cert` is set.
   # ca: /etc/kvd/clients-ca.crt
 
+  # Revoked client certificates, like etcd's --client-crl-file. A change also ends their open connections.
+  # A file in DER or PEM form; by default none.
+  # crl: /etc/kvd/clients.crl
+
+  # A client certificate must be valid for one of these, like etcd's --client-cert-allowed-hostname.
+  # Host names or IP addresses, with commas between them; by default any certificate will do.
+  # allowed_hosts: app1.example.com,app2.example.com
+
 # The HTTP interface (`docs/HTTP.md`), which also serves the console and the metrics.
 # http:
   # Where it listens. With `auth: off` every caller has full access, so it has to be a loopback address.
@@ -146,3 +154,13 @@ security: auto
   # A second port without TLS that serves only metrics and health, like etcd's --listen-metrics-urls.
   # IP:PORT, or off; by default off.
   # metrics_listen: off
+
+  # With `required`, even a client with a password needs a certificate, like etcd's --client-cert-auth. `unnamed` is like
+  # --trusted-ca-file alone: a client needs a certificate, but its common name is not a user, here or over HTTPS.
+  # optional, required or unnamed; by default optional.
+  # client_cert: optional
+
+  # Until `etcdctl auth enable`, every certificate of tls.ca may do everything at the door, as in etcd. Its common name is
+  # the author of its changes. A certificate from kvadm keeps the rights of its principal.
+  # on or off; by default off. It needs a client_cert other than optional.
+  # trust_authority: off

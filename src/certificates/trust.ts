@@ -1,6 +1,8 @@
 import { constants, type X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
 import type { TlsOptions } from "node:tls";
 import { certificatesIn, expiryMsOf, isSignedBy } from "../io/certificates.ts";
+import type { Revocations } from "./revocations.ts";
 
 /** A certificate with its chain, and its private key, both as PEM. */
 export interface TlsPair {
@@ -8,8 +10,13 @@ export interface TlsPair {
   readonly key: string;
   /** The authorities of client certificates. */
   readonly ca?: string;
+  readonly revoked?: Revocations;
+  /** If set, a client certificate must be valid for one of these names or addresses. */
+  readonly allowedHosts?: readonly string[];
 }
 
+/** Go, and so etcd, matches a host in this way. */
+const SAN_ONLY = { subject: "never", partialWildcards: false } as const;
 const CLIENT_PURPOSE = "1.3.6.1.5.5.7.3.2";
 /** What `openssl x509` appends to a certificate for `-addtrust anyExtendedKeyUsage`, and for `-addreject clientAuth`. */
 const TRUSTED = Buffer.from("300830060604551d2500", "hex");
@@ -54,6 +61,15 @@ export class Trust {
       // does not show its chain.
       secureOptions: constants.SSL_OP_NO_RENEGOTIATION | (requestCert ? constants.SSL_OP_NO_TICKET : 0),
     };
+  }
+
+  /** Why a chain that TLS has verified is refused, whichever authority has signed it. */
+  refusalOf(chain: readonly X509Certificate[]): string | undefined {
+    const { revoked, allowedHosts } = this.#pair;
+    if (revoked?.hasAnyOf(chain)) return "tls.crl revokes it";
+    const isFor = (host: string): unknown =>
+      isIP(host) === 0 ? chain[0]?.checkHost(host, SAN_ONLY) : chain[0]?.checkIP(host);
+    return allowedHosts?.some(isFor) === false ? "it is valid for none of tls.allowed_hosts" : undefined;
   }
 
   /** Until when a chain that TLS has verified is admitted, in ms since 1970. Zero if no authority admits it. */

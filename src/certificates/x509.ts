@@ -112,7 +112,7 @@ function extension(extnID: string, value: object, critical = false): asn.Extensi
   return new asn.Extension({ extnID, critical, extnValue: new OctetString(encoded(value)) });
 }
 
-function bodyOf({ raw }: X509Certificate): asn.TBSCertificate {
+export function bodyOf({ raw }: X509Certificate): asn.TBSCertificate {
   return AsnConvert.parse(raw, asn.Certificate).tbsCertificate;
 }
 

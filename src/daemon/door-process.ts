@@ -48,6 +48,8 @@ async function open({ config, address, dataDirectory, hasKeys }: DoorSetup): Pro
       address,
       hasKeys,
       tls,
+      clientCert: config.clientCert,
+      trustsAuthority: config.trustsAuthority,
       version: config.version,
       txnOperationsMax: config.txnOperationsMax,
       askNode,

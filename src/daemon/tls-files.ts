@@ -5,6 +5,7 @@ import { EXIT_CODES } from "../base/exit-codes.ts";
 import { ProgramError } from "../base/program-error.ts";
 import { TextError, Utf8Converter } from "../base/saved-text.ts";
 import type { Timer, Timers } from "../base/seams.ts";
+import { Revocations } from "../certificates/revocations.ts";
 import type { TlsPair } from "../certificates/trust.ts";
 import { certificatesIn, expiryDayOf, isExpired } from "../io/certificates.ts";
 import type { TlsPaths } from "../settings/tls-config.ts";
@@ -14,6 +15,8 @@ const LOOK_MS = 2_000;
 /** Far more than any chain of certificates. */
 const FILE_BYTES_MAX = 1024 * 1024;
 const READ_BY_OTHERS = 0o007;
+const DER_SEQUENCE = 0x30;
+const PEM_CRL = /-----BEGIN X509 CRL-----([^-]*)/g;
 
 /** Reads a certificate, its key and any authorities, and checks that the first two match. Throws a ProgramError that names the file. */
 export function readTls(paths: TlsPaths): TlsPair {
@@ -26,7 +29,14 @@ export function readTls(paths: TlsPaths): TlsPair {
     const files = paths.cert === paths.key ? `'${paths.cert}' is` : `'${paths.cert}' and '${paths.key}' are`;
     throw problem(`${files} not a certificate and its key: ${why}`);
   }
-  return { cert, key, ...(paths.ca !== undefined && { ca: authoritiesIn(paths.ca) }) };
+  const { ca, crl, allowedHosts } = paths;
+  return {
+    cert,
+    key,
+    ...(ca !== undefined && { ca: authoritiesIn(ca) }),
+    ...(crl !== undefined && { revoked: revokedIn(crl) }),
+    ...(allowedHosts !== undefined && { allowedHosts }),
+  };
 }
 
 /** Why a pair must not replace the one in use. */
@@ -64,6 +74,20 @@ function authoritiesIn(path: string): string {
     throw problem(`'${path}' has a damaged certificate; copy the file again`, error);
   }
   throw problem(`'${path}' has no certificate in PEM form; name the file of the clients' authority`);
+}
+
+function revokedIn(path: string): Revocations {
+  const bytes = bytesOf(path);
+  const isDer = bytes[0] === DER_SEQUENCE && !bytes.includes("-----BEGIN");
+  const lists = isDer
+    ? [bytes]
+    : [...textOf(path).matchAll(PEM_CRL)].map(([, body = ""]) => Buffer.from(body, "base64"));
+  try {
+    if (lists.length > 0) return new Revocations(lists);
+  } catch (error) {
+    throw problem(`'${path}' is not a whole revocation list; copy the file again`, error);
+  }
+  throw problem(`'${path}' has no revocation list in DER or PEM form; openssl ca -gencrl makes one`);
 }
 
 /**
@@ -106,8 +130,8 @@ export function marksOf(paths: TlsPaths): string {
     .join(" ");
 }
 
-function filesOf({ cert, key, ca = cert }: TlsPaths): readonly string[] {
-  return [...new Set([cert, key, ca])];
+function filesOf({ cert, key, ca = cert, crl = cert }: TlsPaths): readonly string[] {
+  return [...new Set([cert, key, ca, crl])];
 }
 
 /** Undefined if the file cannot be reached. Reading it then gives the reason. */
@@ -126,14 +150,22 @@ function refuseSpecialFile(path: string): void {
 
 /** Decodes as Latin-1: PEM blocks are ASCII, and comments around them may use any code page. */
 function textOf(path: string): string {
-  if ((statsOf(path)?.size ?? 0) > FILE_BYTES_MAX)
-    throw problem(`'${path}' is larger than 1 MiB, so it is not a certificate or a key`);
   try {
     const converter = new Utf8Converter();
-    const text = [converter.push(readFileSync(path)), converter.end()];
-    return Buffer.concat(text).toString("latin1");
+    return Buffer.concat([converter.push(bytesOf(path)), converter.end()]).toString("latin1");
   } catch (error) {
-    if (error instanceof TextError) throw problem(`${path}: ${error.message}`, error);
+    throw error instanceof TextError ? problem(`${path}: ${error.message}`, error) : error;
+  }
+}
+
+function bytesOf(path: string): Buffer {
+  if ((statsOf(path)?.size ?? 0) > FILE_BYTES_MAX)
+    throw problem(
+      `'${path}' is larger than 1 MiB, which is too much for certificates, a key or a revocation list`,
+    );
+  try {
+    return readFileSync(path);
+  } catch (error) {
     throw problem(`cannot read '${path}': ${(error as NodeJS.ErrnoException).code ?? error}`, error);
   }
 }

@@ -23,7 +23,7 @@ import type { RecorderSettings } from "../recorder/recorder.ts";
 import { listenAddress } from "../text/listen-address.ts";
 import { pathFlaw } from "../text/path-text.ts";
 import { DATAGRAM_BYTES_MAX, DATAGRAM_BYTES_SAFE } from "../transport/packets/packet.ts";
-import { type EtcdSetting, etcdConflict, etcdSetting } from "./etcd-config.ts";
+import { CLIENT_CERT_RULES, type EtcdSetting, etcdConflict, etcdSetting } from "./etcd-config.ts";
 import { type HttpSetting, httpConfig, httpConflict } from "./http-config.ts";
 import type { TlsSetting } from "./tls-config.ts";
 
@@ -111,6 +111,12 @@ const endpointOrOff = () =>
     return isOff(text) ? "off" : address && formatEndpoint(address);
   });
 
+const onOrOff = () =>
+  setting("on or off is needed", (text) => {
+    const isOn = yesOrNo(text);
+    return isOn === undefined ? undefined : isOn ? "on" : "off";
+  });
+
 const LEVEL_NAMES = { warn: "warning", err: "error" } as const;
 
 const SECURITY = ["encrypted", "plain", "auto"] as const;
@@ -145,6 +151,10 @@ const SETTINGS = {
   "tls.cert": pathOrOff("a file is needed"),
   "tls.key": pathOrOff("a file is needed"),
   "tls.ca": pathOrOff("a file is needed"),
+  "tls.crl": pathOrOff("a file is needed"),
+  "tls.allowed_hosts": setting("host names or IP addresses, with commas between them, are needed", (text) =>
+    /^[\w.:*-]+(?:\s*,\s*[\w.:*-]+)*$/.test(text) ? text : undefined,
+  ).optional(),
   "http.listen": endpointOrOff().default("127.0.0.1:7480"),
   "http.auth": choice(["off", "token"], { no: "off", false: "off", "0": "off" }).optional(),
   "http.tls.cert": pathOrOff("a file is needed"),
@@ -162,6 +172,8 @@ const SETTINGS = {
   ).default("3.5.30"),
   "etcd.max_txn_ops": count(TXN_OPERATIONS_MAX).default(128),
   "etcd.metrics_listen": endpointOrOff().default("off"),
+  "etcd.client_cert": choice(CLIENT_CERT_RULES).default("optional"),
+  "etcd.trust_authority": onOrOff().default("off"),
 } as const;
 
 type Key = keyof typeof SETTINGS;
@@ -309,7 +321,13 @@ function toConfig(checked: Checked): Config {
       reserveBytes: sizeBytes(checked["disk.reserve"] ?? ""),
       quotaBytes: sizeBytes(checked["disk.quota"] ?? ""),
     },
-    tls: { cert: checked["tls.cert"], key: checked["tls.key"], ca: checked["tls.ca"] },
+    tls: {
+      cert: checked["tls.cert"],
+      key: checked["tls.key"],
+      ca: checked["tls.ca"],
+      crl: checked["tls.crl"],
+      allowedHosts: checked["tls.allowed_hosts"]?.split(/\s*,\s*/),
+    },
     http: httpConfig(checked),
     etcd: etcdSetting(checked),
   };

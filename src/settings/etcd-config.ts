@@ -5,6 +5,9 @@ import { isLoopback } from "../client/calls/links.ts";
 import { formatEndpoint, parseEndpoint } from "../client/endpoint-text.ts";
 import { NO_CERTIFICATE_ADVICE, type TlsPaths } from "./tls-config.ts";
 
+/** Whether a connection needs a client certificate. With `unnamed` it does, but the common name is not its user. */
+export const CLIENT_CERT_RULES = ["optional", "required", "unnamed"] as const;
+
 /** The `etcd.*` settings of a door that is on. */
 export interface EtcdSetting {
   readonly listen: Address;
@@ -16,6 +19,9 @@ export interface EtcdSetting {
   readonly txnOperationsMax: number;
   /** A second port without TLS, for metrics and checks of health. */
   readonly metricsListen: Address | undefined;
+  readonly clientCert: (typeof CLIENT_CERT_RULES)[number];
+  /** Whether every client certificate has all rights for as long as etcd's authentication is off. */
+  readonly trustsAuthority: boolean;
 }
 
 export interface EtcdConfig extends EtcdSetting {
@@ -28,6 +34,8 @@ interface EtcdSettings {
   readonly "etcd.version": string;
   readonly "etcd.max_txn_ops": number;
   readonly "etcd.metrics_listen": string;
+  readonly "etcd.client_cert": EtcdSetting["clientCert"];
+  readonly "etcd.trust_authority": string;
   readonly "etcd.advertise"?: string | undefined;
 }
 
@@ -46,14 +54,18 @@ export function etcdSetting(settings: EtcdSettings): EtcdSetting | undefined {
       version: settings["etcd.version"],
       txnOperationsMax: settings["etcd.max_txn_ops"],
       metricsListen: addressOf(settings["etcd.metrics_listen"]),
+      clientCert: settings["etcd.client_cert"],
+      trustsAuthority: settings["etcd.trust_authority"] === "on",
     }
   );
 }
 
 export function etcdConflict(
   settings: EtcdSettings & { readonly security: string },
-): { readonly key: "etcd.listen"; readonly rule: string } | undefined {
-  const listen = etcdSetting(settings)?.listen;
+): { readonly key: keyof EtcdSettings; readonly rule: string } | undefined {
+  const { listen, trustsAuthority, clientCert } = etcdSetting(settings) ?? {};
+  if (trustsAuthority && clientCert === "optional")
+    return { key: "etcd.client_cert", rule: "with etcd.trust_authority, required or unnamed is needed" };
   const isExposed = listen !== undefined && settings.security === "plain" && !isLoopback(listen);
   return isExposed ? { key: "etcd.listen", rule: PLAIN_RULE } : undefined;
 }
@@ -65,9 +77,17 @@ export function etcdOf(
   tls: TlsPaths | undefined,
 ): EtcdConfig | undefined {
   if (setting === undefined) return undefined;
+  if (setting.clientCert !== "optional" && tls?.ca === undefined)
+    throw problem(
+      "etcd.client_cert: the node has no authority for client certificates; set tls.cert, tls.key and tls.ca",
+    );
   if (isLoopback(setting.listen) || (hasKeys && tls !== undefined)) return { ...setting, tls };
   const rule = hasKeys ? `beyond loopback the etcd door needs TLS; ${NO_CERTIFICATE_ADVICE}` : PLAIN_RULE;
-  throw new ProgramError(`etcd.listen: ${rule}`, { exitCode: EXIT_CODES.usage, code: "config" });
+  throw problem(`etcd.listen: ${rule}`);
+}
+
+function problem(message: string): ProgramError {
+  return new ProgramError(message, { exitCode: EXIT_CODES.usage, code: "config" });
 }
 
 /** The URL that etcd's clients are given. A door that listens everywhere is on the host of its `member`. */

@@ -14,7 +14,11 @@ export interface HttpConfig {
 }
 
 /** `HttpConfig` before the default of `auth` is applied, which depends on whether the node has keys. */
-export type HttpSetting = Omit<HttpConfig, "auth"> & { readonly auth: HttpConfig["auth"] | undefined };
+export type HttpSetting = Omit<HttpConfig, "auth"> & {
+  readonly auth: HttpConfig["auth"] | undefined;
+  /** Set if a certificate names no user at the etcd door, so that it names none here either. */
+  readonly ignoresCertificates?: true;
+};
 
 /** The individually validated `http.*` settings. */
 export interface HttpSettings {
@@ -22,6 +26,7 @@ export interface HttpSettings {
   readonly "http.auth"?: HttpConfig["auth"] | undefined;
   readonly "http.tls.cert"?: string | undefined;
   readonly "http.tls.key"?: string | undefined;
+  readonly "etcd.client_cert"?: string;
 }
 
 const OPEN_RULE =
@@ -54,7 +59,13 @@ export function httpConfig(settings: HttpSettings): HttpSetting | undefined {
   const listen = addressOf(settings);
   if (listen === undefined) return undefined;
   const { "http.auth": auth, "http.tls.cert": cert, "http.tls.key": key } = settings;
-  return { listen, auth, tls: cert === undefined || key === undefined ? undefined : { cert, key } };
+  const tls = cert === undefined || key === undefined ? undefined : { cert, key };
+  return {
+    listen,
+    auth,
+    tls,
+    ...(settings["etcd.client_cert"] === "unnamed" && { ignoresCertificates: true }),
+  };
 }
 
 function addressOf({ "http.listen": listen }: HttpSettings): Address | undefined {
@@ -63,16 +74,17 @@ function addressOf({ "http.listen": listen }: HttpSettings): Address | undefined
 
 /**
  * A node with keys also requires HTTP tokens by default. With `security: auto`, only now can that default be checked.
- * The node's certificate, `shared`, serves only beyond loopback, because local scripts and probes expect plain HTTP.
+ * The node's certificate, `ofNode`, serves only beyond loopback, because local scripts and probes expect plain HTTP.
  */
 export function httpOf(
   setting: HttpSetting | undefined,
   hasKeys: boolean,
-  shared?: TlsPaths,
+  ofNode?: TlsPaths,
 ): HttpConfig | undefined {
   if (setting === undefined) return undefined;
   const auth = setting.auth ?? (hasKeys ? "token" : "off");
-  const own = setting.tls && { ...setting.tls, ca: shared?.ca };
+  const shared = ofNode && setting.ignoresCertificates ? { ...ofNode, ca: undefined } : ofNode;
+  const own = setting.tls && { ...shared, ...setting.tls };
   if (isLoopback(setting.listen)) return { ...setting, auth, tls: own };
   if (auth === "off") throw listenProblem(`this node has no keys, so http.auth is off; ${OPEN_RULE}`);
   const tls = own ?? shared;

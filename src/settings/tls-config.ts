@@ -8,10 +8,14 @@ export interface TlsPaths {
   readonly key: string;
   /** The authorities of client certificates. Without it, no client is asked for one. */
   readonly ca?: string | undefined;
+  /** A list of revoked client certificates, which may also be DER. */
+  readonly crl?: string | undefined;
+  /** If set, a client certificate must be valid for one of these names or addresses. */
+  readonly allowedHosts?: readonly string[] | undefined;
 }
 
 /** The `tls.*` settings. `cert` and `key` are set together. */
-export type TlsSetting = { readonly [Name in keyof TlsPaths]-?: string | undefined };
+export type TlsSetting = { readonly [Name in keyof TlsPaths]?: TlsPaths[Name] | undefined };
 
 export const NO_CERTIFICATE_ADVICE =
   "give the running node a certificate with kvadm cert renew first, or set tls.cert and tls.key";
@@ -19,9 +23,9 @@ export const NO_CERTIFICATE_ADVICE =
 /** The files for the node's TLS ports: those of the settings, or else the one from kvadm. Undefined if it has none. */
 export function tlsOf(config: { readonly data_dir: string; readonly tls: TlsSetting }): TlsPaths | undefined {
   const { cert, key, ca } = config.tls;
-  if (cert !== undefined && key !== undefined) return { cert, key, ca };
+  if (cert !== undefined && key !== undefined) return { ...config.tls, cert, key };
   const path = join(config.data_dir, CERTIFICATE_FILE);
-  return existsSync(path) ? { cert: path, key: path, ca: ca ?? path } : undefined;
+  return existsSync(path) ? { ...config.tls, cert: path, key: path, ca: ca ?? path } : undefined;
 }
 
 /** Whether a data directory has a certificate from kvadm, or may still get one from `kvd init`. */

@@ -61,6 +61,8 @@ t.test(
       "tls.cert": "default",
       "tls.key": "default",
       "tls.ca": "default",
+      "tls.crl": "default",
+      "tls.allowed_hosts": "default",
       "http.listen": "default",
       "http.auth": "default",
       "http.tls.cert": "default",
@@ -70,6 +72,8 @@ t.test(
       "etcd.version": "default",
       "etcd.max_txn_ops": "default",
       "etcd.metrics_listen": "default",
+      "etcd.client_cert": "default",
+      "etcd.trust_authority": "default",
     });
   },
 );

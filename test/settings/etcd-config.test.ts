@@ -35,3 +35,16 @@ t.test("clients are told an address that they can reach", async (t) => {
   t.equal(urlOf("[::1]:2379"), "https://[::1]:2379");
   t.equal(urlOf("0.0.0.0:2379", { "etcd.advertise": "n1.test:443" }), "https://n1.test:443");
 });
+
+t.test("a door demands or trusts certificates only if it can check them", async (t) => {
+  const listen = { "etcd.listen": "127.0.0.1:1" };
+  const trusting = { ...listen, "etcd.trust_authority": "yes" };
+  t.throws(() => settingOf(trusting), /etcd.client_cert: with etcd.trust_authority/);
+  const demanding = settingOf({ ...trusting, "etcd.client_cert": "required" });
+  t.throws(() => etcdOf(demanding, true, TLS), /no authority/);
+  t.match(etcdOf(demanding, true, { ...TLS, ca: "ca.pem" }), {
+    clientCert: "required",
+    trustsAuthority: true,
+  });
+  t.match(settingOf(listen), { clientCert: "optional", trustsAuthority: false });
+});

@@ -60,7 +60,7 @@ export class Caller {
       dispatcher,
       writer,
       principal: session.rights && senderName(session.rights).slice(0, NAME_CHARACTERS_MAX),
-      reader: session.proxy && session.rights?.id,
+      reader: session.proxy && session.rights && senderName(session.rights),
       source: session.proxy?.source?.slice(0, SOURCE_CHARACTERS_MAX),
       timeoutMs: this.timeoutMs,
       refreshTime: () => this.#refreshTime(),

@@ -5,6 +5,7 @@ import { newToken, verifierOf } from "../../io/principal-token.ts";
 import type { AccessChange } from "../../kv/access/access-change.ts";
 import { isUnrestricted, ROOT } from "../../kv/access/principal.ts";
 import type { ReadonlyPrincipals } from "../../kv/access/principals.ts";
+import { isTrusted } from "../../kv/access/rights.ts";
 import { EtcdError, etcdError, invalid, type KnownError } from "../protocol/errors.ts";
 import type { HeaderResponse } from "../protocol/messages.generated.ts";
 import type { DoorCall, Service } from "../protocol/service.ts";
@@ -36,12 +37,15 @@ export function authService(node: LocalNode, callers: Callers): Service<"Auth"> 
 function authMethods(store: Store, callers: Callers): Methods<"Auth"> {
   return {
     async Authenticate({ name, password }, call) {
-      const token = await callers.logIn({ name, password, source: call.source, signal: call.signal });
+      const token = await callers.logIn(
+        { name, password, source: call.source, signal: call.signal },
+        call.rights,
+      );
       return { ...store.reply(call), token };
     },
     AuthStatus: async (_, call) => ({
       ...store.reply(call),
-      enabled: callers.needsPrincipal,
+      enabled: callers.checks(call.rights),
       authRevision: 1,
     }),
     async AuthEnable(_, call) {
@@ -56,10 +60,10 @@ function authMethods(store: Store, callers: Callers): Methods<"Auth"> {
     },
     async AuthDisable(_, call) {
       const { isAuthEnabled } = await store.readAsAdmin(call);
-      if (callers.isEncrypted)
+      if (!callers.canBeUnchecked)
         throw new EtcdError(
           "FailedPrecondition",
-          "kvd: an encrypted cluster always authenticates its clients; give each one a user or a certificate",
+          "kvd: an encrypted cluster always authenticates its clients; give each one a user or a certificate, or set etcd.trust_authority",
         );
       return isAuthEnabled ? store.change(call, { kind: "set-auth", isEnabled: false }) : store.reply(call);
     },
@@ -172,8 +176,8 @@ class Store {
 
   async readAsAdmin({ rights }: DoorCall): Promise<ReadonlyPrincipals> {
     const table = await this.read();
-    const caller = rights && table.get(rights.id);
-    if (this.#callers.needsPrincipal && !(caller && isUnrestricted(caller)))
+    const caller = rights && !isTrusted(rights) && table.get(rights.id);
+    if (this.#callers.checks(rights) && !(caller && isUnrestricted(caller)))
       throw etcdError("permissionDenied");
     return table;
   }
@@ -181,7 +185,7 @@ class Store {
   /** As in etcd, root keeps its rights for as long as clients must log in. */
   async protectRoot(call: DoorCall): Promise<void> {
     await this.readAsAdmin(call);
-    if (this.#callers.needsPrincipal) throw etcdError("invalidAuthManagement");
+    if (this.#callers.checks(call.rights)) throw etcdError("invalidAuthManagement");
   }
 
   change(call: DoorCall, change: AccessChange, errors: Errors = {}): Promise<HeaderResponse> {

@@ -7,7 +7,8 @@ import { type Admission, ANONYMOUS, type Credentials, type Principal } from "../
 import { Authenticator, bearerOf, isGood } from "../../gateway/access/authenticator.ts";
 import { matchesPassword } from "../../io/passwords.ts";
 import { formatToken, parseToken, verifierOf } from "../../io/principal-token.ts";
-import { rightsOf } from "../../kv/access/rights.ts";
+import { authorOf, keyTagIn } from "../../kv/access/certified.ts";
+import { isTrusted, type Rights, rightsOf, trustedRights } from "../../kv/access/rights.ts";
 import { EtcdError, etcdError, isEtcdError } from "../protocol/errors.ts";
 import type { Door } from "../protocol/service.ts";
 import type { LocalNode, NodeView } from "./local-node.ts";
@@ -24,7 +25,20 @@ const RECHECK_MS = 100;
 const TRUSTED_MS = 400;
 
 /** What a connection shows about its other end. */
-export type Peer = Omit<Credentials, "headers" | "login" | "isForStatus">;
+export type Peer = Omit<Credentials, "headers" | "login" | "isForStatus"> & {
+  /** Why the door serves nothing on this connection. */
+  readonly refusal?: EtcdError | undefined;
+};
+
+export interface CallersOptions {
+  /** The node's UDP address. */
+  readonly address: Address;
+  /** Whether the cluster is encrypted. */
+  readonly hasKeys: boolean;
+  /** As the settings `etcd.client_cert` and `etcd.trust_authority`. */
+  readonly clientCert?: "optional" | "required" | "unnamed";
+  readonly trustsAuthority?: boolean;
+}
 
 export interface DoorCaller {
   readonly principal: Principal;
@@ -32,17 +46,20 @@ export interface DoorCaller {
   readonly client: Client;
 }
 
-/** Finds out who makes a call, with the gateway's authenticator. */
+/**
+ * Finds out who makes a call, with the gateway's authenticator. While etcd's authentication is off, some callers are
+ * *unchecked*, and have all rights: in a plain cluster everyone, and with `trustsAuthority` each client certificate.
+ */
 export class Callers {
   /** The caller of a method that needs no principal. It has no rights. */
   readonly stranger: DoorCaller;
   /** The caller of the other methods while the door asks for no login. It has all rights. */
   readonly anyone: DoorCaller;
   readonly isEncrypted: boolean;
+  readonly #options: CallersOptions;
   readonly #client: Client;
   readonly #node: LocalNode;
   readonly #timers: Timers;
-  readonly #address: Address;
   readonly #authenticator: Authenticator;
   readonly #passwords: PasswordChecks;
   #confirming: Promise<void> | undefined;
@@ -51,30 +68,54 @@ export class Callers {
   #view: NodeView | undefined;
   /** By the principal's stored record, so that a client goes when its principal does. */
   readonly #clients = new WeakMap<object, Client>();
+  readonly #trusted = new WeakMap<Peer, DoorCaller>();
 
-  /** `address` is the node's. */
-  constructor(
-    { client, clock, timers }: Door,
-    node: LocalNode,
-    { address, hasKeys }: { address: Address; hasKeys: boolean },
-  ) {
+  constructor({ client, clock, timers }: Door, node: LocalNode, options: CallersOptions) {
     this.#client = client;
     this.#node = node;
     this.#timers = timers;
-    this.#address = address;
+    this.#options = options;
     this.#authenticator = new Authenticator({
       table: () => node.principals(),
       confirm: () => this.#confirm(),
       timers,
     });
     this.#passwords = new PasswordChecks(clock, matchesPassword);
-    this.isEncrypted = hasKeys;
+    this.isEncrypted = options.hasKeys;
     this.stranger = { principal: ANONYMOUS, client: client.limitedTo(rightsOf("")) };
     this.anyone = { principal: ANONYMOUS, client };
   }
 
   get needsPrincipal(): boolean {
     return this.isEncrypted || this.#node.table.isAuthEnabled;
+  }
+
+  get canBeUnchecked(): boolean {
+    return !this.isEncrypted || this.#options.trustsAuthority === true;
+  }
+
+  /** Whether a caller with these rights needs a principal now. */
+  checks(rights: Rights | undefined): boolean {
+    return this.#node.table.isAuthEnabled || (this.isEncrypted && !isTrusted(rights));
+  }
+
+  /** The caller, if the door's table leaves it unchecked. A certificate from kvadm always stands for its principal. */
+  unchecked(peer: Peer): DoorCaller | undefined {
+    if (this.#node.table.isAuthEnabled) return undefined;
+    if (!this.isEncrypted) return this.anyone;
+    const { subject } = peer;
+    if (!this.#options.trustsAuthority || typeof subject !== "object" || keyTagIn(subject)) return undefined;
+    const known = this.#trusted.get(peer);
+    if (known !== undefined) return known;
+    const rights = trustedRights(authorOf(subject));
+    const caller = { principal: { ...ANONYMOUS, rights }, client: this.#client.onBehalfOf({ rights }) };
+    this.#trusted.set(peer, caller);
+    return caller;
+  }
+
+  /** Whether the caller came in unchecked, and authentication is on by now. */
+  isFromBeforeAuth(caller: DoorCaller): boolean {
+    return this.#node.table.isAuthEnabled && (caller === this.anyone || isTrusted(caller.principal.rights));
   }
 
   /** Resolves once the door's table has every change from before this call. Rejects with `noLeader`. */
@@ -88,11 +129,11 @@ export class Callers {
    * Returns a token for a principal's password, or for the secret of its key. A node without a leader goes by the
    * principals that it last knew.
    */
-  async logIn(attempt: Omit<Attempt, "hash">): Promise<string> {
+  async logIn(attempt: Omit<Attempt, "hash">, rights: Rights | undefined): Promise<string> {
     const { name, password } = attempt;
     const isCurrent = this.#node.hasLeader;
     if (isCurrent) await this.refresh();
-    if (!this.needsPrincipal) throw etcdError("authNotEnabled");
+    if (!this.checks(rights)) throw etcdError("authNotEnabled");
     const { status, loginKeys } = present(this.#node.view, "a call begins after the first view");
     const loginKey = present(loginKeys[0], "a cluster has a key for tokens");
     const table = this.#node.principals();
@@ -108,20 +149,27 @@ export class Callers {
     // Clients take a refusal as final, so it must be certain.
     if (isCurrent) throw etcdError("authFailed");
     await this.refresh();
-    return this.logIn(attempt);
+    return this.logIn(attempt, rights);
   }
 
   /** The caller, if it can be told without hashing a token or waiting. */
   known(peer: Peer, token: string | undefined): DoorCaller | undefined {
     if (!this.needsPrincipal) return this.anyone;
     const { ageMs = Number.POSITIVE_INFINITY } = this.#node.principals();
-    const isCurrent = this.#view === this.#node.view && ageMs <= TRUSTED_MS;
-    return isCurrent ? this.#admitted.get(token ?? peer) : undefined;
+    if (ageMs > TRUSTED_MS) return undefined;
+    return (
+      this.unchecked(peer) ?? (this.#view === this.#node.view ? this.#admitted.get(token ?? peer) : undefined)
+    );
   }
 
   /** A token wins over the connection's certificate. `isForStatus` accepts an old table of principals. */
   async admit(peer: Peer, token: string | undefined, isForStatus = false): Promise<DoorCaller> {
-    if (token === undefined && peer.subject === undefined) throw etcdError("userEmpty");
+    if (!isForStatus && this.unchecked(peer) !== undefined)
+      await this.#authenticator.becomeFresh().catch(() => Promise.reject(etcdError("noLeader")));
+    const unchecked = this.unchecked(peer);
+    if (unchecked !== undefined) return unchecked;
+    const isNamed = peer.subject !== undefined && this.#options.clientCert !== "unnamed";
+    if (token === undefined && !isNamed) throw etcdError("userEmpty");
     let admission = await this.#authenticate(peer, token, isForStatus);
     if (admission.kind === "refused") {
       // The principal may be newer than the door's copy of the table. Clients take a refusal as final, so it must be certain.
@@ -167,7 +215,7 @@ export class Callers {
   /** Brings the table up to date, or joins the attempt that is under way. */
   #confirm(): Promise<void> {
     this.#confirming ??= this.#client
-      .principals({ endpoint: this.#address, timeoutMs: CONFIRM_MS })
+      .principals({ endpoint: this.#options.address, timeoutMs: CONFIRM_MS })
       .then(async () => void (await this.#node.lookAgain()))
       .finally(() => {
         this.#confirming = undefined;

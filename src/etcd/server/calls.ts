@@ -100,8 +100,7 @@ export class Calls {
       const { needsLeader, method } = call.exchange;
       if (isLeaderless && needsLeader)
         call.end(method.streams === "none" ? etcdError("timeout") : this.#noLeader(call.exchange));
-      const isFromBeforeAuth = call.caller === callers.anyone && callers.needsPrincipal;
-      if (isFromBeforeAuth && method.streams !== "none") call.end(etcdError("timeout"));
+      if (callers.isFromBeforeAuth(call.caller) && method.streams !== "none") call.end(etcdError("timeout"));
       call.expire(nowMs, isCrowded);
     }
   }
@@ -126,8 +125,8 @@ export class Calls {
       // Only the node knows whether a plain door asks for a login.
       if (node.view === undefined) await node.look();
       const isOpen = OPEN_METHODS.has(method.name);
-      const known = isOpen ? callers.stranger : callers.known(peer, token);
-      if (isOpen) this.#addStranger(call);
+      const known = isOpen ? (callers.unchecked(peer) ?? callers.stranger) : callers.known(peer, token);
+      if (known === callers.stranger) this.#addStranger(call);
       call.caller = known ?? (await callers.admit(peer, token, true));
       if (!firstRevision.isSpent) await firstRevision.spend();
       if (call.isOver) return;
@@ -166,8 +165,9 @@ export class Calls {
     oldest.exchange.destroy();
   }
 
-  /** Throws if the door must refuse the call for a reason that does not depend on the caller. */
-  #handlerOf({ method, needsLeader }: HttpExchange): Handler {
+  /** Throws if the door must refuse the call for a reason that does not depend on its principal. */
+  #handlerOf({ method, needsLeader, peer }: HttpExchange): Handler {
+    if (peer.refusal !== undefined) throw peer.refusal;
     const services = this.#options.services as Readonly<Record<string, Readonly<Record<string, Handler>>>>;
     const handler = services[method.service]?.[method.name];
     if (handler === undefined) throw unimplemented(method.path);

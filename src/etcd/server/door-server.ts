@@ -6,7 +6,7 @@ import { pause } from "../../io/system-timers.ts";
 import { memberMetrics, RoundTrips } from "../metrics/member-metrics.ts";
 import type { Door, Service } from "../protocol/service.ts";
 import { kvService } from "../services/kv-service.ts";
-import { Callers } from "./callers.ts";
+import { Callers, type CallersOptions } from "./callers.ts";
 import { Calls } from "./calls.ts";
 import { FirstRevision } from "./first-revision.ts";
 import type { HealthChecks } from "./health.ts";
@@ -26,11 +26,7 @@ const PROBE_MS = 900;
 const STOP_MS = 1_000;
 const STOP_POLL_MS = 10;
 
-export interface DoorOptions {
-  /** The node's UDP address. */
-  readonly address: Address;
-  /** Whether the cluster is encrypted. Then each caller needs a principal. */
-  readonly hasKeys: boolean;
+export interface DoorOptions extends Required<CallersOptions> {
   /** The version of etcd that the door reports. */
   readonly version: string;
   /** For each list of a transaction. */
@@ -81,7 +77,8 @@ export class DoorServer {
       healthProblem: (checks) => this.#healthProblem(checks),
       metrics: () => this.#scrape(),
     };
-    this.#listener = new Listener(options.tls, door, { ...this.#reports, calls });
+    const needsCertificate = options.clientCert !== "optional";
+    this.#listener = new Listener(options.tls, door, { ...this.#reports, calls, needsCertificate });
     this.#door = door;
     this.#address = options.address;
     this.#node = node;

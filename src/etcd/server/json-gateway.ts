@@ -69,6 +69,7 @@ export function serveJson(
   // Any web page could otherwise write to a door on loopback.
   if (request.headers.origin !== undefined)
     refuse(response, new EtcdError("PermissionDenied", "kvd: the etcd door does not serve web pages"));
+  else if (peer.refusal !== undefined) refuse(response, peer.refusal);
   else if (below === undefined) serveReport(request, response, options);
   else if (method === undefined) refuse(response, unimplemented(path));
   else if (request.method !== "POST") refuse(response, new EtcdError("Unimplemented", "kvd: use POST"), 405);

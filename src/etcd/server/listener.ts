@@ -16,6 +16,7 @@ import { type TlsPair, Trust } from "../../certificates/trust.ts";
 import { refuseConnection } from "../../gateway/access/connection-refusal.ts";
 import { TlsIdentities } from "../../gateway/access/tls-identities.ts";
 import { Intake, LISTEN_BACKLOG, PASS_HANDSHAKES } from "../../gateway/intake.ts";
+import { EtcdError } from "../protocol/errors.ts";
 import type { Door } from "../protocol/service.ts";
 import type { Peer } from "./callers.ts";
 import { serveGrpc } from "./grpc.ts";
@@ -41,9 +42,14 @@ const HTTP2_OPTIONS: ServerOptions & { streamResetBurst: number; streamResetRate
   streamResetRate: 1_000,
 };
 
+interface ListenerOptions extends JsonOptions {
+  /** Whether a connection without a valid client certificate gets only errors. */
+  readonly needsCertificate?: boolean;
+}
+
 /** The door's port. It tells HTTP/2 from HTTP/1.1 by ALPN under TLS, and otherwise by the first bytes. */
 export class Listener {
-  readonly #options: JsonOptions;
+  readonly #options: ListenerOptions;
   readonly #timers: Timers;
   readonly #intake: Intake;
   readonly #handshakes: Intake;
@@ -56,7 +62,7 @@ export class Listener {
   #dropped = 0;
   #isAccepting = true;
 
-  constructor(tls: TlsPair | undefined, { clock, timers }: Omit<Door, "client">, options: JsonOptions) {
+  constructor(tls: TlsPair | undefined, { clock, timers }: Omit<Door, "client">, options: ListenerOptions) {
     this.#options = options;
     this.#timers = timers;
     this.#intake = new Intake(timers);
@@ -210,10 +216,10 @@ export class Listener {
 
   #peerOf(socket: Socket): Peer {
     const { remoteAddress = "" } = socket;
-    return {
-      encrypted: socket instanceof TLSSocket,
-      remoteAddress,
-      subject: this.#identities?.subjectOf(socket),
-    };
+    const subject = this.#identities?.subjectOf(socket);
+    const peer = { encrypted: socket instanceof TLSSocket, remoteAddress, subject };
+    if (!this.#options.needsCertificate || typeof subject === "object") return peer;
+    const why = `kvd: this door needs a valid client certificate, even with a password (${subject ?? "none was shown"})`;
+    return { ...peer, refusal: new EtcdError("PermissionDenied", why) };
   }
 }

@@ -71,7 +71,7 @@ export class Authenticator {
     if (!credentials.encrypted && !isThisMachine(credentials.remoteAddress)) return refused(403, PLAIN);
     const token = parseToken(bearerOf(authorization) ?? "");
     if (token === undefined) return refused(401, NEEDED);
-    if (credentials.isForStatus !== true) await this.#becomeFresh();
+    if (credentials.isForStatus !== true) await this.becomeFresh();
     const { id } = token;
     const digest = digestOf(token);
     const verifier = this.#verifiers.get(digest) ?? verifierOf(token);
@@ -88,7 +88,7 @@ export class Authenticator {
   }
 
   async #admitLogin({ id, proves }: Login, { isForStatus }: Credentials): Promise<Admission> {
-    if (isForStatus !== true) await this.#becomeFresh();
+    if (isForStatus !== true) await this.becomeFresh();
     const table = this.#source.table();
     // Everyone knows the verifier of a principal without a key, so it proves nothing.
     const verifier = verifiersOf(table.get(id), table.timeMs).find(
@@ -102,7 +102,7 @@ export class Authenticator {
     { isForStatus, hasLapsed }: Credentials,
   ): Promise<Admission> {
     if (typeof subject === "string") return refusedCertificate(subject);
-    if (isForStatus !== true) await this.#becomeFresh();
+    if (isForStatus !== true) await this.becomeFresh();
     const id = typeof subject.CN === "string" ? subject.CN : "";
     const verifier = certifiedVerifier(subject, this.#source.table().get(id));
     return (
@@ -141,7 +141,7 @@ export class Authenticator {
    * A confirmation that began after the request arrived is enough, however late a busy process reads it. An earlier one
    * may be too old or about to time out, so it never refuses the request.
    */
-  async #becomeFresh(): Promise<void> {
+  async becomeFresh(): Promise<void> {
     let ageMs = this.#ageMs();
     if (ageMs > AGE_MS_MAX && this.#confirming !== undefined) {
       await this.#confirming;

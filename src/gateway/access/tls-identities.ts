@@ -9,11 +9,13 @@ interface Verified {
   readonly subject: Subject;
   readonly chain: readonly X509Certificate[];
   untilMs: number;
+  /** Set if the port has withdrawn its trust. */
+  refusal?: string | undefined;
 }
 
 /**
  * Decides who each connection of a TLS server is, for HTTPS and the etcd door. A connection gets its identity in the
- * handshake. The identity lapses when a certificate of its chain expires, or the port stops trusting its authority.
+ * handshake. The identity lapses when a certificate of its chain expires, is revoked, or loses the port's trust.
  */
 export class TlsIdentities {
   readonly #server: Server;
@@ -35,7 +37,10 @@ export class TlsIdentities {
     const trust = new Trust(pair);
     this.#server.setSecureContext(trust.serverOptions);
     this.#trust = trust;
-    for (const verified of this.#verified.values()) verified.untilMs = trust.admitsUntilMs(verified.chain);
+    for (const verified of this.#verified.values()) {
+      verified.refusal = trust.refusalOf(verified.chain);
+      verified.untilMs = verified.refusal === undefined ? trust.admitsUntilMs(verified.chain) : 0;
+    }
   }
 
   /** The client certificate's subject, or the reason why it is not valid now. Undefined without a certificate. */
@@ -44,7 +49,7 @@ export class TlsIdentities {
     if (verified === undefined) return this.#refusals.get(socket);
     if (!this.hasLapsed(socket)) return verified.subject;
     const reason = verified.untilMs === 0 ? "its authority is no longer trusted" : "CERT_HAS_EXPIRED";
-    return refusalText(verified.subject, reason);
+    return refusalText(verified.subject, verified.refusal ?? reason);
   }
 
   hasLapsed(socket: Socket): boolean {
@@ -67,6 +72,8 @@ export class TlsIdentities {
     for (let link = shown; link !== undefined && !links.has(link); link = link.issuerCertificate)
       links.add(link);
     const chain = [...links].map(({ raw }) => new X509Certificate(raw));
+    const refusal = this.#trust.refusalOf(chain);
+    if (refusal !== undefined) return void this.#refusals.set(socket, refusalText(subject, refusal));
     this.#verified.set(socket, { subject, chain, untilMs: this.#trust.admitsUntilMs(chain) });
     socket.once("close", () => this.#verified.delete(socket));
   }

@@ -17,6 +17,13 @@ export function refusalText({ CN = "" }: Subject, reason: string): string {
   return `CN=${JSON.stringify(String(CN).slice(0, 100))}: ${reason}`;
 }
 
+/** A certificate's common name, in the form of a user's name. */
+export function authorOf({ CN }: Subject): string {
+  return String(CN || "?")
+    .slice(0, 64)
+    .replace(/[^ -~]/g, "?");
+}
+
 /** Tells a principal's keys apart. It is too short to reveal the verifier. */
 export function keyTagOf(verifier: Uint8Array): string {
   return shortCrc32(verifier, 0).toString(16);

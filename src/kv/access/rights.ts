@@ -6,6 +6,8 @@ import { type Access, isWithin, type KeyAccess, keyAccess } from "./key-access.t
 import { isUnrestricted, isWritingRole, type Principal, type Role } from "./principal.ts";
 
 const ADVICE = "ask an admin for a key that allows it (kvadm key create)";
+/** No principal has this serial. */
+const TRUSTED_SERIAL = -1;
 const WRITING_ALL: KeyAccess = { access: "write", start: EMPTY_BYTES, end: undefined };
 
 /** A principal's id and permissions. */
@@ -26,6 +28,15 @@ export function rightsOf(id: string, principal?: Omit<Principal, "former">): Rig
   if (principal === undefined) return { id, role: undefined, prefix: EMPTY_BYTES };
   const { role, prefix, serial, grants } = principal;
   return grants === undefined ? { id, role, prefix, serial } : { id, role, prefix, serial, grants };
+}
+
+/** All rights, for a client certificate that a door trusts without a principal. Its name is the author of its changes. */
+export function trustedRights(name: string): Rights {
+  return { id: name, role: "admin", prefix: EMPTY_BYTES, serial: TRUSTED_SERIAL };
+}
+
+export function isTrusted(rights: Rights | undefined): boolean {
+  return rights?.serial === TRUSTED_SERIAL;
 }
 
 export function equalRights(left: Rights, right: Rights): boolean {

@@ -1,7 +1,7 @@
 import { equalBytes } from "../../base/bytes.ts";
 import type { Failure } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
-import { idOfSender, type Rights, rightsOf, senderName } from "../../kv/access/rights.ts";
+import { idOfSender, type Rights, rightsOf, senderName, trustedRights } from "../../kv/access/rights.ts";
 import type { LinkId, TransportService } from "../../transport/service.ts";
 import { isStreamLink } from "../../transport/stream-transport.ts";
 import type { Request } from "../../wire/request-messages.ts";
@@ -57,15 +57,15 @@ export class LinkRights {
   named(name: string): Rights {
     const id = idOfSender(name);
     const rights = this.#current(id);
-    return senderName(rights) === name ? rights : rightsOf(id);
+    if (senderName(rights) === name) return rights;
+    return senderName(trustedRights(id)) === name ? trustedRights(id) : rightsOf(id);
   }
 
   /** The rights of the caller for whom the etcd door asks. Undefined on other links, and for the door's own requests. */
   ofCaller(link: LinkId, request: Request): Rights | undefined {
     if (this.#keyring === undefined || !isStreamLink(link)) return undefined;
-    if (request.kind === "mutate")
-      return request.principal === undefined ? undefined : this.named(request.principal);
-    return request.reader === undefined ? undefined : this.#current(request.reader);
+    const name = request.kind === "mutate" ? request.principal : request.reader;
+    return name === undefined ? undefined : this.named(name);
   }
 
   #current(id: string): Rights {
