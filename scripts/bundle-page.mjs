@@ -7,7 +7,7 @@ process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 const PAGES = {
   view: { packages: ["preact"], styles: ["page"] },
   console: {
-    packages: ["preact", "diff", "protobufjs", "long", "yaml"],
+    packages: ["preact", "cborg", "diff", "protobufjs", "long", "yaml"],
     styles: ["page", "cluster", "keys", "lists", "kube"],
   },
 };

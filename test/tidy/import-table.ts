@@ -227,7 +227,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     rooms: ["objects", "past"],
     // The console's page runs `objects/` in a browser.
     folders: [],
-    outside: ["protobufjs/minimal.js", "yaml"],
+    outside: ["cborg", "protobufjs/minimal.js", "yaml"],
     exceptions: {
       "src/kube/past/backup-moment.ts": { folders: ["client", "backup"] },
       "src/kube/past/": { folders: ["base", "kv", "client", "text"] },
