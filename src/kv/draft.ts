@@ -8,15 +8,17 @@ import type { Expiries } from "./expiries.ts";
 import { ANONYMOUS, type Author, type Authors } from "./history/authors.ts";
 import { arrivalNote, type ChangeRecord, touchNote } from "./history/change-record.ts";
 import { cutEvents } from "./history/event-rows.ts";
-import type { KeyHead, KeyInterval, KeyRecord } from "./key-record.ts";
+import type { KeyHead, KeyInterval, KeyRecord, ListedHead } from "./key-record.ts";
 import { keyText } from "./key-text.ts";
 import { wideIdOf } from "./lease-id.ts";
 import { KeyIndex, keyHash, NOWHERE, type NumberedKeys } from "./memtable/key-index.ts";
+import { type MustPause, NEVER, type Pausable } from "./pausable.ts";
+import { type Scanned, scan } from "./scan.ts";
 import type { OwnedShards } from "./shards/owned-shards.ts";
 import type { MovedRow } from "./shards/page.ts";
 import { isInScope } from "./shards/shard.ts";
 import type { SideLog } from "./side-log.ts";
-import type { ChangeReader, Expiry, KeyRow, StateReader, StateRow, TombstoneRow } from "./state.ts";
+import type { ChangeReader, Expiry, KeyRow, Scanner, StateReader, StateRow, TombstoneRow } from "./state.ts";
 
 /** A key's row of the slot. */
 interface ChangedKey extends KeyRow {
@@ -68,10 +70,17 @@ export interface DraftStart {
   readonly ownedShards: OwnedShards;
   /** Merges encoded records of another group into the exactly-once table. False when they are malformed. */
   readonly inheritResults: (records: Uint8Array) => boolean;
+  readonly mustPause?: MustPause;
+}
+
+/** A key that was just read. */
+export interface FoundKey {
+  readonly key: Uint8Array;
+  readonly modRevision: number;
 }
 
 /** The state before the draft's slot. */
-export type DraftReader = StateReader & Pick<ChangeReader, "head" | "tombstone">;
+export type DraftReader = StateReader & Pick<ChangeReader, "head" | "heads" | "tombstone"> & Partial<Scanner>;
 
 /**
  * The changes of one slot, in front of the state. All operations work on the draft, so each request sees the changes
@@ -90,6 +99,7 @@ export class Draft {
   readonly principals: Principals;
   readonly ownedShards: OwnedShards;
   readonly inheritResults: DraftStart["inheritResults"];
+  readonly mustPause: MustPause;
   readonly timeMs: number;
   /** An operation may have a new effect only from the version on that introduced it. */
   readonly clusterVersion: ClusterVersion;
@@ -131,6 +141,7 @@ export class Draft {
     this.sideLog = start.sideLog;
     this.ownedShards = start.ownedShards;
     this.inheritResults = start.inheritResults;
+    this.mustPause = start.mustPause ?? NEVER;
   }
 
   /** The store's revision: that of the last change. */
@@ -201,7 +212,7 @@ export class Draft {
   }
 
   /** Takes back what the request has changed since `remember`. */
-  undo(): void {
+  *undo(): Pausable<void> {
     const undoing = this.#undoing;
     if (undoing === undefined) return;
     for (const { text, changed, record, expiry, tombstone } of undoing.undos.reverse()) {
@@ -210,6 +221,7 @@ export class Draft {
       else this.#setTombstone(text, tombstone);
       if (changed === undefined) this.#changed.removeLast();
       else changed.record = record;
+      if (this.mustPause()) yield;
     }
     this.#revision = undoing.revision;
     this.#keyCount = undoing.keyCount;
@@ -231,22 +243,23 @@ export class Draft {
   }
 
   /** Keys of the interval with their records, ascending. Nothing may be changed until it has ended. */
-  *range({ start, end }: KeyInterval): Iterable<readonly [Uint8Array, KeyRecord]> {
-    const own = this.#changedWithin({ start, end });
-    let next = 0;
-    for (const item of this.#reader.range(start, end)) {
-      let order = 1;
-      for (; next < own.length; next++) {
-        const { key, record } = own[next] as ChangedKey;
-        order = compareBytes(key, item[0]);
-        if (order > 0) break;
-        if (record !== undefined) yield [key, record];
-        if (order === 0) break;
-      }
-      if (order === 0) next++;
-      else yield item;
-    }
-    for (const { key, record } of own.slice(next)) if (record !== undefined) yield [key, record];
+  *range(interval: KeyInterval): Iterable<readonly [Uint8Array, KeyRecord]> {
+    for (const item of this.scan(interval)) if (item !== undefined) yield item;
+  }
+
+  /** Like `range`, for a caller that can pause. */
+  scan(interval: KeyInterval): Scanned<KeyRecord> {
+    const reader = this.#reader;
+    const read = (start: Uint8Array) =>
+      (reader.scanRecords ?? reader.range).call(reader, start, interval.end);
+    return scan(interval.start, read, this.#changedWithin(interval), this.mustPause);
+  }
+
+  /** Like `scan`, but does not look for values that lie elsewhere. */
+  scanHeads(interval: KeyInterval): Scanned<ListedHead> {
+    const reader = this.#reader;
+    const read = (start: Uint8Array) => (reader.scanHeads ?? reader.heads).call(reader, start, interval.end);
+    return scan<ListedHead>(interval.start, read, this.#changedWithin(interval), this.mustPause);
   }
 
   /** Without an `expiry` the key is permanent. */
@@ -275,12 +288,18 @@ export class Draft {
   /** Returns the deleted record. Deleting an absent key is no change. */
   delete(key: Uint8Array): KeyRecord | undefined {
     const previous = this.get(key);
-    if (previous !== undefined) this.deleteFound(key, previous.modRevision);
+    if (previous !== undefined) this.#delete(key, previous.modRevision);
     return previous;
   }
 
-  /** Deletes a key that the caller has just read. `previousRevision` is the `modRevision` of its record. */
-  deleteFound(key: Uint8Array, previousRevision: number): void {
+  *deleteFound(keys: readonly FoundKey[]): Pausable<void> {
+    for (const { key, modRevision } of keys) {
+      this.#delete(key, modRevision);
+      if (this.mustPause()) yield;
+    }
+  }
+
+  #delete(key: Uint8Array, previousRevision: number): void {
     const hash = keyHash(key);
     const text = keyText(key);
     const changed = this.#changed.get(key, hash);

@@ -13,8 +13,8 @@ interface HeldLease {
   readonly lease: Lease;
   /** Its keys, as text. */
   readonly keys: Set<string>;
-  /** The lease's keys when it began to expire, descending. No key is added later, but some may have been detached. */
-  ending: string[] | undefined;
+  /** The lease's keys when it began to expire. No key is added later, but some may have been detached. */
+  ending: Heap<string> | undefined;
 }
 
 /** Renewals of a lease or TTL that is at most this long are too frequent for the side log. */
@@ -132,16 +132,16 @@ export class Expiries {
 
   /** The first keys that a lease holds, ascending. */
   keysOf(id: number, limit: number): readonly Uint8Array[] {
-    const texts = [...(this.#leases.get(id)?.keys ?? [])].sort(ascending);
-    return texts.slice(0, limit).map(textBytes);
+    const texts = heapOf(this.#leases.get(id)?.keys ?? []);
+    return Array.from({ length: Math.min(limit, texts.size) }, () => textBytes(texts.pop() as string));
   }
 
   /** The lowest remaining key of an expiring lease. The caller removes it before asking for the next. */
   nextEnding(id: number): Uint8Array | undefined {
     const held = this.#leases.get(id);
     if (held === undefined) return undefined;
-    held.ending ??= [...held.keys].sort(ascending).reverse();
-    for (let text = held.ending.at(-1); text !== undefined; text = held.ending.at(-1)) {
+    held.ending ??= heapOf(held.keys);
+    for (let text = held.ending.first; text !== undefined; text = held.ending.first) {
       if (held.keys.has(text)) return textBytes(text);
       held.ending.pop();
     }
@@ -246,6 +246,9 @@ function idText(id: number): string {
   return String(id).padStart(16, "0");
 }
 
-function ascending(left: string, right: string): number {
-  return left < right ? -1 : left > right ? 1 : 0;
+/** Sorting the keys of a full lease in one go would take a tenth of a second. */
+function heapOf(texts: Iterable<string>): Heap<string> {
+  const heap = new Heap<string>((left, right) => left < right);
+  for (const text of texts) heap.push(text);
+  return heap;
 }

@@ -32,6 +32,7 @@ import type { Overlay } from "./memtable/overlay.ts";
 import { execute } from "./operations/execute.ts";
 import { expireDue } from "./operations/expire.ts";
 import type { CommandOutcome } from "./outcome.ts";
+import { type MustPause, NEVER, type Pausable, runToEnd } from "./pausable.ts";
 import { OwnedShards } from "./shards/owned-shards.ts";
 import { writeRefusal } from "./shards/write-refusal.ts";
 import { SideLog, type UnversionedRow } from "./side-log.ts";
@@ -238,6 +239,11 @@ export class Machine {
 
   /** Executes a batch; slots come ascending, without a gap (I14). */
   apply(slot: Slot, batch: Batch): AppliedSlot {
+    return runToEnd(this.applying(slot, batch, NEVER));
+  }
+
+  /** Like `apply`. During a pause the machine holds a part of the slot's changes, so no read may be answered from it. */
+  *applying(slot: Slot, batch: Batch, mustPause: MustPause): Pausable<AppliedSlot> {
     const { hasBegun, timeMs, clusterVersion } = this;
     this.#advance(slot);
     this.#stamp(batch);
@@ -265,19 +271,23 @@ export class Machine {
       // added because a restored cluster keeps its principals, but counts its slots anew.
       serial: this.#usesBindings() && hasBegun ? slot + this.#timeMs : undefined,
       inheritResults: (records) => this.#inherit(slot, records),
+      mustPause,
     };
     const draft = new Draft(this.#reader, start, batch.commands.length);
     // This comes first, so that no command of the slot sees an expired key.
-    if (this.#expiries.first !== undefined) expireDue(draft, SLOT_KEYS_MAX - keysChangedMax(batch));
+    if (this.#expiries.first !== undefined) yield* expireDue(draft, SLOT_KEYS_MAX - keysChangedMax(batch));
     const outcomes: CommandOutcome[] = [];
     const bindings = this.#bindingsOf(batch, batch.commands);
     const isUnbound = this.#usesBindings() && bindings.length === 0;
     for (const command of batch.commands) {
       const source = this.#clusterVersion >= CLUSTER_0_3 ? batch.sources?.[outcomes.length] : undefined;
-      const outcome = isUnbound ? UNBOUND : this.#answer(slot, command, draft, bindings[outcomes.length]);
+      const outcome = isUnbound
+        ? UNBOUND
+        : yield* this.#answer(slot, command, draft, bindings[outcomes.length]);
       if (source && outcome.kind === "result" && !outcome.repeated)
         this.#note(command, outcome.result, source, draft);
       outcomes.push(outcome);
+      if (mustPause()) yield;
     }
     this.#revision = draft.revision;
     this.#keyCount = draft.keyCount;
@@ -376,13 +386,18 @@ export class Machine {
     return this.#usesBindings() && bindings !== undefined ? decodeBindings(bindings, commands) : [];
   }
 
-  #answer(slot: Slot, command: Command, draft: Draft, binding: Binding | undefined): CommandOutcome {
+  *#answer(
+    slot: Slot,
+    command: Command,
+    draft: Draft,
+    binding: Binding | undefined,
+  ): Pausable<CommandOutcome> {
     const { identity } = command;
     const wrongIdentity = invalidIdentityReason(identity);
     if (wrongIdentity !== undefined) return { kind: "failure", failure: wrongIdentity };
     draft.author = binding?.author ?? ANONYMOUS;
     // These steps are idempotent, and a repeat has to tell where the move stands now.
-    if (command.operation.kind === "move-step") return execute(command.operation, draft);
+    if (command.operation.kind === "move-step") return yield* execute(command.operation, draft);
     const checksum = (): number => this.#crypto.crc32(command.payload);
     const timeMs = this.#timeMs;
     const verdict = this.#executed.examine(identity, checksum, timeMs, binding);
@@ -390,7 +405,7 @@ export class Machine {
     const refusal = isRepeat(verdict) ? undefined : writeRefusal(this.ownedShards, command.operation);
     if (refusal !== undefined) return { kind: "failure", failure: refusal };
     if (verdict.kind === "answered") return verdict.outcome;
-    const outcome = execute(command.operation, draft);
+    const outcome = yield* execute(command.operation, draft);
     const payloadHash = binding?.fingerprint ?? checksum();
     this.#executed.record(slot, verdict.history, { identity, payloadHash, timeMs, outcome });
     return outcome;

@@ -6,6 +6,7 @@ import type { Principal } from "./access/principal.ts";
 import { EXTENSION, extensionOf, ROLES } from "./access/principal.ts";
 import type { ChangeRecord } from "./history/change-record.ts";
 import type { FastChange } from "./history/fast-puts.ts";
+import { type MustPause, NEVER, type Pausable, runToEnd } from "./pausable.ts";
 import type { ExecutedRecord, Row, SlotEffects, StoredOutcome } from "./slot-effects.ts";
 import type { Expiry, Lease, MachineMeta } from "./state.ts";
 
@@ -40,12 +41,26 @@ export class StateHash {
   }
 
   /** The hash at the watermark `effects.slot + 1`, given the one at `effects.slot`: a safe integer. */
-  extend(previous: number, { slot, fast, rows, meta }: SlotEffects): number {
+  extend(previous: number, effects: SlotEffects): number {
+    return runToEnd(this.extending(previous, effects, NEVER));
+  }
+
+  /** No other hash may be computed during a pause. */
+  *extending(
+    previous: number,
+    { slot, fast, rows, meta }: SlotEffects,
+    mustPause: MustPause,
+  ): Pausable<number> {
+    this.#length = 0;
+    this.#copied = undefined;
     this.#low = previous | 0;
     this.#high = Math.floor(previous / 2 ** 32);
     this.#double(slot);
     if (fast !== undefined) for (const change of fast.changes) this.#fastChange(fast.view, change);
-    for (const row of rows) this.#row(row);
+    for (const row of rows) {
+      this.#row(row);
+      if (mustPause()) yield;
+    }
     this.#copied = undefined;
     this.#meta(meta);
     this.#mix();

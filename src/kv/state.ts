@@ -171,8 +171,17 @@ export interface ChangeReader {
    */
   knownHeads?(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<ListedHead>;
   knownRecords?(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<KeyRecord>;
-  /** Rows of revision `from` and later, ascending. Consume it within the turn. */
-  eventRows(from: number): Iterable<EventRow>;
+  /** Rows of revision `from` and later, ascending. Those of `from` below `part` may be left out. Consume it within the turn. */
+  eventRows(from: number, part?: number): Iterable<EventRow>;
+}
+
+/**
+ * Like `range` and `heads`, but a key whose delete is not on disk yet comes too, with 0. Each item then takes little time,
+ * however many keys were just deleted.
+ */
+export interface Scanner {
+  scanRecords(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<KeyRecord>;
+  scanHeads(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<ListedHead>;
 }
 
 /** Keys in ascending order. A deleted one comes with the revision of its delete, or with 0 if that is not known. */

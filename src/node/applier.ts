@@ -11,8 +11,8 @@ import type { Snapshots } from "./state/snapshots/snapshots.ts";
 /** Slots applied before the loop gets its turn. */
 const SLOTS_PER_TURN_MAX = 64;
 /**
- * A call of `run` begins no further slot after this long. One slot can be slow, such as a step of a move. A follower that
- * applied many of them at once would answer no heartbeat meanwhile, and cause an election.
+ * A call of `run` begins no further slot after this long, and a slot that takes this long itself pauses. A node that went on
+ * would neither send nor answer a heartbeat meanwhile, and cause an election.
  */
 const RUN_MS = 20;
 
@@ -28,6 +28,8 @@ export class Applier {
   readonly #snapshots: Snapshots;
   /** Set by a long run, and cleared by the next tick. Otherwise each of several datagrams could begin one before a heartbeat. */
   isPaused = false;
+  #pauseAtMs = 0;
+  readonly #mustPause = (): boolean => this.#context.clock.nowMs() >= this.#pauseAtMs;
 
   constructor(context: GroupContext, queries: Queries, snapshots: Snapshots) {
     this.#context = context;
@@ -47,11 +49,18 @@ export class Applier {
     const { state, time, proposals, compaction, clock } = this.#context;
     if (this.isPaused) return state.isBehind;
     const startMs = clock.nowMs();
+    const isResuming = state.isMidSlot;
     for (let count = 0; count < SLOTS_PER_TURN_MAX / groups; count++) {
       const value = state.next();
       if (value === undefined) return false;
-      const settled = proposals.settle(state.applied, value);
-      const outcomes = state.apply(value, settled?.kind === "mine" ? settled.proposed.batch : undefined);
+      const slot = state.applied;
+      this.#pauseAtMs = clock.nowMs() + RUN_MS;
+      const outcomes = state.apply(value, proposals.batchOf(slot, value), this.#mustPause);
+      if (outcomes === undefined) {
+        this.isPaused = true;
+        break;
+      }
+      const settled = proposals.settle(slot, value);
       this.#noteState();
       this.#queries.onApplied();
       if (state.machine.notes.length > 0) this.#context.auditNotes.addApplied(state.machine, state.applied);
@@ -60,8 +69,9 @@ export class Applier {
       if (value.kind === "batch" && settled?.kind !== "mine") time.onApplied();
       if (settled !== undefined) this.#answer(settled, outcomes);
       const tookMs = clock.nowMs() - startMs;
-      this.isPaused = tookMs >= RUN_MS;
-      if (tookMs >= RUN_MS / groups) break;
+      // Reads have waited for a slot that paused, and come before the next one.
+      this.isPaused = tookMs >= RUN_MS || isResuming;
+      if (this.isPaused || tookMs >= RUN_MS / groups) break;
     }
     return state.isBehind;
   }

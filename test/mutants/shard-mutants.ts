@@ -149,11 +149,16 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
     apply() {
       const { writeRefusal } = refusals;
       override(refusals, "writeRefusal", () => () => undefined);
-      override(execution, "execute", (execute) => (operation, draft) => {
-        const failure =
-          operation.kind === "move-step" ? undefined : writeRefusal(draft.ownedShards, operation);
-        return failure === undefined ? execute(operation, draft) : { kind: "failure", failure };
-      });
+      override(
+        execution,
+        "execute",
+        (execute) =>
+          function* (operation, draft) {
+            const failure =
+              operation.kind === "move-step" ? undefined : writeRefusal(draft.ownedShards, operation);
+            return failure === undefined ? yield* execute(operation, draft) : { kind: "failure", failure };
+          },
+      );
     },
   },
   {

@@ -96,7 +96,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     invariants: [22],
     detectors: [SWARM],
     apply() {
-      override(Draft.prototype, "undo", () => () => {});
+      override(Draft.prototype, "undo", () => function* () {});
     },
   },
   {

@@ -22,7 +22,7 @@ function slotsPerTurn(slotMs: number, groups = 1, turnsPerTick = 1): number[] {
       machine: { notes: [], ownedShards: { group: GROUP_ZERO } },
     },
     time: { onApplied: ignore },
-    proposals: { settle: ignore },
+    proposals: { settle: ignore, batchOf: ignore },
     compaction: { note: ignore },
     replies: { head: {} },
   });

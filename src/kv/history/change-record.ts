@@ -20,6 +20,13 @@ export interface ChangeRecord {
   readonly timeLeftMs?: number;
 }
 
+/** Consecutive changes. */
+export interface ChangeRow {
+  readonly events: readonly ChangeRecord[];
+  /** Set if the row continues this revision, and has no other. */
+  readonly within?: { readonly revision: number; readonly part: number };
+}
+
 /**
  * The changes of the retained window, as of the last applied slot. Nothing may be applied during an iteration, so
  * finish or abandon it within the turn.
@@ -31,6 +38,8 @@ export interface EventReader {
   readonly compacted: number;
   /** Changes at `from` and later, in the order in which they were made; `from` is above `compacted`. */
   events(from: number): Iterable<ChangeRecord>;
+  /** The same changes by rows, so that a reader can stop inside a huge revision, and continue at that row's `part`. */
+  rows(from: number, part: number): Iterable<ChangeRow>;
   /** A key's change at exactly `revision`, which is one of its own and above `compacted`. */
   at(key: Uint8Array, revision: number, budget?: WorkBudget): ChangeRecord;
   /**

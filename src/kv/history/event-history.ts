@@ -5,7 +5,7 @@ import type { KeyRecord } from "../key-record.ts";
 import { keyText } from "../key-text.ts";
 import type { AppliedState } from "../state.ts";
 import type { Author, Authors } from "./authors.ts";
-import type { ChangeRecord, EventReader } from "./change-record.ts";
+import type { ChangeRecord, ChangeRow, EventReader } from "./change-record.ts";
 import { replacesRecord, touchedKey } from "./change-record.ts";
 import { changeBytes } from "./event-layout.ts";
 import type { WorkBudget } from "./work-budget.ts";
@@ -62,6 +62,18 @@ export class EventHistory implements EventReader {
       for (const event of events) if (event.revision >= from && touchedKey(event) === undefined) yield event;
   }
 
+  *rows(from: number, firstPart: number): Iterable<ChangeRow> {
+    assert(from > this.compacted, "compacted revisions are never read");
+    let last = firstPart > 0 ? from : 0;
+    for (const row of this.#state.eventRows(from, firstPart)) {
+      const { revision, part } = row;
+      if (revision === from && part < firstPart) continue;
+      const events = row.events.filter((event) => event.revision >= from && touchedKey(event) === undefined);
+      yield revision === last ? { events, within: { revision, part } } : { events };
+      last = revision;
+    }
+  }
+
   at(key: Uint8Array, revision: number, budget?: WorkBudget): ChangeRecord {
     assert(revision > this.compacted, "compacted revisions are never read");
     return present(
@@ -113,15 +125,16 @@ export class EventHistory implements EventReader {
       // The changes of one revision may go over several rows.
       if (found !== undefined || row.revision > revision) break;
       ofRevision += events.length;
+      if (ofRevision > NARROW_CHANGES) break;
     }
     budget?.spend(looked);
-    if ((found === undefined ? ofRevision : looked) > NARROW_CHANGES) this.#remember(key, revision, budget);
-    return found;
+    const isWide = (found === undefined ? ofRevision : looked) > NARROW_CHANGES;
+    return isWide ? this.#remember(key, revision, budget) : found;
   }
 
   /** Caches a revision, and returns its change of the key. Past changes are immutable, so the cache never goes stale. */
   #remember(key: Uint8Array, revision: number, budget: WorkBudget | undefined): ChangeRecord | undefined {
-    const { changes, isWhole } = this.#stretchWith(keyText(key), revision, budget);
+    const { changes, isWhole } = this.#stretchWith(key, revision, budget);
     let bytes = CACHED_CHANGE_BYTES;
     for (const change of changes.values()) bytes += CACHED_CHANGE_BYTES + changeBytes(change);
     this.#forget(revision);
@@ -138,21 +151,25 @@ export class EventHistory implements EventReader {
    * A transaction may delete more keys than the cache holds, so this takes only the stretch of changes that has the key. A
    * range is deleted and read in the same order, so the next keys are in that stretch too.
    */
-  #stretchWith(text: string, revision: number, budget: WorkBudget | undefined): Omit<WideRevision, "bytes"> {
-    const changes = new Map<string, ChangeRecord>();
+  #stretchWith(
+    key: Uint8Array,
+    revision: number,
+    budget: WorkBudget | undefined,
+  ): Omit<WideRevision, "bytes"> {
+    let stretch: ChangeRecord[] = [];
     let isWhole = true;
     for (const row of this.#state.eventRows(revision)) {
-      if (changes.size > SLOT_KEYS_MAX) {
+      if (stretch.length > SLOT_KEYS_MAX) {
         isWhole = false;
-        if (changes.has(text)) break;
-        budget?.spend(changes.size);
-        changes.clear();
+        if (stretch.some((event) => equalBytes(event.key, key))) break;
+        budget?.spend(stretch.length);
+        stretch = [];
       }
-      for (const event of row.events) if (event.revision === revision) changes.set(keyText(event.key), event);
+      for (const event of row.events) if (event.revision === revision) stretch.push(event);
       if (row.revision > revision) break;
     }
-    budget?.spend(changes.size);
-    return { changes, isWhole };
+    budget?.spend(stretch.length);
+    return { changes: new Map(stretch.map((event) => [keyText(event.key), event])), isWhole };
   }
 
   #forget(revision: number): void {

@@ -4,6 +4,7 @@ import type { Slot } from "../../base/ids.ts";
 import { SLICE_BYTES_MAX, SLICE_ROWS_MAX } from "../../base/limits.ts";
 import { SerialMap } from "../../base/serial-map.ts";
 import { keyText } from "../key-text.ts";
+import type { MustPause, Pausable } from "../pausable.ts";
 import { resultBytes } from "../result-memory.ts";
 import type { Row, SlotEffects } from "../slot-effects.ts";
 import type { MachineMeta, TombstoneRow } from "../state.ts";
@@ -73,12 +74,17 @@ export class Generation {
   }
 
   /** Keeps no reference to the memory of the slot's batch. */
-  add(effects: SlotEffects): void {
+  *adding(effects: SlotEffects, mustPause: MustPause): Pausable<void> {
     assert(effects.slot === this.#watermark, "I14: a generation holds consecutive slots");
     this.#watermark = (effects.slot + 1) as Slot;
     this.#meta = effects.meta;
     this.#bytes += SLOT_BYTES;
-    for (const row of effects.rows) this.#addRow(row);
+    // Otherwise the first range would have to collect all keys of a huge slot in one go.
+    if (effects.rows.length > SLICE_ROWS_MAX) this.changes.keepOrder();
+    for (const row of effects.rows) {
+      this.#addRow(row);
+      if (mustPause()) yield;
+    }
   }
 
   slice(): StateSlice {

@@ -3,8 +3,9 @@ import { compareBytes } from "../../base/bytes.ts";
 import type { Slot } from "../../base/ids.ts";
 import { knownHeads, knownRecords } from "../history/known-keys.ts";
 import type { KeyHead, KeyInterval, KeyRecord, ListedHead } from "../key-record.ts";
+import { type MustPause, NEVER, type Pausable, runToEnd } from "../pausable.ts";
 import type { SlotEffects } from "../slot-effects.ts";
-import type { AppliedState, EventRow, KnownKeys } from "../state.ts";
+import type { AppliedState, EventRow, KnownKeys, Scanner } from "../state.ts";
 import { Generation } from "./generation.ts";
 import { keyHash, NOWHERE } from "./key-index.ts";
 import type { PackedChanges } from "./packed-changes.ts";
@@ -19,7 +20,7 @@ type Items<Content> = Iterable<readonly [Uint8Array, Content]>;
  * Holds the applied effects that are not yet on disk, in front of the state on disk: reads see both as one. Effects
  * gather in generations of whole slots, which leave one by one, oldest first, once they are durable.
  */
-export class Overlay implements AppliedState {
+export class Overlay implements AppliedState, Scanner {
   readonly #base: AppliedState;
   /** Ascending and contiguous. */
   readonly #generations: Generation[] = [];
@@ -35,6 +36,8 @@ export class Overlay implements AppliedState {
   #bytes = 0;
   /** The part of `#bytes` that belongs to the open generation. */
   #openBytes = 0;
+  /** Set while a slot is being added. A generation holds whole slots, so a seal has to wait until then. */
+  #adding: { mustSeal: boolean } | undefined;
 
   /** `watermark`: every slot below is in `base`. */
   constructor(base: AppliedState, watermark: Slot) {
@@ -65,14 +68,22 @@ export class Overlay implements AppliedState {
   }
 
   add(effects: SlotEffects): void {
+    runToEnd(this.adding(effects, NEVER));
+  }
+
+  /** Nothing may be read during a pause, because only a part of the slot is in. */
+  *adding(effects: SlotEffects, mustPause: MustPause): Pausable<void> {
     assert(effects.slot === this.#next, "I14: effects come in the order of their slots");
     const generation = this.#opened();
     this.#next = (effects.slot + 1) as Slot;
-    generation.add(effects);
+    const adding = { mustSeal: false };
+    this.#adding = adding;
+    yield* generation.adding(effects, mustPause);
+    this.#adding = undefined;
     const { bytes } = generation;
     this.#bytes += bytes - this.#openBytes;
     this.#openBytes = bytes;
-    if (generation.isFull) this.seal();
+    if (generation.isFull || adding.mustSeal) this.seal();
   }
 
   /** Where the changes of the next slot may be written directly. Its other effects must be added in the same turn. */
@@ -82,6 +93,10 @@ export class Overlay implements AppliedState {
 
   /** Closes the open generation, if there is one, so that it can be flushed. */
   seal(): void {
+    if (this.#adding !== undefined) {
+      this.#adding.mustSeal = true;
+      return;
+    }
     this.#openBytes = 0;
     this.#open = undefined;
   }
@@ -108,6 +123,19 @@ export class Overlay implements AppliedState {
 
   heads(start: Uint8Array, end: Uint8Array | undefined): Items<ListedHead> {
     return this.#merged(this.#base.heads(start, end), { start, end }, (row) => row.inPlace().record);
+  }
+
+  scanRecords(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<KeyRecord> {
+    return this.#merged<KeyRecord | 0>(
+      this.#base.range(start, end),
+      { start, end },
+      (row) => row.record ?? 0,
+    );
+  }
+
+  scanHeads(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<ListedHead> {
+    const contentOf = (row: PackedKeyRow) => row.inPlace().record ?? 0;
+    return this.#merged<ListedHead | 0>(this.#base.heads(start, end), { start, end }, contentOf);
   }
 
   *replaced(key: Uint8Array): Iterable<KeyRecord> {
@@ -149,12 +177,12 @@ export class Overlay implements AppliedState {
     return this.#merged(knownRecords(this.#base, { start, end }), { start, end }, contentOf);
   }
 
-  *eventRows(from: number): Iterable<EventRow> {
+  *eventRows(from: number, part = 0): Iterable<EventRow> {
     const first = this.#generations.find(({ changes }) => changes.firstRevision !== undefined)?.changes
       .firstRevision;
     // Most watches ask only for changes that are not on disk yet, and then the disk is not read.
-    if (first === undefined || from < first) yield* this.#base.eventRows(from);
-    for (const { changes } of this.#generations) yield* packedEventRows(changes, from);
+    if (first === undefined || from < first) yield* this.#base.eventRows(from, part);
+    for (const { changes } of this.#generations) yield* packedEventRows(changes, from, part);
   }
 
   /**

@@ -161,15 +161,19 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
 
   /** The rows of the keys in an interval, ascending. */
   *within({ start, end }: KeyInterval): Iterable<PackedKeyRow> {
-    if (this.#order === undefined) {
-      this.#order = new SortedKeys(() => true);
-      for (let number = 0; number < this.keys.length; number++) this.#order.add(keyText(this.keyOf(number)));
-    }
     const endText = end && keyText(end);
-    for (const text of this.#order.from(keyText(start))) {
+    for (const text of this.keepOrder().from(keyText(start))) {
       if (endText !== undefined && text >= endText) return;
       yield this.get(textBytes(text)) as PackedKeyRow;
     }
+  }
+
+  /** From now on the keys are also kept for ranges. */
+  keepOrder(): SortedKeys {
+    if (this.#order !== undefined) return this.#order;
+    this.#order = new SortedKeys(() => true);
+    for (let number = 0; number < this.keys.length; number++) this.#order.add(keyText(this.keyOf(number)));
+    return this.#order;
   }
 
   keyOf(number: number): Uint8Array {

@@ -44,13 +44,14 @@ export const NO_CHANGES: ChangeBlocks = {
   arrived: [],
 };
 
-/** The rows of revision `from` and later, ascending, in new memory. */
+/** The rows of revision `from` and later, ascending, in new memory. Those of `from` begin at `firstPart`. */
 export function* packedEventRows(
   changes: Pick<ChangeBlocks, "blocks" | "rows">,
   from: number,
+  firstPart = 0,
 ): Generator<PackedEventRow> {
   for (const { revision, part, encoded } of eventRowsInPlace(changes, from))
-    yield new PackedEventRow(revision, part, newCopy(encoded));
+    if (revision > from || part >= firstPart) yield new PackedEventRow(revision, part, newCopy(encoded));
 }
 
 /** The same rows as views of the blocks. */

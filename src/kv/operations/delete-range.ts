@@ -27,13 +27,13 @@ export const deleteRange = operation({
   access: ({ start, end }) => [{ access: "write", start, end }],
   changedKeysMax: ({ extent }) => extent.keys,
   acts: (operation, { count, revision, more }) => deletionActs(operation, { count, revision, isOpen: more }),
-  apply(operation, draft) {
+  *apply(operation, draft) {
     const { extent } = operation;
     const isExact = extent.kind === "exactly";
-    const found = rangeKeys(draft, operation, isExact ? SLOT_KEYS_MAX + 1 : extent.keys);
+    const found = yield* rangeKeys(draft, operation, isExact ? SLOT_KEYS_MAX + 1 : extent.keys);
     const failed = isExact ? countFailure(found, extent.keys) : undefined;
     if (failed !== undefined) return { kind: "failure", failure: failed };
-    for (const { key, modRevision } of found.keys) draft.deleteFound(key, modRevision);
+    yield* draft.deleteFound(found.keys);
     const [count, more] = [found.keys.length, found.end !== "all"];
     return { kind: "result", result: { kind: "delete-range", revision: draft.revision, count, more } };
   },

@@ -3,16 +3,18 @@ import type { Fence } from "../arguments/operation-parts.ts";
 import { declarationOf, fenceOf, invalidReason, type Operation } from "../command.ts";
 import type { Draft } from "../draft.ts";
 import type { CommandOutcome } from "../outcome.ts";
+import type { Pausable } from "../pausable.ts";
 
 /** Executes one operation on the draft. A failure changes nothing. */
-export function execute(operation: Operation, draft: Draft): CommandOutcome {
+export function* execute(operation: Operation, draft: Draft): Pausable<CommandOutcome> {
   const invalid = invalidReason(operation);
   if (invalid !== undefined) return { kind: "failure", failure: invalid };
   draft.begin();
   const fence = fenceOf(operation);
   const fenced = fence && fenceFailure(fence, draft);
   if (fenced !== undefined) return { kind: "failure", failure: fenced };
-  return declarationOf(operation).apply(operation, draft);
+  const applied = declarationOf(operation).apply(operation, draft);
+  return "kind" in applied ? applied : yield* applied;
 }
 
 /** Fails unless the lock's key is still the one that was created at the token. */

@@ -3,6 +3,7 @@ import { RANGE_READ_BYTES_MAX } from "../../base/limits.ts";
 import type { Draft } from "../draft.ts";
 import { EXPIRY, LEASE } from "../history/authors.ts";
 import { textBytes } from "../key-text.ts";
+import type { Pausable } from "../pausable.ts";
 
 /** What one slot may still expire: a number of keys and leases, and the bytes of values that this reads. */
 export interface Allowance {
@@ -18,7 +19,7 @@ export function newAllowance(count: number): Allowance {
  * Expires due keys and leases, earliest first, at most `limit` of them in one change. The next slot continues with the
  * rest: a lease that is partly deleted keeps its place in the queue.
  */
-export function expireDue(draft: Draft, limit: number): void {
+export function* expireDue(draft: Draft, limit: number): Pausable<void> {
   const { expiries, timeMs } = draft;
   draft.begin();
   const allowance = newAllowance(limit);
@@ -26,16 +27,17 @@ export function expireDue(draft: Draft, limit: number): void {
     const due = expiries.first;
     if (due === undefined || due.atMs > timeMs) return;
     draft.author = due.kind === "lease" ? LEASE : EXPIRY;
-    if (due.kind === "lease") endLease(draft, due.id, allowance);
+    if (due.kind === "lease") yield* endLease(draft, due.id, allowance);
     else if (draft.ownedShards.serves(textBytes(due.text))) endKey(draft, textBytes(due.text), allowance);
     // Only the group that serves a key expires it. Skipping the key must not count against the slot's limit: a
     // restarted node skips it again, and has to get the same result as the others.
     else expiries.suspendFirst();
+    if (draft.mustPause()) yield;
   }
 }
 
 /** Deletes a lease's keys as far as is allowed, and the lease once it has none. */
-export function endLease(draft: Draft, id: number, allowance: Allowance): void {
+export function* endLease(draft: Draft, id: number, allowance: Allowance): Pausable<void> {
   const { expiries } = draft;
   while (leaves(allowance)) {
     const key = expiries.nextEnding(id);
@@ -45,6 +47,7 @@ export function endLease(draft: Draft, id: number, allowance: Allowance): void {
       return;
     }
     endKey(draft, key, allowance);
+    if (draft.mustPause()) yield;
   }
 }
 

@@ -71,13 +71,13 @@ export const leaseRevoke = operation({
   access: () => "leases",
   namesLease: () => true,
   changedKeysMax: () => SLOT_KEYS_MAX,
-  apply({ leaseId, owner }, draft) {
+  *apply({ leaseId, owner }, draft) {
     const { expiries } = draft;
     const lease = usableLease(leaseId, owner, draft);
     if ("code" in lease) return { kind: "failure", failure: lease };
     expiries.setLease(leaseId, { ...lease, expiresMs: 0 });
     const before = expiries.keysHeld(leaseId);
-    endLease(draft, leaseId, newAllowance(SLOT_KEYS_MAX));
+    yield* endLease(draft, leaseId, newAllowance(SLOT_KEYS_MAX));
     const left = expiries.keysHeld(leaseId);
     const { revision } = draft;
     return {

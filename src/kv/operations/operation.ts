@@ -4,6 +4,7 @@ import type { Access } from "../access/key-access.ts";
 import type { Fields, StoredFields, ValuesOf } from "../arguments/fields.ts";
 import type { Act } from "../audit/entry.ts";
 import type { Draft } from "../draft.ts";
+import type { Pausable } from "../pausable.ts";
 
 /** A request's answer, or the reason why it changed nothing. */
 export type OutcomeOf<Answer> =
@@ -29,8 +30,8 @@ export interface Declaration<Asked, Answer> extends Traits<Asked> {
   readonly result: StoredFields;
   /** The rights that it needs. */
   access(operation: Asked): Access;
-  /** Executes the operation on the draft. A failure has changed nothing. */
-  apply(operation: Asked, draft: Draft): OutcomeOf<Answer>;
+  /** Executes the operation on the draft. A failure has changed nothing. One that may take long is a generator. */
+  apply(operation: Asked, draft: Draft): OutcomeOf<Answer> | Pausable<OutcomeOf<Answer>>;
   /** What the audit trail keeps of it after it has succeeded. Most operations leave nothing there. */
   acts?(operation: Asked, result: Answer): readonly Act[];
 }

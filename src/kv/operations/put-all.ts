@@ -27,15 +27,16 @@ export const putAll = operation({
   changedKeysMax: ({ entries }) => entries.length,
   addsExpiries: ({ entries }) => entries.some(({ lifetime }) => lifetime !== undefined),
   needsSpace: () => true,
-  apply({ entries, owner }, draft) {
+  *apply({ entries, owner }, draft) {
     draft.remember();
     for (const { key, value, lifetime } of entries) {
       const failed = lifetimeFailure(lifetime, owner, draft);
       if (failed !== undefined) {
-        draft.undo();
+        yield* draft.undo();
         return { kind: "failure", failure: failed };
       }
       draft.put(key, value, expiryOf(lifetime, key, draft));
+      if (draft.mustPause()) yield;
     }
     return { kind: "result", result: { kind: "put-all", revision: draft.revision, count: entries.length } };
   },

@@ -1,11 +1,7 @@
 import { RANGE_READ_BYTES_MAX } from "../../base/limits.ts";
-import type { Draft } from "../draft.ts";
+import type { Draft, FoundKey } from "../draft.ts";
 import type { KeyInterval } from "../key-record.ts";
-
-export interface FoundKey {
-  readonly key: Uint8Array;
-  readonly modRevision: number;
-}
+import type { Pausable } from "../pausable.ts";
 
 export interface RangeKeys {
   /** Ascending. */
@@ -15,10 +11,15 @@ export interface RangeKeys {
 }
 
 /** The first keys of an interval, at most `keysMax`, as far as their values may be read in one slot. */
-export function rangeKeys(draft: Draft, interval: KeyInterval, keysMax: number): RangeKeys {
+export function* rangeKeys(draft: Draft, interval: KeyInterval, keysMax: number): Pausable<RangeKeys> {
   const keys: FoundKey[] = [];
   let bytes = 0;
-  for (const [key, record] of draft.range(interval)) {
+  for (const item of draft.scan(interval)) {
+    if (item === undefined) {
+      yield;
+      continue;
+    }
+    const [key, record] = item;
     if (keys.length === keysMax) return { keys, end: "keys" };
     bytes += record.value.length;
     // The first key is always taken, so that every step makes progress.

@@ -11,15 +11,15 @@ import {
   TXN_KEYS_MAX,
 } from "../../base/limits.ts";
 import type { Choice, Compare, RangeStep, StepAnswer, Txn, TxnStep } from "../arguments/operation-parts.ts";
-import type { Draft } from "../draft.ts";
+import type { Draft, FoundKey } from "../draft.ts";
 import type { KeyInterval, KeyRecord } from "../key-record.ts";
 import { shownKey } from "../key-text.ts";
+import type { Pausable } from "../pausable.ts";
 import { holds } from "./compare.ts";
 import { tooLargeRange } from "./delete-range.ts";
 import { CHANGED_TWICE, changesTwice } from "./invalid-txn-reason.ts";
 import { expiryOf, lifetimeFailure } from "./lifetime.ts";
 import { nextValue } from "./modify.ts";
-import type { FoundKey } from "./range-keys.ts";
 import { WalkedRanges } from "./walked-ranges.ts";
 
 type StepOf<Kind> = Extract<TxnStep, { readonly kind: Kind }>;
@@ -34,19 +34,19 @@ interface Chosen {
 }
 
 /** Runs a valid transaction. A failure has changed nothing. */
-export function runTxn(txn: Txn, draft: Draft): AnswerOf<"txn"> | Failure {
+export function* runTxn(txn: Txn, draft: Draft): Pausable<AnswerOf<"txn"> | Failure> {
   draft.remember();
   try {
     const run = new TxnRun(draft, txn.owner);
     // As in etcd, the compares of nested transactions too see the store as it was before the first step.
-    const chosen = run.choose(txn);
+    const chosen = yield* run.choose(txn);
     // Each list was checked by itself. Which lists run together is known only now.
     const isNested = chosen.steps.some(({ kind }) => kind === "chosen");
     if (isNested && changesTwice(flattened(chosen))) return CHANGED_TWICE;
-    return run.perform(chosen);
+    return yield* run.perform(chosen);
   } catch (thrown) {
     if (!(thrown instanceof Refused)) throw thrown;
-    draft.undo();
+    yield* draft.undo();
     return thrown.failure;
   }
 }
@@ -89,31 +89,43 @@ class TxnRun {
     this.#changesMax = draft.clusterVersion >= CLUSTER_0_4 ? TXN_KEYS_MAX : SLOT_KEYS_MAX;
   }
 
-  choose({ compares, steps, otherwise }: Choice): Chosen {
-    const succeeded = compares.every((compare) => this.#holds(compare));
-    const list = succeeded ? steps : otherwise;
-    return {
-      kind: "chosen",
-      succeeded,
-      steps: list.map((step) => (step.kind === "txn" ? this.choose(step) : step)),
-    };
+  *choose({ compares, steps, otherwise }: Choice): Pausable<Chosen> {
+    const draft = this.#draft;
+    let succeeded = true;
+    for (const compare of compares) {
+      succeeded =
+        "key" in compare
+          ? holds(compare, draft.head(compare.key), () => draft.get(compare.key))
+          : yield* this.#holdsInRange(compare);
+      if (!succeeded) break;
+      if (draft.mustPause()) yield;
+    }
+    const chosen: (PlainStep | Chosen)[] = [];
+    for (const step of succeeded ? steps : otherwise)
+      chosen.push(step.kind === "txn" ? yield* this.choose(step) : step);
+    return { kind: "chosen", succeeded, steps: chosen };
   }
 
-  perform({ succeeded, steps }: Chosen): AnswerOf<"txn"> {
-    const answers = steps.map((step) => {
+  *perform({ succeeded, steps }: Chosen): Pausable<AnswerOf<"txn">> {
+    const answers: StepAnswer[] = [];
+    for (const step of steps) {
       const answer = this.#step(step);
+      answers.push("kind" in answer ? answer : yield* answer);
       // A step's own failure comes first, as in 0.2.0, because the state hash covers the code of a failure.
       this.#spend(ITEM_BYTES);
-      return answer;
-    });
+      if (this.#draft.mustPause()) yield;
+    }
     return { kind: "txn", succeeded, answers };
   }
 
-  #holds(compare: Compare): boolean {
-    if ("key" in compare)
-      return holds(compare, this.#draft.head(compare.key), () => this.#draft.get(compare.key));
+  *#holdsInRange(compare: Extract<Compare, { readonly range: KeyInterval }>): Pausable<boolean> {
     let isEmpty = true;
-    for (const [, record] of this.#ranges.range(compare.range)) {
+    for (const item of this.#ranges.range(compare.range)) {
+      if (item === undefined) {
+        yield;
+        continue;
+      }
+      const [, record] = item;
       this.#visit(record);
       if (!holds(compare, record, () => record)) return false;
       if (compare.target === "exists") return true;
@@ -122,7 +134,7 @@ class TxnRun {
     return !isEmpty || holds(compare, undefined, () => undefined);
   }
 
-  #step(step: PlainStep | Chosen): StepAnswer {
+  #step(step: PlainStep | Chosen): StepAnswer | Pausable<StepAnswer> {
     switch (step.kind) {
       case "put":
         return this.#put(step, step.value);
@@ -193,10 +205,15 @@ class TxnRun {
   }
 
   /** Checks the limits at each key, so that a range that is too large is never held in memory. */
-  #deleteAll(interval: KeyInterval): AnswerOf<"delete-range"> {
+  *#deleteAll(interval: KeyInterval): Pausable<AnswerOf<"delete-range">> {
     const keys: FoundKey[] = [];
     let valueBytes = 0;
-    for (const [key, { value, modRevision }] of this.#ranges.range(interval)) {
+    for (const item of this.#ranges.range(interval)) {
+      if (item === undefined) {
+        yield;
+        continue;
+      }
+      const [key, { value, modRevision }] = item;
       valueBytes += value.length;
       if (valueBytes > RANGE_READ_BYTES_MAX) throw new Refused(tooLargeRange());
       this.#change();
@@ -207,15 +224,20 @@ class TxnRun {
         );
       keys.push({ key, modRevision });
     }
-    for (const { key, modRevision } of keys) this.#draft.deleteFound(key, modRevision);
+    yield* this.#draft.deleteFound(keys);
     this.#ranges.onEmptied(interval);
     return { kind: "delete-range", count: keys.length };
   }
 
-  #range(step: RangeStep): AnswerOf<"range"> {
+  *#range(step: RangeStep): Pausable<AnswerOf<"range">> {
     const items: { key: Uint8Array; record: KeyRecord }[] = [];
     let count = 0;
-    for (const [key, whole] of this.#ranges.range(step)) {
+    for (const item of this.#ranges.range(step)) {
+      if (item === undefined) {
+        yield;
+        continue;
+      }
+      const [key, whole] = item;
       this.#visit(whole);
       count++;
       if (count <= step.limit) {

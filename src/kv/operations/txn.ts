@@ -39,8 +39,8 @@ export const txn = operation({
   },
   isAudited: (operation) => stepsOf(operation).some(({ kind }) => kind === "delete-range"),
   acts: (operation, result) => actsOf(operation, result, result.revision),
-  apply(operation, draft) {
-    const ran = runTxn(operation, draft);
+  *apply(operation, draft) {
+    const ran = yield* runTxn(operation, draft);
     if ("code" in ran) return { kind: "failure", failure: ran };
     const { succeeded, answers } = ran;
     return { kind: "result", result: { kind: "txn", revision: draft.revision, succeeded, answers } };

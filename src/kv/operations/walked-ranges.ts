@@ -2,11 +2,12 @@ import { isOneKey } from "../access/key-access.ts";
 import type { Draft } from "../draft.ts";
 import type { KeyInterval, KeyRecord } from "../key-record.ts";
 import { keyText, textBytes } from "../key-text.ts";
+import type { Scanned } from "../scan.ts";
 
 /** Sorts above the text of every key. */
 const NO_END = "\u0100";
 
-type Items = Iterable<readonly [Uint8Array, KeyRecord]>;
+type Items = Scanned<KeyRecord>;
 
 /** An interval that was walked. Bounds and keys are texts, and the keys ascend. */
 interface Part {
@@ -22,15 +23,15 @@ interface Part {
  * writes its state at its own pace. Without this class a thousand ranges could repeat it a thousand times.
  */
 export class WalkedRanges {
-  readonly #draft: Pick<Draft, "get" | "range">;
+  readonly #draft: Pick<Draft, "get" | "scan" | "mustPause">;
   /** Ascending, and disjoint. */
   readonly #parts: Part[] = [];
 
-  constructor(draft: Pick<Draft, "get" | "range">) {
+  constructor(draft: Pick<Draft, "get" | "scan" | "mustPause">) {
     this.#draft = draft;
   }
 
-  /** Yields what `Draft.range` would. */
+  /** Yields what `Draft.scan` would. */
   *range(interval: KeyInterval): Items {
     // A walk would look at every key that the slot has changed, and many such transactions share a slot.
     if (isOneKey(interval)) {
@@ -78,16 +79,19 @@ export class WalkedRanges {
       const key = textBytes(text);
       const record = this.#draft.get(key);
       if (record !== undefined) yield [key, record];
+      if (this.#draft.mustPause()) yield undefined;
     }
   }
 
   /** The part grows with each key, because the caller may stop at any. */
   *#walk(part: Part, end: string): Items {
     const interval = { start: textBytes(part.start), end: end === NO_END ? undefined : textBytes(end) };
-    for (const item of this.#draft.range(interval)) {
-      const text = keyText(item[0]);
-      part.keys.push(text);
-      part.end = `${text}\0`;
+    for (const item of this.#draft.scan(interval)) {
+      if (item !== undefined) {
+        const text = keyText(item[0]);
+        part.keys.push(text);
+        part.end = `${text}\0`;
+      }
       yield item;
     }
     part.end = end;

@@ -91,6 +91,7 @@ export class Queries {
 
   /** At the end of a turn: answers what can be answered; true when there is more to do. */
   run(): boolean {
+    if (this.#context.state.isMidSlot) return false;
     const isReading = this.#reads.answerReached();
     const isBehind = this.#watches.run(this.#context.clock.nowMs());
     const isSearching = this.#pastReads.run();

@@ -1,6 +1,7 @@
 import { broken, present } from "../../base/assert.ts";
 import type { Slot } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
+import type { MustPause, Pausable } from "../../kv/pausable.ts";
 import type { SlotEffects } from "../../kv/slot-effects.ts";
 import { StateHash } from "../../kv/state-hash.ts";
 
@@ -34,10 +35,11 @@ export class StateHashes {
   }
 
   /** The next slot is applied. */
-  add(effects: SlotEffects): void {
+  *adding(effects: SlotEffects, mustPause: MustPause): Pausable<void> {
     const previous = this.at(effects.slot);
     if (previous === undefined) broken(`I18: the hash at ${effects.slot} is known`);
-    this.#hashes.push(this.#hash.extend(previous.hash, effects));
+    const hash = yield* this.#hash.extending(previous.hash, effects, mustPause);
+    this.#hashes.push(hash);
     this.#keys.push(effects.meta.keyCount);
   }
 

@@ -10,6 +10,7 @@ import { EventHistory } from "../../kv/history/event-history.ts";
 import { type AppliedSlot, Machine } from "../../kv/machine.ts";
 import { Overlay } from "../../kv/memtable/overlay.ts";
 import type { CommandOutcome } from "../../kv/outcome.ts";
+import { type MustPause, NEVER, type Pausable } from "../../kv/pausable.ts";
 import type { AppliedState } from "../../kv/state.ts";
 import type { ChosenEntry } from "../../paxos/effects.ts";
 import type { LogReader } from "../../paxos/log/log-reader.ts";
@@ -40,6 +41,8 @@ interface Loaded {
   readonly backlog: Backlog;
   readonly flusher: Flusher;
   readonly marks: SliceMarks;
+  /** The slot that is applied in part. */
+  paused?: { readonly value: Value; readonly work: Pausable<readonly CommandOutcome[]> } | undefined;
 }
 
 /**
@@ -167,23 +170,25 @@ export class State {
 
   /** The value that is to be applied next, if it is known and there is room for its effects. */
   next(): Value | undefined {
-    return this.#isIdle() || !this.hasRoom ? undefined : this.#loaded.backlog.first(this.#learnedDurable);
+    if (this.#isIdle() || !this.hasRoom) return undefined;
+    return this.#loaded.paused?.value ?? this.#loaded.backlog.first(this.#learnedDurable);
   }
 
   /**
    * Applies the value that `next` gave, and returns the outcomes of its commands. `batch`: its content, when it need
-   * not be decoded.
+   * not be decoded. Undefined if it has paused; a later call with the same value then continues.
    */
-  apply(value: Value, batch?: Batch): readonly CommandOutcome[] {
-    const { overlay, backlog, marks } = this.#loaded;
-    const slot = backlog.next;
-    // This comes first, because its checksum brings the whole value into the processor's cache in one sweep.
-    marks.add(slot, value);
-    const { effects, outcomes } = this.#execute(slot, value, batch);
-    overlay.add(effects);
-    backlog.shift();
-    this.hashes.add(effects);
-    return outcomes;
+  apply(value: Value, batch?: Batch, mustPause = NEVER): readonly CommandOutcome[] | undefined {
+    const loaded = this.#loaded;
+    const work = loaded.paused?.work ?? this.#applying(value, batch, mustPause);
+    const next = work.next();
+    loaded.paused = next.done === true ? undefined : { value, work };
+    return next.value;
+  }
+
+  /** Whether a slot is applied in part. Nothing may be read then. */
+  get isMidSlot(): boolean {
+    return this.#loaded.paused !== undefined;
   }
 
   /** See `StateStorage.prefetch`. */
@@ -252,14 +257,32 @@ export class State {
     this.#isHeld = false;
   }
 
-  #execute(slot: Slot, value: Value, batch: Batch | undefined): AppliedSlot {
+  *#applying(
+    value: Value,
+    batch: Batch | undefined,
+    mustPause: MustPause,
+  ): Pausable<readonly CommandOutcome[]> {
+    const { overlay, backlog, marks } = this.#loaded;
+    // This comes first, because its checksum brings the whole value into the processor's cache in one sweep.
+    marks.add(backlog.next, value);
+    const { effects, outcomes } = yield* this.#execute(value, batch, mustPause);
+    // A fast slot's changes are in the overlay already, so it must not be sealed before the other rows follow.
+    yield* this.hashes.adding(effects, effects.fast === undefined ? mustPause : NEVER);
+    yield* overlay.adding(effects, mustPause);
+    backlog.shift();
+    return outcomes;
+  }
+
+  *#execute(value: Value, batch: Batch | undefined, mustPause: MustPause): Pausable<AppliedSlot> {
+    const slot = this.applied;
     const { machine, overlay } = this.#loaded;
     if (value.kind !== "batch") return machine.applyNoop(slot);
     this.prefetch(() => keysOf(batch ?? decodeChosen(value)));
     // Even for a batch that is decoded already: its objects have left the processor's cache since it was proposed.
     const puts = scanFastPuts(value.bytes);
     return (
-      (puts && machine.applyFast(slot, puts, overlay)) ?? machine.apply(slot, batch ?? decodeChosen(value))
+      (puts && machine.applyFast(slot, puts, overlay)) ??
+      (yield* machine.applying(slot, batch ?? decodeChosen(value), mustPause))
     );
   }
 

@@ -194,8 +194,8 @@ export class PinnedState implements AppliedState {
       yield [readUserKey(key), decodeCount(body)];
   }
 
-  *eventRows(from: number): Generator<EventRow> {
-    const bounds = { start: eventKey(GROUP_ZERO, from, 0), end: ALL_ROWS.end };
+  *eventRows(from: number, part = 0): Generator<EventRow> {
+    const bounds = { start: eventKey(GROUP_ZERO, from, part), end: ALL_ROWS.end };
     for (const { key, body } of this.bodies("events", bounds))
       yield {
         table: "events",

@@ -150,6 +150,7 @@ const slot = fc.record({
   elapsedMs: fc.constantFrom(0, 1, 50, 99, 100, 300),
   /** Whether another machine goes on from what is flushed. */
   restarts: fc.boolean(),
+  flushesInPause: fc.boolean(),
 });
 
 t.test(
@@ -162,9 +163,16 @@ t.test(
         const disk = new TestState();
         const overlay = new Overlay(disk, 1 as Slot);
         let other = new Machine(overlay, disk.recovered(), testCrypto);
+        const flush = (limit: Slot): void => {
+          overlay.seal();
+          for (let slice = overlay.nextSlice(limit); slice; slice = overlay.nextSlice(limit)) {
+            disk.write(sliceRows(slice), slice.meta);
+            overlay.flushed(slice.watermark);
+          }
+        };
         let sequence = 0;
         let stampMs = 0;
-        for (const { operations, repeats, flushes, elapsedMs, restarts } of slots) {
+        for (const { operations, repeats, flushes, flushesInPause, elapsedMs, restarts } of slots) {
           stampMs += elapsedMs;
           const commands = operations.map((made) => command(made, { sequence: ++sequence }));
           const all = repeats ? [...commands, ...commands.slice(0, 1)] : commands;
@@ -184,8 +192,11 @@ t.test(
           deepStrictEqual(sorted(steady.state.leases), sorted(model.leasesAt(at + 1)));
           deepStrictEqual(sorted(steady.state.principals), sorted(model.principalsAt(at + 1)));
 
-          const again = other.apply(at, batch(stampMs, ...all));
-          deepStrictEqual(again, applied, "the same over an overlay");
+          const work = other.applying(at, batch(stampMs, ...all), () => true);
+          let step = work.next();
+          for (; step.done !== true; step = work.next()) if (flushesInPause) flush(at);
+          const again = step.value;
+          deepStrictEqual(again, applied, "the same over an overlay, with a pause wherever one is allowed");
           overlay.add(again.effects);
           for (const history of [
             new EventHistory(steady.state, steady.machine),
@@ -193,15 +204,7 @@ t.test(
           ])
             deepStrictEqual(changesMade(history), changesOfModel(model));
           if (!flushes) continue;
-          overlay.seal();
-          for (
-            let slice = overlay.nextSlice((at + 1) as Slot);
-            slice;
-            slice = overlay.nextSlice((at + 1) as Slot)
-          ) {
-            disk.write(sliceRows(slice), slice.meta);
-            overlay.flushed(slice.watermark);
-          }
+          flush((at + 1) as Slot);
           if (restarts) other = new Machine(overlay, disk.recovered(), testCrypto);
         }
       }),

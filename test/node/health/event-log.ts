@@ -1,6 +1,8 @@
 import { equalBytes } from "../../../src/base/bytes.ts";
+import { firstAtLeast } from "../../../src/base/lists.ts";
 import {
   type ChangeRecord,
+  type ChangeRow,
   type EventReader,
   replacesRecord,
 } from "../../../src/kv/history/change-record.ts";
@@ -42,6 +44,20 @@ export class EventLog implements EventReader {
       if (event.revision < from) continue;
       this.looked++;
       yield event;
+    }
+  }
+
+  /** A row has up to ten changes of one revision. */
+  *rows(from: number, firstPart: number): Iterable<ChangeRow> {
+    const { all } = this;
+    for (let at = firstAtLeast(all, from, ({ revision }) => revision), part = 0; at < all.length; ) {
+      const { revision } = all[at] as ChangeRecord;
+      part = all[at - 1]?.revision === revision ? part + 1 : 0;
+      const events = all.slice(at, at + 10).filter((event) => event.revision === revision);
+      at += events.length;
+      if (revision === from && part < firstPart) continue;
+      this.looked += events.length;
+      yield part === 0 ? { events } : { events, within: { revision, part } };
     }
   }
 

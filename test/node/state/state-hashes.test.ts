@@ -1,6 +1,7 @@
 import t from "tap";
 import { slot } from "../../../src/base/ids.ts";
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";
+import { NEVER, runToEnd } from "../../../src/kv/pausable.ts";
 import type { SlotEffects } from "../../../src/kv/slot-effects.ts";
 import { FRESH_META } from "../../../src/kv/state.ts";
 import { StateHashes } from "../../../src/node/state/state-hashes.ts";
@@ -12,7 +13,7 @@ const effects = (at: number): SlotEffects => ({ slot: slot(at), rows: [], meta: 
 function hashesTo(end: number): StateHashes {
   const hashes = new StateHashes(crypto);
   hashes.begin(slot(10), { hash: 42, keys: 5 });
-  for (let at = 10; at < end; at++) hashes.add(effects(at));
+  for (let at = 10; at < end; at++) runToEnd(hashes.adding(effects(at), NEVER));
   return hashes;
 }
 
@@ -24,14 +25,14 @@ t.test("the hash at each watermark is known from the state on disk on", async (t
   t.equal(hashes.at(slot(14)), undefined);
   t.equal(hashes.last, hashes.at(slot(13))?.hash);
   t.equal(new Set([10, 11, 12, 13].map((at) => hashes.at(slot(at))?.hash)).size, 4);
-  t.throws(() => hashes.add(effects(14)), /I18/);
+  t.throws(() => runToEnd(hashes.adding(effects(14), NEVER)), /I18/);
 });
 
 t.test("a state loaded from disk continues with the same hashes", async (t) => {
   const [whole, restarted] = [hashesTo(20), hashesTo(15)];
   restarted.begin(slot(15), { hash: restarted.last, keys: 0 });
   t.equal(restarted.at(slot(14)), undefined);
-  for (let at = 15; at < 20; at++) restarted.add(effects(at));
+  for (let at = 15; at < 20; at++) runToEnd(restarted.adding(effects(at), NEVER));
   t.equal(restarted.last, whole.last);
 });
 

@@ -1,6 +1,7 @@
 import t from "tap";
 import { GROUP_ZERO, slot } from "../../../src/base/ids.ts";
 import { Generation } from "../../../src/kv/memtable/generation.ts";
+import { NEVER, runToEnd } from "../../../src/kv/pausable.ts";
 import { openDataDirectory } from "../../../src/storage/data-directory.ts";
 import { userKey } from "../../../src/storage/format/schema.ts";
 import { SIZES } from "../../../src/storage/sizes.ts";
@@ -50,14 +51,19 @@ t.test("a key that comes with its shard counts as new, also if the same slice ch
   const slice = sliceOf(2, 3, [], 2);
   const generation = new Generation(slot(2));
   const change = { key: changed, revision: 25, record: { ...old, modRevision: 25 }, previousRevision: 2 };
-  generation.add({
-    slot: slot(2),
-    meta: slice.meta,
-    rows: [
-      ...[changed, kept].map((key) => ({ table: "keys", key, record: old, isMoved: true }) as const),
-      { table: "events", revision: 25, part: 0, events: [change] },
-    ],
-  });
+  runToEnd(
+    generation.adding(
+      {
+        slot: slot(2),
+        meta: slice.meta,
+        rows: [
+          ...[changed, kept].map((key) => ({ table: "keys", key, record: old, isMoved: true }) as const),
+          { table: "events", revision: 25, part: 0, events: [change] },
+        ],
+      },
+      NEVER,
+    ),
+  );
   const checks = t.capture(PinnedState.prototype, "verifyWrites", PinnedState.prototype.verifyWrites);
   await flush(state, { ...slice, ...generation.slice() });
   t.same(

@@ -60,6 +60,7 @@ export function changesSinceArrival(
       return Math.max(events.compacted, arrival - 1);
     },
     events: (from) => events.events(from),
+    rows: (from, part) => events.rows(from, part),
     at: (key, revision, budget) => events.at(key, revision, budget),
     replacedBy: (change, budget) => events.replacedBy(change, budget),
     newest: (key) => events.newest(key),

@@ -51,10 +51,12 @@ export interface Floor {
 /** How far the state is. */
 interface Progress {
   readonly applied: Slot;
+  readonly isMidSlot?: boolean;
   readonly machine: Pick<Machine, "revision" | "hasPassed" | "mustSkip">;
 }
 
 export function isReached({ applied, revision, atMs }: Floor, state: Progress): boolean {
+  if (state.isMidSlot) return false;
   if (applied > state.applied || revision > state.machine.revision || state.machine.mustSkip) return false;
   return atMs === undefined || state.machine.hasPassed(atMs);
 }

@@ -48,8 +48,8 @@ export class WatchPage {
   /** The page continues after all events below this revision, and the first `#skip` of it. */
   #revision: number;
   #skip: number;
-  /** Events of `#revision` that were offered. */
-  #offered = 0;
+  /** How many events of `revision` were offered. A reader that continues elsewhere in that revision sets it. */
+  offered = 0;
 
   constructor(
     { from, skip }: Pick<WatchRequest, "from" | "skip">,
@@ -81,8 +81,8 @@ export class WatchPage {
   ): boolean {
     if (event.revision < this.#revision) return true;
     if (event.revision > this.#revision) this.passed(event.revision - 1);
-    if (this.#offered < this.#skip) {
-      this.#offered++;
+    if (this.offered < this.#skip) {
+      this.offered++;
       return true;
     }
     const previous = previousOf?.(event);
@@ -93,7 +93,7 @@ export class WatchPage {
     this.#count++;
     this.#bytes += bytes;
     this.#skip++;
-    this.#offered++;
+    this.offered++;
     return true;
   }
 
@@ -102,7 +102,7 @@ export class WatchPage {
     if (revision < this.#revision) return;
     this.#revision = revision + 1;
     this.#skip = 0;
-    this.#offered = 0;
+    this.offered = 0;
   }
 
   /** Takes the events so far as a part of the answer. Call only between two revisions. */

@@ -1,8 +1,13 @@
 import { compareBytes } from "../../../base/bytes.ts";
 import { compacted, type Failure, failure } from "../../../base/errors.ts";
 import { NOBODY } from "../../../base/ids.ts";
-import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX, WATCH_WAIT_MS_MAX } from "../../../base/limits.ts";
-import type { ChangeRecord } from "../../../kv/history/change-record.ts";
+import {
+  EVENTS_PAGE_BYTES_MAX,
+  EVENTS_PAGE_MAX,
+  SLOT_KEYS_MAX,
+  WATCH_WAIT_MS_MAX,
+} from "../../../base/limits.ts";
+import type { ChangeRecord, ChangeRow } from "../../../kv/history/change-record.ts";
 import { WorkBudget } from "../../../kv/history/work-budget.ts";
 import { IntervalIndex } from "../../../kv/interval-index.ts";
 import type { KeyRecord } from "../../../kv/key-record.ts";
@@ -25,11 +30,22 @@ export const EVENTS_PER_TURN_MAX = 1_000;
 const EVENTS_PER_WATCH_MAX = 500;
 /** The cost of fetching the value before a change, in events. */
 const PREVIOUS_COST = 4;
+/** Bookmarks that are kept for the next requests of watches. */
+const BOOKMARKS_MAX = 256;
+
+/** A row inside a revision, and how many events of a watch's interval that revision has before it. */
+interface Bookmark {
+  readonly revision: number;
+  readonly part: number;
+  readonly offered: number;
+}
 
 interface Watch extends LateWatch {
   readonly origin: Origin;
   readonly request: WatchRequest;
   readonly deadlineMs: number;
+  /** Where it continues to catch up, while its page stands at that revision. */
+  bookmark: Bookmark | undefined;
 }
 
 /**
@@ -43,11 +59,17 @@ export class Watches {
   readonly #behind = new Set<Watch>();
   /** The watches that have seen everything up to `#told`. */
   readonly #live = new Set<Watch>();
+  /** The live watches that were offered events since their last answer. */
+  readonly #reached = new Set<Watch>();
   readonly #index = new IntervalIndex<Watch>();
   /** All watches, by link and then by the id of the request. */
   readonly #byLink = new Map<LinkId, Map<number, Watch>>();
   /** The revision up to which live watches have been told. */
   #told: number;
+  /** The row of the next revision at which telling continues. */
+  #toldPart = 0;
+  /** Where pages have ended inside a revision. Without them, each page of a huge delete would read all earlier ones again. */
+  readonly #bookmarks = new Map<string, Bookmark>();
   /** The compacted revision at the last `run`. */
   #compacted = 0;
   /** No watch times out before this. */
@@ -89,6 +111,10 @@ export class Watches {
       page: new WatchPage(request, bounds, (change) => this.#context.state.events.authorOf(change)),
       until,
       deadlineMs,
+      bookmark:
+        this.#bookmarks.size > 0
+          ? this.#bookmarks.get(bookmarkName(request, request.from, request.skip))
+          : undefined,
     };
     this.#behind.add(watch);
     this.#remember(watch);
@@ -101,7 +127,7 @@ export class Watches {
     this.#tellLive();
     this.#answerOvertaken();
     if (this.#behind.size > 0) this.#catchUp(nowMs);
-    return this.#behind.size > 0;
+    return this.#behind.size > 0 || this.#toldPart > 0;
   }
 
   /** Answers watches whose time is up with the revision from which to go on. */
@@ -140,6 +166,8 @@ export class Watches {
       this.#behind.add(watch);
     }
     this.#live.clear();
+    this.#reached.clear();
+    this.#toldPart = 0;
   }
 
   /** Nothing can be answered over this link any more. */
@@ -157,32 +185,48 @@ export class Watches {
     const { events } = this.#context.state;
     const { revision } = events;
     if (revision === this.#told) return;
-    if (this.#live.size > 0) {
-      this.#refuseCompacted();
-      this.#offerToLive(Math.max(this.#told, events.compacted) + 1, revision);
+    this.#refuseCompacted();
+    const from = Math.max(this.#told, events.compacted) + 1;
+    const part = from === this.#told + 1 ? this.#toldPart : 0;
+    const stop = this.#live.size > 0 ? this.#offerToLive(events.rows(from, part)) : undefined;
+    this.#told = stop === undefined ? revision : stop.revision - 1;
+    this.#toldPart = stop?.part ?? 0;
+    for (const watch of this.#reached) {
+      // A part of an answer must end between two revisions.
+      if (watch.page.revision > this.#told && stop !== undefined) continue;
+      this.#reached.delete(watch);
+      if (!watch.page.isEmpty) this.#push(watch, this.#told);
     }
-    this.#told = revision;
   }
 
-  #offerToLive(from: number, upTo: number): void {
-    const reached = new Set<Watch>();
+  /** Returns the row at which it has stopped, if a revision has more events than a slot usually changes. */
+  #offerToLive(rows: Iterable<ChangeRow>): ChangeRow["within"] {
     const full = new Set<Watch>();
-    for (const event of this.#context.state.events.events(from)) {
-      let found: { readonly previous: KeyRecord | undefined } | undefined;
-      const previousOf = (): KeyRecord | undefined => {
-        found ??= { previous: this.#previousOf(event) };
-        return found.previous;
-      };
-      this.#index.visit(keyText(event.key), (watch) => {
-        if (full.has(watch) || !isWanted(watch.request, event)) return;
-        reached.add(watch);
-        if (!watch.page.offer(event, watch.request.previous ? previousOf : undefined)) full.add(watch);
-      });
+    let stop: ChangeRow["within"];
+    let inRevision = 0;
+    for (const { events, within } of rows) {
+      inRevision = within === undefined ? 0 : inRevision + events.length;
+      if (inRevision > SLOT_KEYS_MAX) {
+        stop = within;
+        break;
+      }
+      for (const event of events) this.#offerEvent(event, full);
     }
-    for (const watch of reached) {
-      if (full.has(watch)) this.#answerLive(watch, 0);
-      else if (!watch.page.isEmpty) this.#push(watch, upTo);
-    }
+    for (const watch of full) this.#answer(watch);
+    return stop;
+  }
+
+  #offerEvent(event: ChangeRecord, full: Set<Watch>): void {
+    let found: { readonly previous: KeyRecord | undefined } | undefined;
+    const previousOf = (): KeyRecord | undefined => {
+      found ??= { previous: this.#previousOf(event) };
+      return found.previous;
+    };
+    this.#index.visit(keyText(event.key), (watch) => {
+      if (full.has(watch) || !isWanted(watch.request, event)) return;
+      this.#reached.add(watch);
+      if (!watch.page.offer(event, watch.request.previous ? previousOf : undefined)) full.add(watch);
+    });
   }
 
   /** Sends the events of a live watch. One that takes its page in parts stays live, so it need not ask again. */
@@ -241,8 +285,14 @@ export class Watches {
     const budget = new WorkBudget(EVENTS_PER_WATCH_MAX / 2);
     const changes = missedChanges(watch, events, this.#context.state.machine.ownedShards, budget);
     if (changes === undefined) watch.key = undefined;
-    watch.isTouched = false;
-    const { end, cost } = this.#scan(watch, changes ?? events.events(page.revision));
+    const bookmark =
+      changes === undefined && watch.bookmark?.revision === page.revision ? watch.bookmark : undefined;
+    page.offered = bookmark?.offered ?? 0;
+    const rows =
+      changes === undefined ? events.rows(page.revision, bookmark?.part ?? 0) : [{ events: changes }];
+    const { end, cost } = this.#scan(watch, rows);
+    // A shared pass could not move a watch that stands inside a revision.
+    watch.isTouched = watch.bookmark?.revision === page.revision;
     if (end === "all-seen") page.passed(Math.min(events.revision, watch.until - 1));
     if (end === "full" || !page.isEmpty || page.revision >= watch.until) this.#answer(watch);
     else if (watch.deadlineMs <= nowMs) this.#answer(watch);
@@ -251,14 +301,12 @@ export class Watches {
     return cost + budget.spent;
   }
 
-  /** Stops only between two revisions, or where the page is full, since only there it can go on later. */
+  /** Stops only between two revisions, at a bookmark, or where the page is full, since only there it can go on later. */
   #scan(
-    { page, request, until }: Watch,
-    missed: Iterable<ChangeRecord>,
-  ): {
-    readonly end: "all-seen" | "full" | "budget";
-    readonly cost: number;
-  } {
+    watch: Watch,
+    missed: Iterable<ChangeRow>,
+  ): { readonly end: "all-seen" | "full" | "budget"; readonly cost: number } {
+    const { page, request, until } = watch;
     let cost = 1;
     const previousOf = request.previous
       ? (event: ChangeRecord): KeyRecord | undefined => {
@@ -267,21 +315,38 @@ export class Watches {
         }
       : undefined;
     let last = page.revision;
-    for (const event of missed) {
-      if (event.revision >= until) break;
-      if (event.revision !== last && cost > EVENTS_PER_WATCH_MAX) {
-        page.passed(event.revision - 1);
-        return { end: "budget", cost };
+    for (const { events, within } of missed) {
+      if (within !== undefined) {
+        page.passed(within.revision - 1);
+        watch.bookmark = { ...within, offered: page.offered };
+        // A page that has a part of this revision goes on for longer, so that its answer is not needlessly short.
+        if (cost > (page.isEmpty || page.offered === 0 ? EVENTS_PER_WATCH_MAX : SLOT_KEYS_MAX))
+          return { end: "budget", cost };
       }
-      last = event.revision;
-      cost++;
-      const isInside =
-        compareBytes(event.key, request.start) >= 0 &&
-        (request.end === undefined || compareBytes(event.key, request.end) < 0);
-      if (isInside && isWanted(request, event) && !page.offer(event, previousOf))
-        return { end: "full", cost };
+      for (const event of events) {
+        if (event.revision >= until) return { end: "all-seen", cost };
+        if (event.revision !== last && cost > EVENTS_PER_WATCH_MAX) {
+          page.passed(event.revision - 1);
+          return { end: "budget", cost };
+        }
+        last = event.revision;
+        cost++;
+        const isInside =
+          compareBytes(event.key, request.start) >= 0 &&
+          (request.end === undefined || compareBytes(event.key, request.end) < 0);
+        if (isInside && isWanted(request, event) && !page.offer(event, previousOf))
+          return { end: "full", cost };
+      }
     }
     return { end: "all-seen", cost };
+  }
+
+  #keepBookmark({ request, page, bookmark }: Watch): void {
+    if (bookmark?.revision !== page.revision) return;
+    const { next, skip } = page.answer();
+    this.#bookmarks.set(bookmarkName(request, next, skip), bookmark);
+    const [oldest = ""] = this.#bookmarks.keys();
+    if (this.#bookmarks.size > BOOKMARKS_MAX) this.#bookmarks.delete(oldest);
   }
 
   #previousOf(event: ChangeRecord): KeyRecord | undefined {
@@ -317,6 +382,7 @@ export class Watches {
 
   #takeOut(watch: Watch): void {
     if (!this.#behind.delete(watch) && this.#live.delete(watch)) this.#index.remove(watch.interval, watch);
+    this.#reached.delete(watch);
     const { link, id } = watch.origin;
     const ofLink = this.#byLink.get(link);
     ofLink?.delete(id);
@@ -325,6 +391,7 @@ export class Watches {
 
   #answer(watch: Watch): void {
     this.#takeOut(watch);
+    this.#keepBookmark(watch);
     const { origin, page, request } = watch;
     const { state, replies, consensus } = this.#context;
     const { compacted: forgotten } = state.events;
@@ -341,6 +408,11 @@ export class Watches {
     const message = "no leader is known at this node, which may miss changes; try another node";
     replies.refuse(origin, failure("no_leader", "not_applied", message));
   }
+}
+
+/** Requests with equal names continue at the same event. */
+function bookmarkName({ start, end, scope }: WatchRequest, revision: number, skip: number): string {
+  return JSON.stringify([revision, skip, keyText(start), end && keyText(end), scope?.shards.toString(16)]);
 }
 
 function isWanted({ scope }: WatchRequest, { key }: ChangeRecord): boolean {

@@ -96,6 +96,12 @@ export class Proposals {
     this.#bySlot.set(slot, batch);
   }
 
+  /** The content of a value that was proposed here, unless it was read back from the log. */
+  batchOf(slot: Slot, value: Value): Batch | undefined {
+    const proposed = this.#bySlot.get(slot);
+    return proposed?.bytes === value.bytes ? proposed.batch : undefined;
+  }
+
   /** Takes what was proposed here in a slot whose value is known now; undefined: nothing was. */
   settle(slot: Slot, value: Value): SettledBatch | undefined {
     const proposed = this.#bySlot.get(slot);

@@ -154,7 +154,7 @@ t.test("a revision of very many changes is looked at whole", async (t) => {
   bench.log.change(...keys);
   const { id } = bench.watch({ from: 1, ...prefix("a") });
   const none = bench.watch({ from: 1, ...prefix("none"), waitMs: 10 });
-  for (let turn = 0; turn < 5; turn++) bench.hub.run(0);
+  runAll(bench);
   t.equal(bench.told(id), "a@1 >2");
   bench.hub.expire(10);
   t.equal(bench.told(none.id), ">3");
@@ -428,3 +428,54 @@ t.test("a history that is too costly to follow is tried once, and does not slow 
   for (let turn = 0; turn < 5; turn++) bench.hub.run(0);
   t.same([bench.told(id), lookups().length], ["a@2001 a@2002 >2003", 1]);
 });
+
+/** Deletes this many keys under `a/` at one revision, and then the key `z`. */
+function deleteMany(log: EventLog, count: number): void {
+  const revision = ++log.revision;
+  const keys = [...Array.from({ length: count }, (_, index) => `a/${index}`), "z"];
+  for (const key of keys) log.all.push({ key: text(key), revision, record: undefined, previousRevision: 0 });
+}
+
+/** Runs the hub until it has nothing to do, and returns the most changes that one turn has read. */
+function runAll({ hub, log }: Bench): number {
+  let most = 0;
+  for (let hasMore = true; hasMore; ) {
+    const before = log.looked;
+    hasMore = hub.run(0);
+    most = Math.max(most, log.looked - before);
+  }
+  return most;
+}
+
+t.test("a huge revision reaches live and late watches over several turns", async (t) => {
+  const bench = new Bench();
+  const live = bench.watch(prefix("z"));
+  bench.hub.run(0);
+  deleteMany(bench.log, 50_000);
+  t.ok(runAll(bench) < 11_000);
+  t.equal(bench.told(live.id), "-z@1 >2");
+  const late = bench.watch({ ...prefix("z"), from: 1 });
+  t.ok(runAll(bench) < 2 * EVENTS_PER_TURN_MAX);
+  t.equal(bench.told(late.id), "-z@1 >2");
+});
+
+t.test(
+  "the pages of a huge revision have each change once, and do not read the earlier pages again",
+  async (t) => {
+    const bench = new Bench((log) => deleteMany(log, 20_000));
+    const keys: string[] = [];
+    for (let [from, skip] = [1, 0]; from === 1; ) {
+      const { id } = bench.watch({ ...prefix("a/1"), from, skip, limit: 333 });
+      runAll(bench);
+      const page = bench.answers.get(id) as Page;
+      keys.push(...page.events.map(({ key }) => `${Buffer.from(key)}`));
+      [from, skip] = [page.next, page.skip];
+    }
+    const all = bench.log.all.map(({ key }) => `${Buffer.from(key)}`);
+    t.same(
+      keys,
+      all.filter((key) => key.startsWith("a/1")),
+    );
+    t.ok(bench.log.looked < 21_000, `it read ${bench.log.looked} changes`);
+  },
+);
