@@ -155,12 +155,14 @@ export const OVERLAY_BYTES_MAX = 64 * MIB;
 /** The period at which the protocol checks its time-outs. Every wait below is a multiple of it. */
 export const TICK_MS = 10;
 export const HEARTBEAT_MS = 50;
+/** How long a member may be silent before it is suspected, unless the node's `election_timeout` says otherwise. */
+export const ELECTION_TIMEOUT_MS = 1_000;
+/** The least that the setting allows. */
 export const ELECTION_TIMEOUT_MS_MIN = 300;
-export const ELECTION_TIMEOUT_MS_MAX = 600;
 
 /**
- * Bounds of the leader lease. The upper bound is the shortest election time-out, so that a lease never delays
- * an election. A shorter lease than the lower bound would keep running out between heartbeats.
+ * Bounds of the leader lease. The upper bound is the shortest election time-out, so that no silence ends
+ * before a lease. A shorter lease than the lower bound would keep running out between heartbeats.
  */
 export const LEASE_MS_MIN = 3 * HEARTBEAT_MS;
 export const LEASE_MS_MAX = ELECTION_TIMEOUT_MS_MIN;

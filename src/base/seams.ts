@@ -115,10 +115,10 @@ export interface Network {
    */
   readonly sendJoined?: ((to: Address, packets: Uint8Array, packetBytes: number) => void) | undefined;
   /**
-   * Gives the datagrams from one address a receive buffer of their own, so that those of others neither delay nor displace
-   * them. Returns the function that ends this.
+   * Gives one peer a connected socket. The datagrams of others then neither delay nor displace the peer's, and
+   * `onRefused` runs when the peer's port refuses a datagram. Returns the function that ends this.
    */
-  reserveBuffer?(from: Address): () => void;
+  connectTo?(peer: Address, onRefused: () => void): () => void;
   /** The handler owns the memory of each datagram. */
   onDatagram(handler: DatagramHandler): void;
   /** Size of the receive buffer that the system granted, in bytes of kernel memory. */

@@ -37,6 +37,9 @@ const ADDRESSES_MAX = 256;
 const PROBE_MS = 400;
 /** Probes of one process at a time. Those of a thousand clients would swamp the node that they ask about. */
 const PROBES_MAX = 32;
+/** Connected sockets of one process. Those of a thousand clients could use up its file descriptors. */
+const CONNECTED_MAX = 256;
+const connected = new Set<Socket>();
 
 /** A socket could not be opened. `code` is the system's (EADDRINUSE, EADDRNOTAVAIL, EACCES, ...). */
 export class BindError extends Error {
@@ -143,14 +146,21 @@ export class UdpNetwork implements Network {
     this.#listen(this.#socket, undefined);
   }
 
-  /** The kernel prefers a connected socket to all others at its port. Where none can be bound, this has no effect. */
-  reserveBuffer({ host, port, via }: Address): () => void {
-    const socket = this.#state === "open" ? this.#bindBeside(via) : undefined;
+  /**
+   * The kernel prefers a connected socket to all others at its port. It also reports to that socket the ICMP errors for
+   * what the others send. Where none can be bound, this has no effect.
+   */
+  connectTo({ host, port, via }: Address, onRefused: () => void): () => void {
+    const socket =
+      this.#state === "open" && connected.size < CONNECTED_MAX ? this.#bindBeside(via) : undefined;
     if (socket === undefined) return () => undefined;
     const release = (): void => {
+      connected.delete(socket);
       if (this.#reserved.delete(socket)) socket.close();
     };
+    connected.add(socket);
     this.#reserved.add(socket);
+    socket.on("error", ({ code }: NodeJS.ErrnoException) => code === "ECONNREFUSED" && onRefused());
     socket.connect(port, host, (error?: Error) => error && release());
     return release;
   }
@@ -184,6 +194,7 @@ export class UdpNetwork implements Network {
     this.#state = "closed";
     clearTimeout(this.#addressTimer);
     for (const socket of this.#sockets) socket.close();
+    for (const socket of this.#reserved) connected.delete(socket);
     this.#reserved.clear();
   }
 

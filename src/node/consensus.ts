@@ -1,14 +1,14 @@
 import type { GroupId, Slot } from "../base/ids.ts";
-import { ELECTION_TIMEOUT_MS_MAX, LEASE_MS_MAX } from "../base/limits.ts";
+import { LEASE_MS_MAX } from "../base/limits.ts";
 import { SuspensionClock } from "../base/suspension-clock.ts";
 import type { Effects, Input, ReplicaView } from "../paxos/effects.ts";
+import { RESPONSIVE_MS } from "../paxos/leader/failure-detector.ts";
 import type { LogEntry, LogReader } from "../paxos/log/log-reader.ts";
-import type { LogTailBounds } from "../paxos/log/log-tail.ts";
 import type { ChangeRefusal } from "../paxos/membership/change-refusal.ts";
 import type { Membership } from "../paxos/membership/membership.ts";
 import { Replica } from "../paxos/replica.ts";
 import { MEMBERSHIP_CODEC } from "../wire/members/membership-codec.ts";
-import type { NodeDeps } from "./node-deps.ts";
+import type { NodeDeps, NodeOptions } from "./node-deps.ts";
 import type { ReplicaArguments } from "./node-recorder.ts";
 import { PausingClock } from "./pausing-clock.ts";
 import type { StepObserver } from "./step.ts";
@@ -23,7 +23,7 @@ export class Consensus implements LogReader {
   #usesLeases = false;
   #view: ReplicaView;
 
-  constructor(group: GroupId, deps: NodeDeps, tail: LogTailBounds) {
+  constructor(group: GroupId, deps: NodeDeps, { tail, electionTimeoutMs }: NodeOptions) {
     const { storage, clock, random, crypto } = deps;
     const nowMs = clock.nowMs();
     this.group = group;
@@ -31,7 +31,7 @@ export class Consensus implements LogReader {
     this.#suspensions = new SuspensionClock(clock);
     this.#onStep = deps.onStep;
     const made: ReplicaArguments = [
-      { self: storage.identity.node, tail, isRestarted: storage.identity.startCount > 1 },
+      { self: storage.identity.node, tail, electionTimeoutMs, isRestarted: storage.identity.startCount > 1 },
       { random, crypto, log: storage.logReader(group), codec: MEMBERSHIP_CODEC },
       storage.recoverLog(group),
       nowMs,
@@ -62,7 +62,7 @@ export class Consensus implements LogReader {
   /** Why the members cannot be changed to these now; undefined when they can. */
   changeRefusal(next: Membership): ChangeRefusal | undefined {
     // Right after a rest, a member that has died during it still counts as answering.
-    return this.clock.runningMs < ELECTION_TIMEOUT_MS_MAX ? "busy" : this.#replica.changeRefusal(next);
+    return this.clock.runningMs < 2 * RESPONSIVE_MS ? "busy" : this.#replica.changeRefusal(next);
   }
 
   /** An entry of the log; one that proves damaged is fetched from other members from then on. */

@@ -1,7 +1,7 @@
 import { assert } from "../base/assert.ts";
 import { GROUP_ZERO, type GroupId, NOBODY, type NodeId, type Slot } from "../base/ids.ts";
-import { ELECTION_TIMEOUT_MS_MAX } from "../base/limits.ts";
 import type { Effects, Input, Write } from "../paxos/effects.ts";
+import { RESPONSIVE_MS } from "../paxos/leader/failure-detector.ts";
 import type { Received } from "../wire/members/received.ts";
 import { Applier } from "./applier.ts";
 import type { GroupClock } from "./cluster-clock.ts";
@@ -89,7 +89,7 @@ export class Group {
 
   /** The members that have answered this leader lately. A link stays up much longer after its other end has died. */
   get answering(): readonly NodeId[] {
-    const sinceMs = this.consensus.clock.nowMs() - ELECTION_TIMEOUT_MS_MAX;
+    const sinceMs = this.consensus.clock.nowMs() - 2 * RESPONSIVE_MS;
     return [...this.#ackedMs].filter(([, atMs]) => atMs > sinceMs).map(([id]) => id);
   }
 
@@ -207,7 +207,8 @@ export class Group {
       if (notice.kind === "membership-changed")
         this.#agreement.onMembership(this.consensus.membership.members);
       if (notice.kind === "disagreement") this.#agreement.onDisagreement(notice);
-      this.#notices.add(notice);
+      if (notice.kind === "probe") this.peerSender.probe(notice.leader);
+      else this.#notices.add(notice);
     }
     for (const broadcast of effects.messages) this.peerSender.broadcast(broadcast);
     if (!this.context.commits.add(this.id, effects)) this.peerSender.send(effects.messagesAfterWrites);

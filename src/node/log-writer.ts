@@ -1,12 +1,9 @@
-import { ELECTION_TIMEOUT_MS_MIN } from "../base/limits.ts";
+import { SLOW_WRITE_MS } from "../paxos/leader/slow-disk.ts";
 import type { Commit } from "./commit-queue.ts";
 import { logWrites } from "./commit-queue.ts";
 import type { Groups } from "./groups/groups.ts";
 import type { PeerDisks } from "./members/peer-disks.ts";
 import type { NodeContext } from "./node-context.ts";
-
-/** A quarter of the shortest election time-out: from here on a leader's own writes are slow. */
-const SLOW_COMMIT_MS = ELECTION_TIMEOUT_MS_MIN / 4;
 
 /** Writes the commits of the log, one at a time for all groups, and tells each group when its writes are on disk. */
 export class LogWriter {
@@ -39,7 +36,7 @@ export class LogWriter {
     measures.committed(elapsedMs);
     counters.add("log_commits");
     counters.add("log_commit_ms", elapsedMs);
-    if (elapsedMs > SLOW_COMMIT_MS) counters.add("log_commits_slow");
+    if (elapsedMs > SLOW_WRITE_MS) counters.add("log_commits_slow");
     commits.end();
     for (const [group, { writeSequence, writes }] of commit.groups)
       this.#groups.get(group)?.onDurable(writeSequence, writes);

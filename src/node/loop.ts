@@ -176,6 +176,18 @@ export class Loop {
     for (const { queries } of this.#groups.all) queries.onLinkDown(link);
   }
 
+  /** The port at the other end of this link has refused a packet. Tells the groups that its member leads. */
+  onRefused(link: LinkId): void {
+    const member = this.#parts.members.peers.memberOf(link);
+    if (member === undefined || this.#isStopped) return;
+    for (const { id, consensus } of this.#groups.all) {
+      if (consensus.view.leader !== member) continue;
+      this.wake();
+      this.#groups.wake(id)?.step({ kind: "refused", member });
+      this.#turns.schedule();
+    }
+  }
+
   /** Ends a rest, also at the other members, so that they can replace a leader that has died meanwhile. */
   wake(): void {
     this.#ticker.wake();

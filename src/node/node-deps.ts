@@ -86,6 +86,8 @@ export interface NodeOptions {
   /** How much of the log is kept for members that are behind. */
   readonly tail: LogTailBounds;
   readonly snapshotPeriod: SnapshotPeriod;
+  /** How long a member may be silent before this node suspects it; ELECTION_TIMEOUT_MS by default. */
+  readonly electionTimeoutMs?: number | undefined;
   /** The greatest age of an encrypted link; a day by default. */
   readonly linkAgeMsMax?: number;
   /** Members that are elsewhere than the log says. */

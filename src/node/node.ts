@@ -1,8 +1,9 @@
 import { GROUP_ZERO } from "../base/ids.ts";
-import { ELECTION_TIMEOUT_MS_MAX, MESSAGE_BYTES_MAX, TICK_MS } from "../base/limits.ts";
+import { MESSAGE_BYTES_MAX, TICK_MS } from "../base/limits.ts";
 import type { Address } from "../base/seams.ts";
 import type { PrincipalTable } from "../kv/access/principal.ts";
 import type { Principals } from "../kv/access/principals.ts";
+import { HAND_OVER_MS_MAX } from "../paxos/leader/hand-over.ts";
 import type { ChangeRefusal } from "../paxos/membership/change-refusal.ts";
 import type { Member, Membership } from "../paxos/membership/membership.ts";
 import { type Keyring, type Remote, UNPROVEN } from "../transport/handshake/keyring.ts";
@@ -60,7 +61,7 @@ export class KvdNode {
     const { storage, clock, crypto, log, keys } = deps;
     const { identity } = storage;
     const health = openHealth(options, deps);
-    const consensus = new Consensus(GROUP_ZERO, deps, options.tail);
+    const consensus = new Consensus(GROUP_ZERO, deps, options);
     const roster = new Roster(identity, consensus.membership, options.moved);
     const state = new State(GROUP_ZERO, { storage, crypto, log: consensus }, consensus.view.chosen);
     const time = new ClusterClock(clock, state);
@@ -75,7 +76,7 @@ export class KvdNode {
     const principalsCopy = new PrincipalsCopy(deps.principalsFile, clock, state);
     const principals = new KnownPrincipals(keys?.founder, state, time, principalsCopy);
     const keyring = keys && new NodeKeyring(keys, deps, roster, principals);
-    const transport = this.#openTransport(deps, keyring);
+    const transport = this.#openTransport(deps, keyring, options.electionTimeoutMs);
     const base = {
       ...deps,
       ...health,
@@ -121,7 +122,7 @@ export class KvdNode {
     if (led.length > 0) {
       for (const { id } of led) this.#groups.wake(id)?.handOver();
       this.#loop.scheduleTurn();
-      await this.#until(() => !led.some(({ isLeading }) => isLeading), 2 * ELECTION_TIMEOUT_MS_MAX);
+      await this.#until(() => !led.some(({ isLeading }) => isLeading), HAND_OVER_MS_MAX);
     }
     this.#loop.stop();
     const isQuiet = (): boolean => !commits.isWriting && !this.#groups.isWriting;
@@ -186,7 +187,11 @@ export class KvdNode {
     return this.#context.roster.hintOf(this.#context.self);
   }
 
-  #openTransport(deps: NodeDeps, keyring: Keyring | undefined): TransportService {
+  #openTransport(
+    deps: NodeDeps,
+    keyring: Keyring | undefined,
+    silenceMsMin: number | undefined,
+  ): TransportService {
     const { network, random, crypto, isSameHost, unfragmentedBytes } = deps;
     const options = {
       receiveBufferBytes: network.receiveBufferBytes,
@@ -195,6 +200,7 @@ export class KvdNode {
       isSameHost,
       unfragmentedBytes,
       idleTimeoutMs: LINK_IDLE_MS,
+      silenceMsMin,
       unreservedProbeMsMax: CLIENT_PROBE_MS_MAX,
     };
     return transportFactoryOf(deps)(options, {
@@ -202,7 +208,7 @@ export class KvdNode {
       crypto,
       transmit: (to, datagram) => network.send(to, datagram),
       transmitJoined: network.sendJoined,
-      reserveBuffer: network.reserveBuffer?.bind(network),
+      connectTo: network.connectTo?.bind(network),
       keyring,
       handler: {
         admit: (hello, _from, remote) => this.#members.handshakes.admit(hello, remote),
@@ -213,6 +219,7 @@ export class KvdNode {
           this.#members.handshakes.onUp(link, body, initiator);
         },
         onPayload: (link, payload) => this.#loop.onPayload(link, payload),
+        onRefused: (link) => this.#loop.onRefused(link),
         onNudge: () => this.#loop.wake(),
         onSilence: (link, cause) => this.#members.handshakes.onSilence(link, cause),
         onDown: (link, reason, detail) => {

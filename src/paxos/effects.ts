@@ -9,6 +9,8 @@ import type { Value } from "./value.ts";
 export type Input =
   | { readonly kind: "tick" }
   | { readonly kind: "received"; readonly from: NodeId; readonly message: Message }
+  /** The port of `member` has refused a packet. That is likely, but not certain, to mean that its process is dead. */
+  | { readonly kind: "refused"; readonly member: NodeId }
   /** Only while `canPropose()` is true. `effects.proposed` names the slot that it got. */
   | { readonly kind: "propose"; readonly bytes: Uint8Array }
   /** All writes of effects with `writeSequence` up to this one are on disk. */
@@ -129,6 +131,8 @@ export type Notice =
       readonly writeAgeMs: number;
     }
   | { readonly kind: "following"; readonly leader: NodeId; readonly ballot: Ballot }
+  /** The caller should send the leader a packet, to find out whether its port refuses. Not for the log. */
+  | { readonly kind: "probe"; readonly leader: NodeId }
   /** `role` is this node's role in the new membership. */
   | {
       readonly kind: "membership-changed";
@@ -188,7 +192,7 @@ export interface ReplicaView {
   readonly promised: Ballot;
   /** The highest ballot at which this node has ever accepted an entry. */
   readonly acceptedMax: Ballot;
-  /** The leader, if it was heard within the shortest election time-out; NOBODY otherwise. */
+  /** The leader, unless the failure detector suspects it; NOBODY otherwise. */
   readonly leader: NodeId;
   readonly chosen: Slot;
   readonly firstKept: Slot;

@@ -9,7 +9,7 @@ import {
   type Slot,
   slot,
 } from "../base/ids.ts";
-import { CANDIDATE_LAG_SLOTS_MAX, ELECTION_TIMEOUT_MS_MIN, TICK_MS } from "../base/limits.ts";
+import { CANDIDATE_LAG_SLOTS_MAX, ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from "../base/limits.ts";
 import type { Crypto, Random } from "../base/seams.ts";
 import { Acceptor } from "./acceptor.ts";
 import { BallotCeiling } from "./ballot-ceiling.ts";
@@ -51,7 +51,7 @@ const WITHOUT_BOUNDS: LogTailBounds = { slots: Number.POSITIVE_INFINITY, bytes: 
  * When two inputs are further apart, this process was not running, and what it knows about the others' timing
  * is stale.
  */
-const PAUSE_MS = ELECTION_TIMEOUT_MS_MIN / 2;
+const PAUSE_MS = 3 * HEARTBEAT_MS;
 /** When two inputs are further apart, the duration of a write in between says nothing about the disk. */
 const STALL_MS = 3 * TICK_MS;
 
@@ -62,6 +62,8 @@ export interface ReplicaOptions {
   readonly tail?: LogTailBounds;
   /** Whether an earlier process on this disk may have granted a lease; false by default. */
   readonly isRestarted?: boolean;
+  /** How long the failure detector bears silence; ELECTION_TIMEOUT_MS by default. */
+  readonly electionTimeoutMs?: number | undefined;
 }
 
 export interface ReplicaDeps {
@@ -100,7 +102,7 @@ export class Replica {
 
   /** `recovered` is the content of the log at start. The caller itself applies the learned part of it. */
   constructor(options: ReplicaOptions, deps: ReplicaDeps, recovered: RecoveredLog, nowMs: number) {
-    const { self } = options;
+    const { self, electionTimeoutMs = ELECTION_TIMEOUT_MS } = options;
     this._self = self;
     this._nowMs = nowMs;
     const outbox = this._outbox;
@@ -116,16 +118,17 @@ export class Replica {
     this._learner = new Learner({ crypto: deps.crypto, log, outbox, configuration }, recovered.digest);
     const progress = () => this._progress();
     this._acceptor = new Acceptor({ log, outbox, ceiling: this._ceiling, progress }, recovered);
-    this._election = new Election(configuration, deps.random, nowMs);
+    this._election = new Election(configuration, deps.random, electionTimeoutMs, nowMs);
     this._truncation = new Truncation(log, outbox, options.tail ?? WITHOUT_BOUNDS);
     this._catchUp = new CatchUp({ log, learner: this._learner, peers: this._peers, outbox, configuration });
-    this._remoteRead = new RemoteRead(outbox, deps.random.below(2 ** 31));
+    this._remoteRead = new RemoteRead(outbox, deps.random.below(2 ** 31), electionTimeoutMs);
     this._proposer = new Proposer({
       self,
       log,
       outbox,
       configuration,
       codec,
+      electionTimeoutMs,
       learner: this._learner,
       acceptor: this._acceptor,
       truncation: this._truncation,
@@ -149,7 +152,7 @@ export class Replica {
     this._nowMs = nowMs;
     this._proposer.leadership?.onStep(nowMs);
     if (sinceMs > STALL_MS) this._writeAge.onStall(sinceMs);
-    if (sinceMs > PAUSE_MS) this._onPause();
+    if (sinceMs > PAUSE_MS) this._onPause(sinceMs - PAUSE_MS);
     this._route(input);
     this._settle();
     const effects = this._outbox.take();
@@ -224,6 +227,8 @@ export class Replica {
         if (input.from === this._self) return;
         this._onReceived(input.from, input.message);
         return this._giveWayTo(input.from);
+      case "refused":
+        return this._onRefused(input.member);
       case "propose":
         return this._onPropose(input.bytes);
       case "durable":
@@ -302,6 +307,17 @@ export class Replica {
     this._dropUnrepairable();
     this._remoteRead.onTick(leader, this._nowMs);
     this._truncation.onTick();
+    if (this._election.takeProbe(this._nowMs)) this._outbox.notice({ kind: "probe", leader });
+    this._preVoteIfDue();
+  }
+
+  private _onRefused(member: NodeId): void {
+    if (member !== this._election.leader(this._nowMs)) return;
+    this._election.onLeaderRefused(this._nowMs);
+    this._preVoteIfDue();
+  }
+
+  private _preVoteIfDue(): void {
     if (this._proposer.kind !== "idle" || !this._mayStand()) return;
     if (this._election.isGivingWay(this._nowMs) && this._peers.isAnyAbove(this._log.learned)) return;
     if (this._election.isDue(this._nowMs)) this._startPreVote();
@@ -354,8 +370,8 @@ export class Replica {
    * A paused process receives nothing. The silence must not start an election, but a leader must not keep serving
    * either.
    */
-  private _onPause(): void {
-    if (this._proposer.kind !== "leading") this._election.restart(this._nowMs);
+  private _onPause(pauseMs: number): void {
+    this._election.onPause(pauseMs);
     this._proposer.onPause();
   }
 
@@ -497,6 +513,9 @@ export class Replica {
     if (nodeOf(message.ballot) !== from) return;
     this._peers.note(from, message.learned);
     const granted = this._isWelcome(from, message);
+    // The candidate may have proof that the leader is dead. This node believes only its own, so it looks for it now.
+    const leader = this._election.leader(this._nowMs);
+    if (leader !== NOBODY && leader !== from) this._outbox.notice({ kind: "probe", leader });
     const { promised } = this._acceptor;
     const learned = this._log.learned;
     this._outbox.send(from, { kind: "pre-vote-reply", ballot: message.ballot, granted, promised, learned });
@@ -507,7 +526,7 @@ export class Replica {
     // A node without a vote could not lead, unless it knows a newer membership than this node does.
     if (!this._configuration.quorum.isVoter(from) && message.learned <= this._log.learned) return false;
     if (message.ballot <= this._acceptor.promised || this._ceiling.isJump(message.ballot)) return false;
-    if (this._proposer.leadership !== undefined || this._election.hasRecentLeader(this._nowMs)) return false;
+    if (this._proposer.leadership !== undefined || this._election.objectsTo(from, this._nowMs)) return false;
     const isRecoverable = message.learned >= this._log.firstKept;
     return isRecoverable && message.learned + CANDIDATE_LAG_SLOTS_MAX >= this._log.learned;
   }

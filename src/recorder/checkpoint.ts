@@ -2,6 +2,7 @@ import { present } from "../base/assert.ts";
 import { Acceptor } from "../paxos/acceptor.ts";
 import { BallotCeiling } from "../paxos/ballot-ceiling.ts";
 import { Election } from "../paxos/leader/election.ts";
+import { FailureDetector } from "../paxos/leader/failure-detector.ts";
 import { Followers } from "../paxos/leader/followers.ts";
 import { HandOver, TakeOver } from "../paxos/leader/hand-over.ts";
 import { Heartbeats } from "../paxos/leader/heartbeats.ts";
@@ -43,6 +44,7 @@ const CLASSES = new Map<string, { readonly prototype: object }>(
     Configuration,
     DigestRing,
     Election,
+    FailureDetector,
     Followers,
     HandOver,
     TakeOver,

@@ -70,7 +70,7 @@ export class Endpoint implements TransportService {
     sending: new MemoryBudget(SHARED_BYTES_MAX),
     receiving: new MemoryBudget(Number.POSITIVE_INFINITY),
   };
-  /** For each link with a receive buffer of its own, the function that gives it back. */
+  /** For each link with a socket of its own, the function that closes it. */
   readonly #releases = new Map<Link, () => void>();
   readonly #byId = new Map<LinkId, Link>();
   readonly #byConnection = new Map<number, Link>();
@@ -109,6 +109,7 @@ export class Endpoint implements TransportService {
       wantsFlush: (link) => this.#wantsFlush(link),
       idleTimeoutMs: options.idleTimeoutMs,
       stuckTimeoutMs: options.stuckTimeoutMs ?? options.idleTimeoutMs,
+      silenceMsMin: options.silenceMsMin ?? 0,
       messageBytesMax: options.messageBytesMax,
       unfragmentedBytes: options.unfragmentedBytes ?? (() => DATAGRAM_BYTES_SAFE),
       fragmentedPackets: services.fragmentedPackets ?? (() => 0),
@@ -164,6 +165,10 @@ export class Endpoint implements TransportService {
 
   withdraw(id: LinkId, below: Withdrawable): void {
     this.#byId.get(id)?.withdraw(below);
+  }
+
+  ping(id: LinkId): void {
+    this.#byId.get(id)?.ping();
   }
 
   nudge(to: Address): void {
@@ -425,7 +430,8 @@ export class Endpoint implements TransportService {
     assert(!this.#byConnection.has(connection), "a connection id belongs to one link");
     const kind = isReserved ? this.#reserved : this.#unreserved;
     const link = new Link({ id, connection, kind }, peer, this.#context, nowMs);
-    const release = isReserved ? this.#services.reserveBuffer?.(peer.address) : undefined;
+    const { connectTo, handler } = this.#services;
+    const release = isReserved ? connectTo?.(peer.address, () => handler.onRefused?.(id)) : undefined;
     if (release !== undefined) this.#releases.set(link, release);
     this.#byId.set(link.id, link);
     this.#byConnection.set(link.connection, link);

@@ -62,6 +62,7 @@ export interface LinkContext extends PackerContext {
   readonly wantsFlush: (link: Link) => void;
   readonly idleTimeoutMs: number;
   readonly stuckTimeoutMs: number;
+  readonly silenceMsMin: number;
   readonly messageBytesMax: number;
   /** The largest datagram that leaves this machine in one piece. */
   readonly unfragmentedBytes: (to: Address) => number;
@@ -416,7 +417,8 @@ export class Link {
     const silentSinceMs = this.#size.isFound
       ? this.#probingSinceMs
       : Math.max(this.#heardMs, this.#probingSinceMs);
-    if (this.#probes > PROBES_UNTIL_SILENT && nowMs - silentSinceMs >= SILENCE_MS_MIN) return "silent";
+    const silenceMsMin = Math.max(SILENCE_MS_MIN, this.#context.silenceMsMin);
+    if (this.#probes > PROBES_UNTIL_SILENT && nowMs - silentSinceMs >= silenceMsMin) return "silent";
     // A crowded peer probably has the packets, and has not read them yet. A ping costs it less than their copies.
     const packets = this.#rtt.isDelayed(oldest.sentMs) ? 0 : PROBE_PACKETS;
     for (let count = 0; count < packets; count++) {

@@ -69,6 +69,11 @@ export interface LinkHandler {
    * that show the cause can be forged.
    */
   onSilence?(link: LinkId, cause: Silence): void;
+  /**
+   * The peer's port has refused a packet of a reserved link. The link stays up, because a firewall can refuse too. This
+   * call comes straight from the network.
+   */
+  onRefused?(link: LinkId): void;
   /** The peer of a handshake is alive, but many other handshakes come first. */
   onCrowded?(link: LinkId): void;
   /** A peer has called `nudge`, or has sent an echo request for another reason. It is not authenticated. */
@@ -90,6 +95,8 @@ export interface EndpointOptions {
   readonly datagramBytesMax?: number | undefined;
   /** A link that has heard nothing for this long is down; keep-alives go out at a third of it. */
   readonly idleTimeoutMs: number;
+  /** Unanswered probes end a link no sooner than this, and never within a second. */
+  readonly silenceMsMin?: number | undefined;
   /** A link that retransmits for this long without progress is down; `idleTimeoutMs` by default. */
   readonly stuckTimeoutMs?: number;
   /** Probes on links that are not reserved back off up to this interval; PROBE_MS_MAX by default. */
@@ -103,8 +110,8 @@ export interface EndpointServices {
   readonly transmit: (to: Address, datagram: Uint8Array) => void;
   /** Like `Network.sendJoined`. Without it, packets are not padded to one length. */
   readonly transmitJoined?: Network["sendJoined"];
-  /** Like `Network.reserveBuffer`; called for each reserved link. */
-  readonly reserveBuffer?: Network["reserveBuffer"] | undefined;
+  /** Like `Network.connectTo`; called for each reserved link. */
+  readonly connectTo?: Network["connectTo"] | undefined;
   /** Sends the echoes that find out why a handshake gets no answer. Without it, no cause is reported. */
   readonly probe?: Probe | undefined;
   /** How many packets this machine has split into IP fragments so far. */
@@ -160,6 +167,8 @@ export interface TransportService {
    * still on its way is a repeat: it is not sent again, and the call returns true.
    */
   sendMessage(link: LinkId, payload: Uint8Array, about?: Withdrawable, urgency?: Urgency): boolean;
+  /** The next flush asks the peer for a sign of life. */
+  ping(link: LinkId): void;
   /** Sends one small datagram at once, which reaches the peer's `onNudge`. It needs no link. */
   nudge(to: Address): void;
   /** The peer is crowded, and may read packets late. Until `untilMs`, the link waits at least `delayMs` before a probe. */

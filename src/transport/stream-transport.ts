@@ -112,6 +112,10 @@ export class StreamTransport implements TransportService {
     return this.#isUp(link) ? this.#peer.remote : this.#datagrams.remoteOf(link);
   }
 
+  ping(link: LinkId): void {
+    this.#datagrams.ping(link);
+  }
+
   nudge(to: Address): void {
     this.#datagrams.nudge(to);
   }

@@ -20,10 +20,6 @@ t.test("the largest request fits the limits of the layers below", async (t) => {
 
 t.test("a leader that is well is heard thrice within the shortest election time-out", async (t) => {
   t.ok(limits.HEARTBEAT_MS * 3 <= limits.ELECTION_TIMEOUT_MS_MIN);
-  t.ok(
-    limits.ELECTION_TIMEOUT_MS_MIN * 2 <= limits.ELECTION_TIMEOUT_MS_MAX,
-    "candidates spread over their range",
-  );
   t.equal(limits.HEARTBEAT_MS % limits.TICK_MS, 0, "waits are whole ticks");
   t.equal(limits.ELECTION_TIMEOUT_MS_MIN % limits.TICK_MS, 0);
 });

@@ -113,7 +113,7 @@ for (const [listen, host] of [
         while (place() < 0) await new Promise(setImmediate);
         return place();
       };
-      const release = node.reserveBuffer(member.local);
+      const release = node.connectTo(member.local, () => undefined);
       const datagram = new Uint8Array(4000);
       for (let bytes = 0; bytes <= node.receiveBufferBytes; bytes += datagram.length)
         crowd.send(to, datagram);

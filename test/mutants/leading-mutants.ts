@@ -1,5 +1,7 @@
 import { BALLOT_ZERO, nodeOf } from "../../src/base/ids.ts";
 import { IN_FLIGHT_SLOTS_MAX } from "../../src/base/limits.ts";
+import { Election } from "../../src/paxos/leader/election.ts";
+import { FailureDetector } from "../../src/paxos/leader/failure-detector.ts";
 import { HandOver, TakeOver } from "../../src/paxos/leader/hand-over.ts";
 import { Heartbeats } from "../../src/paxos/leader/heartbeats.ts";
 import { Leadership } from "../../src/paxos/leader/leadership.ts";
@@ -28,6 +30,59 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     detectors: [SWARM, testFile("paxos/leader/lease")],
     apply() {
       override(lease.LeaseGrants.prototype, "allows", () => () => true);
+    },
+  },
+  {
+    name: "refusal-ends-grant",
+    breaks: "an acceptor takes a refusal of the leader's port for the end of the lease that it has granted",
+    invariants: [27],
+    detectors: [SWARM, testFile("paxos/leader/failure-detector")],
+    apply() {
+      const refused = new WeakSet<Replica>();
+      let isWaived = false;
+      override(Replica.prototype, "step", (step, replica) => (input, nowMs) => {
+        if (input.kind === "refused") refused.add(replica);
+        if (input.kind === "received" && input.message.kind === "heartbeat") refused.delete(replica);
+        isWaived = refused.has(replica);
+        return step(input, nowMs);
+      });
+      override(
+        lease.LeaseGrants.prototype,
+        "allows",
+        (allows) =>
+          (...asked) =>
+            isWaived || allows(...asked),
+      );
+    },
+  },
+  {
+    name: "pre-vote-on-hearsay",
+    breaks: "a voter grants a pre-vote although it trusts the leader",
+    invariants: [],
+    detectors: [testFile("paxos/leader/failure-detector")],
+    apply() {
+      override(Election.prototype, "objectsTo", () => () => false);
+    },
+  },
+  {
+    name: "silence-is-proof",
+    breaks: "an overdue heartbeat counts as a refusal",
+    invariants: [],
+    detectors: [testFile("paxos/leader/failure-detector")],
+    apply() {
+      override(Election.prototype, "takeProbe", (takeProbe, election) => (nowMs) => {
+        if (takeProbe(nowMs)) election.onLeaderRefused(nowMs);
+        return false;
+      });
+    },
+  },
+  {
+    name: "leader-not-probed",
+    breaks: "a follower sends nothing that a dead leader's port could refuse",
+    invariants: [],
+    detectors: [testFile("paxos/leader/failure-detector")],
+    apply() {
+      override(FailureDetector.prototype, "takeProbe", () => () => false);
     },
   },
   {

@@ -1,6 +1,5 @@
 import { CommitQueue } from "../../src/node/commit-queue.ts";
 import { Acceptor } from "../../src/paxos/acceptor.ts";
-import { Heartbeats } from "../../src/paxos/leader/heartbeats.ts";
 import { Leadership } from "../../src/paxos/leader/leadership.ts";
 import { PhaseOne } from "../../src/paxos/leader/phase-one.ts";
 import { PhaseTwo } from "../../src/paxos/leader/phase-two.ts";
@@ -163,7 +162,6 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     apply() {
       const isCounting = during(Leadership.prototype, "onAccepted");
       override(QuorumSystem.prototype, "isVoter", (isVoter) => (node) => isCounting() || isVoter(node));
-      override(Heartbeats.prototype, "onHeard", (onHeard) => (isCounting() ? () => {} : onHeard));
       override(QuorumSystem.prototype, "bitOf", (bitOf) => (node) => bitOf(node) || 1 << 29);
     },
   },

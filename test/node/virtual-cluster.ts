@@ -9,7 +9,12 @@ import { CALM } from "../../src/lab/world/simulated-network.ts";
 import { drawPlan, FAULTS } from "../../src/lab/world/swarm-plan.ts";
 
 /** Whole nodes and a client in virtual time. The only faults are those of `weather` and of the test. */
-export function virtualCluster(members: number, seed = 1, weather = CALM) {
+export function virtualCluster(
+  members: number,
+  seed = 1,
+  weather = CALM,
+  electionTimeoutsMs: readonly number[] = [],
+) {
   const random = new SeededRandom(seed);
   const plan = {
     ...drawPlan(random, 0, FAULTS),
@@ -18,6 +23,7 @@ export function virtualCluster(members: number, seed = 1, weather = CALM) {
     joiners: 0,
     transport: "packets",
     weather,
+    electionTimeoutsMs,
     pace: [0.1, 1],
   } as const;
   const cluster = new ShardedCluster({ plan, random, crypto: new SystemCrypto(), settle: settledPromises });

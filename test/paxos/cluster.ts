@@ -1,6 +1,7 @@
 import { strict as assert } from "node:assert";
 import { equalBytes } from "../../src/base/bytes.ts";
 import { BALLOT_ZERO, type NodeId, nodeId, type Slot } from "../../src/base/ids.ts";
+import { ELECTION_TIMEOUT_MS_MIN } from "../../src/base/limits.ts";
 import type { Effects, Envelope, Input, Notice, Write } from "../../src/paxos/effects.ts";
 import type { LogTailBounds } from "../../src/paxos/log/log-tail.ts";
 import { withDisks } from "../../src/paxos/membership/founding.ts";
@@ -92,6 +93,7 @@ export class Node {
         self: this.id,
         ...(options.tail === undefined ? {} : { tail: options.tail }),
         isRestarted: this.life > 1,
+        electionTimeoutMs: ELECTION_TIMEOUT_MS_MIN,
       },
       { random: options.random, crypto, log: { read }, codec: MEMBERSHIP_CODEC },
       this.image.recover(),

@@ -8,6 +8,7 @@ import {
   type Slot,
   slot,
 } from "../../src/base/ids.ts";
+import { ELECTION_TIMEOUT_MS_MIN } from "../../src/base/limits.ts";
 import type { Random } from "../../src/base/seams.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import type { Effects, Input } from "../../src/paxos/effects.ts";
@@ -117,12 +118,21 @@ export class Bench {
   nowMs: number;
 
   constructor(
-    options: { self?: number; count?: number; recovered?: Partial<RecoveredLog>; nowMs?: number } = {},
+    options: {
+      self?: number;
+      count?: number;
+      recovered?: Partial<RecoveredLog>;
+      nowMs?: number;
+      electionTimeoutMs?: number;
+    } = {},
   ) {
     this.nowMs = options.nowMs ?? 1000;
     const membership = { since: slot(1), membership: membershipOf(options.count ?? 3) };
     this.replica = new Replica(
-      { self: nodeId(options.self ?? 1) },
+      {
+        self: nodeId(options.self ?? 1),
+        electionTimeoutMs: options.electionTimeoutMs ?? ELECTION_TIMEOUT_MS_MIN,
+      },
       {
         random: new SeededRandom(7),
         crypto,

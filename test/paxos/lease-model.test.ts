@@ -85,6 +85,9 @@ class Run {
     } else if (random.below(300) === 0) {
       node.give({ kind: "hand-over", to: random.below(this.cluster.nodes.length + 1) as never });
     }
+    // A firewall refuses for a leader that lives.
+    if (random.below(150) === 0)
+      node.give({ kind: "refused", member: node.replica?.view(node.clockMs).leader ?? node.id });
     if (this.#changesMembers && random.below(20) === 0) changeSomehow(this.cluster, node, random);
     if (random.below(3) === 0) node.propose(Uint8Array.of(++this.#sequence % 251));
     if (random.below(5) === 0) node.read(++this.#sequence);

@@ -101,6 +101,8 @@ function inputText(input: Input): string {
       return `hand over to n${input.to}`;
     case "lease":
       return `lease ${input.leaseMs} ms`;
+    case "refused":
+      return `the port of n${input.member} refuses`;
     case "stand":
       return "stand";
     case "state-lost":
@@ -150,6 +152,8 @@ function noticeText(notice: Notice): string {
       return `ALARM ${notice.text}`;
     case "stepped-down":
       return `STEPPED DOWN from ${formatBallot(notice.ballot)}: ${notice.reason}`;
+    case "probe":
+      return `PROBE n${notice.leader}`;
     case "following":
       return `FOLLOWING n${notice.leader} at ${formatBallot(notice.ballot)}`;
     case "membership-changed":

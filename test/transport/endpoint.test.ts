@@ -241,7 +241,7 @@ t.test("only a reserved link has a receive buffer of its own, as long as it is u
     reserved.push(ports);
     return new Endpoint(options, {
       ...services,
-      reserveBuffer: ({ port }) => {
+      connectTo: ({ port }) => {
         ports.add(port);
         return () => ports.delete(port);
       },

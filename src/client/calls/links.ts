@@ -22,7 +22,6 @@ import type { HelloReply } from "../../wire/members/hello-messages.ts";
 import type { AnswerOf, Reply } from "../../wire/reply-messages.ts";
 import type { ClusterTime } from "./cluster-time.ts";
 import type { Directory, KnownNode } from "./directory.ts";
-import { LeaderTimeoutScale } from "./leader-timeout-scale.ts";
 import { Patience, PRESSING } from "./patience.ts";
 
 type Welcome = Extract<HelloReply, { kind: "welcome" }>;
@@ -31,7 +30,7 @@ const LINKS_MAX = 1024;
 /** Keep-alives leave at a third of this, and they are most of what an idle client costs a node. */
 export const IDLE_TIMEOUT_MS = 15_000;
 const STUCK_TIMEOUT_MS = 5_000;
-/** A node that went silent is not tried again before this. */
+/** A node that was given up is not tried again before this. */
 const REOPEN_MS = 200;
 /** A host whose name is not known is looked up again after this long. */
 const UNKNOWN_HOST_MS = 1_000;
@@ -39,6 +38,8 @@ const UNKNOWN_HOST_MS = 1_000;
 const REFUSED_MS = 2_000;
 /** How long to wait before sending to a link whose queue was full. */
 const FULL_MS = 10;
+/** A new client does without connected sockets for this long. The first takes 15 ms, which a short command should not pay. */
+const UNCONNECTED_MS = 100;
 const OTHER_CLUSTER =
   "belongs to another cluster than the one that this client has used; if the cluster was restored or made anew, start the client again";
 /** No attempt has this id. */
@@ -99,9 +100,9 @@ export class Links implements LinkHandler {
   readonly #transport: TransportService;
   readonly #byLink = new Map<LinkId, KnownNode>();
   readonly #names: HostNames;
-  readonly #timeoutScale = new LeaderTimeoutScale();
   /** Nodes that may be older than 0.3.0. They authenticate a client by its verifier alone, without a key pair. */
   readonly #mayBeOlder = new Set<KnownNode>();
+  readonly #connectFromMs: number;
   #credentials: Credentials | undefined;
   #isFlushDue = false;
   #requestsOfTurn = 0;
@@ -118,6 +119,7 @@ export class Links implements LinkHandler {
     this.#handler = options.handler;
     this.#system = system;
     this.#credentials = system.credentials;
+    this.#connectFromMs = system.clock.nowMs() + UNCONNECTED_MS;
     const { network, openTransport, random, crypto } = system;
     this.#names = new HostNames(system.lookup);
     this.#transport = openTransport(
@@ -135,6 +137,7 @@ export class Links implements LinkHandler {
         crypto,
         transmit: (to, datagram) => network.send(to, datagram),
         transmitJoined: network.sendJoined,
+        connectTo: (peer, onRefused) => this.#connectTo(peer, onRefused),
         handler: this,
       },
     );
@@ -210,7 +213,6 @@ export class Links implements LinkHandler {
 
   /** Probes the links that have been quiet while an answer is due, and gives up on the silent ones. */
   watchSilence(nowMs: number): void {
-    this.#timeoutScale.tick(this.#directory.leader, nowMs);
     for (const node of this.#directory.nodes()) {
       if (node.phase.kind !== "up" || node.outstanding === 0) continue;
       const { link } = node.phase;
@@ -221,12 +223,8 @@ export class Links implements LinkHandler {
       const quietMs = nowMs - node.quietSinceMs;
       const stats = this.#transport.stats(link);
       const rttMs = stats?.rttMs || RTT_INITIAL_MS;
-      if (
-        quietMs >= Math.max(silenceMs, this.#timeoutScale.factorFor(node) * PRESSING.silenceMs, 8 * rttMs)
-      ) {
-        this.#timeoutScale.onSilent(node, nowMs);
-        this.#names.doubt(node.address);
-        this.#close(node, link, nowMs + REOPEN_MS);
+      if (quietMs >= Math.max(silenceMs, 8 * rttMs)) {
+        this.#giveUp(node, link);
       } else if (quietMs >= probeMs && nowMs - node.probedMs >= probeMs) {
         // The transport repeats whatever is not acknowledged.
         if (stats?.queuedBytes === 0) this.send(node, link, PROBE, nowMs);
@@ -347,6 +345,11 @@ export class Links implements LinkHandler {
     this.#forget(node, link, this.#system.clock.nowMs() + (isRefusal ? REFUSED_MS : REOPEN_MS));
   }
 
+  onRefused(link: LinkId): void {
+    const node = this.#byLink.get(link);
+    if (node !== undefined) this.#giveUp(node, link);
+  }
+
   onCrowded(link: LinkId): void {
     const node = this.#byLink.get(link);
     if (node?.phase.kind === "opening") node.phase = { ...node.phase, isCrowded: true };
@@ -445,6 +448,15 @@ export class Links implements LinkHandler {
     this.#handler.onOpen();
   }
 
+  #connectTo(peer: Address, onRefused: () => void): () => void {
+    const { network, clock, timers } = this.#system;
+    const waitMs = this.#connectFromMs - clock.nowMs();
+    if (waitMs <= 0) return network.connectTo?.(peer, onRefused) ?? (() => undefined);
+    let release = (): void => timer.cancel();
+    const timer = timers.after(waitMs + 1, () => (release = this.#connectTo(peer, onRefused)));
+    return () => release();
+  }
+
   #onDatagram(datagram: Uint8Array, from: Address): void {
     const nowMs = this.#system.clock.nowMs();
     const node = this.#directory.at(from);
@@ -468,6 +480,12 @@ export class Links implements LinkHandler {
     this.#time.learn(welcome.timeMs, nowMs, leader?.name === welcome.node);
     if (leader !== undefined) this.#directory.leader = this.#directory.named(leader);
     else if (this.#directory.leader === node) this.#directory.leader = undefined;
+  }
+
+  /** The node is probably dead, or has moved to another address. */
+  #giveUp(node: KnownNode, link: LinkId): void {
+    this.#names.doubt(node.address);
+    this.#close(node, link, this.#system.clock.nowMs() + REOPEN_MS);
   }
 
   #close(node: KnownNode, link: LinkId, notBeforeMs: number): void {

@@ -8,6 +8,7 @@ import {
   type Slot,
   slot,
 } from "../../base/ids.ts";
+import { ELECTION_TIMEOUT_MS_MIN } from "../../base/limits.ts";
 import type { Crypto, Random } from "../../base/seams.ts";
 import type { StepObserver } from "../../node/step.ts";
 import type { Effects, Envelope, Input, Write } from "../../paxos/effects.ts";
@@ -32,7 +33,7 @@ import { changedBy, type MemberEvent, type Scenario, type ScenarioChange } from 
 
 /** The longest step of time that does not look like a pause of the process. */
 const STRIDE_MS = 150;
-/** Together these steps of time exceed the longest election time-out, with all its back-offs. */
+/** Together these steps of time exceed the longest election time-out, with its back-off. */
 const STRIDES_MAX = 16;
 const BEAT_MS = 50;
 
@@ -304,7 +305,7 @@ export class MemberRun {
     const read = (at: Slot) => (this.#disk.damaged.has(at) ? "damaged" : this.#disk.entries.get(at));
     const random = constantRandom(this.counts.crashes);
     return new core.Replica(
-      { self: this.id },
+      { self: this.id, electionTimeoutMs: ELECTION_TIMEOUT_MS_MIN },
       { random, crypto, codec, log: { read } },
       recovered(this.#disk, membership),
       this.#nowMs,

@@ -85,6 +85,8 @@ export class StepText {
         return `shorten the log to ${field("keep")}`;
       case "state-durable":
         return `state on disk <${field("watermark")}`;
+      case "refused":
+        return `the port of ${this.#nameOf(field("member"))} refuses`;
       case "stand":
         return "asked to stand";
       case "hand-over":
@@ -131,6 +133,8 @@ export class StepText {
         return `★ follows ${this.#nameOf(fieldText(notice, "leader"))} ${ballot}`;
       case "slow-disk":
         return `★ slow disk ${ballot}, hands over to ${this.#nameOf(fieldText(notice, "target"))}`;
+      case "probe":
+        return `probe ${this.#nameOf(fieldText(notice, "leader"))}`;
       case "alarm":
         return `★ ALARM ${fieldText(notice, "text")}`;
       default:

@@ -72,6 +72,7 @@ export class ShardedCluster {
         random: random.fork(),
         openTransport,
         clockRate: plan.clockRates[index],
+        electionTimeoutMs: plan.electionTimeoutsMs[index],
         sizes: plan.sizes,
         onStep: (_name, step) => this.#onStep(member, step),
       });

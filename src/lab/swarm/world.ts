@@ -175,6 +175,7 @@ export class SwarmWorld {
         openTransport: this.deliveries.tap(transportOf(transport), address),
         keys: keys[index],
         clockRate: this.plan.clockRates[index],
+        electionTimeoutMs: this.plan.electionTimeoutsMs[index],
         keeping: keepingOf(this.plan),
         onDown: (down) => this.#nemesis.onDown(down),
         sizes: this.plan.sizes,

@@ -91,6 +91,7 @@ export class Causes {
     const asked = this.#cause(inTurnOf(entry, received), "asked for it");
     switch (step.input["kind"]) {
       case "tick":
+      case "refused":
         return this.#ofTick(entry, step);
       case "durable":
         return entry.written.toReversed().flatMap((write) => this.#cause(write, "began the write"));

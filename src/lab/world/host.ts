@@ -78,6 +78,8 @@ export class Host implements Clock, Timers {
   #wallMs: number;
   /** Set while a stopping process waits for promises of its own. */
   awaitsPromises = false;
+  /** The machine is off until the next start, so it does not refuse packets as it does for a dead process. */
+  isOff = false;
 
   constructor(options: HostOptions) {
     this.name = options.name;
@@ -122,6 +124,7 @@ export class Host implements Clock, Timers {
   start(main: () => void): void {
     this.#state = "running";
     this.#life++;
+    this.isOff = false;
     this.awaitsPromises = false;
     this.#execute(main);
   }

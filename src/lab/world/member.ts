@@ -41,6 +41,7 @@ export interface MemberOptions extends WorldContext {
   readonly keys?: NodeKeys | undefined;
   /** 1 by default. */
   readonly clockRate?: number | undefined;
+  readonly electionTimeoutMs?: number | undefined;
   /** The first membership, when some members join later; by default all of them are in it. */
   readonly genesis?: Membership;
   /** How much of the log a node keeps for others, and how often it makes a snapshot. */
@@ -176,6 +177,7 @@ export class Member {
   /** Cuts the power of its machine, also while the process is down. */
   cutPower(): void {
     if (this.isSpared) return;
+    this.host.isOff = true;
     if (!this.isUp) return this.storage.cutPower();
     this.storage.next.add("power-cut");
     this.kill();
@@ -234,6 +236,7 @@ export class Member {
   /** Takes the machine away for good. The cluster must not need it. */
   scrap(): void {
     this.#lostBecause = "scrapped";
+    this.host.isOff = true;
     this.kill();
   }
 
@@ -247,6 +250,7 @@ export class Member {
       {
         version: "lab",
         history: LAB_WINDOW,
+        electionTimeoutMs: this.#options.electionTimeoutMs,
         linkAgeMsMax: LINK_AGE_MS_MAX,
         space: { reserveBytes: undefined, quotaBytes: undefined },
         ...(this.#options.keeping ?? { tail: LOG_TAIL, snapshotPeriod: SNAPSHOT_PERIOD }),

@@ -257,6 +257,7 @@ export class Nemesis {
       case "one-way":
       case "isolate-leader":
       case "strand-leader":
+      case "reject-leader":
       case "bridge":
       case "cut-clients":
       case "slow-path":

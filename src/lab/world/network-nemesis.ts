@@ -1,5 +1,5 @@
 import { unreachable } from "../../base/assert.ts";
-import { HEARTBEAT_MS } from "../../base/limits.ts";
+import { HEARTBEAT_MS, LEASE_MS_MAX } from "../../base/limits.ts";
 import type { Timer } from "../../base/seams.ts";
 import type { WorldContext } from "./simulated-network.ts";
 import type { NetworkFault } from "./swarm-plan.ts";
@@ -15,8 +15,10 @@ const SLOW_PATH_MS_MAX = 2000;
  * time-out for one. In the end they are so late that the others can elect a new leader before the last one arrives.
  */
 const STRAND_STEP_MS = 100;
-const STRAND_DELAY_MS = 1500;
-const STRAND_MS = 2200;
+const STRAND_DELAY_MS = 2200;
+const STRAND_MS = 3300;
+/** Clients read at a rejected leader once for each heartbeat, for as long as its lease can last. */
+const REJECTED_READS = LEASE_MS_MAX / HEARTBEAT_MS;
 
 export interface NetworkNemesisOptions extends WorldContext {
   /** Names of hosts. */
@@ -73,6 +75,9 @@ export class NetworkNemesis {
         this.#strand(leader, others, STRAND_STEP_MS);
         break;
       }
+      case "reject-leader":
+        this.#reject(this.#options.leader());
+        break;
       case "bridge":
         this.#bridge(isLeft);
         break;
@@ -134,6 +139,31 @@ export class NetworkNemesis {
     if (isCutOff) onStranded?.(leader);
     const pauseMs = isCutOff ? 5 * HEARTBEAT_MS : HEARTBEAT_MS;
     this.#step = scheduler.after(pauseMs, () => this.#strand(leader, others, delayMs + STRAND_STEP_MS));
+  }
+
+  /**
+   * A firewall refuses for a leader that lives, and may hold a lease. Sometimes the leader's own packets still pass, and
+   * sometimes one member is spared.
+   */
+  #reject(leader: string): void {
+    const { network, random, members } = this.#options;
+    const spared = random.isLucky(0.3) ? random.pick(members) : leader;
+    const others = members.filter((name) => name !== leader && name !== spared);
+    const isHeard = random.isLucky(0.3);
+    this.#note("reject-leader", `${leader} | ${others.join(" ")}`);
+    for (const other of others) {
+      network.reject(other, leader);
+      if (!isHeard) network.cut(leader, other);
+    }
+    this.#readAt(leader, REJECTED_READS);
+  }
+
+  #readAt(leader: string, times: number): void {
+    if (times === 0) return;
+    this.#step = this.#options.scheduler.after(HEARTBEAT_MS, () => {
+      this.#options.onStranded?.(leader);
+      this.#readAt(leader, times - 1);
+    });
   }
 
   /** Splits the members into two sides, with one member that reaches both. */

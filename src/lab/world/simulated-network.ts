@@ -39,15 +39,21 @@ interface Socket {
   key: string;
   /** Bytes that wait for a paused process, as the kernel charges them. */
   waitingBytes: number;
+  /** The peers that it is connected to, by their addresses as text. */
+  readonly connections: Set<{ readonly peer: string; readonly onRefused: () => void }>;
 }
 
 /** The way from one socket to the address of another, whether a process listens there or not. */
 interface Route {
   readonly from: Address;
+  readonly sender: Socket;
   /** The receiver is looked up on arrival: a process that was restarted meanwhile has the same address. */
   readonly socket: string;
   /** The names of both hosts, as `FROM>TO`. */
   readonly path: string;
+  /** The same for the way back. */
+  readonly back: string;
+  readonly receiver: Host;
   /** The packets that left last, to which the receiver's kernel may still join others. */
   latest?: { readonly sentMs: number; readonly packets: Uint8Array[] } | undefined;
 }
@@ -66,10 +72,12 @@ export class SimulatedNetwork {
   readonly #random: SeededRandom;
   readonly #trace: Trace;
   readonly #sockets = new Map<string, Socket>();
-  /** Host names by address, whether a process listens there or not. */
-  readonly #names = new Map<string, string>();
+  /** Hosts by address, whether a process listens there or not. */
+  readonly #hosts = new Map<string, Host>();
   /** Directed pairs of host names between which nothing passes. */
   readonly #cut = new Set<string>();
+  /** Directed pairs between which a firewall refuses everything. */
+  readonly #rejected = new Set<string>();
   /** Datagrams held back, by directed pairs that let nothing through for now. */
   readonly #clogged = new Map<string, (() => void)[]>();
   /** Additional delay in ms, by directed pair. */
@@ -90,6 +98,11 @@ export class SimulatedNetwork {
   /** Nothing passes from one host to the other any more. */
   cut(from: string, to: string): void {
     this.#cut.add(`${from}>${to}`);
+  }
+
+  /** Like `cut`, but the sender is told that the port refuses, as if the process were dead. */
+  reject(from: string, to: string): void {
+    this.#rejected.add(`${from}>${to}`);
   }
 
   mend(from: string, to: string): void {
@@ -114,12 +127,13 @@ export class SimulatedNetwork {
       socket.address = { ...socket.address, port: NAT_PORT_FIRST + (this.#natPorts++ % NAT_PORTS) };
       socket.key = addressText(socket.address);
       this.#sockets.set(socket.key, socket);
-      this.#names.set(socket.key, host.name);
+      this.#hosts.set(socket.key, host);
     }
   }
 
   heal(): void {
     this.#cut.clear();
+    this.#rejected.clear();
     this.#slow.clear();
     const clogged = [...this.#clogged.values()];
     this.#clogged.clear();
@@ -137,8 +151,9 @@ export class SimulatedNetwork {
     const { host, local, onSend, isAllowed = () => true } = options;
     const key = addressText(local);
     const { life } = host;
-    this.#names.set(key, host.name);
+    this.#hosts.set(key, host);
     const routes = new Map<Address, Route>();
+    const connections: Socket["connections"] = new Set();
     let socket: Socket | undefined;
     const send: Network["send"] = (to, datagram) => {
       if (!isAllowed(to)) return;
@@ -146,7 +161,7 @@ export class SimulatedNetwork {
       if (socket === undefined || host.life !== life) return;
       this.#trace.addBytes(datagram);
       const known = routes.get(to);
-      const route = known?.from === socket.address ? known : this.#route(socket.address, host.name, to);
+      const route = known?.from === socket.address ? known : this.#route(socket, to);
       if (route === undefined) return;
       routes.set(to, route);
       this.#send(route, datagram);
@@ -159,25 +174,33 @@ export class SimulatedNetwork {
       local,
       send,
       sendJoined: this.joinsPackets && this.#random.isLucky(JOIN_CHANCE) ? sendJoined : undefined,
+      connectTo: (peer, onRefused) => {
+        const connection = { peer: addressText(peer), onRefused };
+        connections.add(connection);
+        return () => connections.delete(connection);
+      },
       onDatagram: (receive) => {
         const handler: DatagramHandler = (datagram, from) => {
           if (isAllowed(from)) receive(datagram, from);
         };
-        socket = { host, life, handler, address: local, key, waitingBytes: 0 };
+        socket = { host, life, handler, address: local, key, waitingBytes: 0, connections };
         this.#sockets.set(key, socket);
       },
       close: () => {
         if (socket !== undefined && host.life === life) this.#sockets.delete(socket.key);
         socket = undefined;
+        connections.clear();
       },
     };
   }
 
   /** Undefined as long as no process has ever listened at that address. */
-  #route(from: Address, fromName: string, to: Address): Route | undefined {
+  #route(sender: Socket, to: Address): Route | undefined {
     const socket = addressText(to);
-    const toName = this.#names.get(socket);
-    return toName === undefined ? undefined : { from, socket, path: `${fromName}>${toName}` };
+    const receiver = this.#hosts.get(socket);
+    if (receiver === undefined) return undefined;
+    const [path, back] = [`${sender.host.name}>${receiver.name}`, `${receiver.name}>${sender.host.name}`];
+    return { from: sender.address, sender, socket, receiver, path, back };
   }
 
   #send(route: Route, datagram: Uint8Array): void {
@@ -208,15 +231,18 @@ export class SimulatedNetwork {
     const packets = [packet];
     const latest = { sentMs: this.#scheduler.nowMs, packets };
     route.latest = latest;
-    const { delayMs, straggleChance, straggleMsMax } = this.weather;
-    const [min, max] = delayMs;
-    const random = this.#random;
-    let takesMs = min + random.fraction() * (max - min) + (this.#slow.get(route.path) ?? 0);
-    if (this.#strikes("straggle", straggleChance)) takesMs += random.fraction() * straggleMsMax;
-    this.#scheduler.after(takesMs, () => {
+    this.#scheduler.after(this.#drawDelayMs(route.path), () => {
       if (route.latest === latest) route.latest = undefined;
       this.#arrive(route, packets.length === 1 ? packet : concatBytes(packets));
     });
+  }
+
+  #drawDelayMs(path: string): number {
+    const { delayMs, straggleChance, straggleMsMax } = this.weather;
+    const [min, max] = delayMs;
+    const random = this.#random;
+    const takesMs = min + random.fraction() * (max - min) + (this.#slow.get(path) ?? 0);
+    return this.#strikes("straggle", straggleChance) ? takesMs + random.fraction() * straggleMsMax : takesMs;
   }
 
   /** As Linux does: packets of any kind and any link, if they are equally long except for a shorter last one. */
@@ -240,7 +266,13 @@ export class SimulatedNetwork {
       return;
     }
     const socket = this.#sockets.get(route.socket);
-    if (socket === undefined || socket.life !== socket.host.life || this.#cut.has(path)) return;
+    if (this.#cut.has(path)) return;
+    if (this.#rejected.has(path)) return this.#refuse(route, "situation:refused-by-firewall");
+    if (socket === undefined || socket.life !== socket.host.life) {
+      if (!route.receiver.isOff && !this.#cut.has(route.back))
+        this.#refuse(route, "situation:refused-for-dead-process");
+      return;
+    }
     if (socket.host.state !== "paused") {
       socket.host.turn(() => socket.handler(datagram, from));
       return;
@@ -251,6 +283,17 @@ export class SimulatedNetwork {
     socket.host.turn(() => {
       socket.waitingBytes -= charge;
       socket.handler(datagram, from);
+    });
+  }
+
+  /** Tells the sender, if it is connected to that address. Like an ICMP error, this may be late or lost. */
+  #refuse({ sender, socket, back }: Route, situation: string): void {
+    const { host, life, connections } = sender;
+    const connection = [...connections].find(({ peer }) => peer === socket);
+    if (connection === undefined || this.#strikes("loss", this.weather.lossChance)) return;
+    this.#trace.count(situation);
+    this.#scheduler.after(this.#drawDelayMs(back), () => {
+      if (host.life === life) host.turn(() => connections.has(connection) && connection.onRefused());
     });
   }
 }

@@ -1,3 +1,4 @@
+import { ELECTION_TIMEOUT_MS, ELECTION_TIMEOUT_MS_MIN } from "../../base/limits.ts";
 import type { NodeOptions } from "../../node/node-deps.ts";
 import { SIZES, type Sizes } from "../../storage/sizes.ts";
 import { CHANGE_KINDS, COMMONNESS } from "../workload/drawn-change.ts";
@@ -21,6 +22,7 @@ export const NETWORK_FAULTS = [
   "one-way", // two sides, one of them is not heard
   "isolate-leader", // the leader is cut off, by itself or with some of the clients
   "strand-leader", // the leader is cut off, but late answers go on reaching it, and clients read there
+  "reject-leader", // a firewall refuses the members' packets to the leader, as if its process were dead
   "bridge", // two sides, and one member that reaches both
   "cut-clients", // each client cannot reach one of the members
   "slow-path", // one direction of one path takes up to two seconds longer
@@ -87,6 +89,7 @@ const ENCRYPTED_CHANCE = 0.4;
 const NEED_TWO: ReadonlySet<Fault> = new Set<Fault>([
   "isolate-leader",
   "strand-leader",
+  "reject-leader",
   "bridge",
   "silent-acceptor",
   "hand-over",
@@ -165,6 +168,8 @@ export interface SwarmPlan {
   readonly faultsForMs: number;
   /** The rates of the members' monotonic clocks, followed by those of the nodes that may join. */
   readonly clockRates: readonly number[];
+  /** The setting `election_timeout` of the same nodes. */
+  readonly electionTimeoutsMs: readonly number[];
   /** Slots of its log that a member keeps for others. */
   readonly tailSlots: number;
   /** The number of slots between a member's snapshots. */
@@ -187,6 +192,12 @@ export function keepingOf({
 /** Faults that make a monotonic clock stand still or leap, so that no lease can rest on it. */
 const CLOCKS_WRONG: readonly Fault[] = ["suspend", "leap"];
 const LEASE_DRIFT_MAX = 0.005;
+/** All members of a seed draw their settings from one of these lists. The shortest setting brings the most elections. */
+const ELECTION_TIMEOUTS_MS = [
+  [ELECTION_TIMEOUT_MS_MIN],
+  [ELECTION_TIMEOUT_MS],
+  [ELECTION_TIMEOUT_MS_MIN, ELECTION_TIMEOUT_MS, 1.5 * ELECTION_TIMEOUT_MS],
+];
 
 /** Draws a world: a random subset of the faults, each at a random rate. */
 export function drawPlan(
@@ -213,7 +224,7 @@ export function drawPlan(
     return rates.map((rate) => (faults.includes("drift") ? rate : 1));
   };
   const rates = drawRates(members);
-  const plan: Omit<SwarmPlan, "joiners" | "clockRates"> = {
+  const plan: Omit<SwarmPlan, "joiners" | "clockRates" | "electionTimeoutsMs"> = {
     members,
     learners,
     isOneHost: random.isLucky(0.5),
@@ -240,7 +251,9 @@ export function drawPlan(
     hasSilences: random.isLucky(SILENCES_CHANCE),
   };
   const joiners = faults.includes("change-members") ? random.below(JOINERS_MAX + 1) : 0;
-  return { ...plan, joiners, clockRates: [...rates, ...drawRates(joiners)] };
+  const clockRates = [...rates, ...drawRates(joiners)];
+  const timeoutsMs = random.pick(ELECTION_TIMEOUTS_MS);
+  return { ...plan, joiners, clockRates, electionTimeoutsMs: clockRates.map(() => random.pick(timeoutsMs)) };
 }
 
 export function isIncident(fault: Fault): fault is Incident {
@@ -276,7 +289,8 @@ function drawFaults(
   }
   // Few worlds have leases, or links that follow a changed address. So each of those worlds gets the fault that tests
   // its feature.
-  if (members > 2 && !CLOCKS_WRONG.some((fault) => drawn.has(fault))) drawn.add("strand-leader");
+  if (members > 2 && !CLOCKS_WRONG.some((fault) => drawn.has(fault)))
+    drawn.add("strand-leader").add("reject-leader");
   if (transport === "encrypted") drawn.add("new-port");
   return FAULTS.filter((fault) => drawn.has(fault));
 }

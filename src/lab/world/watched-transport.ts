@@ -58,6 +58,7 @@ class WatchedTransport implements TransportService {
           handler.onPayload(link, payload);
         },
         onCrowded: (link) => handler.onCrowded?.(link),
+        onRefused: (link) => handler.onRefused?.(link),
         onNudge: () => handler.onNudge?.(),
         onDown: (link, reason, detail) => {
           watcher.onDown?.(link);
@@ -110,6 +111,10 @@ class WatchedTransport implements TransportService {
 
   tickDueMs(): number {
     return this.#transport.tickDueMs();
+  }
+
+  ping(link: LinkId): void {
+    this.#transport.ping(link);
   }
 
   nudge(to: Address): void {

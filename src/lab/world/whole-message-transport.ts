@@ -47,6 +47,8 @@ export class WholeMessageTransport implements TransportService {
   readonly #halfOpen = new Map<number, HalfOpen>();
   /** Replies by the peer that they were for, to be sent again when its hello is repeated. */
   readonly #replies = new Map<string, Uint8Array>();
+  /** The functions that close the sockets of reserved links. */
+  readonly #releases = new Map<LinkId, (() => void) | undefined>();
   readonly #flushable = new Set<WholeMessageLink>();
   #answers: { readonly to: Address; readonly datagram: Uint8Array }[] = [];
   #endings: LinkId[] = [];
@@ -167,6 +169,10 @@ export class WholeMessageTransport implements TransportService {
     this.#isTickDue = false;
   }
 
+  ping(id: LinkId): void {
+    this.#byId.get(id)?.ping();
+  }
+
   /** A ping that belongs to no link. */
   nudge(to: Address): void {
     this.#deps.transmit(to, greeting({ kind: PACKET_KIND.ping, receiver: 0, number: 0, body: EMPTY_BYTES }));
@@ -226,6 +232,7 @@ export class WholeMessageTransport implements TransportService {
       return undefined;
     }
     const link = this.#addLink({ id: this.#newLinkId(), connection }, halfOpen.peer, nowMs);
+    if (halfOpen.isReserved) this.#reserve(link);
     this.#deps.handler.onUp(link.id, halfOpen.hello, from, false);
     // The handler may have closed it at once.
     return this.#byConnection.get(connection);
@@ -268,6 +275,7 @@ export class WholeMessageTransport implements TransportService {
     if (attempt === undefined) return this.#drops.count("reply_unexpected");
     this.#attempts.delete(receiver);
     const link = this.#addLink(attempt, { address: from, connection: number }, nowMs);
+    this.#reserve(link);
     // Proves to the responder that its reply arrived.
     link.ping();
     this.#deps.handler.onUp(link.id, body, from, true);
@@ -287,6 +295,14 @@ export class WholeMessageTransport implements TransportService {
     return link;
   }
 
+  #reserve({ id, peer }: WholeMessageLink): void {
+    const { connectTo, handler } = this.#deps;
+    this.#releases.set(
+      id,
+      connectTo?.(peer.address, () => handler.onRefused?.(id)),
+    );
+  }
+
   #bringDown(link: WholeMessageLink, reason: DownReason): void {
     this.#forget(link);
     link.end();
@@ -295,6 +311,8 @@ export class WholeMessageTransport implements TransportService {
 
   #forget(link: WholeMessageLink): void {
     this.#byId.delete(link.id);
+    this.#releases.get(link.id)?.();
+    this.#releases.delete(link.id);
     this.#byConnection.delete(link.connection);
     this.#replies.delete(replyKey(link.peer));
   }

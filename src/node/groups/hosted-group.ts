@@ -38,7 +38,7 @@ export class HostedGroup {
     this.#activeMs = clock.nowMs();
     this.#currentMs = this.#activeMs;
 
-    const consensus = new Consensus(id, context, options.tail);
+    const consensus = new Consensus(id, context, options);
     const state = new State(id, { storage, crypto, log: consensus }, consensus.view.chosen);
     const head = { applied: slot(0), revision: state.machine.revision, leader: undefined };
     this.group = new Group(context, { consensus, state, time: new BorrowedClock(homeTime, clock), head });

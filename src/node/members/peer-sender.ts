@@ -75,6 +75,12 @@ export class PeerSender {
     this.#context.transport.sendMessage(link, payload, undefined, urgency);
   }
 
+  /** Sends a packet that says nothing. The member's port refuses it if the process is dead. */
+  probe(member: NodeId): void {
+    const link = this.#context.peers.linkTo(member);
+    if (link !== undefined) this.#context.transport.ping(link);
+  }
+
   /** Wakes the group at the other members. */
   sendWake(): void {
     this.sendRest(BALLOT_ZERO, slot(0));

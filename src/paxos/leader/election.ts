@@ -1,19 +1,21 @@
 import { BALLOT_ZERO, type Ballot, NOBODY, type NodeId, nodeOf } from "../../base/ids.ts";
-import { ELECTION_TIMEOUT_MS_MAX, ELECTION_TIMEOUT_MS_MIN } from "../../base/limits.ts";
+import { HEARTBEAT_MS } from "../../base/limits.ts";
 import type { Random } from "../../base/seams.ts";
 import type { Configuration } from "../membership/configuration.ts";
 import type { VoterSet } from "../membership/quorum.ts";
+import { FailureDetector } from "./failure-detector.ts";
 
-/** The time-out doubles with each ballot that failed, at most this many times. */
-const BACK_OFFS_MAX = 2;
+/** A node waits up to this share of the time-out longer. Little is enough, because Paxos has no split votes. */
+const SPREAD = 0.1;
+/** After a failed ballot a node waits this many times as long. */
+const BACK_OFF = 2;
+/** With proof, a node repeats its pre-vote this soon. A voter that has denied it may have the proof by then. */
+const RETRY_MS = HEARTBEAT_MS;
 
-/**
- * A node that is far behind does not stand for this long, so that a better one can win. The time covers the other's
- * longest time-out.
- */
-const GIVE_WAY_MS = (2 ** BACK_OFFS_MAX + 1) * ELECTION_TIMEOUT_MS_MAX;
-/** The better node may be unable to lead. So a node gives way only once in this time, and may lead in between. */
-const GIVE_WAY_EVERY_MS = 10 * GIVE_WAY_MS;
+/** A node that is far behind does not stand for this many time-outs, so that a better one can win after a back-off. */
+const GIVE_WAY_TIMEOUTS = BACK_OFF + 1;
+/** The better node may be unable to lead. So a node gives way only once in this many, and may lead in between. */
+const GIVE_WAY_EVERY_TIMEOUTS = 10 * GIVE_WAY_TIMEOUTS;
 
 interface PreVote {
   readonly ballot: Ballot;
@@ -22,29 +24,33 @@ interface PreVote {
 
 /**
  * Decides when this node should prepare a ballot. This affects liveness only, never safety. A node stands
- * when it has heard no leader for a random time, and a quorum has heard none either (pre-vote). Source:
+ * when its failure detector suspects the leader, and those of a quorum do too (pre-vote). Source:
  * Ongaro 2014, 3.4 (random time-outs), 9.6 (pre-vote).
  */
 export class Election {
   private readonly _configuration: Pick<Configuration, "quorum">;
   private readonly _random: Random;
-  private _timeoutMs = ELECTION_TIMEOUT_MS_MAX;
-  private _deadlineMs = 0;
-  private _backOffs = 0;
   /**
-   * When this node last heard a leader or promised a candidate. Its start counts as well, because the process
-   * before it may have heard a leader.
+   * Watches the leader. It is reset when this node promises a candidate, who then gets one time-out. So does the leader
+   * that the process before this one may have heard.
    */
-  private _heardMs: number;
+  private readonly _detector: FailureDetector;
+  private _waitMs = 0;
+  private _deadlineMs = 0;
+  private _hasFailed = false;
   private _leaderBallot: Ballot = BALLOT_ZERO;
-  private _leaderHeardMs = Number.NEGATIVE_INFINITY;
   private _preVote: PreVote | undefined;
   private _gaveWayMs: number | undefined;
 
-  constructor(configuration: Pick<Configuration, "quorum">, random: Random, nowMs: number) {
+  constructor(
+    configuration: Pick<Configuration, "quorum">,
+    random: Random,
+    timeoutMs: number,
+    nowMs: number,
+  ) {
     this._configuration = configuration;
     this._random = random;
-    this._heardMs = nowMs;
+    this._detector = new FailureDetector(timeoutMs, nowMs);
     this.restart(nowMs);
     // The only voter has no leader to wait for.
     if (configuration.quorum.voters.length === 1) this._deadlineMs = nowMs;
@@ -55,9 +61,15 @@ export class Election {
     return this._leaderBallot;
   }
 
-  /** The leader heard within the shortest time-out, or NOBODY. */
+  /** The last leader heard, or NOBODY if it is suspected. */
   leader(nowMs: number): NodeId {
-    return nowMs - this._leaderHeardMs < ELECTION_TIMEOUT_MS_MIN ? nodeOf(this._leaderBallot) : NOBODY;
+    const leader = nodeOf(this._leaderBallot);
+    return this._detector.trusts(leader, nowMs) ? leader : NOBODY;
+  }
+
+  /** Whether the leader is to be probed now. */
+  takeProbe(nowMs: number): boolean {
+    return this._detector.takeProbe(this.leader(nowMs), nowMs);
   }
 
   isDue(nowMs: number): boolean {
@@ -66,35 +78,47 @@ export class Election {
 
   /** Call when a voter that is far ahead has been heard. True: this node must give up its ballot, if it has one. */
   giveWay(nowMs: number): boolean {
-    if (this._sinceGivingWayMs(nowMs) < GIVE_WAY_EVERY_MS) return false;
+    if (this._timeoutsSinceGivingWay(nowMs) < GIVE_WAY_EVERY_TIMEOUTS) return false;
     this._gaveWayMs = nowMs;
     this._preVote = undefined;
     return true;
   }
 
   isGivingWay(nowMs: number): boolean {
-    return this._sinceGivingWayMs(nowMs) < GIVE_WAY_MS;
+    return this._timeoutsSinceGivingWay(nowMs) < GIVE_WAY_TIMEOUTS;
   }
 
   /** Waits for a whole new time-out from now on, and gives up a pre-vote under way. */
   restart(nowMs: number): void {
-    const spread = ELECTION_TIMEOUT_MS_MAX - ELECTION_TIMEOUT_MS_MIN + 1;
-    this._timeoutMs = (ELECTION_TIMEOUT_MS_MIN + this._random.below(spread)) * 2 ** this._backOffs;
-    this._deadlineMs = nowMs + this._timeoutMs;
+    const { timeoutMs } = this._detector;
+    const spreadMs = this._random.below(Math.ceil(SPREAD * timeoutMs));
+    this._waitMs = (timeoutMs + spreadMs) * (this._hasFailed ? BACK_OFF : 1);
+    this._deadlineMs = nowMs + this._waitMs;
     this._preVote = undefined;
   }
 
   onLeaderHeard(ballot: Ballot, nowMs: number): void {
     this._leaderBallot = ballot;
-    this._leaderHeardMs = nowMs;
-    this._heardMs = nowMs;
-    if (this._backOffs > 0 || this._preVote !== undefined) {
-      this._backOffs = 0;
+    this._detector.onHeard(nodeOf(ballot), nowMs);
+    if (this._hasFailed || this._preVote !== undefined) {
+      this._hasFailed = false;
       this.restart(nowMs);
     } else {
       // This runs for every Accept, so it uses the last random time-out again.
-      this._deadlineMs = nowMs + this._timeoutMs;
+      this._deadlineMs = nowMs + this._waitMs;
     }
+  }
+
+  /** Call when the leader's port has refused a packet. A pre-vote is due at once. */
+  onLeaderRefused(nowMs: number): void {
+    this._detector.onRefused(nodeOf(this._leaderBallot));
+    this._deadlineMs = nowMs;
+  }
+
+  /** Call after a pause of this process, which is no silence of the leader. The grants of a pre-vote are stale by now. */
+  onPause(pauseMs: number): void {
+    this._deadlineMs += pauseMs;
+    this._preVote = undefined;
   }
 
   /**
@@ -102,8 +126,7 @@ export class Election {
    * old leader no longer counts.
    */
   onPromised(nowMs: number): void {
-    this._leaderHeardMs = Number.NEGATIVE_INFINITY;
-    this._heardMs = nowMs;
+    this._detector.reset(nowMs);
     this.restart(nowMs);
   }
 
@@ -113,22 +136,28 @@ export class Election {
   }
 
   onBallotFailed(nowMs: number): void {
-    if (this._backOffs < BACK_OFFS_MAX) this._backOffs++;
+    this._hasFailed = true;
     this.restart(nowMs);
   }
 
   onBallotWon(): void {
-    this._backOffs = 0;
+    this._hasFailed = false;
     this._preVote = undefined;
   }
 
-  /** Whether a leader or a new candidate was heard so lately that no other node should stand. */
-  hasRecentLeader(nowMs: number): boolean {
-    return nowMs - this._heardMs < ELECTION_TIMEOUT_MS_MIN;
+  /**
+   * Whether a leader or a new candidate is trusted, so that `candidate` should not stand. The leader itself may: it asks
+   * only after it has stepped down or restarted.
+   */
+  objectsTo(candidate: NodeId, nowMs: number): boolean {
+    const leader = this.leader(nowMs);
+    if (leader !== NOBODY) return leader !== candidate;
+    return !this._detector.hasWaited(nowMs) && !this._hasProof(nowMs);
   }
 
   startPreVote(ballot: Ballot, self: NodeId, nowMs: number): void {
     this.restart(nowMs);
+    if (this._hasProof(nowMs)) this._deadlineMs = nowMs + RETRY_MS;
     this._preVote = { ballot, grantedBy: this._configuration.quorum.bitOf(self) };
   }
 
@@ -144,7 +173,11 @@ export class Election {
     this._preVote.grantedBy |= this._configuration.quorum.bitOf(voter);
   }
 
-  private _sinceGivingWayMs(nowMs: number): number {
-    return nowMs - (this._gaveWayMs ?? Number.NEGATIVE_INFINITY);
+  private _hasProof(nowMs: number): boolean {
+    return this._detector.hasProof(nodeOf(this._leaderBallot), nowMs);
+  }
+
+  private _timeoutsSinceGivingWay(nowMs: number): number {
+    return (nowMs - (this._gaveWayMs ?? Number.NEGATIVE_INFINITY)) / this._detector.timeoutMs;
   }
 }

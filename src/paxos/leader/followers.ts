@@ -1,23 +1,24 @@
 import type { NodeId, Slot } from "../../base/ids.ts";
-import { ELECTION_TIMEOUT_MS_MIN, HEARTBEAT_MS } from "../../base/limits.ts";
 import type { QuorumSystem, VoterSet } from "../membership/quorum.ts";
 import type { Progress } from "../messages.ts";
+import { FailureDetector } from "./failure-detector.ts";
 
-/** Only a voter heard of within this time is picked as the target of a hand-over. */
-const LATELY_MS = 4 * HEARTBEAT_MS;
-
-/** The progress that the other members, voters or not, have reported to the leader during its ballot. */
+/**
+ * What the other members, voters or not, have reported to the leader during its ballot, and which of them it trusts.
+ * Source: Ongaro 2014, 6.2 (check-quorum).
+ */
 export class Followers {
   private readonly _self: NodeId;
   private readonly _progress = new Map<NodeId, Progress>();
-  private readonly _heardMs = new Map<NodeId, number>();
+  private readonly _detector: FailureDetector;
 
-  constructor(self: NodeId) {
+  constructor(self: NodeId, timeoutMs: number, nowMs: number) {
     this._self = self;
+    this._detector = new FailureDetector(timeoutMs, nowMs);
   }
 
   note(from: NodeId, progress: Progress, nowMs: number): void {
-    this._heardMs.set(from, nowMs);
+    this._detector.onHeard(from, nowMs);
     const known = this._progress.get(from);
     // Acknowledgements may overtake each other, but a member's watermarks only rise.
     if (known !== undefined && known.learned > progress.learned) return;
@@ -25,9 +26,19 @@ export class Followers {
     this._progress.set(from, isOlder ? { ...progress, epoch: known.epoch } : progress);
   }
 
-  /** Call after a pause of this process, so that earlier messages no longer count. */
-  forgetHeard(): void {
-    this._heardMs.clear();
+  /** Call after a pause of this process: nothing heard before it counts. The voters get one time-out to answer again. */
+  onPause(nowMs: number): void {
+    this._detector.reset(nowMs);
+  }
+
+  /** Whether this leader trusts a quorum. Only then may it serve. */
+  hasQuorum(quorum: QuorumSystem, nowMs: number): boolean {
+    return quorum.isQuorum(this._votersWhere(quorum, (voter) => this._detector.trusts(voter, nowMs)));
+  }
+
+  /** Whether this leader has heard no quorum for a whole time-out. */
+  hasLostQuorum(quorum: QuorumSystem, nowMs: number): boolean {
+    return this._detector.hasWaited(nowMs) && !this.hasQuorum(quorum, nowMs);
   }
 
   /** 0 until the node was heard of. */
@@ -48,9 +59,9 @@ export class Followers {
     return lowest;
   }
 
-  /** The voters that have answered within one time-out, and this leader. */
+  /** The voters that have answered lately, and this leader. */
   answered(quorum: QuorumSystem, nowMs: number): VoterSet {
-    return this._votersWhere(quorum, (voter) => this._agoMs(voter, nowMs) < ELECTION_TIMEOUT_MS_MIN);
+    return this._votersWhere(quorum, (voter) => this._detector.isResponsive(voter, nowMs));
   }
 
   /**
@@ -71,16 +82,12 @@ export class Followers {
     let bestLearned = -1;
     for (const voter of voters) {
       const learned = this._progress.get(voter)?.learned ?? -1;
-      const isHeard = this._agoMs(voter, nowMs) < LATELY_MS;
+      const isHeard = this._detector.isResponsive(voter, nowMs);
       if (voter === this._self || !isHeard || learned <= bestLearned) continue;
       best = voter;
       bestLearned = learned;
     }
     return best;
-  }
-
-  private _agoMs(node: NodeId, nowMs: number): number {
-    return nowMs - (this._heardMs.get(node) ?? Number.NEGATIVE_INFINITY);
   }
 
   private _votersWhere(quorum: QuorumSystem, holds: (voter: NodeId) => boolean, own = true): VoterSet {

@@ -1,10 +1,11 @@
 import { BALLOT_ZERO, type Ballot, NOBODY, type NodeId, type Slot, slot } from "../../base/ids.ts";
-import { ELECTION_TIMEOUT_MS_MAX, ELECTION_TIMEOUT_MS_MIN } from "../../base/limits.ts";
 
 /** The target has this long to catch up. The group takes no writes meanwhile. */
-const DRAIN_MS = ELECTION_TIMEOUT_MS_MAX;
+const DRAIN_MS = 600;
 /** Once it was asked to stand, the target has this long to depose its predecessor. */
-const TAKE_OVER_MS = 2 * ELECTION_TIMEOUT_MS_MIN;
+const TAKE_OVER_MS = 600;
+/** A hand-over has succeeded or failed after this long. */
+export const HAND_OVER_MS_MAX = DRAIN_MS + TAKE_OVER_MS;
 const RESEND_MS = 200;
 
 type HandOverState =

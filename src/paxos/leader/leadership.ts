@@ -26,6 +26,7 @@ export interface LeadershipDeps extends PhaseTwoDeps {
   readonly grants: LeaseGrants;
   readonly configuration: Configuration;
   readonly codec: MembershipCodec;
+  readonly electionTimeoutMs: number;
 }
 
 /** The facts with which a leader begins. */
@@ -67,9 +68,9 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     this._deps = deps;
     this._nowMs = nowMs;
     this._phaseTwo = new PhaseTwo(ballot, deps, recovered, nowMs);
-    this._heartbeats = new Heartbeats(deps.self, deps.quorum, { nowMs, lastRound });
+    this._heartbeats = new Heartbeats(deps.self, deps.quorum, lastRound);
     this._entriesLearned = deps.configuration.entriesLearned;
-    this._followers = new Followers(deps.self);
+    this._followers = new Followers(deps.self, deps.electionTimeoutMs, nowMs);
     this._change = new MembershipChange({ ...deps, followers: this._followers });
     this._reads = new ReadIndex(deps.self, deps.outbox);
     this._lease = new LeaderLease(deps.self, deps.quorum);
@@ -84,7 +85,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
    * Whether an entry of this ballot is chosen, and a quorum was heard of within one time-out before `nowMs`.
    */
   isServingAt(nowMs: number): boolean {
-    return this._phaseTwo.isSettled && this._heartbeats.isFresh(nowMs);
+    return this._phaseTwo.isSettled && this._followers.hasQuorum(this._deps.quorum, nowMs);
   }
 
   /**
@@ -136,7 +137,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   }
 
   canPropose(bytes: number): boolean {
-    return this._heartbeats.isFresh(this._nowMs) && this.isOpen(bytes);
+    return this._followers.hasQuorum(this._deps.quorum, this._nowMs) && this.isOpen(bytes);
   }
 
   /**
@@ -169,7 +170,6 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   onAccepted(from: NodeId, slots: readonly Slot[], progress: Progress): void {
     this._followers.note(from, progress, this._nowMs);
     if (!this._deps.quorum.isVoter(from)) return;
-    this._heartbeats.onHeard(from, this._nowMs);
     this._phaseTwo.onAccepted(from, slots);
     this._compareDisks(from, progress);
   }
@@ -177,7 +177,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   onHeartbeatAck(from: NodeId, { round, granted, progress }: HeartbeatAckMessage): void {
     this._followers.note(from, progress, this._nowMs);
     if (!this._deps.quorum.isVoter(from)) return;
-    this._heartbeats.onAck(from, round, this._nowMs);
+    this._heartbeats.onAck(from, round);
     if (granted) this._lease.onGranted(from, round);
     this._compareDisks(from, progress);
   }
@@ -201,15 +201,14 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   }
 
   onPause(): void {
-    this._followers.forgetHeard();
-    this._heartbeats.forgetHeard(this._nowMs);
+    this._followers.onPause(this._nowMs);
   }
 
   /** True when this leader has to step down, because it has heard of no quorum for too long. */
   onTick(): boolean {
-    if (this._heartbeats.isAbandoned(this._nowMs)) return true;
+    if (this._followers.hasLostQuorum(this._deps.quorum, this._nowMs)) return true;
     this._phaseTwo.resend(this._nowMs);
-    this._reads.expire(this._nowMs);
+    this._reads.expire(this._nowMs - this._deps.electionTimeoutMs);
     this._repair.onTick(this._nowMs);
     if (this._nowMs - this._beatMs >= HEARTBEAT_MS) this.startRound();
     return false;

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../base/ids.ts";
-import { ELECTION_TIMEOUT_MS_MAX, IN_FLIGHT_SLOTS_MAX } from "../../base/limits.ts";
+import { IN_FLIGHT_SLOTS_MAX } from "../../base/limits.ts";
 import type { Log } from "../log/log.ts";
 import type { ChangeRefusal } from "../membership/change-refusal.ts";
 import type { Configuration } from "../membership/configuration.ts";
@@ -11,7 +11,7 @@ import type { Outbox } from "../outbox.ts";
 import type { Followers } from "./followers.ts";
 
 /** A change is given up when it cannot be proposed within this time, because new writes wait for it. */
-const DRAIN_MS = ELECTION_TIMEOUT_MS_MAX;
+const DRAIN_MS = 600;
 
 type ChangeState =
   | { readonly kind: "none" }

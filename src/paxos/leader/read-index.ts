@@ -1,6 +1,5 @@
 import { assert } from "../../base/assert.ts";
 import type { NodeId, Slot } from "../../base/ids.ts";
-import { ELECTION_TIMEOUT_MS_MAX } from "../../base/limits.ts";
 import type { Outbox } from "../outbox.ts";
 
 /**
@@ -71,9 +70,9 @@ export class ReadIndex {
     }
   }
 
-  /** Refuses reads that have waited for longer than an election takes. */
-  expire(nowMs: number): void {
-    const isLate = (reader: Reader) => nowMs - reader.arrivedMs > ELECTION_TIMEOUT_MS_MAX;
+  /** Refuses reads that arrived before this time. */
+  expire(beforeMs: number): void {
+    const isLate = (reader: Reader) => reader.arrivedMs < beforeMs;
     if (this._current?.readers.some(isLate)) {
       const { round, index, readers } = this._current;
       for (const reader of readers.filter(isLate)) this._answer(reader, undefined);

@@ -18,13 +18,15 @@ interface Question {
  */
 export class RemoteRead {
   private readonly _outbox: Outbox;
+  private readonly _attemptMs: number;
   private _nextId: number;
   private _waiting: number[] = [];
   private _question: Question | undefined;
 
   /** `firstId` is random, so that a late answer to an earlier process of this node matches no request. */
-  constructor(outbox: Outbox, firstId: number) {
+  constructor(outbox: Outbox, firstId: number, electionTimeoutMs: number) {
     this._outbox = outbox;
+    this._attemptMs = Math.max(ELECTION_TIMEOUT_MS_MIN, electionTimeoutMs / ATTEMPTS_MAX);
     this._nextId = firstId;
   }
 
@@ -47,7 +49,8 @@ export class RemoteRead {
 
   onTick(leader: NodeId, nowMs: number): void {
     const question = this._question;
-    if (question === undefined || nowMs - question.sentMs < ELECTION_TIMEOUT_MS_MIN) return;
+    if (question === undefined) return;
+    if (question.leader === leader && nowMs - question.sentMs < this._attemptMs) return;
     this._question = undefined;
     if (question.attempt >= ATTEMPTS_MAX || leader === NOBODY) {
       for (const id of question.readers) this._outbox.answerRead({ id, index: undefined });

@@ -1,7 +1,5 @@
-import { ELECTION_TIMEOUT_MS_MIN } from "../../base/limits.ts";
-
 /** When a leader's own write is older than this, its disk will soon hold up the whole group. */
-export const SLOW_WRITE_MS = ELECTION_TIMEOUT_MS_MIN / 4;
+export const SLOW_WRITE_MS = 75;
 /**
  * The least time between a hand-over and the next one for a slow disk. Otherwise leadership would go round in
  * circles where all disks are slow.

@@ -69,7 +69,7 @@ t.test("a node that is only to answer some day is probed rarely, and missed all 
   client.close();
 });
 
-t.test("a leader that falls silent and stays the leader gets more time, for ten seconds", async (t) => {
+t.test("a silent leader keeps its link for a second", async (t) => {
   const world = new World();
   const node = new FakeNode(world, "n1", 7401);
   world.leader = node;
@@ -91,9 +91,7 @@ t.test("a leader that falls silent and stays the leader gets more time, for ten 
     if (datagram[PACKET_OFFSET.type] === PACKET_TYPE.hello) handshakes.add(datagram.join());
     receive?.(datagram, from);
   });
-  t.same([await linksFor(550), await linksFor(550)], [2, 1]);
-  await world.run(10_000);
-  t.equal(await linksFor(550), 2);
+  t.same([await linksFor(900), await linksFor(1200)], [1, 2]);
   client.close();
 });
 
@@ -113,7 +111,7 @@ t.test("leaders that fail in turns are each given up as quickly as the first", a
     outagesMs.push(world.nowMs() - startMs);
     failing.isFrozen = false;
   }
-  t.ok(Math.max(...outagesMs) < 600, outagesMs.join());
+  t.ok(Math.max(...outagesMs) < 1200, outagesMs.join());
   client.close();
 });
 

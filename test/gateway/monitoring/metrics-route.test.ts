@@ -71,7 +71,7 @@ t.test("a figure that only rises is a counter, and ends in _total; times are sec
 });
 
 t.test("events are counted from zero on", async (t) => {
-  const events: Readonly<Record<Notice["kind"], number>> = {
+  const events: Readonly<Record<Exclude<Notice["kind"], "probe">, number>> = {
     alarm: 0,
     "became-candidate": 0,
     "became-leader": 0,

@@ -51,6 +51,7 @@ class End {
       sendMessage: () => true,
       isOnItsWay: () => false,
       withdraw: nothing,
+      ping: nothing,
       nudge: nothing,
       expectDelay: nothing,
       measure: nothing,

@@ -63,6 +63,7 @@ function harness(records: readonly PeerRecord[] = []) {
     sendMessage: () => true,
     isOnItsWay: () => false,
     withdraw: () => undefined,
+    ping: () => undefined,
     nudge: () => undefined,
     expectDelay: () => undefined,
     measure: () => undefined,

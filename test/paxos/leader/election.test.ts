@@ -1,17 +1,21 @@
 import t from "tap";
 import { BALLOT_ZERO, NOBODY } from "../../../src/base/ids.ts";
-import {
-  CANDIDATE_LAG_SLOTS_MAX,
-  ELECTION_TIMEOUT_MS_MAX,
-  ELECTION_TIMEOUT_MS_MIN,
-} from "../../../src/base/limits.ts";
+import { CANDIDATE_LAG_SLOTS_MAX, ELECTION_TIMEOUT_MS_MIN } from "../../../src/base/limits.ts";
+import type { Effects } from "../../../src/paxos/effects.ts";
 import { Election } from "../../../src/paxos/leader/election.ts";
 import { QuorumSystem } from "../../../src/paxos/membership/quorum.ts";
 import type { HeartbeatMessage, PreVoteMessage } from "../../../src/paxos/messages.ts";
 import { Bench, b, membershipOf, messagesOf, n, SeededRandom, s } from "../fixtures.ts";
 
+const WAIT_MS_MAX = 1.1 * ELECTION_TIMEOUT_MS_MIN;
+
 function election(count = 3, seed = 1): Election {
-  return new Election({ quorum: new QuorumSystem(membershipOf(count)) }, new SeededRandom(seed), 0);
+  return new Election(
+    { quorum: new QuorumSystem(membershipOf(count)) },
+    new SeededRandom(seed),
+    ELECTION_TIMEOUT_MS_MIN,
+    0,
+  );
 }
 
 const HEARTBEAT: HeartbeatMessage = {
@@ -38,17 +42,17 @@ t.test("time-outs lie in the given range and differ", async (t) => {
     return nowMs;
   });
   t.ok(Math.min(...due) >= ELECTION_TIMEOUT_MS_MIN);
-  t.ok(Math.max(...due) <= ELECTION_TIMEOUT_MS_MAX);
-  t.ok(new Set(due).size > 30);
+  t.ok(Math.max(...due) <= WAIT_MS_MAX);
+  t.ok(new Set(due).size > 20);
 });
 
 t.test("failed ballots back off, a leader heard ends that", async (t) => {
   const one = election();
   for (let count = 0; count < 5; count++) one.onBallotFailed(0);
-  t.equal(one.isDue(4 * ELECTION_TIMEOUT_MS_MIN - 1), false);
-  t.equal(one.isDue(4 * ELECTION_TIMEOUT_MS_MAX), true);
+  t.equal(one.isDue(2 * ELECTION_TIMEOUT_MS_MIN - 1), false);
+  t.equal(one.isDue(2 * WAIT_MS_MAX), true);
   one.onLeaderHeard(b(1, 2), 0);
-  t.equal(one.isDue(ELECTION_TIMEOUT_MS_MAX), true);
+  t.equal(one.isDue(WAIT_MS_MAX), true);
 });
 
 t.test("the only voter does not wait", async (t) => {
@@ -57,7 +61,7 @@ t.test("the only voter does not wait", async (t) => {
   t.ok(effects.some(({ notices }) => notices.some(({ kind }) => kind === "became-candidate")));
 });
 
-t.test("a leader is named for the shortest time-out, and not after a promise to another", async (t) => {
+t.test("a leader is named for one time-out, and not after a promise to another", async (t) => {
   const one = election();
   one.onLeaderHeard(b(1, 2), 100);
   t.equal(one.leader(100 + ELECTION_TIMEOUT_MS_MIN - 1), n(2));
@@ -119,21 +123,63 @@ t.test(
     } as const;
     bench.receive(3, refusal);
     t.equal(bench.replica.view(bench.nowMs).role, "follower");
-    t.same(preVotes(4 * ELECTION_TIMEOUT_MS_MAX), [], "the other one has time to stand");
-    const again = preVotes(2 * ELECTION_TIMEOUT_MS_MAX).at(-1)?.ballot ?? BALLOT_ZERO;
+    t.same(preVotes(2 * WAIT_MS_MAX), [], "the other one has time to stand");
+    const again = preVotes(WAIT_MS_MAX).at(-1)?.ballot ?? BALLOT_ZERO;
     bench.receive(3, { ...refusal, ballot: again });
     bench.receive(2, { ...refusal, ballot: again, granted: true, learned: s(1) });
     t.equal(bench.replica.view(bench.nowMs).role, "candidate", "it has not, so this node does");
   },
 );
 
-t.test("the time-out restarts after a pause", async (t) => {
+t.test("a pause of this process is no silence of the leader", async (t) => {
   const bench = new Bench();
-  bench.run(200);
+  bench.run(100);
   bench.nowMs += 5000;
   t.equal(bench.step({ kind: "tick" }).messages.length, 0);
   t.equal(
     messagesOf(bench.run(700).find(({ messages }) => messages.length > 0) as never, "pre-vote").length,
     1,
   );
+});
+
+/** A follower of n2. */
+function following(): Bench {
+  const bench = new Bench();
+  bench.receive(2, HEARTBEAT);
+  return bench;
+}
+
+const probesOf = ({ notices }: Effects) => notices.filter(({ kind }) => kind === "probe");
+const grants = (effects: Effects) => messagesOf(effects, "pre-vote-reply")[0]?.granted;
+
+t.test("a refusal of the leader's port starts a pre-vote at once, and nothing else", async (t) => {
+  const bench = following();
+  t.same(bench.step({ kind: "refused", member: n(3) }).messages, [], "n3 does not lead");
+  const effects = bench.step({ kind: "refused", member: n(2) });
+  t.same([effects.messages.map(({ message }) => message.kind), effects.writes], [["pre-vote"], []]);
+  t.equal(bench.run(60).flatMap((later) => messagesOf(later, "pre-vote")).length, 1, "it is repeated soon");
+  bench.receive(2, HEARTBEAT);
+  t.equal(bench.replica.view(bench.nowMs).leader, n(2), "the next heartbeat ends the suspicion");
+  t.same(
+    bench.run(200).flatMap((later) => messagesOf(later, "pre-vote")),
+    [],
+  );
+});
+
+t.test("a voter that is asked probes the leader, and grants only on its own proof", async (t) => {
+  const bench = following();
+  const asked = bench.receive(3, preVote());
+  t.same([grants(asked), probesOf(asked)], [false, [{ kind: "probe", leader: n(2) }]]);
+  bench.step({ kind: "refused", member: n(2) });
+  t.equal(grants(bench.receive(3, preVote())), true);
+});
+
+t.test("a follower probes once when a heartbeat is overdue", async (t) => {
+  const bench = following();
+  t.same(bench.run(60).flatMap(probesOf), []);
+  t.equal(bench.run(200).flatMap(probesOf).length, 1);
+});
+
+t.test("a leader that asks for a pre-vote has stopped leading, so it need not wait", async (t) => {
+  t.equal(grants(following().receive(2, { ...preVote(), ballot: b(5, 2) })), true);
 });

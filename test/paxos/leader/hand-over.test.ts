@@ -1,6 +1,5 @@
 import t from "tap";
 import { BALLOT_ZERO } from "../../../src/base/ids.ts";
-import { ELECTION_TIMEOUT_MS_MAX, ELECTION_TIMEOUT_MS_MIN } from "../../../src/base/limits.ts";
 import { HandOver, TakeOver } from "../../../src/paxos/leader/hand-over.ts";
 import { Bench, b, messagesOf, n, s } from "../fixtures.ts";
 
@@ -19,7 +18,7 @@ t.test("the hand-over is sent once the target is ready, and repeated until it ac
 t.test("a hand-over to a target that does not catch up is abandoned", async (t) => {
   const handOver = new HandOver();
   handOver.begin(n(2), 0);
-  handOver.advance(false, ELECTION_TIMEOUT_MS_MAX);
+  handOver.advance(false, 600);
   t.equal(handOver.isUnderWay, false);
 });
 
@@ -27,7 +26,7 @@ t.test("once it was sent only a new round ends it", async (t) => {
   const handOver = new HandOver();
   handOver.begin(n(2), 0);
   handOver.advance(true, 0);
-  t.equal(handOver.advance(false, 2 * ELECTION_TIMEOUT_MS_MIN), "prepare-again");
+  t.equal(handOver.advance(false, 600), "prepare-again");
 });
 
 t.test(
@@ -42,10 +41,7 @@ t.test(
     t.equal(patient.take({ learned: s(4), promised: b(3, 2) }, 10, anyway), undefined);
     t.equal(patient.take({ learned: s(5), promised: b(3, 2) }, 20, anyway), b(3, 2));
     t.equal(patient.take({ learned: s(5), promised: b(3, 2) }, 30, anyway), undefined, "once");
-    t.equal(
-      call().take({ learned: s(5), promised: b(3, 2) }, 2 * ELECTION_TIMEOUT_MS_MIN, anyway),
-      undefined,
-    );
+    t.equal(call().take({ learned: s(5), promised: b(3, 2) }, 600, anyway), undefined);
     t.equal(call().take({ learned: s(5), promised: b(4, 3) }, 10, anyway), undefined);
   },
 );

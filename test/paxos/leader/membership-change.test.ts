@@ -1,10 +1,6 @@
 import t from "tap";
 import { BALLOT_ZERO } from "../../../src/base/ids.ts";
-import {
-  ELECTION_TIMEOUT_MS_MAX,
-  ELECTION_TIMEOUT_MS_MIN,
-  IN_FLIGHT_SLOTS_MAX,
-} from "../../../src/base/limits.ts";
+import { ELECTION_TIMEOUT_MS_MIN, IN_FLIGHT_SLOTS_MAX } from "../../../src/base/limits.ts";
 import type { Effects } from "../../../src/paxos/effects.ts";
 import type { LogEntry } from "../../../src/paxos/log/log-reader.ts";
 import type { Membership } from "../../../src/paxos/membership/membership.ts";
@@ -92,7 +88,7 @@ t.test("a change that cannot start in time is abandoned, and writes resume", asy
   leading.settleDisk(leading.step({ kind: "propose", bytes: batch("x").bytes }));
   leading.change(TWO);
   const notices: unknown[] = [];
-  for (let ms = 0; ms < ELECTION_TIMEOUT_MS_MAX; ms += 50) {
+  for (let ms = 0; ms < 600; ms += 50) {
     for (const effects of leading.run(50)) notices.push(...leading.settleDisk(effects).notices);
     leading.ack(2, 2);
   }
@@ -265,7 +261,7 @@ t.test("a leader that finds its own removal sees it chosen, hands over and is si
   t.same(preparesOf(chosen), []);
   t.equal(bench.replica.view(bench.nowMs).role, "follower");
   bench.durable(chosen.writeSequence);
-  const later = bench.run(5 * ELECTION_TIMEOUT_MS_MAX);
+  const later = bench.run(10 * ELECTION_TIMEOUT_MS_MIN);
   t.same(
     later.flatMap((effects) => messagesOf(effects, "pre-vote")),
     [],
@@ -322,7 +318,7 @@ t.test("an acceptor answers any Prepare and Accept of its cluster, member or not
 
 t.test("a non-voter does not stand, and is refused as a candidate unless it knows more", async (t) => {
   const stranger = new Bench({ self: 4 });
-  const silent = stranger.run(5 * ELECTION_TIMEOUT_MS_MAX);
+  const silent = stranger.run(10 * ELECTION_TIMEOUT_MS_MIN);
   t.same(
     silent.flatMap((effects) => messagesOf(effects, "pre-vote")),
     [],
@@ -345,7 +341,7 @@ t.test("the membership of the log's end is in force after a start", async (t) =>
     recovered: { promised: b(2, 1), acceptedMax: b(2, 1), learned: s(5), end: s(6), accepted, membership },
   });
   t.match(bench.replica.view(bench.nowMs), { epoch: 2, settled: 1 }, "not the entry that is only accepted");
-  const preVotes = bench.run(2 * ELECTION_TIMEOUT_MS_MAX).flatMap(({ messages }) => messages);
+  const preVotes = bench.run(4 * ELECTION_TIMEOUT_MS_MIN).flatMap(({ messages }) => messages);
   t.same(preVotes.filter(({ message }) => message.kind === "pre-vote").at(0)?.to, [2]);
 });
 

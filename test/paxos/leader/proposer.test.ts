@@ -64,7 +64,7 @@ t.test("a value in flight survives a new round as the same object", async (t) =>
 t.test(
   "a Prepare without answer is repeated to the silent, but only once the own promise is on disk",
   async (t) => {
-    const bench = new Bench();
+    const bench = new Bench({ electionTimeoutMs: 600 });
     bench.run(700, ({ messages }) => messages.length > 0);
     const { writeSequence } = bench.receive(2, GRANTED);
     t.same(

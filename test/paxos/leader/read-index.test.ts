@@ -1,5 +1,4 @@
 import t from "tap";
-import { ELECTION_TIMEOUT_MS_MAX } from "../../../src/base/limits.ts";
 import { type LeaderPosition, ReadIndex } from "../../../src/paxos/leader/read-index.ts";
 import { Outbox } from "../../../src/paxos/outbox.ts";
 import { n, s } from "../fixtures.ts";
@@ -65,10 +64,10 @@ t.test("a read waits until the leader serves, and is refused when that takes too
   position.isServing = false;
   reads.ask(n(1), 1, 0);
   reads.settle(position);
-  reads.expire(ELECTION_TIMEOUT_MS_MAX);
+  reads.expire(0);
   t.equal(position.round, 0);
   t.same(outbox.take().reads, []);
-  reads.expire(ELECTION_TIMEOUT_MS_MAX + 1);
+  reads.expire(1);
   t.same(outbox.take().reads, [{ id: 1, index: undefined }]);
 });
 

@@ -11,7 +11,7 @@ function idOf(effects: Effects): number {
 
 t.test("one question serves what had arrived; later reads share the next", async (t) => {
   const outbox = new Outbox();
-  const reads = new RemoteRead(outbox, 100);
+  const reads = new RemoteRead(outbox, 100, 900);
   reads.ask(1, n(2), 0);
   t.equal(idOf(outbox.take()), 100);
   reads.ask(2, n(2), 1);
@@ -30,7 +30,7 @@ t.test("one question serves what had arrived; later reads share the next", async
 
 t.test("a missing leader or a refusal gives an answer without an index", async (t) => {
   const outbox = new Outbox();
-  const reads = new RemoteRead(outbox, 0);
+  const reads = new RemoteRead(outbox, 0, 900);
   reads.ask(1, NOBODY, 0);
   t.same(outbox.take().reads, [{ id: 1, index: undefined }]);
   reads.ask(2, n(3), 0);
@@ -41,7 +41,7 @@ t.test("a missing leader or a refusal gives an answer without an index", async (
 
 t.test("a retry is a new question, and the old answer is ignored", async (t) => {
   const outbox = new Outbox();
-  const reads = new RemoteRead(outbox, 0);
+  const reads = new RemoteRead(outbox, 0, 900);
   reads.ask(1, n(2), 0);
   outbox.take();
   reads.onTick(n(3), 300);

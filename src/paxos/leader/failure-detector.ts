@@ -1,0 +1,87 @@
+/**
+ * The failure detector. It is quick on proof, and patient on silence. A follower watches its leader with it, and a
+ * leader its followers.
+ *
+ * - *Proof.* The machine of a dead process refuses the packets for its port. Such a member is suspected at once. Only a
+ *   packet can be refused, so a follower probes a leader whose heartbeat is overdue.
+ * - *Silence.* A frozen process, a dead machine and a cut look the same as a busy member. So a silent member is
+ *   suspected only after the node's `election_timeout`.
+ *
+ * A suspicion may be wrong: a firewall can refuse for a live member, and members may differ in their time-outs. The next
+ * message of the member ends it. So it only starts or grants a pre-vote, or makes a leader step down. Promises, leases
+ * and reads never rely on it. Source: Chandra and Toueg 1996, "Unreliable failure detectors for reliable distributed
+ * systems".
+ */
+import type { NodeId } from "../../base/ids.ts";
+import { HEARTBEAT_MS, TICK_MS } from "../../base/limits.ts";
+
+/** A heartbeat is overdue after this long. The margin is for the ticks of the leader. */
+const OVERDUE_MS = HEARTBEAT_MS + 2 * TICK_MS;
+/** Only a member that was heard within this time is given a new task. That needs more than a lack of suspicion. */
+export const RESPONSIVE_MS = 6 * HEARTBEAT_MS;
+
+interface Contact {
+  heardMs: number;
+  /** What has happened since. */
+  state: "heard" | "probed" | "refused";
+}
+
+export class FailureDetector {
+  readonly timeoutMs: number;
+  private readonly _contacts = new Map<NodeId, Contact>();
+  private _sinceMs: number;
+
+  constructor(timeoutMs: number, nowMs: number) {
+    this.timeoutMs = timeoutMs;
+    this._sinceMs = nowMs;
+  }
+
+  onHeard(member: NodeId, nowMs: number): void {
+    const contact = this._contacts.get(member);
+    if (contact === undefined) this._contacts.set(member, { heardMs: nowMs, state: "heard" });
+    else {
+      contact.heardMs = nowMs;
+      contact.state = "heard";
+    }
+  }
+
+  onRefused(member: NodeId): void {
+    const contact = this._contacts.get(member);
+    if (contact !== undefined) contact.state = "refused";
+  }
+
+  /** Forgets all that was heard, and watches anew. */
+  reset(nowMs: number): void {
+    this._contacts.clear();
+    this._sinceMs = nowMs;
+  }
+
+  /** Whether it has watched for a whole time-out. Until then, a member that it has not heard may well be alive. */
+  hasWaited(nowMs: number): boolean {
+    return nowMs - this._sinceMs >= this.timeoutMs;
+  }
+
+  /** Whether the member was heard, and is not suspected. */
+  trusts(member: NodeId, nowMs: number): boolean {
+    const contact = this._contacts.get(member);
+    return contact !== undefined && contact.state !== "refused" && nowMs - contact.heardMs < this.timeoutMs;
+  }
+
+  /** Whether the member is suspected on proof, and its silence alone would not be enough yet. */
+  hasProof(member: NodeId, nowMs: number): boolean {
+    const contact = this._contacts.get(member);
+    return contact?.state === "refused" && nowMs - contact.heardMs < this.timeoutMs;
+  }
+
+  isResponsive(member: NodeId, nowMs: number): boolean {
+    return nowMs - (this._contacts.get(member)?.heardMs ?? Number.NEGATIVE_INFINITY) < RESPONSIVE_MS;
+  }
+
+  /** True once in each silence, when it is time to probe the member. The transport repeats a probe that is lost. */
+  takeProbe(member: NodeId, nowMs: number): boolean {
+    const contact = this._contacts.get(member);
+    if (contact?.state !== "heard" || nowMs - contact.heardMs < OVERDUE_MS) return false;
+    contact.state = "probed";
+    return true;
+  }
+}
