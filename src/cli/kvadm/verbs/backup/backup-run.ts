@@ -8,9 +8,12 @@ import {
   type Round,
   Rounds,
 } from "../../../../backup/run/rounds.ts";
+import { shrinkTo } from "../../../../backup/run/size-limit.ts";
 import { KvdError } from "../../../../base/errors.ts";
 import { EXIT_CODES } from "../../../../base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../../base/program-error.ts";
+import { sizeBytes } from "../../../../base/size.ts";
+import { diskSpace } from "../../../../io/disk-space.ts";
 import { SystemClock } from "../../../../io/system-clock.ts";
 import { pause } from "../../../../io/system-timers.ts";
 import { formatBytes } from "../../../../monitor/status-table.ts";
@@ -22,6 +25,7 @@ import type { Result } from "../../../shared/program/result.ts";
 import { withSource } from "./snapshot-save.ts";
 
 const TEN_YEARS = { msMax: 3650 * 24 * 3_600_000 };
+const MEASURE_EVERY_MS = 5 * 60_000;
 const PERIODS_MAX = 10_000;
 
 export const runBackup: Command = {
@@ -38,6 +42,11 @@ export const runBackup: Command = {
       describe: "keep every moment for this long; the directory remembers each --keep option [3d]",
     },
     "keep-daily": { type: "string", describe: "keep a full copy of each of the last so many days [7]" },
+    "keep-size": {
+      type: "string",
+      describe:
+        "remove the oldest folders while the backup is larger: a size, or a share of its disk such as 20%",
+    },
     "keep-weekly": { type: "string", describe: "keep a full copy of each of the last so many weeks [4]" },
   },
   examples: [
@@ -55,6 +64,7 @@ async function backUp(run: Run): Promise<Result> {
   if (args.has("every") && !args.flag("follow")) throw usageError("--every requires --follow");
   const everyMs = parseDuration(args.optionalText("every") ?? "3s", "--every");
   const settings = await settingsOf(run);
+  const limit = sizeLimitOf(run);
   const writer = await BackupWriter.open(path, SYSTEM_BACKUP_DISK);
   try {
     warnOfOtherOwner(run, path);
@@ -64,10 +74,11 @@ async function backUp(run: Run): Promise<Result> {
         const shown = args.flag("follow") ? { ...job, onProgress: () => undefined } : job;
         const context = { ...source, job: shown, clock: new SystemClock(), writer, settings };
         const rounds = new Rounds(context);
-        const first = resultOf(path, await rounds.next());
+        const next = limit === undefined ? () => rounds.next() : limited(rounds, context, limit);
+        const first = resultOf(path, await next());
         if (!args.flag("follow")) return first;
         printResult(run, first);
-        return follow(run, rounds, everyMs, context);
+        return follow(run, next, everyMs, context);
       }),
     );
   } finally {
@@ -99,17 +110,49 @@ async function settingsOf({ args }: Run): Promise<BackupSettings> {
   };
 }
 
+/** The bytes of `--keep-size`, given those of the disk. */
+type SizeLimit = (diskBytes: number) => number;
+
+function sizeLimitOf({ args }: Run): SizeLimit | undefined {
+  const text = args.optionalText("keep-size");
+  if (text === undefined) return undefined;
+  const [percent, bytes] = [Number(/^(\d+(?:\.\d+)?) ?%$/.exec(text)?.[1]), sizeBytes(text)];
+  if (percent > 0 && percent <= 100) return (diskBytes) => (diskBytes * percent) / 100;
+  if (bytes) return () => bytes;
+  throw usageError(`--keep-size: '${text}' is neither a size such as 10GiB, nor a share from 1% to 100%`);
+}
+
+/** Rounds that keep the limit after each full copy, and now and then between them. */
+function limited(
+  rounds: Rounds,
+  { writer, job, clock }: BackupContext,
+  limit: SizeLimit,
+): () => Promise<Round> {
+  let dueMs = Number.NEGATIVE_INFINITY;
+  return async () => {
+    const round = await rounds.next();
+    if (round.full === undefined && clock.nowMs() < dueMs) return round;
+    dueMs = clock.nowMs() + MEASURE_EVERY_MS;
+    const bytesMax = limit(diskSpace(writer.path).totalBytes);
+    const { removed, bytes } = await shrinkTo(writer, bytesMax);
+    const allowed = `--keep-size allows ${formatBytes(bytesMax)}`;
+    if (removed.length > 0) job.onNote(`removed ${removed.join(", ")} early, because ${allowed}`);
+    if (bytes > bytesMax) job.onNote(`the newest folder alone has ${formatBytes(bytes)}, and ${allowed}`);
+    return round;
+  };
+}
+
 /** Outlasts any outage of the cluster. It prints only full copies and outages, because rounds are many. */
 async function follow(
   run: Run,
-  rounds: Rounds,
+  next: () => Promise<Round>,
   everyMs: number,
   { job, writer }: BackupContext,
 ): Promise<never> {
   for (let isFailing = false; ; ) {
     await pause(everyMs, job.signal);
     try {
-      const round = await rounds.next();
+      const round = await next();
       if (round.full !== undefined || isFailing) printResult(run, resultOf(writer.path, round));
       isFailing = false;
     } catch (error) {
