@@ -2,7 +2,8 @@
 # starting, and `kvd --print-config` shows every value and where it came from.
 #
 # Each setting is also a flag (data_dir: --data-dir) and an environment variable (KVD_SERVER_DATA_DIR).
-# Flags override the environment, which overrides this file.
+# Flags override the environment, which overrides this file. A node that was added to members with an etcd door also has
+# their settings for it, in inherited.yaml in its data directory; this file overrides those.
 
 # The node's data directory. It must be on a local disk that honours fsync, so not on NFS.
 # A path; required.
@@ -45,6 +46,11 @@ security: auto
 # Anyone who gets the file can read them too, so use it only for debugging, on test data.
 # Text; by default nothing is written.
 # key_log: /var/lib/kvd/main/links.secrets
+
+# A file for the key of this machine's backup. If it is missing, an encrypted node creates a principal with the role
+# backup, and writes its key there. The Debian package sets this.
+# Text; by default no key is made.
+# backup_key: /var/lib/kvd-backup/key
 
 # The recorder keeps the node's last minutes in memory, without values, for `kvadm trace capture`.
 # recorder:

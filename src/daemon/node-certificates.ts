@@ -1,12 +1,14 @@
 import type { X509Certificate } from "node:crypto";
+import { shortCrc32 } from "../base/crc32.ts";
 import { certificatesIn, expiryDayOf, expiryMsOf, isExpired, isSignedBy } from "../io/certificates.ts";
 import type { Log } from "../node/log.ts";
 import type { CertificateFile } from "../node/node-deps.ts";
 import type { Config } from "../settings/config.ts";
+import { type ClientTrust, trustText } from "../settings/inherited.ts";
 import { type TlsPaths, tlsOf } from "../settings/tls-config.ts";
 import { replaceFile } from "../storage/directory/text-files.ts";
 import { CERTIFICATE_FILE } from "../storage/format/schema.ts";
-import { flawOf, marksOf, publicTextOf } from "./tls-files.ts";
+import { flawOf, marksOf, publicTextOf, revocationListsIn } from "./tls-files.ts";
 
 type Settings = Pick<Config, "data_dir" | "tls" | "http">;
 
@@ -29,7 +31,7 @@ export class NodeCertificates implements CertificateFile {
 
   read(): string {
     const paths = tlsOf(this.#config);
-    return paths === undefined ? "" : chainOf(paths).join("");
+    return paths === undefined ? "" : chainOf(paths).join("") + trustText(trustOf(paths));
   }
 
   install(text: string): string | undefined {
@@ -42,7 +44,7 @@ export class NodeCertificates implements CertificateFile {
     return undefined;
   }
 
-  /** When the first certificate and the first authority expire, in ms since 1970. Files are read only after a change. */
+  /** When the first certificate and authority expire, in ms since 1970, and checksums. Files are read only after a change. */
   figures(): ReadonlyMap<string, number> {
     const all = this.#allPaths();
     const marks = all.map(marksOf).join();
@@ -55,12 +57,48 @@ export class NodeCertificates implements CertificateFile {
       lower("certificate_expiry_ms", own);
       lower("authority_expiry_ms", authority);
     }
+    for (const [name, text] of comparedTexts(tlsOf(this.#config)))
+      figures.set(name, text === "" ? 0 : shortCrc32(Buffer.from(text), 0));
     this.#known = { marks, figures };
     return figures;
   }
 
   #allPaths(): readonly TlsPaths[] {
     return [tlsOf(this.#config), this.#config.http?.tls].filter((paths) => paths !== undefined);
+  }
+}
+
+/** A file that is unusable counts as empty, as in `chainOf`. */
+function trustOf({ cert, ca, crl }: TlsPaths): ClientTrust {
+  const lists = (path: string) =>
+    revocationListsIn(path).map(
+      (list) => `-----BEGIN X509 CRL-----\n${list.toString("base64")}\n-----END X509 CRL-----\n`,
+    );
+  return {
+    ca: ca === cert ? undefined : authoritiesOf(ca).join(""),
+    crl: crl === undefined ? undefined : orNone(() => lists(crl)).join(""),
+  };
+}
+
+/** What members must agree on, in a form that does not depend on how their files are saved. */
+function comparedTexts(paths: TlsPaths | undefined): readonly (readonly [string, string])[] {
+  return Object.entries({
+    issuer_checksum: (paths && chainOf(paths)[0]?.issuer) ?? "",
+    client_authorities_checksum: [...new Set(authoritiesOf(paths?.ca).map(String))].sort().join(""),
+    revocations_checksum: (paths && trustOf(paths).crl) ?? "",
+  });
+}
+
+function authoritiesOf(path: string | undefined): readonly X509Certificate[] {
+  const all = path === undefined ? [] : orNone(() => certificatesIn(publicTextOf(path)));
+  return all.filter((one) => one.ca || one.subject === one.issuer);
+}
+
+function orNone<Item>(read: () => readonly Item[]): readonly Item[] {
+  try {
+    return read();
+  } catch {
+    return [];
   }
 }
 

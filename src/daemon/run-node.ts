@@ -41,6 +41,7 @@ import { groupPath } from "../storage/group-directory.ts";
 import type { Storage } from "../storage/storage.ts";
 import { withoutLocalhost } from "../text/listen-address.ts";
 import { Endpoint } from "../transport/endpoint.ts";
+import { provideBackupKey } from "./backup-key.ts";
 import type { DoorSupervisor } from "./door-supervisor.ts";
 import type { HttpService, HttpServiceOptions } from "./http-service.ts";
 import { isJournalStream } from "./journal.ts";
@@ -54,7 +55,7 @@ import { NodeRecords } from "./node-records.ts";
 import { ignoreRotation, stopSignal } from "./node-signals.ts";
 import { principalsFile } from "./principals-file.ts";
 import { ServiceReport } from "./service-report.ts";
-import { sharedSettings } from "./shared-settings.ts";
+import { doorPorts, sharedSettings } from "./shared-settings.ts";
 import { openStateThread } from "./state-thread.ts";
 
 /** Local knowledge about the network path to an address. */
@@ -112,7 +113,6 @@ export async function runNode(config: Config, terminal: Surroundings): Promise<n
     config.data_dir,
   );
   const settings = sharedSettings(config, { keys, http: httpConfig });
-  const machine = machineFigures(network, loop);
   const node = new KvdNode(
     { ...config, version: VERSION, moved, settings, doorUrl: etcd && doorUrlOf(etcd, member.address) },
     {
@@ -128,7 +128,7 @@ export async function runNode(config: Config, terminal: Surroundings): Promise<n
       crypto,
       ...records.open(storage.identity, { clock, crypto, log }),
       ...PATHS,
-      ...gauges(config.data_dir, () => new Map([...machine(), ...(door?.figures ?? [])]), log),
+      ...gauges(config.data_dir, figuresOf(machineFigures(network, loop), door, etcd), log),
       certificates,
       keys,
       localPrincipal,
@@ -145,6 +145,7 @@ export async function runNode(config: Config, terminal: Surroundings): Promise<n
   door?.attach(node);
   report?.listening(() => node.status());
   tellStart(log, ownMember(storage.identity), network.local);
+  void provideBackupKey(config, storage.identity, { address: reachable(network.local), key, log });
   log("info", "stopping", { signal: await stop });
   report?.stopping();
   await Promise.all([http?.close(), door?.close()]);
@@ -166,6 +167,14 @@ async function finish({ log, output, records }: LastWords): Promise<never> {
   output.handOver();
   // All work is done, and a native storage thread must not delay the exit.
   process.exit(EXIT_CODES.done);
+}
+
+function figuresOf(
+  machine: () => ReadonlyMap<string, number>,
+  door: DoorSupervisor | undefined,
+  etcd: EtcdConfig | undefined,
+): () => ReadonlyMap<string, number> {
+  return () => new Map([...machine(), ...doorPorts(etcd), ...(door?.figures ?? [])]);
 }
 
 /** The disk and machine figures that the node polls from files. If a read fails, the node uses the previous value. */

@@ -76,12 +76,18 @@ function authoritiesIn(path: string): string {
   throw problem(`'${path}' has no certificate in PEM form; name the file of the clients' authority`);
 }
 
-function revokedIn(path: string): Revocations {
+/** As DER. Throws a ProgramError. */
+export function revocationListsIn(path: string): readonly Buffer[] {
+  refuseSpecialFile(path);
   const bytes = bytesOf(path);
   const isDer = bytes[0] === DER_SEQUENCE && !bytes.includes("-----BEGIN");
-  const lists = isDer
+  return isDer
     ? [bytes]
     : [...textOf(path).matchAll(PEM_CRL)].map(([, body = ""]) => Buffer.from(body, "base64"));
+}
+
+function revokedIn(path: string): Revocations {
+  const lists = revocationListsIn(path);
   try {
     if (lists.length > 0) return new Revocations(lists);
   } catch (error) {

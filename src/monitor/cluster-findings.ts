@@ -16,6 +16,7 @@ export function clusterFindings(answered: readonly Answered[]): readonly Finding
     ...clocks(answered),
     ...changeTime(answered),
     ...drift(answered),
+    ...trust(answered),
     ...elections(answered),
     ...backups(answered),
   ];
@@ -70,27 +71,66 @@ function changeTime(answered: readonly Answered[]): readonly Finding[] {
   ];
 }
 
+/** The figures by which members with an etcd door compare their files for TLS. */
+const TRUST_FIGURES = {
+  issuer_checksum: "the issuer of the door's certificate",
+  client_authorities_checksum: "the file tls.ca",
+  revocations_checksum: "the file tls.crl",
+};
+const SERVED_DIFFERENTLY = "a client that one member serves may be refused by another, or find no door there";
+
 function drift(answered: readonly Answered[]): readonly Finding[] {
   const names = new Set(answered.flatMap(({ status }) => [...(status.measures?.settings.keys() ?? [])]));
   return [...names].flatMap((setting): readonly Finding[] => {
-    const membersBy = new Map<string, string[]>();
-    for (const { name, status } of answered) {
-      const value = status.measures?.settings.get(setting);
-      if (value !== undefined) membersBy.set(value, [...(membersBy.get(value) ?? []), name]);
-    }
-    if (membersBy.size < 2) return [];
-    const values = [...membersBy].map(([value, members]) => `${value} at ${members.join(", ")}`);
+    const values = differences(answered, ({ measures }) => measures?.settings.get(setting));
+    if (values === undefined) return [];
     return [
       {
         severity: "warning",
         subject: "cluster",
-        evidence: `the setting ${setting} is ${values.join("; ")}`,
-        consequence: "behaviour depends on which member leads, and one member reaches its limits first",
+        evidence: `the setting ${setting} is ${values}`,
+        consequence: /^(?:etcd|tls)\./.test(setting)
+          ? SERVED_DIFFERENTLY
+          : "behaviour depends on which member leads, and one member reaches its limits first",
         remedy:
           "kvd --print-config on each host shows where it comes from; make them equal, restart one by one",
       },
     ];
   });
+}
+
+function trust(answered: readonly Answered[]): readonly Finding[] {
+  const doors = answered.filter(({ status }) => status.doorUrl !== undefined);
+  return Object.entries(TRUST_FIGURES).flatMap(([figure, what]): readonly Finding[] => {
+    const values = differences(doors, ({ measures }) => {
+      const checksum = measures?.figures.get(figure);
+      return checksum === 0 ? "none" : checksum?.toString(16);
+    });
+    if (values === undefined) return [];
+    return [
+      {
+        severity: "warning",
+        subject: "cluster",
+        evidence: `${what} differs between the members; its checksum is ${values}`,
+        consequence: SERVED_DIFFERENTLY,
+        remedy: "kvd --print-config on each host names the files; a node loads a replaced one within seconds",
+      },
+    ];
+  });
+}
+
+/** Which members have which value. Undefined if all that tell one have the same. */
+function differences(
+  answered: readonly Answered[],
+  pick: (status: Answered["status"]) => string | undefined,
+): string | undefined {
+  const membersBy = new Map<string, string[]>();
+  for (const { name, status } of answered) {
+    const value = pick(status);
+    if (value !== undefined) membersBy.set(value, [...(membersBy.get(value) ?? []), name]);
+  }
+  const values = [...membersBy].map(([value, members]) => `${value} at ${members.join(", ")}`);
+  return values.length < 2 ? undefined : values.join("; ");
 }
 
 function elections(answered: readonly Answered[]): readonly Finding[] {

@@ -99,7 +99,8 @@ function secretsOf(
   return { clusterId: cluster.clusterId, plans, founder: token, files };
 }
 
-function freeId(taken: readonly string[]): string {
+/** An id for the first admin that no other principal has. */
+export function freeId(taken: readonly string[]): string {
   let id = FOUNDER;
   for (let number = 2; taken.includes(id); number++) id = `${FOUNDER}-${number}`;
   return id;

@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import { isMap, isScalar, type Scalar, type YAMLMap } from "yaml";
 import { z } from "zod";
 import { choiceOf } from "../base/choice.ts";
@@ -42,6 +43,7 @@ export interface Config {
   /** Undefined when the recorder is turned off. */
   readonly recorder: RecorderSettings | undefined;
   readonly keyLog: string | undefined;
+  readonly backupKey: string | undefined;
   readonly history: HistoryWindow;
   readonly tail: LogTailBounds;
   readonly snapshotPeriod: SnapshotPeriod;
@@ -133,6 +135,7 @@ const SETTINGS = {
   log_format: choice(LOG_FORMATS).default("text"),
   trace: pathOrOff("a file, or off, is needed"),
   key_log: pathOrOff("a file, or off, is needed"),
+  backup_key: pathOrOff("a file, or off, is needed"),
   "recorder.memory": setting("a size from 4MiB to 256MiB, or off, is needed", (text) => {
     if (isOff(text)) return "off";
     return isBetween(sizeBytes(text), 4 * 2 ** 20, 256 * 2 ** 20) ? text : undefined;
@@ -201,6 +204,8 @@ export interface ConfigSources {
   readonly flags: Readonly<Partial<Record<Key, string>>>;
   /** Whether a data directory has a certificate from kvadm, or may get one. By default none has. */
   readonly mayHaveCertificate?: (directory: string) => boolean;
+  /** The settings that a data directory has from the other members. By default none has any. */
+  readonly readInherited?: (directory: string) => ConfigSources["file"];
 }
 
 interface Given {
@@ -217,18 +222,22 @@ interface Problem {
 }
 
 /**
- * Merges flags, environment and file, in that order of precedence. Throws one usage error that lists every
+ * Merges flags, environment, file and inherited settings, in that order of precedence. Throws one usage error that lists every
  * problem with its place, rule and value.
  */
 export function loadConfig(sources: ConfigSources): LoadedConfig {
   const problems: Problem[] = [];
   const { environment, file } = sources;
   const fromFile = file === undefined ? new Map<string, Given>() : readFile(file, problems);
+  const directory = (givenBy("data_dir", sources) ?? fromFile?.get("data_dir"))?.value;
+  const inherited = typeof directory === "string" ? inheritedIn(directory, sources, problems) : undefined;
   const settings: Setting[] = [];
   const values: Partial<Record<Key, unknown>> = {};
   // If the file cannot be parsed, its settings must not also be reported as missing.
   for (const key of fromFile === undefined ? [] : SETTING_KEYS) {
-    const given = givenBy(key, sources) ?? fromFile?.get(key) ?? { value: undefined, origin: "default" };
+    const given = givenBy(key, sources) ??
+      fromFile?.get(key) ??
+      inherited?.get(key) ?? { value: undefined, origin: "default" };
     const { value } = given;
     const parsed = SETTINGS[key].safeParse(typeof value === "string" ? withoutInvisibleEnds(value) : value);
     if (!parsed.success) {
@@ -255,6 +264,21 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
     throw configError([{ text: explainInvalid(key, { given, rule, file }) }]);
   }
   return { config: toConfig(checked), settings };
+}
+
+function inheritedIn(
+  directory: string,
+  { readInherited }: ConfigSources,
+  problems: Problem[],
+): ReadonlyMap<string, Given> {
+  const file = readInherited?.(directory);
+  const entries = [...((file && readFile(file, problems)) ?? [])];
+  return new Map(
+    entries.map(([key, given]) => {
+      const isPath = /^tls\.(?:cert|key|ca|crl)$/.test(key);
+      return [key, isPath ? { ...given, value: resolve(directory, String(given.value)) } : given];
+    }),
+  );
 }
 
 function listenConflict({
@@ -308,6 +332,7 @@ function toConfig(checked: Checked): Config {
     recorder:
       recorderBytes === undefined ? undefined : { bytes: recorderBytes, keys: checked["recorder.keys"] },
     keyLog: checked.key_log,
+    backupKey: checked.backup_key,
     history: {
       ageMs: durationMs(checked["history.age"]) ?? HISTORY_WINDOW.ageMs,
       revisions: checked["history.revisions"],

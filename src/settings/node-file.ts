@@ -9,6 +9,7 @@ import type { NodeKeys } from "../node/access/node-keys.ts";
 import type { Member, Membership } from "../paxos/membership/membership.ts";
 import { memberOf } from "../paxos/membership/membership-step.ts";
 import { decodeMembership, encodeMembership } from "../wire/members/membership-codec.ts";
+import { INHERITED, type Inherited } from "./inherited.ts";
 import { KEYS_SCHEMA, keysBody, nodeKeysOf } from "./node-keys-text.ts";
 
 /** The format for joining a plain cluster, which earlier versions also read. */
@@ -16,7 +17,9 @@ const FORMAT_PLAIN = 1;
 /** With keys. */
 const FORMAT_KEYS = 2;
 /** With a certificate too. Versions before 0.3.0 do not read it. */
-const FORMAT = 3;
+const FORMAT_TLS = 3;
+/** With inherited settings too. Versions before 0.5.0 do not read it. */
+const FORMAT = 4;
 const CLUSTER_ID_BYTES = 32;
 const CHECK_BYTES = 8;
 
@@ -32,6 +35,7 @@ export interface NodePlan {
   readonly keys?: NodeKeys;
   /** Its TLS key, certificate and authorities, as PEM. */
   readonly tls?: string;
+  readonly inherited?: Inherited;
 }
 
 const fileSchema = z.strictObject({
@@ -42,13 +46,14 @@ const fileSchema = z.strictObject({
   membership: z.string().optional(),
   keys: KEYS_SCHEMA.optional(),
   tls: z.string().optional(),
+  inherited: INHERITED.optional(),
   check: z.string(),
 });
 type Body = Omit<z.infer<typeof fileSchema>, "check">;
 
 /** The file's text. With keys in it, it is a secret. */
 export function formatNodeFile(plan: NodePlan, crypto: Crypto): string {
-  const { clusterId, genesis, joined, node, keys, tls } = plan;
+  const { clusterId, genesis, joined, node, keys, tls, inherited } = plan;
   const body: Body = {
     format: formatOf(plan),
     cluster_id: toHex(clusterId),
@@ -57,12 +62,14 @@ export function formatNodeFile(plan: NodePlan, crypto: Crypto): string {
     ...(joined && { membership: toHex(encodeMembership(joined)) }),
     ...(keys && { keys: keysBody(keys) }),
     ...(tls !== undefined && { tls }),
+    ...(inherited && { inherited }),
   };
   return headOf(plan) + stringify({ ...body, check: toHex(checkOf(body, crypto)) }, { lineWidth: 0 });
 }
 
-function formatOf({ keys, tls }: { readonly keys?: unknown; readonly tls?: unknown }): number {
-  if (tls !== undefined) return FORMAT;
+function formatOf({ keys, tls, inherited }: Partial<Record<"keys" | "tls" | "inherited", unknown>>): number {
+  if (inherited !== undefined) return FORMAT;
+  if (tls !== undefined) return FORMAT_TLS;
   return keys === undefined ? FORMAT_PLAIN : FORMAT_KEYS;
 }
 
@@ -89,9 +96,10 @@ export function parseNodeFile(text: string, crypto: Crypto): NodePlan {
   const { check, ...body } = parseYaml(text, fileSchema, "the file of a node", [
     FORMAT_PLAIN,
     FORMAT_KEYS,
+    FORMAT_TLS,
     FORMAT,
   ]);
-  const { format, cluster_id, node, genesis, membership, keys, tls } = body;
+  const { format, cluster_id, node, genesis, membership, keys, tls, inherited } = body;
   if (format !== formatOf(body)) throw unknownFormat(format, FORMAT);
   const clusterId = bytesOf(cluster_id, "cluster_id");
   if (clusterId.length !== CLUSTER_ID_BYTES)
@@ -103,6 +111,7 @@ export function parseNodeFile(text: string, crypto: Crypto): NodePlan {
     ...(membership !== undefined && { joined: membershipOf(membership, "membership") }),
     ...(keys && { keys: nodeKeysOf(keys) }),
     ...(tls !== undefined && { tls }),
+    ...(inherited && { inherited }),
   };
   if (!equalBytes(checkOf(body, crypto), bytesOf(check, "check")))
     throw new Error("the checksum does not match: the file was changed; make it again");
@@ -124,10 +133,11 @@ export function isForExisting(plan: NodePlan): boolean {
 
 /** A checksum that detects manual edits and truncation. */
 function checkOf(body: Body, crypto: Crypto): Uint8Array {
-  const { node, cluster_id, genesis, membership, keys, tls } = body;
+  const { node, cluster_id, genesis, membership, keys, tls, inherited } = body;
   const parts = [`${node}`, cluster_id, genesis, membership ?? "-"];
   if (keys !== undefined) parts.push(JSON.stringify(keys));
   if (tls !== undefined) parts.push(tls);
+  if (inherited !== undefined) parts.push(JSON.stringify(inherited));
   return crypto.sha256(new TextEncoder().encode(parts.join(" "))).subarray(0, CHECK_BYTES);
 }
 

@@ -61,7 +61,8 @@ t.test("the unit for one of several nodes is the unit for one, but for its name"
   const settings = (text: string): readonly string[] =>
     text
       .split("\n")
-      .filter((line) => /^[A-Z]/.test(line) && !/^(?:Description|ExecStartPre|ExecStartPost)=/.test(line));
+      .filter((line) => /^[A-Z]/.test(line) && !/^(?:Description|ExecStartPre|ExecStartPost)=/.test(line))
+      .filter((line) => !line.includes("backup"));
   const named = TEXT.replaceAll("kvd/kvd.yaml", "kvd/%i.yaml").replaceAll("kvd/main", "kvd/%i");
   t.strictSame(settings(textOf("kvd@.service")), settings(named));
   t.notMatch(

@@ -3,6 +3,7 @@ import { equalBytes, toHex } from "../../base/bytes.ts";
 import { EXIT_CODES } from "../../base/exit-codes.ts";
 import { ProgramError, usageError } from "../../base/program-error.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
+import { writeInherited } from "../../settings/inherited.ts";
 import { isForExisting } from "../../settings/node-file.ts";
 import { formatNodeKeys } from "../../settings/node-keys-text.ts";
 import { initDataDirectory } from "../../storage/data-directory.ts";
@@ -95,9 +96,10 @@ function isMissing(directory: string): boolean {
 }
 
 async function make(node: NewNode): Promise<Result> {
-  const { directory, identity, name, keys, tls } = node;
+  const { directory, identity, name, keys, tls, inherited } = node;
   const secrets = keys && formatNodeKeys(keys);
   await initDataDirectory(directory, identity, new SystemCrypto(), { secrets, tls });
+  if (inherited !== undefined) writeInherited(directory, inherited);
   return resultOf(node, "created", `node ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}`);
 }
 

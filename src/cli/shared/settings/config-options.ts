@@ -4,6 +4,7 @@ import { ProgramError } from "../../../base/program-error.ts";
 import { HAND_WRITTEN_BYTES_MAX, readText } from "../../../files/text-file.ts";
 import type { LoadedConfig } from "../../../settings/config.ts";
 import { flagOf, loadConfig, SETTING_KEYS, variableOf } from "../../../settings/config.ts";
+import { readInherited } from "../../../settings/inherited.ts";
 import { mayHaveCertificate } from "../../../settings/tls-config.ts";
 import { checkedPath } from "../../../text/path-text.ts";
 import type { Run } from "../program/command.ts";
@@ -31,7 +32,7 @@ export async function configOf(run: Run): Promise<LoadedConfig> {
       return value === undefined ? [] : [[key, value] as const];
     }),
   );
-  return loadConfig({ file, environment: terminal.environment, flags, mayHaveCertificate });
+  return loadConfig({ file, environment: terminal.environment, flags, mayHaveCertificate, readInherited });
 }
 
 async function textOf(path: string): Promise<string> {

@@ -57,6 +57,7 @@ export interface NewNode {
   readonly keys: NodeKeys | undefined;
   /** As in `NodePlan`. */
   readonly tls?: string | undefined;
+  readonly inherited?: NodePlan["inherited"] | undefined;
 }
 
 /** The node that NODE_OPTIONS describe, with a fresh incarnation. */
@@ -95,9 +96,16 @@ export async function newNodeOf(run: Run): Promise<NewNode> {
 
 /** The node that a plan describes, with a fresh incarnation. */
 export function nodeOf(plan: NodePlan, directory: string): NewNode {
-  const { keys, tls, ...identity } = plan;
+  const { keys, tls, inherited, ...identity } = plan;
   const incarnation = new SystemRandom().bytes(INCARNATION_BYTES);
-  return { directory, name: plannedMember(plan).name, identity: { ...identity, incarnation }, keys, tls };
+  return {
+    directory,
+    name: plannedMember(plan).name,
+    identity: { ...identity, incarnation },
+    keys,
+    tls,
+    inherited,
+  };
 }
 
 const PLAN: InputKind = {

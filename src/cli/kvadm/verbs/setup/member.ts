@@ -11,6 +11,7 @@ import { SystemCrypto } from "../../../../io/system-crypto.ts";
 import { SystemRandom } from "../../../../io/system-random.ts";
 import { hasMajority, outageOf, type Surveyed, surveyMembers } from "../../../../monitor/survey.ts";
 import type { Member } from "../../../../paxos/membership/membership.ts";
+import { backupPrincipalOf } from "../../../../settings/backup-key.ts";
 import { joinPlan, newKeyPair, nodeFileName } from "../../../../settings/cluster-secrets.ts";
 import { formatNodeFile, type NodePlan, plannedMember } from "../../../../settings/node-file.ts";
 import type { MemberStep, MembersView } from "../../../../wire/member-messages.ts";
@@ -21,17 +22,12 @@ import { accessOf, tokenOf } from "../../../shared/session/cluster-access.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../../shared/syntax/member-address.ts";
 import { memberNamed } from "../../../shared/syntax/named-member.ts";
+import { inheritanceOf, PAIR_OPTIONS } from "../../members/inheritance.ts";
 import { changeMembers, type MemberResult, withGroupsOf } from "../../members/member-change.ts";
 import { knownMembers, memberLines, memberRows } from "../../members/member-table.ts";
 import { awaitVote, memberOfView } from "../../members/promotion-wait.ts";
 import { confirmHalfDone, type Replacement } from "../../members/replacement.ts";
-import {
-  CA_OPTION,
-  certifiedHost,
-  furtherHostsOf,
-  HOST_OPTION,
-  optionalAuthorityOf,
-} from "../../secrets/certificate-options.ts";
+import { CA_OPTION, HOST_OPTION } from "../../secrets/certificate-options.ts";
 
 const DRY_RUN = { type: "boolean", describe: "only show what would change" } as const;
 const WAIT = {
@@ -43,9 +39,6 @@ const FILE = {
   type: "string",
   describe: "where to write the file for kvd init, - for stdout [NAME.node, or NAME.join in a plain cluster]",
 } as const;
-
-const NO_CERTIFICATE =
-  "kvadm: the file has no certificate, because no ca.key lies beside your key file; for TLS, run kvadm cert renew --ca DIR once the node runs\n";
 
 const lsCommand: Command = {
   usage: "ls",
@@ -69,6 +62,7 @@ const addCommand: Command = {
     file: FILE,
     ...CA_OPTION,
     ...HOST_OPTION,
+    ...PAIR_OPTIONS,
     wait: WAIT,
     "dry-run": DRY_RUN,
   },
@@ -116,6 +110,7 @@ const replaceCommand: Command = {
     file: FILE,
     ...CA_OPTION,
     ...HOST_OPTION,
+    ...PAIR_OPTIONS,
     wait: WAIT,
     yes: {
       type: "boolean",
@@ -253,7 +248,8 @@ async function addAndWriteFile(
   const pair = (await tokenOf(run)) === undefined ? undefined : newKeyPair(new SystemRandom());
   const key = pair && { key: pair.publicKey };
   // An unusable authority must stop the command before the membership changes.
-  const tls = pair && (await certificateFor(run, step));
+  const { note, ...given } =
+    pair === undefined ? { note: undefined } : await inheritanceOf(run, client, step);
   const view = await changeMembers(client.operator, { step: { ...step, ...key }, dryRun });
   warnOfUnreachable(run, view.membership.members);
   const member = memberOfView(view, step.name);
@@ -263,24 +259,14 @@ async function addAndWriteFile(
   }
   if (dryRun) return printResult(run, resultOf(view, { step, dryRun }));
   if (pair === undefined || equalBytes(member.key ?? EMPTY_BYTES, pair.publicKey))
-    return writeNodeFile(run, { ...joinPlan(view, member, pair), ...tls });
+    return writeNodeFile(run, { ...joinPlan(view, member, pair), ...given }, note);
   // The member was added earlier and only its first file has that private key, so register the new pair.
   const update = { kind: "update", name: step.name, key: pair.publicKey } as const;
   const updated = await changeMembers(client.operator, { step: update, dryRun });
-  await writeNodeFile(run, { ...joinPlan(updated, member, pair), ...tls });
+  await writeNodeFile(run, { ...joinPlan(updated, member, pair), ...given }, note);
 }
 
-/** Empty if the operator has no authority. */
-async function certificateFor(
-  run: Run,
-  { name, address }: Pick<Member, "name" | "address">,
-): Promise<Pick<NodePlan, "tls">> {
-  const hosts = [certifiedHost(address.host), ...(furtherHostsOf(run) ?? [])];
-  const authority = await optionalAuthorityOf(run);
-  return authority === undefined ? {} : { tls: await authority.forNode(name, hosts) };
-}
-
-async function writeNodeFile(run: Run, plan: NodePlan): Promise<void> {
+async function writeNodeFile(run: Run, plan: NodePlan, note: string | undefined): Promise<void> {
   const member = plannedMember(plan);
   const text = formatNodeFile(plan, new SystemCrypto());
   const isSecret = plan.keys !== undefined;
@@ -302,7 +288,7 @@ async function writeNodeFile(run: Run, plan: NodePlan): Promise<void> {
     text: [
       `${member.name} is a member without a vote, ${becomes(member)}\n`,
       `next, on its machine: ${init} --data-dir DIR, then kvd start\n`,
-      isSecret && plan.tls === undefined ? { note: NO_CERTIFICATE } : "",
+      note === undefined ? "" : { note: `kvadm: ${note}\n` },
     ],
   });
 }
@@ -320,8 +306,28 @@ async function step(run: Run, wanted: MemberStep): Promise<Result> {
       if (wanted.kind === "update") warnOfUnreachable(run, view.membership.members);
       return resultOf(view, { step: wanted, dryRun });
     };
-    return wanted.kind === "remove" ? withGroupsOf(run, client, wanted.name, change) : change();
+    return wanted.kind === "remove" ? removing(run, client, wanted.name, change) : change();
   });
+}
+
+/** The key that a node has made for its machine's backup can read everything, so it ends with the membership. */
+async function removing(
+  run: Run,
+  client: Client,
+  name: string,
+  remove: () => Promise<MemberResult>,
+): Promise<Result> {
+  const member = (await client.operator.members()).membership.members.find((one) => one.name === name);
+  const result = await withGroupsOf(run, client, name, remove);
+  if (member === undefined || run.args.flag("dry-run")) return result;
+  const id = backupPrincipalOf(member);
+  try {
+    if ((await client.principals()).principals.some((one) => one.id === id)) await client.revokePrincipal(id);
+  } catch (error) {
+    if (!(error instanceof KvdError)) throw error;
+    print(run, { note: `warning: the key of its backup may be left: kvadm key revoke ${id}\n` });
+  }
+  return result;
 }
 
 function resultOf(
@@ -396,7 +402,7 @@ async function finishReplacing(
   const wanted: MemberStep = { kind: "remove", name: old };
   const isGone = view.membership.members.every(({ name }) => name !== old);
   const { epoch } = view.membership;
-  return withGroupsOf(run, client, old, async () => {
+  return removing(run, client, old, async () => {
     // Use the epoch that was just checked, so that the old node is never removed without its replacement.
     const after = isGone ? view : await client.operator.changeMembers({ epoch, step: wanted, dryRun });
     return resultOf(after, { step: wanted, dryRun });

@@ -1,0 +1,117 @@
+import { createPrivateKey, type X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
+import { usageError } from "../../../base/program-error.ts";
+import type { Address } from "../../../base/seams.ts";
+import { isLoopback } from "../../../client/calls/links.ts";
+import type { Client } from "../../../client/client.ts";
+import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import { certificatesIn, isSignedBy } from "../../../io/certificates.ts";
+import { readPrivateFile, readSavedText } from "../../../io/private-file.ts";
+import { type Surveyed, surveyMembers } from "../../../monitor/survey.ts";
+import type { Member } from "../../../paxos/membership/membership.ts";
+import { OWN_ADDRESS, REACHES, TRUST_FILE, trustIn } from "../../../settings/inherited.ts";
+import type { NodePlan } from "../../../settings/node-file.ts";
+import { CERTIFICATE_FILE } from "../../../storage/format/schema.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { timeoutOf } from "../../shared/session/session.ts";
+import { certifiedHost, furtherHostsOf, optionalAuthorityOf } from "../secrets/certificate-options.ts";
+
+export const PAIR_OPTIONS = {
+  cert: { type: "string", describe: "the new node's certificate, if another tool issues them" },
+  key: { type: "string", describe: "the private key of that certificate" },
+} as const;
+
+/** The members report these in the form of their settings. */
+const COPIED =
+  /^(?:history\.|disk\.quota$|tls\.allowed_hosts$|etcd\.(?:version|max_txn_ops|client_cert|trust_authority)$)/;
+
+/** What a new member of an encrypted cluster needs to serve clients as the others do. */
+export interface Inheritance extends Pick<NodePlan, "tls" | "inherited"> {
+  /** What it gets or lacks, for the operator. */
+  readonly note: string | undefined;
+}
+
+type Joiner = Pick<Member, "name" | "address">;
+
+/** Asks a member with an etcd door, if there is one. Rejects with a ProgramError for an unusable authority or certificate. */
+export async function inheritanceOf(run: Run, client: Client, joiner: Joiner): Promise<Inheritance> {
+  const others = (await surveyMembers(client, timeoutOf(run))).filter(({ name }) => name !== joiner.name);
+  const model = others.find(({ status }) => status?.measures?.figures.has("door_port"));
+  const text = model === undefined ? "" : await client.operator.certificates(model.address);
+  const [theirs] = certificatesIn(text);
+  const tls = await certificateFor(run, joiner, theirs);
+  const own = tls === undefined ? {} : { tls };
+  if (model === undefined) {
+    const note =
+      "the file has no certificate, because no ca.key lies beside your key file; for TLS, run kvadm cert renew --ca DIR once the node runs";
+    return { ...own, note: tls === undefined ? note : undefined };
+  }
+  const { ca, crl } = trustIn(text);
+  const reported = [...(model.status?.measures?.settings ?? [])];
+  const obstacle = doorObstacle(joiner, others, theirs !== undefined && tls === undefined);
+  const settings = {
+    ...Object.fromEntries(reported.filter(([name, value]) => COPIED.test(name) && value !== "none")),
+    ...(obstacle === undefined && doorOf(model, joiner.address)),
+    // Named like this, the file's authorities admit no clients.
+    ...(ca === "" && tls !== undefined && { "tls.cert": CERTIFICATE_FILE, "tls.key": CERTIFICATE_FILE }),
+    ...(ca && { "tls.ca": TRUST_FILE }),
+    ...(crl !== undefined && { "tls.crl": TRUST_FILE }),
+  };
+  const note =
+    obstacle === undefined
+      ? `${joiner.name} gets the etcd door and the trust of ${model.name}`
+      : `${joiner.name} gets no etcd door, unlike ${model.name}, because ${obstacle}`;
+  return { ...own, inherited: { settings, trust: (ca ?? "") + (crl ?? "") }, note };
+}
+
+function doorObstacle(
+  { address }: Joiner,
+  others: readonly Surveyed[],
+  lacksCertificate: boolean,
+): string | undefined {
+  if (others.some((other) => other.address.host === address.host || isLoopback(other.address)))
+    return "they share a machine: set its etcd.listen";
+  return lacksCertificate
+    ? "it has no certificate from the same authority: repeat kvadm member add with --ca DIR, or with --cert and --key"
+    : undefined;
+}
+
+function doorOf({ status }: Surveyed, { host: own }: Address): Readonly<Record<string, string>> {
+  const ports = { "etcd.listen": "door_port", "etcd.metrics_listen": "door_metrics_port" };
+  return Object.fromEntries(
+    Object.entries(ports).flatMap(([setting, figure]) => {
+      const [reach, port] = [status?.measures?.settings.get(setting), status?.measures?.figures.get(figure)];
+      const host =
+        reach === OWN_ADDRESS && isIP(own) !== 0
+          ? own
+          : Object.keys(REACHES).find((one) => REACHES[one] === reach);
+      return port === undefined ? [] : [[setting, formatEndpoint({ host: host ?? "0.0.0.0", port })]];
+    }),
+  );
+}
+
+/** Undefined if the operator has no authority, or only one that the clients of `theirs` would refuse. */
+async function certificateFor(
+  run: Run,
+  { name, address }: Joiner,
+  theirs: X509Certificate | undefined,
+): Promise<string | undefined> {
+  if (run.args.has("cert") || run.args.has("key")) return namedPair(run);
+  const hosts = [certifiedHost(address.host), ...(furtherHostsOf(run) ?? [])];
+  const authority = await optionalAuthorityOf(run);
+  const isForeign = theirs !== undefined && !authority?.trusted.some((one) => isSignedBy(theirs, one));
+  return isForeign && !run.args.has("ca") ? undefined : authority?.forNode(name, hosts);
+}
+
+function namedPair({ args }: Run): string {
+  const [certPath, keyPath] = [args.optionalPath("cert"), args.optionalPath("key")];
+  if (certPath === undefined || keyPath === undefined)
+    throw usageError("--cert and --key must be given together");
+  const [cert, key] = [readSavedText(certPath).text, readPrivateFile(keyPath)];
+  try {
+    if (certificatesIn(cert)[0]?.checkPrivateKey(createPrivateKey(key))) return `${key}\n${cert}`;
+  } catch {
+    // The message below fits a damaged file, too.
+  }
+  throw usageError(`'${certPath}' and '${keyPath}' are not a certificate and its key in PEM form`);
+}

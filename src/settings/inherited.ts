@@ -1,0 +1,58 @@
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { stringify } from "yaml";
+import { z } from "zod";
+import { replaceFile } from "../storage/directory/text-files.ts";
+
+// A node that joins members with an etcd door takes over how they serve clients. `kvadm member add` asks one of them, the
+// node file carries the answer, and `kvd init` stores it in the data directory. There it has less weight than any own setting.
+
+const SETTINGS_FILE = "inherited.yaml";
+/** The members' authorities of client certificates, and their revocation list. */
+export const TRUST_FILE = "inherited.pem";
+const HEAD =
+  "# How the other members served clients when this node was added. Each of its own settings overrides these.\n";
+
+export const INHERITED = z.strictObject({
+  /** Paths are relative to the data directory. */
+  settings: z.record(z.string(), z.string()),
+  trust: z.string(),
+});
+export type Inherited = z.infer<typeof INHERITED>;
+
+export function writeInherited(directory: string, { settings, trust }: Inherited): void {
+  if (trust !== "") replaceFile(directory, TRUST_FILE, trust);
+  replaceFile(directory, SETTINGS_FILE, HEAD + stringify(settings, { lineWidth: 0 }));
+}
+
+/** Undefined if the node has inherited nothing, or if its directory is closed to this user. */
+export function readInherited(
+  directory: string,
+): { readonly path: string; readonly text: string } | undefined {
+  const path = join(directory, SETTINGS_FILE);
+  return existsSync(path) ? { path, text: readFileSync(path, "utf8") } : undefined;
+}
+
+/** How `etcd.listen` and `etcd.metrics_listen` are compared between members, whose addresses differ. */
+export const REACHES: Readonly<Record<string, string>> = {
+  "0.0.0.0": "on for all IPv4 addresses",
+  "::": "on for all addresses",
+  "127.0.0.1": "on for loopback",
+};
+export const OWN_ADDRESS = "on for one address";
+
+/** The PEM texts of a node's `tls.ca` and `tls.crl`. `ca` is undefined if its own certificate's authorities serve. */
+export interface ClientTrust {
+  readonly ca: string | undefined;
+  readonly crl: string | undefined;
+}
+
+/** This follows a node's own certificates when it is asked for them. Earlier versions read only the first two. */
+export function trustText({ ca, crl }: ClientTrust): string {
+  return [ca === undefined ? "" : `# tls.ca\n${ca}`, crl === undefined ? "" : `# tls.crl\n${crl}`].join("");
+}
+
+export function trustIn(text: string): ClientTrust {
+  const section = (name: string) => new RegExp(`^# tls\\.${name}\n([^#]*)`, "m").exec(text)?.[1];
+  return { ca: section("ca"), crl: section("crl") };
+}
