@@ -20,6 +20,7 @@ import { failoverCommand } from "./kvadm/verbs/setup/failover.ts";
 import { groupCommand } from "./kvadm/verbs/setup/group.ts";
 import { importEtcdCommand } from "./kvadm/verbs/setup/import-etcd.ts";
 import { memberCommand } from "./kvadm/verbs/setup/member.ts";
+import { moveCommand } from "./kvadm/verbs/setup/move.ts";
 import { shardCommand } from "./kvadm/verbs/setup/shard.ts";
 import {
   doctorCommand,
@@ -54,6 +55,7 @@ const TASKS = {
     configCommand,
     shardCommand,
     groupCommand,
+    moveCommand,
     importEtcdCommand,
   ],
   "Control access": [keyCommand, certCommand, contextCommand],

@@ -26,18 +26,22 @@ function explanation(program: string, stderr: string): string | undefined {
   return text.startsWith(prefix) ? text.slice(prefix.length) : text;
 }
 
-/** Starts a `kvd` that outlives this process, and appends its stderr to the file `log`. */
-export function startDaemon(args: readonly string[], log: string): ProcessIdentity {
+/** Starts a program that outlives this process, and appends its stderr to the file `log`. */
+export function startDaemon(
+  args: readonly string[],
+  log: string,
+  program: "kvd" | "kvadm" = "kvd",
+): ProcessIdentity {
   const descriptor = openSync(log, "a");
   try {
-    const child = spawn(process.execPath, [join(BIN, "kvd"), ...args], {
+    const child = spawn(process.execPath, [join(BIN, program), ...args], {
       detached: true,
       stdio: ["ignore", "ignore", descriptor],
       env: cleanEnvironment(),
     });
     child.unref();
     const identity = child.pid === undefined ? undefined : identify(child.pid);
-    if (identity === undefined) throw new Error(`kvd could not be started; see ${log}`);
+    if (identity === undefined) throw new Error(`${program} could not be started; see ${log}`);
     return identity;
   } finally {
     closeSync(descriptor);

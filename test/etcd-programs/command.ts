@@ -15,6 +15,7 @@ import {
 } from "../long-check.ts";
 import { checkEtcd3gw, ETCD3GW_TESTS, PYTHON } from "./etcd3gw.ts";
 import { checkEtcdctl } from "./etcdctl.ts";
+import { checkFailedMoves } from "./failed-moves.ts";
 import { checkKubeUndo } from "./kube-undo.ts";
 import { checkKubernetes } from "./kubernetes.ts";
 import { checkLostCluster } from "./lost-cluster.ts";
@@ -22,7 +23,8 @@ import { checkManualClients } from "./manual-clients.ts";
 import { checkMovedKubernetes } from "./moved-kubernetes.ts";
 import { checkPatroni, POSTGRES_BIN } from "./patroni.ts";
 import { Site } from "./site.ts";
-import { checkSwappedKubernetes, checkSwappedPatroni } from "./swaps.ts";
+import { checkSwappedKubernetes } from "./swapped-kubernetes.ts";
+import { checkSwappedPatroni } from "./swapped-patroni.ts";
 import { checkTraefik } from "./traefik.ts";
 
 const USAGE = `npm run check -- etcd-programs [--only NAME]... [--keep]
@@ -39,11 +41,12 @@ the PATH is skipped. --keep leaves the directories and logs of the parts that pa
   lost        kubernetes-server, kubernetes-client (conda-forge)
   kube-undo   age (Debian); kubernetes-server, kubernetes-client (conda-forge)
   kubernetes  kubernetes-server, kubernetes-client (conda-forge)
-  move        the same, and etcd-server (Debian)
-  swap-kube   as kubernetes, and etcd-server, etcd-client, openssl (Debian)
-  swap-pg     as patroni, and those three`;
+  import      the same, and etcd-server (Debian)
+  swap-kube   as import, and etcd-client (Debian); root
+  move        the same
+  swap-pg     as patroni, and etcd-server, etcd-client, openssl (Debian)`;
 
-const SWAP_PROGRAMS = ["etcd", "etcdctl", "openssl"];
+const SWAP_PROGRAMS = ["etcd", "etcdctl", "setpriv"];
 const PART_MINUTES_MAX = 30;
 
 interface Part {
@@ -86,14 +89,22 @@ const PARTS: readonly Part[] = [
   {
     name: "swap-kube",
     check: checkSwappedKubernetes,
-    lacks: () => absent("kube-apiserver", "kubectl", ...SWAP_PROGRAMS),
+    lacks: () => [...absent("kube-apiserver", "kubectl", "kubeadm", ...SWAP_PROGRAMS), !IS_ROOT && "root"],
   },
   {
     name: "swap-pg",
     check: checkSwappedPatroni,
-    lacks: () => [...absent("patroni", join(POSTGRES_BIN, "postgres"), ...SWAP_PROGRAMS), !IS_ROOT && "root"],
+    lacks: () => [
+      ...absent("patroni", join(POSTGRES_BIN, "postgres"), "openssl", ...SWAP_PROGRAMS),
+      !IS_ROOT && "root",
+    ],
   },
-  { name: "move", check: checkMovedKubernetes, lacks: () => absent("kube-apiserver", "kubectl", "etcd") },
+  {
+    name: "move",
+    check: checkFailedMoves,
+    lacks: () => [...absent("kubeadm", ...SWAP_PROGRAMS), !IS_ROOT && "root"],
+  },
+  { name: "import", check: checkMovedKubernetes, lacks: () => absent("kube-apiserver", "kubectl", "etcd") },
 ];
 
 async function runPart({ name, check }: Part, directory: string): Promise<Faults> {

@@ -22,30 +22,22 @@ const AS_ADMIN = `KVD_ENDPOINTS=${NODES.map((node) => ADDRESSES[node]).join(",")
 /** Three encrypted nodes with open doors, each on its own host, set up as the manual says. */
 export class KvdCluster {
   readonly #site: Site;
-  readonly #authority: string;
   readonly #daemons = new Map<NodeName, Daemon>();
 
-  /** `authority` is the file that certifies the doors. */
-  constructor(site: Site, authority = AUTHORITY) {
-    this.#authority = authority;
+  private constructor(site: Site) {
     this.#site = site;
   }
 
   static async start(site: Site): Promise<KvdCluster> {
     const cluster = new KvdCluster(site);
-    await cluster.plan();
+    const members = NODES.map((node) => `${node}=${ADDRESSES[node]}`);
+    await site.run("apps", "kvadm cluster new", members, "--out prod");
     site.write("kvd.yaml", "etcd:\n  listen: 0.0.0.0:2379\n");
     for (const node of NODES) await site.run(node, `kvd init prod/${node}.node --data-dir ${node}`);
     await Promise.all(NODES.map((node) => cluster.startNode(node)));
     await cluster.run(`kvadm key create --id app --role read-write --out ${TOKEN} --cert ${CERTIFICATE}`);
     site.say("three encrypted nodes are ready");
     return cluster;
-  }
-
-  /** Makes the node files. */
-  async plan(): Promise<void> {
-    const members = NODES.map((node) => `${node}=${ADDRESSES[node]}`);
-    await this.#site.run("apps", "kvadm cluster new", members, "--out prod");
   }
 
   /** Runs kvadm or kvcli as the admin. */
@@ -72,7 +64,7 @@ export class KvdCluster {
     await eventually(`the door of ${node} is healthy`, async () => {
       daemon.demandRunning();
       const url = `https://${ADDRESSES[node]}:2379/health`;
-      return (await this.#site.httpStatus(`--cacert ${this.#authority} ${url}`)) === 200;
+      return (await this.#site.httpStatus(`--cacert ${AUTHORITY} ${url}`)) === 200;
     });
   }
 

@@ -10,11 +10,12 @@ import { onlyChildOf } from "../hosts/only-child.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 import { until } from "../until.ts";
 
-/** The machines: three for kvd, one for its clients, and two for databases. */
+/** The machines: three for kvd and one to replace them, one for its clients, and two for databases. */
 export const ADDRESSES = {
   n1: "10.0.0.1",
   n2: "10.0.0.2",
   n3: "10.0.0.3",
+  n4: "10.0.0.4",
   apps: "10.0.0.10",
   db1: "10.0.0.21",
   db2: "10.0.0.22",

@@ -205,7 +205,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     outside: ["age-encryption", "zod", "node:*"],
   },
   migration: {
-    rooms: ["bolt", "snapshot", "import"],
+    rooms: ["bolt", "snapshot", "import", "move"],
     folders: [
       "base",
       "paxos",
@@ -220,8 +220,10 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "settings",
       "monitor",
       "backup",
+      "certificates",
+      "dev",
     ],
-    outside: ["node:*"],
+    outside: ["protobufjs/minimal.js", "yaml", "zod", "node:*"],
   },
   kube: {
     rooms: ["objects", "past"],

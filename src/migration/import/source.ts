@@ -1,5 +1,6 @@
 import { present } from "../../base/assert.ts";
 import { EXIT_CODES } from "../../base/exit-codes.ts";
+import type { Job } from "../../base/job.ts";
 import { ProgramError } from "../../base/program-error.ts";
 import { keyAfter } from "../../client/arguments/key-bytes.ts";
 import { EtcdError, isEtcdError } from "../../etcd/protocol/errors.ts";
@@ -89,6 +90,33 @@ export class EtcdSource {
     };
   }
 
+  /** The members, those whose data differ, and the id and version of the one that answers. */
+  async cluster() {
+    const { members } = await this.#call("Cluster.MemberList", {}).catch(explain);
+    const { header, version } = await this.#call("Maintenance.Status", {}).catch(explain);
+    const { alarms } = await this.#call("Maintenance.Alarm", { action: "GET" }).catch(explain);
+    const corruptIds = alarms.flatMap(({ alarm, memberID }) => (alarm === "CORRUPT" ? memberID : []));
+    return { members, corruptIds, version, askedId: present(header, "etcd answers with a header").memberId };
+  }
+
+  /** etcd's file, from the endpoint that has answered last. It may take any time. */
+  async *snapshot({ signal, onProgress }: Job): AsyncGenerator<Uint8Array> {
+    const client = present(this.#clients[this.#current], "there is an endpoint");
+    const stream = client.stream("Maintenance.Snapshot", { signal });
+    stream.send({});
+    stream.end();
+    let bytes = 0;
+    try {
+      for await (const { blob, remainingBytes } of stream) {
+        bytes += blob.length;
+        onProgress(bytes / (bytes + remainingBytes), "fetching a snapshot of etcd");
+        yield blob;
+      }
+    } catch (error) {
+      explain(error);
+    }
+  }
+
   close(): void {
     for (const client of this.#clients) client.close();
   }
@@ -137,7 +165,11 @@ function adviceFor(error: EtcdError): string {
   if (isUnanswered(error)) return "check its address, and whether it needs --cacert, --cert and --key";
   if (isEtcdError(error, "compacted")) return "stop the client that compacts it, and repeat the command";
   if (isEtcdError(error, "authFailed")) return "check --user and --password";
-  if (isEtcdError(error, "userEmpty") || isEtcdError(error, "permissionDenied"))
+  if (
+    isEtcdError(error, "userEmpty") ||
+    isEtcdError(error, "permissionDenied") ||
+    /user name/.test(error.message)
+  )
     return "name a user who may read all keys, such as root, with --user and --password";
   return "check it with etcdctl endpoint health";
 }

@@ -12,10 +12,15 @@ const PEM_FILE = { name: "a certificate or key", bytesMax: 4 * HAND_WRITTEN_BYTE
 
 /** Reads the options and variables that etcdctl has for the same purpose. Throws a usage error. */
 export async function etcdAccessOf(run: Run): Promise<EtcdAccess> {
-  const tls = await tlsOf(run);
-  const scheme = Object.keys(tls).length === 0 ? "http" : "https";
+  const login = await etcdLoginOf(run);
+  const scheme = Object.keys(login.tls).length === 0 ? "http" : "https";
   const endpoints = run.args.text("etcd").split(",");
-  return { urls: endpoints.map((endpoint) => urlOf(endpoint.trim(), scheme)), tls, user: userOf(run) };
+  return { urls: endpoints.map((endpoint) => urlOf(endpoint.trim(), scheme)), ...login };
+}
+
+/** The same without the endpoints. */
+export async function etcdLoginOf(run: Run): Promise<Omit<EtcdAccess, "urls">> {
+  return { tls: await tlsOf(run), user: userOf(run) };
 }
 
 function settingOf({ args, terminal }: Run, name: string): string | undefined {

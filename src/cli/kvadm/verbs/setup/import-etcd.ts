@@ -9,16 +9,20 @@ import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/s
 /** For each request. A large page takes a busy etcd several seconds. */
 const TIMEOUT_MS = 30_000;
 
+export const ETCD_LOGIN_OPTIONS = {
+  cacert: { type: "string", describe: "the authority of etcd's certificate; or ETCDCTL_CACERT" },
+  cert: { type: "string", describe: "your client certificate for etcd; or ETCDCTL_CERT" },
+  key: { type: "string", describe: "the private key of that certificate; or ETCDCTL_KEY" },
+  user: { type: "string", describe: "your user in etcd, NAME[:PASSWORD]; or ETCDCTL_USER" },
+  password: { type: "string", describe: "that user's password; or ETCDCTL_PASSWORD" },
+} as const;
+
 export const importEtcdCommand: Command = {
   usage: "import-etcd <etcd>",
   describe: "copy all keys and leases of a running etcd into an empty cluster, and verify them",
   positionals: { etcd: { type: "string", describe: "etcd's endpoints, [https://]HOST[:PORT],..." } },
   options: {
-    cacert: { type: "string", describe: "the authority of etcd's certificate; or ETCDCTL_CACERT" },
-    cert: { type: "string", describe: "your client certificate for etcd; or ETCDCTL_CERT" },
-    key: { type: "string", describe: "the private key of that certificate; or ETCDCTL_KEY" },
-    user: { type: "string", describe: "your user in etcd, NAME[:PASSWORD]; or ETCDCTL_USER" },
-    password: { type: "string", describe: "that user's password; or ETCDCTL_PASSWORD" },
+    ...ETCD_LOGIN_OPTIONS,
     "dry-run": { type: "boolean", describe: "only check that everything fits" },
   },
   examples: [

@@ -1,0 +1,284 @@
+import { join } from "node:path";
+import { EXIT_CODES } from "../../../../base/exit-codes.ts";
+import { DEFAULT_PORT } from "../../../../client/endpoint-text.ts";
+import type { Aborted } from "../../../../migration/move/abort.ts";
+import type { Move } from "../../../../migration/move/machine.ts";
+import type { SiteReport } from "../../../../migration/move/plan.ts";
+import type { Plan } from "../../../../migration/move/plan-file.ts";
+import { formatBytes } from "../../../../monitor/status-table.ts";
+import { shortened } from "../../../../text/shortened.ts";
+import { formatTable } from "../../../../text/table.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { runJob } from "../../../shared/program/job.ts";
+import type { Result, Text } from "../../../shared/program/result.ts";
+import { namedTimeoutOf } from "../../../shared/session/session.ts";
+import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
+import { ETCD_LOGIN_OPTIONS } from "./import-etcd.ts";
+
+// The engine is loaded late, because other verbs should not pay for HTTP/2 and TLS.
+
+/** Enough to type the command on every machine. */
+const PATIENCE_MS = 120_000;
+const ETCD_TIMEOUT_MS = 10_000;
+const VALUE_CHARACTERS_MAX = 40;
+const VERDICTS = ["carried over", "not needed", "ignored", "blocking"];
+
+const PLAN = { plan: { type: "string", describe: "the directory that kvadm move plan wrote" } } as const;
+const DIR = {
+  dir: {
+    type: "string",
+    describe: "without the package: keep the node in this directory, and run it in the background",
+  },
+} as const;
+const MACHINE_OPTIONS = {
+  ...DIR,
+  node: { type: "string", describe: "this machine's member [the one with its address]" },
+  "etcd-config": {
+    type: "string",
+    describe: "this machine's configuration of etcd, in place of what the plan says",
+  },
+  "dry-run": { type: "boolean", describe: "only check this machine, without an outage" },
+} as const;
+
+const planCommand: Command = {
+  usage: "plan [configurations..]",
+  describe: "read a running etcd and its configuration, judge every flag, and write each node's files",
+  positionals: {
+    configurations: {
+      type: "string",
+      array: true,
+      describe:
+        "a manifest, config file, environment file, unit or process id; this machine's first, then any of other members [kubeadm's manifest, or the running etcd]",
+    },
+  },
+  options: {
+    out: { type: "string", describe: "a new directory for the plan; without it, nothing is written" },
+    ignore: { type: "string", describe: "move although these flags are blocking: FLAG[,FLAG...]" },
+    port: { type: "string", describe: `kvd's UDP port [${DEFAULT_PORT}]` },
+    ...ETCD_LOGIN_OPTIONS,
+  },
+  examples: [
+    ["$0 move plan", "on a machine of etcd: see whether anything blocks the move"],
+    ["$0 move plan --out prod", "then copy prod to the other machines"],
+    ["$0 move plan /etc/default/etcd --user root:PASSWORD --out prod", "an etcd with authentication"],
+  ],
+  run: plan,
+};
+
+const runCommand: Command = {
+  usage: "run <plan>",
+  describe:
+    "on every machine, once etcd has stopped there: start kvd with etcd's newest data, and verify them",
+  positionals: PLAN,
+  options: { ...MACHINE_OPTIONS, wait: { type: "boolean", describe: "wait until etcd has stopped" } },
+  examples: [
+    ["$0 move run prod --dry-run", "while etcd runs"],
+    ["$0 move run prod --wait", "repeat it on all machines if it fails"],
+    ["$0 move run prod --timeout 10m", "wait longer than 2m for the other machines"],
+  ],
+  run: toKvd,
+};
+
+const abortCommand: Command = {
+  usage: "abort <plan>",
+  describe: "on every machine: give up a half-done move, unless that would lose writes",
+  positionals: PLAN,
+  options: { ...DIR, force: { type: "boolean", describe: "give it up even then" } },
+  examples: [["$0 move abort prod", "then start etcd, whose directory is as it was"]],
+  run: abort,
+};
+
+const backCommand: Command = {
+  usage: "back <plan>",
+  describe: "on every machine: stop kvd, and give etcd a data directory with all of kvd's writes",
+  positionals: PLAN,
+  options: {
+    ...MACHINE_OPTIONS,
+    etcdutl: { type: "string", describe: "etcd's program etcdutl [that of the PATH]" },
+  },
+  examples: [["$0 move back prod", "then start etcd on every machine"]],
+  run: toEtcd,
+};
+
+/** `kvadm move`. */
+export const moveCommand: Command = {
+  usage: "move",
+  describe: "move etcd's machines to kvd, and back",
+  commands: [planCommand, runCommand, abortCommand, backCommand],
+};
+
+async function plan(run: Run): Promise<Result> {
+  const { args } = run;
+  const { etcdLoginOf } = await import("./etcd-options.ts");
+  const { planMove } = await import("../../../../migration/move/plan.ts");
+  const request = {
+    sources: args.texts("configurations"),
+    login: await etcdLoginOf(run),
+    ignored:
+      args
+        .optionalText("ignore")
+        ?.split(",")
+        .map((flag) => flag.trim().replace(/^-+/, "")) ?? [],
+    port: args.integer("port", 1, 65_500) ?? DEFAULT_PORT,
+    timeoutMs: namedTimeoutOf(run) ?? ETCD_TIMEOUT_MS,
+  };
+  const named = args.optionalPath("out");
+  const report = await runJob(run, "nothing was written", (job) => planMove(request, job));
+  const { configurations, etcd, members, problems, files } = report;
+  const directory = files && named;
+  if (files !== undefined && directory !== undefined) await writeSecretDirectory(directory, files);
+  return {
+    kind: "move_plan",
+    json: {
+      dir: directory ?? null,
+      blocked: files === undefined,
+      flags: configurations.flatMap(({ source, verdicts }) =>
+        verdicts.map((verdict) => ({ source, ...verdict })),
+      ),
+      etcd:
+        etcd === undefined
+          ? null
+          : {
+              version: etcd.version,
+              revision: etcd.revision,
+              keys: etcd.keys,
+              leases: etcd.leases,
+              users: etcd.users.length,
+              auth_enabled: etcd.isAuthOn,
+              bytes: etcd.bytes,
+            },
+      members,
+      problems,
+    },
+    text: [configurations.map(flagLines), siteLines(report), nextSteps(report, directory)],
+    status: files === undefined ? EXIT_CODES.refused : EXIT_CODES.done,
+  };
+}
+
+function flagLines({ source, verdicts }: SiteReport["configurations"][number]): string {
+  const rows = VERDICTS.flatMap((kind) => verdicts.filter(({ verdict }) => verdict === kind)).map(
+    ({ flag, value, verdict, note }) => [
+      `--${flag}=${shortened(value, VALUE_CHARACTERS_MAX)}`,
+      verdict,
+      note,
+    ],
+  );
+  return `${formatTable([`FLAG OF ${/^\d+$/.test(source) ? "PROCESS " : ""}${source}`, "VERDICT", "NOTE"], rows)}\n`;
+}
+
+function siteLines({ etcd, members }: SiteReport): string {
+  if (etcd === undefined) return "";
+  const { version, keys, leases, users, revision, bytes, isAuthOn } = etcd;
+  const rows = members.map(({ name, endpoint, settings, data_dir, is_assumed }) => [
+    name,
+    endpoint,
+    settings["etcd.listen"] ?? "-",
+    data_dir,
+    is_assumed ? "assumed, until its machine reads its own" : "read",
+  ]);
+  return (
+    `etcd ${version}: ${keys} keys, ${leases} leases and ${users.length} users at revision ${revision}, in ${formatBytes(bytes)}; ` +
+    `authentication is ${isAuthOn ? "on" : "off"}\n` +
+    (rows.length === 0 ? "" : `${formatTable(["NODE", "UDP", "DOOR", "ETCD'S DATA", "FLAGS"], rows)}\n`)
+  );
+}
+
+function nextSteps({ configurations, problems, files }: SiteReport, directory: string | undefined): Text {
+  const blocking = configurations.flatMap(({ verdicts }) =>
+    verdicts.flatMap(({ flag, verdict }) => (verdict === "blocking" ? flag : [])),
+  );
+  const flags = [...new Set(blocking)];
+  const ofFlags =
+    flags.length === 0
+      ? []
+      : [`blocking: --${flags.join(", --")}; mend that, or accept the difference with --ignore ${flags}`];
+  if (files === undefined) return [...ofFlags, ...problems].map((line) => ({ note: `kvadm: ${line}\n` }));
+  if (directory === undefined) return "nothing blocks the move; write its plan with --out DIR\n";
+  return [
+    `${directory}: the plan, with secrets; copy the directory to each machine, and open kvd's UDP port between them\n`,
+    `then, on each machine: stop etcd for good, and run kvadm move run ${directory} --wait\n`,
+  ];
+}
+
+/** Runs this machine's part. */
+async function onMachine<Value>(
+  run: Run,
+  work: (move: Move) => Promise<Value>,
+): Promise<readonly [Value, Plan]> {
+  const { args } = run;
+  const { readPlan } = await import("../../../../migration/move/plan-file.ts");
+  const { Machine } = await import("../../../../migration/move/machine.ts");
+  const { directoryServices, packagedServices } = await import("../../../../migration/move/services.ts");
+  const directory = args.optionalPath("dir");
+  const move = {
+    plan: await readPlan(args.text("plan")),
+    machine: new Machine(directory === undefined ? packagedServices() : directoryServices(directory)),
+    node: args.optionalText("node"),
+    etcdConfig: args.optionalPath("etcd-config"),
+    patienceMs: namedTimeoutOf(run) ?? PATIENCE_MS,
+  };
+  const consequence = "repeat the command on all machines, or run kvadm move abort";
+  return [await runJob(run, consequence, (job) => work({ ...move, job })), move.plan];
+}
+
+async function toKvd(run: Run): Promise<Result> {
+  const { moveToKvd } = await import("../../../../migration/move/to-kvd.ts");
+  const mode = (["dry-run", "wait"] as const).find((flag) => run.args.flag(flag)) ?? "now";
+  const [{ member, origin, backup }, plan] = await onMachine(run, async (move) => ({
+    ...(await moveToKvd(move, mode)),
+    backup: move.machine.services.backupDirectory,
+  }));
+  const json = { dry_run: origin === undefined, node: member.name, settings: member.settings };
+  if (origin === undefined) return { kind: "move_run", json, text: `${member.name} is ready for the move\n` };
+  const { from, keys, revision, hash, clusterId } = origin;
+  const key = plan.is_encrypted ? ` --key-file ${join(plan.directory, "admin.key")}` : "";
+  return {
+    kind: "move_run",
+    json: { ...json, from, keys, revision, hash, cluster_id: clusterId, backup },
+    text: [
+      `${member.name} serves etcd's clients at ${member.settings["etcd.listen"]}\n`,
+      `all nodes started from the newest file, that of ${from} (${hash.slice(0, 16)}); its ${keys} keys at revision ${revision} are verified\n`,
+      `${backup} keeps every moment of a week, in at most a fifth of its disk\n`,
+      `next: kvadm doctor -E ${member.endpoint}${key}\n`,
+    ],
+  };
+}
+
+async function abort(run: Run): Promise<Result> {
+  const { abortMove } = await import("../../../../migration/move/abort.ts");
+  const [aborted] = await onMachine(run, (move) => abortMove(move, run.args.flag("force")));
+  return { kind: "move_abort", json: { ...aborted }, text: abortText(aborted) };
+}
+
+function abortText(aborted: Aborted): Text {
+  const next = "once this has succeeded on all machines, start etcd; its directory is as it was\n";
+  if (aborted.outcome !== "given_up")
+    return aborted.outcome === "door_open"
+      ? "kvd serves etcd's clients here again\n"
+      : ["no move has begun here\n", next];
+  const { lost, kept } = aborted;
+  return [
+    lost === undefined ? "the move is given up here, and no write is lost\n" : { note: `warning: ${lost}\n` },
+    kept === undefined ? "" : `kvd's data are set aside in ${kept}\n`,
+    next,
+  ];
+}
+
+async function toEtcd(run: Run): Promise<Result> {
+  const { moveToEtcd } = await import("../../../../migration/move/to-etcd.ts");
+  const options = { tool: run.args.optionalPath("etcdutl"), isDryRun: run.args.flag("dry-run") };
+  const [{ member, kept }] = await onMachine(run, (move) => moveToEtcd(move, options));
+  const { name, etcd_name, peer_url, data_dir } = member;
+  const json = { dry_run: options.isDryRun, node: name, etcd_name, peer_url, data_dir, kept: kept ?? null };
+  if (options.isDryRun)
+    return { kind: "move_back", json, text: `${name} is ready to go back, into ${data_dir}\n` };
+  return {
+    kind: "move_back",
+    json,
+    text: [
+      `${data_dir} has kvd's data, as etcd's member ${etcd_name} at ${peer_url}\n`,
+      kept === undefined ? "" : `kvd has stopped, and its own data are set aside in ${kept}\n`,
+      "once this has succeeded on all machines, start etcd\n",
+    ],
+  };
+}

@@ -1,0 +1,160 @@
+import assert from "node:assert/strict";
+import { cpSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { ApiServer } from "./api-server.ts";
+import {
+  createDeployment,
+  createEvent,
+  createWidget,
+  DEPLOYMENTS,
+  EVENTS,
+  newConfigMaps,
+  WIDGETS,
+} from "./kube-objects.ts";
+import { KubeadmHost, PKI, STOP_ETCD } from "./kubeadm-host.ts";
+import { DOORS } from "./kvd-cluster.ts";
+import { onAll, type PackagedHost } from "./packaged-host.ts";
+import { ADDRESSES, eventually, type Site } from "./site.ts";
+
+const COMMANDS_MAX = 10;
+const AS_ADMIN = "env KVD_KEY_FILE=prod/admin.key KVD_TIMEOUT=60s";
+
+/** An API server keeps running, unchanged, while kubeadm's etcd moves to kvd and back, with the commands of MOVING.md. */
+export async function checkSwappedKubernetes(site: Site): Promise<void> {
+  const all = await KubeadmHost.cluster(site);
+  const [n1, n2, n3] = all;
+  const pki = n1.host.path(PKI);
+  const client = `--etcd-cafile=${pki}/etcd/ca.crt --etcd-certfile=${pki}/apiserver-etcd-client.crt --etcd-keyfile=${pki}/apiserver-etcd-client.key`;
+  const api = await ApiServer.start(
+    site,
+    6443,
+    `--etcd-servers=${DOORS.map((door) => `https://${door}`)} ${client}`,
+  );
+  const across = await objectsOf(site, api);
+  site.say("Kubernetes runs on etcd, with kubeadm's certificates and manifests");
+
+  await across("on kvd", () => moveToKvd(site, all));
+  await n2.etcdctl("snapshot save nightly.db");
+  await untilBackedUp(n2.host);
+  site.say("the backup job works with the host's certificate, and kvd's own backup runs");
+
+  await n1.host.run(`${AS_ADMIN} kvadm cert renew --ca ${PKI}/etcd`);
+  const expiring = n1.host.read(`${PKI}/apiserver-etcd-client.crt`);
+  await n1.host.run("kubeadm certs renew apiserver-etcd-client --config kubeadm.yaml");
+  assert.notEqual(n1.host.read(`${PKI}/apiserver-etcd-client.crt`), expiring);
+  const n4 = await KubeadmHost.install(site, "n4", { first: n1 });
+  await across("with renewed certificates and a new node", () => replace(n1, n3, n4));
+  await n4.etcdctl("snapshot save nightly.db");
+  await untilBackedUp(n4.host);
+  assert.doesNotMatch((await n1.host.attempt(`${AS_ADMIN} kvadm doctor`)).stdout, /the setting|differs/);
+  site.say("n4 has the door, the trust and a backup, and doctor finds no difference");
+
+  await n1.host.copyTo(n4.host, "prod");
+  await across("on etcd", async () => {
+    await onAll([n1, n2, n4], ({ host }) => host.run("kvadm move back prod"));
+    await onAll([n1, n2, n4], (one) => one.startEtcd());
+  });
+  assert.match(await n4.etcdctl("member list"), /n4/);
+}
+
+async function moveToKvd(site: Site, all: readonly [KubeadmHost, ...KubeadmHost[]]): Promise<void> {
+  const [first, ...others] = all;
+  let commands = 0;
+  const typed = (host: PackagedHost, line: string): Promise<string> => {
+    commands++;
+    return host.run(line);
+  };
+  console.log(await typed(first.host, "kvadm move plan --out prod"));
+  for (const { host } of others) await typed(first.host, `cp -a prod ${host.path("home")}`);
+  const startMs = performance.now();
+  const [told] = await onAll(all, async (one) => {
+    await typed(one.host, STOP_ETCD);
+    return (await Promise.all([typed(one.host, "kvadm move run prod --wait"), one.endEtcd()]))[0];
+  });
+  const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
+  console.log(told);
+  // A busy machine may earn a warning, so the status does not count.
+  commands++;
+  const { stdout } = await first.host.attempt("kvadm doctor --key-file prod/admin.key");
+  assert.doesNotMatch(stdout, /^critical|the setting|differs/m);
+  assert.ok(commands <= COMMANDS_MAX);
+  site.say(`${commands} commands in all; ${seconds} s from the stop of etcd to the end of the verification`);
+}
+
+async function replace(admin: KubeadmHost, old: KubeadmHost, { host }: KubeadmHost): Promise<void> {
+  await old.host.run("systemctl disable --now kvd-backup kvd");
+  const replacing = `${AS_ADMIN} kvadm member replace n3 n4 ${ADDRESSES.n4} --ca ${PKI}/etcd`;
+  assert.match((await admin.host.attempt(replacing)).stderr, /n4 gets the etcd door/);
+  cpSync(admin.host.path("home/n4.node"), host.path("etc/kvd/n4.node"));
+  await host.run("systemctl enable --now kvd");
+  await admin.host.run(`${replacing} --wait`);
+}
+
+async function untilBackedUp(host: PackagedHost): Promise<void> {
+  await eventually(`${host.name} has a backup`, async () => {
+    // systemd starts it again if it came before its key.
+    if ((await host.attempt("systemctl is-enabled kvd-backup")).status === 0)
+      await host.run("systemctl enable kvd-backup");
+    return (await host.attempt("kvadm backup ls /var/backups/kvd")).status === 0;
+  });
+}
+
+/** Creates objects. The result runs a step under steady updates, and shows that nothing was lost or changed by it. */
+async function objectsOf(
+  site: Site,
+  api: ApiServer,
+): Promise<(state: string, step: () => Promise<void>) => Promise<void>> {
+  const [maps, written] = [await newConfigMaps(api, "swapped"), await newConfigMaps(api, "written")];
+  let map = await api.ask("POST", maps, { metadata: { name: "store" } });
+  await createDeployment(api, 3);
+  await createWidget(api, { size: 3 });
+  await createEvent(api);
+  const collections = [maps, DEPLOYMENTS, WIDGETS, EVENTS, "/apis/rbac.authorization.k8s.io/v1/clusterroles"];
+  // A list may come from the server's cache, but a single object comes from the store.
+  const read = async (path: string) =>
+    onAll(await api.list(path), ({ metadata }) => api.ask("GET", `${path}/${metadata.name}`));
+  const readAll = async () => (await onAll(collections, read)).flat();
+  return async (state, step) => {
+    const before = await readAll();
+    const { acknowledged, pauseMs } = await writingDuring(api, written, step);
+    assert.deepEqual(
+      await eventually("the server has reconnected", () => readAll().catch(() => undefined)),
+      before,
+    );
+    for (const name of acknowledged) await api.ask("GET", `${written}/${name}`);
+    map = await api.ask("PUT", `${maps}/store`, { ...map, data: { state } });
+    await eventually(
+      "the server's cache sees the update",
+      async () => (await api.list(`${maps}?resourceVersion=0`))[0]?.data?.["state"] === state,
+    );
+    site.say(
+      `${state}, ${before.length} objects have the same versions, and all ${acknowledged.length} new ones are there; ` +
+        `writes paused for ${(pauseMs / 1000).toFixed(1)} s`,
+    );
+  };
+}
+
+/** Creates an object five times a second, until one succeeds after the step. */
+async function writingDuring(api: ApiServer, collection: string, step: () => Promise<void>) {
+  const acknowledged: string[] = [];
+  let [lastMs, pauseMs] = [performance.now(), 0];
+  const write = async (): Promise<void> => {
+    const { status, body } = await api.attempt("POST", `${collection}?timeout=2s`, {
+      metadata: { generateName: "map-" },
+    });
+    if (status !== 201) return;
+    acknowledged.push(JSON.parse(body).metadata.name);
+    pauseMs = Math.max(pauseMs, performance.now() - lastMs);
+    lastMs = performance.now();
+  };
+  const timer = setInterval(write, 200);
+  try {
+    await step();
+    const endMs = performance.now();
+    await eventually("a write succeeds", async () => lastMs > endMs);
+  } finally {
+    clearInterval(timer);
+  }
+  await sleep(200);
+  return { acknowledged, pauseMs };
+}
