@@ -97,7 +97,22 @@ for (const [listen, host] of [
   ["127.0.0.1", "127.0.0.1"],
   ["::", "127.0.0.1"],
   ["::", "::1"],
-] as const)
+] as const) {
+  t.test(
+    `${listen} to ${host}: a connected socket learns that the port of a closed peer refuses`,
+    { skip: process.platform !== "linux" && "only Linux has such sockets" },
+    async (t) => {
+      const own = await openUdpNetwork({ host: listen, port: 0 });
+      t.teardown(() => own.close());
+      const peer = await openUdpNetwork({ host, port: 0 });
+      const refusals = new EventEmitter();
+      own.connectTo(peer.local, () => refusals.emit("refused"));
+      peer.close();
+      own.send(peer.local, Uint8Array.of(1));
+      await t.resolves(once(refusals, "refused"));
+    },
+  );
+
   t.test(
     `${host} to ${listen}: a sender with a reserved buffer passes a crowd that overflows the socket`,
     { skip: process.platform !== "linux" && "only Linux reserves buffers" },
@@ -134,6 +149,7 @@ for (const [listen, host] of [
       t.same(senders[await heard()], member.local, "afterwards it uses the common buffer");
     },
   );
+}
 
 /** Acts like node:dgram with a full kernel buffer: it keeps each datagram uncopied, and sends it later. */
 class FullSocket extends EventEmitter {

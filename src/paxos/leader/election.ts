@@ -1,5 +1,5 @@
 import { BALLOT_ZERO, type Ballot, NOBODY, type NodeId, nodeOf } from "../../base/ids.ts";
-import { HEARTBEAT_MS } from "../../base/limits.ts";
+import { ELECTION_TIMEOUT_MS_MIN, HEARTBEAT_MS } from "../../base/limits.ts";
 import type { Random } from "../../base/seams.ts";
 import type { Configuration } from "../membership/configuration.ts";
 import type { VoterSet } from "../membership/quorum.ts";
@@ -30,11 +30,13 @@ interface PreVote {
 export class Election {
   private readonly _configuration: Pick<Configuration, "quorum">;
   private readonly _random: Random;
-  /**
-   * Watches the leader. It is reset when this node promises a candidate, who then gets one time-out. So does the leader
-   * that the process before this one may have heard.
-   */
+  /** Watches the leader. It is reset when this node promises a candidate, who then gets one time-out. */
   private readonly _detector: FailureDetector;
+  /**
+   * When this process started; undefined once it has met a leader or a candidate. Until then it has nobody to be patient
+   * with, and waits only for the shortest time-out.
+   */
+  private _startedMs: number | undefined;
   private _waitMs = 0;
   private _deadlineMs = 0;
   private _hasFailed = false;
@@ -51,6 +53,7 @@ export class Election {
     this._configuration = configuration;
     this._random = random;
     this._detector = new FailureDetector(timeoutMs, nowMs);
+    this._startedMs = nowMs;
     this.restart(nowMs);
     // The only voter has no leader to wait for.
     if (configuration.quorum.voters.length === 1) this._deadlineMs = nowMs;
@@ -90,7 +93,7 @@ export class Election {
 
   /** Waits for a whole new time-out from now on, and gives up a pre-vote under way. */
   restart(nowMs: number): void {
-    const { timeoutMs } = this._detector;
+    const timeoutMs = this._startedMs === undefined ? this._detector.timeoutMs : ELECTION_TIMEOUT_MS_MIN;
     const spreadMs = this._random.below(Math.ceil(SPREAD * timeoutMs));
     this._waitMs = (timeoutMs + spreadMs) * (this._hasFailed ? BACK_OFF : 1);
     this._deadlineMs = nowMs + this._waitMs;
@@ -100,7 +103,8 @@ export class Election {
   onLeaderHeard(ballot: Ballot, nowMs: number): void {
     this._leaderBallot = ballot;
     this._detector.onHeard(nodeOf(ballot), nowMs);
-    if (this._hasFailed || this._preVote !== undefined) {
+    if (this._hasFailed || this._preVote !== undefined || this._startedMs !== undefined) {
+      this._startedMs = undefined;
       this._hasFailed = false;
       this.restart(nowMs);
     } else {
@@ -126,6 +130,7 @@ export class Election {
    * old leader no longer counts.
    */
   onPromised(nowMs: number): void {
+    this._startedMs = undefined;
     this._detector.reset(nowMs);
     this.restart(nowMs);
   }
@@ -150,6 +155,7 @@ export class Election {
    * only after it has stepped down or restarted.
    */
   objectsTo(candidate: NodeId, nowMs: number): boolean {
+    if (this._startedMs !== undefined) return nowMs - this._startedMs < ELECTION_TIMEOUT_MS_MIN;
     const leader = this.leader(nowMs);
     if (leader !== NOBODY) return leader !== candidate;
     return !this._detector.hasWaited(nowMs) && !this._hasProof(nowMs);

@@ -125,3 +125,20 @@ t.test("the socket of a paused process holds as much as a system grants", async 
   await world.run(1);
   t.ok(world.received.length > 50 && world.received.length < 600, `${world.received.length}`);
 });
+
+t.test("a dead process and a rejecting firewall refuse, and a dead machine is silent", async (t) => {
+  const refusalsAfter = async (fault: (world: World) => unknown): Promise<number> => {
+    const world = new World();
+    let refusals = 0;
+    world.fromA.connectTo?.(B, () => refusals++);
+    fault(world);
+    world.send(1);
+    await world.run(10);
+    t.same(world.received, []);
+    return refusals;
+  };
+  t.equal(await refusalsAfter(({ b }) => b.kill()), 1);
+  t.equal(await refusalsAfter(({ network }) => network.reject("a", "b")), 1);
+  t.equal(await refusalsAfter(({ b }) => b.pause()), 0);
+  t.equal(await refusalsAfter(({ b }) => Object.assign(b, { isOff: true }).kill()), 0);
+});

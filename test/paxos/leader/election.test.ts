@@ -55,6 +55,16 @@ t.test("failed ballots back off, a leader heard ends that", async (t) => {
   t.equal(one.isDue(WAIT_MS_MAX), true);
 });
 
+t.test(
+  "a node that starts waits for the shortest time-out, and for its own once it has a leader",
+  async (t) => {
+    const one = new Election({ quorum: new QuorumSystem(membershipOf(3)) }, new SeededRandom(1), 5000, 0);
+    t.same([one.isDue(WAIT_MS_MAX), one.objectsTo(n(3), ELECTION_TIMEOUT_MS_MIN)], [true, false]);
+    one.onLeaderHeard(b(1, 2), 0);
+    t.same([one.isDue(4999), one.objectsTo(n(3), 4999)], [false, true]);
+  },
+);
+
 t.test("the only voter does not wait", async (t) => {
   const bench = new Bench({ count: 1 });
   const effects = bench.run(20);
