@@ -29,6 +29,11 @@ security: auto
 # A size from 1200 to 60KiB; by default 60KiB.
 # datagram_max: 60KiB
 
+# How long the leader may be silent before this node calls an election, like etcd's --election-timeout. Raise it on all
+# nodes if they are far apart or short of processor time. A leader whose process has died is replaced at once anyway.
+# A duration from 300ms to 60s; by default 1s.
+# election_timeout: 1s
+
 # The lowest level that is logged (standard error).
 # debug, info, warning or error; by default info.
 # log_level: info

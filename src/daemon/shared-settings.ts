@@ -9,11 +9,12 @@ import { showDuration } from "../text/duration.ts";
 
 /** The settings that should be equal on all members, normalised so that `60m` equals `1h`. */
 export function sharedSettings(
-  { history, tail, snapshotPeriod, space, etcd, tls }: Config,
+  { history, tail, snapshotPeriod, space, etcd, tls, electionTimeoutMs }: Config,
   { keys, http }: { readonly keys: NodeKeys | undefined; readonly http: HttpConfig | undefined },
 ): ReadonlyMap<string, string> {
   return new Map([
     ["security", keys === undefined ? "plain" : "encrypted"],
+    ["election_timeout", showDuration(electionTimeoutMs)],
     ["history.age", showDuration(history.ageMs)],
     ["history.revisions", `${history.revisions}`],
     ["tail.slots", `${tail.slots}`],

@@ -146,7 +146,7 @@ function elections(answered: readonly Answered[]): readonly Finding[] {
       evidence: `the leader changed ${most} times within ten minutes`,
       consequence: "each change stalls writes for about a second",
       remedy:
-        "see the reason of stepped_down in journalctl -u kvd: packet loss or delay, a busy host, or a slow disk",
+        "see the reason of stepped_down in journalctl -u kvd: packet loss or delay, a busy host, or a slow disk; raise election_timeout if that cannot be mended",
     },
   ];
 }

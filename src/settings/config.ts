@@ -4,7 +4,12 @@ import { z } from "zod";
 import { choiceOf } from "../base/choice.ts";
 import { durationMs } from "../base/duration.ts";
 import { EXIT_CODES } from "../base/exit-codes.ts";
-import { TTL_MS_MAX, TXN_OPERATIONS_MAX } from "../base/limits.ts";
+import {
+  ELECTION_TIMEOUT_MS,
+  ELECTION_TIMEOUT_MS_MIN,
+  TTL_MS_MAX,
+  TXN_OPERATIONS_MAX,
+} from "../base/limits.ts";
 import { nearestName } from "../base/nearest.ts";
 import { ProgramError } from "../base/program-error.ts";
 import { withoutInvisibleEnds } from "../base/saved-text.ts";
@@ -35,6 +40,7 @@ export interface Config {
   readonly listen: Address | undefined;
   /** The longest UDP payload on this node's links, in both directions. */
   readonly datagramBytesMax: number | undefined;
+  readonly electionTimeoutMs: number;
   /** `auto` follows the data directory: encrypted if it has keys. */
   readonly security: "encrypted" | "plain" | "auto";
   readonly log_level: (typeof LOG_LEVELS)[number];
@@ -130,6 +136,9 @@ const SETTINGS = {
   datagram_max: setting("a size from 1200 to 60KiB is needed", (text) =>
     isBetween(sizeBytes(text), DATAGRAM_BYTES_SAFE, DATAGRAM_BYTES_MAX) ? text : undefined,
   ).default("60KiB"),
+  election_timeout: setting("a duration from 300ms to 60s is needed", (text) =>
+    isBetween(durationMs(text), ELECTION_TIMEOUT_MS_MIN, 60_000) ? text : undefined,
+  ).default("1s"),
   security: choice(SECURITY).default("encrypted"),
   log_level: choice(LOG_LEVELS, LEVEL_NAMES).default("info"),
   log_format: choice(LOG_FORMATS).default("text"),
@@ -325,6 +334,7 @@ function toConfig(checked: Checked): Config {
     data_dir: checked.data_dir,
     listen: checked.listen === undefined ? undefined : parseEndpoint(checked.listen),
     datagramBytesMax: sizeBytes(checked.datagram_max),
+    electionTimeoutMs: durationMs(checked.election_timeout) ?? ELECTION_TIMEOUT_MS,
     security: checked.security,
     log_level: checked.log_level,
     log_format: checked.log_format,

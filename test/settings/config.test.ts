@@ -43,6 +43,7 @@ t.test(
       data_dir: "--data-dir",
       listen: "default",
       datagram_max: "default",
+      election_timeout: "default",
       security: "kvd.yaml:2",
       log_level: "KVD_SERVER_LOG_LEVEL",
       log_format: "default",
@@ -89,6 +90,17 @@ t.test("the log's tail and the snapshot interval are set in slots and bytes", as
   t.equal(load(`${GOOD}datagram_max: 1300\n`).config.datagramBytesMax, 1300);
   t.match(errorOf(`${GOOD}datagram_max: 1100\n`), /datagram_max: a size from 1200 to 60KiB/);
   t.match(errorOf(`${GOOD}snapshot.bytes: many\n`), /kvd\.yaml:3: snapshot\.bytes: a size/);
+});
+
+t.test("the election time-out is a second, or a duration within its bounds", async (t) => {
+  t.equal(load(GOOD).config.electionTimeoutMs, 1000);
+  t.equal(load(`${GOOD}election_timeout: 5s\n`).config.electionTimeoutMs, 5000);
+  for (const text of ["299ms", "61s", "1000", "off"])
+    t.match(
+      errorOf(`${GOOD}election_timeout: ${text}\n`),
+      /election_timeout: a duration from 300ms to 60s/,
+      text,
+    );
 });
 
 t.test("the settings of a section are found by flag, variable, section and whole name", async (t) => {

@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { durationMs } from "../../base/duration.ts";
-import { TXN_OPERATIONS_MAX, VALUE_BYTES_MAX } from "../../base/limits.ts";
+import { ELECTION_TIMEOUT_MS, TXN_OPERATIONS_MAX, VALUE_BYTES_MAX } from "../../base/limits.ts";
 import { nearestName } from "../../base/nearest.ts";
 import type { Address } from "../../base/seams.ts";
 import { isLoopback } from "../../client/calls/links.ts";
@@ -132,6 +132,11 @@ const RULES: Readonly<Record<string, Rule>> = {
       ? notNeeded(`kvd takes values of ${VALUE_BYTES_MAX} bytes`)
       : blocking(`kvd takes values of ${VALUE_BYTES_MAX} bytes: see that no client writes larger ones`),
   ),
+  "election-timeout": numbered((ms) =>
+    ms > ELECTION_TIMEOUT_MS
+      ? carried({ election_timeout: `${ms}ms` })
+      : notNeeded("kvd bears a second of silence"),
+  ),
   "auto-compaction-mode": () => used("see --auto-compaction-retention"),
   "auto-compaction-retention": retention,
   "log-level": (value) => carried({ log_level: ["debug", "info", "warn"].includes(value) ? value : "error" }),
@@ -151,7 +156,7 @@ const NOT_NEEDED: Readonly<Record<string, string>> = {
   "kvd's members have their own keys and port": `listen-peer-urls peer-auto-tls peer-cert-file peer-key-file
     peer-client-cert-auth peer-client-cert-file peer-client-key-file peer-trusted-ca-file peer-crl-file peer-cert-allowed-cn
     peer-cert-allowed-hostname peer-skip-client-san-verification client-cert-file client-key-file self-signed-cert-validity`,
-  "kvd times its elections itself": `heartbeat-interval election-timeout initial-election-tick-advance pre-vote
+  "kvd times its elections itself": `heartbeat-interval initial-election-tick-advance pre-vote
     raft-read-timeout raft-write-timeout`,
   "it tunes etcd's storage": `snapshot-count snapshot-catchup-entries snapshot-catch-up-entries max-snapshots max-wals
     backend-batch-interval backend-batch-limit backend-bbolt-freelist-type bootstrap-defrag-threshold-megabytes
