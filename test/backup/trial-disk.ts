@@ -1,4 +1,6 @@
 import type { BackupDisk } from "../../src/backup/disk.ts";
+import type { Sink } from "../../src/backup/snapshot/snapshot-job.ts";
+import type { Job } from "../../src/base/job.ts";
 import { SimulatedDisk } from "../../src/lab/disk/simulated-disk.ts";
 import type { Volume } from "../../src/lab/disk/volume.ts";
 import { ProcessKilled } from "../../src/lab/world/host.ts";
@@ -31,4 +33,13 @@ export class TrialDisk extends SimulatedDisk implements BackupDisk {
   tryLock() {
     return { release: () => undefined };
   }
+}
+
+export const QUIET_JOB: Job = { signal: new AbortController().signal, onProgress() {}, onNote() {} };
+
+/** Collects a snapshot. */
+export function memorySink(): Sink & { readonly pieces: readonly Uint8Array[] } {
+  const pieces: Uint8Array[] = [];
+  const nothing = async () => undefined;
+  return { pieces, write: async (piece) => void pieces.push(piece), finish: nothing, abandon: nothing };
 }

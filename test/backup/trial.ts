@@ -22,7 +22,7 @@ import { initDataDirectory } from "../../src/storage/data-directory.ts";
 import { openSnapshotSource } from "../../src/storage/snapshots/snapshot-source.ts";
 import { restoredState } from "../../src/storage/state/founding-state.ts";
 import { virtualCluster } from "../node/virtual-cluster.ts";
-import { TrialDisk } from "./trial-disk.ts";
+import { memorySink, TrialDisk } from "./trial-disk.ts";
 import { changeBoth, contentOf, emptyModel, type Model } from "./trial-model.ts";
 
 const PATH = "/backup";
@@ -264,18 +264,12 @@ export class BackupTrial {
   async #restored(atMs: number | undefined) {
     const [directory, job] = [this.#directory(), this.#job];
     const plan = await planRestore(directory, atMs, job);
-    const pieces: Uint8Array[] = [];
-    const nothing = async () => undefined;
-    const sink = {
-      write: async (piece: Uint8Array) => void pieces.push(piece),
-      finish: nothing,
-      abandon: nothing,
-    };
+    const sink = memorySink();
     await withScratch(undefined, async (scratch) => {
       const state = await ReplayedState.of(plan, { directory, identities: [], job, scratch });
       await writeSnapshot(await state.snapshot(plan), sink, job).finally(() => state.close());
     });
-    return { atMs: momentMsOf(plan), open: () => openSnapshotSource(crypto, Readable.from(pieces)) };
+    return { atMs: momentMsOf(plan), open: () => openSnapshotSource(crypto, Readable.from(sink.pieces)) };
   }
 
   #record(askedMs: number): void {

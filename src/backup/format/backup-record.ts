@@ -18,6 +18,7 @@ const RECORD = z.object({
   from: position,
   to: position,
   side: z.object({ from: z.string(), to: z.string() }).optional(),
+  group_logs: z.object({ next: whole, at: z.record(z.string(), z.string()) }).optional(),
   until_ms: whole,
   cluster_time_ms: whole,
   revision: whole,
@@ -40,6 +41,7 @@ const SEALED = z.object({ format: z.int(), check: z.string(), record: z.unknown(
 /** Describes one file of a backup. Index 0 of a folder is a full copy, and the others have changes. */
 export type BackupRecord = Readonly<z.infer<typeof RECORD> & { format: number }>;
 export type Position = BackupRecord["to"];
+export type GroupLogs = NonNullable<BackupRecord["group_logs"]>;
 
 export function encodeRecord({ format, ...record }: BackupRecord): Uint8Array {
   return Buffer.from(`${JSON.stringify({ format, check: checkOf(format, record), record })}\n`);

@@ -233,11 +233,12 @@ export class ReplayedState {
       const row = changedRow(entry);
       if (row === undefined) continue;
       if (row.table !== "expiries") rows.push(row);
-      else if (row.expiry?.kind === "ttl" && this.#wants(row.key))
-        this.#touches.set(keyText(row.key), {
-          revision,
-          expiry: this.#ttl(timeMs, row.expiry.expiresMs - timeMs),
-        });
+      else if (row.expiry?.kind === "ttl" && this.#wants(row.key)) {
+        const text = keyText(row.key);
+        // A key that has moved has touches in the side logs of two groups, and its revisions tell their order.
+        if (revision >= (this.#touches.get(text)?.revision ?? 0))
+          this.#touches.set(text, { revision, expiry: this.#ttl(timeMs, row.expiry.expiresMs - timeMs) });
+      }
     }
     return this.#put(rows);
   }

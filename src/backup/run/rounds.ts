@@ -1,10 +1,11 @@
 import { toHex } from "../../base/bytes.ts";
-import { CLUSTER_0_4 } from "../../base/cluster-version.ts";
+import { CLUSTER_0_4, CLUSTER_0_5 } from "../../base/cluster-version.ts";
 import { failure, KvdError } from "../../base/errors.ts";
 import { EXIT_CODES } from "../../base/exit-codes.ts";
 import type { Job } from "../../base/job.ts";
 import { ProgramError, usageError } from "../../base/program-error.ts";
 import type { Clock } from "../../base/seams.ts";
+import { EMPTY_MAP, type ShardMap } from "../../kv/shards/map.ts";
 import {
   leaderOf,
   NODE_TIMEOUT_MS,
@@ -27,6 +28,7 @@ import {
   revisionBefore,
 } from "./change-feed.ts";
 import { believedMs, CLOCK_ERROR_MS, timeCorrection } from "./clocks.ts";
+import { areGroupsQuiet, copyGroupLogs, presentGroupLogs } from "./group-logs.ts";
 import { copySideLog, isQuiet, presentSidePosition, sidePageAt } from "./side-feed.ts";
 import { type KeepRule, keepRuleOf, keptRecords } from "./thinning.ts";
 
@@ -88,6 +90,10 @@ export class Rounds {
   #clockMs = 0;
   /** Whether all members ran 0.4.0 or later at the last survey. */
   #hasSideLog = false;
+  /** The shard map at the last survey, if the cluster has ever had groups and all members ran 0.5.0 or later. */
+  #map: ShardMap | undefined;
+  /** The cluster that the directory belongs to, in hex. The client itself would go on with a restored one. */
+  #clusterId: string | undefined;
   #reportedMs = 0;
 
   /** Throws if the run would add plain files to an encrypted backup. */
@@ -95,6 +101,7 @@ export class Rounds {
     const { writer, settings } = context;
     this.#context = context;
     this.#found = writer.read().newestRecord(() => undefined);
+    this.#clusterId = this.#found?.cluster_id;
     this.#keep = keepRuleOf(this.#found?.keep, settings.keep);
     if (settings.recipients.length === 0 && (this.#found?.recipients.length ?? 0) > 0)
       throw usageError(
@@ -162,8 +169,10 @@ export class Rounds {
     if (ageMs >= this.#context.settings.fullEveryMs) return "the last one is older than --full-every";
     if (last.folder_bytes - full.bytes > Math.max(CHANGES_BYTES_MIN, 2 * full.bytes))
       return "the changes have outgrown the last one";
-    if (this.#hasSideLog)
-      return last.side === undefined ? "the last one is from before the upgrade to 0.4.0" : undefined;
+    if (this.#hasSideLog && last.side === undefined)
+      return "the last one is from before the upgrade to 0.4.0";
+    if (this.#map && !last.group_logs) return "the changes may lack TTLs under a sharded prefix";
+    if (this.#hasSideLog) return undefined;
     // Without a side log, only a full copy has the verifiers of the secrets.
     const hasNewKey = last.principals.some((tag) => !full.principals.includes(tag));
     if (hasNewKey && (this.#isFirstRound || ageMs >= FULL_COPY_PAUSE_MS))
@@ -178,10 +187,12 @@ export class Rounds {
     const last = typeof this.#chain === "string" ? undefined : this.#chain.last;
     const side = this.#hasSideLog && (last?.side?.to ?? (await presentSidePosition(this.#context)));
     const position = last?.to ?? (await presentPosition(client, job.signal));
+    const logs = this.#map && (await presentGroupLogs(this.#map, this.#context));
     const start = {
       from: position,
       to: position,
       ...(side && { side: { from: side, to: side } }),
+      ...(logs && { group_logs: logs }),
       after_gap: last === undefined,
     };
     const { folders } = writer.read();
@@ -251,11 +262,15 @@ export class Rounds {
   }
 
   /** Rejects with HistoryGap unless the cluster continues the history of this record. */
-  async #hasChangedSince({ side, to, until_ms }: BackupRecord): Promise<boolean> {
+  async #hasChangedSince({ side, group_logs, to, until_ms }: BackupRecord): Promise<boolean> {
     const { client, job } = this.#context;
     const now = await presentPosition(client, job.signal);
     if (side !== undefined && this.#hasSideLog)
-      return !isQuiet(await sidePageAt(side.to, this.#context)) || !hasReached(to, now);
+      return (
+        !isQuiet(await sidePageAt(side.to, this.#context)) ||
+        !hasReached(to, now) ||
+        !(await (group_logs && this.#map ? areGroupsQuiet(group_logs, this.#map, this.#context) : true))
+      );
     // Without a position in the side log, check only that the history reaches back to the record's time. A new cluster's does not.
     if (side === undefined && hasReached(now, to) && (await passTime(client, until_ms, job.signal)))
       return !hasReached(to, now);
@@ -272,11 +287,13 @@ export class Rounds {
     return writer.addChanges(place, async (write) => {
       const feed = { client, job, write, corrected };
       const { to, count } = await copyChanges(last.to, target, feed);
+      const logs = last.group_logs && this.#map && (await copyGroupLogs(last.group_logs, this.#map, feed));
       return {
         ...facts,
         from: last.to,
         to,
         ...(last.side && { side: { from: last.side.to, to: await copySideLog(last.side.to, feed) } }),
+        ...(logs && { group_logs: logs }),
         revision: Math.max(last.revision, revisionBefore(to)),
         ...(to === target && keys !== undefined && { keys }),
         folder_changes: last.folder_changes + count,
@@ -304,7 +321,8 @@ export class Rounds {
     if (leader === undefined || status?.measures === undefined)
       throw new KvdError(failure("no_leader", "not_applied", whyNoLeader(members)));
     const clusterId = toHex(status.clusterId);
-    if (clusterId !== (this.#found?.cluster_id ?? clusterId)) {
+    this.#clusterId ??= clusterId;
+    if (clusterId !== this.#clusterId) {
       const message = `'${writer.path}' has the backup of another cluster, and a restored cluster counts as another: name a new directory`;
       throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "foreign_cluster" });
     }
@@ -312,6 +330,9 @@ export class Rounds {
     const clocksMs = members.flatMap((member) => member.status?.measures?.wallMs ?? []);
     this.#clockMs = believedMs(status.measures.wallMs, clocksMs);
     this.#hasSideLog = (status.clusterVersion ?? 0) >= CLUSTER_0_4;
+    const { map } = await client.shards.view({ signal: job.signal });
+    const hasGroupLogs = map.nextGroup > EMPTY_MAP.nextGroup && (status.clusterVersion ?? 0) >= CLUSTER_0_5;
+    this.#map = hasGroupLogs ? map : undefined;
     // An earlier leader, or another group's leader, may have stamped changes with a clock that is a little ahead.
     const changesMs = members.flatMap(
       (member) => member.status?.measures?.figures.get("change_time_ms") ?? [],

@@ -1,4 +1,6 @@
 import { present } from "../../base/assert.ts";
+import type { GroupId } from "../../base/ids.ts";
+import type { Operator } from "../../client/operator.ts";
 import type { SideEntry, SidePage } from "../../kv/side-log.ts";
 import { encodeBlock } from "../format/change-file.ts";
 import { type Feed, HistoryGap } from "./change-feed.ts";
@@ -6,18 +8,24 @@ import { type Feed, HistoryGap } from "./change-feed.ts";
 // A position in the side log is the id, the revision and both times of the last entry that was read. No other history
 // has the same four numbers.
 
-type Reader = Pick<Feed, "client" | "job">;
+/** Without a group, it reads home's side log. */
+export type Reader = Pick<Feed, "client" | "job"> & { readonly group?: GroupId };
+
+function operatorOf({ client, group }: Reader): Operator {
+  return group === undefined ? client.operator : client.shards.operator(group);
+}
 
 /** Turns the side log on, and returns a position after every change that is acknowledged by now. */
-export async function presentSidePosition({ client, job: { signal } }: Reader): Promise<string> {
-  await client.operator.markSideLog({ signal });
-  return endOf(await client.operator.sideLog(0, { signal }));
+export async function presentSidePosition(reader: Reader): Promise<string> {
+  const [operator, { signal }] = [operatorOf(reader), reader.job];
+  await operator.markSideLog({ signal });
+  return endOf(await operator.sideLog(0, { signal }));
 }
 
 /** The page that begins with the entry of a position. Rejects with HistoryGap if the cluster lacks that entry. */
-export async function sidePageAt(position: string, { client, job: { signal } }: Reader): Promise<SidePage> {
+export async function sidePageAt(position: string, reader: Reader): Promise<SidePage> {
   const id = Number.parseInt(position, 10);
-  const page = await client.operator.sideLog(id, { signal });
+  const page = await operatorOf(reader).sideLog(id, { signal: reader.job.signal });
   const found = findIn(page, id, position);
   if (found === "same") return page;
   throw new HistoryGap(
@@ -51,9 +59,9 @@ export function isQuiet({ first, newest, entries }: SidePage): boolean {
  * Sets a mark, writes the entries from a position up to that mark at least, and returns where they end. Call it after
  * the keys are copied: a cluster that has the returned entry then has all those changes too.
  */
-export async function copySideLog(from: string, feed: Feed): Promise<string> {
-  const { client, job, write, corrected } = feed;
-  await client.operator.markSideLog({ signal: job.signal });
+export async function copySideLog(from: string, feed: Feed & Reader): Promise<string> {
+  const { job, write, corrected } = feed;
+  await operatorOf(feed).markSideLog({ signal: job.signal });
   let page = await sidePageAt(from, feed);
   for (const { newest } = page; ; page = await sidePageAt(endOf(page), feed)) {
     const side = page.entries

@@ -1,3 +1,4 @@
+import { CLUSTER_0_5, CLUSTER_LATEST, type ClusterVersion } from "../../base/cluster-version.ts";
 import type { Failure } from "../../base/errors.ts";
 import { failure } from "../../base/errors.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
@@ -13,8 +14,13 @@ import { SCOPE, shardBit } from "./shard.ts";
  * Why this group does not execute an operation. The refusal is not stored as a result, so another group may still
  * execute the request.
  */
-export function writeRefusal(ownedShards: OwnedShards, operation: Operation): Failure | undefined {
+export function writeRefusal(
+  ownedShards: OwnedShards,
+  operation: Operation,
+  version: ClusterVersion = CLUSTER_LATEST,
+): Failure | undefined {
   if (ownedShards.isWhole || operation.kind === "compact") return undefined;
+  if (operation.kind === "note-backup" && version >= CLUSTER_0_5) return undefined;
   if (operation.kind === "delete-shards") {
     const scope = decodeShape(SCOPE, operation.scope);
     return typeof scope === "string" || ownedShards.servesAll(scope) ? undefined : movedAway(ownedShards);
