@@ -1,5 +1,6 @@
 import { toHex } from "../../base/bytes.ts";
 import { hasCode } from "../../base/errors.ts";
+import { shareLineage } from "../../base/lineage.ts";
 import type { Client } from "../../client/client.ts";
 import type { Revisions } from "../../client/options.ts";
 import type { RangeItem } from "../../wire/reply-messages.ts";
@@ -10,14 +11,18 @@ import { hasOtherHistory } from "./side-feed.ts";
 const COUNTED_LEASE_MAX = 2 ** 40;
 const ENDED_LEASE = Number.MAX_SAFE_INTEGER;
 
-/** Whether the cluster is known not to continue this backup. The id is not enough: a cluster that was created again from its node files keeps it. */
+/**
+ * Whether the cluster is known not to descend from the backup's. A restored cluster does: it has inherited its counted
+ * leases. An equal id is not enough, because a cluster that was created again from its node files keeps it.
+ */
 export async function isOtherCluster(
   client: Client,
   now: Revisions,
   { full, changes }: RestorePlan,
 ): Promise<boolean> {
   const { to, side } = changes.at(-1) ?? full;
-  if (full.cluster_id !== toHex(client.clusterId)) return true;
+  if (full.cluster_id !== toHex(client.clusterId))
+    return !shareLineage(Buffer.from(full.cluster_id, "hex"), client.clusterId);
   if (typeof now === "number" && typeof to === "number" && now + 1 < to) return true;
   try {
     return side !== undefined && (await hasOtherHistory(client, side.to));

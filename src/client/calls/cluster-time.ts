@@ -22,6 +22,10 @@ export class ClusterTime {
     this.#sampledAtMs = nowMs;
   }
 
+  forget(): void {
+    this.#sampledAtMs = -1;
+  }
+
   /** Whole ms of cluster time; 0 while unknown. */
   at(nowMs: number): number {
     return this.isKnown ? Math.round(this.#sampleMs + (nowMs - this.#sampledAtMs)) : 0;

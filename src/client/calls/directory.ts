@@ -62,6 +62,7 @@ export type Choice =
   | { readonly kind: "wait" };
 
 const WAIT: Choice = { kind: "wait" };
+const NO_SHARDS: ShardView = { map: EMPTY_MAP, nodes: [] };
 
 /** Knows the nodes and the leader, and chooses the node to ask next. */
 export class Directory {
@@ -77,7 +78,7 @@ export class Directory {
   readonly seeds: readonly KnownNode[];
   #onlySeeds = false;
   /** The cached shard map. A client fetches it when a node first answers `moved`. */
-  shards: ShardView = { map: EMPTY_MAP, nodes: [] };
+  shards = NO_SHARDS;
   readonly #groupLeaders = new Map<GroupId, KnownNode | undefined>();
 
   /** With `onlySeeds`, nodes that are discovered later are never asked. */
@@ -158,6 +159,13 @@ export class Directory {
     this.shards = view;
     for (const id of this.#groupLeaders.keys())
       if (groupOf(view.map, id) === undefined) this.#groupLeaders.delete(id);
+  }
+
+  /** Keeps only the addresses. */
+  forgetCluster(): void {
+    this.shards = NO_SHARDS;
+    this.#groupLeaders.clear();
+    for (const node of this.#nodes.values()) node.applied = 0 as Slot;
   }
 
   leaderOf(group: GroupId): KnownNode | undefined {

@@ -178,6 +178,15 @@ export class Dispatcher implements LinksHandler {
     this.#dispatchParked(this.#system.clock.nowMs());
   }
 
+  /** The restored cluster counts its slots and groups anew, and knows no earlier request. So a repeat could run twice. */
+  onRestored(): void {
+    this.token = 0 as Slot;
+    this.time.forget();
+    this.directory.forgetCluster();
+    for (const call of this.#unsettledCalls())
+      if (call.options.changes && call.isDoubtful) this.abandon(call, "the cluster was restored meanwhile");
+  }
+
   onLost(node: KnownNode): void {
     if (this.#isClosed) return;
     const nowMs = this.#system.clock.nowMs();

@@ -18,13 +18,11 @@ import type {
 import { isStreamLink } from "../../transport/stream-transport.ts";
 import { decodeReply, encodeRequest } from "../../wire/client-codec.ts";
 import { decodeHelloReply, encodeHello } from "../../wire/members/hello-codec.ts";
-import type { HelloReply } from "../../wire/members/hello-messages.ts";
 import type { AnswerOf, Reply } from "../../wire/reply-messages.ts";
 import type { ClusterTime } from "./cluster-time.ts";
 import type { Directory, KnownNode } from "./directory.ts";
+import { OwnCluster, type Welcome } from "./own-cluster.ts";
 import { Patience, PRESSING } from "./patience.ts";
-
-type Welcome = Extract<HelloReply, { kind: "welcome" }>;
 
 const LINKS_MAX = 1024;
 /** Keep-alives leave at a third of this, and they are most of what an idle client costs a node. */
@@ -41,7 +39,9 @@ const FULL_MS = 10;
 /** A new client does without connected sockets for this long. The first takes 15 ms, which a short command should not pay. */
 const UNCONNECTED_MS = 100;
 const OTHER_CLUSTER =
-  "belongs to another cluster than the one that this client has used; if the cluster was restored or made anew, start the client again";
+  "belongs to another cluster than the one that this client has used; to use it, start the client again";
+const RESTORED_CLUSTER =
+  "belongs to a restored cluster, which this client uses once it has a leader and the old one is gone";
 /** No attempt has this id. */
 const PROBE_ID = 0;
 const PROBE = encodeRequest({ kind: "ping", id: PROBE_ID });
@@ -81,6 +81,8 @@ export interface LinksHandler {
   planTick(dueMs: number, nowMs: number): number;
   /** A link came up: requests that waited for one may leave. */
   onOpen(): void;
+  /** A restored cluster has replaced the one that this client has used. No link is up. */
+  onRestored(): void;
   /** The link to `node` is gone, and with it the answers to what was sent on it. */
   onLost(node: KnownNode): void;
 }
@@ -103,11 +105,10 @@ export class Links implements LinkHandler {
   /** Nodes that may be older than 0.3.0. They authenticate a client by its verifier alone, without a key pair. */
   readonly #mayBeOlder = new Set<KnownNode>();
   readonly #connectFromMs: number;
+  readonly #cluster = new OwnCluster();
   #credentials: Credentials | undefined;
   #isFlushDue = false;
   #requestsOfTurn = 0;
-  /** Empty until the first welcome. From then on, the client accepts only nodes of this cluster. */
-  clusterId: Uint8Array = EMPTY_BYTES;
   /** The reason of the last node that refused this client. */
   lastRefusal: string | undefined;
   /** The code of a call that fails because all nodes refuse this client. */
@@ -144,6 +145,11 @@ export class Links implements LinkHandler {
     network.onDatagram((datagram, from) => this.#onDatagram(datagram, from));
   }
 
+  /** Empty until the first welcome. */
+  get clusterId(): Uint8Array {
+    return this.#cluster.id;
+  }
+
   get count(): number {
     return this.#byLink.size;
   }
@@ -163,7 +169,8 @@ export class Links implements LinkHandler {
       return;
     }
     this.#directory.place(node, at);
-    const hello = encodeHello({ kind: "client", clusterId: this.clusterId });
+    // A node would refuse any other id than its own, without telling its lineage.
+    const hello = encodeHello({ kind: "client", clusterId: EMPTY_BYTES });
     const link = this.#transport.connect(at, hello, nowMs, this.#credentialsFor(node));
     node.phase = { kind: "opening", link, sinceMs: nowMs };
     this.#byLink.set(link, node);
@@ -292,10 +299,18 @@ export class Links implements LinkHandler {
     if (node === undefined) return;
     const nowMs = this.#system.clock.nowMs();
     const reply = decodeHelloReply(body);
-    if (typeof reply === "string" || reply.kind !== "welcome" || !this.#isOurCluster(reply)) {
-      this.#noteRefusal(node, typeof reply === "string" ? "is not a kvd node" : "belongs to another cluster");
-      this.#close(node, link, nowMs + REFUSED_MS);
-      return;
+    if (typeof reply === "string" || reply.kind !== "welcome")
+      return this.#reject(node, link, "is not a kvd node");
+    const standing = this.#cluster.onWelcome(reply, node, [...this.#directory.nodes()]);
+    if (standing === "candidate") return this.#reject(node, link, RESTORED_CLUSTER);
+    if (standing === "foreign") {
+      node.refusals++;
+      this.refusalCode = "foreign_cluster";
+      return this.#reject(node, link, OTHER_CLUSTER);
+    }
+    if (standing === "successor") {
+      this.lastRefusal = undefined;
+      this.#handler.onRestored();
     }
     const isCrowded = node.phase.kind === "opening" && node.phase.isCrowded;
     node.phase = { kind: "up", link };
@@ -328,7 +343,7 @@ export class Links implements LinkHandler {
   onDown(link: LinkId, reason: DownReason, detail: Uint8Array): void {
     const node = this.#byLink.get(link);
     if (node === undefined) return;
-    const isForeign = this.#isForeign(reason, detail);
+    const isForeign = reason === "hint" && isOfOtherCluster(detail, this.clusterId);
     if (reason === "hint" && !isForeign && this.#takeNewKey()) return;
     const isWorthRetry = !this.#mayBeOlder.delete(node) && this.#isOlder(reason, detail);
     if (isWorthRetry) this.#mayBeOlder.add(node);
@@ -360,6 +375,11 @@ export class Links implements LinkHandler {
     if (node !== undefined) node.obstacle = { kind: "network", text: silenceText(cause) };
   }
 
+  #reject(node: KnownNode, link: LinkId, text: string): void {
+    this.#noteRefusal(node, text);
+    this.#close(node, link, this.#system.clock.nowMs() + REFUSED_MS);
+  }
+
   #noteRefusal(node: KnownNode, text: string): void {
     node.obstacle = { kind: "refusal", text };
     this.lastRefusal = `${node.endpoint} ${text}`;
@@ -377,12 +397,6 @@ export class Links implements LinkHandler {
     for (const node of this.#directory.nodes()) node.refusals = 0;
     for (const [link, node] of [...this.#byLink]) this.#close(node, link, 0);
     return true;
-  }
-
-  #isForeign(reason: DownReason, detail: Uint8Array): boolean {
-    if (reason === "hint") return isOfOtherCluster(detail, this.clusterId);
-    const reply = reason === "refused" ? decodeHelloReply(detail) : "";
-    return typeof reply !== "string" && reply.kind === "refused" && reply.code === "foreign";
   }
 
   #credentialsFor(node: KnownNode): Credentials | undefined {
@@ -465,12 +479,7 @@ export class Links implements LinkHandler {
     this.flushSoon();
   }
 
-  #isOurCluster(welcome: Welcome): boolean {
-    return this.clusterId.length === 0 || equalBytes(this.clusterId, welcome.clusterId);
-  }
-
   #learn(welcome: Welcome, node: KnownNode, nowMs: number): void {
-    this.clusterId = welcome.clusterId;
     node.name = welcome.node;
     this.#directory.members = welcome.members.map((hint) => ({
       name: hint.name,

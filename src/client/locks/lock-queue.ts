@@ -114,9 +114,6 @@ export class LockQueue {
     try {
       if (signals.some(({ aborted }) => aborted)) return;
       await this.#requests.whenDeleted(turn.key, turn.revision + 1, either.signal);
-    } catch (error) {
-      // The history was compacted. The caller reads the queue again.
-      if (!(error instanceof KvdError) || error.failure.code !== "compacted") throw error;
     } finally {
       for (const signal of signals) signal.removeEventListener("abort", end);
     }

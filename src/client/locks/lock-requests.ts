@@ -1,4 +1,4 @@
-import { KvdError } from "../../base/errors.ts";
+import { hasCode, KvdError } from "../../base/errors.ts";
 import type { Clock, Timers } from "../../base/seams.ts";
 import type {
   Bytes,
@@ -108,12 +108,25 @@ async function enqueue(
   }
 }
 
+/** If the history has a gap, as after a restore, the key itself tells whether it was deleted meanwhile. */
 async function whenDeleted(
   client: LockClient,
-  options: { readonly key: Uint8Array; readonly from: number; readonly signal: AbortSignal },
+  { key, from, signal }: { readonly key: Uint8Array; readonly from: number; readonly signal: AbortSignal },
 ): Promise<boolean> {
-  for await (const event of client.watch(options)) {
-    if (event.kind === "delete") return true;
+  for (let next = from; ; ) {
+    try {
+      for await (const event of client.watch({ key, from: next, signal }))
+        if (event.kind === "delete") return true;
+      return false;
+    } catch (error) {
+      if (!hasCode(error, "compacted")) throw error;
+    }
+    try {
+      const { record, revision } = await client.get(key, { signal });
+      if (record === undefined || record.createRevision >= from) return true;
+      next = revision + 1;
+    } catch (error) {
+      if (!(error instanceof KvdError) || !error.failure.retryable) throw error;
+    }
   }
-  return false;
 }

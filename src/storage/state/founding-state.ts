@@ -1,6 +1,7 @@
 import { concatBytes } from "../../base/bytes.ts";
 import { CLUSTER_LATEST } from "../../base/cluster-version.ts";
 import { BALLOT_ZERO, GROUP_ZERO, type NodeId, slot } from "../../base/ids.ts";
+import { inLineage } from "../../base/lineage.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { OwnedShards } from "../../kv/shards/owned-shards.ts";
 import { ALL_SHARDS } from "../../kv/shards/shard.ts";
@@ -30,6 +31,8 @@ export interface FoundingState {
   /** When several rows have the same key, the last one counts. */
   rows(): AsyncIterable<readonly StoredRow[]>;
 }
+
+export type SnapshotOrigin = Pick<SnapshotManifest, "hash"> & Partial<Pick<SnapshotManifest, "clusterId">>;
 
 interface RestoredSource extends Pick<SnapshotSource, "rows"> {
   readonly manifest: Pick<SnapshotManifest, "hash" | "stateHash" | "machine">;
@@ -96,12 +99,14 @@ export function refusePartial({ machine: { sharding } }: Pick<StateMark, "machin
 
 /**
  * The id of a restored cluster. It depends on both the cluster file and the snapshot, so it differs from the id of the
- * snapshot's cluster, and from that of a new cluster with the same file.
+ * snapshot's cluster, and from that of a new cluster with the same file. A file of etcd names no cluster, and begins a
+ * new lineage.
  */
 export function restoredClusterId(
   crypto: Pick<Crypto, "sha256">,
   clusterId: Uint8Array,
-  { hash }: Pick<SnapshotManifest, "hash">,
+  snapshot: SnapshotOrigin,
 ): Uint8Array {
-  return crypto.sha256(concatBytes([clusterId, hash]));
+  const id = crypto.sha256(concatBytes([clusterId, snapshot.hash]));
+  return inLineage(id, snapshot.clusterId ?? id);
 }

@@ -7,6 +7,7 @@ import { streamClient } from "../../../src/client/stream-client.ts";
 import { keysOf, newToken, type Token, verifierOf } from "../../../src/io/principal-token.ts";
 import { settledPromises } from "../../../src/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";
+import type { Volume } from "../../../src/lab/disk/volume.ts";
 import { LAB_WINDOW } from "../../../src/lab/oracles/compaction.ts";
 import { Trace } from "../../../src/lab/trace.ts";
 import { Host } from "../../../src/lab/world/host.ts";
@@ -17,6 +18,7 @@ import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../../../src/lab/world/simulated-network.ts";
 import { KvdNode } from "../../../src/node/node.ts";
 import type { NodeOptions } from "../../../src/node/node-deps.ts";
+import type { FoundingIdentity } from "../../../src/storage/format/identity-record.ts";
 import { Endpoint } from "../../../src/transport/endpoint.ts";
 import type { Credentials } from "../../../src/transport/handshake/keyring.ts";
 import { MemoryStream } from "../../transport/memory-stream.ts";
@@ -64,8 +66,8 @@ export class KeyedCluster {
     this.admin = this.client({ credentials: credentialsOf(this.adminToken) });
   }
 
-  /** Starts a new cluster at the same addresses, in the place of the one that was there. */
-  found(admin: Token): void {
+  /** Starts a new cluster at the same addresses, in the place of the one that was there. `volumeOf` can fill its disks. */
+  found(admin: Token, volumeOf?: (identity: FoundingIdentity) => Promise<Volume>): void {
     for (const host of this.#hosts) host.kill();
     const plain = genesisOf(3, false);
     const pairs = plain.members.map(() => crypto.keyPair(this.#random.bytes(32)));
@@ -75,6 +77,8 @@ export class KeyedCluster {
     const founder = { id: admin.id, verifier: verifierOf(admin) };
     this.#hosts = members.map(({ id, name, address }, index) => {
       const host = this.#host(name);
+      // A restored cluster takes its revisions from the clock.
+      if (volumeOf) host.jumpWallClock(1.7e12 + this.#scheduler.nowMs - host.wallMs());
       const identity = { ...cluster, node: id, incarnation: this.#random.bytes(16) };
       const disk = new MemberDisk(identity, {
         host,
@@ -95,23 +99,29 @@ export class KeyedCluster {
       };
       const doorStream = new MemoryStream(host);
       this.doorStreams[index] = doorStream.other;
-      host.start(() =>
-        disk.open((storage) => {
-          this.nodes[index] = new KvdNode(options, {
-            ...this.#seams(host, address),
-            storage,
-            doorStream,
-            localPrincipal: { id: "(door)", verifier: this.clusterKey },
-            keys: { pairs: [pairAt(index)], clusterKeys: [this.clusterKey], founder },
-            log: (_level, event) => this.events.push(event),
-            isSameHost: () => false,
-            disk: () => ROOMY,
-            retire: fail,
-            fence: fail,
-          });
-          this.nodes[index].start();
-        }, fail),
-      );
+      const start = (): void =>
+        host.start(() =>
+          disk.open((storage) => {
+            this.nodes[index] = new KvdNode(options, {
+              ...this.#seams(host, address),
+              storage,
+              doorStream,
+              localPrincipal: { id: "(door)", verifier: this.clusterKey },
+              keys: { pairs: [pairAt(index)], clusterKeys: [this.clusterKey], founder },
+              log: (_level, event) => this.events.push(event),
+              isSameHost: () => false,
+              disk: () => ROOMY,
+              retire: fail,
+              fence: fail,
+            });
+            this.nodes[index].start();
+          }, fail),
+        );
+      if (volumeOf === undefined) start();
+      else
+        void volumeOf(identity)
+          .then((volume) => disk.replace({ volume }))
+          .then(start);
       return host;
     });
   }

@@ -2,7 +2,7 @@ import t from "tap";
 import { newToken, verifierOf } from "../../../src/io/principal-token.ts";
 import { credentialsOf, KeyedCluster } from "./keyed-cluster.ts";
 
-t.test("clients of a cluster that was restored at the same addresses get foreign_cluster", async (t) => {
+t.test("clients of another cluster at the same addresses get foreign_cluster", async (t) => {
   const cluster = new KeyedCluster();
   const token = newToken("web");
   const web = await cluster.principal(token);

@@ -19,6 +19,7 @@ import {
   refusePartial,
   restoredClusterId,
   restoredState,
+  type SnapshotOrigin,
 } from "../../../../storage/state/founding-state.ts";
 import { titledText } from "../../../../text/table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
@@ -120,28 +121,30 @@ async function restore(run: Run): Promise<Result> {
     doing: "restored",
     directory: nearestDirectory(node.directory),
     kvd: (source) =>
-      createNode(node, restoredState(source, genesis), source.manifest.hash, shardCommands(source.manifest)),
+      createNode(node, restoredState(source, genesis), source.manifest, shardCommands(source.manifest)),
     etcd(store) {
       const crypto = new SystemCrypto();
       const state = stateFromEtcd(store, genesis, crypto);
-      if (!run.args.flag("after-loss")) return createNode(node, state, store.hash);
+      if (!run.args.flag("after-loss")) return createNode(node, state, { hash: store.hash });
       // A node that was restored without the option must not join these.
       const hash = crypto.sha256(store.hash);
-      return createNode(node, restoredState({ ...state, manifest: { ...state.mark, hash } }, genesis), hash);
+      return createNode(node, restoredState({ ...state, manifest: { ...state.mark, hash } }, genesis), {
+        hash,
+      });
     },
   });
 }
 
-/** `hash` identifies the snapshot, and `commands` would restore its shards. */
+/** `commands` would restore the snapshot's shards. */
 async function createNode(
   node: NewNode,
   founding: FoundingState,
-  hash: Uint8Array,
+  snapshot: SnapshotOrigin,
   commands: readonly string[] = [],
 ): Promise<Result> {
   const { directory, name, identity, keys, tls } = node;
   const crypto = new SystemCrypto();
-  const clusterId = restoredClusterId(crypto, identity.clusterId, { hash });
+  const clusterId = restoredClusterId(crypto, identity.clusterId, snapshot);
   try {
     const secrets = keys && formatNodeKeys(keys);
     await initDataDirectory(directory, { ...identity, clusterId }, crypto, { founding, secrets, tls });

@@ -15,6 +15,8 @@ import { blocksIn, encodeBlock } from "../../../../../src/backup/format/change-f
 import { copyChanges } from "../../../../../src/backup/run/change-feed.ts";
 import { timeCorrection } from "../../../../../src/backup/run/clocks.ts";
 import { present } from "../../../../../src/base/assert.ts";
+import { toHex } from "../../../../../src/base/bytes.ts";
+import { inLineage } from "../../../../../src/base/lineage.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { KVCLI } from "../../../../../src/cli/kvcli.ts";
 import { openClient } from "../../../../../src/client/open.ts";
@@ -493,7 +495,7 @@ t.test("a key from another history gets its lease only if that id cannot have re
   await client.put("l/random", "", { leaseId: random.leaseId });
   await backup("run --to @/leased");
   const histories: Record<string, (record: BackupRecord) => BackupRecord> = {
-    restored: (record) => ({ ...record, cluster_id: "00" }),
+    foreign: (record) => ({ ...record, cluster_id: "00" }),
     longer: (record) => (record.index === 0 ? record : { ...record, to: 1e9 }),
     anew: ({ side, ...record }) => ({ ...record, side: { from: `${side?.from}0`, to: `${side?.to}0` } }),
   };
@@ -504,6 +506,12 @@ t.test("a key from another history gets its lease only if that id cannot have re
     const { stdout } = await restoreKeys("--prefix l/ --from @/other-history --yes");
     t.match(stdout, /^leave l.counted .*\nput l.random /, name);
   }
+  copy("leased", "other-history");
+  const ancestor = toHex(inLineage(new Uint8Array(32), client.clusterId));
+  for (const index of [0, 1])
+    forge("other-history", index, (record) => ({ ...record, cluster_id: ancestor }));
+  const { stdout } = await restoreKeys("--prefix l/ --from @/other-history --yes");
+  t.match(stdout, /^put l.counted /, "a restored cluster has the leases of the lost one");
 });
 
 t.test("a restore tells of the TTLs that its undo would keep", async (t) => {
