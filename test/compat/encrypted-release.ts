@@ -103,9 +103,8 @@ export function opensWhole(t: Test, release: Release): Promise<void> {
     });
 
     await t.test("the backup goes on without a gap", async (t) => {
-      const recipient = await identityToRecipient(
-        readFileSync(files.path("secrets/backup.identity"), "utf8").trim(),
-      );
+      const identity = readFileSync(files.path("secrets/backup.identity"), "utf8").replace(/^#.*/gm, "");
+      const recipient = await identityToRecipient(identity.trim());
       const run = await admin(KVADM, `backup run --to ${files.path("backup")} --encrypt-to ${recipient}`);
       t.match(run, {
         status: 0,
