@@ -1,4 +1,5 @@
 import { equalBytes } from "../base/bytes.ts";
+import { IN_FLIGHT_SLOTS_MAX } from "../base/limits.ts";
 import type { NodeStatus } from "../wire/status-messages.ts";
 import { hasMajority, linkOf, outageOf, type Surveyed } from "./survey.ts";
 
@@ -215,8 +216,34 @@ function damage({ name, status }: Answered): readonly Finding[] {
   ];
 }
 
+type Position = Pick<NodeStatus, "chosen" | "stateDurable" | "firstKept">;
+
+/**
+ * Whether a member lacks data that is not recent. The statuses are from slightly different moments, so it is compared
+ * with what another member has already written to its state, or dropped from its log.
+ */
+export function lacksOldData({ chosen }: Position, others: readonly (Position | undefined)[]): boolean {
+  return others.some(
+    (other) => other && chosen < Math.max(other.stateDurable - IN_FLIGHT_SLOTS_MAX, other.firstKept),
+  );
+}
+
+/** `where` names the group, unless it is home. */
+export function fewerCopies(subject: string, slots: number, where = ""): Finding {
+  return {
+    severity: "warning",
+    subject,
+    evidence: `it lacks ${slots} slots${where}, so old data has fewer copies than usual`,
+    consequence:
+      "it votes on new writes, but serves no current reads, and cannot take the place of a member that fails",
+    remedy: "restart no other member until it has caught up; kvadm status -w shows its lag",
+  };
+}
+
 function lag({ name, status }: Answered, answered: readonly Answered[]): readonly Finding[] {
-  const newest = Math.max(...answered.map((other) => other.status.chosen));
+  const statuses = answered.map((other) => other.status);
+  const newest = Math.max(...statuses.map(({ chosen }) => chosen));
+  if (lacksOldData(status, statuses)) return [fewerCopies(name, newest - status.chosen)];
   const behind = newest - status.applied;
   if (behind <= LAG_SLOTS_MAX) return [];
   return [

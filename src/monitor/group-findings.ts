@@ -1,5 +1,6 @@
+import { CANDIDATE_LAG_SLOTS_MAX } from "../base/limits.ts";
 import { isLost, type ShardMap } from "../kv/shards/map.ts";
-import { type Finding, LAG_SLOTS_MAX } from "./findings.ts";
+import { type Finding, fewerCopies, LAG_SLOTS_MAX } from "./findings.ts";
 import {
   awayNames,
   type GroupSurvey,
@@ -52,7 +53,10 @@ function lostCopy({ id, replicas }: SurveyedGroup): readonly Finding[] {
 
 function lag({ id, replicas, best }: SurveyedGroup): readonly Finding[] {
   return replicas.flatMap(({ name, status }): readonly Finding[] => {
-    const behind = status === undefined || best === undefined ? 0 : best.chosen - status.applied;
+    if (status === undefined || best === undefined) return [];
+    const lacked = best.chosen - status.chosen;
+    if (lacked > CANDIDATE_LAG_SLOTS_MAX) return [fewerCopies(name, lacked, ` in group ${id}`)];
+    const behind = best.chosen - status.applied;
     if (behind <= LAG_SLOTS_MAX) return [];
     return [
       {

@@ -81,6 +81,19 @@ t.test("each thing that is wrong is found where it is, the worst first", async (
       { subject: "n2", evidence: /49991 slots behind/ },
     ],
     [
+      "a member without what another has flushed",
+      members(
+        { stateDurable: slot(49_900), firstKept: slot(1) },
+        { chosen: slot(49_800), applied: slot(49_800) },
+      ),
+      { severity: "warning", subject: "n2", evidence: /lacks 200 slots, so old data has fewer copies/ },
+    ],
+    [
+      "a member without what another has truncated",
+      members({ stateDurable: slot(50_000), firstKept: slot(49_999) }, { chosen: slot(49_998) }),
+      { subject: "n2", evidence: /lacks 2 slots/ },
+    ],
+    [
       "no link",
       members({}, { peers: [path("n3", { up: false })] }),
       { subject: "n2", evidence: /no link to n3/ },

@@ -13,6 +13,9 @@ t.test("a group is well while a majority follows a leader that answers", async (
   t.same(found({ n1: "silent" }), ["group 1: no leader"]);
   t.same(found({ n2: "silent", n3: "silent" }), ["group 1: no majority: no answer from n2, n3"]);
   t.same(found({ n2: { applied: 5 } }), ["n2: it is 19995 slots behind in group 1"]);
+  t.match(found({ n2: { chosen: 5 } }), [
+    /n2: it lacks 19995 slots in group 1, so old data has fewer copies/,
+  ]);
 });
 
 t.test("a group's rate leaves out members that were silent or restarted", async (t) => {

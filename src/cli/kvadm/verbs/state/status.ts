@@ -4,7 +4,7 @@ import { GROUP_ZERO } from "../../../../base/ids.ts";
 import { ProgramError } from "../../../../base/program-error.ts";
 import type { Client } from "../../../../client/client.ts";
 import { pause } from "../../../../io/system-timers.ts";
-import { disagreements } from "../../../../monitor/findings.ts";
+import { disagreements, lacksOldData } from "../../../../monitor/findings.ts";
 import { type GroupSurvey, groupsInUse, surveyGroups } from "../../../../monitor/group-survey.ts";
 import { groupTable, jsonGroups } from "../../../../monitor/group-table.ts";
 import { jsonMember } from "../../../../monitor/member-json.ts";
@@ -89,7 +89,7 @@ function textOf(seen: Seen, columns: number): string {
   return [...tables, wrapped(`${verdict}: ${reason}\n`, columns)].join("\n");
 }
 
-/** The cluster's overall state. It is degraded if it still serves, but a member does not answer or has an alarm. */
+/** The cluster's overall state. It is degraded if it still serves, but a member does not answer, lacks data or has an alarm. */
 function verdictOn({ members, groups }: Seen): {
   readonly verdict: "healthy" | "degraded" | "unavailable" | "diverged";
   readonly reason: string;
@@ -105,10 +105,13 @@ function verdictOn({ members, groups }: Seen): {
   if (outage !== undefined) return { verdict: "unavailable", reason: outage };
   const { revision } = leaderOf(members)?.status ?? bestInformed(members) ?? {};
   const leading = `${leaderNameOf(members)} leads at revision ${revision}`;
+  const statuses = members.map(({ status }) => status);
   const troubles = members.flatMap(({ name, status, reachedBy }) => {
     if (reachedBy !== undefined) return [`this host cannot reach ${name}`];
     if (status === undefined) return [`${name} does not answer`];
     if (doorOf(status) === "down") return [`the etcd door of ${name} is down`];
+    if (lacksOldData(status, statuses))
+      return [`${name} is catching up, so old data has fewer copies than usual`];
     return status.alarms.length === 0 ? [] : [`${name} has an alarm`];
   });
   if (troubles.length === 0) return { verdict: "healthy", reason: `${leading}, and every member answers` };
