@@ -21,7 +21,6 @@ class Follower {
       digest: 0,
       end: slot(1),
       membership: { since: slot(1), membership: { epoch: 1, members: [], nextNodeId: 1 } },
-      accepted: [],
       damaged: [],
     },
   );

@@ -126,6 +126,14 @@ export const HOME_AGE_MS_MAX = 10_000;
 /** Slots and bytes that a group may have proposed and not yet chosen. */
 export const IN_FLIGHT_SLOTS_MAX = 64;
 export const IN_FLIGHT_BYTES_MAX = 16 * MIB;
+/**
+ * The slots above its learned watermark that a member works on in memory, and their bytes. It leaves further accepted
+ * entries on its disk, and as a candidate it recovers one such window at a time.
+ */
+export const WINDOW_SLOTS = 4 * IN_FLIGHT_SLOTS_MAX;
+export const WINDOW_BYTES = 2 * IN_FLIGHT_BYTES_MAX;
+/** Entries that a member may hold above its learned watermark. The storage keeps about 100 bytes of each in memory. */
+export const UNLEARNED_ENTRIES_MAX = 1_000_000;
 
 /**
  * Log values are cut into rows of this size, because LMDB keeps such rows inside a leaf page (measured: 3.5

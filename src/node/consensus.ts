@@ -23,7 +23,7 @@ export class Consensus implements LogReader {
   #usesLeases = false;
   #view: ReplicaView;
 
-  constructor(group: GroupId, deps: NodeDeps, { tail, electionTimeoutMs }: NodeOptions) {
+  constructor(group: GroupId, deps: NodeDeps, { tail, windowSlots, electionTimeoutMs }: NodeOptions) {
     const { storage, clock, random, crypto } = deps;
     const nowMs = clock.nowMs();
     this.group = group;
@@ -31,7 +31,13 @@ export class Consensus implements LogReader {
     this.#suspensions = new SuspensionClock(clock);
     this.#onStep = deps.onStep;
     const made: ReplicaArguments = [
-      { self: storage.identity.node, tail, electionTimeoutMs, isRestarted: storage.identity.startCount > 1 },
+      {
+        self: storage.identity.node,
+        tail,
+        windowSlots,
+        electionTimeoutMs,
+        isRestarted: storage.identity.startCount > 1,
+      },
       { random, crypto, log: storage.logReader(group), codec: MEMBERSHIP_CODEC },
       storage.recoverLog(group),
       nowMs,

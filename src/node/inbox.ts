@@ -1,9 +1,11 @@
-import { GROUP_ZERO, type NodeId } from "../base/ids.ts";
+import { GROUP_ZERO, type NodeId, type Slot } from "../base/ids.ts";
+import { UNLEARNED_ENTRIES_MAX, WINDOW_SLOTS } from "../base/limits.ts";
 import type { LinkId } from "../transport/service.ts";
 import { decodePeer } from "../wire/members/peer-codec.ts";
 import { decodeRest } from "../wire/members/rest-codec.ts";
 import { decodeSnapshotMessage } from "../wire/members/snapshot-codec.ts";
 import { payloadKind } from "../wire/payload.ts";
+import type { Group } from "./group.ts";
 import type { Groups } from "./groups/groups.ts";
 import type { Members } from "./members/members.ts";
 import type { NodeContext } from "./node-context.ts";
@@ -80,7 +82,7 @@ export class Inbox {
     hosted?.onMessage(from, message);
     if (message.kind === "accept") {
       // An acceptor may always be silent. Promises and heartbeats need next to no room.
-      if (this.#context.space.isExhausted) return this.#drop("accept_without_space");
+      if (!this.#hasSpaceFor(group, message.slot)) return this.#drop("accept_without_space");
       if (!founding.allows(message.value)) return this.#drop("accept_of_foreign_disks");
     }
     disks.witness(from, decoded);
@@ -90,6 +92,14 @@ export class Inbox {
     return isHome && (kind === "heartbeat" || kind === "heartbeat-ack" || kind === "accepted")
       ? kind
       : undefined;
+  }
+
+  /** A member that votes far above a gap must keep memory, and enough of its disk for the snapshot that closes the gap. */
+  #hasSpaceFor({ id, consensus }: Group, slot: Slot): boolean {
+    const { space, storage } = this.#context;
+    if (space.isExhausted) return false;
+    if (slot < consensus.view.chosen + WINDOW_SLOTS) return true;
+    return !space.isLogOversized && storage.unlearnedEntries(id) < UNLEARNED_ENTRIES_MAX;
   }
 
   #drop(counter: string): undefined {

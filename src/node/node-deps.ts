@@ -85,6 +85,8 @@ export interface NodeOptions {
   readonly space: SpaceLimits;
   /** How much of the log is kept for members that are behind. */
   readonly tail: LogTailBounds;
+  /** See `ReplicaOptions`. */
+  readonly windowSlots?: number;
   readonly snapshotPeriod: SnapshotPeriod;
   /** How long a member may be silent before this node suspects it; ELECTION_TIMEOUT_MS by default. */
   readonly electionTimeoutMs?: number | undefined;

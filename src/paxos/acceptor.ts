@@ -1,6 +1,6 @@
 import { assert } from "../base/assert.ts";
 import { type Ballot, type NodeId, offsetSlot, type Slot } from "../base/ids.ts";
-import { PAGE_BYTES_MAX, PAGE_SLOTS_MAX } from "../base/limits.ts";
+import { PAGE_BYTES_MAX, PAGE_SLOTS_MAX, WINDOW_BYTES } from "../base/limits.ts";
 import type { BallotCeiling } from "./ballot-ceiling.ts";
 import type { Log } from "./log/log.ts";
 import type { LogEntry, RecoveredLog } from "./log/log-reader.ts";
@@ -15,12 +15,8 @@ import type {
 import type { Outbox } from "./outbox.ts";
 import { equalValues, type Value } from "./value.ts";
 
-/**
- * An Accept this far above the learned watermark gets no answer, and its leader repeats it. This node has to
- * catch up first, and the bound limits what it holds in memory meanwhile (I39).
- */
-const AHEAD_SLOTS_MAX = 4096;
-const AHEAD_BYTES_MAX = 64 * 1024 * 1024;
+/** While this many bytes of entries wait in memory for a slow disk, an Accept gets no answer, and its leader repeats it (I39). */
+const UNWRITTEN_BYTES_MAX = 2 * WINDOW_BYTES;
 
 export interface AcceptorDeps {
   readonly log: Log;
@@ -34,8 +30,8 @@ export type AcceptVerdict = "accepted" | "postponed" | "rejected";
 
 /**
  * Remembers this node's promise and the values it has accepted. A message that reports a promise or an
- * accepted value leaves only after that write is on disk. Source: Lamport 2001, "Paxos Made Simple", 2.2 and
- * 2.5.
+ * accepted value leaves only after that write is on disk. A vote in one slot depends on no other slot, so the
+ * acceptor votes however many earlier slots this node lacks. Source: Lamport 2001, "Paxos Made Simple", 2.2 and 2.5.
  */
 export class Acceptor {
   private readonly _log: Log;
@@ -92,7 +88,7 @@ export class Acceptor {
       this.reject(from, ballot, "accept");
       return "rejected";
     }
-    if (this._isTooFarAhead(slot)) return "postponed";
+    if (slot > this._log.learned && this._log.aheadBytes > UNWRITTEN_BYTES_MAX) return "postponed";
     if (this._isStale(message)) return "rejected";
     if (ballot > this._promised) this.promise(ballot);
     if (slot >= this._log.learned) this._accept(ballot, slot, value);
@@ -124,11 +120,6 @@ export class Acceptor {
       this._outbox.notice({ kind: "alarm", text: `refused a Prepare whose round jumps too far: ${ballot}` });
     }
     return true;
-  }
-
-  private _isTooFarAhead(slot: Slot): boolean {
-    const ahead = slot - this._log.learned;
-    return ahead >= AHEAD_SLOTS_MAX || (ahead > 0 && this._log.aheadBytes > AHEAD_BYTES_MAX);
   }
 
   /**

@@ -60,6 +60,8 @@ export interface ReplicaOptions {
   readonly self: NodeId;
   /** How much of the log is kept for members that are behind. Absent: everything that they may need. */
   readonly tail?: LogTailBounds;
+  /** WINDOW_SLOTS by default. Simulations make it small, so that short runs reach beyond it. */
+  readonly windowSlots?: number | undefined;
   /** Whether an earlier process on this disk may have granted a lease; false by default. */
   readonly isRestarted?: boolean;
   /** How long the failure detector bears silence; ELECTION_TIMEOUT_MS by default. */
@@ -112,7 +114,7 @@ export class Replica {
     // When this node is the only member, no earlier grant matters.
     this._grants = new LeaseGrants(options.isRestarted === true && configuration.others.length > 0, nowMs);
     this._entriesLearned = configuration.entriesLearned;
-    const log = new Log(deps.log, recovered);
+    const log = new Log(deps.log, recovered, options.windowSlots);
     this._log = log;
     this._ceiling = new BallotCeiling(recovered.promised);
     this._learner = new Learner({ crypto: deps.crypto, log, outbox, configuration }, recovered.digest);
@@ -303,6 +305,7 @@ export class Replica {
   private _onTick(): void {
     const leader = this._election.leader(this._nowMs);
     this._proposer.onTick(this._nowMs);
+    this._learner.onTick();
     this._catchUp.onTick(leader, this._nowMs);
     this._dropUnrepairable();
     this._remoteRead.onTick(leader, this._nowMs);

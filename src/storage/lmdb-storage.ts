@@ -148,6 +148,10 @@ export class LmdbStorage implements Storage {
     return this.#directory(group).snapshots;
   }
 
+  unlearnedEntries(group: GroupId): number {
+    return this.#group(group).unlearnedEntries;
+  }
+
   logBytes(): number {
     try {
       return this.#log.bytes();

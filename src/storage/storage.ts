@@ -167,6 +167,8 @@ export interface Storage {
   snapshots(group: GroupId): SnapshotStorage;
   /** Bytes in use in the log environment. */
   logBytes(): number;
+  /** The entries that the group's log holds at and above its learned watermark. */
+  unlearnedEntries(group: GroupId): number;
   /** Closes the storage cleanly. Nothing may be under way. */
   close(): Promise<void>;
 }

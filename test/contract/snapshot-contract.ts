@@ -9,6 +9,7 @@ import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "../../src/s
 import { AbsentState } from "../../src/storage/state/absent-state.ts";
 import type { Slice, StateStorage, Storage } from "../../src/storage/storage.ts";
 import {
+  acceptedOf,
   bal,
   bytesOf,
   comparable,
@@ -82,7 +83,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const again = await target.open();
     const log = again.recoverLog(GROUP_ZERO);
     t.match(log, { promised: bal(7), firstKept: 50, learned: 51, digest: 51 * 31, end: 61, damaged: [] });
-    t.same(slotsOf(log.accepted), [51, 60]);
+    t.same(slotsOf(acceptedOf(again)), [51, 60]);
     t.equal(again.state(GROUP_ZERO).recovered.watermark, 51);
     t.same(
       comparable(again.snapshots(GROUP_ZERO).latest?.hash),

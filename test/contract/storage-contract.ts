@@ -7,6 +7,7 @@ import type { Storage } from "../../src/storage/storage.ts";
 import { changeContract } from "./change-contract.ts";
 import { stateContract } from "./state-contract.ts";
 import {
+  acceptedOf,
   bal,
   comparable,
   entryAt,
@@ -49,7 +50,6 @@ function identityContract(t: Test, make: MakeStorage): void {
       digest: 0,
       end: 1,
       membership: { since: 1, membership: comparable(IDENTITY.genesis) },
-      accepted: [],
       damaged: [],
     });
     t.equal(storage.logReader(GROUP_ZERO).read(slot(1)), undefined);
@@ -130,7 +130,7 @@ function logContract(t: Test, make: MakeStorage): void {
       digest: 12345.5,
       end: 8,
     });
-    t.same(comparable(log.accepted), comparable(entries.slice(2)), "from the learned watermark on");
+    t.same(comparable(acceptedOf(second)), comparable(entries.slice(2)), "from the learned watermark on");
     t.same(log.damaged, []);
     const reader = second.logReader(GROUP_ZERO);
     for (const entry of entries)
@@ -172,7 +172,8 @@ function logContract(t: Test, make: MakeStorage): void {
     }
     await first.close();
     const second = await subject.open();
-    const { accepted, damaged } = second.recoverLog(GROUP_ZERO);
+    const { damaged } = second.recoverLog(GROUP_ZERO);
+    const accepted = acceptedOf(second);
     t.same(damaged, []);
     for (const [index, length] of lengths.entries()) {
       const same = Buffer.from(accepted[index]?.value.bytes ?? []).equals(pattern(length, index));
@@ -201,7 +202,7 @@ function logContract(t: Test, make: MakeStorage): void {
     await first.close();
     const second = await subject.open();
     const expected = [entryAt(1, pattern(2500, 5), { round: 5 }), entryAt(2, pattern(5), { round: 9 })];
-    t.same(comparable(second.recoverLog(GROUP_ZERO).accepted), comparable(expected));
+    t.same(comparable(acceptedOf(second)), comparable(expected));
     t.equal(second.recoverLog(GROUP_ZERO).acceptedMax, bal(9));
     await second.close();
     await subject.dispose();
@@ -237,8 +238,8 @@ function logContract(t: Test, make: MakeStorage): void {
     );
     await first.close();
     const second = await subject.open();
-    t.same(slotsOf(second.recoverLog(GROUP_ZERO).accepted), [1]);
-    t.same(slotsOf(second.recoverLog(other).accepted), [2]);
+    t.same(slotsOf(acceptedOf(second)), [1]);
+    t.same(slotsOf(acceptedOf(second, other)), [2]);
     t.equal(second.recoverLog(other).promised, bal(3));
     t.equal(second.logReader(other).read(slot(1)), undefined);
     t.same(second.groups, [other]);
@@ -248,7 +249,7 @@ function logContract(t: Test, make: MakeStorage): void {
     await second.close();
     const third = await subject.open();
     t.same(third.groups, []);
-    t.same(slotsOf(third.recoverLog(GROUP_ZERO).accepted), [1]);
+    t.same(slotsOf(acceptedOf(third)), [1]);
     await new Promise<void>((resolve) => third.addGroup(other, members, resolve));
     t.equal(third.logReader(other).read(slot(2)), undefined);
     await third.close();
@@ -330,7 +331,7 @@ function truncateContract(t: Test, make: MakeStorage): void {
     await first.close();
     const second = await subject.open();
     const log = second.recoverLog(GROUP_ZERO);
-    t.match(log, { firstKept: 1601, learned: 2001, end: 2001, damaged: [], accepted: [] });
+    t.match(log, { firstKept: 1601, learned: 2001, end: 2001, damaged: [] });
     const reader = second.logReader(GROUP_ZERO);
     t.equal(reader.read(slot(1600)), undefined);
     for (const at of [1601, 1777, 2000]) {
@@ -363,7 +364,7 @@ function damageContract(t: Test, make: MakeStorage): void {
     const second = await subject.open();
     const log = second.recoverLog(GROUP_ZERO);
     t.same(log.damaged, [2, 5]);
-    t.same(slotsOf(log.accepted), [4, 6]);
+    t.same(slotsOf(acceptedOf(second)), [4, 6]);
     t.equal(second.logReader(GROUP_ZERO).read(slot(2)), "damaged");
     t.equal(second.logReader(GROUP_ZERO).read(slot(5)), "damaged");
     t.same(comparable(second.logReader(GROUP_ZERO).read(slot(3))), comparable(entryAt(3, pattern(3000, 3))));
@@ -382,7 +383,7 @@ function damageContract(t: Test, make: MakeStorage): void {
 
     const fifth = await subject.open();
     t.same(fifth.recoverLog(GROUP_ZERO).damaged, [], "healed");
-    t.same(slotsOf(fifth.recoverLog(GROUP_ZERO).accepted), [4, 5, 6, 7]);
+    t.same(slotsOf(acceptedOf(fifth)), [4, 5, 6, 7]);
     const healed = entryAt(2, pattern(100, 2), { chosen: true });
     t.same(comparable(fifth.logReader(GROUP_ZERO).read(slot(2))), comparable(healed));
     await write(fifth, learned(8));

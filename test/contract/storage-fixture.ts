@@ -115,6 +115,15 @@ export function sliceOf(from: number, to: number, rows: readonly Row[], keyCount
   return { from: slot(from), watermark: slot(to), rows, changes: NO_CHANGES, meta, ...hashes, membership };
 }
 
+/** The sound entries that the storage has found at and above the learned watermark. */
+export function acceptedOf(storage: Storage, group = GROUP_ZERO): LogEntry[] {
+  const { learned, end } = storage.recoverLog(group);
+  const reads = Array.from({ length: end - learned }, (_, index) =>
+    storage.logReader(group).read(slot(learned + index)),
+  );
+  return reads.filter((read) => typeof read === "object");
+}
+
 export function slotsOf(entries: readonly LogEntry[]): Slot[] {
   return entries.map((entry) => entry.slot);
 }

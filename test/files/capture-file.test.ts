@@ -122,7 +122,7 @@ t.test("a step that broke an invariant is recorded with its group, and breaks it
     log: { read: () => undefined },
     codec: MEMBERSHIP_CODEC,
   };
-  const slots = { firstKept: slot(1), learned: slot(3), end: slot(3), accepted: [], damaged: [] };
+  const slots = { firstKept: slot(1), learned: slot(3), end: slot(3), damaged: [] };
   const log = {
     ...slots,
     promised: BALLOT_ZERO,

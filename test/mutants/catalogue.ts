@@ -10,6 +10,7 @@ import { MEMBERSHIP_MUTANTS } from "./membership-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { OVERLOAD_MUTANTS } from "./overload-mutants.ts";
 import { QUORUM_MUTANTS } from "./quorum-mutants.ts";
+import { SERVICE_MUTANTS } from "./service-mutants.ts";
 import { SHARD_MUTANTS } from "./shard-mutants.ts";
 import { STATE_MUTANTS } from "./state-mutants.ts";
 import { STORAGE_MUTANTS } from "./storage-mutants.ts";
@@ -31,5 +32,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...LINK_MUTANTS,
   ...TLS_MUTANTS,
   ...OVERLOAD_MUTANTS,
+  ...SERVICE_MUTANTS,
   ...SHARD_MUTANTS,
 ];

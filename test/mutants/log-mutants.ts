@@ -49,10 +49,10 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     invariants: [8],
     detectors: [SWARM],
     apply() {
-      override(LmdbStorage.prototype, "recoverLog", (recover) => (group) => ({
-        ...recover(group),
-        accepted: [],
-      }));
+      override(LmdbStorage.prototype, "recoverLog", (recover) => (group) => {
+        const log = recover(group);
+        return { ...log, end: log.learned };
+      });
     },
   },
   {

@@ -155,9 +155,3 @@ t.test("a round that jumps too far is refused, and an alarm raised once", async 
   t.equal(bench.receive(2, jump).notices.length, 0);
   t.equal(bench.replica.view(bench.nowMs).promised, BALLOT_ZERO);
 });
-
-t.test("an Accept far above what is learned waits until this node has caught up", async (t) => {
-  const effects = new Bench().receive(2, accept(b(1, 2), 9999, "x"));
-  t.equal(messagesOf(effects, "accepted").length, 0);
-  t.equal(effects.writes.length, 0);
-});

@@ -42,6 +42,7 @@ export interface ClusterOptions {
   readonly tickOffsetMs?: (node: NodeId) => number;
   /** Absent: the log keeps what any member may need. */
   readonly tail?: LogTailBounds;
+  readonly windowSlots?: number | undefined;
   /** How long a snapshot takes from a member that has it to one that needs it. */
   readonly snapshotMs?: () => number;
 }
@@ -92,6 +93,7 @@ export class Node {
       {
         self: this.id,
         ...(options.tail === undefined ? {} : { tail: options.tail }),
+        windowSlots: options.windowSlots,
         isRestarted: this.life > 1,
         electionTimeoutMs: ELECTION_TIMEOUT_MS_MIN,
       },

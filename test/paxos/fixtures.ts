@@ -82,7 +82,6 @@ export const FRESH_LOG: RecoveredLog = {
   digest: 0,
   end: slot(1),
   membership: { since: slot(1), membership: membershipOf(3) },
-  accepted: [],
   damaged: [],
 };
 
@@ -121,16 +120,19 @@ export class Bench {
     options: {
       self?: number;
       count?: number;
-      recovered?: Partial<RecoveredLog>;
+      recovered?: Partial<RecoveredLog> & { accepted?: readonly LogEntry[] };
+      windowSlots?: number;
       nowMs?: number;
       electionTimeoutMs?: number;
     } = {},
   ) {
     this.nowMs = options.nowMs ?? 1000;
+    for (const entry of options.recovered?.accepted ?? []) this.entries.set(entry.slot, entry);
     const membership = { since: slot(1), membership: membershipOf(options.count ?? 3) };
     this.replica = new Replica(
       {
         self: nodeId(options.self ?? 1),
+        windowSlots: options.windowSlots,
         electionTimeoutMs: options.electionTimeoutMs ?? ELECTION_TIMEOUT_MS_MIN,
       },
       {

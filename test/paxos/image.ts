@@ -72,7 +72,6 @@ export class Image {
   }
 
   recover(): RecoveredLog {
-    const accepted = [...this.entries.values()].filter((entry) => entry.slot >= this.learned);
     return {
       promised: this.promised,
       acceptedMax: this.acceptedMax,
@@ -81,7 +80,6 @@ export class Image {
       digest: this.digest,
       end: this.end,
       membership: this.membership,
-      accepted: accepted.sort((left, right) => left.slot - right.slot),
       damaged: [...this.damaged].sort((left, right) => left - right).map(slot),
     };
   }

@@ -86,6 +86,7 @@ class Run {
       diskMs: () => (this.#isHealed ? 1 : 1 + random.below(weather.diskMsMax)),
       tickOffsetMs: (node) => node * 3,
       tail: { slots: weather.tail, bytes: 100_000 },
+      windowSlots: [1, 3, undefined][seed % 3],
       snapshotMs: () => 1 + random.below(400),
       joiners: weather.changePerMs > 0 ? JOINERS : 0,
       ...(wrongMembershipOf === undefined

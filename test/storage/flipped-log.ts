@@ -33,16 +33,14 @@ export function isAsWritten(
   const marks = log.promised === bal(3) && log.acceptedMax === bal(1) && log.firstKept === 1;
   if (!marks || log.learned !== LEARNED || log.end !== END || log.digest !== 4711) return false;
   const damaged = new Set<number>(log.damaged);
-  const accepted = new Map<number, LogEntry>(log.accepted.map((entry) => [entry.slot, entry]));
   for (const [index, read] of reads.entries()) {
     const at = index + 1;
     const written = at < END && !GAPS.has(at) ? entryAt(at, bytesAt(at)) : undefined;
     if (read === "damaged" || damaged.has(at)) {
-      if (read !== "damaged" || accepted.has(at)) return false;
+      if (read !== "damaged") return false;
       continue;
     }
     if (!same(read, written)) return false;
-    if (at >= LEARNED && !same(accepted.get(at), written)) return false;
   }
   return true;
 }

@@ -21,7 +21,6 @@ import {
   pattern,
   promise,
   sliceOf,
-  slotsOf,
   write,
 } from "../contract/storage-fixture.ts";
 import { codeOf, initialised } from "./scratch.ts";
@@ -49,10 +48,9 @@ function removal(at: number): RowOperation {
 
 async function damagedOf(path: string): Promise<number[]> {
   const storage = await openDataDirectory(path, deps);
-  const { damaged, accepted } = storage.recoverLog(GROUP_ZERO);
+  const { damaged } = storage.recoverLog(GROUP_ZERO);
   const reader = storage.logReader(GROUP_ZERO);
   for (const at of damaged) if (reader.read(at) !== "damaged") throw new Error(`slot ${at} reads as sound`);
-  if (slotsOf(accepted).some((at) => damaged.includes(at))) throw new Error("accepted and damaged");
   await storage.close();
   return [...damaged];
 }

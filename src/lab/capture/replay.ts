@@ -73,7 +73,6 @@ const EMPTY_LOG: RecoveredLog = {
   learned: slot(1),
   digest: 0,
   end: slot(1),
-  accepted: [],
   membership: { since: slot(1), membership: { epoch: 1, members: [MEMBER], nextNodeId: 2 } },
   damaged: [],
 };

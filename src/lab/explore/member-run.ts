@@ -305,7 +305,11 @@ export class MemberRun {
     const read = (at: Slot) => (this.#disk.damaged.has(at) ? "damaged" : this.#disk.entries.get(at));
     const random = constantRandom(this.counts.crashes);
     return new core.Replica(
-      { self: this.id, electionTimeoutMs: ELECTION_TIMEOUT_MS_MIN },
+      {
+        self: this.id,
+        electionTimeoutMs: ELECTION_TIMEOUT_MS_MIN,
+        windowSlots: this.#context.scenario.windowSlots,
+      },
       { random, crypto, codec, log: { read } },
       recovered(this.#disk, membership),
       this.#nowMs,
@@ -440,8 +444,7 @@ function constantRandom(life: number): Random {
   };
 }
 
-function recovered({ summary, entries, damaged }: LogImage, genesis: Membership): RecoveredLog {
-  const accepted = ascending(entries).flatMap(([at, entry]) => (at >= summary.learned ? [entry] : []));
+function recovered({ summary, damaged }: LogImage, genesis: Membership): RecoveredLog {
   const membership = summary.membership ?? { since: slot(1), membership: genesis };
-  return recoveredLog({ summary, membership, accepted, damaged });
+  return recoveredLog({ summary, membership, damaged });
 }

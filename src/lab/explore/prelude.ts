@@ -28,6 +28,7 @@ function belongsTo(part: PreludeStep, member: number, event: MemberEvent, moves:
     if (!part.members.includes(member)) return false;
     if (event.kind !== "deliver") return event.kind === "disk";
     const { from, message } = moves.sent(event.message);
+    if (message.kind === "accept" && message.slot < (part.fromSlot ?? 0)) return false;
     return part.members.includes(from) && part.only?.includes(message.kind) !== false;
   }
   if (member !== part.member) return false;

@@ -36,6 +36,8 @@ export type PreludeStep =
       readonly kind: "settle";
       readonly members: readonly number[];
       readonly only?: readonly Message["kind"][];
+      /** Accepts of earlier slots are not delivered. */
+      readonly fromSlot?: number;
     };
 
 /**
@@ -77,6 +79,8 @@ export interface Scenario {
   readonly crashes?: number;
   /** How many of the crashes may also destroy one record of the log. */
   readonly damages?: number;
+  /** A window so small that members leave entries on disk, and candidates recover slots in several rounds. */
+  readonly windowSlots?: number;
   /** `slow`: a write ends at some later time, as an event of its own. By default it ends at once. */
   readonly disk?: "slow";
   /** Messages that never arrive. */

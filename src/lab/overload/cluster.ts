@@ -1,16 +1,16 @@
+import { type Failure, KvdError } from "../../base/errors.ts";
 import { Client } from "../../client/client.ts";
-import type { Step } from "../../node/step.ts";
 import { Endpoint } from "../../transport/endpoint.ts";
 import type { TransportFactory } from "../../transport/service.ts";
 import { payloadKind } from "../../wire/payload.ts";
 import { Trace } from "../trace.ts";
 import { credentialsOf, keysOfNodes } from "../world/encrypted-transport.ts";
 import { clientHost, type Host } from "../world/host.ts";
-import { genesisOf, Member } from "../world/member.ts";
+import { genesisOf, Member, type MemberOptions } from "../world/member.ts";
 import { Scheduler, type SeededRun } from "../world/scheduler.ts";
 import { SeededRandom } from "../world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../world/simulated-network.ts";
-import { watchedTransport } from "../world/watched-transport.ts";
+import { type TransportWatcher, watchedTransport } from "../world/watched-transport.ts";
 
 /**
  * What a node spends on each message that it sends or receives. A request is only copied, a member's message is also
@@ -24,7 +24,9 @@ const CLIENT_PORT_FIRST = 20_000;
 
 export const openEndpoint: TransportFactory = (options, services) => new Endpoint(options, services);
 
-/** An encrypted cluster without faults, whose nodes need time for their work. */
+type SlowClusterOptions = Pick<MemberOptions, "onStep" | "keeping"> & Pick<TransportWatcher, "isSwallowed">;
+
+/** An encrypted cluster whose nodes need time for their work. */
 export class SlowCluster {
   readonly scheduler = new Scheduler();
   readonly random: SeededRandom;
@@ -32,18 +34,18 @@ export class SlowCluster {
   readonly members: readonly Member[];
   /** All clients run here, and their work takes no time. */
   readonly host: Host;
+  readonly network: SimulatedNetwork;
   readonly #run: SeededRun;
-  readonly #network: SimulatedNetwork;
   #clients = 0;
 
-  constructor(run: SeededRun, onStep: (node: string, step: Step) => void) {
+  constructor(run: SeededRun, { isSwallowed = () => false, ...options }: SlowClusterOptions) {
     const { scheduler } = this;
     const { crypto } = run;
     const random = new SeededRandom(run.seed);
     const trace = new Trace(crypto, () => scheduler.nowMs);
     const network = new SimulatedNetwork({ scheduler, random: random.fork(), trace }, CALM);
     const [genesis, clusterId] = [genesisOf(MEMBERS, true), random.bytes(32)];
-    const shared = { scheduler, network, trace, crypto, onStep, onDown: () => undefined };
+    const shared = { scheduler, network, trace, crypto, ...options, onDown: () => undefined };
     this.members = keysOfNodes(MEMBERS, crypto).map((keys, index) => {
       const charge = (payload: Uint8Array): void => member.host.processor.charge(costMsOf(payload));
       const openSlowEndpoint: TransportFactory = (options, { handler, ...services }) => {
@@ -53,7 +55,11 @@ export class SlowCluster {
         };
         return openEndpoint(options, { ...services, handler: { ...handler, admit } });
       };
-      const openTransport = watchedTransport(openSlowEndpoint, { onPayload: charge, onQueued: charge });
+      const openTransport = watchedTransport(openSlowEndpoint, {
+        onPayload: charge,
+        onQueued: charge,
+        isSwallowed,
+      });
       const member: Member = new Member(index, genesis, clusterId, {
         ...shared,
         keys,
@@ -66,24 +72,32 @@ export class SlowCluster {
     this.random = random;
     this.trace = trace;
     this.#run = run;
-    this.#network = network;
+    this.network = network;
     this.host = clientHost("c", scheduler, random.fork());
     this.host.start(() => undefined);
   }
 
-  /** A client that talks only to this member, as a gateway does. */
-  client(principal: string, { address }: Member, openTransport = openEndpoint): Client {
+  /** A client that talks only to these members. */
+  client(principal: string, members: readonly Member[], openTransport = openEndpoint): Client {
     const { host } = this;
     const { crypto } = this.#run;
-    const network = this.#network.open({
+    const network = this.network.open({
       host,
-      local: { ...address, port: CLIENT_PORT_FIRST + this.#clients++ },
+      local: { host: "127.0.0.1", port: CLIENT_PORT_FIRST + this.#clients++ },
     });
     const credentials = credentialsOf(principal, crypto);
     return new Client(
-      { endpoints: [address], onlyEndpoints: true },
+      { endpoints: members.map(({ address }) => address), onlyEndpoints: true },
       { network, openTransport, credentials, crypto, clock: host, timers: host, random: this.random.fork() },
     );
+  }
+
+  /** Runs one step after the other, beside the story. */
+  repeat(step: () => Promise<void>, isOver: () => boolean): void {
+    const loop = async (): Promise<void> => {
+      while (!isOver()) await step();
+    };
+    loop().catch(this.scheduler.fail);
   }
 
   /** Lets virtual time pass until the story has ended. */
@@ -93,6 +107,16 @@ export class SlowCluster {
       hasEnded = true;
     }, this.scheduler.fail);
     await this.scheduler.run(Number.POSITIVE_INFINITY, this.#run.settle, () => hasEnded);
+  }
+}
+
+export async function failureOf(call: Promise<unknown>): Promise<Failure | undefined> {
+  try {
+    await call;
+    return undefined;
+  } catch (error) {
+    if (error instanceof KvdError) return error.failure;
+    throw error;
   }
 }
 

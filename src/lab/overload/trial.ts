@@ -1,4 +1,3 @@
-import { type Failure, KvdError } from "../../base/errors.ts";
 import type { Client } from "../../client/client.ts";
 import type { RequestOptions } from "../../client/options.ts";
 import type { TransportFactory } from "../../transport/service.ts";
@@ -8,7 +7,7 @@ import { credentialsOf, FOUNDER } from "../world/encrypted-transport.ts";
 import type { Member } from "../world/member.ts";
 import type { SeededRun } from "../world/scheduler.ts";
 import { watchedTransport } from "../world/watched-transport.ts";
-import { openEndpoint, SlowCluster } from "./cluster.ts";
+import { failureOf, openEndpoint, SlowCluster } from "./cluster.ts";
 import { OverloadOracle } from "./oracle.ts";
 
 /**
@@ -47,7 +46,7 @@ export class OverloadTrial {
   constructor(run: SeededRun) {
     this.#run = run;
     this.#burst = BURSTS[(run.seed - 1) % BURSTS.length] ?? BURSTS[0];
-    this.#cluster = new SlowCluster(run, (node, step) => this.#oracle.onStep(node, step));
+    this.#cluster = new SlowCluster(run, { onStep: (node, step) => this.#oracle.onStep(node, step) });
   }
 
   /** Rejects with the rule that was broken and the last lines of the trace. */
@@ -89,7 +88,7 @@ export class OverloadTrial {
 
   async #found(): Promise<void> {
     const cluster = this.#cluster;
-    const founder = cluster.client(FOUNDER, cluster.random.pick(cluster.members));
+    const founder = cluster.client(FOUNDER, [cluster.random.pick(cluster.members)]);
     await cluster.host.sleep(PHASES.founding);
     for (const id of [HOG, BYSTANDER])
       await founder.createPrincipal(id, {
@@ -106,15 +105,15 @@ export class OverloadTrial {
     const isOld = this.#burst.from === "old crowd";
     return this.#cluster.client(
       HOG,
-      member,
+      [member],
       isOld ? openOld : watchedTransport(openEndpoint, this.#oracle.watcher()),
     );
   }
 
   /** `hog` is a client that takes part in the burst. */
   async #startBystanders(hog: Client, member: Member): Promise<void> {
-    const other = this.#cluster.client(BYSTANDER, member);
-    const sibling = this.#burst.from === "gateway" ? hog : this.#cluster.client(HOG, member);
+    const other = this.#cluster.client(BYSTANDER, [member]);
+    const sibling = this.#burst.from === "gateway" ? hog : this.#cluster.client(HOG, [member]);
     const requester = this.#requester;
     const { leaseId } = await hog.grantLease({ ttlMs: LEASE_MS });
     const onSameConnection = this.#burst.from === "gateway" ? { requester } : {};
@@ -155,26 +154,13 @@ export class OverloadTrial {
   }
 
   #repeat(step: () => Promise<void>): void {
-    const loop = async (): Promise<void> => {
-      while (!this.#requester.isOver) await step();
-    };
-    loop().catch(this.#cluster.scheduler.fail);
+    this.#cluster.repeat(step, () => this.#requester.isOver);
   }
 
   async #rateOver(ms: number): Promise<number> {
     const before = this.#oracle.served;
     await this.#cluster.host.sleep(ms);
     return ((this.#oracle.served - before) * 1000) / ms;
-  }
-}
-
-async function failureOf(call: Promise<unknown>): Promise<Failure | undefined> {
-  try {
-    await call;
-    return undefined;
-  } catch (error) {
-    if (error instanceof KvdError) return error.failure;
-    throw error;
   }
 }
 

@@ -36,6 +36,8 @@ const SITUATIONS = [
   "borrowed-id-other-command",
   "borrowed-id-colliding-command",
   "borrowed-id-colliding-own-command",
+  "bare-majority",
+  "bare-majority-far-behind",
   "cluster-rests",
   "fault-while-resting",
   "fault-after-resting",

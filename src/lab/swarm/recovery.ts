@@ -3,6 +3,7 @@ import { getOrSet } from "../maps.ts";
 import { SLEW_MAX } from "../oracles/cluster-time.ts";
 import { demand } from "../oracles/violation.ts";
 import { LEASE_TTL_MS, TTL_MS } from "../workload/drawn-change.ts";
+import { loseMinority } from "./bare-majority.ts";
 import { stateText } from "./state-text.ts";
 import type { SwarmWorld } from "./world.ts";
 
@@ -30,6 +31,7 @@ const ROAMING_MS_MAX = 2500;
 /** Ends all faults, and throws a Violation unless the cluster recovers in time. */
 export async function recover(world: SwarmWorld, answersMin: number): Promise<void> {
   world.heal();
+  await loseMinority(world);
   await awaitAnswers(world, answersMin);
   await awaitService(world);
   await awaitExpiries(world);

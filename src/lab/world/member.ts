@@ -45,7 +45,7 @@ export interface MemberOptions extends WorldContext {
   /** The first membership, when some members join later; by default all of them are in it. */
   readonly genesis?: Membership;
   /** How much of the log a node keeps for others, and how often it makes a snapshot. */
-  readonly keeping?: Pick<NodeOptions, "tail" | "snapshotPeriod">;
+  readonly keeping?: Pick<NodeOptions, "tail" | "snapshotPeriod" | "windowSlots">;
   readonly sizes?: Sizes;
   /** Called when a process has opened its disk, and after each piece of a slice, which readers must not see yet. */
   readonly checkState?: () => void;
@@ -76,6 +76,7 @@ export class Member {
   /** What happens, once, when a process next passes a point. */
   readonly atNext = new Map<CrashPoint, () => void>();
   #isApplying = false;
+  #isKeptDown = false;
   /** Why the member has ended for good; undefined while it may restart. */
   #lostBecause: string | undefined;
   /** The promises and votes that the present process has received from other members. */
@@ -158,7 +159,7 @@ export class Member {
   }
 
   start(): void {
-    if (this.isUp || this.isLost || !this.isInvited) return;
+    if (this.isUp || this.isLost || !this.isInvited || this.#isKeptDown) return;
     this.host.start(() => {
       this.storage.open(
         (storage) => this.#boot(storage),
@@ -172,6 +173,17 @@ export class Member {
     if (!this.isUp || this.isSpared) return;
     this.host.kill();
     this.#afterDeath("killed");
+  }
+
+  /** Kills the process, and lets nothing start it until `release`. */
+  keepDown(): void {
+    this.#isKeptDown = true;
+    this.kill();
+  }
+
+  release(): void {
+    this.#isKeptDown = false;
+    this.start();
   }
 
   /** Cuts the power of its machine, also while the process is down. */

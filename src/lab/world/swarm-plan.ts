@@ -97,7 +97,6 @@ const NEED_TWO: ReadonlySet<Fault> = new Set<Fault>([
 ]);
 /** Faults that need two other members, because a smaller cluster cannot restore the lost data. */
 const NEED_THREE: ReadonlySet<Fault> = new Set<Fault>([
-  "absence",
   "damage",
   "damage-state",
   "flipped-bit",
@@ -174,6 +173,8 @@ export interface SwarmPlan {
   readonly tailSlots: number;
   /** The number of slots between a member's snapshots. */
   readonly snapshotSlots: number;
+  /** Slots above its watermark that a member keeps in memory, and that a candidate recovers at once. */
+  readonly windowSlots: number;
   /** Whether an operator turns the leader's lease on, off and on again. */
   readonly hasLeases: boolean;
   /** Whether the clients fall silent now and then, until the cluster rests. */
@@ -184,9 +185,10 @@ export interface SwarmPlan {
 export function keepingOf({
   tailSlots,
   snapshotSlots,
-}: SwarmPlan): Pick<NodeOptions, "tail" | "snapshotPeriod"> {
+  windowSlots,
+}: SwarmPlan): Pick<NodeOptions, "tail" | "snapshotPeriod" | "windowSlots"> {
   const bytes = Number.POSITIVE_INFINITY;
-  return { tail: { slots: tailSlots, bytes }, snapshotPeriod: { slots: snapshotSlots, bytes } };
+  return { tail: { slots: tailSlots, bytes }, snapshotPeriod: { slots: snapshotSlots, bytes }, windowSlots };
 }
 
 /** Faults that make a monotonic clock stand still or leap, so that no lease can rest on it. */
@@ -247,6 +249,7 @@ export function drawPlan(
     faultsForMs,
     tailSlots: random.pick([5, 50, 50, 10_000]),
     snapshotSlots: random.pick([100, 400, 100_000]),
+    windowSlots: random.pick([1, 4, 16, 256]),
     hasLeases: areClocksTrue && (!faults.includes("drift") || driftMax <= LEASE_DRIFT_MAX),
     hasSilences: random.isLucky(SILENCES_CHANCE),
   };
@@ -269,7 +272,7 @@ function drawFaults(
     (fault) =>
       (fault !== "garble" || transport !== "whole-message") &&
       (members > 1 || !NEED_TWO.has(fault)) &&
-      (members > 2 || !NEED_THREE.has(fault)),
+      (members > 2 || (!NEED_THREE.has(fault) && fault !== "absence")),
   );
   const share = random.pick([0.15, 0.3, 0.5, 0.8]);
   const chanceOf = (fault: Fault): number => {

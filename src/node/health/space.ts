@@ -113,6 +113,7 @@ export class Space {
   #isAtLimit = false;
   #isLogLarge = false;
   #isLogCheap = false;
+  #isLogOversized = false;
   #isFreeing = false;
   #usedBytes = 0;
   /** The last look at which the used space had fallen, or no write had to wait for that; and the peak since. */
@@ -180,6 +181,11 @@ export class Space {
   /** Whether the log may grow for a member that is behind: there is room, and it is no larger than the state. */
   get isLogCheap(): boolean {
     return this.#isLogCheap;
+  }
+
+  /** Whether the log takes more of the disk than is still free. */
+  get isLogOversized(): boolean {
+    return this.#isLogOversized;
   }
 
   /** Call with the size of each command that is admitted. It will be in the log and in the state. */
@@ -306,6 +312,7 @@ export class Space {
     this.#seen = { freeBytes, totalBytes, reserveBytes: reserve };
     this.#trail.note(freeBytes, this.#lookedMs);
     this.#isLow = freeBytes < reserve;
+    this.#isLogOversized = used.logBytes > freeBytes;
     const floor = reserve * EXHAUSTED_PART;
     this.#isExhausted = freeBytes < (this.#isExhausted ? floor * CLEARANCE : floor);
   }

@@ -101,10 +101,10 @@ export class PeerLinks {
 
   /**
    * Whether a message of this node counts. A node without a known key may be a member by an entry that is not learned
-   * here yet: it may help to learn that entry, and takes part in nothing else.
+   * here yet. It may lead, and may help to learn that entry, but it has no vote here.
    */
   hears(from: NodeId, { kind }: Message): boolean {
-    return LEARNING.has(kind) || this.#pins?.has(from) !== false;
+    return OF_NEWCOMERS.has(kind) || this.#pins?.has(from) !== false;
   }
 
   /** Dials every member that no link reaches, and closes links that their other end has given up. */
@@ -288,8 +288,10 @@ export class PeerLinks {
   }
 }
 
-/** Messages that help a node to learn, also from a sender that it does not know yet. */
-const LEARNING: ReadonlySet<Message["kind"]> = new Set([
+/** A member that is far behind needs these from a sender that it does not know yet: to learn, and to vote. */
+const OF_NEWCOMERS: ReadonlySet<Message["kind"]> = new Set([
+  "prepare",
+  "accept",
   "heartbeat",
   "pre-vote",
   "pre-vote-reply",

@@ -12,8 +12,7 @@ import { HandOver } from "./hand-over.ts";
 import { Heartbeats } from "./heartbeats.ts";
 import { LeaderLease, type LeaseGrants } from "./lease.ts";
 import { MembershipChange, type MembershipChangeLeader } from "./membership-change.ts";
-import type { RecoveredSlot } from "./phase-one.ts";
-import { PhaseTwo, type PhaseTwoDeps } from "./phase-two.ts";
+import { PhaseTwo, type PhaseTwoDeps, type Recovery } from "./phase-two.ts";
 import { type LeaderPosition, ReadIndex } from "./read-index.ts";
 import { Repair } from "./repair.ts";
 import type { SlowDisk } from "./slow-disk.ts";
@@ -30,15 +29,14 @@ export interface LeadershipDeps extends PhaseTwoDeps {
 }
 
 /** The facts with which a leader begins. */
-export interface LeadershipStart {
-  readonly recovered: readonly RecoveredSlot[];
+export interface LeadershipStart extends Recovery {
   readonly nowMs: number;
   /** The last heartbeat round sent at this ballot, under an older membership; 0 when none was. */
   readonly lastRound: number;
 }
 
 /** Tells the proposer what to do after `settle`. */
-export type LeadershipStep = "continue" | "prepare-again";
+export type LeadershipStep = "continue" | "prepare-again" | "recover-more";
 
 /** One node's leadership at one ballot: phase 2, heartbeats, reads, hand-over and membership changes. */
 export class Leadership implements LeaderPosition, MembershipChangeLeader {
@@ -63,11 +61,11 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   private _isServingNoticed = false;
 
   constructor(ballot: Ballot, deps: LeadershipDeps, start: LeadershipStart) {
-    const { recovered, nowMs, lastRound } = start;
+    const { nowMs, lastRound } = start;
     this.ballot = ballot;
     this._deps = deps;
     this._nowMs = nowMs;
-    this._phaseTwo = new PhaseTwo(ballot, deps, recovered, nowMs);
+    this._phaseTwo = new PhaseTwo(ballot, deps, start, nowMs);
     this._heartbeats = new Heartbeats(deps.self, deps.quorum, lastRound);
     this._entriesLearned = deps.configuration.entriesLearned;
     this._followers = new Followers(deps.self, deps.electionTimeoutMs, nowMs);
@@ -236,6 +234,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     // A membership entry was learned just now. The voters may have changed, so the answers that were counted so far are
     // void.
     if (this._deps.configuration.entriesLearned !== this._entriesLearned) return "continue";
+    if (this._phaseTwo.needsReports) return "recover-more";
     if (!this._isServingNoticed && this._phaseTwo.isSettled) {
       this._isServingNoticed = true;
       this._deps.outbox.notice({ kind: "serving", ballot: this.ballot });

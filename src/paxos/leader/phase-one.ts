@@ -1,5 +1,6 @@
 import { assert } from "../../base/assert.ts";
 import { BALLOT_ZERO, type Ballot, type NodeId, offsetSlot, type Slot } from "../../base/ids.ts";
+import { WINDOW_BYTES } from "../../base/limits.ts";
 import type { Log } from "../log/log.ts";
 import type { QuorumSystem, VoterSet } from "../membership/quorum.ts";
 import type { PromiseMessage } from "../messages.ts";
@@ -38,6 +39,9 @@ export interface PhaseOneOptions {
 /**
  * Phase 1 of one ballot: collects what a quorum of acceptors holds from the learned watermark on and
  * selects what to propose in each slot. Source: Lamport 2001, "Paxos Made Simple", 2.2 (P2c) and 3.
+ *
+ * A member that voted while it was far behind may report more than fits in memory. Phase 1 then ends with one window of
+ * slots, and the proposer repeats it once those are chosen.
  */
 export class PhaseOne {
   readonly ballot: Ballot;
@@ -46,6 +50,8 @@ export class PhaseOne {
   private readonly _ownSequence: number;
   private readonly _collected = new Map<NodeId, Collected>();
   private readonly _best = new Map<Slot, BestReport>();
+  /** The voters that have promised, and those of them that have reported all their slots. */
+  private _promised: VoterSet = 0;
   private _complete: VoterSet = 0;
   private _rejectedBy: VoterSet = 0;
   private _end: Slot;
@@ -73,7 +79,9 @@ export class PhaseOne {
   }
 
   onDurable(sequence: number): void {
-    if (sequence >= this._ownSequence) this._complete |= this._quorum.bitOf(this._self);
+    if (sequence < this._ownSequence) return;
+    this._promised |= this._quorum.bitOf(this._self);
+    this._complete |= this._quorum.bitOf(this._self);
   }
 
   /** Notes a refusal. True when so many voters have refused that this ballot cannot succeed. */
@@ -97,6 +105,7 @@ export class PhaseOne {
       else this._keep(report.slot, report.ballot, report.value, false);
     }
     collected.next = page.next;
+    this._promised |= this._quorum.bitOf(voter);
     if (page.next < page.end) return true;
     collected.isComplete = true;
     this._complete |= this._quorum.bitOf(voter);
@@ -121,19 +130,34 @@ export class PhaseOne {
    * Selects the value to propose in each open slot, ascending from the learned watermark without gaps: a
    * value reported as chosen, else the value of the highest ballot, else a no-op. Undefined while some slot
    * lacks definite reports from a quorum; a damaged slot is not an empty one (I32). The selection ends with
-   * the first membership entry, because another quorum decides about the slots above it (I10).
+   * the first membership entry, because another quorum decides about the slots above it (I10), or with the window.
    */
   select(log: Log): readonly RecoveredSlot[] | undefined {
-    if (!this._quorum.isQuorum(this._complete) || !this.isOwnPromiseDurable) return undefined;
-    const end = Math.max(this._end, log.end);
+    if (!this._quorum.isQuorum(this._promised) || !this.isOwnPromiseDurable) return undefined;
+    const end = Math.min(this._reportedEnd(log), this.windowEnd(log));
     const selected: RecoveredSlot[] = [];
-    for (let slot = log.learned; slot < end; slot = offsetSlot(slot, 1)) {
+    let bytes = 0;
+    for (let slot = log.learned; slot < end && bytes < WINDOW_BYTES; slot = offsetSlot(slot, 1)) {
       const value = this._selectAt(slot, log);
       if (value === undefined) return undefined;
       selected.push({ slot, value });
+      bytes += value.bytes.length;
       if (value.kind === "membership") break;
     }
     return selected;
+  }
+
+  /** Whether no slot above `selected` can have been chosen, so that the leader may propose new values there (I9). */
+  isWhole(selected: readonly RecoveredSlot[], log: Log): boolean {
+    return log.learned + selected.length >= this._reportedEnd(log);
+  }
+
+  /** No report is needed from this slot on, until the slots below it are chosen. */
+  windowEnd({ learned, windowSlots }: Log): Slot {
+    let end = learned;
+    for (let bytes = 0; end < learned + windowSlots && bytes < WINDOW_BYTES; end = offsetSlot(end, 1))
+      bytes += this._best.get(end)?.value.bytes.length ?? 0;
+    return end;
   }
 
   /** The value that some acceptor reports as chosen at `slot`. */
@@ -153,6 +177,11 @@ export class PhaseOne {
 
   forgetBelow(learned: Slot): void {
     for (const slot of this._best.keys()) if (slot < learned) this._best.delete(slot);
+  }
+
+  /** A quorum holds nothing from this slot on. Infinite until a quorum has reported everything. */
+  private _reportedEnd(log: Log): number {
+    return this._quorum.isQuorum(this._complete) ? Math.max(this._end, log.end) : Number.POSITIVE_INFINITY;
   }
 
   private _keep(slot: Slot, ballot: Ballot, value: Value, isChosen: boolean): void {

@@ -27,6 +27,12 @@ type OwnEntry =
   | { readonly kind: "proposed"; readonly slot: Slot }
   | { readonly kind: "chosen" };
 
+/** What phase 1 has found. Unless it is whole, phase 1 has to go on above it before anything new is proposed. */
+export interface Recovery {
+  readonly recovered: readonly RecoveredSlot[];
+  readonly isWhole: boolean;
+}
+
 export interface PhaseTwoDeps {
   readonly self: NodeId;
   readonly others: readonly NodeId[];
@@ -49,6 +55,7 @@ export class PhaseTwo {
   private readonly _open = new Map<Slot, Proposal>();
   private _recovered: readonly RecoveredSlot[];
   private _recoveredIndex = 0;
+  private readonly _isWhole: boolean;
   private _openBytes = 0;
   private _next: Slot;
   private _lastSequence = 0;
@@ -64,10 +71,11 @@ export class PhaseTwo {
   private _announced: Slot;
   private _resendMs: number;
 
-  constructor(ballot: Ballot, deps: PhaseTwoDeps, recovered: readonly RecoveredSlot[], nowMs: number) {
+  constructor(ballot: Ballot, deps: PhaseTwoDeps, { recovered, isWhole }: Recovery, nowMs: number) {
     this.ballot = ballot;
     this._deps = deps;
     this._recovered = recovered;
+    this._isWhole = isWhole;
     this._isFounding = !deps.configuration.isFounded;
     this._next = deps.log.learned;
     this._announced = deps.log.learned;
@@ -86,6 +94,11 @@ export class PhaseTwo {
   /** Whether all recovered values and the first entry of this ballot are chosen (I30). */
   get isSettled(): boolean {
     return this._ownEntry.kind === "chosen";
+  }
+
+  /** Whether the recovered values are chosen, and phase 1 has to go on above them. */
+  get needsReports(): boolean {
+    return !this._isWhole && this._open.size === 0 && this._recoveredIndex === this._recovered.length;
   }
 
   /** Whether the others have not been told yet how far this leader has chosen. */
@@ -206,7 +219,7 @@ export class PhaseTwo {
       assert(recovered.slot === this._next, "I9: recovered slots leave no gap");
       this.propose(recovered.value, nowMs);
     }
-    if (this._isFounding) return;
+    if (this._isFounding || !this._isWhole) return;
     this._recovered = [];
     this._recoveredIndex = 0;
     this._ownEntry = { kind: "proposed", slot: this.propose(NOOP, nowMs) };

@@ -156,11 +156,13 @@ export class Proposer {
   settle(nowMs: number): void {
     this._followMembership(nowMs);
     if (this._state.kind === "preparing") this._tryToLead(this._state, nowMs);
-    if (this._state.kind === "leading" && this._state.leadership.settle() === "prepare-again") {
-      this.prepare(BALLOT_ZERO, nowMs);
-    }
-    // The lines above may have learned a membership entry. The new voters may have given a quorum already.
-    if (this._followMembership(nowMs)) this.settle(nowMs);
+    const { leadership } = this;
+    const step = leadership?.settle();
+    if (step === "prepare-again") this.prepare(BALLOT_ZERO, nowMs);
+    if (step === "recover-more" && leadership !== undefined)
+      this._startOver(this._asPreparing(leadership), nowMs);
+    // The lines above may have begun another phase 1, for which this node may be a quorum by itself.
+    if (this._followMembership(nowMs) || step === "recover-more") this.settle(nowMs);
   }
 
   /**
@@ -229,10 +231,11 @@ export class Proposer {
   }
 
   private _pull(state: Preparing, voter: NodeId): void {
-    const from = state.phaseOne.wantedFrom(voter, this._deps.log.learned);
-    if (from === undefined || !state.phaseOne.isOwnPromiseDurable) return;
-    const { ballot } = state.phaseOne;
-    this._deps.outbox.send(voter, { kind: "prepare", ballot, from, handOver: state.handOver });
+    const { log, outbox } = this._deps;
+    const { phaseOne, handOver } = state;
+    const from = phaseOne.wantedFrom(voter, log.learned);
+    if (from === undefined || from >= phaseOne.windowEnd(log) || !phaseOne.isOwnPromiseDurable) return;
+    outbox.send(voter, { kind: "prepare", ballot: phaseOne.ballot, from, handOver });
   }
 
   /** Learns the values that a report calls chosen. They are facts, even if this ballot fails. */
@@ -255,6 +258,7 @@ export class Proposer {
     assert(acceptor.promised === phaseOne.ballot, "I9: a leader's own promise is its ballot");
     const leadership = new Leadership(phaseOne.ballot, this._leadershipDeps(), {
       recovered,
+      isWhole: phaseOne.isWhole(recovered, log),
       nowMs,
       lastRound,
     });

@@ -8,6 +8,13 @@ import { ChainDigest, DigestRing } from "./digest.ts";
 import type { Log } from "./log.ts";
 import type { LogEntry } from "./log-reader.ts";
 
+/**
+ * Once a gap is closed, the disk may hold a long run of entries that can be learned. One tick reads this many bytes of
+ * them, and counts each entry as at least the second size, so that the node goes on voting meanwhile.
+ */
+const READ_BYTES_PER_TICK = 2 * 1024 * 1024;
+const READ_BYTES_MIN = 8 * 1024;
+
 export interface LearnerDeps {
   readonly crypto: Pick<Crypto, "crc32">;
   readonly log: Log;
@@ -28,6 +35,8 @@ export class Learner {
   private _digest: number;
   private _leaderBallot: Ballot = BALLOT_ZERO;
   private _leaderChosen: Slot;
+  /** Bytes that were read from disk and learned since the last tick. */
+  private _readBytes = 0;
 
   constructor(deps: LearnerDeps, digest: number) {
     this._log = deps.log;
@@ -62,10 +71,19 @@ export class Learner {
    */
   advance(): void {
     while (this._log.learned < this._leaderChosen) {
+      const isOnDisk = !this._log.isInMemory(this._log.learned);
+      if (isOnDisk && this._readBytes >= READ_BYTES_PER_TICK) return;
       const entry = this._log.entry(this._log.learned);
       if (entry === undefined || (entry.ballot !== this._leaderBallot && !entry.chosen)) return;
+      if (isOnDisk) this._readBytes += Math.max(entry.value.bytes.length, READ_BYTES_MIN);
       this._conclude(entry.value);
     }
+  }
+
+  onTick(): void {
+    const wasInterrupted = this._readBytes >= READ_BYTES_PER_TICK;
+    this._readBytes = 0;
+    if (wasInterrupted) this.advance();
   }
 
   /**

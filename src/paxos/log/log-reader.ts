@@ -27,10 +27,8 @@ export interface RecoveredLog {
   readonly learned: Slot;
   /** The chain digest over the slots below `learned`. */
   readonly digest: number;
-  /** One past the highest slot ever accepted. */
+  /** One past the highest slot ever accepted. The entries from `learned` on may have gaps. */
   readonly end: Slot;
-  /** Entries at and above `learned`, ascending; there may be gaps. */
-  readonly accepted: readonly LogEntry[];
   /** The membership after the slots below `learned`. */
   readonly membership: GoverningMembership;
   /** Slots in [firstKept, end) whose record is lost or fails its checks, ascending. */

@@ -1,6 +1,6 @@
 import { assert, present } from "../../base/assert.ts";
 import type { Slot } from "../../base/ids.ts";
-import { PAGE_BYTES_MAX } from "../../base/limits.ts";
+import { PAGE_BYTES_MAX, WINDOW_BYTES, WINDOW_SLOTS } from "../../base/limits.ts";
 import type { LogEntry, LogReader, RecoveredLog } from "./log-reader.ts";
 
 /**
@@ -15,16 +15,20 @@ const ENTRY_OVERHEAD_BYTES = 128;
 
 interface Held {
   readonly entry: LogEntry;
-  /** The batch of writes that brings it to disk; 0 for what was there at start. */
+  /** The batch of writes that brings it to disk; 0 for what was read from there. */
   readonly sequence: number;
 }
 
 /**
- * The log as this node knows it. Memory holds everything from the learned watermark on, everything that is
- * not durable yet, and a tail of the rest; older entries come through the reader. A slot is damaged when this
- * node accepted a value there and its record is lost. It is never taken for an empty slot (I32).
+ * The log as this node knows it. Every slot below the learned watermark is chosen. Above it lie the entries that this
+ * node has accepted, perhaps beyond a gap of any length, because a member votes however far behind it is.
+ *
+ * Memory holds what is not durable yet, a short tail below the watermark, and the entries above it as long as they fit
+ * one window. All other entries come through the reader. A slot is damaged when this node accepted a value there and
+ * its record is lost. It is never taken for an empty slot (I32).
  */
 export class Log {
+  readonly windowSlots: number;
   private readonly _reader: LogReader;
   private readonly _held = new Map<Slot, Held>();
   /** In the order of discovery, which is ascending after a start. */
@@ -41,21 +45,15 @@ export class Log {
   private _aheadBytes = 0;
   private _learnedBytes = 0;
 
-  constructor(reader: LogReader, recovered: RecoveredLog) {
+  constructor(reader: LogReader, recovered: RecoveredLog, windowSlots = WINDOW_SLOTS) {
     assert(recovered.firstKept <= recovered.learned, "I16: first kept <= learned");
+    this.windowSlots = windowSlots;
     this._reader = reader;
     this._firstKept = recovered.firstKept;
     this._learned = recovered.learned;
     this._heldFrom = recovered.learned;
     this._end = recovered.end > recovered.learned ? recovered.end : recovered.learned;
     this._damaged = new Set(recovered.damaged);
-    for (const entry of recovered.accepted) {
-      assert(
-        entry.slot >= recovered.learned && entry.slot < this._end,
-        "I16: an accepted entry lies above learned",
-      );
-      this._hold(entry, 0);
-    }
   }
 
   get firstKept(): Slot {
@@ -81,7 +79,7 @@ export class Log {
     return this._durableSequence;
   }
 
-  /** Bytes of the entries accepted at or above the learned watermark. */
+  /** Bytes in memory of the entries at or above the learned watermark. */
   get aheadBytes(): number {
     return this._aheadBytes;
   }
@@ -121,9 +119,16 @@ export class Log {
     return [...this._damaged];
   }
 
-  /** The entry if it is in memory, as every undamaged one at or above the learned watermark is. */
+  isInMemory(slot: Slot): boolean {
+    return this._held.has(slot);
+  }
+
+  /** The entry of a slot, unless the slot is empty or damaged. The one at the watermark stays in memory. */
   entry(slot: Slot): LogEntry | undefined {
-    return this._held.get(slot)?.entry;
+    const found = this.read(slot);
+    if (found === undefined || found === "damaged") return undefined;
+    if (slot === this._learned && !this._held.has(slot)) this._hold(found, 0);
+    return found;
   }
 
   /** The entry from memory or disk. Undefined when the slot is empty or truncated. */
@@ -131,9 +136,10 @@ export class Log {
     const held = this._held.get(slot);
     if (held !== undefined) return held.entry;
     if (this._damaged.has(slot)) return "damaged";
-    if (slot < this._firstKept || slot >= this._learned) return undefined;
+    if (slot < this._firstKept || slot >= this._end) return undefined;
     const found = this._reader.read(slot);
     if (found !== undefined && found !== "damaged") return found;
+    if (found === undefined && slot >= this._learned) return undefined;
     // A missing record below the learned watermark is a lost one, even if the reader finds nothing wrong.
     this._damaged.add(slot);
     return "damaged";
@@ -159,7 +165,7 @@ export class Log {
 
   /** Moves the watermark past its slot, which is chosen and whose value is here. */
   advance(): void {
-    const { entry } = present(this._held.get(this._learned), "I14: a learned slot holds its value");
+    const entry = present(this.entry(this._learned), "I14: a learned slot holds its value");
     this._aheadBytes -= sizeOf(entry);
     this._learnedBytes += entry.value.bytes.length;
     this._learned = (this._learned + 1) as Slot;
@@ -171,7 +177,10 @@ export class Log {
     assert(sequence >= this._durableSequence, "writes become durable in order");
     this._durableSequence = sequence;
     if (this._healing.length > 0) {
-      this._healing = this._healing.filter((slot) => !this._dropHealed(slot));
+      this._healing = this._healing.filter((slot) => !this._dropDurable(slot));
+    }
+    if (this._end > this._learned + this.windowSlots || this._aheadBytes > WINDOW_BYTES) {
+      for (const slot of this._held.keys()) if (slot > this._learned) this._dropDurable(slot);
     }
     this._evict();
   }
@@ -218,7 +227,8 @@ export class Log {
     if (slot >= this._learned) this._aheadBytes -= sizeOf(held.entry);
   }
 
-  private _dropHealed(slot: Slot): boolean {
+  /** False when the entry has to stay in memory, because it is not on disk yet. */
+  private _dropDurable(slot: Slot): boolean {
     const held = this._held.get(slot);
     if (held !== undefined && held.sequence > this._durableSequence) return false;
     this._drop(slot);
@@ -227,9 +237,7 @@ export class Log {
 
   private _evict(): void {
     while (this._heldBytes - this._aheadBytes > TAIL_BYTES_MAX && this._heldFrom < this._learned) {
-      const held = this._held.get(this._heldFrom);
-      if (held !== undefined && held.sequence > this._durableSequence) return;
-      this._drop(this._heldFrom);
+      if (!this._dropDurable(this._heldFrom)) return;
       this._heldFrom = (this._heldFrom + 1) as Slot;
     }
   }

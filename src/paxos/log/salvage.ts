@@ -1,6 +1,6 @@
 import { type Ballot, offsetSlot, type Slot, slot } from "../../base/ids.ts";
 import { equalValues, type Value } from "../value.ts";
-import type { LogEntry, LogReader, RecoveredLog } from "./log-reader.ts";
+import type { LogReader, RecoveredLog } from "./log-reader.ts";
 
 /** The log on the disk of an acceptor that no longer runs. */
 export interface SurvivingLog {
@@ -68,12 +68,10 @@ export class UnequalValuesError extends Error {
  */
 export class Salvage {
   private readonly _logs: readonly SurvivingLog[];
-  private readonly _accepted: readonly ReadonlyMap<Slot, LogEntry>[];
   private readonly _damaged: readonly ReadonlySet<Slot>[];
 
   constructor(logs: readonly SurvivingLog[]) {
     this._logs = logs;
-    this._accepted = logs.map(({ recovered }) => new Map(recovered.accepted.map((one) => [one.slot, one])));
     this._damaged = logs.map(({ recovered }) => new Set(recovered.damaged));
   }
 
@@ -81,10 +79,10 @@ export class Salvage {
     let isDamaged = false;
     const choosers: number[] = [];
     let best: { readonly ballot: Ballot; readonly holders: number[] } | undefined;
-    for (const [index, { recovered }] of this._logs.entries()) {
+    for (const [index, { recovered, reader }] of this._logs.entries()) {
       if (at < recovered.firstKept) continue;
-      const entry = this._accepted[index]?.get(at);
-      if (this._damaged[index]?.has(at) === true) isDamaged = true;
+      const entry = at < recovered.learned || at >= recovered.end ? undefined : reader.read(at);
+      if (entry === "damaged" || this._damaged[index]?.has(at) === true) isDamaged = true;
       else if (at < recovered.learned || entry?.chosen === true) choosers.push(index);
       else if (entry === undefined) continue;
       else if (best === undefined || entry.ballot > best.ballot)

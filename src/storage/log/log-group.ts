@@ -43,6 +43,8 @@ export class LogGroup implements LogReader {
   readonly #damaged: Set<Slot>;
   /** The damaged slots as of the last durable commit. Readers go by these. */
   #unreadable: Set<Slot>;
+  /** The slots whose entries are in the commit under way. */
+  readonly #unwritten = new Set<Slot>();
   #durableFirstKept: Slot;
   #durableLearned: Slot;
   #garbageFrom: Slot;
@@ -79,6 +81,11 @@ export class LogGroup implements LogReader {
     operations.push({ table: "groups", key: this.#key, value });
   }
 
+  /** The number of entries at and above the learned watermark. */
+  get unlearnedEntries(): number {
+    return this.#held.size;
+  }
+
   /** Whether rows of truncated slots are still on the disk. */
   get hasGarbage(): boolean {
     return this.#garbageFrom < this.#durableFirstKept;
@@ -92,6 +99,7 @@ export class LogGroup implements LogReader {
   onDurable(): void {
     this.#durableFirstKept = this.#summary.firstKept;
     this.#durableLearned = this.#summary.learned;
+    this.#unwritten.clear();
     if (this.#unreadable.size > 0) this.#unreadable = new Set(this.#damaged);
   }
 
@@ -105,9 +113,13 @@ export class LogGroup implements LogReader {
     } catch (error) {
       return fatal(`log: slot ${slot} cannot be read`, error);
     }
-    // There are no gaps below the learned watermark, so a slot without rows has lost them.
-    if (rows.length === 0) return slot < this.#durableLearned ? "damaged" : undefined;
+    if (rows.length === 0) return this.#wasWritten(slot) ? "damaged" : undefined;
     return joinEntry(crypto, slot, rows)?.entry ?? "damaged";
+  }
+
+  /** Whether a durable commit has given this slot rows. There are no gaps below the learned watermark. */
+  #wasWritten(slot: Slot): boolean {
+    return slot < this.#durableLearned || (this.#held.has(slot) && !this.#unwritten.has(slot));
   }
 
   #planWrite(write: Write, operations: RowOperation[]): void {
@@ -153,6 +165,7 @@ export class LogGroup implements LogReader {
     const mark = { slot, ballot, checksum, rowCount: rows.length };
     this.#fingerprint.add(mark);
     this.#held.set(slot, mark);
+    this.#unwritten.add(slot);
   }
 
   /** Removes the rows that a longer, older value in the same slot leaves over. */
@@ -244,6 +257,5 @@ export function recoveredLog(
 ): RecoveredLog {
   const { promised, acceptedMax, firstKept, learned, digest, end } = found.summary;
   const damaged = [...found.damaged].sort((left, right) => left - right);
-  const { accepted, membership } = found;
-  return { promised, acceptedMax, firstKept, learned, digest, end, membership, accepted, damaged };
+  return { promised, acceptedMax, firstKept, learned, digest, end, membership: found.membership, damaged };
 }

@@ -1,6 +1,5 @@
 import { type GroupId, offsetSlot, type Slot, slot } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
-import type { LogEntry } from "../../paxos/log/log-reader.ts";
 import type { GoverningMembership } from "../../paxos/membership/membership.ts";
 import { type EntryRow, joinEntry } from "../format/entry-rows.ts";
 import { decodeGoverning } from "../format/membership-record.ts";
@@ -10,6 +9,9 @@ import { type EntryMark, Fingerprint } from "./fingerprint.ts";
 import type { LogSummary } from "./log-summary.ts";
 import type { RowReader } from "./recent-rows.ts";
 import { decodeSummary } from "./summary-record.ts";
+
+/** A lost entry casts doubt on every slot of a gap, and each of them takes memory and time until it is fetched. */
+const DAMAGED_SLOTS_MAX = 100_000;
 
 /** An entry above the learned watermark, reduced to what overwriting it needs. */
 export interface HeldEntry extends EntryMark {
@@ -26,7 +28,6 @@ export interface RecoveredGroup {
   readonly fingerprint: Fingerprint;
   /** Sound entries in [learned, end). */
   readonly held: Map<Slot, HeldEntry>;
-  readonly accepted: readonly LogEntry[];
   /** Damaged slots in [firstKept, end). */
   readonly damaged: Set<Slot>;
   /** The lowest slot below `firstKept` that still has rows, else `firstKept`. */
@@ -55,7 +56,6 @@ export function recoverGroup(log: RowReader, crypto: Crypto, group: GroupId): Re
   const { firstKept, learned, end } = summary;
 
   const held = new Map<Slot, HeldEntry>();
-  const accepted: LogEntry[] = [];
   const damaged = new Set<Slot>();
   const actual = new Fingerprint();
   let next = firstKept;
@@ -74,7 +74,6 @@ export function recoverGroup(log: RowReader, crypto: Crypto, group: GroupId): Re
       if (!entry.chosen && entry.ballot > summary.promised) {
         throw new LogLostError(`the promise of group ${group} is older than its entry ${slot}`);
       }
-      accepted.push(entry);
       const mark = { slot, ballot: entry.ballot, checksum, rowCount };
       held.set(slot, mark);
       actual.add(mark);
@@ -82,9 +81,8 @@ export function recoverGroup(log: RowReader, crypto: Crypto, group: GroupId): Re
   }
   for (; next < learned; next = offsetSlot(next, 1)) damaged.add(next);
   if (!actual.equals(fingerprint)) addUnknown(damaged, { summary, held, fingerprint, actual });
-  const sound = accepted.filter((entry) => !damaged.has(entry.slot));
   const garbageFrom = findGarbage(log, group, firstKept);
-  return { summary, membership, fingerprint, held, accepted: sound, damaged, garbageFrom };
+  return { summary, membership, fingerprint, held, damaged, garbageFrom };
 }
 
 /**
@@ -111,6 +109,8 @@ function addUnknown(
   const missing = actual.count < fingerprint.count;
   for (let at = summary.learned; at < summary.end; at = offsetSlot(at, 1)) {
     if (!missing || !held.has(at)) damaged.add(at);
+    if (damaged.size > DAMAGED_SLOTS_MAX)
+      throw new LogLostError("an entry is lost, and this node is too far behind to tell which one");
   }
 }
 

@@ -13,7 +13,7 @@ const VALUE = new Uint8Array(12_000);
 
 /** Clients that each make one put at a time. Returns what those at the leader and at a follower did once all had begun. */
 async function crowd(sizes: readonly [atLeader: number, atFollower: number]) {
-  const cluster = new SlowCluster({ seed: 1, crypto: new SystemCrypto(), settle: settledPromises }, () => {});
+  const cluster = new SlowCluster({ seed: 1, crypto: new SystemCrypto(), settle: settledPromises }, {});
   const { host, members } = cluster;
   const counts = sizes.map(() => ({ puts: 0, pings: 0, linksLost: 0 }));
   let isCounting = false;
@@ -33,7 +33,7 @@ async function crowd(sizes: readonly [atLeader: number, atFollower: number]) {
         onDown: () => void count.linksLost++,
       };
       for (let left = sizes[index] ?? 0; left > 0; left--) {
-        const client = cluster.client(FOUNDER, member, watchedTransport(openEndpoint, watcher));
+        const client = cluster.client(FOUNDER, [member], watchedTransport(openEndpoint, watcher));
         const loop = async () => {
           for (;;) {
             await client.put("key", VALUE);
@@ -63,7 +63,7 @@ t.test("a crowd waits without probes, and the clients of a follower get their sh
 
 t.test("a crowd that connects at once is served with few hellos, and loses no link", async (t) => {
   const CLIENTS = 1200;
-  const cluster = new SlowCluster({ seed: 1, crypto: new SystemCrypto(), settle: settledPromises }, () => {});
+  const cluster = new SlowCluster({ seed: 1, crypto: new SystemCrypto(), settle: settledPromises }, {});
   const seen = { hellos: 0, linksLost: 0 };
   const counting: TransportFactory = (options, { transmit, ...services }) =>
     openEndpoint(options, {
@@ -80,7 +80,7 @@ t.test("a crowd that connects at once is served with few hellos, and loses no li
       cluster.members.find(({ isServing }) => isServing),
       "one member leads",
     );
-    const clients = Array.from({ length: CLIENTS }, () => cluster.client(FOUNDER, leader, open));
+    const clients = Array.from({ length: CLIENTS }, () => cluster.client(FOUNDER, [leader], open));
     await Promise.all(clients.map((client) => client.put("key", "", { timeoutMs: 20_000 })));
     t.ok(leader.isServing, "the leader is the same");
   };

@@ -11,8 +11,8 @@ const BALLOT = b(9, 1);
 function logOf(accepted: readonly LogEntry[] = [], damaged: readonly number[] = []): Log {
   const last = Math.max(0, ...accepted.map(({ slot }) => slot), ...damaged);
   return new Log(
-    { read: () => undefined },
-    { ...FRESH_LOG, end: s(last + 1), accepted, damaged: damaged.map(s) },
+    { read: (at) => accepted.find(({ slot }) => slot === at) },
+    { ...FRESH_LOG, end: s(last + 1), damaged: damaged.map(s) },
   );
 }
 

@@ -29,11 +29,11 @@ t.test("unwritten entries stay in memory, and those beyond the tail are read fro
     log.store(entryOf(at, b(1, 1), value), at);
     log.advance();
   }
-  t.ok(log.entry(s(1)), "held while its write is under way");
+  t.ok(log.isInMemory(s(1)), "held while its write is under way");
   for (let at = 1; at <= 12; at++) disk.set(at, entryOf(at, b(1, 1), value));
   log.onDurable(12);
-  t.equal(log.entry(s(1)), undefined);
-  t.ok(log.entry(s(12)));
+  t.notOk(log.isInMemory(s(1)));
+  t.ok(log.isInMemory(s(12)));
   t.equal(log.read(s(1)), disk.get(1));
 });
 

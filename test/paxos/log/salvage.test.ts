@@ -27,7 +27,6 @@ function log({ firstKept = 1, learned = 1, damaged = [], fetched = [], held }: L
     ...{ promised: bal(9), acceptedMax: bal(9), digest: 0 },
     ...{ firstKept: slot(firstKept), learned: slot(learned), end: slot(end) },
     membership: { since: slot(1), membership: { epoch: 1, members: [], nextNodeId: 1 } },
-    accepted: [...entries.values()].filter((one) => one.slot >= learned),
     damaged: damaged.map(slot),
   };
   return { recovered, reader: { read: (at) => entries.get(at) } };

@@ -1,0 +1,183 @@
+import { present } from "../../base/assert.ts";
+import type { Client } from "../../client/client.ts";
+import { keyText } from "../../kv/key-text.ts";
+import { payloadKind } from "../../wire/payload.ts";
+import { failureOfTrial } from "../founding-trial.ts";
+import { ServiceOracle } from "../oracles/service.ts";
+import { demand } from "../oracles/violation.ts";
+import { FOUNDER } from "../world/encrypted-transport.ts";
+import type { Member } from "../world/member.ts";
+import { payloadName } from "../world/payload-names.ts";
+import type { SeededRun } from "../world/scheduler.ts";
+import { failureOf, SlowCluster } from "./cluster.ts";
+
+/**
+ * Seeds take these in turn. `loss`: how the leader is lost. `next`: the member that is behind restarts, or the lost leader
+ * returns just as its successor goes, so that the old data is at one survivor and the new data at the other.
+ */
+export const WORST_MOMENTS = [
+  { loss: "killed", next: "restart", isOverloaded: false },
+  { loss: "frozen", next: "exchange", isOverloaded: false },
+  { loss: "cut off", next: "restart", isOverloaded: true },
+  { loss: "killed", next: "exchange", isOverloaded: true },
+] as const;
+
+const OUTAGE_MS_MAX = 3_000;
+/** In virtual ms. The absence outlasts a flush of the state, so that the others may truncate what the member lacks. */
+const PHASES = { founding: 3_000, absence: 6_000, returning: 1_000, bareMajority: 500, catchingUp: 30_000 };
+const POLL_MS = 50;
+const WRITE_PAUSE_MS = 40;
+const TIMEOUT_MS = 1_000;
+const BURST = { calls: 300, value: new Uint8Array(32_000) };
+const KEEPING = {
+  tail: { slots: 20, bytes: Number.POSITIVE_INFINITY },
+  snapshotPeriod: { slots: 100_000, bytes: Number.POSITIVE_INFINITY },
+  windowSlots: 8,
+};
+
+/**
+ * Loses the leader while another member is far behind, in some seeds during an overload. That member gets no old data
+ * until the end, as if there were very much of it. Writes must go on all the same, and none may be lost.
+ */
+export class ServiceTrial {
+  readonly #cluster: SlowCluster;
+  readonly #moment: (typeof WORST_MOMENTS)[number];
+  readonly #oracle: ServiceOracle;
+  /** The keys whose writes were acknowledged. */
+  readonly #written: string[] = [];
+  #isCatchUpStalled = false;
+  #isOver = false;
+
+  constructor(run: SeededRun) {
+    this.#moment = WORST_MOMENTS[(run.seed - 1) % WORST_MOMENTS.length] ?? WORST_MOMENTS[0];
+    const isSwallowed = (payload: Uint8Array): boolean =>
+      this.#isCatchUpStalled &&
+      (payloadKind(payload) === "snapshot" || payloadName(payload) === "message:chosen");
+    this.#cluster = new SlowCluster(run, { keeping: KEEPING, isSwallowed });
+    this.#oracle = new ServiceOracle(() => this.#cluster.host.nowMs(), OUTAGE_MS_MAX);
+  }
+
+  /** Rejects with the rule that was broken and the last lines of the trace. */
+  async run(): Promise<void> {
+    await this.#cluster.play(this.#story()).catch((thrown: unknown) => {
+      throw failureOfTrial(thrown, "service", this.#cluster.trace);
+    });
+  }
+
+  async #story(): Promise<void> {
+    const { host, members, random, network } = this.#cluster;
+    await host.sleep(PHASES.founding);
+    const client = this.#cluster.client(FOUNDER, members);
+    this.#write(client);
+    const behind = random.pick(members.filter(({ isServing }) => !isServing));
+    behind.kill();
+    await this.#expectService("a follower has left", PHASES.absence);
+    this.#isCatchUpStalled = true;
+    behind.start();
+    if (this.#moment.isOverloaded) this.#overload();
+    await this.#expectService("it has returned", random.below(PHASES.returning));
+
+    const lost = this.#leader();
+    const lostMs = host.nowMs();
+    this.#lose(lost);
+    await this.#expectService(`the leader was ${this.#moment.loss}`, PHASES.bareMajority);
+    await this.#expectNoOldRead(behind);
+    const heal = (): void => {
+      network.heal();
+      lost.host.resume();
+      lost.start();
+    };
+    if (this.#moment.next === "restart") {
+      behind.kill();
+      behind.start();
+      await this.#expectService("the restart", PHASES.bareMajority);
+    } else {
+      this.#leader().kill();
+      heal();
+      // The old leader has to propose again all that was written without it.
+      await this.#expectService("the exchange", PHASES.bareMajority, host.nowMs() - lostMs);
+    }
+
+    this.#isCatchUpStalled = false;
+    this.#isOver = true;
+    heal();
+    for (const member of members) member.start();
+    for (const member of members) await this.#expectAllWrites(member);
+  }
+
+  #leader(): Member {
+    const ballotOf = ({ groups }: Member): number => groups[0]?.consensus.view.ballot ?? 0;
+    const serving = this.#cluster.members.filter(({ isServing }) => isServing);
+    return present(serving.sort((left, right) => ballotOf(right) - ballotOf(left))[0], "a member leads");
+  }
+
+  #lose(leader: Member): void {
+    const { members, host, network } = this.#cluster;
+    if (this.#moment.loss === "killed") return leader.kill();
+    if (this.#moment.loss === "frozen") return leader.host.pause();
+    for (const { name } of [...members, host]) {
+      network.cut(name, leader.name);
+      network.cut(leader.name, name);
+    }
+  }
+
+  /** Waits until a write has succeeded after the fault, and at least for `forMs`. */
+  async #expectService(fault: string, forMs: number, copyingMs = 0): Promise<void> {
+    const { host, trace } = this.#cluster;
+    trace.add("lab", "fault", fault);
+    this.#oracle.onFault(fault, copyingMs);
+    for (let leftMs = forMs; leftMs > 0 || !this.#oracle.isServed; ) {
+      await host.sleep(POLL_MS);
+      this.#oracle.check();
+      if (this.#oracle.isServed) leftMs -= POLL_MS;
+    }
+  }
+
+  async #expectNoOldRead(member: Member): Promise<void> {
+    const client = this.#cluster.client(FOUNDER, [member]);
+    const failure = await failureOf(client.get("probe/0", { timeoutMs: TIMEOUT_MS }));
+    client.close();
+    demand(failure !== undefined, "I28 a member with a gap proves no read", () => `${member.name} answered`);
+  }
+
+  async #expectAllWrites(member: Member): Promise<void> {
+    const client = this.#cluster.client(FOUNDER, [member]);
+    const written = [...this.#written];
+    const { items } = await client.range({ prefix: "probe/", timeoutMs: PHASES.catchingUp });
+    const keys = new Set(items.map(({ key }) => keyText(key)));
+    const lost = written.filter((key) => !keys.has(key));
+    demand(
+      lost.length === 0,
+      "I21 acknowledged writes survive",
+      () => `${member.name} lacks ${lost.join(", ")}`,
+    );
+  }
+
+  /** A write begins at each pause, whether the last one has ended or not, so that no time-out hides the end of an outage. */
+  #write(client: Client): void {
+    const { host } = this.#cluster;
+    let count = 0;
+    const put = async (key: string, beganMs: number): Promise<void> => {
+      if ((await failureOf(client.put(key, "v", { timeoutMs: TIMEOUT_MS }))) !== undefined) return;
+      this.#written.push(key);
+      this.#oracle.onWritten(beganMs);
+    };
+    this.#repeat(() => {
+      put(`probe/${count++}`, host.nowMs()).catch(this.#cluster.scheduler.fail);
+      return host.sleep(WRITE_PAUSE_MS);
+    });
+  }
+
+  #overload(): void {
+    const { host, members } = this.#cluster;
+    const hog = this.#cluster.client(FOUNDER, members);
+    for (let index = 0; index < BURST.calls; index++)
+      this.#repeat(async () => {
+        if ((await failureOf(hog.put("large", BURST.value))) !== undefined) await host.sleep(POLL_MS);
+      });
+  }
+
+  #repeat(step: () => Promise<void>): void {
+    this.#cluster.repeat(step, () => this.#isOver);
+  }
+}

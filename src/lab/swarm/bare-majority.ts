@@ -1,0 +1,53 @@
+import { ServiceOracle } from "../oracles/service.ts";
+import type { Member } from "../world/member.ts";
+import type { SwarmWorld } from "./world.ts";
+
+/** The clients of a seed write seldom and back off, its clocks may run slow, and its time-outs may be long. */
+const OUTAGE_MS_MAX = 8_000;
+/** The answers that the lost leader has sent arrive within this time. */
+const LAST_ANSWERS_MS = 100;
+
+/**
+ * Call right after the faults, while members may still be far behind. Kills the leader and the most advanced voters,
+ * until a bare majority is left, and demands that it serves. Every chosen value is on one of its disks, unless a disk was
+ * damaged; such a run is left alone.
+ */
+export async function loseMinority(world: SwarmWorld): Promise<void> {
+  if (world.members.some(hasLostData)) return;
+  const findLeader = () => world.remaining.find(leadsSettledMembers);
+  await world.runFor(OUTAGE_MS_MAX, () => findLeader() !== undefined);
+  const leader = findLeader();
+  const names = leader?.status()?.voters ?? [];
+  if (leader === undefined || names.length < 3) return;
+  const chosenOf = (member: Member): number => member.status()?.chosen ?? 0;
+  const followers = world.members.filter((member) => member !== leader && names.includes(member.name));
+  followers.sort((left, right) => chosenOf(right) - chosenOf(left));
+  const lost = [leader, ...followers].slice(0, Math.floor((names.length - 1) / 2));
+  world.trace.count("situation:bare-majority");
+  if (followers.some((member) => chosenOf(member) + world.plan.windowSlots < chosenOf(leader)))
+    world.trace.count("situation:bare-majority-far-behind");
+  for (const member of lost) member.keepDown();
+  await expectWrite(world, `the loss of ${lost.map(({ name }) => name).join(", ")}`);
+  for (const member of lost) member.release();
+}
+
+async function expectWrite(world: SwarmWorld, fault: string): Promise<void> {
+  const { scheduler, history } = world;
+  await world.runFor(LAST_ANSWERS_MS);
+  const oracle = new ServiceOracle(() => scheduler.nowMs, OUTAGE_MS_MAX);
+  oracle.onFault(fault);
+  const before = history.counts.acknowledgedWrites;
+  while (history.counts.acknowledgedWrites === before) {
+    await world.runFor(LAST_ANSWERS_MS);
+    oracle.check();
+  }
+}
+
+function hasLostData({ storage }: Member): boolean {
+  return storage.isReplaced || storage.isStateDamaged || storage.logDamage !== undefined;
+}
+
+function leadsSettledMembers({ isServing, groups }: Member): boolean {
+  const view = groups[0]?.consensus.view;
+  return isServing && view !== undefined && view.settled === view.epoch && view.chosen === view.end;
+}

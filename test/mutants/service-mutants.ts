@@ -1,0 +1,42 @@
+import { Acceptor } from "../../src/paxos/acceptor.ts";
+import { PhaseOne } from "../../src/paxos/leader/phase-one.ts";
+import { Log } from "../../src/paxos/log/log.ts";
+import { explorer, type Mutant, testFile } from "./mutant.ts";
+import { override } from "./override.ts";
+
+const TRIAL = testFile("lab/overload/service-trial");
+const FAR_BEHIND = testFile("paxos/far-behind");
+
+/** The rules by which a member votes however far behind it is. */
+export const SERVICE_MUTANTS: readonly Mutant[] = [
+  {
+    name: "no-vote-above-a-gap",
+    breaks: "a member that is far behind accepts nothing until it has caught up",
+    invariants: [46],
+    detectors: [TRIAL, FAR_BEHIND],
+    apply: () =>
+      override(Acceptor.prototype, "onAccept", (onAccept, acceptor) => (from, message) => {
+        const { learned } = Reflect.get(acceptor, "_log") as Log;
+        return message.slot > learned + 64 ? "postponed" : onAccept(from, message);
+      }),
+  },
+  {
+    name: "votes-on-disk-forgotten",
+    breaks: "an entry above the gap counts as absent once it has left memory",
+    invariants: [7, 8],
+    detectors: [explorer("far-behind"), FAR_BEHIND],
+    apply: () =>
+      override(
+        Log.prototype,
+        "read",
+        (read, log) => (slot) => (slot > log.learned && !log.isInMemory(slot) ? undefined : read(slot)),
+      ),
+  },
+  {
+    name: "serves-after-one-window",
+    breaks: "a new leader proposes its own entry although phase 1 has covered only one window",
+    invariants: [7, 9],
+    detectors: [explorer("far-behind"), FAR_BEHIND],
+    apply: () => override(PhaseOne.prototype, "isWhole", () => () => true),
+  },
+];
