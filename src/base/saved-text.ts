@@ -25,6 +25,8 @@ interface Marked {
 
 const ENCODER = new TextEncoder();
 const LINE_END = 10;
+const RETURN = 13;
+const PIECE_BYTES = 128 * 1024;
 /** This many bytes are enough to recognise the encoding. */
 const MARK_BYTES_MAX = 4;
 /**
@@ -32,10 +34,11 @@ const MARK_BYTES_MAX = 4;
  */
 const INVISIBLE = "[\\s\\p{Cf}\\0\\x1a]";
 const AT_START = new RegExp(`^${INVISIBLE}+`, "u");
-/** The lookbehind keeps the search linear: without it, every space of a long run starts another attempt. */
-const AT_END = new RegExp(`(?<!${INVISIBLE})${INVISIBLE}+$`, "u");
+/** Matches backwards from `lastIndex`, so that it costs nothing for the rest of a long text. */
+const AT_END = new RegExp(`(?<=(${INVISIBLE}*))`, "uy");
 /** Zero-width spaces, direction marks, the byte order marks of concatenated files, and DOS's end-of-file mark. */
 const STRAY = "[\\u200b\\u200e\\u200f\\u202a-\\u202e\\u2060\\ufeff\\0\\x1a]";
+const ANY_STRAY = new RegExp(STRAY);
 const STRAY_AT_LINE_ENDS = new RegExp(`(?<=^|\\n)${STRAY}+|(?<!${STRAY})${STRAY}+(?=\\n|$)`, "g");
 
 /** Files that are often mistaken for text, by their first bytes. */
@@ -53,9 +56,24 @@ const NOT_TEXT: readonly (readonly [start: readonly number[], reason: string])[]
  * Throws a TextError for any other encoding.
  */
 export function savedText(bytes: Uint8Array): string {
+  return [...savedPieces(bytes)].join("");
+}
+
+/** Like `savedText`, in pieces of whole lines, between which the caller may do other work. */
+export function* savedPieces(saved: Uint8Array): Iterable<string> {
   const converter = new Utf8Converter();
-  const text = utf8Text([converter.push(bytes), converter.end()], 1);
-  return text.replaceAll(/\r\n?/g, "\n").replaceAll(STRAY_AT_LINE_ENDS, "");
+  const bytes = joined(converter.push(saved), converter.end());
+  for (let start = 0, end = 0; start < bytes.length; start = end) {
+    end = start + PIECE_BYTES;
+    while (
+      end < bytes.length &&
+      bytes[end - 1] !== LINE_END &&
+      (bytes[end - 1] !== RETURN || bytes[end] === LINE_END)
+    )
+      end++;
+    const text = utf8Text(bytes.subarray(start, end), (at) => lineAt(bytes, start + at));
+    yield withoutStrays(text.replaceAll(/\r\n?/g, "\n"));
+  }
 }
 
 /**
@@ -63,38 +81,48 @@ export function savedText(bytes: Uint8Array): string {
  * throws when the line is not UTF-8.
  */
 export function savedLine(bytes: Uint8Array, number: number): string {
-  return utf8Text([bytes], number).replaceAll(STRAY_AT_LINE_ENDS, "");
+  return withoutStrays(utf8Text(bytes, () => number));
 }
 
 /** Drops spaces and invisible characters from both ends. */
 export function withoutInvisibleEnds(text: string): string {
-  return text.replace(AT_START, "").replace(AT_END, "");
+  const rest = text.trim().replace(AT_START, "");
+  AT_END.lastIndex = rest.length;
+  return rest.slice(0, rest.length - (AT_END.exec(rest)?.[1]?.length ?? 0));
 }
 
-function utf8Text(parts: readonly Uint8Array[], firstLine: number): string {
-  const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+function withoutStrays(text: string): string {
+  return ANY_STRAY.test(text) ? text.replaceAll(STRAY_AT_LINE_ENDS, "") : text;
+}
+
+/** `lineOf` gives the line of a position, for the TextError. */
+function utf8Text(bytes: Uint8Array, lineOf: (at: number) => number): string {
   try {
-    return parts.map((part) => decoder.decode(part, { stream: true })).join("") + decoder.decode();
-  } catch (error) {
-    throw foreignBytes(parts, firstLine, error);
+    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
+  } catch (cause) {
+    const at = firstForeign(bytes);
+    const start = bytes.subarray(0, at).lastIndexOf(LINE_END) + 1;
+    throw new TextError(foreignReason(bytes.subarray(start), at - start), { line: lineOf(at), cause });
   }
 }
 
-/** Finds the first line that is not UTF-8, for the message. */
-function foreignBytes(parts: readonly Uint8Array[], firstLine: number, cause: unknown): TextError {
-  let number = firstLine;
-  for (const part of parts) {
-    for (let start = 0; start < part.length; number++) {
-      const end = part.indexOf(LINE_END, start);
-      const line = part.subarray(start, end === -1 ? part.length : end);
-      const read = new TextDecoder("utf-8", { ignoreBOM: true }).decode(line);
-      const again = ENCODER.encode(read);
-      const at = again.findIndex((byte, index) => byte !== line[index]);
-      if (at !== -1) return new TextError(foreignReason(line, at), { line: number, cause });
-      start = end === -1 ? part.length : end + 1;
-    }
+/** The first position at which the bytes change if they are decoded with replacement characters, and encoded again. */
+function firstForeign(bytes: Uint8Array): number {
+  const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+  let at = 0;
+  for (let start = 0; start < bytes.length; start += PIECE_BYTES) {
+    const again = ENCODER.encode(
+      decoder.decode(bytes.subarray(start, start + PIECE_BYTES), { stream: true }),
+    );
+    for (let index = 0; index < again.length; index++, at++) if (again[index] !== bytes[at]) return at;
   }
-  return new TextError("not UTF-8; save the text as UTF-8", { line: number, cause });
+  return at;
+}
+
+function lineAt(bytes: Uint8Array, at: number): number {
+  let line = 1;
+  for (let index = 0; index < at; index++) if (bytes[index] === LINE_END) line++;
+  return line;
 }
 
 /** Describes the byte at `at` by its value and the text before it. */
@@ -136,6 +164,7 @@ export class Utf8Converter {
 
 function joined(left: Uint8Array, right: Uint8Array): Uint8Array {
   if (left.length === 0) return right;
+  if (right.length === 0) return left;
   const both = new Uint8Array(left.length + right.length);
   both.set(left);
   both.set(right, left.length);

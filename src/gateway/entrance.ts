@@ -4,6 +4,7 @@ import { DEFAULT_TIMEOUT_MS, VALUE_BYTES_MAX } from "../base/limits.ts";
 import type { Clock, Timers } from "../base/seams.ts";
 import type { Client } from "../client/client.ts";
 import { timeoutOf } from "./exchange.ts";
+import type { Body } from "./http/body.ts";
 import type { Route } from "./http/route.ts";
 import { Intake } from "./intake.ts";
 import { type Upload, Uploads } from "./uploads.ts";
@@ -30,6 +31,8 @@ export class Entrance {
   readonly #services: EntranceServices;
   readonly #requests: Intake;
   readonly #uploads: Uploads;
+  /** All large bodies together get one step of work in a pass. */
+  readonly #steps: Intake;
   readonly #uploadOf = new WeakMap<FastifyRequest, Upload>();
 
   constructor(services: EntranceServices) {
@@ -37,6 +40,7 @@ export class Entrance {
     this.#services = services;
     this.#requests = new Intake(timers, PASS_REQUESTS);
     this.#uploads = new Uploads(timers);
+    this.#steps = new Intake(timers, 1);
   }
 
   /** Call for each new connection. */
@@ -66,12 +70,15 @@ export class Entrance {
     });
   }
 
-  /** Runs `work` for a request whose body has arrived, and then frees its room. */
-  serve<Result>(request: FastifyRequest, work: () => Promise<Result>): Promise<Result> {
+  /** Runs `work` for a request whose body has arrived, and then frees its room. It awaits `pause` between its steps. */
+  serve<Result>(request: FastifyRequest, work: (pause: Body["pause"]) => Promise<Result>): Promise<Result> {
     const upload = this.#uploadOf.get(request);
-    if (upload === undefined) return work();
+    if (upload === undefined) return work(() => Promise.resolve());
     this.#uploads.onRead(upload, request.body instanceof Uint8Array ? request.body.length : 0);
-    return work().finally(() => this.#uploads.end(upload));
+    const pause = () => new Promise<void>((resume) => this.#steps.add(upload.sender, resume));
+    return pause()
+      .then(() => work(pause))
+      .finally(() => this.#uploads.end(upload));
   }
 
   #turn(route: Route, sender: string, request: FastifyRequest): Promise<void> {

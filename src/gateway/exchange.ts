@@ -3,10 +3,11 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import { toHex } from "../base/bytes.ts";
 import type { Clock, Crypto, Timers } from "../base/seams.ts";
 import type { Client } from "../client/client.ts";
-import type { FencedOptions, ReadLevel, ReadOptions, RequestOptions } from "../client/options.ts";
+import type { ReadLevel, ReadOptions, RequestOptions } from "../client/options.ts";
 import type { KeyAccess } from "../kv/access/key-access.ts";
 import { keyRefusal } from "../kv/access/rights.ts";
 import type { Principal } from "./access/access.ts";
+import { Body } from "./http/body.ts";
 import { readOptionsOf, TIMEOUT_MS_MAX } from "./http/common-parameters.ts";
 import { refuseConditions } from "./http/entity-tags.ts";
 import { fenceOf } from "./http/fence-header.ts";
@@ -26,6 +27,7 @@ export interface RequestScope {
   readonly crypto: Pick<Crypto, "sha256">;
   readonly timers: Timers;
   readonly clock: Pick<Clock, "wallMs">;
+  readonly pause: Body["pause"];
 }
 
 const NO_BODY = new Uint8Array();
@@ -33,8 +35,11 @@ const NO_BODY = new Uint8Array();
 /** Handles one request, from its head to its answer. Throws errors that `problemOf` explains. */
 export async function exchange(found: Route, request: FastifyRequest, scope: RequestScope): Promise<Answer> {
   const route = routeOf(found, request);
-  const input = inputOf(route, request, new Date(scope.clock.wallMs()));
-  const plan = route.plan(input);
+  const input = inputOf(route, request, scope);
+  // The context comes first, so that it notices a caller that leaves while its body is parsed.
+  const context = contextOf(input, { ...scope, client: clientFor(route, request, scope) });
+  const plan = await route.plan(input);
+  await scope.pause();
   // The sender relies on its condition, so a write must not ignore it.
   if (route.access === "write" && plan.conditional !== true)
     refuseConditions(input, "only PUT and DELETE of /v1/kv/KEY do, and /v1/txn has compares");
@@ -42,15 +47,12 @@ export async function exchange(found: Route, request: FastifyRequest, scope: Req
   const identity = idempotencyIdentity(input.headers["idempotency-key"], scope.principal.id, scope.crypto);
   const fence = fenceOf(route, input.headers["kvd-fence"]);
   if (fence !== undefined) refuseAccess(scope.principal, touchKey("read", fence.key));
-  const context = contextOf(
-    input,
-    { ...scope, client: clientFor(route, request, scope) },
-    {
-      ...(identity === undefined ? {} : { identity }),
-      ...(fence === undefined ? {} : { fence }),
-    },
-  );
-  return plan.act(context).catch((error: unknown) => {
+  const change = {
+    ...context.change,
+    ...(identity === undefined ? {} : { identity }),
+    ...(fence === undefined ? {} : { fence }),
+  };
+  return plan.act({ ...context, change }).catch((error: unknown) => {
     throw plan.conditional === true ? new ConditionalError(error) : error;
   });
 }
@@ -79,15 +81,19 @@ function refuseAccess({ rights }: Principal, touch: KeyAccess): void {
   if (refusal !== undefined) throw new HttpError(403, "forbidden", refusal);
 }
 
-function inputOf(route: Route, request: FastifyRequest, now: Date): Input {
+function inputOf(route: Route, request: FastifyRequest, { clock, pause }: RequestScope): Input {
   return {
     method: request.method as Method,
     query: queryOf(route, request),
     headers: request.headers,
     rest: restOf(request),
     segments: segmentsOf(request),
-    body: request.body instanceof Uint8Array ? request.body : NO_BODY,
-    now,
+    body: new Body(
+      request.body instanceof Uint8Array ? request.body : NO_BODY,
+      request.headers["content-type"],
+      pause,
+    ),
+    now: new Date(clock.wallMs()),
   };
 }
 
@@ -118,7 +124,7 @@ function restOf(request: FastifyRequest): string {
   return segmentsOf(request)["*"] ?? "";
 }
 
-function contextOf(input: Input, scope: RequestScope, change: FencedOptions): Context {
+function contextOf(input: Input, scope: RequestScope): Context {
   const timeoutMs = input.query.duration("timeout", TIMEOUT_MS_MAX);
   const { principal, reply } = scope;
   const requester = {
@@ -143,7 +149,7 @@ function contextOf(input: Input, scope: RequestScope, change: FencedOptions): Co
     timers: scope.timers,
     timing,
     // A change that has begun continues after its caller disconnects: aborting it would only make its outcome unknown.
-    change: { ...common, ...change },
+    change: common,
     read: (byDefault: ReadLevel): ReadOptions => ({ ...timing, ...readOptionsOf(input, byDefault) }),
     gone: gone.signal,
     stopping: ending.signal,

@@ -184,7 +184,9 @@ export class Gateway {
         const { client, crypto, timers, clock } = this.#services;
         const principal = this.#principals.get(request) as Principal;
         const scope = { client, stopping: this.#stopping.signal, principal, reply, crypto, timers, clock };
-        const answer = await this.#entrance.serve(request, () => exchange(route, request, scope));
+        const answer = await this.#entrance.serve(request, (pause) =>
+          exchange(route, request, { ...scope, pause }),
+        );
         return send(reply.header("Kvd-Request-Id", request.id), answer, client);
       },
     });

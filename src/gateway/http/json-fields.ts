@@ -1,67 +1,17 @@
 import Negotiator from "negotiator";
-import { SLOT_KEYS_MAX, TXN_OPERATIONS_MAX, VALUE_BYTES_MAX } from "../../base/limits.ts";
 import { nearestName } from "../../base/nearest.ts";
-import { savedText, TextError, withoutInvisibleEnds } from "../../base/saved-text.ts";
-import type { Json, JsonGuard, Member } from "../../kv/arguments/json-text.ts";
-import { parseJson, printJson } from "../../kv/arguments/json-text.ts";
-import { badRequest, HttpError } from "./http-error.ts";
+import { type Json, printJson } from "../../kv/arguments/json-text.ts";
+import { badRequest } from "./http-error.ts";
 import { base64Octets, textOctets } from "./octets.ts";
 import type { Fields } from "./parameters.ts";
 import { checkedDuration, checkedFlag } from "./parameters.ts";
-
-/** The largest transaction, with one argument of the greatest size in which every second byte is a value. */
-const JSON_VALUES_MAX = 16 * TXN_OPERATIONS_MAX + VALUE_BYTES_MAX / 2;
-
-/** Parses a body as JSON. Throws a 400 when it is not JSON, or has a name twice. */
-export function jsonBody(body: Uint8Array, guard?: JsonGuard): Json {
-  if (body.length === 0) throw badRequest("the body is empty; a JSON document is needed");
-  const text = withoutInvisibleEnds(bodyText(body));
-  const json = parseJson(new TextEncoder().encode(text), "refused", guard);
-  if (typeof json !== "string") return json;
-  const isUnquoted = /^[\s'"]*[{[]\s*[^\s"'{}[\],]+\s*[:,}\]]/.test(text);
-  const hint = isUnquoted
-    ? "; a shell may have taken its quotes: send it as a file, by --data-binary @FILE"
-    : "";
-  throw badRequest(`the body is not JSON: ${json}${hint}`);
-}
-
-/**
- * Like `jsonBody`, for a body that is a list of operations, or has such lists as members. It counts while it reads,
- * because the node stands still meanwhile, and a parsed value takes a hundred times the memory of its text.
- */
-export function listBody(body: Uint8Array, entriesMax: number): Json {
-  let values = 0;
-  return jsonBody(body, (depth, position) => {
-    if (depth <= 2 && position > entriesMax) throw tooMany(entriesMax);
-    if (++values > JSON_VALUES_MAX)
-      throw badRequest(
-        `the body has more than ${JSON_VALUES_MAX} JSON values; send large documents as strings`,
-      );
-  });
-}
-
-function tooMany(limit: number): HttpError {
-  return badRequest(
-    `the body has too many entries for one request; the limit is ${limit}: send them in several`,
-  );
-}
-
-/** Reads a body as text, in whichever encoding an editor saved it. Throws a 400 for binary data. */
-export function bodyText(body: Uint8Array): string {
-  try {
-    return savedText(body);
-  } catch (error) {
-    if (error instanceof TextError) throw badRequest(`line ${error.line} of the body is ${error.message}`);
-    throw error;
-  }
-}
 
 /**
  * The members of a JSON object, whose names are all known. All methods throw a 400 that says which member is
  * wrong, and why.
  */
 export class JsonFields implements Fields {
-  readonly #members: ReadonlyMap<string, Member>;
+  readonly #members: ReadonlyMap<string, { readonly value: Json }>;
   /** Where the object is, to be put before a member's name in messages: `` or `compare[0].`. */
   readonly #where: string;
 
@@ -69,13 +19,14 @@ export class JsonFields implements Fields {
   constructor(json: Json, names: readonly string[], where = "") {
     if (json.kind !== "object") throw badRequest(`${where === "" ? "the body" : where} is not a JSON object`);
     this.#where = where === "" ? "" : `${where}.`;
-    this.#members = json.members;
-    for (const name of json.members.keys()) {
+    // This comes first, because an object of unknown names may be huge.
+    for (const name of json.names()) {
       if (names.includes(name.replace(/_b64$/, ""))) continue;
       const nearest = nearestName(name.slice(0, 60), names);
       const hint = nearest === undefined ? `the fields are ${names.join(", ")}` : `did you mean ${nearest}?`;
       throw badRequest(`'${this.#where}${name.slice(0, 60)}' is not known; ${hint}`);
     }
+    this.#members = json.members;
   }
 
   has(name: string): boolean {
@@ -135,10 +86,10 @@ export class JsonFields implements Fields {
   }
 
   /** The items of an array. */
-  items(name: string): readonly Json[] | undefined {
+  items(name: string): Iterable<Json> | undefined {
     const value = this.json(name);
     if (value === undefined) return undefined;
-    if (value.kind === "array") return value.items;
+    if (value.kind === "array") return value;
     throw badRequest(`${this.#where}${name} is not an array`);
   }
 
@@ -165,43 +116,3 @@ export function preferredType(
 }
 
 export const JSON_MEDIA_TYPE = "application/json";
-
-/** Media types whose body may be JSON. Forms are included, because `curl -d` labels every body as one. */
-const JSON_TYPES = /^(?:application\/(?:[\w.-]+\+)?json|application\/x-www-form-urlencoded)?$/;
-export const FORM_TYPE = "application/x-www-form-urlencoded";
-
-/** The media type without its parameters, lower case; empty when there is none. */
-export function mediaType(contentType: string | undefined): string {
-  return (contentType ?? "").split(";")[0]?.trim().toLowerCase() ?? "";
-}
-
-/**
- * Whether a body is a form: it has that content type, and does not begin like JSON. `curl -d '{...}'` labels JSON as a
- * form, while a real form escapes its braces. Throws a 415 for other types.
- */
-export function isForm(type: string, body: Uint8Array): boolean {
-  if (!JSON_TYPES.test(type))
-    throw new HttpError(
-      415,
-      "unsupported_media_type",
-      `'${type}' is not supported here; send application/json`,
-    );
-  return type === FORM_TYPE && !/^\s*['"]?[{[]/.test(bodyText(body));
-}
-
-/** The text of a form, still percent-encoded. Throws a 400 if it has too many fields, or is only labelled as a form. */
-export function formText(body: Uint8Array): string {
-  const text = bodyText(body).replaceAll(/^\n+|(?<!\n)\n+$/g, "");
-  // A form has its line ends percent-encoded. A body with bare ones is another kind of file.
-  if (text.includes("\n"))
-    throw badRequest(
-      "the body has several lines, so it is not a form; send JSON, or write a line end as %0A; kvcli import reads CSV and other files",
-    );
-  let count = 0;
-  for (const [part] of text.matchAll(/[^&]+/g)) {
-    if (++count > SLOT_KEYS_MAX) throw tooMany(SLOT_KEYS_MAX);
-    if (!part.includes("="))
-      throw badRequest(`'${part.slice(0, 60)}' in the form has no value; write NAME=VALUE, or send JSON`);
-  }
-  return Buffer.from(text, "utf8").toString("latin1");
-}

@@ -27,11 +27,13 @@ export function base64Text(bytes: Uint8Array): string {
 /** Decodes base64 or base64url, padded or not. Throws a 400 that names `where`. */
 export function base64Octets(text: string, where: string): Uint8Array {
   const bytes = Buffer.from(text, "base64");
-  const bare = text
-    .replace(/={1,2}$/, "")
-    .replaceAll("-", "+")
-    .replaceAll("_", "/");
-  if (!BASE64.test(text) || bytes.toString("base64").replace(/=+$/, "") !== bare)
+  const digits = text.length - (text.endsWith("==") ? 2 : text.endsWith("=") ? 1 : 0);
+  // Only the last, incomplete group can have a digit or bits that stand for no byte.
+  const last = text
+    .slice(digits - (digits % 4), digits)
+    .replaceAll("+", "-")
+    .replaceAll("/", "_");
+  if (!BASE64.test(text) || Buffer.from(last, "base64").toString("base64url") !== last)
     throw badRequest(`${where} is not base64`);
   return new Uint8Array(bytes);
 }
@@ -53,16 +55,22 @@ export function percentDecoded(text: string, plus: "+" | " "): Uint8Array | unde
   for (let index = 0; index < text.length; index++) {
     const unit = text.charCodeAt(index);
     if (unit === 0x25) {
-      const hex = text.slice(index + 1, index + 3);
-      if (!/^[0-9a-fA-F]{2}$/.test(hex)) return undefined;
-      bytes[length++] = Number.parseInt(hex, 16);
-      index += 2;
+      const byte = 16 * hexDigit(text.charCodeAt(++index)) + hexDigit(text.charCodeAt(++index));
+      if (Number.isNaN(byte)) return undefined;
+      bytes[length++] = byte;
     } else {
       // Node passes on each byte of the request line as one character.
       bytes[length++] = unit === 0x2b ? plus.charCodeAt(0) : unit;
     }
   }
   return bytes.subarray(0, length);
+}
+
+/** NaN for any other character. */
+function hexDigit(unit: number): number {
+  if (unit >= 0x30 && unit <= 0x39) return unit - 0x30;
+  const lower = unit | 0x20;
+  return lower >= 0x61 && lower <= 0x66 ? lower - 0x61 + 10 : Number.NaN;
 }
 
 /** Formats bytes for a message: as a JSON string, or in hexadecimal if they are not UTF-8. Long ones are cut. */

@@ -6,6 +6,9 @@ import { YES_NO_FORMS, yesOrNo } from "../../base/yes-no.ts";
 import { badRequest } from "./http-error.ts";
 import { base64Octets, percentDecoded, utf8Text } from "./octets.ts";
 
+/** Far more than any duration needs. A body could hold millions of parts such as `0s`. */
+const DURATION_CHARACTERS_MAX = 1000;
+
 /** The type of a query parameter. `bytes` come as UTF-8 under the name, or as base64 under `NAME_b64`. */
 export type ParameterKind =
   | { readonly kind: "bytes" | "text" | "flag" | "duration" }
@@ -121,10 +124,12 @@ export function checkedFlag(text: string, where: string): boolean {
  * range.
  */
 export function checkedDuration(text: string, where: string, msMax: number, msMin: number): number {
-  const ms = durationMs(text);
+  const ms = text.length > DURATION_CHARACTERS_MAX ? undefined : durationMs(text);
   if (ms !== undefined && ms >= msMin && ms <= msMax) return ms;
   const bounds = `from ${msMin}ms to ${msMax}ms`;
-  throw badRequest(`${where}=${text}: a duration ${bounds} is needed, such as ${DURATION_FORMS}`);
+  throw badRequest(
+    `${where}=${text.slice(0, 40)}: a duration ${bounds} is needed, such as ${DURATION_FORMS}`,
+  );
 }
 
 /** The pairs of a query or form, in order; a name without `=` has the empty value. */

@@ -4,6 +4,7 @@ import type { Client } from "../../client/client.ts";
 import type { FencedOptions, ReadLevel, ReadOptions, RequestOptions } from "../../client/options.ts";
 import type { KeyAccess } from "../../kv/access/key-access.ts";
 import type { Rights } from "../../kv/access/rights.ts";
+import type { Body } from "./body.ts";
 import type { Parameter, Parameters } from "./parameters.ts";
 
 export type Method = "GET" | "HEAD" | "PUT" | "PATCH" | "POST" | "DELETE";
@@ -50,7 +51,7 @@ export interface Route {
   /** The route for this path with `/history` at its end. The router takes `*` only at the end of a path. */
   readonly history?: Route;
   /** Reads the request before anything is sent. Throws an HttpError when the request is not valid. */
-  readonly plan: (input: Input) => Plan;
+  readonly plan: (input: Input) => Plan | Promise<Plan>;
 }
 
 /** A request with its body read and its parameters parsed. */
@@ -62,7 +63,7 @@ export interface Input {
   readonly rest: string;
   /** The text for each `:name` in the path. */
   readonly segments: Readonly<Record<string, string>>;
-  readonly body: Uint8Array;
+  readonly body: Body;
   /** An age such as `10m` counts back from here. */
   readonly now: Date;
 }

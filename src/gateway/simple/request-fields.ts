@@ -1,5 +1,5 @@
 import { badRequest } from "../http/http-error.ts";
-import { formText, isForm, JsonFields, jsonBody, mediaType } from "../http/json-fields.ts";
+import { JsonFields } from "../http/json-fields.ts";
 import { type Parameter, Parameters } from "../http/parameters.ts";
 import type { Input } from "../http/route.ts";
 
@@ -12,14 +12,17 @@ export function namesAny({ query }: Pick<Input, "query">, declared: readonly Par
  * The fields of a request: from its query, or from a body that is a form or a JSON object. Throws a 400 when
  * both have some.
  */
-export function requestFields(input: Input, declared: readonly Parameter[]): Parameters | JsonFields {
-  const { query, headers, body } = input;
-  if (body.length === 0) return query;
+export async function requestFields(
+  input: Input,
+  declared: readonly Parameter[],
+): Promise<Parameters | JsonFields> {
+  const { query, body } = input;
+  if (body.bytes.length === 0) return query;
   if (namesAny(input, declared))
     throw badRequest("the operation is in the query and in the body; give it in one");
-  if (isForm(mediaType(headers["content-type"]), body)) return new Parameters(formText(body), declared);
+  if (await body.isForm()) return new Parameters(await body.form(), declared);
   return new JsonFields(
-    jsonBody(body),
+    await body.json(),
     declared.map(({ name }) => name),
   );
 }

@@ -89,9 +89,9 @@ interface Asked {
   text(name: string): string | undefined;
 }
 
-function planModify(input: Input): Plan {
+async function planModify(input: Input): Promise<Plan> {
   refuseWeakChange(input.query);
-  const fields = requestFields(input, FIELDS);
+  const fields = await requestFields(input, FIELDS);
   const asked = fields instanceof JsonFields ? askedInJson(fields) : fields;
   const key = checkedKey(asked.bytes("key"), "name it as key, in the body or the query");
   const change = modificationOf(asked);

@@ -2,17 +2,10 @@ import { SLOT_KEYS_MAX, TXN_BYTES_MAX, VALUE_BYTES_MAX } from "../../base/limits
 import type { LifetimeOptions } from "../../client/options.ts";
 import { type Json, parseJson } from "../../kv/arguments/json-text.ts";
 import { json } from "../http/answer.ts";
+import { FORM_TYPE } from "../http/body.ts";
 import { CHANGE_PARAMETERS, KEY, LIFETIME_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";
 import { badRequest } from "../http/http-error.ts";
-import {
-  FORM_TYPE,
-  formText,
-  isForm,
-  isString,
-  JsonFields,
-  listBody,
-  mediaType,
-} from "../http/json-fields.ts";
+import { isString, JsonFields } from "../http/json-fields.ts";
 import { checkedKey, checkedValue, lifetimeField, touchKey } from "../http/keys.ts";
 import { octetsField, showOctets, textOctets } from "../http/octets.ts";
 import { type Parameter, Parameters, pairsOf } from "../http/parameters.ts";
@@ -48,6 +41,8 @@ const ITEM: readonly Parameter[] = [
   },
   ...LIFETIME_PARAMETERS,
 ];
+const ITEM_NAMES = ITEM.flatMap(({ name, kind }) => (kind === "bytes" ? [name, `${name}_b64`] : [name]));
+const OTHER_FIELD = new RegExp(`(?:^|&)(?!(?:${ITEM_NAMES.join("|")})=)`);
 /** Matches a body that names its key, at its beginning or further on. A byte order mark may come first. */
 const NAMED_KEY = /^[^\w"]*\{|(?:^|&|\W)key(?:_b64)?=/;
 /** A comment, `export` or `NAME = VALUE` from a file that `curl -d` joined into one line, or a quote that cmd.exe kept. */
@@ -147,9 +142,9 @@ export const SIMPLE_WRITES: readonly Route[] = [
   },
 ];
 
-function planSet(input: Input): Plan {
+async function planSet(input: Input): Promise<Plan> {
   refuseWeakChange(input.query);
-  const { fields, raw } = askedToSet(input);
+  const { fields, raw } = await askedToSet(input);
   const key = checkedKey(
     fields.bytes("key"),
     "use /kv/set?key=KEY&value=VALUE, or send the value as the body",
@@ -186,18 +181,18 @@ interface AskedToSet {
  * Finds what to set. The body is the value as it stands, unless it names the value. A form with `value=`
  * does, as `curl --data-urlencode` sends it; and when the query has no key, so does any form or JSON object.
  */
-function askedToSet(input: Input): AskedToSet {
-  const { query, headers, body } = input;
-  const type = mediaType(headers["content-type"]);
+async function askedToSet(input: Input): Promise<AskedToSet> {
+  const { query } = input;
+  const { type, bytes: body } = input.body;
   if (body.length === 0) return { fields: query };
   if (namesAny(input, [KEY])) {
     if (type === FORM_TYPE && namesValue(body))
-      return { fields: new Parameters(formText(body), ITEM, query) };
+      return { fields: new Parameters(await input.body.form(), ITEM, query) };
     if (JSON_TYPE.test(type)) refuseItem(body);
     return { fields: query, raw: body };
   }
   const isNamed = /^$|json$|urlencoded$/.test(type) && NAMED_KEY.test(Buffer.from(body).toString("latin1"));
-  return isNamed ? { fields: requestFields(input, ITEM) } : { fields: query, raw: body };
+  return isNamed ? { fields: await requestFields(input, ITEM) } : { fields: query, raw: body };
 }
 
 /**
@@ -205,16 +200,13 @@ function askedToSet(input: Input): AskedToSet {
  * form.
  */
 export function namesValue(body: Uint8Array): boolean {
-  const names = Buffer.from(body)
-    .toString("latin1")
-    .trim()
-    .split("&")
-    .map((part) => /^(\w+)=[^\r\n]*$/.exec(part)?.[1]);
-  return names.some((name) => name === "value" || name === "value_b64") && names.every(isItemName);
+  const text = Buffer.from(body).toString("latin1").trim();
+  if (/[\r\n]/.test(text)) return false;
+  return /(?:^|&)value(?:_b64)?=/.test(text) && !OTHER_FIELD.test(text);
 }
 
-function isItemName(name: string | undefined): boolean {
-  return ITEM.some((one) => one.name === name || (one.kind === "bytes" && `${one.name}_b64` === name));
+function isItemName(name: string): boolean {
+  return ITEM_NAMES.includes(name);
 }
 
 /**
@@ -224,16 +216,20 @@ function isItemName(name: string | undefined): boolean {
 function refuseItem(body: Uint8Array): void {
   const document = parseJson(body);
   if (typeof document === "string" || document.kind !== "object") return;
-  const names = [...document.members.keys()];
-  if (names.every(isItemName) && names.some((name) => name.startsWith("value")))
+  let hasValue = false;
+  for (const name of document.names()) {
+    if (!isItemName(name)) return;
+    hasValue ||= name.startsWith("value");
+  }
+  if (hasValue)
     throw badRequest(
       "the body may be the value, or an object that contains it: name the key in it as well, or send it as application/octet-stream to store it unchanged",
     );
 }
 
-function planDelete(input: Input): Plan {
+async function planDelete(input: Input): Promise<Plan> {
   refuseWeakChange(input.query);
-  const fields = namesAny(input, [KEY]) ? input.query : requestFields(input, [KEY]);
+  const fields = namesAny(input, [KEY]) ? input.query : await requestFields(input, [KEY]);
   const key = checkedKey(fields.bytes("key"), "say /kv/delete?key=KEY");
   return {
     touches: [touchKey("write", key)],
@@ -247,9 +243,9 @@ function planDelete(input: Input): Plan {
 
 type Entry = readonly [key: Uint8Array, value: Uint8Array, lifetime: LifetimeOptions];
 
-function planSetMulti(input: Input): Plan {
+async function planSetMulti(input: Input): Promise<Plan> {
   refuseWeakChange(input.query);
-  const entries = entriesOf(input);
+  const entries = await entriesOf(input);
   if (entries.length === 0) throw badRequest("there is nothing to set; name at least one key");
   const seen = new Set<string>();
   for (const [key] of entries) {
@@ -267,9 +263,9 @@ function planSetMulti(input: Input): Plan {
   };
 }
 
-function entriesOf({ headers, body }: Input): readonly Entry[] {
-  if (isForm(mediaType(headers["content-type"]), body)) return formEntries(formText(body));
-  const document = listBody(body, SLOT_KEYS_MAX);
+async function entriesOf({ body }: Input): Promise<readonly Entry[]> {
+  if (await body.isForm()) return formEntries(await body.form());
+  const document = await body.list(SLOT_KEYS_MAX);
   if (document.kind === "array") return document.items.map((item, index) => itemEntry(item, `[${index}]`));
   if (document.kind === "scalar") throw badRequest("the body is neither a JSON object nor an array");
   if (isItem([...document.members.keys()])) return [itemEntry(document, "the item")];

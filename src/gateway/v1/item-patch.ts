@@ -4,7 +4,7 @@ import { CHANGE_PARAMETERS, refuseWeakChange } from "../http/common-parameters.t
 import { refuseConditions, tagOf } from "../http/entity-tags.ts";
 import { HttpError, notFound } from "../http/http-error.ts";
 import { itemKey } from "../http/item-path.ts";
-import { bodyText, JsonFields, jsonBody, mediaType } from "../http/json-fields.ts";
+import { JsonFields } from "../http/json-fields.ts";
 import { newTtlField, touchKey } from "../http/keys.ts";
 import { octetsField, showOctets } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
@@ -50,20 +50,20 @@ export const ITEM_PATCH: Route = {
   plan: planPatch,
 };
 
-function planPatch(input: Input): Plan {
+async function planPatch(input: Input): Promise<Plan> {
   refuseWeakChange(input.query);
   refuseConditions(input, "use op: cas, which compares the value");
   const key = itemKey(input.rest);
-  const type = mediaType(input.headers["content-type"]);
+  const { type } = input.body;
   if (type === MERGE_PATCH)
-    return planModify({ key, change: { op: "json-merge", argument: bodyText(input.body) } });
+    return planModify({ key, change: { op: "json-merge", argument: await input.body.text() } });
   if (type !== "" && type !== "application/json")
     throw new HttpError(
       415,
       "unsupported_media_type",
       `'${type}' is not supported here; send application/json or ${MERGE_PATCH}`,
     );
-  const fields = new JsonFields(jsonBody(input.body), ["op", "arg", "expected", "new", "ttl"]);
+  const fields = new JsonFields(await input.body.json(), ["op", "arg", "expected", "new", "ttl"]);
   const lifetime = newTtlField(fields);
   if (lifetime.ttlMs === undefined || ["op", "arg", "expected", "new"].some((name) => fields.has(name)))
     return planModify({ key, change: modificationOf(askedInJson(fields)), ...lifetime });

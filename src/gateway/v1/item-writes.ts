@@ -3,11 +3,11 @@ import type { LifetimeOptions } from "../../client/options.ts";
 import type { Answered } from "../../client/replies.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { json, withHeaders } from "../http/answer.ts";
+import { FORM_TYPE } from "../http/body.ts";
 import { CHANGE_PARAMETERS, LIFETIME_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";
 import { changeCondition, type HeaderCondition, preconditionFailed, tagOf } from "../http/entity-tags.ts";
 import { badRequest, notFound } from "../http/http-error.ts";
 import { itemKey } from "../http/item-path.ts";
-import { FORM_TYPE, mediaType } from "../http/json-fields.ts";
 import { checkedValue, itemOf, lifetimeField, touchKey } from "../http/keys.ts";
 import { octetsField, showOctets } from "../http/octets.ts";
 import type { Parameter } from "../http/parameters.ts";
@@ -105,12 +105,12 @@ function planPut(input: Input): Plan {
   refuseWeakChange(input.query);
   const key = itemKey(input.rest);
   // `curl -X PUT --data-urlencode value=a+b`: here the body is the value, and `value=a%2Bb` was not meant.
-  if (mediaType(input.headers["content-type"]) === FORM_TYPE && namesValue(input.body))
+  if (input.body.type === FORM_TYPE && namesValue(input.body.bytes))
     throw badRequest(
       "this route stores the body as the value, but the body is a form with a field for the value: send only the value, or the form to /kv/set; " +
         "as application/octet-stream it is stored unchanged",
     );
-  const value = checkedValue(input.body);
+  const value = checkedValue(input.body.bytes);
   const lifetime = lifetimeField(input.query);
   const previous = input.query.flag("prev");
   const condition = changeCondition(input);

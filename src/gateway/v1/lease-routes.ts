@@ -4,7 +4,7 @@ import { parseLeaseId } from "../../kv/lease-id.ts";
 import { json } from "../http/answer.ts";
 import { CHANGE_PARAMETERS, READ_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
-import { isForm, JsonFields, jsonBody, mediaType } from "../http/json-fields.ts";
+import { JsonFields } from "../http/json-fields.ts";
 import { base64Text, utf8Text } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
 import { BASE64, COUNT, FLAG, jsonContent, list, object, orNull, TEXT } from "../http/schemas.ts";
@@ -144,10 +144,9 @@ function nextLink({ leases }: LeasesPage, limit: number | undefined): string | n
   return `/v1/leases?from=${last.id + 1}${limit === undefined ? "" : `&limit=${limit}`}`;
 }
 
-function planGrant({ query, headers, body }: Input): Plan {
+async function planGrant({ query, body }: Input): Promise<Plan> {
   refuseWeakChange(query);
-  if (isForm(mediaType(headers["content-type"]), body)) throw badRequest("the body is not JSON");
-  const fields = new JsonFields(jsonBody(body), ["ttl", "id"]);
+  const fields = new JsonFields(await body.json(), ["ttl", "id"]);
   const ttlMs = fields.need(fields.duration("ttl", TTL_MS_MAX, TTL_MS_MIN), "ttl");
   const leaseId = fields.integer("id", IDS.min, IDS.max);
   const named = leaseId === undefined ? {} : { leaseId };

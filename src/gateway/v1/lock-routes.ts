@@ -7,14 +7,7 @@ import { CHANGE_PARAMETERS, READ_PARAMETERS, refuseWeakChange } from "../http/co
 import { fenceText } from "../http/fence-header.ts";
 import { badRequest, HttpError, notFound } from "../http/http-error.ts";
 import { lockNameOf } from "../http/item-path.ts";
-import {
-  isForm,
-  JSON_MEDIA_TYPE,
-  JsonFields,
-  jsonBody,
-  mediaType,
-  preferredType,
-} from "../http/json-fields.ts";
+import { JSON_MEDIA_TYPE, JsonFields, preferredType } from "../http/json-fields.ts";
 import { checkedValue } from "../http/keys.ts";
 import { octetsField } from "../http/octets.ts";
 import { problemOf } from "../http/problem.ts";
@@ -179,14 +172,14 @@ function planGet({ rest, headers }: Input): Plan {
   };
 }
 
-function planClaim({ rest, query, headers, body }: Input): Plan {
+async function planClaim({ rest, query, headers, body }: Input): Promise<Plan> {
   refuseWeakChange(query);
   const name = lockNameOf(rest);
   if (headers["idempotency-key"] !== undefined)
     throw badRequest(
       "Idempotency-Key does not apply here; name a lease instead: a retry with the same lease keeps its place in the queue",
     );
-  const fields = bodyFields({ headers, body }, ["lease", "ttl", "value", "wait"]);
+  const fields = new JsonFields(await body.json(), ["lease", "ttl", "value", "wait"]);
   const lockLease = lockLeaseOf(fields);
   const value = checkedValue(fields.bytes("value") ?? new Uint8Array());
   const waitMs = fields.duration("wait", WAIT_MS_MAX) ?? 0;
@@ -200,10 +193,10 @@ function planClaim({ rest, query, headers, body }: Input): Plan {
   };
 }
 
-function planKeep({ rest, query, headers, body }: Input): Plan {
+async function planKeep({ rest, query, body }: Input): Promise<Plan> {
   refuseWeakChange(query);
   const name = lockNameOf(rest);
-  const fields = bodyFields({ headers, body }, ["lease", "value"]);
+  const fields = new JsonFields(await body.json(), ["lease", "value"]);
   const leaseId = fields.need(fields.integer("lease", LEASE_IDS.min, LEASE_IDS.max), "lease");
   const given = fields.bytes("value");
   const value = given === undefined ? undefined : checkedValue(given);
@@ -242,14 +235,6 @@ function planRelease({ rest, query }: Input): Plan {
       return json({ lease: leaseId, revision: reply.revision }, reply);
     },
   };
-}
-
-function bodyFields(
-  { headers, body }: Pick<Input, "headers" | "body">,
-  names: readonly string[],
-): JsonFields {
-  if (isForm(mediaType(headers["content-type"]), body)) throw badRequest("the body is not JSON");
-  return new JsonFields(jsonBody(body), names);
 }
 
 function lockLeaseOf(fields: JsonFields): LockLease {

@@ -15,9 +15,10 @@ import type { Json } from "../../kv/arguments/json-text.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { choiceAccess } from "../../kv/operations/txn-steps.ts";
 import { json } from "../http/answer.ts";
+import { tooMany } from "../http/body.ts";
 import { CHANGE_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
-import { isForm, JsonFields, listBody, mediaType } from "../http/json-fields.ts";
+import { JsonFields } from "../http/json-fields.ts";
 import { checkedKey, checkedValue, headOf, intervalField, lifetimeField, newTtlField } from "../http/keys.ts";
 import { octetsField } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
@@ -114,9 +115,9 @@ export const TXN_ROUTES: readonly Route[] = [
 
 const LISTS = ["compare", "then", "else"];
 
-function planTxn(input: Input): Plan {
-  const fields = bodyFields(input, LISTS);
-  const request = requestOf(fields, "");
+async function planTxn(input: Input): Promise<Plan> {
+  const fields = await bodyFields(input, LISTS);
+  const request = requestOf(fields, "", { entries: 0 });
   const hasElse = fields.json("else") !== undefined;
   return {
     touches: choiceAccess(txnOperation(request)),
@@ -130,10 +131,10 @@ function planTxn(input: Input): Plan {
   };
 }
 
-function planBatch(input: Input): Plan {
-  const fields = bodyFields(input, ["operations"]);
+async function planBatch(input: Input): Promise<Plan> {
+  const fields = await bodyFields(input, ["operations"]);
   fields.need(fields.json("operations"), "operations");
-  const request = { do: stepsOf(fields, "operations", "") };
+  const request = { do: listOf(fields.items("operations"), "operations", { entries: 0 }, stepOf) };
   if (request.do.length === 0) throw badRequest("there is nothing to do; name at least one operation");
   return {
     touches: choiceAccess(txnOperation(request)),
@@ -144,19 +145,35 @@ function planBatch(input: Input): Plan {
   };
 }
 
-function bodyFields({ query, headers, body }: Input, names: readonly string[]): JsonFields {
+async function bodyFields({ query, body }: Input, names: readonly string[]): Promise<JsonFields> {
   refuseWeakChange(query);
-  if (isForm(mediaType(headers["content-type"]), body)) throw badRequest("the body is not JSON");
-  return new JsonFields(listBody(body, TXN_OPERATIONS_MAX), names);
+  return new JsonFields(await body.list(TXN_OPERATIONS_MAX), names);
+}
+
+/** The compares and operations of a request so far, those of nested transactions included. */
+interface Tally {
+  entries: number;
 }
 
 /** `within` stands before the names of the lists in messages. */
-function requestOf(fields: JsonFields, within: string): TxnRequest {
+function requestOf(fields: JsonFields, within: string, tally: Tally): TxnRequest {
   return {
-    if: (fields.items("compare") ?? []).map((item, index) => compareOf(item, `${within}compare[${index}]`)),
-    do: stepsOf(fields, "then", within),
-    else: stepsOf(fields, "else", within),
+    if: listOf(fields.items("compare"), `${within}compare`, tally, compareOf),
+    do: listOf(fields.items("then"), `${within}then`, tally, stepOf),
+    else: listOf(fields.items("else"), `${within}else`, tally, stepOf),
   };
+}
+
+function listOf<Entry>(
+  items: Iterable<Json> | undefined,
+  where: string,
+  tally: Tally,
+  entryOf: (item: Json, where: string, tally: Tally) => Entry,
+): readonly Entry[] {
+  return Array.from(items ?? [], (item, index) => {
+    if (++tally.entries > TXN_OPERATIONS_MAX) throw tooMany(TXN_OPERATIONS_MAX);
+    return entryOf(item, `${where}[${index}]`, tally);
+  });
 }
 
 const COMPARED = ["exists", "value", "version", "revision", "create_revision", "lease"] as const;
@@ -196,16 +213,12 @@ function rangeOf(fields: JsonFields): IntervalOptions | undefined {
   return isNamed ? { start, ...(end && { end }) } : undefined;
 }
 
-function stepsOf(fields: JsonFields, name: string, within: string): readonly TxnDo[] {
-  return (fields.items(name) ?? []).map((item, index) => stepOf(item, `${within}${name}[${index}]`));
-}
-
-function stepOf(item: Json, where: string): TxnDo {
+function stepOf(item: Json, where: string, tally: Tally): TxnDo {
   const any = new JsonFields(item, ["op", ...Object.values(STEP_NAMES).flat()], where);
   const op = choiceOf(any.text("op") ?? "", STEPS);
   if (op === undefined) throw badRequest(`${where}.op: one of ${STEPS.join(", ")} is needed`);
   const fields = new JsonFields(item, ["op", ...STEP_NAMES[op]], where);
-  if (op === "txn") return { txn: requestOf(fields, `${where}.`) };
+  if (op === "txn") return { txn: requestOf(fields, `${where}.`, tally) };
   if (op === "delete-range" || op === "range") {
     const range = rangeOf(fields);
     if (range === undefined) throw badRequest(`${where}: no range is given; pass a prefix, or start and end`);

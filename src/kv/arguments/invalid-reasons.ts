@@ -5,7 +5,7 @@ import { KEY_BYTES_MAX, TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../ba
 import type { KeyInterval } from "../key-record.ts";
 import { isWideLeaseId, type LeaseIds, leaseIdsOf } from "../lease-id.ts";
 import { parseDecimal } from "./decimal.ts";
-import { parseJson } from "./json-text.ts";
+import { invalidJsonReason } from "./json-tokens.ts";
 import type { Change, Lifetime } from "./operation-parts.ts";
 
 /** Why a key cannot name a record, or undefined when it can. */
@@ -102,8 +102,8 @@ export function invalidChangeReason(change: Change): Failure | undefined {
     case "cas":
       return invalidValueReason(change.expected);
     case "json-merge": {
-      const patch = parseJson(change.argument);
-      return typeof patch === "string" ? badRequest(`the patch is not JSON: ${patch}`) : undefined;
+      const reason = invalidJsonReason(change.argument);
+      return reason === undefined ? undefined : badRequest(`the patch is not JSON: ${reason}`);
     }
     default:
       return unreachable(change);

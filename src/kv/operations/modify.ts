@@ -6,10 +6,11 @@ import { decimalText, parseDecimal, within64Bits } from "../arguments/decimal.ts
 import { fence, field, flag, key, previous } from "../arguments/fields.ts";
 import { invalidChangeReason } from "../arguments/invalid-reasons.ts";
 import { mergeJson } from "../arguments/json-merge.ts";
-import { parseJson, printJson } from "../arguments/json-text.ts";
+import { jsonTokens } from "../arguments/json-tokens.ts";
 import type { Change } from "../arguments/operation-parts.ts";
 import type { KeyRecord } from "../key-record.ts";
 import { keyText } from "../key-text.ts";
+import { NEVER, runToEnd } from "../pausable.ts";
 import { valueFailure } from "./condition.ts";
 import { operation } from "./operation.ts";
 
@@ -122,11 +123,11 @@ function joined(parts: readonly [Uint8Array, Uint8Array], bytesMax: number): Nex
 }
 
 function merged(present: KeyRecord | undefined, argument: Uint8Array, bytesMax: number): Next {
-  const patch = parseJson(argument);
+  const patch = jsonTokens(argument);
   if (typeof patch === "string") return badValue(`the patch is not JSON: ${patch}`);
-  const target = present === undefined ? undefined : parseJson(present.value);
+  const target = present === undefined ? undefined : jsonTokens(present.value);
   if (typeof target === "string") return badValue(`the stored value is not JSON: ${target}`);
-  const value = printJson(mergeJson(target, patch));
+  const value = runToEnd(mergeJson(target, patch, NEVER));
   return value.length > bytesMax ? outgrown(value.length, bytesMax) : { kind: "value", value };
 }
 

@@ -1,17 +1,19 @@
 import t from "tap";
 import { mergeJson } from "../../../src/kv/arguments/json-merge.ts";
-import { type Json, parseJson, printJson } from "../../../src/kv/arguments/json-text.ts";
+import { type JsonTokens, jsonTokens } from "../../../src/kv/arguments/json-tokens.ts";
+import { runToEnd } from "../../../src/kv/pausable.ts";
 import { text } from "../test-state.ts";
 
-function parsed(document: string): Json {
-  const json = parseJson(text(document));
+function parsed(document: string): JsonTokens {
+  const json = jsonTokens(text(document));
   if (typeof json === "string") throw new Error(json);
   return json;
 }
 
 function merged(target: string | undefined, patch: string): string {
-  const json = mergeJson(target === undefined ? undefined : parsed(target), parsed(patch));
-  return Buffer.from(printJson(json)).toString();
+  return Buffer.from(
+    runToEnd(mergeJson(target === undefined ? undefined : parsed(target), parsed(patch), () => true)),
+  ).toString();
 }
 
 // The table of RFC 7386, appendix A.
@@ -51,4 +53,29 @@ t.test("a name is the same however it is written, and no name is special", async
     '{"__proto__":{"x":1},"constructor":2}',
   );
   t.equal(merged('{"a":12345678901234567890}', '{"b":1}'), '{"a":12345678901234567890,"b":1}');
+});
+
+t.test(
+  "of two members with one name the last counts, at the position of the first, in every part",
+  async (t) => {
+    t.equal(
+      merged(
+        '{"a":1,"b":[{"x":1,"y":2,"x":3}],"a":{"k":1},"c":0}',
+        '{"n":null,"a":{"l":2},"c":1,"m":1,"n":2,"c":null}',
+      ),
+      '{"a":{"k":1,"l":2},"b":[{"x":3,"y":2}],"n":2,"m":1}',
+    );
+  },
+);
+
+t.test("a document of many short and long members comes out whole", async (t) => {
+  const members = (from: number, fill: string) =>
+    Object.fromEntries(
+      Array.from({ length: 3000 }, (_, at) => [`k${from + at}`, [{ [fill.repeat(at % 90)]: at }]]),
+    );
+  const [target, patch] = [members(0, "{"), members(1500, "😀")];
+  t.ok(
+    merged(JSON.stringify(target, null, 1), JSON.stringify(patch)) ===
+      JSON.stringify({ ...target, ...patch }),
+  );
 });

@@ -3,10 +3,11 @@ import { concatBytes, EMPTY_BYTES, equalBytes } from "../../../base/bytes.ts";
 import { CLUSTER_0_3, type ClusterVersion } from "../../../base/cluster-version.ts";
 import { VALUE_BYTES_MAX, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../../../base/limits.ts";
 import { mergeJson } from "../../../kv/arguments/json-merge.ts";
-import { parseJson, printJson } from "../../../kv/arguments/json-text.ts";
+import { jsonTokens } from "../../../kv/arguments/json-tokens.ts";
 import type { Change } from "../../../kv/arguments/operation-parts.ts";
 import type { KeyRecord } from "../../../kv/key-record.ts";
 import { keyText, textBytes } from "../../../kv/key-text.ts";
+import { NEVER, runToEnd } from "../../../kv/pausable.ts";
 import { conflictWith, Refused } from "./reference-refusal.ts";
 
 const NUMBER = /^(?:0|-?[1-9][0-9]{0,18})$/;
@@ -46,10 +47,10 @@ function unboundedValue(change: Change, present: KeyRecord | undefined): Uint8Ar
       if (value === undefined || !equalBytes(value, change.expected)) throw conflictWith(present);
       return argument;
     case "json-merge": {
-      const target = value === undefined ? undefined : parseJson(value);
-      const patch = parseJson(argument);
+      const target = value === undefined ? undefined : jsonTokens(value);
+      const patch = jsonTokens(argument);
       if (typeof target === "string" || typeof patch === "string") throw new Refused("bad_value");
-      return printJson(mergeJson(target, patch));
+      return runToEnd(mergeJson(target, patch, NEVER));
     }
     default:
       return unreachable(change);
