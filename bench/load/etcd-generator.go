@@ -80,14 +80,22 @@ func closeAll(opened []*grpc.ClientConn) {
 	}
 }
 
-func security() grpc.DialOption {
+// tlsConfig is nil without TLS.
+func tlsConfig() *tls.Config {
 	if len(os.Args) == 1 {
-		return grpc.WithInsecure()
+		return nil
 	}
 	authorities := x509.NewCertPool()
 	authorities.AppendCertsFromPEM(must(os.ReadFile(os.Args[1])))
 	own := []tls.Certificate{must(tls.LoadX509KeyPair(os.Args[2], os.Args[2]))}
-	return grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{RootCAs: authorities, Certificates: own}))
+	return &tls.Config{RootCAs: authorities, Certificates: own}
+}
+
+func security() grpc.DialOption {
+	if config := tlsConfig(); config != nil {
+		return grpc.WithTransportCredentials(credentials.NewTLS(config))
+	}
+	return grpc.WithInsecure()
 }
 
 // Connections stay open from one window to the next, because a thousand handshakes take seconds.
@@ -136,14 +144,30 @@ func fill(c command) {
 	connection := c.dial(1)[0]
 	defer connection.Close()
 	stub := pb.NewKVClient(connection)
+	batch := 1
+	if c.Has("fillBatchKeys") {
+		batch = c.number("fillBatchKeys")
+	}
+	write := func(first int) (err error) {
+		if batch == 1 {
+			_, err = stub.Put(background, &pb.PutRequest{Key: keys[first], Value: value})
+			return
+		}
+		request := &pb.TxnRequest{}
+		for index := first; index < first+batch && index < len(keys); index++ {
+			put := &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: keys[index], Value: value}}
+			request.Success = append(request.Success, &pb.RequestOp{Request: put})
+		}
+		_, err = stub.Txn(background, request)
+		return
+	}
 	startLanes(fillOutstanding, func(lane int) {
-		for index := lane; index < len(keys); index += fillOutstanding {
-			request := &pb.PutRequest{Key: keys[index], Value: value}
-			_, err := stub.Put(background, request)
+		for index := lane * batch; index < len(keys); index += fillOutstanding * batch {
+			err := write(index)
 			// A door that has just started on a busy machine may not know its leader yet.
 			for tries := 1; err != nil && tries < fillTries; tries++ {
 				time.Sleep(time.Second)
-				_, err = stub.Put(background, request)
+				err = write(index)
 			}
 			must(0, err)
 		}
@@ -375,7 +399,7 @@ func bystand(c command) {
 func probe(c command) {
 	quiet := zap.NewProductionConfig()
 	quiet.Level.SetLevel(zap.FatalLevel)
-	client := must(clientv3.New(clientv3.Config{Endpoints: c.endpoints(), LogConfig: &quiet}))
+	client := must(clientv3.New(clientv3.Config{Endpoints: c.endpoints(), TLS: tlsConfig(), LogConfig: &quiet}))
 	defer client.Close()
 	must(client.Put(background, "probe", ""))
 	fmt.Println("START")

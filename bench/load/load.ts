@@ -21,6 +21,8 @@ export interface Load {
   readonly connections: number;
   /** Open watches, each of one key. */
   readonly watchers: number;
+  /** etcd's generator fills the keys in transactions of this many. By default it puts them one by one. */
+  readonly fillBatchKeys?: number;
 }
 
 export const DEFAULT_LOAD: Load = {

@@ -1,7 +1,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { present } from "../../src/base/assert.ts";
 import { CACHE, REPOSITORY } from "./checkout.ts";
-import { Cluster } from "./cluster.ts";
+import { Cluster, type System } from "./cluster.ts";
 import { EtcdCluster } from "./etcd-cluster.ts";
 import type { Certificates } from "./kvd.ts";
 import type { Peer } from "./peer.ts";
@@ -27,7 +28,9 @@ export const ETCD: Peer = {
 };
 
 /** With `certificates`, the clients and the members use TLS. */
-export async function startEtcd(certificates?: Certificates): Promise<Cluster> {
+export async function startEtcd(
+  certificates?: Certificates,
+): Promise<Cluster<System & Pick<EtcdCluster, "healthUrls">>> {
   const directory = scratchDirectory();
   const { endpoints, commands, healthUrls } = await EtcdCluster.plan({
     dir: directory,
@@ -40,6 +43,7 @@ export async function startEtcd(certificates?: Certificates): Promise<Cluster> {
     name: ETCD.name,
     directory,
     endpoints,
+    healthUrls,
     servers: commands,
     generator: [ETCD_GENERATOR, ...(certificates ? [certificates.authority, certificates.admin] : [])],
     isLeader: (server) => isEtcdLeader(healthUrls[server] as string),
@@ -48,9 +52,14 @@ export async function startEtcd(certificates?: Certificates): Promise<Cluster> {
 
 /** Rejects while the member knows no leader. */
 async function isEtcdLeader(url: string): Promise<boolean> {
+  if ((await etcdMetric(url, "etcd_server_has_leader")) !== 1) throw new Error("the member knows no leader");
+  return (await etcdMetric(url, "etcd_server_is_leader")) === 1;
+}
+
+/** Rejects if the member does not answer, or has no such series. */
+export async function etcdMetric(url: string, name: string): Promise<number> {
   const metrics = await (await fetch(`${url}/metrics`, { signal: AbortSignal.timeout(2000) })).text();
-  if (!/^etcd_server_has_leader 1$/m.test(metrics)) throw new Error("the member knows no leader");
-  return /^etcd_server_is_leader 1$/m.test(metrics);
+  return Number(present(new RegExp(`^${name} (.+)$`, "m").exec(metrics)?.[1], `etcd has the series ${name}`));
 }
 
 /** Compiles a Go program against Debian's sources of etcd. */

@@ -7,7 +7,7 @@ import { freePorts } from "../../src/dev/ports.ts";
 import { CERTIFICATE_FILE } from "../../src/storage/format/schema.ts";
 import { CLIENT_LIBRARY, REPOSITORY } from "./checkout.ts";
 import { Cluster, type System } from "./cluster.ts";
-import { endpointsAt } from "./network.ts";
+import { endpointsAt, hostOf } from "./network.ts";
 import { type CommandLine, scratchDirectory } from "./processes.ts";
 
 /**
@@ -29,6 +29,8 @@ export interface KvdOptions {
   readonly serverFlags?: readonly string[];
   /** Further flags of `kvd start`. */
   readonly settings?: readonly string[];
+  /** HTTP listens at this port of each server's own host, where clients reach it. Only inside a network. */
+  readonly httpPort?: number;
   /** A script to run instead of bin/kvd. */
   readonly program?: string;
 }
@@ -93,7 +95,7 @@ export async function prepareKvd(options: KvdOptions): Promise<Kvd> {
             "--listen",
             endpoints[server] as string,
             "--http-listen",
-            new URL(url).host,
+            options.httpPort === undefined ? new URL(url).host : `${hostOf(server)}:${options.httpPort}`,
           ],
           ...["--security", keyFile === undefined ? "plain" : "encrypted"],
           ...(options.settings ?? []),

@@ -1,7 +1,9 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { assert } from "../../src/base/assert.ts";
 import { HostNetwork } from "./host-network.ts";
-import type { CommandLine } from "./processes.ts";
+import { type CommandLine, outputOf } from "./processes.ts";
+import { Relay, type Way } from "./relay.ts";
 
 /** Set for the process that runs inside the network. */
 const INSIDE = "BENCH_HAS_NETWORK";
@@ -51,6 +53,32 @@ export function onHost(server: number, command: CommandLine): CommandLine {
 /** The same for a client. This process shares its network, but its /sys still shows the machine's interfaces. */
 export function onClientHost(command: CommandLine): CommandLine {
   return isInside ? ["ip", "netns", "exec", "clients", ...command] : command;
+}
+
+/** Connects a server's host to the bridge, or cuts it off from all others. Only inside the network. */
+export async function setPlugged(server: number, isPlugged: boolean): Promise<void> {
+  assert(isInside, "the bench changes no network but its own");
+  await outputOf(["ip", "link", "set", nameOf(server), isPlugged ? "up" : "down"]);
+}
+
+/** Impairs both directions between a server and those before it, until the relay is closed. Clients are not affected. */
+export async function impairHost(server: number, way: Way): Promise<Relay> {
+  assert(isInside, "the bench changes no network but its own");
+  const others = Array.from({ length: server }, (_, other) => other);
+  const relay = await Relay.start([...others, server].map(nameOf));
+  for (const [from, to] of others.flatMap(
+    (other) =>
+      [
+        [other, server],
+        [server, other],
+      ] as const,
+  )) {
+    const ip = (...args: string[]) => outputOf(["ip", "-n", nameOf(from), ...args]);
+    await ip("link", "set", "way", "up");
+    await ip("route", "add", addressOf(to), "dev", "way", "src", addressOf(from));
+    relay.set(from, to, way);
+  }
+  return relay;
 }
 
 /** `HOST:PORT` of each server. */

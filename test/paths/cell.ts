@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Way } from "../../bench/systems/relay.ts";
 import type { Address } from "../../src/base/seams.ts";
 import { until } from "../until.ts";
 import type { Rate } from "./closed-loop.ts";
-import { PathNetwork, type Way } from "./network.ts";
+import { PathNetwork } from "./network.ts";
 import { WorkerHandle } from "./worker-handle.ts";
 
 const NODES = [0, 1, 2];
@@ -68,8 +69,8 @@ export class PathCluster {
     if (path.cut === undefined) await this.#leaveBehind(last);
     this.#shape(path.way);
     for (const other of [leader, last]) {
-      if (path.cut === "to follower") this.#network.set(other, follower, { loss: 1 });
-      if (path.cut === "from follower") this.#network.set(follower, other, { loss: 1 });
+      if (path.cut === "to follower") this.#network.relay.set(other, follower, { loss: 1 });
+      if (path.cut === "from follower") this.#network.relay.set(follower, other, { loss: 1 });
     }
     try {
       const client = this.#at(CLIENT);
@@ -93,7 +94,7 @@ export class PathCluster {
 
   /** Counts all IP packets, and the fragments among them. */
   count(): Promise<{ readonly packets: number; readonly fragments: number }> {
-    return this.#network.count();
+    return this.#network.relay.count();
   }
 
   async close(): Promise<void> {
@@ -106,7 +107,7 @@ export class PathCluster {
   }
 
   #shape(way: Way): void {
-    for (const from of NODES) for (const to of NODES) this.#network.set(from, to, way);
+    for (const from of NODES) for (const to of NODES) this.#network.relay.set(from, to, way);
   }
 
   async #leader(): Promise<number> {

@@ -1,7 +1,7 @@
 /*
  * Carries IP packets between network namespaces, and loses, delays, repeats and reorders them on their way.
  *
- *   relay NAMESPACE... : makes a device `way` in each, the first with the address 10.78.0.1, and says "ready".
+ *   relay NAMESPACE... : makes a device `way` in each, the first for the addresses A.B.0.1, and says "ready".
  *
  * Standard input: `FROM TO LOSS DELAY_MS LATE DOUBLED BYTES_PER_SECOND` sets one direction, with positions from 0,
  * shares from 0 to 1, and 0 for no limit. `count` has it print how many packets came, and how many were fragments.
@@ -38,7 +38,7 @@ struct packet {
 
 static struct way ways[HOSTS_MAX][HOSTS_MAX];
 static int devices[HOSTS_MAX];
-static struct packet *first;
+static struct packet *first, *last;
 static int waiting;
 
 static double now_ms(void) {
@@ -68,10 +68,12 @@ static void keep(const unsigned char *bytes, int length, int to, double at_ms) {
   packet->to = to;
   packet->length = length;
   memcpy(packet->bytes, bytes, length);
-  struct packet **place = &first;
+  /* Most packets belong at the end. */
+  struct packet **place = first != NULL && last->at_ms <= at_ms ? &last->next : &first;
   while (*place != NULL && (*place)->at_ms <= at_ms) place = &(*place)->next;
   packet->next = *place;
   *place = packet;
+  if (packet->next == NULL) last = packet;
   waiting++;
 }
 
@@ -123,7 +125,7 @@ int main(int count, char **names) {
       unsigned char bytes[PACKET_MAX];
       int length;
       while ((length = read(devices[from], bytes, sizeof bytes)) > 0) {
-        /* IPv4 to 10.78.0.N; what the system says of itself by IPv6 or to all is nobody's. */
+        /* IPv4 to A.B.0.N; what the system says of itself by IPv6 or to all is nobody's. */
         if (length < 20 || bytes[0] >> 4 != 4 || bytes[18] != 0) continue;
         int to = bytes[19] - 1;
         if (to < 0 || to >= hosts || to == from) continue;
