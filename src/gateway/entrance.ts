@@ -31,7 +31,7 @@ export class Entrance {
   readonly #services: EntranceServices;
   readonly #requests: Intake;
   readonly #uploads: Uploads;
-  /** All large bodies together get one step of work in a pass. */
+  /** All large bodies and answers together get one step of work in a pass. */
   readonly #steps: Intake;
   readonly #uploadOf = new WeakMap<FastifyRequest, Upload>();
 
@@ -75,10 +75,15 @@ export class Entrance {
     const upload = this.#uploadOf.get(request);
     if (upload === undefined) return work(() => Promise.resolve());
     this.#uploads.onRead(upload, request.body instanceof Uint8Array ? request.body.length : 0);
-    const pause = () => new Promise<void>((resume) => this.#steps.add(upload.sender, resume));
+    const pause = () => this.pause(request);
     return pause()
       .then(() => work(pause))
       .finally(() => this.#uploads.end(upload));
+  }
+
+  /** Resolves when the next step of work on a large body or answer may begin. */
+  pause(request: FastifyRequest): Promise<void> {
+    return new Promise((resume) => this.#steps.add(request, resume));
   }
 
   #turn(route: Route, sender: string, request: FastifyRequest): Promise<void> {

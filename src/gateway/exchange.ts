@@ -14,6 +14,7 @@ import { fenceOf } from "./http/fence-header.ts";
 import { HttpError } from "./http/http-error.ts";
 import { idempotencyIdentity } from "./http/idempotency.ts";
 import { isHistoryPath } from "./http/item-path.ts";
+import { jsonPieces } from "./http/json-pieces.ts";
 import { touchKey } from "./http/keys.ts";
 import { Parameters } from "./http/parameters.ts";
 import type { Answer, Context, Input, Method, Route } from "./http/route.ts";
@@ -156,15 +157,15 @@ function contextOf(input: Input, scope: RequestScope): Context {
   };
 }
 
-/** Puts an answer on the wire. */
-export function send(reply: FastifyReply, answer: Answer, client: Client): FastifyReply {
+/** Puts an answer on the wire. It awaits `pause` between the pieces of a long one. */
+export function send(reply: FastifyReply, answer: Answer, client: Client, pause: Body["pause"]): FastifyReply {
   reply.code(answer.status).headers({ ...clusterHeaders(client), ...answer.headers });
   const { body } = answer;
   switch (body.kind) {
     case "none":
       return reply.send();
     case "json":
-      return reply.type("application/json; charset=utf-8").send(`${JSON.stringify(body.value)}\n`);
+      return reply.type("application/json; charset=utf-8").send(jsonPayload(body.value, pause));
     case "bytes":
       return reply.type(body.type).send(Buffer.from(body.bytes));
     case "text":
@@ -172,6 +173,20 @@ export function send(reply: FastifyReply, answer: Answer, client: Client): Fasti
     case "stream":
       return reply.type(body.type).send(Readable.from(body.chunks, { objectMode: false }));
   }
+}
+
+function jsonPayload(value: object, pause: Body["pause"]): string | Readable {
+  const pieces = jsonPieces(value);
+  const first = pieces.next().value ?? "";
+  if (first.endsWith("\n")) return first;
+  async function* all(): AsyncIterable<string> {
+    yield first;
+    for (const piece of pieces) {
+      await pause();
+      yield piece;
+    }
+  }
+  return Readable.from(all(), { objectMode: false });
 }
 
 /** Headers for every answer that describe the cluster, once this node has heard of it. */

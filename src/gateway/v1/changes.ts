@@ -24,7 +24,7 @@ export const CHANGE = object({
   "lease?": orNull(COUNT),
 });
 
-export type Change = Exclude<WatchEvent, { readonly kind: "progress" }>;
+type Change = Exclude<WatchEvent, { readonly kind: "progress" }>;
 
 export function changeFields(change: KeyChange): Readonly<Record<string, unknown>> {
   const { kind, key, revision, previousRevision } = change;

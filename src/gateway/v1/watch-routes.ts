@@ -9,7 +9,7 @@ import { checkedKey, intervalField } from "../http/keys.ts";
 import { problemOf } from "../http/problem.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { COUNT, jsonContent, list, object, TEXT } from "../http/schemas.ts";
-import { CHANGE, type Change, watchedFields } from "./changes.ts";
+import { CHANGE, watchedFields } from "./changes.ts";
 
 const EVENTS_TYPE = "text/event-stream";
 const LINES_TYPE = "application/x-ndjson";
@@ -188,7 +188,7 @@ async function polled(
   const { timers } = context;
   const watch = begin(context, options);
   let next = await watch.started;
-  const changes: Change[] = [];
+  const changes: object[] = [];
   let skip = start.skip;
   let over = timers.after(waitMs, () => watch.close());
   let lingers = false;
@@ -196,7 +196,7 @@ async function polled(
   context.gone.addEventListener("abort", () => over.cancel(), { once: true });
   for await (const event of watch) {
     if (event.kind !== "progress" && skip > 0) skip -= 1;
-    else if (event.kind !== "progress") changes.push(event);
+    else if (event.kind !== "progress") changes.push(watchedFields(event, withPrevious));
     if (event.kind !== "progress" && !event.endsRevision) continue;
     next = event.revision + 1;
     whole = changes.length;
@@ -208,10 +208,9 @@ async function polled(
     over = timers.after(LINGER_MS, () => watch.close());
   }
   over.cancel();
-  // Only whole revisions, since the next poll begins at one.
-  const events = changes.slice(0, whole);
   const value = {
-    events: events.map((change) => watchedFields(change, withPrevious)),
+    // Only whole revisions, since the next poll begins at one.
+    events: changes.slice(0, whole),
     ...(watch.cursor === undefined ? { next } : { cursor: watch.cursor }),
   };
   return { status: 200, headers: NO_STORE, body: { kind: "json", value } };

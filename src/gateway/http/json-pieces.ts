@@ -1,0 +1,35 @@
+/** Making and encrypting a piece of this length takes a few milliseconds. */
+const PIECE_CHARACTERS = 256 * 1024;
+
+/**
+ * The text of `JSON.stringify` and a line end, in pieces, of which only the last has a line end. An answer may
+ * list 100,000 changes, and the node stands still while a piece is made.
+ */
+export function* jsonPieces(value: object): Generator<string, void> {
+  let piece = "";
+  for (const part of partsOf(value)) {
+    piece += part;
+    if (piece.length < PIECE_CHARACTERS) continue;
+    yield piece;
+    piece = "";
+  }
+  yield `${piece}\n`;
+}
+
+/** Takes apart arrays, and the objects that hold some. */
+function* partsOf(value: unknown): Iterable<string> {
+  if (Array.isArray(value) && value.length > 0) {
+    for (const [index, item] of value.entries()) {
+      yield index === 0 ? "[" : ",";
+      yield* partsOf(item ?? null);
+    }
+    yield "]";
+  } else if (typeof value === "object" && value !== null && Object.values(value).some(Array.isArray)) {
+    const members = Object.entries(value).filter(([, member]) => member !== undefined);
+    for (const [index, [name, member]] of members.entries()) {
+      yield `${index === 0 ? "{" : ","}${JSON.stringify(name)}:`;
+      yield* partsOf(member);
+    }
+    yield "}";
+  } else yield JSON.stringify(value);
+}
