@@ -147,6 +147,7 @@ function contextOf(input: Input, scope: RequestScope): Context {
   return {
     client: scope.client,
     rights: principal.rights,
+    source: reply.request.ip,
     timers: scope.timers,
     timing,
     // A change that has begun continues after its caller disconnects: aborting it would only make its outcome unknown.
@@ -158,7 +159,12 @@ function contextOf(input: Input, scope: RequestScope): Context {
 }
 
 /** Puts an answer on the wire. It awaits `pause` between the pieces of a long one. */
-export function send(reply: FastifyReply, answer: Answer, client: Client, pause: Body["pause"]): FastifyReply {
+export function send(
+  reply: FastifyReply,
+  answer: Answer,
+  client: Client,
+  pause: Body["pause"],
+): FastifyReply {
   reply.code(answer.status).headers({ ...clusterHeaders(client), ...answer.headers });
   const { body } = answer;
   switch (body.kind) {

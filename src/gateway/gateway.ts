@@ -187,7 +187,9 @@ export class Gateway {
         const answer = await this.#entrance.serve(request, (pause) =>
           exchange(route, request, { ...scope, pause }),
         );
-        return send(reply.header("Kvd-Request-Id", request.id), answer, client, () => this.#entrance.pause(request));
+        return send(reply.header("Kvd-Request-Id", request.id), answer, client, () =>
+          this.#entrance.pause(request),
+        );
       },
     });
   }

@@ -81,6 +81,8 @@ export interface Context {
   readonly client: Client;
   /** Undefined where no token is needed. */
   readonly rights: Rights | undefined;
+  /** The IP address of the caller. */
+  readonly source: string;
   readonly timers: Timers;
   readonly timing: RequestOptions;
   /**

@@ -6,11 +6,12 @@ import { decimalText, parseDecimal, within64Bits } from "../arguments/decimal.ts
 import { fence, field, flag, key, previous } from "../arguments/fields.ts";
 import { invalidChangeReason } from "../arguments/invalid-reasons.ts";
 import { mergeJson } from "../arguments/json-merge.ts";
-import { jsonTokens } from "../arguments/json-tokens.ts";
+import { readJson } from "../arguments/json-tokens.ts";
 import type { Change } from "../arguments/operation-parts.ts";
+import type { Draft } from "../draft.ts";
 import type { KeyRecord } from "../key-record.ts";
 import { keyText } from "../key-text.ts";
-import { NEVER, runToEnd } from "../pausable.ts";
+import type { Pausable } from "../pausable.ts";
 import { valueFailure } from "./condition.ts";
 import { operation } from "./operation.ts";
 
@@ -46,10 +47,10 @@ export const modify = operation({
   access: ({ key }) => [keyAccess("read-write", key)],
   changedKeysMax: () => 1,
   needsSpace: () => true,
-  apply(operation, draft) {
+  *apply(operation, draft) {
     const { key, returnsValue } = operation;
     const previous = draft.get(key);
-    const next = nextValue(operation.change, previous, draft.valueBytesMax);
+    const next = yield* nextValue(operation.change, previous, draft);
     if (next.kind === "refused") return { kind: "failure", failure: next.failure };
     const changed = next.kind === "value";
     const { value, createRevision, modRevision, version } = changed
@@ -72,7 +73,8 @@ export const modify = operation({
 });
 
 /** The value that a change makes of the present one. */
-export function nextValue(change: Change, present: KeyRecord | undefined, bytesMax: number): Next {
+export function* nextValue(change: Change, present: KeyRecord | undefined, draft: Draft): Pausable<Next> {
+  const bytesMax = draft.valueBytesMax;
   const { argument } = change;
   switch (change.kind) {
     case "incr":
@@ -90,7 +92,7 @@ export function nextValue(change: Change, present: KeyRecord | undefined, bytesM
       return failed === undefined ? { kind: "value", value: argument } : { kind: "refused", failure: failed };
     }
     case "json-merge":
-      return merged(present, argument, bytesMax);
+      return yield* merged(present, argument, draft);
     default:
       return unreachable(change);
   }
@@ -122,12 +124,13 @@ function joined(parts: readonly [Uint8Array, Uint8Array], bytesMax: number): Nex
   return bytes > bytesMax ? outgrown(bytes, bytesMax) : { kind: "value", value: concatBytes(parts) };
 }
 
-function merged(present: KeyRecord | undefined, argument: Uint8Array, bytesMax: number): Next {
-  const patch = jsonTokens(argument);
+function* merged(present: KeyRecord | undefined, argument: Uint8Array, draft: Draft): Pausable<Next> {
+  const { valueBytesMax: bytesMax, mustPause } = draft;
+  const patch = yield* readJson(argument, mustPause);
   if (typeof patch === "string") return badValue(`the patch is not JSON: ${patch}`);
-  const target = present === undefined ? undefined : jsonTokens(present.value);
+  const target = present === undefined ? undefined : yield* readJson(present.value, mustPause);
   if (typeof target === "string") return badValue(`the stored value is not JSON: ${target}`);
-  const value = runToEnd(mergeJson(target, patch, NEVER));
+  const value = yield* mergeJson(target, patch, mustPause);
   return value.length > bytesMax ? outgrown(value.length, bytesMax) : { kind: "value", value };
 }
 

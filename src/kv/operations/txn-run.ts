@@ -184,11 +184,11 @@ class TxnRun {
     return this.#put(step, step.value ?? present.value);
   }
 
-  #modify(step: StepOf<"modify">): AnswerOf<"put"> {
+  *#modify(step: StepOf<"modify">): Pausable<AnswerOf<"put">> {
     const draft = this.#draft;
     const { key, newTtlMs } = step;
     const present = draft.get(key);
-    const next = nextValue(step.change, present, draft.valueBytesMax);
+    const next = yield* nextValue(step.change, present, draft);
     if (next.kind === "refused") throw new Refused(next.failure);
     const { createRevision, version } =
       next.kind === "same"

@@ -1,6 +1,6 @@
 import t from "tap";
 import { mergeJson } from "../../../src/kv/arguments/json-merge.ts";
-import { type JsonTokens, jsonTokens } from "../../../src/kv/arguments/json-tokens.ts";
+import { type JsonTokens, jsonTokens, readJson } from "../../../src/kv/arguments/json-tokens.ts";
 import { runToEnd } from "../../../src/kv/pausable.ts";
 import { text } from "../test-state.ts";
 
@@ -78,4 +78,18 @@ t.test("a document of many short and long members comes out whole", async (t) =>
     merged(JSON.stringify(target, null, 1), JSON.stringify(patch)) ===
       JSON.stringify({ ...target, ...patch }),
   );
+});
+
+t.test("reading and merging can pause at least once in 64 KiB, whatever the document holds", async (t) => {
+  const list = (item: (at: number) => string) => Array.from({ length: 30_000 }, (_, at) => item(at));
+  for (const document of [
+    `{"a":[${list(() => "1000")}]}`,
+    `{${list((at) => `"${at}":0`)}}`,
+    `{"a":[${list(() => "[[{}]]")}]}`,
+  ]) {
+    const steps = Math.floor(document.length / 65_536);
+    t.ok([...readJson(text(document), () => true)].length >= steps);
+    t.ok([...mergeJson(parsed(document), parsed('{"b":1}'), () => true)].length >= steps);
+    t.ok([...mergeJson(undefined, parsed(document), () => true)].length >= steps);
+  }
 });
