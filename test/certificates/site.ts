@@ -1,5 +1,7 @@
 import { generateKeyPairSync, type KeyObject, type X509Certificate } from "node:crypto";
-import { type Statement, signCertificate } from "../../src/certificates/x509.ts";
+import { AsnConvert } from "@peculiar/asn1-schema";
+import * as asn from "@peculiar/asn1-x509";
+import { bodyOf, type Statement, signCertificate } from "../../src/certificates/x509.ts";
 
 export const DAY_MS = 86_400_000;
 
@@ -23,4 +25,24 @@ export function issue(kind: Statement["use"]["kind"], CN: string, issuer?: Issue
   const certificate = signCertificate(statement, issuer?.key ?? key, issuer?.certificate);
   const chain = `${certificate}${issuer?.chain ?? ""}`;
   return { certificate, key, chain, pem: `${key.export({ type: "pkcs8", format: "pem" })}${chain}` };
+}
+
+/** An unsigned list as DER, from the issuer of this certificate. It revokes that one, and `others` more. */
+export function revocationList({ certificate }: Issued, others = 0): Buffer {
+  const { serialNumber, issuer, signature } = bodyOf(certificate);
+  const now = new asn.Time(new Date());
+  const serials = [
+    ...Array.from({ length: others }, (_, index) => Uint32Array.of(index * 256 + 1).buffer),
+    serialNumber,
+  ];
+  const revokedCertificates = serials.map(
+    (userCertificate) => new asn.RevokedCertificate({ userCertificate, revocationDate: now }),
+  );
+  const tbsCertList = new asn.TBSCertList({ signature, issuer, thisUpdate: now, revokedCertificates });
+  const list = new asn.CertificateList({
+    tbsCertList,
+    signatureAlgorithm: signature,
+    signature: new ArrayBuffer(8),
+  });
+  return Buffer.from(AsnConvert.serialize(list));
 }

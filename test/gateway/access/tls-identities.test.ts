@@ -3,11 +3,12 @@ import type { IncomingMessage } from "node:http";
 import { Agent, get } from "node:https";
 import { text } from "node:stream/consumers";
 import t, { type Test } from "tap";
+import { Revocations } from "../../../src/certificates/revocations.ts";
 import type { Principal } from "../../../src/gateway/access/access.ts";
 import { Authenticator } from "../../../src/gateway/access/authenticator.ts";
 import { Gateway } from "../../../src/gateway/gateway.ts";
 import { SystemTimers } from "../../../src/io/system-timers.ts";
-import { DAY_MS, type Issued, issue } from "../../certificates/site.ts";
+import { DAY_MS, type Issued, issue, revocationList } from "../../certificates/site.ts";
 import { threeNodes } from "../../client/world.ts";
 
 const root = issue("authority", "root");
@@ -122,3 +123,25 @@ t.test(
     t.match(await goes(), /^401 /);
   },
 );
+
+t.test("a revoked certificate loses its open connections, and opens no new one", async (t) => {
+  const { caller, gateway } = await serve(t, root.chain);
+  const [lost, kept] = [issue("client", "app", ours), issue("client", "app", ours)];
+  const callers = [caller(lost), caller(issue("client", "app", sibling)), caller(kept)] as const;
+  for (const ask of callers) t.match(await ask(), ADMITTED);
+  const revoked = new Revocations([revocationList(lost, 100), revocationList(sibling)]);
+  gateway.renewTls({ cert: pem, key: pem, ca: root.chain, revoked });
+  for (const ask of [callers[0], callers[0], callers[1]]) t.match(await ask(), /^401 .*tls.crl revokes it/);
+  t.match(await callers[2](), ADMITTED);
+});
+
+t.test("neither a certificate nor half a list passes for a revocation list", async (t) => {
+  for (const der of [ours.certificate.raw, revocationList(ours).subarray(0, 90), Buffer.of()])
+    t.throws(() => new Revocations([der]), RangeError);
+});
+
+t.test("with allowed hosts, a common name is not enough", async (t) => {
+  const { caller, gateway } = await serve(t, ours.chain);
+  gateway.renewTls({ cert: pem, key: pem, ca: ours.chain, allowedHosts: ["app", "127.0.0.1"] });
+  t.match(await caller(issue("client", "app", ours))(), /^401 .*none of tls.allowed_hosts/);
+});
