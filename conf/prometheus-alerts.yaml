@@ -76,7 +76,7 @@ groups:
           summary: "{{ $labels.instance }} was started {{ $value }} times in half an hour"
       - alert: KvdCertificateExpires
         expr: >-
-          kvd_certificate_expiry_seconds{job="kvd",of="node"} - time() < 30 * 86400
+          kvd_certificate_expiry_seconds{job="kvd",of=~"node|client"} - time() < 30 * 86400
           or kvd_certificate_expiry_seconds{job="kvd",of="authority"} - time() < 90 * 86400
         labels: { severity: warning }
         annotations:

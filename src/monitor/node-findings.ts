@@ -1,4 +1,5 @@
 import { countOf, quantileMs } from "../base/time-buckets.ts";
+import { firstClientExpiry } from "../kv/access/certified.ts";
 import type { NodeMeasures } from "../wire/status-messages.ts";
 import type { Answered, Finding } from "./findings.ts";
 import { formatBytes } from "./status-table.ts";
@@ -23,12 +24,13 @@ const SNAPSHOT_PERIODS_MAX = 20;
 /** A log longer than this many tails is being retained for a lagging member. */
 const LOG_TAILS_MAX = 3;
 const DAY_MS = 24 * 3_600_000;
+const EXPIRES_SOON_MS = 30 * DAY_MS;
 /** The warning about an authority comes earlier, because every client needs its new certificate. */
 const EXPIRIES = [
   {
     figure: "certificate_expiry_ms",
     what: "its certificate",
-    soonMs: 30 * DAY_MS,
+    soonMs: EXPIRES_SOON_MS,
     remedy: "kvadm cert renew; or replace the files that its settings name",
   },
   {
@@ -51,6 +53,7 @@ export function nodeFindings(member: Answered): readonly Finding[] {
     ...filling(member, measures),
     ...oldSnapshot(member, measures),
     ...longLog(member, measures),
+    ...clientExpiry(member, measures),
     ...frozenDoor(member, measures),
     ...endedDoor(member, measures),
     ...expiries(member, measures),
@@ -191,11 +194,30 @@ function expiries({ name }: Answered, { figures, wallMs }: NodeMeasures): readon
   return EXPIRIES.flatMap(({ figure, what, soonMs, remedy }): readonly Finding[] => {
     const leftMs = (figures.get(figure) ?? Number.POSITIVE_INFINITY) - wallMs;
     if (leftMs > soonMs) return [];
-    const when = leftMs < 0 ? `expired ${roughly(-leftMs)} ago` : `expires in ${roughly(leftMs)}`;
+    const when = expiryText(leftMs);
     const consequence =
       "after that date, clients cannot connect over TLS; members, kvcli and the library are not affected";
     return [{ severity: "warning", subject: name, evidence: `${what} ${when}`, consequence, remedy }];
   });
+}
+
+function clientExpiry({ name }: Answered, { figures, wallMs }: NodeMeasures): readonly Finding[] {
+  const first = firstClientExpiry(figures);
+  if (first === undefined || first.expiryMs - wallMs > EXPIRES_SOON_MS) return [];
+  return [
+    {
+      severity: "warning",
+      subject: name,
+      evidence: `the certificate of its client ${JSON.stringify(first.name)} ${expiryText(first.expiryMs - wallMs)}`,
+      consequence: "after that date, the node refuses that client",
+      remedy:
+        "renew it with kvadm cert issue or your own authority, and restart the client; with etcd.external, kubeadm does not",
+    },
+  ];
+}
+
+function expiryText(leftMs: number): string {
+  return leftMs < 0 ? `expired ${roughly(-leftMs)} ago` : `expires in ${roughly(leftMs)}`;
 }
 
 function frozenDoor({ name }: Answered, { figures }: NodeMeasures): readonly Finding[] {

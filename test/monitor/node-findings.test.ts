@@ -134,6 +134,15 @@ t.test("a disk that fills slowly or not at all is not reported", async (t) => {
   t.same(found(disk(0.2, [1, 1], [1, 24])), [], "below its reserve the node says so by itself");
 });
 
+t.test("a client certificate in use is reported with its name, 30 days before it expires", async (t) => {
+  const evidence = (days: number) =>
+    found({ wallMs: 0, ...figures({ "client_expiry_ms:api": days * 86_400_000 }) }).map(
+      (one) => one.evidence,
+    );
+  t.same(evidence(31), []);
+  t.same(evidence(5), ['the certificate of its client "api" expires in 5 days']);
+});
+
 t.test("a node's certificate is reported 30 days before it expires, and its authority's 90", async (t) => {
   const dayMs = 24 * 3_600_000;
   const evidence = (nodeDays: number, authorityDays: number) =>

@@ -78,6 +78,7 @@ export class Listener {
     return [
       ["etcd_connections", this.#sockets.size],
       ["etcd_dropped_connections", this.#dropped],
+      ...(this.#identities?.figures ?? []),
     ];
   }
 

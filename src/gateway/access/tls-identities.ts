@@ -3,7 +3,11 @@ import type { Socket } from "node:net";
 import type { DetailedPeerCertificate, Server, TLSSocket } from "node:tls";
 import type { Clock } from "../../base/seams.ts";
 import { type TlsPair, Trust } from "../../certificates/trust.ts";
-import { refusalText, type Subject } from "../../kv/access/certified.ts";
+import { authorOf, CLIENT_EXPIRY_FIGURE, refusalText, type Subject } from "../../kv/access/certified.ts";
+
+/** A certificate counts as in use for this long after its last connection, unless another with its name has come. */
+const IN_USE_MS = 25 * 3_600_000;
+const CLOSED_MAX = 1_000;
 
 interface Verified {
   readonly subject: Subject;
@@ -22,6 +26,8 @@ export class TlsIdentities {
   readonly #clock: Pick<Clock, "wallMs">;
   readonly #verified = new Map<Socket, Verified>();
   readonly #refusals = new WeakMap<Socket, string>();
+  /** By name, the last connection that has closed. A nightly job is in use too. */
+  readonly #closed = new Map<string, { readonly untilMs: number; readonly closedMs: number }>();
   #trust: Trust;
 
   /** The server must have been created with the `serverOptions` of this pair's `Trust`. */
@@ -60,6 +66,20 @@ export class TlsIdentities {
     return [...this.#verified.keys()].filter((socket) => this.hasLapsed(socket));
   }
 
+  /** The figure of the client certificate in use that expires first, in ms since 1970. Its name ends in the common name. */
+  get figures(): readonly (readonly [string, number])[] {
+    const sinceMs = this.#clock.wallMs() - IN_USE_MS;
+    const [first] = [
+      ...[...this.#verified.values()].map(({ subject, untilMs }) => [authorOf(subject), untilMs] as const),
+      ...[...this.#closed].flatMap(([name, one]) =>
+        one.closedMs > sinceMs ? [[name, one.untilMs] as const] : [],
+      ),
+    ]
+      .filter(([, untilMs]) => untilMs > 0)
+      .sort((one, other) => one[1] - other[1]);
+    return first === undefined ? [] : [[`${CLIENT_EXPIRY_FIGURE}${first[0]}`, first[1]]];
+  }
+
   #identify(socket: TLSSocket): void {
     // Without a certificate the object is empty, and after the connection's end it is null.
     const shown = socket.getPeerCertificate(socket.authorized) as DetailedPeerCertificate | null;
@@ -74,7 +94,16 @@ export class TlsIdentities {
     const chain = [...links].map(({ raw }) => new X509Certificate(raw));
     const refusal = this.#trust.refusalOf(chain);
     if (refusal !== undefined) return void this.#refusals.set(socket, refusalText(subject, refusal));
-    this.#verified.set(socket, { subject, chain, untilMs: this.#trust.admitsUntilMs(chain) });
-    socket.once("close", () => this.#verified.delete(socket));
+    const verified = { subject, chain, untilMs: this.#trust.admitsUntilMs(chain) };
+    const name = authorOf(subject);
+    this.#verified.set(socket, verified);
+    this.#closed.delete(name);
+    socket.once("close", () => {
+      this.#verified.delete(socket);
+      const [oldest = name] = this.#closed
+        .set(name, { untilMs: verified.untilMs, closedMs: this.#clock.wallMs() })
+        .keys();
+      if (this.#closed.size > CLOSED_MAX) this.#closed.delete(oldest);
+    });
   }
 }

@@ -1,4 +1,5 @@
 import { toHex } from "../../base/bytes.ts";
+import { firstClientExpiry } from "../../kv/access/certified.ts";
 import { exposition, histogram, type Metric, type NodeStatus, scalar, timingOf } from "./exposition.ts";
 
 type GroupStatus = NonNullable<NodeStatus["groups"]>[number];
@@ -251,6 +252,7 @@ const EVENTS = [
 /** A node's figures in the text format of Prometheus. Durations are seconds, sizes bytes. */
 export function nodeMetrics(status: NodeStatus): Promise<string> {
   const { name: node, version, clusterId, groups = [] } = status;
+  const client = firstClientExpiry(status.measures?.figures);
   return exposition([
     scalar("kvd_info", "always 1; the labels say which node this is", [
       [{ node, version, cluster: toHex(clusterId) }, 1],
@@ -258,10 +260,11 @@ export function nodeMetrics(status: NodeStatus): Promise<string> {
     ...FIGURES.map(({ name, help, value }) => scalar(name, help, value(status))),
     scalar(
       "kvd_certificate_expiry_seconds",
-      "when the certificate of the node or of its authority expires, seconds since 1970",
+      "when the certificate of the node, of its authority or the first of its clients expires, seconds since 1970",
       [
         [{ of: "node" }, measured("certificate_expiry_ms")(status)],
         [{ of: "authority" }, measured("authority_expiry_ms")(status)],
+        [{ of: "client" }, client && client.expiryMs / 1000],
       ],
     ),
     ...GROUP_FIGURES.map(({ name, help, value }) =>

@@ -1,10 +1,22 @@
 import { shortCrc32 } from "../../base/crc32.ts";
-import type { Principal } from "./principal.ts";
+import { isKeyOnly, type Principal } from "./principal.ts";
 
 // A client certificate names a principal. One from kvadm also names that principal's key, by a tag. So a rotation ends
 // the certificate together with the token, and a new principal with the same id does not inherit it.
 
 const UNIT = /^kvd key ([0-9a-f]+)$/;
+
+/** Begins the name of a node's figure for the expiry of a client certificate. The common name follows. */
+export const CLIENT_EXPIRY_FIGURE = "client_expiry_ms:";
+
+/** The client certificate in use at a node that expires first. */
+export function firstClientExpiry(
+  figures: Iterable<readonly [string, number]> = [],
+): { readonly name: string; readonly expiryMs: number } | undefined {
+  const all = [...figures].filter(([figure]) => figure.startsWith(CLIENT_EXPIRY_FIGURE));
+  const [first] = all.sort((one, other) => one[1] - other[1]);
+  return first && { name: first[0].slice(CLIENT_EXPIRY_FIGURE.length), expiryMs: first[1] };
+}
 
 /** The subject of a client certificate that TLS has verified. An attribute that occurs twice is a list. */
 export interface Subject {
@@ -53,6 +65,6 @@ export function certifiedVerifier(
   principal: Principal | undefined,
 ): Uint8Array | undefined {
   const tag = keyTagIn(subject);
-  if (tag === undefined) return principal?.verifier;
+  if (tag === undefined) return principal && !isKeyOnly(principal) ? principal.verifier : undefined;
   return [principal?.verifier, principal?.former?.verifier].find((one) => one && keyTagOf(one) === tag);
 }

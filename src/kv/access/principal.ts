@@ -79,6 +79,16 @@ export function extended(principal: Principal, fields: Partial<Extension>): Prin
   };
 }
 
+/**
+ * The serial of the admin that a move from etcd adds. etcd had refused a certificate with that name, so only one that kvadm
+ * has issued for its key stands for it.
+ */
+export const KEY_ONLY_SERIAL = 0;
+
+export function isKeyOnly({ serial }: Principal): boolean {
+  return serial === KEY_ONLY_SERIAL;
+}
+
 /** Whether a principal may do everything. */
 export function isUnrestricted({
   role,
