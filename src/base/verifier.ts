@@ -13,6 +13,19 @@ const MARK = Uint8Array.of(0x6b, 0x76, 0x64, 0x2d, 0x6b, 0x65, 0x79, 0x32);
 
 /** The verifier of a principal that has no key. No public key has this hash. */
 export const KEYLESS_VERIFIER = concatBytes([MARK, new Uint8Array(VERIFIER_BYTES - MARK.length)]);
+const KEYLESS_START = KEYLESS_VERIFIER.subarray(0, VERIFIER_BYTES / 2);
+
+/** Another verifier without a key. It differs from those of earlier principals with the same id. */
+export function keylessVerifier(random: Uint8Array): Uint8Array {
+  return concatBytes([KEYLESS_START, random.subarray(0, VERIFIER_BYTES - KEYLESS_START.length)]);
+}
+
+export function isKeyless(verifier: Uint8Array): boolean {
+  return equalBytes(verifier.subarray(0, KEYLESS_START.length), KEYLESS_START);
+}
+
+/** A hash of bcrypt that no password matches. It takes as long to check as a real one. */
+export const UNMATCHED_HASH = `$2b$10$${".".repeat(53)}`;
 
 /** The verifier of format 2: a mark, and the start of the public key's hash. Older nodes store it like any other. */
 export function verifierOfKey(publicKey: Uint8Array, crypto: Pick<Crypto, "sha256">): Uint8Array {

@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
+import { UNMATCHED_HASH } from "../base/verifier.ts";
 
 // bcrypt takes about a tenth of a second, so it runs in a thread, which starts at the first use.
 
@@ -12,8 +13,6 @@ export type PasswordJob = { readonly password: string } & (
 const COST = 10;
 /** bcrypt ignores the rest. */
 const PASSWORD_BYTES_MAX = 72;
-/** Matches no password, and takes as long to check as a real hash. */
-const DECOY_HASH = `$2b$${COST}$${".".repeat(53)}`;
 
 let worker: Worker | undefined;
 let lastJob: Promise<unknown> = Promise.resolve();
@@ -29,7 +28,7 @@ export async function hashPassword(password: string): Promise<string> {
 }
 
 /** Without a hash the answer is false, and its time does not reveal why. */
-export async function matchesPassword(password: string, hash = DECOY_HASH): Promise<boolean> {
+export async function matchesPassword(password: string, hash = UNMATCHED_HASH): Promise<boolean> {
   return (await enqueue({ password, hash })) === true;
 }
 

@@ -15,7 +15,11 @@ interface HeldLease {
   readonly keys: Set<string>;
   /** The lease's keys when it began to expire. No key is added later, but some may have been detached. */
   ending: Heap<string> | undefined;
+  /** The last test that all of its keys have passed. */
+  passed: KeyTest | undefined;
 }
+
+export type KeyTest = (key: Uint8Array) => boolean;
 
 /** Renewals of a lease or TTL that is at most this long are too frequent for the side log. */
 export const BRIEF_TTL_MS = 60_000;
@@ -80,6 +84,7 @@ export class Expiries {
     const held = this.#leases.get(expiry.leaseId);
     assert(held !== undefined, "I25: a lease exists as long as it has keys");
     held.keys.add(text);
+    if (held.passed?.(textBytes(text)) === false) held.passed = undefined;
   }
 
   /** Sets the end of a key whose record stays as it is. */
@@ -103,7 +108,7 @@ export class Expiries {
 
   setLease(id: number, lease: Lease): void {
     const held = this.#leases.get(id);
-    this.#leases.set(id, { lease, keys: held?.keys ?? new Set(), ending: undefined });
+    this.#leases.set(id, { lease, keys: held?.keys ?? new Set(), ending: undefined, passed: held?.passed });
     if (held === undefined) this.#order.add(idText(id));
     const isRenewal = held !== undefined && lease.expiresMs > 0 && lease.owner === held.lease.owner;
     if (!isRenewal || lease.ttlMs > BRIEF_TTL_MS) this.#notable.add(id);
@@ -128,6 +133,15 @@ export class Expiries {
   /** How many keys a lease holds. */
   keysHeld(id: number): number {
     return this.#leases.get(id)?.keys.size ?? 0;
+  }
+
+  /** Whether all keys of a lease pass a pure test. To repeat the same test costs nothing, however many they are. */
+  holdsOnly(id: number, test: KeyTest): boolean {
+    const held = this.#leases.get(id);
+    if (held === undefined || held.passed === test) return true;
+    for (const text of held.keys) if (!test(textBytes(text))) return false;
+    held.passed = test;
+    return true;
   }
 
   /** The first keys that a lease holds, ascending. */

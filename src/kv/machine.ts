@@ -29,6 +29,7 @@ import { ANONYMOUS, Authors } from "./history/authors.ts";
 import type { FastChanges } from "./history/fast-puts.ts";
 import { firstChangeFrom, nextWallMs } from "./history/revision-at.ts";
 import type { Overlay } from "./memtable/overlay.ts";
+import { firstUnusedAt } from "./operations/advance-revision.ts";
 import { execute } from "./operations/execute.ts";
 import { expireDue } from "./operations/expire.ts";
 import type { CommandOutcome } from "./outcome.ts";
@@ -471,15 +472,6 @@ export class Machine {
     const sharding = this.ownedShards.encoded;
     return { slot, fast, rows, meta: sharding === undefined ? meta : { ...meta, sharding } };
   }
-}
-
-/**
- * A revision and lease id that no earlier cluster has reached by this time, unless it averaged 250,000 writes a second.
- * A fixed distance from the snapshot would not do, because a snapshot can be restored twice. The number is above
- * ADVANCED_REVISION_MAX, and keeps to the 15 digits that released programs read.
- */
-export function firstUnusedAt(wallMs: number): number {
-  return Math.min(250 * Math.floor(wallMs), 9e14);
 }
 
 function isRepeat(verdict: Verdict): boolean {

@@ -202,9 +202,10 @@ t.test("the doors of an encrypted cluster", async (t) => {
     );
   });
 
-  await t.test("a stranger gets the members, and nothing else", async (t) => {
+  await t.test("a stranger gets nothing over gRPC", async (t) => {
     const stranger = open(1);
-    t.same(await membersAt(stranger), members);
+    await t.rejects(membersAt(stranger), { message: "etcdserver: user name is empty" });
+    t.same(await membersAt(admin), members);
     t.ok(isEtcdError(await put(stranger, "a"), "userEmpty"));
     t.ok(
       isEtcdError(await put(stranger, "a", { token: formatToken(newToken("admin")) }), "invalidAuthToken"),

@@ -41,7 +41,7 @@ export class Asker {
   }
 
   /** Like `ask` and `again`, in a cluster whose members are all upgraded. Later requests must come this way too. */
-  askUpgraded(operation: Operation, sequence = ++this.sequence): CommandOutcome {
+  askUpgraded(operation: Operation, sequence = ++this.sequence, wallMs?: number): CommandOutcome {
     const { bench } = this;
     const one = command(operation, { sequence });
     const bindings = encodeBindings([
@@ -49,6 +49,7 @@ export class Asker {
     ]);
     const applied = bench.machine.apply(bench.slot++ as Slot, {
       ...batch(0, one),
+      ...(wallMs !== undefined && { wallMs }),
       bindings,
       clusterVersion: CLUSTER_LATEST,
     });

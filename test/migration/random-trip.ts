@@ -18,11 +18,16 @@ export async function randomTrip(store: MovingStore, seed: number, changes: numb
     await addUser(store.client, random);
     const middle = await change(store.client, random, changes / 2);
     const revision = await change(store.client, random, changes / 2);
-    if (random.isLucky(0.5))
+    const isCompacted = random.isLucky(0.5);
+    if (isCompacted)
       await store.client.call("KV.Compact", { revision: middle, physical: random.isLucky(0.5) });
-    const before = await contentOf(store.client, revision);
+    const oldest = await oldestRevision(store.client, revision);
+    // kvd lacks the changes of the revision at which etcd had compacted, so the next etcd must hide that one too.
+    const from = oldest + Number(move === toEtcd && !isCompacted && oldest > 1);
+    const before = await contentOf(store.client, from, revision);
     await move();
-    assert.deepEqual(await contentOf(store.client, revision), before);
+    assert.equal(await oldestRevision(store.client, revision), from);
+    assert.deepEqual(await contentOf(store.client, from, revision), before);
   }
 }
 
@@ -83,8 +88,7 @@ function refusal(error: unknown): undefined {
   if (!(error instanceof EtcdError) || error.code === "Unavailable" || error.code === "Internal") throw error;
 }
 
-async function contentOf(client: GrpcClient, last: number): Promise<object> {
-  const oldest = await oldestRevision(client, last);
+async function contentOf(client: GrpcClient, oldest: number, last: number): Promise<object> {
   const { header, kvs } = await client.call("KV.Range", ALL_KEYS);
   const past = [];
   for (let revision = oldest; revision < last; revision += Math.ceil((last - oldest) / PAST_READS))
@@ -96,7 +100,6 @@ async function contentOf(client: GrpcClient, last: number): Promise<object> {
   }
   return {
     revision: header?.revision,
-    oldest,
     kvs,
     past,
     leases,

@@ -4,6 +4,7 @@ import * as plans from "../../src/backup/restore/restore-plan.ts";
 import * as sideFeed from "../../src/backup/run/side-feed.ts";
 import * as thinning from "../../src/backup/run/thinning.ts";
 import * as machine from "../../src/kv/machine.ts";
+import * as advance from "../../src/kv/operations/advance-revision.ts";
 import * as sideLog from "../../src/kv/side-log.ts";
 import { type Mutant, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
@@ -88,7 +89,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     breaks: "revisions never fall: a restored cluster ignores the clock",
     ...BY_TRIAL,
     apply() {
-      override(machine, "firstUnusedAt", () => () => 0);
+      override(advance, "firstUnusedAt", () => () => 0);
     },
   },
   {

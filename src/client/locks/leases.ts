@@ -78,11 +78,12 @@ export class Leases {
     this.#held = [];
   }
 
-  /** One page of all leases. Forbidden for a principal with a key prefix. */
+  /** One page of all leases. Forbidden for a principal that may read only some keys. */
   async page(options: LeasesOptions): Promise<LeasesPage> {
     refuseUnfit("option", options, READ_NAMES.leases);
-    if (this.#owner() !== undefined) {
-      const message = `principal ${this.#owner()} is restricted to a key prefix, and cannot list all leases`;
+    const { rights } = this.#source;
+    if (rights && leaseOwner(rights, true) !== undefined) {
+      const message = `principal ${rights.id} is restricted to some keys, and cannot list all leases`;
       throw new KvdError(failure("forbidden", "not_applied", message));
     }
     return this.#page(options, {
@@ -102,8 +103,8 @@ export class Leases {
     const found = leases.find(({ id }) => id === leaseId);
     const { rights } = this.#source;
     if (found === undefined || rights === undefined) return { ...answered, lease: found };
-    if (this.#owner() !== undefined && found.owner !== this.#owner())
-      return { ...answered, lease: undefined };
+    const owner = leaseOwner(rights, false);
+    if (owner !== undefined && found.owner !== owner) return { ...answered, lease: undefined };
     return { ...answered, lease: { ...found, keys: found.keys.filter((key) => mayRead(rights, key)) } };
   }
 
@@ -116,11 +117,5 @@ export class Leases {
     const reply = await caller.ask(readTarget(options), request, options);
     const { leases, more } = expectBody(reply, "leases");
     return { leases, more, ...answeredAs(reply, options) };
-  }
-
-  /** The principal whose leases this client sees; undefined if it sees all. */
-  #owner(): string | undefined {
-    const { rights } = this.#source;
-    return rights && leaseOwner(rights);
   }
 }

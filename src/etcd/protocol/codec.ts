@@ -1,5 +1,6 @@
 import protobuf from "protobufjs/minimal.js";
 import { unreachable } from "../../base/assert.ts";
+import { escapedText, unescapedBytes } from "../../base/escaped-text.ts";
 import { GatheringWriter } from "../../wire/gathering-writer.ts";
 import { EtcdError, etcdError, invalid } from "./errors.ts";
 import { FIELDS, type Messages } from "./messages.generated.ts";
@@ -112,7 +113,7 @@ class Decoder {
       case "bytes":
         return reader.bytes();
       case "string":
-        return reader.string();
+        return escapedText(reader.bytes());
       case "number":
         return Number(this.#integer(field.isSigned));
       case "bigint":
@@ -175,7 +176,7 @@ function writeValue(writer: protobuf.Writer, field: MessageField, value: unknown
     case "bytes":
       return writer.bytes(value as Uint8Array);
     case "string":
-      return writer.string(value as string);
+      return writer.bytes(unescapedBytes(value as string));
     case "number":
       return writer.int64(value as number);
     case "bigint": {

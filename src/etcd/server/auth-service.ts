@@ -1,7 +1,9 @@
+import { randomBytes } from "node:crypto";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { type ErrorCode, KvdError } from "../../base/errors.ts";
+import { VERIFIER_BYTES } from "../../base/limits.ts";
+import { isKeyless, keylessVerifier, UNMATCHED_HASH } from "../../base/verifier.ts";
 import { hashPassword, passwordProblem } from "../../io/passwords.ts";
-import { newToken, verifierOf } from "../../io/principal-token.ts";
 import type { AccessChange } from "../../kv/access/access-change.ts";
 import { isUnrestricted, ROOT } from "../../kv/access/principal.ts";
 import type { ReadonlyPrincipals } from "../../kv/access/principals.ts";
@@ -9,7 +11,7 @@ import { isTrusted } from "../../kv/access/rights.ts";
 import { EtcdError, etcdError, invalid, type KnownError } from "../protocol/errors.ts";
 import type { HeaderResponse } from "../protocol/messages.generated.ts";
 import type { DoorCall, Service } from "../protocol/service.ts";
-import { exactInterval, grantOf, permissionOf, rolesOf } from "../services/auth-store.ts";
+import { exactInterval, grantOf, hasKeys, permissionOf, rolesOf } from "../services/auth-store.ts";
 import type { Callers } from "./callers.ts";
 import type { LocalNode } from "./local-node.ts";
 
@@ -46,7 +48,7 @@ function authMethods(store: Store, callers: Callers): Methods<"Auth"> {
     AuthStatus: async (_, call) => ({
       ...store.reply(call),
       enabled: callers.checks(call.rights),
-      authRevision: 1,
+      authRevision: (await store.read()).revision,
     }),
     async AuthEnable(_, call) {
       const table = await store.readAsAdmin(call);
@@ -56,7 +58,7 @@ function authMethods(store: Store, callers: Callers): Methods<"Auth"> {
       if (root === undefined) throw etcdError("rootUserMissing");
       // etcdctl answers this error by granting the role, and scripts rely on that.
       if (!isUnrestricted(root)) throw etcdError("rootRoleMissing");
-      return store.change(call, { kind: "set-auth", isEnabled: true });
+      return store.setAuth(call, true);
     },
     async AuthDisable(_, call) {
       const { isAuthEnabled } = await store.readAsAdmin(call);
@@ -65,7 +67,7 @@ function authMethods(store: Store, callers: Callers): Methods<"Auth"> {
           "FailedPrecondition",
           "kvd: an encrypted cluster always authenticates its clients; give each one a user or a certificate, or set etcd.trust_authority",
         );
-      return isAuthEnabled ? store.change(call, { kind: "set-auth", isEnabled: false }) : store.reply(call);
+      return isAuthEnabled ? store.setAuth(call, false) : store.reply(call);
     },
   };
 }
@@ -76,8 +78,8 @@ function userMethods(store: Store): Methods<"User"> {
       await store.readAsAdmin(call);
       if (id === "") throw etcdError("userEmpty");
       const passwordHash = options?.noPassword ? "" : await hashOf(password);
-      // This key is never shown. It invalidates the certificates that kvadm has issued for an earlier user of this name.
-      const verifier = verifierOf(newToken(""));
+      // A new verifier invalidates the certificates that kvadm has issued for an earlier user of this name.
+      const verifier = keylessVerifier(randomBytes(VERIFIER_BYTES));
       const rights = { role: "none", prefix: EMPTY_BYTES, grants: [] } as const;
       return store.change(call, { kind: "add-principal", id, verifier, passwordHash, ...rights }, OF_USER);
     },
@@ -96,7 +98,10 @@ function userMethods(store: Store): Methods<"User"> {
       return store.settle(call, call.auditedClient.revokePrincipal(name, call.options), OF_USER);
     },
     async UserChangePassword({ name: id, password, hashedPassword }, call) {
-      await store.readAsAdmin(call);
+      const user = (await store.readAsAdmin(call)).get(id);
+      // As in etcd, a user that was added without a password never gets one, and the call still succeeds.
+      const hasNone = user !== undefined && user.passwordHash === undefined && isKeyless(user.verifier);
+      if (hasNone) return store.change(call, { kind: "set-password", id, passwordHash: "" }, OF_USER);
       const isHashed = password === "" && hashedPassword !== "";
       const passwordHash = isHashed
         ? Buffer.from(hashedPassword, "base64").toString()
@@ -139,6 +144,7 @@ function roleMethods(store: Store, { isEncrypted }: Callers): Methods<"Role"> {
     },
     async RoleGrantPermission({ name, perm }, call) {
       if (perm === undefined) throw etcdError("permissionNotGiven");
+      if (!hasKeys(perm)) throw etcdError("invalidAuthManagement");
       const grant = grantOf(perm);
       if (grant.access === undefined) throw invalid("a permission is READ, WRITE or READWRITE");
       return store.change(call, { kind: "add-grant", name, grant }, OF_ROLE);
@@ -149,6 +155,7 @@ function roleMethods(store: Store, { isEncrypted }: Callers): Methods<"Role"> {
 }
 
 async function hashOf(password: string): Promise<string> {
+  if (password === "") return UNMATCHED_HASH;
   const problem = passwordProblem(password);
   if (problem !== undefined) throw invalid(problem);
   return hashPassword(password);
@@ -190,6 +197,13 @@ class Store {
 
   change(call: DoorCall, change: AccessChange, errors: Errors = {}): Promise<HeaderResponse> {
     return this.settle(call, call.auditedClient.changeAccess(change, call.options), errors);
+  }
+
+  /** Answers once every door goes by the change. */
+  async setAuth(call: DoorCall, isEnabled: boolean): Promise<HeaderResponse> {
+    const reply = await this.change(call, { kind: "set-auth", isEnabled });
+    await this.#callers.outlastOtherTables();
+    return reply;
   }
 
   /** Answers once this door goes by the change. */

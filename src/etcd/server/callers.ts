@@ -4,7 +4,7 @@ import type { Address, Timers } from "../../base/seams.ts";
 import { pause } from "../../client/calls/pause.ts";
 import type { Client } from "../../client/client.ts";
 import { type Admission, ANONYMOUS, type Credentials, type Principal } from "../../gateway/access/access.ts";
-import { Authenticator, bearerOf, isGood } from "../../gateway/access/authenticator.ts";
+import { AGE_MS_MAX, Authenticator, bearerOf, isGood } from "../../gateway/access/authenticator.ts";
 import { matchesPassword } from "../../io/passwords.ts";
 import { formatToken, parseToken, verifierOf } from "../../io/principal-token.ts";
 import { authorOf, keyTagIn } from "../../kv/access/certified.ts";
@@ -90,6 +90,11 @@ export class Callers {
     return this.isEncrypted || this.#node.table.isAuthEnabled;
   }
 
+  /** False from the node's start until a leader confirms its table. Till then the table may lack what the log has. */
+  get wasConfirmed(): boolean {
+    return this.#node.principals().ageMs !== undefined;
+  }
+
   get canBeUnchecked(): boolean {
     return !this.isEncrypted || this.#options.trustsAuthority === true;
   }
@@ -125,13 +130,18 @@ export class Callers {
     this.#authenticator.sweep();
   }
 
+  /** Resolves once no other door admits a call by a table from before this call. */
+  async outlastOtherTables(): Promise<void> {
+    if (this.#node.view?.members.length !== 1) await pause(this.#timers, AGE_MS_MAX);
+  }
+
   /**
    * Returns a token for a principal's password, or for the secret of its key. A node without a leader goes by the
    * principals that it last knew.
    */
   async logIn(attempt: Omit<Attempt, "hash">, rights: Rights | undefined): Promise<string> {
     const { name, password } = attempt;
-    const isCurrent = this.#node.hasLeader;
+    const isCurrent = this.#node.hasLeader || !this.wasConfirmed;
     if (isCurrent) await this.refresh();
     if (!this.checks(rights)) throw etcdError("authNotEnabled");
     const { status, loginKeys } = present(this.#node.view, "a call begins after the first view");
@@ -144,7 +154,8 @@ export class Callers {
       return isUpgraded ? loginToken(name, verifierOf(key), loginKey) : formatToken(key);
     }
     const hash = table.get(name)?.passwordHash;
-    const isRight = await this.#passwords.check({ ...attempt, hash });
+    // A file of etcd may hold the hash of the empty password.
+    const isRight = password !== "" && (await this.#passwords.check({ ...attempt, hash }));
     if (isRight && hash !== undefined) return loginToken(name, Buffer.from(hash), loginKey);
     // Clients take a refusal as final, so it must be certain.
     if (isCurrent) throw etcdError("authFailed");
@@ -154,7 +165,6 @@ export class Callers {
 
   /** The caller, if it can be told without hashing a token or waiting. */
   known(peer: Peer, token: string | undefined): DoorCaller | undefined {
-    if (!this.needsPrincipal) return this.anyone;
     const { ageMs = Number.POSITIVE_INFINITY } = this.#node.principals();
     if (ageMs > TRUSTED_MS) return undefined;
     return (

@@ -5,7 +5,7 @@ import { equalRights } from "../../kv/access/rights.ts";
 import { CallCounts } from "../metrics/call-counts.ts";
 import type { Fields } from "../protocol/codec.ts";
 import { type EtcdError, etcdError, isEtcdError, toEtcdError } from "../protocol/errors.ts";
-import type { RangeRequest, TxnRequest } from "../protocol/messages.generated.ts";
+import type { AlarmRequest, RangeRequest, TxnRequest } from "../protocol/messages.generated.ts";
 import type { DoorCall, Services } from "../protocol/service.ts";
 import { isSerializable } from "../services/serializable-txn.ts";
 import type { Callers } from "./callers.ts";
@@ -24,10 +24,14 @@ import type { LocalNode } from "./local-node.ts";
 import { type CallContext, deadlineExceeded, OpenCall } from "./open-call.ts";
 import { unimplemented } from "./unimplemented.ts";
 
-/** These need no principal. Patroni asks for the members before it authenticates, and etcd allows that. */
-const OPEN_METHODS = new Set(["Authenticate", "MemberList", "Check"]);
+/** These need no principal. */
+const OPEN_METHODS = new Set(["Authenticate", "Check"]);
 /** These report on a node without a leader too, so they make do with its last table of principals. */
-const STATUS_METHODS = new Set(["Status", "Alarm"]);
+const STATUS_METHODS = new Set(["Status", "Alarm", "MemberList"]);
+/** etcd answers these from the member's own state. */
+const LOCAL_METHODS = new Set(["Watch", "Snapshot", "Hash", "HashKV", "Defragment"]);
+/** Among etcd's users, only those with the role root may call these. */
+const ROOT_METHODS = new Set(["Compact", "Hash", "HashKV", "Defragment", "MoveLeader", "AuthStatus"]);
 
 type Handler = (requests: unknown, call: DoorCall) => Promise<Fields> | AsyncIterable<Fields>;
 
@@ -124,7 +128,8 @@ export class Calls {
       const handler = this.#handlerOf(exchange);
       // Only the node knows whether a plain door asks for a login.
       if (node.view === undefined) await node.look();
-      const isOpen = OPEN_METHODS.has(method.name);
+      // Patroni before 4.1.1 asks for the members before it authenticates, and uses JSON.
+      const isOpen = OPEN_METHODS.has(method.name) || (method.name === "MemberList" && exchange.isJson);
       const known = isOpen ? (callers.unchecked(peer) ?? callers.stranger) : callers.known(peer, token);
       if (known === callers.stranger) this.#addStranger(call);
       call.caller = known ?? (await callers.admit(peer, token, true));
@@ -132,7 +137,8 @@ export class Calls {
       if (call.isOver) return;
       const reader = exchange.reader(isOpen ? OPEN_MESSAGE_BYTES_MAX : MESSAGE_BYTES_MAX);
       const requests = method.streams === "both" ? call.requests(reader) : await call.request(reader);
-      if (known === undefined && !STATUS_METHODS.has(method.name)) await this.#confirmCaller(call, requests);
+      const isReport = STATUS_METHODS.has(method.name) && (callers.wasConfirmed || node.isLeaderless);
+      if (known === undefined && !isReport) await this.#confirmCaller(call, requests);
       if (method.streams === "none") call.end(await this.#answer(call, handler, requests));
       else await this.#stream(call, handler(requests, call) as AsyncIterable<Fields>);
     } catch (error) {
@@ -143,12 +149,13 @@ export class Calls {
 
   /**
    * The table that admitted the caller may be old. A node without a leader cannot do better, so it serves its own state by that
-   * table. Any other request waits for a leader's confirmation, because the principal may have been revoked.
+   * table, if that was ever confirmed. Any other request waits for a leader's confirmation, because the principal may have
+   * been revoked, or authentication enabled.
    */
   async #confirmCaller(call: OpenCall, request: unknown): Promise<void> {
     const { callers, node, clock } = this.#options;
     const { method, peer, token } = call.exchange;
-    const isExempt = (): boolean => !node.hasLeader && isLocal(method.name, request);
+    const isExempt = (): boolean => !node.hasLeader && callers.wasConfirmed && isLocal(method.name, request);
     const endMs =
       method.streams === "none" ? clock.nowMs() + call.options.timeoutMs : Number.POSITIVE_INFINITY;
     const shouldWait = (): boolean => !call.isOver && clock.nowMs() < endMs && !isExempt();
@@ -179,8 +186,13 @@ export class Calls {
 
   /** A refusal has changed nothing. It is final only if the caller has not just got new rights through another door. */
   async #answer(call: OpenCall, handler: Handler, request: unknown): Promise<Fields> {
+    const attempt = (): Promise<Fields> => {
+      if (call.rights?.role === "none" && needsRoot(call.exchange.method.name, request))
+        throw etcdError("permissionDenied");
+      return handler(request, call) as Promise<Fields>;
+    };
     try {
-      return await (handler(request, call) as Promise<Fields>);
+      return await attempt();
     } catch (error) {
       const { callers, node } = this.#options;
       const { rights, exchange } = call;
@@ -188,7 +200,7 @@ export class Calls {
       await callers.refresh();
       call.caller = await callers.admit(exchange.peer, exchange.token);
       if (call.isOver || equalRights(rights, call.rights ?? rights)) throw error;
-      return handler(request, call) as Promise<Fields>;
+      return attempt();
     }
   }
 
@@ -221,8 +233,12 @@ export class Calls {
   }
 }
 
+function needsRoot(method: string, request: unknown): boolean {
+  return ROOT_METHODS.has(method) || (method === "Alarm" && (request as AlarmRequest).action !== "GET");
+}
+
 /** Whether etcd answers the request from the member's own state. */
 function isLocal(method: string, request: unknown): boolean {
   if (method === "Txn") return isSerializable(request as TxnRequest);
-  return method === "Watch" || (method === "Range" && (request as RangeRequest).serializable);
+  return LOCAL_METHODS.has(method) || (method === "Range" && (request as RangeRequest).serializable);
 }

@@ -124,6 +124,8 @@ export class DoorServer {
     this.#roundTrips.sample(this.#node.view?.status.peers ?? []);
     // If this fails, the next tick tries again, and each call reports the reason.
     if (!this.#firstRevision.isSpent) this.#firstRevision.spend().catch(() => undefined);
+    // An idle door needs one confirmation too, or it could serve nothing once the leader is gone.
+    if (this.#node.hasLeader && !this.#callers.wasConfirmed) this.#callers.refresh().catch(() => undefined);
     // The door of a frozen node would answer pings, so its clients would never leave by themselves.
     this.#listener.setAccepting(!this.#node.isSilent);
     this.#calls.sweep();

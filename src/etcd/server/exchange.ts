@@ -21,6 +21,7 @@ export interface RequestReader {
 export interface HttpExchange {
   readonly method: Method<MessageName>;
   readonly peer: Peer;
+  readonly isJson: boolean;
   readonly token: string | undefined;
   /** Whether the caller would rather fail than wait for a leader. */
   readonly needsLeader: boolean;

@@ -55,6 +55,7 @@ class GrpcExchange implements HttpExchange {
   readonly timeoutMs: number | undefined;
   readonly input: ServerHttp2Stream;
   readonly output: ServerHttp2Stream;
+  readonly isJson = false;
   readonly sendsAllFirst = false;
   readonly emptyRequest = undefined;
   readonly #encoding: string | undefined;

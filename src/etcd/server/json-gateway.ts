@@ -127,6 +127,7 @@ class JsonExchange implements HttpExchange {
   readonly timeoutMs: number | undefined;
   readonly input: HttpRequest;
   readonly output: HttpResponse;
+  readonly isJson = true;
   readonly sendsAllFirst = true;
   readonly emptyRequest: Fields;
 

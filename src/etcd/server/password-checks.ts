@@ -2,13 +2,13 @@ import { createHmac, randomBytes } from "node:crypto";
 import type { Clock } from "../../base/seams.ts";
 import { EtcdError, etcdError } from "../protocol/errors.ts";
 
-/** An address may fail this often for one user. From then on it gets one attempt per FAILURE_MS. */
+/** An address may try this many wrong passwords for one user. From then on it gets one attempt per FAILURE_MS. */
 const FAILURES_MAX = 10;
 const FAILURE_MS = 6_000;
 /** Attempts that wait for their turn, from one address and from all. */
 const WAITING_PER_SOURCE_MAX = 256;
 const WAITING_MAX = 4_096;
-/** The size of both tables. The oldest entry makes room. */
+/** The size of each table. The oldest entry makes room. */
 const REMEMBERED_MAX = 16_384;
 
 export interface Attempt {
@@ -36,6 +36,8 @@ export class PasswordChecks {
   readonly #forgivenMs = new Map<string, number>();
   /** By hash: a digest of the password that has matched it. Clients log in often, and bcrypt is slow. */
   readonly #matched = new Map<string, string>();
+  /** Digests of the attempts that have failed. */
+  readonly #wrong = new Map<string, true>();
   readonly #digestKey = randomBytes(32);
 
   constructor(clock: Pick<Clock, "nowMs">, matches: Matches) {
@@ -62,6 +64,9 @@ export class PasswordChecks {
   async #checkNow({ source, name, password, hash, signal }: Attempt): Promise<boolean> {
     if (signal.aborted) return false;
     const who = this.#digest(`${source} ${name}`);
+    // To repeat a wrong password is no guess: a client with an old one must not lock out its neighbours.
+    const guess = this.#digest(JSON.stringify([who, hash, password]));
+    if (this.#wrong.has(guess)) return false;
     const nowMs = this.#clock.nowMs();
     const forgivenMs = Math.max(nowMs, this.#forgivenMs.get(who) ?? nowMs) + FAILURE_MS;
     const waitMs = forgivenMs - nowMs - FAILURES_MAX * FAILURE_MS;
@@ -72,12 +77,15 @@ export class PasswordChecks {
     const digest = this.#digest(password);
     const isRight = this.#matched.get(hash ?? "") === digest || (await this.#matches(password, hash));
     if (isRight && hash !== undefined) remember(this.#matched, hash, digest);
-    else remember(this.#forgivenMs, who, forgivenMs);
+    else {
+      remember(this.#forgivenMs, who, forgivenMs);
+      remember(this.#wrong, guess, true);
+    }
     return isRight;
   }
 
   #digest(text: string): string {
-    return createHmac("sha256", this.#digestKey).update(text).digest("base64");
+    return createHmac("sha256", this.#digestKey).update(text, "utf16le").digest("base64");
   }
 }
 

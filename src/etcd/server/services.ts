@@ -17,7 +17,7 @@ export function openServices(
 ): Services {
   return {
     ...configured,
-    Lease: leaseService(),
+    Lease: leaseService(door),
     Watch: watchService(door),
     Lock: lockService(door),
     Election: electionService(door),

@@ -4,18 +4,27 @@ import { KEYLESS_VERIFIER } from "../../base/verifier.ts";
 import { keyAfter } from "../../client/arguments/key-bytes.ts";
 import { passwordHashProblem, roleNameProblem, userNameProblem } from "../../kv/access/access-change.ts";
 import { FIRST_KEY, type Grant } from "../../kv/access/grants.ts";
-import { extended, isUnrestricted, ownGrants, type Principal, ROOT } from "../../kv/access/principal.ts";
+import {
+  extended,
+  isKeyOnly,
+  isUnrestricted,
+  ownGrants,
+  type Principal,
+  ROOT,
+} from "../../kv/access/principal.ts";
 import { Principals, type StoredPrincipal } from "../../kv/access/principals.ts";
 import type { KeyInterval } from "../../kv/key-record.ts";
 import { grantedBytes } from "../../kv/operations/change-access.ts";
 import type { PrincipalRow } from "../../kv/state.ts";
 import type { Permission } from "../protocol/messages.generated.ts";
-import type { KeyRange } from "./intervals.ts";
+import { isBelow, type KeyRange } from "./intervals.ts";
 
 // Translates between etcd's users, roles and permissions, and kvd's principals, named roles and grants.
 
 export interface AuthStore {
   readonly isEnabled: boolean;
+  /** Counts the changes of users and roles, from 1. */
+  readonly revision: number;
   /** The hash is empty for a user without a password. */
   readonly users: readonly {
     readonly name: string;
@@ -34,6 +43,11 @@ const NO_END = Uint8Array.of(0);
 export function exactInterval({ key, rangeEnd }: KeyRange): KeyInterval {
   if (rangeEnd.length === 0) return { start: key, end: keyAfter(key) };
   return { start: key, end: equalBytes(rangeEnd, NO_END) ? undefined : rangeEnd };
+}
+
+/** etcd refuses any other permission since 3.5, and before that it allowed nothing. */
+export function hasKeys(permission: KeyRange): boolean {
+  return permission.key.length > 0 && isBelow(permission.key, exactInterval(permission).end);
 }
 
 export function grantOf(permission: Permission): Grant {
@@ -63,8 +77,11 @@ export function rowsOfAuthStore(
     return reason === undefined;
   };
   table.setAuth(store.isEnabled);
+  table.setRevision(store.revision);
+  // A permission with an empty key allows nothing in etcd, and as a grant it would begin at the first key.
   for (const { name, permissions } of store.roles)
-    if (fits(name, roleNameProblem(name))) table.setRole(name, permissions.map(grantOf));
+    if (fits(name, roleNameProblem(name)))
+      table.setRole(name, permissions.filter(({ key }) => key.length > 0).map(grantOf));
   for (const { name, passwordHash, roles: all } of store.users) {
     if (!fits(name, userNameProblem(name) ?? passwordHashProblem(passwordHash))) continue;
     const role = all.includes(ROOT) ? "admin" : "none";
@@ -78,10 +95,14 @@ export function rowsOfAuthStore(
   return table.takeRows().sort((left, right) => compareBytes(keyOf(left), keyOf(right)));
 }
 
-/** etcd's users have rights only through roles, so a principal's own rights become the role `kvd:ID`. */
+/**
+ * etcd's users have rights only through roles, so a principal's own rights become the role `kvd:ID`. A principal that only
+ * its key can name stays behind, because etcd would take any certificate with its name for it.
+ */
 export function authStoreOf(rows: Iterable<StoredPrincipal>): AuthStore {
   const table = new Principals(rows);
-  const users = table.entries().map(([id, principal]) => {
+  const moved = table.entries().filter(([, one]) => !isKeyOnly(one) || one.passwordHash !== undefined);
+  const users = moved.map(([id, principal]) => {
     const roles = [...rolesOf(principal)];
     const own = isUnrestricted(principal) ? [] : ownGrants(principal);
     if (own.length > 0) {
@@ -99,5 +120,5 @@ export function authStoreOf(rows: Iterable<StoredPrincipal>): AuthStore {
   const roles = table
     .roleNames()
     .map((name) => ({ name, permissions: (table.role(name) ?? []).map(permissionOf) }));
-  return { isEnabled: table.isAuthEnabled, users, roles };
+  return { isEnabled: table.isAuthEnabled, revision: table.revision, users, roles };
 }

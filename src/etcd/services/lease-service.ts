@@ -1,7 +1,10 @@
 import { Readable } from "node:stream";
 import { hasCode } from "../../base/errors.ts";
-import { TTL_MS_MAX } from "../../base/limits.ts";
+import { LEASES_PAGE_MAX, TTL_MS_MAX } from "../../base/limits.ts";
+import type { Client } from "../../client/client.ts";
+import { leaseOwner } from "../../kv/access/rights.ts";
 import { etcdLeaseId, leaseIdsOf } from "../../kv/lease-id.ts";
+import type { LeaseItem } from "../../wire/reply-messages.ts";
 import { etcdError } from "../protocol/errors.ts";
 import type {
   LeaseGrantRequest,
@@ -16,7 +19,7 @@ import type {
   LeaseTimeToLiveResponse,
 } from "../protocol/messages.generated.ts";
 import type { Sparse } from "../protocol/schema.ts";
-import type { DoorCall, Service } from "../protocol/service.ts";
+import type { Door, DoorCall, Service } from "../protocol/service.ts";
 import { readable } from "./floor.ts";
 import { randomLeaseId } from "./key-value.ts";
 
@@ -24,20 +27,20 @@ import { randomLeaseId } from "./key-value.ts";
 const TTL_SECONDS_MIN = 2;
 const TTL_SECONDS_MAX = 9e9;
 /** A client renews all its leases on one stream, and each renewal is a write. This many share a round trip. */
-const RENEWALS_AT_ONCE = 64;
+const REQUESTS_AT_ONCE = 64;
 /** The memory of one lease in a list. */
 const LISTED_BYTES = 64;
 
-export function leaseService(): Service<"Lease"> {
+export function leaseService({ client }: Pick<Door, "client">): Service<"Lease"> {
   // As in etcd, the ids of one door ascend, so a list has its leases in the order of their grants.
   let lastId = randomLeaseId();
   return {
     LeaseGrant: (request, call) => grant(request, call, () => ++lastId),
     LeaseRevoke: revoke,
     LeaseKeepAlive: (requests, call) =>
-      Readable.from(requests).map((request) => renew(request, call), { concurrency: RENEWALS_AT_ONCE }),
+      Readable.from(requests).map((request) => renew(request, call), { concurrency: REQUESTS_AT_ONCE }),
     LeaseTimeToLive: timeToLive,
-    LeaseLeases: (_, call) => list(call),
+    LeaseLeases: (_, call) => list(call, client),
   };
 }
 
@@ -86,14 +89,28 @@ async function timeToLive(
   const { lease, revision } = await call.client.lease(leaseIdsOf(ID).leaseId, call.options);
   const header = call.header(revision);
   if (lease === undefined) return { header, ID, TTL: -1 };
+  if (keys) demandReadable(lease, call);
   const TTL = Math.floor(lease.timeLeftMs / 1000);
   return { header, ID, TTL, grantedTTL: secondsOf(lease.ttlMs), keys: keys ? lease.keys : [] };
 }
 
-async function list(call: DoorCall): Promise<LeaseLeasesResponse> {
+/** The store leaves out the keys that a caller may not read. etcd refuses its users instead. */
+function demandReadable({ keys, keyCount }: LeaseItem, { rights }: DoorCall): void {
+  if (rights?.role === "none" && keys.length < Math.min(keyCount, LEASES_PAGE_MAX))
+    throw etcdError("permissionDenied");
+}
+
+/** As in etcd, a user gets the list only if it may read the keys of every lease. `ofDoor` has every right. */
+async function list(call: DoorCall, ofDoor: Client): Promise<LeaseLeasesResponse> {
+  const isLimited = call.rights?.role === "none" && leaseOwner(call.rights, true) !== undefined;
+  const check = async ({ id, keyCount }: LeaseItem): Promise<void> => {
+    const { lease } = keyCount === 0 ? {} : await call.client.lease(id, call.options);
+    if (lease !== undefined) demandReadable(lease, call);
+  };
   const leases: LeaseStatus[] = [];
   for (let from = 0; ; ) {
-    const page = await call.client.leases({ ...call.options, from });
+    const page = await (isLimited ? ofDoor : call.client).leases({ ...call.options, from });
+    if (isLimited) await Readable.from(page.leases).forEach(check, { concurrency: REQUESTS_AT_ONCE });
     call.hold(page.leases.length * LISTED_BYTES);
     leases.push(
       ...page.leases.map(({ id, wideLeaseId }) => ({ ID: etcdLeaseId({ leaseId: id, wideLeaseId }) })),

@@ -22,6 +22,7 @@ export function checkPermitted({ compare, success, failure }: TxnRequest, rights
 
 /** etcd names a missing right before a revision that cannot be read. */
 export function checkAccess(rights: Rights, access: KeyAccess["access"], keys: KeyRange): void {
-  const interval = intervalOf(keys);
+  // For a range without keys, etcd asks for the right to its start.
+  const interval = intervalOf(keys) ?? intervalOf({ key: keys.key, rangeEnd: new Uint8Array(0) });
   if (interval && keyRefusal(rights, { access, ...interval })) throw etcdError("permissionDenied");
 }

@@ -9,7 +9,7 @@ import { HttpError } from "../http/http-error.ts";
 import type { Admission, Authenticate, Credentials, Login, Principal } from "./access.ts";
 
 /** A request is refused if it arrives more than this long after its principal was revoked. */
-const AGE_MS_MAX = 1_000;
+export const AGE_MS_MAX = 1_000;
 /** At this age the table is refreshed in the background, while requests still use it. */
 const AGE_MS_RENEW = 400;
 /** How often it is checked that the principals of requests under way are still admitted. */

@@ -57,8 +57,8 @@ export function userNameProblem(id: string): string | undefined {
 }
 
 export function roleNameProblem(name: string): string | undefined {
-  if (/^\P{Cc}{1,128}$/u.test(name)) return undefined;
-  return "a role's name must be 1 to 128 characters, without control characters";
+  if (/^[^\p{Cc}\p{Cs}]{1,128}$/u.test(name)) return undefined;
+  return "a role's name must be 1 to 128 characters of UTF-8, without control characters";
 }
 
 export function passwordHashProblem(hash: string): string | undefined {

@@ -4,11 +4,12 @@ import type { PrincipalRow } from "../state.ts";
 import { type Grant, sortedGrants } from "./grants.ts";
 import { extended, ownGrants, type Principal } from "./principal.ts";
 
-// Named roles and etcd's switch for authentication are rows of the principals' table, so whatever stores, copies or
+// Named roles, etcd's switch for authentication and the count of changes are rows of the principals' table, so whatever stores, copies or
 // compares principals does the same for them. Their ids start with a character that no principal's id starts with.
 const RESERVED = "#";
 const ROLE_ROW = "#role ";
 const AUTH_ROW = "#auth";
+export const REVISION_ROW = "#revision";
 const NOBODY: Principal = {
   role: "none",
   prefix: EMPTY_BYTES,
@@ -21,9 +22,9 @@ export interface StoredPrincipal {
   readonly principal: Principal;
 }
 
-export type ReadonlyPrincipals = Omit<Principals, "set" | "setRole" | "setAuth" | "takeRows">;
+export type ReadonlyPrincipals = Omit<Principals, "set" | "setRole" | "setAuth" | "setRevision" | "takeRows">;
 
-/** False for the row of a named role, and for that of the switch. */
+/** False for the rows of named roles, of the switch and of the count. */
 export function isPrincipalRow(id: string): boolean {
   return !id.startsWith(RESERVED);
 }
@@ -39,9 +40,14 @@ export class Principals {
     for (const { id, principal } of recovered) this.#rows.set(id, principal);
   }
 
-  /** The number of rows. */
+  /** The number of rows, without that of `revision`. */
   get size(): number {
-    return this.#rows.size;
+    return this.#rows.size - Number(this.#rows.has(REVISION_ROW));
+  }
+
+  /** etcd's `AuthRevision`. From 0.5.0 on, each change of users and roles raises it. */
+  get revision(): number {
+    return this.#rows.get(REVISION_ROW)?.serial ?? 1;
   }
 
   /** How often anything was changed in this process: equal numbers mean equal principals. */
@@ -91,6 +97,10 @@ export class Principals {
 
   setAuth(isEnabled: boolean): void {
     if (isEnabled !== this.isAuthEnabled) this.set(AUTH_ROW, isEnabled ? NOBODY : undefined);
+  }
+
+  setRevision(revision: number): void {
+    if (revision !== this.revision) this.set(REVISION_ROW, { ...NOBODY, serial: revision });
   }
 
   /** The principals, ascending by id. */

@@ -8,6 +8,7 @@ import { isUnrestricted, isWritingRole, type Principal, type Role } from "./prin
 const ADVICE = "ask an admin for a key that allows it (kvadm key create)";
 /** No principal has this serial. */
 const TRUSTED_SERIAL = -1;
+const READING_ALL: KeyAccess = { access: "read", start: EMPTY_BYTES, end: undefined };
 const WRITING_ALL: KeyAccess = { access: "write", start: EMPTY_BYTES, end: undefined };
 
 /** A principal's id and permissions. */
@@ -122,9 +123,13 @@ export function mayRead(rights: Rights, key: Uint8Array): boolean {
   return keyRefusal(rights, keyAccess("read", key)) === undefined;
 }
 
-/** The owner whose leases a principal sees; undefined: it sees all. A principal with a prefix sees only its own. */
-export function leaseOwner({ id, prefix }: Rights): string | undefined {
-  return prefix.length === 0 ? undefined : id;
+/**
+ * The owner whose leases a principal sees; undefined: it sees all. A principal with a prefix sees only its own. One that may
+ * read only some keys can ask for any lease by its id, as in etcd, but it lists only its own.
+ */
+export function leaseOwner(rights: Rights, isList: boolean): string | undefined {
+  const isLimited = isList && rights.role === "none" && keyRefusal(rights, READING_ALL) !== undefined;
+  return rights.prefix.length > 0 || isLimited ? rights.id : undefined;
 }
 
 /**

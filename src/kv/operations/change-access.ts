@@ -10,7 +10,7 @@ import { field } from "../arguments/fields.ts";
 import { badRequest } from "../arguments/invalid-reasons.ts";
 import type { Draft } from "../draft.ts";
 import { operation } from "./operation.ts";
-import { addPrincipal, principalNotFound } from "./principal.ts";
+import { addPrincipal, countAccessChange, principalNotFound } from "./principal.ts";
 
 type ChangeOf<Kind> = Extract<AccessChange, { kind: Kind }>;
 
@@ -33,11 +33,22 @@ export const changeAccess = operation({
   versionNeeded: () => CLUSTER_0_4,
   acts: ({ change }) => [{ what: "key", detail: accessChangeText(change) }],
   apply({ change }, draft) {
+    const isCounted = raisesAuthRevision(change, draft.principals);
     const failed = limitFailure(change, draft.principals) ?? make(change, draft);
     if (failed !== undefined) return { kind: "failure", failure: failed };
+    if (isCounted) countAccessChange(draft);
     return { kind: "result", result: { kind: "change-access", revision: draft.revision } };
   },
 });
+
+/** etcd counts neither `auth enable` nor a role that the user already has. */
+function raisesAuthRevision(change: AccessChange, principals: Principals): boolean {
+  if (change.kind === "set-auth") return !change.isEnabled;
+  const present = change.kind === "give-role" && principals.get(change.id);
+  return !(
+    present && (change.name === ROOT ? isUnrestricted(present) : present.roles?.includes(change.name))
+  );
+}
 
 function make(change: AccessChange, draft: Draft): Failure | undefined {
   const { principals } = draft;

@@ -1,4 +1,4 @@
-import { CLUSTER_0_2, CLUSTER_0_4 } from "../../base/cluster-version.ts";
+import { CLUSTER_0_2, CLUSTER_0_4, CLUSTER_0_5 } from "../../base/cluster-version.ts";
 import { failure } from "../../base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
 import { count, field, flag, leaseId, owner, ttl } from "../arguments/fields.ts";
@@ -50,9 +50,10 @@ export const leaseKeepAlive = operation({
   namesLease: () => true,
   apply({ leaseId, owner }, draft) {
     const { expiries, timeMs, revision } = draft;
-    // etcd lets every user renew every lease.
-    const isUser = owner !== undefined && draft.principals.get(owner)?.role === "none";
-    const lease = usableLease(leaseId, isUser ? undefined : owner, draft);
+    // Members before 0.5.0 let each of etcd's users renew every lease.
+    const isUnchecked =
+      draft.clusterVersion < CLUSTER_0_5 && draft.principals.get(owner ?? "")?.role === "none";
+    const lease = usableLease(leaseId, isUnchecked ? undefined : owner, draft);
     if ("code" in lease) return { kind: "failure", failure: lease };
     const { ttlMs } = lease;
     expiries.setLease(leaseId, { ...lease, expiresMs: timeMs + ttlMs });

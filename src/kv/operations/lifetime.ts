@@ -1,36 +1,42 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { CLUSTER_0_5 } from "../../base/cluster-version.ts";
 import { type Failure, failure } from "../../base/errors.ts";
 import { LEASE_KEYS_MAX } from "../../base/limits.ts";
-import { covers, prefixGrant } from "../access/grants.ts";
+import { covers, type Grant, prefixGrant } from "../access/grants.ts";
 import { keyAccess } from "../access/key-access.ts";
 import type { Lifetime } from "../arguments/operation-parts.ts";
 import type { Draft } from "../draft.ts";
+import type { KeyTest } from "../expiries.ts";
 import { keyText } from "../key-text.ts";
 import type { Expiry, Lease } from "../state.ts";
 
-const SHARED_LEASE_KEYS_MAX = 1_000;
+/** Members before 0.5.0 refuse another user's lease if it has more keys. */
+const SHARED_LEASE_KEYS_MAX_BEFORE_0_5 = 1_000;
+/** By a user's grants. A lease remembers the test that its keys have passed. */
+const WRITE_TESTS = new WeakMap<readonly Grant[], KeyTest>();
 
 /**
  * The lease, if it has not expired and `owner` may use it. Without an `owner`, any live lease will do. A principal may use
- * its own leases. One with the role `none` may also use those whose keys it may all write, which is etcd's rule.
+ * its own leases. One with the role `none` follows etcd's rule instead: it may use those whose keys it may all write.
  */
 export function usableLease(leaseId: number, owner: string | undefined, draft: Draft): Lease | Failure {
   const lease = draft.expiries.aliveLease(leaseId, draft.timeMs);
   if (lease === undefined) return leaseNotFound(leaseId);
-  if (owner === undefined || owner === lease.owner) return lease;
+  if (owner === undefined) return lease;
   const { role, grants = [] } = draft.principals.resolved(owner) ?? {};
+  const isUpgraded = draft.clusterVersion >= CLUSTER_0_5;
+  if (owner === lease.owner && !(isUpgraded && role === "none")) return lease;
   if (role !== "none") return leaseNotFound(leaseId);
-  const mayWrite = (key: Uint8Array): boolean => covers(grants, keyAccess("write", key));
   if (covers(grants, prefixGrant("write", EMPTY_BYTES))) return lease;
-  // The check reads every key, and one slot may do it many times.
-  const isSmall = draft.expiries.keysHeld(leaseId) <= SHARED_LEASE_KEYS_MAX;
-  if (isSmall && draft.expiries.keysOf(leaseId, SHARED_LEASE_KEYS_MAX).every(mayWrite)) return lease;
-  const keys = isSmall ? `keys that ${owner} may not write` : `more than ${SHARED_LEASE_KEYS_MAX} keys`;
-  return failure(
-    "forbidden",
-    "not_applied",
-    `lease ${leaseId} belongs to another principal, and holds ${keys}`,
-  );
+  const mayWrite = WRITE_TESTS.get(grants) ?? ((key) => covers(grants, keyAccess("write", key)));
+  WRITE_TESTS.set(grants, mayWrite);
+  const isChecked = isUpgraded || draft.expiries.keysHeld(leaseId) <= SHARED_LEASE_KEYS_MAX_BEFORE_0_5;
+  if (isChecked && draft.expiries.holdsOnly(leaseId, mayWrite)) return lease;
+  const keys = isChecked
+    ? `keys that ${owner} may not write`
+    : `more than ${SHARED_LEASE_KEYS_MAX_BEFORE_0_5} keys`;
+  const whose = isUpgraded ? "" : " belongs to another principal, and";
+  return failure("forbidden", "not_applied", `lease ${leaseId}${whose} holds ${keys}`);
 }
 
 /** Why `owner` cannot put a key with this lifetime, or undefined when it can. */

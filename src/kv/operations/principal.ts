@@ -1,5 +1,11 @@
 import { ownedBytes } from "../../base/bytes.ts";
-import { CLUSTER_0_2, CLUSTER_0_3, CLUSTER_0_4, type ClusterVersion } from "../../base/cluster-version.ts";
+import {
+  CLUSTER_0_2,
+  CLUSTER_0_3,
+  CLUSTER_0_4,
+  CLUSTER_0_5,
+  type ClusterVersion,
+} from "../../base/cluster-version.ts";
 import { type Failure, failure } from "../../base/errors.ts";
 import {
   KEY_BYTES_MAX,
@@ -48,6 +54,7 @@ export const principalCreate = operation({
   apply(operation, draft) {
     const failed = addPrincipal(operation, draft);
     if (failed !== undefined) return { kind: "failure", failure: failed };
+    countAccessChange(draft);
     return { kind: "result", result: { kind: "principal-create", revision: draft.revision } };
   },
 });
@@ -64,6 +71,10 @@ export function addPrincipal(
   const principal = { role, prefix: ownedBytes(prefix), verifier: ownedBytes(verifier), former: undefined };
   principals.set(id, extended({ ...principal, ...(serial !== undefined && { serial }) }, wanted));
   return undefined;
+}
+
+export function countAccessChange({ principals, clusterVersion }: Draft): void {
+  if (clusterVersion >= CLUSTER_0_5) principals.setRevision(principals.revision + 1);
 }
 
 /** Gives a principal a new secret. The old one stays valid for `graceMs` of cluster time. */
@@ -103,9 +114,11 @@ export const principalRevoke = operation({
   access: () => "admin",
   versionNeeded: ({ id }) => versionForId(id),
   acts: ({ id }) => [{ what: "key", detail: `revoked ${id}` }],
-  apply({ id }, { principals, revision }) {
+  apply({ id }, draft) {
+    const { principals, revision } = draft;
     if (principals.get(id) === undefined) return { kind: "failure", failure: principalNotFound(id) };
     principals.set(id, undefined);
+    countAccessChange(draft);
     return { kind: "result", result: { kind: "principal-revoke", revision } };
   },
 });

@@ -57,16 +57,42 @@ export async function readEtcdStore(file: EtcdFile, scratch: ScratchFile, job: J
     job.onNote(`${orphans} keys name a lease that the file lacks; as in etcd, they never expire`);
   const auth = readAuthBuckets(bolt);
   const principals = rowsOfAuthStore(auth, (name, reason) => census.addMisfit(Buffer.from(name), reason));
-  noteReplacedUser(auth, job);
+  noteAccess(auth, job);
+  noteCorruption(bolt, job);
   return { file, hash, hasHash: bolt.hasHash, raftIndex, floor, keys, leases, auth, principals, census };
 }
 
-function noteReplacedUser(auth: AuthStore, job: Job): void {
-  if (auth.users.some(({ name, roles }) => name === FOUNDER && !roles.includes(ROOT)))
-    job.onNote(
-      `an encrypted cluster replaces the user "${FOUNDER}" by its own admin: the password is lost, ` +
-        "and a certificate with that name gets all rights; give the user another name in etcd first",
-    );
+/** Why the first admin of an encrypted cluster cannot have this id. */
+export function founderConflict({ users }: AuthStore, id: string): string | undefined {
+  if (!users.some(({ name, roles }) => name === id && !roles.includes(ROOT))) return undefined;
+  return (
+    `an encrypted cluster names its own admin "${id}", and etcd's user of that name would get all rights; ` +
+    "in etcd, give that user another name, or the role root"
+  );
+}
+
+function noteAccess(auth: AuthStore, job: Job): void {
+  const conflict = founderConflict(auth, FOUNDER);
+  if (conflict !== undefined) job.onNote(conflict);
+  for (const { name, permissions } of auth.roles)
+    if (permissions.some(({ key }) => key.length === 0))
+      job.onNote(
+        `the role ${JSON.stringify(name)} has a permission with an empty key, which allows nothing and stays behind`,
+      );
+}
+
+/** Every member's file has the alarms of the whole cluster. */
+function noteCorruption(bolt: BoltReader, job: Job): void {
+  for (const { key, offset } of bolt.bucket("alarm") ?? []) {
+    const { alarm, memberID } = decodeRow("AlarmMember", { value: key, offset });
+    const member =
+      memberID === 0n ? "a member that it could not identify" : `the member ${memberID.toString(16)}`;
+    if (alarm === "CORRUPT")
+      job.onNote(
+        `etcd has raised the alarm CORRUPT against ${member}, whose keys differ from the others'; ` +
+          "do not use that member's file (etcdctl member list and endpoint hashkv --cluster tell which it is)",
+      );
+  }
 }
 
 function readMeta(rows: Iterable<FoundRow>): Pick<EtcdStore, "floor" | "raftIndex"> {

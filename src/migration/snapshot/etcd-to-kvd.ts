@@ -1,20 +1,32 @@
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { CLUSTER_0_4 } from "../../base/cluster-version.ts";
+import { EXIT_CODES } from "../../base/exit-codes.ts";
 import { GROUP_ZERO, slot } from "../../base/ids.ts";
+import { ProgramError } from "../../base/program-error.ts";
 import type { Crypto } from "../../base/seams.ts";
+import { KEYLESS_VERIFIER } from "../../base/verifier.ts";
 import type { KeyValue } from "../../etcd/protocol/messages.generated.ts";
+import { KEY_ONLY_SERIAL } from "../../kv/access/principal.ts";
+import { REVISION_ROW } from "../../kv/access/principals.ts";
 import type { ChangeRecord } from "../../kv/history/change-record.ts";
 import { cutEvents } from "../../kv/history/event-rows.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { textBytes } from "../../kv/key-text.ts";
 import { leaseIdsOf } from "../../kv/lease-id.ts";
-import { FRESH_META, type MachineMeta, type ReplacedRow, type StateRow } from "../../kv/state.ts";
+import {
+  FRESH_META,
+  type MachineMeta,
+  type PrincipalRow,
+  type ReplacedRow,
+  type StateRow,
+} from "../../kv/state.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
 import type { StoredRow } from "../../storage/format/snapshot-chunks.ts";
 import { stateOperation } from "../../storage/format/state-operation.ts";
 import type { FoundingState } from "../../storage/state/founding-state.ts";
 import { sizeProblem } from "../census.ts";
 import type { EtcdChange, EtcdKeys } from "./etcd-keys.ts";
-import type { EtcdStore } from "./etcd-store.ts";
+import { type EtcdStore, founderConflict } from "./etcd-store.ts";
 
 /** The rows of one commit. */
 const BATCH_BYTES = 4 * 2 ** 20;
@@ -22,10 +34,16 @@ const BATCH_ROWS = 10_000;
 
 /**
  * The state of a new cluster that continues an etcd at its revision. It depends only on the file, so all members get the same.
- * Throws a ProgramError if anything is beyond kvd's limits.
+ * Throws a ProgramError if anything is beyond kvd's limits. `founderId` names the first admin of an encrypted cluster.
  */
-export function stateFromEtcd(store: EtcdStore, membership: Membership, crypto: Crypto): FoundingState {
-  store.census.demandFit();
+export function stateFromEtcd(
+  read: EtcdStore,
+  membership: Membership,
+  crypto: Crypto,
+  founderId?: string,
+): FoundingState {
+  read.census.demandFit();
+  const store = founderId === undefined ? read : { ...read, principals: withFounder(read, founderId) };
   const counts = { eventRows: 0, tombstones: 0 };
   for (const { table } of historyRows(store.keys)) {
     if (table === "events") counts.eventRows++;
@@ -39,6 +57,27 @@ export function stateFromEtcd(store: EtcdStore, membership: Membership, crypto: 
   };
 }
 
+/** The first batch gives the founder its key. If etcd has no such user, no certificate from etcd's time must stand for it. */
+function withFounder({ auth, principals }: EtcdStore, id: string): readonly PrincipalRow[] {
+  const conflict = founderConflict(auth, id);
+  if (conflict !== undefined)
+    throw new ProgramError(`nothing was copied: ${conflict}`, {
+      exitCode: EXIT_CODES.refused,
+      code: "conflict",
+    });
+  if (principals.some((row) => row.id === id)) return principals;
+  const principal = {
+    role: "admin",
+    prefix: EMPTY_BYTES,
+    verifier: KEYLESS_VERIFIER,
+    former: undefined,
+    serial: KEY_ONLY_SERIAL,
+  } as const;
+  return [...principals, { table: "principals", id, principal } as const].sort((one, other) =>
+    Buffer.compare(Buffer.from(one.id), Buffer.from(other.id)),
+  );
+}
+
 function metaOf({ keys, leases, principals, census, floor }: EtcdStore): MachineMeta {
   return {
     ...FRESH_META,
@@ -48,7 +87,7 @@ function metaOf({ keys, leases, principals, census, floor }: EtcdStore): Machine
     keyCount: census.keys,
     expiryCount: census.leasedKeys,
     leaseCount: leases.size,
-    principalCount: principals.length,
+    principalCount: principals.filter(({ id }) => id !== REVISION_ROW).length,
     ...(floor > 0 && { floor }),
   };
 }

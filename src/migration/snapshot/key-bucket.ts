@@ -1,9 +1,10 @@
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { decode } from "../../etcd/protocol/codec.ts";
 import { keyValueOf } from "../../etcd/services/key-value.ts";
 import { replacesRecord } from "../../kv/history/change-record.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import type { EventRow, KeyRow, MachineMeta, ReplacedRow } from "../../kv/state.ts";
-import type { NewRow } from "../bolt/bolt-writer.ts";
+import { type NewRow, newRow } from "../bolt/bolt-writer.ts";
 import { bigEndian, encodeRow, revisionKey } from "./buckets.ts";
 import type { ScratchFile } from "./scratch-file.ts";
 import { SortedIndex } from "./sorted-index.ts";
@@ -44,8 +45,9 @@ export class KeyBucket implements AsyncIterable<NewRow> {
   ) {
     // The history lacks the changes that keys had while they were in another group.
     const unknown = sharding === undefined ? compacted : revision;
-    this.compacted = Math.max(unknown, floor);
     this.#historyFrom = Math.max(unknown + 1, floor);
+    // etcd lets a watch begin at the compacted revision, so all changes of that one must be known.
+    this.compacted = unknown === 0 ? floor : this.#historyFrom;
     this.#revision = revision;
     this.#scratch = scratch;
     this.#byKey = new SortedIndex(scratch, signal);
@@ -97,6 +99,9 @@ export class KeyBucket implements AsyncIterable<NewRow> {
         changes.set(key, { stored, place, isDelete: fact === FACT.delete });
     }
     yield* this.#rowsOf(revision, [...changes.values()]);
+    // etcd goes on from its last row, and kvd's last revision may have no change. `etcdutl` bumps it with such a row too.
+    if (this.#revision > Math.max(revision, this.compacted, 1))
+      yield newRow(revisionKey(this.#revision), EMPTY_BYTES);
   }
 
   #rowsOf(revision: number, changes: readonly (Change | undefined)[]): NewRow[] {
@@ -104,7 +109,7 @@ export class KeyBucket implements AsyncIterable<NewRow> {
       .filter((change) => change !== undefined)
       .sort((one, other) => one.place - other.place);
     // A node may lack a replaced record. etcd would then answer a read of the past wrongly.
-    if (known.length < changes.length) this.compacted = this.#revision;
+    if (known.length < changes.length) this.compacted = Math.max(this.compacted, this.#revision);
     return known.map(({ stored: [offset, length], isDelete }, place) => ({
       key: revisionKey(revision, place, isDelete),
       valueBytes: length,

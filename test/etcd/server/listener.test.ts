@@ -48,7 +48,14 @@ async function openDoor(
   t: Test,
   { hasKeys = false, hasLeader = true, tls = undefined as TlsPair | undefined } = {},
 ) {
-  const world = { nowMs: 0, hasLeader, sent: 0, calls: [] as DoorCall[], faults: [] as unknown[] };
+  const world = {
+    nowMs: 0,
+    hasLeader,
+    ageMs: Number.NEGATIVE_INFINITY as number | undefined,
+    sent: 0,
+    calls: [] as DoorCall[],
+    faults: [] as unknown[],
+  };
   const services: Services = {
     KV: {
       Range: async ({ limit }) => ({ kvs: [{ value: new Uint8Array(limit * 2 ** 20) }] }),
@@ -60,7 +67,7 @@ async function openDoor(
         return { header: call.header(7), prevKv: { key, value, lease } };
       },
     },
-    Cluster: { MemberList: async () => ({}) },
+    Auth: { Authenticate: async () => ({}) },
     Lease: {
       async *LeaseKeepAlive(requests) {
         for await (const { ID } of requests) yield { ID, TTL: 5 };
@@ -89,12 +96,16 @@ async function openDoor(
   });
   const status = { id: 1, clusterId: new Uint8Array(32), ballot: "2.1", role: "leader", revision: 1 };
   const node = new LocalNode(
-    async () => ({ status: { ...status, serving: world.hasLeader } }) as NodeView,
+    async () =>
+      ({ status: { ...status, serving: world.hasLeader }, principalsAgeMs: world.ageMs }) as NodeView,
     clock,
   );
   await node.look();
   const address = { host: "127.0.0.1", port: (await freePorts(1, "tcp"))[0]! };
-  const client = { limitedTo: () => ({}) } as unknown as Client;
+  const client = {
+    limitedTo: () => ({}),
+    principals: () => Promise.reject(new Error("no leader")),
+  } as unknown as Client;
   const callers = new Callers({ client, clock, timers }, node, { address, hasKeys });
   const calls = new Calls({
     services,
@@ -479,12 +490,12 @@ t.test("a crowded door soon drops the calls that stall, and keeps the others", a
 
 t.test("calls without a principal displace only each other", async (t) => {
   const { calls, etcd } = await openDoor(t, { hasKeys: true });
-  for (const path of ["/etcdserverpb.Cluster/MemberList", PUT]) {
+  for (const path of ["/etcdserverpb.Auth/Authenticate", PUT]) {
     for (let count = 0; count < 2 * STRANGER_CALLS_MAX; count++) calls.serve(idleExchange(path));
     await setImmediate();
     t.equal(calls.count, STRANGER_CALLS_MAX);
   }
-  await t.resolves(etcd.call("Cluster.MemberList", {}));
+  await t.resolves(etcd.call("Auth.Authenticate", {}));
 });
 
 /** A call whose request never comes. A real stream would cost a hundred times as much. */
@@ -618,6 +629,18 @@ t.test("the streams of a silent node end with an error after which clients resum
   calls.sweep();
   if (t.ok(world.calls[0]?.signal.aborted))
     await t.rejects(stream[Symbol.asyncIterator]().next(), { message: "etcdserver: server stopped" });
+});
+
+t.test("a plain door serves nothing by a table that no leader has confirmed since the start", async (t) => {
+  const { etcd, node, world, pending } = await openDoor(t, { hasLeader: false });
+  world.ageMs = undefined;
+  await node.look();
+  const range = etcd.call("KV.Range", { key: Buffer.from("a"), serializable: true }, { timeoutMs: 5_000 });
+  const refused = t.rejects(range, { code: /Unavailable|DeadlineExceeded/ });
+  await until("the call waits", async () => [...pending].find(({ delayMs }) => delayMs === 100));
+  world.nowMs += 60_000;
+  for (const { delayMs, action } of [...pending]) if (delayMs === 100) action();
+  await refused;
 });
 
 t.test("a node that waits for its first leader lets streams try again", async (t) => {

@@ -15,7 +15,7 @@ function setUp() {
 
 t.test("an address gets ten guesses, however many it sends at once, and locks nobody else out", async (t) => {
   const { world, attempt } = setUp();
-  const guesses = Array.from({ length: 300 }, () => attempt("wrong").catch(() => "refused"));
+  const guesses = Array.from({ length: 300 }, (_, index) => attempt(`wrong ${index}`).catch(() => "refused"));
   t.ok(await attempt("right", "b"));
   t.equal((await Promise.all(guesses)).filter((outcome) => outcome === false).length, 10);
   t.equal(world.checked.indexOf("right"), 1, "the other address has waited for one check");
@@ -29,4 +29,11 @@ t.test("many logins with the right password cost one check", async (t) => {
   t.ok((await Promise.all(Array.from({ length: 100 }, () => attempt("right")))).every(Boolean));
   t.equal(await attempt("wrong"), false);
   t.same(world.checked, ["right", "wrong"]);
+});
+
+t.test("a client that repeats old passwords does not lock out the right one at its address", async (t) => {
+  const { world, attempt } = setUp();
+  for (let round = 0; round < 50; round++) t.equal(await attempt(`old ${round % 3}`), false);
+  t.ok(await attempt("right"));
+  t.equal(world.checked.length, 4);
 });

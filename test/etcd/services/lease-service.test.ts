@@ -1,5 +1,6 @@
 import { Readable } from "node:stream";
 import t from "tap";
+import { prefixGrant } from "../../../src/kv/access/grants.ts";
 import { bytes, SimulatedDoor } from "./simulated-door.ts";
 
 /** Sends the ids on one stream, and returns each answer as `ID:TTL`. */
@@ -79,4 +80,24 @@ t.test("a principal with a prefix reaches only its own leases", async (t) => {
   await t.rejects(door.ask("Lease.LeaseRevoke", { ID: 1n }), /lease not found/);
   await t.rejects(door.ask("KV.Put", { key: bytes("app/a"), lease: 1n }), /lease not found/);
   await t.rejects(door.ask("Lease.LeaseLeases", {}), /permission denied/);
+});
+
+t.test("a user gets the list, and a lease's keys, only if it may read them all", async (t) => {
+  const door = await SimulatedDoor.with(t);
+  for (const [lease, key] of [
+    [1n, "app/a"],
+    [2n, "other"],
+  ] as const) {
+    await door.ask("Lease.LeaseGrant", { ID: lease, TTL: 600 });
+    await door.ask("KV.Put", { key: bytes(key), lease });
+  }
+  const grants = [prefixGrant("read", bytes("app/"))];
+  door.rights = { id: "ada", role: "none", prefix: bytes(""), grants };
+  door.caller = door.client.limitedTo(door.rights);
+  await t.rejects(door.ask("Lease.LeaseLeases", {}), /permission denied/);
+  await t.rejects(door.wait(door.caller.leases()), /cannot list all leases/);
+  await t.rejects(door.ask("Lease.LeaseTimeToLive", { ID: 2n, keys: true }), /permission denied/);
+  t.equal((await door.ask("Lease.LeaseTimeToLive", { ID: 2n })).grantedTTL, 600);
+  await door.wait(door.client.revokeLease(2));
+  t.same((await door.ask("Lease.LeaseLeases", {})).leases, [{ ID: 1n }]);
 });

@@ -49,8 +49,9 @@ export class SimulatedDoor {
   readonly client: Client = this.store.world.client();
   /** The client of the calls. A test may put a view with fewer rights here. */
   caller = this.client;
+  rights: DoorCall["rights"];
   heldBytes = 0;
-  readonly leases = leaseService();
+  readonly leases = leaseService(this);
   readonly #methods: Record<string, unknown> = {
     ...kvService(128),
     ...this.leases,
@@ -69,6 +70,7 @@ export class SimulatedDoor {
   call(): DoorCall {
     return {
       ...callOf(this.caller),
+      rights: this.rights,
       hold: (count) => {
         this.heldBytes += count;
       },

@@ -1,5 +1,6 @@
 import t from "tap";
 import { operationRefusal } from "../../../src/kv/access/rights.ts";
+import { firstUnusedAt } from "../../../src/kv/operations/advance-revision.ts";
 import { Asker, code } from "../test-bench.ts";
 import { put, text } from "../test-state.ts";
 
@@ -16,6 +17,17 @@ t.test("the revision only rises, and the next change follows it", async (t) => {
   t.match(asker.ask(put("a", "1")), { result: { revision: 2 ** 48 + 1 } });
   t.match(asker.ask(advance(5)), { result: { revision: 2 ** 48 + 1 } });
 });
+
+t.test(
+  "a revision of a restored cluster can be reached, but none that a later restore would reuse",
+  async (t) => {
+    const asker = new Asker();
+    const to = firstUnusedAt(Date.UTC(2027, 0));
+    const at = (wallMs: number) => code(asker.askUpgraded(advance(to), undefined, wallMs));
+    t.equal(at(Date.UTC(2026, 0)), "bad_request not_applied");
+    t.equal(at(Date.UTC(2028, 0)), "result");
+  },
+);
 
 t.test("whoever may write may advance to 1, and only an admin further", async (t) => {
   const writer = { id: "ada", role: "read-write", prefix: text("app/") } as const;

@@ -4,14 +4,15 @@ import type { AccessChange } from "../../../src/kv/access/access-change.ts";
 import { prefixGrant } from "../../../src/kv/access/grants.ts";
 import type { Operation } from "../../../src/kv/command.ts";
 import { decodePrincipal, encodePrincipal } from "../../../src/kv/row-bodies.ts";
-import { Bench, code } from "../test-bench.ts";
-import { command, text } from "../test-state.ts";
+import { Asker, code } from "../test-bench.ts";
+import { text } from "../test-state.ts";
 
 /** ada has the role app, which may write below `app/`. */
-function setUp() {
-  const bench = new Bench();
-  let sequence = 0;
-  const ask = (operation: Operation) => code(bench.one(0, command(operation, { sequence: ++sequence })));
+function setUp({ isUpgraded = false } = {}) {
+  const asker = new Asker();
+  const { bench } = asker;
+  const ask = (operation: Operation) =>
+    code(isUpgraded ? asker.askUpgraded(operation) : asker.ask(operation));
   const change = (change: AccessChange) => ask({ kind: "change-access", change });
   const grant = (prefix: string) =>
     change({ kind: "add-grant", name: "app", grant: prefixGrant("write", text(prefix)) });
@@ -39,6 +40,46 @@ t.test("a user may use a lease without an owner while it may write all of its ke
   t.equal(ask({ kind: "lease-keep-alive", leaseId: 7, owner: "ada" }), "result");
   grant("o");
   t.equal(ask({ kind: "lease-revoke", leaseId: 7, owner: "ada" }), "result");
+});
+
+t.test(
+  "from 0.5.0 on, a user may use exactly the leases whose keys it may write, however many",
+  async (t) => {
+    const { ask, grant } = setUp({ isUpgraded: true });
+    const put = (leaseId: number, key: string) =>
+      ask({
+        kind: "put",
+        key: text(key),
+        value: text(""),
+        previous: false,
+        lifetime: { kind: "lease", leaseId },
+      });
+    const renew = (leaseId: number) => ask({ kind: "lease-keep-alive", leaseId, owner: "ada" });
+    ask({ kind: "lease-grant", leaseId: 7, ttlMs: 10_000 });
+    ask({ kind: "lease-grant", leaseId: 8, ttlMs: 10_000, owner: "ada" });
+    for (let index = 0; index <= 1_000; index++) put(7, `app/${index}`);
+    t.same([7, 8].map(renew), ["result", "result"]);
+    for (const leaseId of [7, 8]) {
+      put(leaseId, `other/${leaseId}`);
+      t.equal(renew(leaseId), "forbidden not_applied");
+      t.equal(ask({ kind: "lease-revoke", leaseId, owner: "ada" }), "forbidden not_applied");
+    }
+    grant("other/");
+    t.same([7, 8].map(renew), ["result", "result"]);
+  },
+);
+
+t.test("from 0.5.0 on, the changes of users and roles are counted as etcd counts them", async (t) => {
+  t.equal(setUp().principals.revision, 1);
+  const { principals, change, ask } = setUp({ isUpgraded: true });
+  t.equal(principals.revision, 5);
+  change({ kind: "give-role", id: "ada", name: "app" });
+  change({ kind: "add-role", name: "app" });
+  change({ kind: "set-auth", isEnabled: true });
+  t.equal(principals.revision, 5);
+  change({ kind: "set-auth", isEnabled: false });
+  ask({ kind: "principal-revoke", id: "ada" });
+  t.same([principals.revision, principals.size], [7, 1]);
 });
 
 t.test("a role is stored like a principal, but nobody can treat it as one", async (t) => {

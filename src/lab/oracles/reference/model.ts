@@ -140,7 +140,7 @@ export class Model {
       expiryCount: ends.size,
       leaseCount: leases.size,
       lastLeaseId,
-      principalCount: principals.size,
+      principalCount: principals.size - Number(principals.has("#revision")),
       compacted,
       leaderLeaseMs,
       ...(this.#clusterVersion > CLUSTER_0_2 && { clusterVersion: this.#clusterVersion }),

@@ -1,8 +1,10 @@
 import { unreachable } from "../../../base/assert.ts";
 import { compareBytes, EMPTY_BYTES, prefixEnd } from "../../../base/bytes.ts";
+import { CLUSTER_0_5 } from "../../../base/cluster-version.ts";
 import { KEYLESS_VERIFIER } from "../../../base/verifier.ts";
 import type { AccessChange } from "../../../kv/access/access-change.ts";
 import type { Principal } from "../../../kv/access/principal.ts";
+import type { Operation } from "../../../kv/command.ts";
 import type { KeyInterval } from "../../../kv/key-record.ts";
 import { Refused } from "./reference-refusal.ts";
 import type { ReferenceStore } from "./reference-store.ts";
@@ -50,6 +52,26 @@ export function changeAccess(store: ReferenceStore, change: AccessChange): void 
     default:
       return unreachable(change);
   }
+}
+
+/** Whether this operation on principals raises etcd's `AuthRevision`, if it succeeds. */
+function isAccessCounted(store: ReferenceStore, operation: Operation): boolean {
+  if (operation.kind !== "change-access") return operation.kind !== "principal-rotate";
+  const { change } = operation;
+  if (change.kind === "set-auth") return !change.isEnabled;
+  if (change.kind !== "give-role") return true;
+  const { role, prefix, roles = [] } = found(store, change.id);
+  return !(role === "admin" && prefix.length === 0 ? [...roles, "root"] : roles).includes(change.name);
+}
+
+export function countingAccess(store: ReferenceStore, operation: Operation, apply: () => void): void {
+  const isCounted = store.clusterVersion >= CLUSTER_0_5 && isAccessCounted(store, operation);
+  apply();
+  if (isCounted)
+    store.setPrincipal("#revision", {
+      ...BLANK,
+      serial: (store.principals.get("#revision")?.serial ?? 1) + 1,
+    });
 }
 
 function makeAdmin(store: ReferenceStore, id: string): void {

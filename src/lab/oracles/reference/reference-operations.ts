@@ -16,7 +16,7 @@ import type { Batch, Operation, OperationOf, Result } from "../../../kv/command.
 import type { KeyInterval, KeyRecord } from "../../../kv/key-record.ts";
 import { keyText, textBytes } from "../../../kv/key-text.ts";
 import type { Expiry, Lease } from "../../../kv/state.ts";
-import { changeAccess } from "./reference-access.ts";
+import { changeAccess, countingAccess } from "./reference-access.ts";
 import { changedValue } from "./reference-change.ts";
 import { endLease } from "./reference-expiry.ts";
 import { conflictWith, type ReferenceOutcome, Refused } from "./reference-refusal.ts";
@@ -110,7 +110,7 @@ function resultOf(store: ReferenceStore, operation: Operation): Result {
     case "principal-create":
     case "principal-rotate":
     case "principal-revoke":
-      setPrincipal(store, operation);
+      countingAccess(store, operation, () => setPrincipal(store, operation));
       return { kind: operation.kind, revision: store.revision };
     case "change-map":
     case "repair-map":

@@ -173,7 +173,7 @@ function timeLeft(expiresMs: number, { time }: ReadSource): number {
 
 function leasesAnswer(request: LeasesRead, source: ReadSource): ReplyBody {
   const { rights } = request;
-  const ownerWanted = rights && leaseOwner(rights);
+  const ownerWanted = rights && leaseOwner(rights, request.limit > 1);
   const { expiries, timeMs } = source.machine;
   const limit = Math.min(request.limit, LEASES_PAGE_MAX);
   let keysLeft = Math.min(request.keysMax, LEASES_PAGE_MAX);

@@ -297,12 +297,12 @@ function sourcesOf(admitted: readonly Admitted[]): Pick<Batch, "sources"> {
   return admitted.some(sourceOf) ? { sources: admitted.map(sourceOf) } : {};
 }
 
-/** Makes an admin of the founder. A restored cluster may have one of that name: its key is lost, but its password stays. */
+/** Makes an admin of the founder. A restored cluster may have one of that name: its key is lost, but all else stays. */
 function foundingOperations(
   { id, verifier }: NonNullable<NodeKeys["founder"]>,
   present: Principal | undefined,
 ): readonly Operation[] {
-  if (present?.passwordHash !== undefined && isUnrestricted(present))
+  if (present !== undefined && isUnrestricted(present))
     return [{ kind: "principal-rotate", id, verifier, graceMs: 0 }];
   const create: Operation = { kind: "principal-create", id, role: "admin", prefix: EMPTY_BYTES, verifier };
   return present === undefined ? [create] : [{ kind: "principal-revoke", id }, create];

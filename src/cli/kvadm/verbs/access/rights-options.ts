@@ -73,12 +73,16 @@ function prefixesOf(run: Run, option: string): readonly Uint8Array[] {
 }
 
 /** Undefined without `--password-file`. The password itself never leaves this process. */
-export async function wantedPasswordHash({ args }: Run): Promise<string | undefined> {
-  const path = args.optionalPath("password-file");
+export async function wantedPasswordHash(run: Run): Promise<string | undefined> {
+  const path = run.args.optionalPath("password-file");
   if (path === undefined) return undefined;
   const password = readPassword(path);
   const problem = /^.+$/.test(password) ? passwordProblem(password) : "it must hold the password in one line";
   if (problem !== undefined) throw usageError(`cannot use '${path}': ${problem}`);
+  if (password !== password.trim())
+    print(run, {
+      note: `kvadm: the password in '${path}' begins or ends with a space or a tab, which is part of it\n`,
+    });
   return hashPassword(password);
 }
 

@@ -99,11 +99,11 @@ t.test("no user is dropped or replaced in silence", async (t) => {
   const file = await snapshotOf({
     meta: [],
     key: [],
-    ...authBuckets({ isEnabled: false, users, roles: [] }),
+    ...authBuckets({ isEnabled: false, revision: 1, users, roles: [] }),
   });
   t.match(await run("restore", file), {
     status: 5,
-    stderr: /replaces the user "admin".*'#1': a user's name must/s,
+    stderr: /names its own admin "admin".*'#1': a user's name must/s,
     made: "nothing",
   });
 });
