@@ -1,17 +1,21 @@
 import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { readFileSync, statSync } from "node:fs";
+import { mkdtempSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
 import { type CommandLine, isInstalled, outputOf, startChild } from "../../bench/systems/processes.ts";
 import { EtcdSource } from "../../src/migration/import/source.ts";
 import { onlyChildOf } from "../hosts/only-child.ts";
 import { CannotRunError, type Faults, inScratchDirectory, runCheck, whole } from "../long-check.ts";
 import { MovingStore } from "./moving-store.ts";
 import { randomTrip } from "./random-trip.ts";
+import { rightsTrip } from "./rights-trip.ts";
 
-const USAGE = `npm run check -- etcd-move [--trips 10] [--seed 1] [--mebibytes 2048] [--value-bytes 4096]
+const USAGE = `npm run check -- etcd-move [--trips 10] [--sites 12] [--seed 1] [--mebibytes 2048] [--value-bytes 4096]
 
 Moves a store from the etcd on the PATH to kvd and back, with random changes in between, and compares its
-keys, leases, users and history after each move. Then it moves a large store, and measures the memory of
+keys, leases, users and history after each move. It does the same with random sites, which have users, roles,
+certificates, passwords and leases: each identity must get the same yes or no for each kind of call, and a watch
+from each revision the same events. That needs openssl. Then it moves a large store, and measures the memory of
 kvadm and of the door. That needs Linux, and a disk with eight times the store's size.`;
 
 const MIB = 2 ** 20;
@@ -21,31 +25,40 @@ const SAMPLE_MS = 50;
 
 const options = {
   trips: whole(10, 0),
+  sites: whole(12, 0),
   seed: whole(1),
   mebibytes: whole(2048, 0),
   "value-bytes": whole(4096),
 };
-await runCheck({ usage: USAGE, options }, async ({ trips, seed, mebibytes, "value-bytes": valueBytes }) => {
-  if (!isInstalled("etcd") || !isInstalled("etcdctl"))
-    throw new CannotRunError("skipped: it needs etcd and etcdctl");
-  console.log((await outputOf(["etcd", "--version"])).split("\n")[0]);
-  return inScratchDirectory({ name: "etcd-move" }, async (directory) => {
-    const store = await MovingStore.up(directory);
-    for (const signal of ["SIGINT", "SIGTERM"])
-      process.on(signal, () => store.down().then(() => process.exit(1)));
-    try {
-      for (let trip = 0; trip < trips; trip++) {
-        await randomTrip(store, seed + trip, CHANGES);
-        console.log(`seed ${seed + trip}: equal after both moves`);
+await runCheck(
+  { usage: USAGE, options },
+  async ({ trips, sites, seed, mebibytes, "value-bytes": valueBytes }) => {
+    if (!isInstalled("etcd") || !isInstalled("etcdctl") || !isInstalled("openssl"))
+      throw new CannotRunError("skipped: it needs etcd, etcdctl and openssl");
+    const [version = ""] = (await outputOf(["etcd", "--version"])).split("\n");
+    console.log(version);
+    return inScratchDirectory({ name: "etcd-move" }, async (directory) => {
+      for (let site = 0; site < sites; site++) {
+        const faults = await rightsTrip(mkdtempSync(join(directory, "site-")), seed + site, version);
+        if (faults.length > 0) return faults;
       }
-      if (mebibytes === 0) return [];
-      await fill(store, (mebibytes * MIB) / valueBytes, valueBytes);
-      return await largeTrip(store);
-    } finally {
-      await store.down();
-    }
-  });
-});
+      const store = await MovingStore.up(directory);
+      for (const signal of ["SIGINT", "SIGTERM"])
+        process.on(signal, () => store.down().then(() => process.exit(1)));
+      try {
+        for (let trip = 0; trip < trips; trip++) {
+          await randomTrip(store, seed + trip, CHANGES);
+          console.log(`seed ${seed + trip}: equal after both moves`);
+        }
+        if (mebibytes === 0) return [];
+        await fill(store, (mebibytes * MIB) / valueBytes, valueBytes);
+        return await largeTrip(store);
+      } finally {
+        await store.down();
+      }
+    });
+  },
+);
 
 /** The keys are random, so their order differs from that of the revisions. */
 async function fill({ client }: MovingStore, keys: number, valueBytes: number): Promise<void> {

@@ -11,7 +11,7 @@ export type Drawn = { [Name in MethodName]: readonly [Name, RequestOf<Name>] }[M
 export const USERS = ["root", "ada", "bo b@x"] as const;
 const ROLES = ["r1", "r2", "r/3"];
 /** They touch and overlap. Each has its own start, because etcd may keep a permission twice if two share one. */
-const RANGES = [
+export const RANGES = [
   ["\0", "a"],
   ["a", "b"],
   ["aa", ""],
