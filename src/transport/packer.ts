@@ -211,6 +211,7 @@ export class Packer {
   #pack(room: Room, record: SentPacket, urgency: Urgency): void {
     const { windows, outbox } = this.#parts;
     windows.onPacked(urgency);
+    record.isBackground = urgency === "background";
     if (urgency === "prompt") outbox.pack(room, record);
     else outbox.packBackground(room, record);
   }

@@ -29,8 +29,10 @@ function propose(world: LossyWorld, leader: Host, follower: Host, durationMs: nu
   return position;
 }
 
+const chunk = numbered(CHUNK, CHUNK_BYTES);
+
 function sendChunk(from: Host): void {
-  from.endpoint.sendMessage(from.link, numbered(CHUNK, CHUNK_BYTES), undefined, "background");
+  from.endpoint.sendMessage(from.link, chunk, undefined, "background");
 }
 
 t.test("over a path that loses every fifth packet consensus goes on, beside a snapshot too", async (t) => {
@@ -65,11 +67,11 @@ t.test("a repeat of a message in flight is sent only if it has changed", async (
   t.same(b.payloads.slice(3).map(indexOf), [2], "a withdrawn message is not in flight");
 });
 
-/** Chunks from one host to the other, four at a time; how much arrives, in KiB a second. */
-function transfer(world: LossyWorld, { a, b }: { a: Host; b: Host }, seconds: number): number {
+/** Chunks from one host to the other, a window at a time; how much arrives, in KiB a second. */
+function transfer(world: LossyWorld, { a, b }: { a: Host; b: Host }, seconds: number, window = 4): number {
   a.onMessage = () => sendChunk(a);
   b.onMessage = (link) => b.endpoint.sendMessage(link, numbered(CHUNK, 60));
-  for (let count = 0; count < 4; count++) sendChunk(a);
+  for (let count = 0; count < window; count++) sendChunk(a);
   world.run(seconds * 1000);
   return (b.payloads.length * CHUNK_BYTES) / 1024 / seconds;
 }
@@ -86,6 +88,13 @@ t.test("losses by chance leave a snapshot most of its speed", async (t) => {
   pair.b.payloads.length = 0;
   const rate = transfer(world, pair, 6);
   t.ok(rate > 2500, `${rate} KiB/s`);
+});
+
+t.test("a snapshot is fast on a path with a round trip of 30 ms and 1 % loss", async (t) => {
+  const world = new LossyWorld(1);
+  world.faults = { loss: 0.01, duplicate: 0, delayMs: [15, 15] };
+  const rate = transfer(world, world.pair(), 1, 24);
+  t.ok(rate > 25_000, `${rate} KiB in the first second`);
 });
 
 t.test("a queue too short to show by round trips is found by what it lets through", async (t) => {

@@ -17,6 +17,7 @@ import {
   fragmentCount,
   MEDIUM_ACTIVE_MAX,
   MEDIUM_BYTES_MAX,
+  PLACE_BYTES,
 } from "./fragment.ts";
 import type { Outgoing, Pieces } from "./outgoing.ts";
 import { PART_ABANDON, type SentPacket } from "./retransmit.ts";
@@ -190,7 +191,7 @@ export class FragmentSender {
   /** Starts waiting messages while the lane has places and their ids fit the receiver's window. */
   #start(lane: Lane, placesMax: number): void {
     for (let next = lane.waiting.peek(); next !== undefined; next = lane.waiting.peek()) {
-      if (lane.places + placesOf(next) > placesMax) return;
+      if (lane.places + placesOf(next, this.#pieceBytes) > placesMax) return;
       if (this.#active.length >= BULK_ACTIVE_MAX + MEDIUM_ACTIVE_MAX) return;
       const oldest = this.#active[0];
       if (oldest !== undefined && this.#idNext - oldest.id >= FRAGMENTED_IDS_AHEAD_MAX) return;
@@ -202,7 +203,8 @@ export class FragmentSender {
   #begin(message: Outgoing, lane: Lane): void {
     message.id = this.#idNext++;
     message.startPieces(fragmentCount(message.payload.length, this.#pieceBytes), this.#pieceBytes);
-    lane.places += placesOf(message);
+    message.places = placesOf(message, this.#pieceBytes);
+    lane.places += message.places;
     this.#active.push(message);
   }
 
@@ -216,7 +218,7 @@ export class FragmentSender {
   /** Frees the message's places. The peer holds its pieces until it is complete or known to be abandoned. */
   #finish(message: Outgoing): void {
     message.end("done");
-    this.#laneOf(message).places -= placesOf(message);
+    this.#laneOf(message).places -= message.places;
     const at = this.#active.indexOf(message);
     assert(at >= 0, "a fragmented message ends once");
     this.#active.splice(at, 1);
@@ -233,8 +235,9 @@ function isOfBackground({ urgency, length }: Outgoing): boolean {
   return urgency === "background" && length <= BACKGROUND_PLACES_MAX * MEDIUM_BYTES_MAX;
 }
 
-function placesOf(message: Outgoing): number {
-  return isOfBackground(message) ? Math.ceil(message.length / MEDIUM_BYTES_MAX) : 1;
+/** It need not be a whole number. PLACE_BYTES is a power of two, so sums of it are exact. */
+function placesOf(message: Outgoing, pieceBytes: number): number {
+  return isOfBackground(message) ? Math.max(1, (message.length + pieceBytes) / PLACE_BYTES) : 1;
 }
 
 /** The piece to send next, lost ones first; -1 when all are in flight or arrived, or it is abandoned. */

@@ -11,8 +11,10 @@ export const BULK_ACTIVE_MAX = 2;
 export const MEDIUM_ACTIVE_MAX = 64;
 /** Up to this a fragmented message is medium, above it bulk. */
 export const MEDIUM_BYTES_MAX = 65_536;
-/** Places of medium messages that the background may take: one for each MEDIUM_BYTES_MAX of a message. */
-export const BACKGROUND_PLACES_MAX = 24;
+/** The memory that a receiver has for each medium message: its length, and room for a full last piece. */
+export const PLACE_BYTES = 2 * MEDIUM_BYTES_MAX;
+/** Places of medium messages that the background may take. A message takes as many as its memory needs. */
+export const BACKGROUND_PLACES_MAX = 36;
 /** Fragmented messages started after the oldest unfinished one; the receiver's filter is as wide. */
 export const FRAGMENTED_IDS_AHEAD_MAX = 1024;
 
@@ -27,7 +29,7 @@ export function fragmentAt(message: Uint8Array, index: number, pieceBytes: numbe
 
 /** The most that the unfinished messages of one link may hold. Each has room for a full last piece, which at most doubles it. */
 export function reassemblyBytesMax(messageBytesMax: number): number {
-  return BULK_ACTIVE_MAX * messageBytesMax + MEDIUM_ACTIVE_MAX * 2 * MEDIUM_BYTES_MAX;
+  return BULK_ACTIVE_MAX * messageBytesMax + MEDIUM_ACTIVE_MAX * PLACE_BYTES;
 }
 
 /** The smallest piece, except for a message's last. Tiny pieces would cost more memory than is counted. */

@@ -21,6 +21,7 @@ export class SentPacket {
   acknowledges = -1;
   /** The loss of a probe does not shrink the congestion window. */
   isProbe = false;
+  isBackground = false;
   /** Whether it is an MTU probe. */
   triesPath = false;
   /** `parts[i]` of `messages[i]`: a fragment's index, PART_WHOLE or PART_ABANDON. */
@@ -43,6 +44,7 @@ export class SentPacket {
     this.acknowledges = -1;
     this.isProbe = false;
     this.triesPath = false;
+    this.isBackground = false;
   }
 }
 
@@ -63,6 +65,7 @@ export class SentPackets {
   #isReordering = false;
   #bytes = 0;
   #charge = 0;
+  #backgroundCharge = 0;
   /** The numbers that were skipped last, without the upper bound. */
   #skippedFrom = -1;
   #skippedTo = -1;
@@ -73,6 +76,11 @@ export class SentPackets {
 
   get charge(): number {
     return this.#charge;
+  }
+
+  /** The part of `charge` that background packets have. */
+  get backgroundCharge(): number {
+    return this.#backgroundCharge;
   }
 
   get oldest(): SentPacket | undefined {
@@ -121,6 +129,7 @@ export class SentPackets {
     this.#records.push(packet);
     this.#bytes += packet.bytes;
     this.#charge += packet.charge;
+    if (packet.isBackground) this.#backgroundCharge += packet.charge;
   }
 
   /**
@@ -191,6 +200,7 @@ export class SentPackets {
     this.#records.set(at, successor);
     this.#bytes -= packet.bytes;
     this.#charge -= packet.charge;
+    if (packet.isBackground) this.#backgroundCharge -= packet.charge;
     return packet;
   }
 

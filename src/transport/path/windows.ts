@@ -8,8 +8,10 @@ import { Pace } from "./pace.ts";
 import { BUSY_LINKS, chargeOf } from "./path.ts";
 import type { PathTally } from "./path-tally.ts";
 
-/** Background packets fill only this share of the windows, so that prompt ones find room. */
+/** Background packets fill only this share of the congestion window, so that prompt ones find room. */
 const BACKGROUND_SHARE = 1 / 2;
+/** Paced packets reach the peer evenly. This many receive windows in a tick fill a quarter of its buffer. */
+const BACKGROUND_WINDOWS_PER_TICK = BUSY_LINKS / 2;
 /** Under constant prompt traffic, the background still gets one packet in this many. */
 const BACKGROUND_EVERY = 8;
 /** Loss above this share counts as congestion, even without queueing delay. */
@@ -56,7 +58,10 @@ export class Windows {
 
   /** Whether there is room for a packet. */
   get isOpen(): boolean {
-    return this.#hasRoom(1);
+    const { charge, backgroundCharge } = this.#sent;
+    // On a long path most packets are on the wire, not in the peer's buffer, which is read at least every tick.
+    const windows = Math.max(1, Math.min(BUSY_LINKS, this.#rtt.smallestMs / TICK_MS));
+    return this.#hasRoom(1, charge - backgroundCharge, windows);
   }
 
   /** Whether the background waits for time to pass, not for an acknowledgement. */
@@ -67,7 +72,11 @@ export class Windows {
   /** Whether a packet from the background may leave now, beside or without prompt work. */
   isBackgroundsTurn(hasPrompt: boolean): boolean {
     if (hasPrompt) return this.#promptRun >= BACKGROUND_EVERY - 1;
-    return this.#pace.isOpen && this.#hasRoom(BACKGROUND_SHARE);
+    const windows = Math.max(
+      BACKGROUND_SHARE,
+      (BACKGROUND_WINDOWS_PER_TICK * this.#rtt.smallestMs) / TICK_MS,
+    );
+    return this.#pace.isOpen && this.#hasRoom(BACKGROUND_SHARE, this.#sent.charge, windows);
   }
 
   /** Call when the datagram size has grown. */
@@ -117,12 +126,10 @@ export class Windows {
     return this.#rtt.isQueueing || this.#tally.loss > LOSS_BY_CHANCE_MAX;
   }
 
-  /** Whether another packet fits this share of both windows. */
-  #hasRoom(share: number): boolean {
+  /** Whether another packet fits this share of the congestion window, and beside `charge` so many receive windows. */
+  #hasRoom(share: number, charge: number, windows: number): boolean {
     if (this.#sent.oldest === undefined) return true;
     if (this.#sent.bytes >= this.#congestion.windowBytes * share) return false;
-    // On a long path most packets are on the wire, not in the peer's buffer, which is read at least every tick.
-    const stretch = Math.max(1, Math.min(BUSY_LINKS, this.#rtt.smallestMs / TICK_MS));
-    return this.#sent.charge + chargeOf(this.#datagramBytes) <= this.#peerBytes * stretch * share;
+    return charge + chargeOf(this.#datagramBytes) <= this.#peerBytes * windows;
   }
 }

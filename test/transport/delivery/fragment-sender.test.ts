@@ -123,12 +123,12 @@ t.test("a message withdrawn before its first fragment is dropped silently", asyn
 t.test("background messages leave room for others, and get their share", async (t) => {
   const bench = new Bench();
   const chunk = 4 * MEDIUM_BYTES_MAX + 100;
-  for (let count = 0; count < 9; count++) bench.submit(chunk, 0, "background");
+  for (let count = 0; count < 30; count++) bench.submit(chunk, 0, "background");
   for (let count = 0; count < 100; count++) bench.submit(2000);
   bench.submit(MEDIUM_BYTES_MAX + 1);
-  const drain = (urgency: Urgency) => new Set(Array.from({ length: 3000 }, () => bench.next(urgency)?.order));
+  const drain = (urgency: Urgency) => new Set(Array.from({ length: 6000 }, () => bench.next(urgency)?.order));
   const prompt = drain("prompt");
   const background = drain("background");
   t.equal(prompt.size - 1, MEDIUM_ACTIVE_MAX - BACKGROUND_PLACES_MAX + 1, "medium ones and the bulk one");
-  t.equal(background.size - 1, Math.floor(BACKGROUND_PLACES_MAX / 5));
+  t.equal(background.size - 1, BACKGROUND_PLACES_MAX / 2 - 1, "a chunk takes a little more than two places");
 });
