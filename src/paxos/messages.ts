@@ -128,6 +128,8 @@ export interface PreVoteReplyMessage {
 export interface FetchMessage {
   readonly kind: "fetch";
   readonly from: Slot;
+  /** Asks for the slots [start, end) instead, while those before are on their way. A member before 0.5.0 ignores it. */
+  readonly range?: { readonly start: Slot; readonly end: Slot };
 }
 
 /** Chosen values of the slots [from, from + values.length). Empty when the sender has none of them. */
@@ -135,6 +137,8 @@ export interface ChosenMessage {
   readonly kind: "chosen";
   readonly from: Slot;
   readonly values: readonly Value[];
+  /** The end of the range that was asked for, if any. The values may end before it. */
+  readonly end?: Slot;
   /** The sender's own watermarks. When `firstKept` is above `from`, only a snapshot helps. */
   readonly learned: Slot;
   readonly firstKept: Slot;

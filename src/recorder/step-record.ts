@@ -12,7 +12,7 @@ const BYTES_RECORDED_MAX = 192;
 const LIST_MAX = 32;
 
 type BallotFieldOf<T> = T extends unknown
-  ? { [Field in keyof T]: T[Field] extends Ballot ? Field : never }[keyof T]
+  ? { [Field in keyof T]-?: T[Field] extends Ballot ? Field : never }[keyof T]
   : never;
 type BallotField = BallotFieldOf<Input | Write | LogEntry | Message | SlotReport | Notice | ReplicaView>;
 

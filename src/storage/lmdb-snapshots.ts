@@ -3,7 +3,13 @@ import { equalBytes } from "../base/bytes.ts";
 import { detached, type GroupDeps } from "./deps.ts";
 import { manifestOf } from "./format/snapshot-manifest.ts";
 import { failStop } from "./lmdb/failed-commits.ts";
-import type { SnapshotManifest, SnapshotReceiver, SnapshotRoom, SnapshotStorage } from "./snapshot.ts";
+import type {
+  SnapshotDraft,
+  SnapshotManifest,
+  SnapshotReceiver,
+  SnapshotRoom,
+  SnapshotStorage,
+} from "./snapshot.ts";
 import { ReceivedSnapshot } from "./snapshots/received-snapshot.ts";
 import { type FoundSnapshots, SnapshotDirectory } from "./snapshots/snapshot-directory.ts";
 import { SnapshotWriter } from "./snapshots/snapshot-writer.ts";
@@ -68,6 +74,13 @@ export class LmdbSnapshots implements SnapshotStorage {
     return this.#writing !== undefined;
   }
 
+  get draft(): SnapshotDraft | undefined {
+    if (this.#writing === undefined) return undefined;
+    const { writer, directory } = this.#writing;
+    const { writtenChunks: chunks, watermarkMin } = writer;
+    return { chunks, watermarkMin, readChunk: (index) => directory.chunk(index) };
+  }
+
   write(done: (manifest: SnapshotManifest) => void, room?: SnapshotRoom): void {
     assert(this.#writing === undefined, "one snapshot at a time");
     const { crypto, timers, log, disk } = this.#deps;
@@ -123,11 +136,11 @@ export class LmdbSnapshots implements SnapshotStorage {
     return this.#received?.isOver === false ? this.#received : undefined;
   }
 
-  receive(manifest: SnapshotManifest, room?: SnapshotRoom): SnapshotReceiver {
+  receive(manifest: SnapshotManifest | undefined, room?: SnapshotRoom): SnapshotReceiver {
     this.#givenRoom = room;
     const known = this.#received;
     if (known !== undefined && !known.isOver) {
-      if (equalBytes(known.manifest.hash, manifest.hash)) return known;
+      if (known.manifest && manifest && equalBytes(known.manifest.hash, manifest.hash)) return known;
       known.abandon();
     }
     this.#received = this.#receiver(manifest, this.#create());
@@ -144,7 +157,8 @@ export class LmdbSnapshots implements SnapshotStorage {
   onInstalled(): void {
     this.#dropWriting();
     const received = present(this.#received, "I19: a snapshot is received before it is installed");
-    const { directory, manifest } = received;
+    const { directory } = received;
+    const manifest = present(received.manifest, "I19: an installed snapshot has a manifest");
     received.onInstalled();
     directory.room = { fits: () => true, onDropped: () => this.#remove(directory) };
     directory.commitWhole(manifest, () => this.#become({ directory, manifest }));
@@ -192,7 +206,7 @@ export class LmdbSnapshots implements SnapshotStorage {
     void detached(this.#deps, removal);
   }
 
-  #receiver(manifest: SnapshotManifest, directory: SnapshotDirectory): ReceivedSnapshot {
+  #receiver(manifest: SnapshotManifest | undefined, directory: SnapshotDirectory): ReceivedSnapshot {
     directory.room = this.#receivedRoom;
     return new ReceivedSnapshot(manifest, directory, {
       ...this.#deps,

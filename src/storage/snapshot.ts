@@ -49,11 +49,22 @@ export interface SnapshotRoom {
   onDropped(): void;
 }
 
+/** A snapshot that is being written. Its first chunks are final, so they can be sent before it has a manifest. */
+export interface SnapshotDraft {
+  /** The chunks that are on disk. */
+  readonly chunks: number;
+  /** The snapshot will reach at least this far. */
+  readonly watermarkMin: Slot;
+  /** As it is to be sent. Undefined when it is damaged. */
+  readChunk(index: number): Uint8Array | undefined;
+}
+
 /** One group's snapshots on this node's disk. Work on them does not hold up the flushes of the state. */
 export interface SnapshotStorage {
   /** The last complete snapshot. Its chunks can be read until another one replaces it. */
   readonly latest: SnapshotManifest | undefined;
   readonly isWriting: boolean;
+  readonly draft: SnapshotDraft | undefined;
   /** How much of the snapshot that is being written is on disk, if the storage can tell. */
   readonly writtenBytes?: number;
   /**
@@ -70,24 +81,32 @@ export interface SnapshotStorage {
   manifestOf(encoded: Uint8Array): SnapshotManifest | undefined;
   /** The snapshot that is being received, or that was when the previous process ended. */
   readonly receiving: SnapshotReceiver | undefined;
-  /** Begins to receive a snapshot, or continues when it is the one being received. Drops any other. */
-  receive(manifest: SnapshotManifest, room?: SnapshotRoom): SnapshotReceiver;
+  /**
+   * Begins to receive a snapshot, or continues when it is the one being received. Drops any other. A draft has no manifest
+   * yet, and is always a new one.
+   */
+  receive(manifest: SnapshotManifest | undefined, room?: SnapshotRoom): SnapshotReceiver;
 }
 
-/** Collects the chunks of a peer's snapshot, and builds a state from them. The chunks survive a restart. */
+/**
+ * Collects the chunks of a peer's snapshot, and builds a state from them as they arrive. Once the manifest is known, the
+ * chunks survive a restart.
+ */
 export interface SnapshotReceiver {
-  readonly manifest: SnapshotManifest;
-  /** The first chunk at or above `from` that was not added yet; `manifest.chunks` when all were added. */
+  /** Undefined while the peer is still writing the snapshot. */
+  readonly manifest: SnapshotManifest | undefined;
+  /** Call once, when the peer has finished its draft. */
+  describe(manifest: SnapshotManifest): void;
+  /** The first chunk at or above `from` that was not added yet. */
   nextMissing(from: number): number;
   /**
    * Takes a chunk as it was received. False when it is damaged or not missing; it is ignored then. `done`
-   * runs in a turn of its own once the chunk is on disk. A few may be under way.
+   * runs in a turn of its own once the chunk is on disk. Several may be under way.
    */
   add(index: number, chunk: Uint8Array, done: () => void): boolean;
   /**
-   * Call once, when all chunks are on disk. Builds a state beside the present one, on disk and verified, for
-   * an `install` to name. `damaged` means that it does not match the manifest, and that everything was
-   * dropped.
+   * Builds a state beside the present one, for an `install` to name. The last `done` that was given runs when the state is
+   * whole, on disk and verified. `damaged` means that it does not match the manifest, and that everything was dropped.
    */
   build(done: (built: BuiltState) => void): void;
   /** Drops the snapshot, and the state that was built from it. */

@@ -64,6 +64,40 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     await source.dispose();
   });
 
+  t.test("a state is built from a draft while it is written, and while changes come and go", async (t) => {
+    const source = await make(t);
+    const storage = await source.open();
+    await learn(storage, 400);
+    const changes = new Changes(storage.state(GROUP_ZERO), 2);
+    for (let count = 0; count < 40; count++) await changes.flushOne();
+    const target = await make(t);
+    const copy = await target.open();
+    const snapshots = storage.snapshots(GROUP_ZERO);
+    const receiver = copy.snapshots(GROUP_ZERO).receive(undefined);
+    const building = new Promise<BuiltState>((resolve) => receiver.build(resolve));
+    const contents = new Map([[changes.watermark, contentOf(storage.state(GROUP_ZERO))]]);
+    const writing = snapshotOf(storage);
+    let promised = 0;
+    for (let { draft } = snapshots; draft !== undefined; { draft } = snapshots) {
+      promised = draft.watermarkMin;
+      for (let index = receiver.nextMissing(0); index < draft.chunks; index++)
+        t.ok(receiver.add(index, draft.readChunk(index) ?? new Uint8Array(0), () => undefined));
+      await changes.flushOne();
+      contents.set(changes.watermark, contentOf(storage.state(GROUP_ZERO)));
+    }
+    t.ok(receiver.nextMissing(0) > 0, "chunks came before the manifest");
+    const manifest = await writing;
+    t.ok(manifest.watermark >= promised);
+    receiver.describe(manifest);
+    await addAll(storage, receiver);
+    await install(copy, manifest, await building);
+    t.ok(contentOf(copy.state(GROUP_ZERO)) === contents.get(manifest.watermark));
+    await copy.close();
+    await target.dispose();
+    await storage.close();
+    await source.dispose();
+  });
+
   t.test("an install puts the state in place and leaves the promise and what lies above", async (t) => {
     const { source, storage, manifest } = await snapshotAt(t, make, 50);
     const target = await make(t);
@@ -460,7 +494,7 @@ function add(from: Storage, receiver: SnapshotReceiver, index: number): Promise<
 
 async function addAll(from: Storage, receiver: SnapshotReceiver, first = 0): Promise<void> {
   const added: Promise<void>[] = [];
-  for (let index = receiver.nextMissing(first); index < receiver.manifest.chunks; ) {
+  for (let index = receiver.nextMissing(first); index < (receiver.manifest?.chunks ?? 0); ) {
     added.push(add(from, receiver, index));
     index = receiver.nextMissing(index);
   }
@@ -471,8 +505,14 @@ async function addAll(from: Storage, receiver: SnapshotReceiver, first = 0): Pro
 export async function installFrom(from: Storage, to: Storage, manifest: SnapshotManifest): Promise<void> {
   const receiver = to.snapshots(GROUP_ZERO).receive(manifest);
   await addAll(from, receiver);
-  const built = await new Promise<BuiltState>((resolve) => receiver.build(resolve));
+  await install(to, manifest, await new Promise<BuiltState>((resolve) => receiver.build(resolve)));
+}
+
+async function install(
+  to: Storage,
+  { watermark, digest }: SnapshotManifest,
+  built: BuiltState,
+): Promise<void> {
   if (built.kind !== "built") throw new Error("it was not built");
-  const { watermark, digest } = manifest;
   await write(to, { kind: "install", watermark, digest, state: built.state });
 }

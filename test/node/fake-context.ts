@@ -14,6 +14,7 @@ export function fakeContext(parts: Fake<Context>): Context {
   const defaults: Fake<Context> = {
     group: GROUP_ZERO,
     clock: { nowMs: () => 0, wallMs: () => 0 },
+    random: { bytes: (count) => new Uint8Array(count) },
     time: { timeMs: 0 },
     log: () => undefined,
     counters: new Counters(),

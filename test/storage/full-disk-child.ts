@@ -49,7 +49,7 @@ const made = maker.snapshots(GROUP_ZERO);
 function receive(room: SnapshotRoom, done: () => void): void {
   const receiver = taker.snapshots(GROUP_ZERO).receive(present(made.latest, "a snapshot was made"), room);
   const index = receiver.nextMissing(0);
-  if (index === receiver.manifest.chunks) done();
+  if (index === receiver.manifest?.chunks) done();
   else receiver.add(index, present(made.readChunk(index), "it is whole"), () => receive(room, done));
 }
 

@@ -88,17 +88,13 @@ async function* rowsOf({ manifest, chunks }: SnapshotStream, job: Job): AsyncGen
   let progress = STREAM_START;
   for await (const chunk of chunks) {
     job.signal.throwIfAborted();
-    const joined = joinChunks(crypto, {
-      progress,
-      chunks: [chunk],
-      tables: TABLES,
-      compacted: manifest.machine.compacted,
-    });
+    const joined = joinChunks(crypto, { progress, chunks: [chunk] });
     if (joined === undefined) throw damaged(`chunk ${progress.chunks} fails its check`);
     progress = joined.progress;
     // Only compacted changes are ever removed, and those do no harm.
     for (const row of joined.rows)
-      if (row.table !== "events" || row.value !== undefined) yield decodeStoredRow(crypto, row);
+      if (TABLES.includes(row.table) && (row.table !== "events" || row.value !== undefined))
+        yield decodeStoredRow(crypto, row);
     job.onProgress(progress.chunks / manifest.chunks, `${progress.chunks} of ${manifest.chunks} chunks read`);
   }
   if (!equalBytes(progress.chain, manifest.chain)) throw damaged("its hash does not match its content");

@@ -27,7 +27,7 @@ export function isKnownFormat(version: number): boolean {
 /** The names of the tables. Each is a named database; LMDB's root database stays unused. The journal numbers them in this order. */
 export const LOG_TABLES = ["meta", "groups", "entries"] as const;
 /**
- * The tables with a state's rows, in the order in which a snapshot has them. The order is part of its format:
+ * The tables with a state's rows. A snapshot names a table by its index here, so the order is part of its format:
  * append only.
  */
 export const ROW_TABLES = [

@@ -3,7 +3,7 @@ import type { Crypto, Timers } from "../../base/seams.ts";
 import { openChunk, type SealedChunk } from "../format/snapshot-chunks.ts";
 import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "../snapshot.ts";
 import type { SnapshotDirectory } from "./snapshot-directory.ts";
-import { type NewState, StateBuild } from "./state-build.ts";
+import { type NewState, StateBuild, type StoredChunks } from "./state-build.ts";
 
 export interface ReceivedSnapshotParts {
   readonly crypto: Crypto;
@@ -16,28 +16,37 @@ export interface ReceivedSnapshotParts {
 
 type Stage =
   | { readonly kind: "receiving" }
-  | { readonly kind: "building"; readonly build: StateBuild; readonly state: NewState }
+  | {
+      readonly kind: "building";
+      readonly build: StateBuild;
+      readonly state: NewState;
+      done: (built: BuiltState) => void;
+    }
   | { readonly kind: "built"; readonly state: NewState }
   | { readonly kind: "over" };
 
-/** Collects the chunks of a snapshot, and has a state built from them. */
-export class ReceivedSnapshot implements SnapshotReceiver {
-  readonly manifest: SnapshotManifest;
+/** Collects the chunks of a snapshot, and has a state built from those that are on disk. */
+export class ReceivedSnapshot implements SnapshotReceiver, StoredChunks {
+  manifest: SnapshotManifest | undefined;
+  storedChunks: number;
   readonly directory: SnapshotDirectory;
   readonly #parts: ReceivedSnapshotParts;
   /** Indexes of the chunks that are on disk or being written. */
   readonly #taken: Set<number>;
-  #durable: number;
   #waiting: { readonly sealed: SealedChunk; readonly done: () => void }[] = [];
   #isWriting = false;
   #stage: Stage = { kind: "receiving" };
 
-  constructor(manifest: SnapshotManifest, directory: SnapshotDirectory, parts: ReceivedSnapshotParts) {
+  constructor(
+    manifest: SnapshotManifest | undefined,
+    directory: SnapshotDirectory,
+    parts: ReceivedSnapshotParts,
+  ) {
     this.manifest = manifest;
     this.directory = directory;
     this.#parts = parts;
     this.#taken = new Set(directory.indexes());
-    this.#durable = this.#taken.size;
+    this.storedChunks = this.nextMissing(0);
   }
 
   /** Whether the snapshot was installed or given up. */
@@ -55,15 +64,25 @@ export class ReceivedSnapshot implements SnapshotReceiver {
     this.#stage = { kind: "over" };
   }
 
+  describe(manifest: SnapshotManifest): void {
+    assert(this.manifest === undefined, "a snapshot has one manifest");
+    this.manifest = manifest;
+    this.#wake();
+  }
+
+  readChunk(index: number): Uint8Array | undefined {
+    return this.directory.chunk(index);
+  }
+
   nextMissing(from: number): number {
     let index = from;
-    while (index < this.manifest.chunks && this.#taken.has(index)) index++;
+    while (this.#taken.has(index)) index++;
     return index;
   }
 
   add(index: number, chunk: Uint8Array, done: () => void): boolean {
-    assert(this.#stage.kind === "receiving", "chunks arrive only while the snapshot is being received");
-    if (index >= this.manifest.chunks || this.#taken.has(index)) return false;
+    assert(!this.isOver, "chunks arrive only while the snapshot is being received");
+    if (index >= (this.manifest?.chunks ?? Number.POSITIVE_INFINITY) || this.#taken.has(index)) return false;
     if (openChunk(this.#parts.crypto, index, chunk) === undefined) return false;
     this.#taken.add(index);
     this.#waiting.push({ sealed: { index, chunk: chunk.slice() }, done });
@@ -72,22 +91,20 @@ export class ReceivedSnapshot implements SnapshotReceiver {
   }
 
   build(done: (built: BuiltState) => void): void {
+    if (this.#stage.kind === "building") {
+      this.#stage.done = done;
+      return;
+    }
     assert(this.#stage.kind === "receiving", "a snapshot is built once");
-    assert(this.#durable === this.manifest.chunks, "I19: every chunk of a snapshot is on disk");
-    const { timers } = this.#parts;
     const state = this.#parts.newState();
-    const { manifest } = this;
-    const readChunk = (index: number): Uint8Array | undefined => this.directory.chunk(index);
     const onEnd = (isSound: boolean): void => {
-      if (isSound) {
-        this.#stage = { kind: "built", state };
-        return done({ kind: "built", state: state.number });
-      }
-      this.abandon();
-      done({ kind: "damaged" });
+      if (isSound) this.#stage = { kind: "built", state };
+      else this.abandon();
+      building.done(isSound ? { kind: "built", state: state.number } : { kind: "damaged" });
     };
-    const build = new StateBuild({ timers, manifest, readChunk, state, onEnd });
-    this.#stage = { kind: "building", build, state };
+    const build = new StateBuild({ timers: this.#parts.timers, snapshot: this, state, onEnd });
+    const building = { kind: "building" as const, build, state, done };
+    this.#stage = building;
   }
 
   abandon(): void {
@@ -106,6 +123,10 @@ export class ReceivedSnapshot implements SnapshotReceiver {
     if (stage.kind === "building" || stage.kind === "built") this.#parts.remove(stage.state);
   }
 
+  #wake(): void {
+    if (this.#stage.kind === "building") this.#stage.build.wake();
+  }
+
   #write(): void {
     if (this.#isWriting || this.#waiting.length === 0) return;
     const written = this.#waiting;
@@ -113,8 +134,10 @@ export class ReceivedSnapshot implements SnapshotReceiver {
     this.#isWriting = true;
     const onWritten = (): void => {
       this.#isWriting = false;
-      this.#durable += written.length;
       if (this.isOver) return;
+      const unwritten = this.#waiting.map(({ sealed }) => sealed.index);
+      this.storedChunks = Math.min(this.nextMissing(this.storedChunks), ...unwritten);
+      this.#wake();
       for (const { done } of written) done();
       this.#write();
     };

@@ -1,5 +1,6 @@
 import { assert } from "../../base/assert.ts";
 import { compareBytes, copyBytes } from "../../base/bytes.ts";
+import type { Slot } from "../../base/ids.ts";
 import type { Crypto, Timers } from "../../base/seams.ts";
 import type { RowOperation } from "../format/record.ts";
 import { ADDED_TABLES, ROW_TABLES, type RowTable } from "../format/schema.ts";
@@ -14,6 +15,16 @@ import {
 import { makeManifest } from "../format/snapshot-manifest.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
 import { takeForTurn } from "../turn-rows.ts";
+
+/**
+ * Keys follow the changes, so that a receiver can turn them into references as they arrive. The added tables stay last,
+ * because the walk may end before them.
+ */
+const WALKED_TABLES: readonly RowTable[] = [
+  ...ROW_TABLES.filter((table) => table !== "keys" && !ADDED_TABLES.has(table)),
+  "keys",
+  ...ROW_TABLES.filter((table) => ADDED_TABLES.has(table)),
+];
 
 /** When this many chunks wait for the disk, the walk waits too. They are written with one sync. */
 const CHUNKS_WAITING_MAX = 4;
@@ -82,6 +93,8 @@ export interface Walking {
  * and the manifest takes that state's mark.
  */
 export class SnapshotWriter {
+  /** The chunks that are on disk. */
+  writtenChunks = 0;
   readonly #parts: SnapshotWriterParts;
   #progress = STREAM_START;
   /** Parts of the stream that wait to be cut. */
@@ -102,6 +115,11 @@ export class SnapshotWriter {
   constructor(parts: SnapshotWriterParts) {
     this.#parts = parts;
     this.#continue();
+  }
+
+  /** The manifest will have at least this watermark. */
+  get watermarkMin(): Slot {
+    return (this.#position.kind === "ended" ? this.#position : this.#parts.state).mark.watermark;
   }
 
   /** How far the walk has come; undefined once it needs no more rows. */
@@ -197,7 +215,7 @@ export class SnapshotWriter {
   #walk(): void {
     const position = this.#position;
     if (position.kind === "ended") return this.#endTurn();
-    const table = ROW_TABLES[position.table];
+    const table = WALKED_TABLES[position.table];
     const { mark } = this.#parts.state;
     // Until all members run 0.3.0, one that does not know the last tables may have to install this snapshot.
     if (table === undefined || (ADDED_TABLES.has(table) && mark.machine.clusterVersion === undefined)) {
@@ -234,6 +252,7 @@ export class SnapshotWriter {
   }
 
   #onWritten(): void {
+    this.writtenChunks = this.#progress.chunks;
     this.#isWriting = false;
     if (this.#position.kind === "walking") this.#continue();
     this.#write();
@@ -252,7 +271,7 @@ export function redoStream(rows: readonly RowOperation[], passed: Walking): Uint
 }
 
 function isPassed({ table, key }: RowOperation, position: Walking): boolean {
-  const index = ROW_TABLES.indexOf(table as RowTable);
+  const index = WALKED_TABLES.indexOf(table as RowTable);
   if (index !== position.table) return index >= 0 && index < position.table;
   return position.after !== undefined && compareBytes(key, position.after) <= 0;
 }

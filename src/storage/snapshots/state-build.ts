@@ -1,8 +1,6 @@
-import { present } from "../../base/assert.ts";
 import { concatBytes, EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import { LayoutError } from "../../base/layout.ts";
 import type { Crypto, Timers } from "../../base/seams.ts";
-import { ROW_TABLES, type RowTable } from "../format/schema.ts";
 import {
   ChunkChain,
   openChunk,
@@ -14,24 +12,17 @@ import {
 import { isSoundRow } from "../format/stored-row.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
 
-/** Keys come last, so that they can refer to changes from the start. LMDB would keep the pages of rows that shrink later. */
-const PASSES: readonly (readonly RowTable[])[] = [ROW_TABLES.filter((table) => table !== "keys"), ["keys"]];
-
 /** The next chunks of a snapshot. */
 export interface BuildStep {
   readonly progress: StreamProgress;
   /** Sealed chunks. They may move to another thread, so the caller must not use them again. */
   readonly chunks: readonly Uint8Array[];
-  /** The rows of other tables are left out. */
-  readonly tables: readonly RowTable[];
-  /** No row of the snapshot removes a change above this revision. */
-  readonly compacted: number;
 }
 
 /** Verifies the chunks and the rows that end in them. Undefined when any is damaged. */
 export function joinChunks(
   crypto: Crypto,
-  { progress, chunks, tables }: BuildStep,
+  { progress, chunks }: BuildStep,
 ): { readonly progress: StreamProgress; readonly rows: readonly StoredRow[] } | undefined {
   const chain = new ChunkChain(crypto, progress.chain);
   const contents = chunks.flatMap((chunk, at) => openChunk(crypto, progress.chunks + at, chunk) ?? []);
@@ -39,8 +30,7 @@ export function joinChunks(
   for (const content of contents) chain.add(content);
   const bytes = contents.reduce((sum, { length }) => sum + length, progress.bytes);
   try {
-    const { rows: all, rest } = splitRows(concatBytes([progress.rest, ...contents]));
-    const rows = all.filter(({ table }) => tables.includes(table));
+    const { rows, rest } = splitRows(concatBytes([progress.rest, ...contents]));
     if (!rows.every((row) => isSoundRow(crypto, row))) return undefined;
     return { rows, progress: { chunks: progress.chunks + chunks.length, bytes, chain: chain.hash, rest } };
   } catch (error) {
@@ -64,11 +54,19 @@ export interface NewState {
   finish(manifest: SnapshotManifest, done: (isSound: boolean) => void): void;
 }
 
+/** A snapshot on this node's disk. It may still be arriving. */
+export interface StoredChunks {
+  /** Undefined until it is known. */
+  readonly manifest: SnapshotManifest | undefined;
+  /** All chunks below this index are on disk. */
+  readonly storedChunks: number;
+  /** Undefined when the chunk is damaged. */
+  readChunk(index: number): Uint8Array | undefined;
+}
+
 export interface StateBuildParts {
   readonly timers: Pick<Timers, "soon">;
-  readonly manifest: SnapshotManifest;
-  /** Undefined when the chunk is damaged. */
-  readonly readChunk: (index: number) => Uint8Array | undefined;
+  readonly snapshot: StoredChunks;
   readonly state: NewState;
   /**
    * Called with true when everything is on disk and verified, and with false when it does not match the
@@ -77,16 +75,23 @@ export interface StateBuildParts {
   readonly onEnd: (isSound: boolean) => void;
 }
 
-/** Builds a state from a snapshot's chunks, step by step, and compares the result with the manifest. */
+/** Builds a state from a snapshot's chunks, in one pass that follows their arrival, and compares it with the manifest. */
 export class StateBuild {
   readonly #parts: StateBuildParts;
-  /** Those that have not ended. */
-  readonly #passes = [...PASSES];
+  /** Set while the build waits for a chunk or for the manifest. */
+  #waitingAt: StreamProgress | undefined;
   #isDropped = false;
 
   constructor(parts: StateBuildParts) {
     this.#parts = parts;
     parts.timers.soon(() => this.#step(STREAM_START));
+  }
+
+  /** Call when more of the snapshot has arrived. */
+  wake(): void {
+    const progress = this.#waitingAt;
+    this.#waitingAt = undefined;
+    if (progress !== undefined) this.#parts.timers.soon(() => this.#step(progress));
   }
 
   /** Stops the build permanently. */
@@ -96,25 +101,28 @@ export class StateBuild {
 
   #step(progress: StreamProgress | undefined): void {
     if (this.#isDropped) return;
-    const { manifest, state, readChunk, onEnd } = this.#parts;
+    const { snapshot, state, onEnd } = this.#parts;
     if (progress === undefined) return onEnd(false);
-    const length = Math.min(state.stepChunks(), manifest.chunks - progress.chunks);
-    if (length === 0) return this.#endPass(progress);
-    const chunks = Array.from({ length }, (_, at) => readChunk(progress.chunks + at) ?? EMPTY_BYTES);
-    const tables = present(this.#passes[0], "a step belongs to a pass");
-    state.write({ progress, chunks, tables, compacted: manifest.machine.compacted }, (next) =>
-      this.#step(next),
-    );
+    const { manifest, storedChunks } = snapshot;
+    if (manifest !== undefined && progress.chunks >= manifest.chunks) return this.#end(progress, manifest);
+    const length = Math.min(state.stepChunks(), storedChunks - progress.chunks);
+    if (length === 0) {
+      this.#waitingAt = progress;
+      return;
+    }
+    const chunks = Array.from({ length }, (_, at) => snapshot.readChunk(progress.chunks + at) ?? EMPTY_BYTES);
+    state.write({ progress, chunks }, (next) => this.#step(next));
   }
 
-  #endPass({ rest, chain, bytes }: StreamProgress): void {
-    const { manifest, state, onEnd } = this.#parts;
-    if (rest.length > 0 || !equalBytes(chain, manifest.chain) || bytes !== manifest.bytes)
-      return onEnd(false);
-    this.#passes.shift();
-    if (this.#passes.length > 0) return this.#step(STREAM_START);
+  #end(progress: StreamProgress, manifest: SnapshotManifest): void {
+    const { state, onEnd } = this.#parts;
+    if (!isWholeStream(progress, manifest)) return onEnd(false);
     state.finish(manifest, (isSound) => {
       if (!this.#isDropped) onEnd(isSound);
     });
   }
+}
+
+function isWholeStream({ rest, chain, bytes }: StreamProgress, manifest: SnapshotManifest): boolean {
+  return rest.length === 0 && equalBytes(chain, manifest.chain) && bytes === manifest.bytes;
 }

@@ -74,9 +74,13 @@ async function makeState(
   if (latest === undefined || manifest === undefined || !isWhole(manifest.watermark)) return false;
   deps.onPath?.("state-from-snapshot");
   const state = new NewStateDirectory(number, deps);
-  const readChunk = (index: number): Uint8Array | undefined => latest.chunk(index);
+  const snapshot = {
+    manifest,
+    storedChunks: manifest.chunks,
+    readChunk: (index: number) => latest.chunk(index),
+  };
   const isSound = await new Promise<boolean>((resolve) => {
-    new StateBuild({ ...deps, manifest, readChunk, state, onEnd: resolve });
+    new StateBuild({ ...deps, snapshot, state, onEnd: resolve });
   });
   if (isSound) await state.files.close();
   else await state.remove();

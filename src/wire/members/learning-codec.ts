@@ -14,13 +14,16 @@ import { kvd } from "../schema.generated.js";
 import { type Received, received } from "./received.ts";
 import { valueField, valueKindNumber } from "./value-codec.ts";
 
-export function encodeFetch(group: GroupId, { from }: FetchMessage): Uint8Array {
-  return encodePayload(MESSAGE_TYPE.fetch, kvd.Fetch, { group, from });
+export function encodeFetch(group: GroupId, { from, range }: FetchMessage): Uint8Array {
+  return encodePayload(MESSAGE_TYPE.fetch, kvd.Fetch, { group, from, ...range });
 }
 
 export function decodeFetch(reader: protobuf.Reader): Received {
   const body = kvd.Fetch.decode(reader);
-  return received(body.group, { kind: "fetch", from: slotField(body.from, "from") });
+  const from = slotField(body.from, "from");
+  if (body.end === 0) return received(body.group, { kind: "fetch", from });
+  const range = { start: slotField(body.start, "start"), end: slotField(body.end, "end") };
+  return received(body.group, { kind: "fetch", from, range });
 }
 
 export function encodeChosen(group: GroupId, message: ChosenMessage): Uint8Array {
@@ -29,6 +32,7 @@ export function encodeChosen(group: GroupId, message: ChosenMessage): Uint8Array
   const values = message.values.map(({ bytes }) => bytes);
   return encodePayload(MESSAGE_TYPE.chosen, kvd.Chosen, {
     group,
+    end: message.end ?? null,
     from,
     learned,
     firstKept,
@@ -45,6 +49,7 @@ export function decodeChosen(reader: protobuf.Reader): Received {
     learned: slotField(body.learned, "learned"),
     firstKept: slotField(body.firstKept, "first kept"),
     values: valuesField(body.valueKinds, body.values),
+    ...(body.end === 0 ? {} : { end: slotField(body.end, "end") }),
   });
 }
 

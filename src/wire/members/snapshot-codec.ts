@@ -3,6 +3,7 @@ import { unreachable } from "../../base/assert.ts";
 import type { GroupId, Slot } from "../../base/ids.ts";
 import { CHUNK_BYTES_MAX, SNAPSHOT_HASH_BYTES } from "../../base/limits.ts";
 import {
+  amountField,
   bytesField,
   groupField,
   malformed,
@@ -14,7 +15,16 @@ import {
 import { decodeBytes, encodePayload, MESSAGE_TYPE } from "../payload.ts";
 import { kvd } from "../schema.generated.js";
 
-/** Messages between members about snapshots. The hash of its manifest identifies a snapshot. */
+/** A snapshot that is still being written. */
+export interface OfferedDraft {
+  readonly id: Uint8Array;
+  /** This many can be asked for. */
+  readonly chunks: number;
+  /** An estimate of its final size. */
+  readonly bytesMax: number;
+}
+
+/** Messages between members about snapshots. The hash of its manifest identifies a snapshot, and so does the id of its draft. */
 export type SnapshotMessage =
   /** Asks for a snapshot that covers at least the slots below `least`, because no log has them any more. */
   | {
@@ -24,8 +34,14 @@ export type SnapshotMessage =
       readonly hash: Uint8Array | undefined;
     }
   /** The answer: a manifest, or that a snapshot is being made, or that the member has none. */
-  | { readonly kind: "snapshot-offer"; readonly answer: "offered"; readonly manifest: Uint8Array }
-  | { readonly kind: "snapshot-offer"; readonly answer: "making" | "none" }
+  | {
+      readonly kind: "snapshot-offer";
+      readonly answer: "offered";
+      readonly manifest: Uint8Array;
+      readonly draftId?: Uint8Array | undefined;
+    }
+  | { readonly kind: "snapshot-offer"; readonly answer: "making"; readonly draft?: OfferedDraft | undefined }
+  | { readonly kind: "snapshot-offer"; readonly answer: "none" }
   | { readonly kind: "chunk-ask"; readonly hash: Uint8Array; readonly index: number }
   /** `content` undefined: there is no such snapshot any more. */
   | {
@@ -54,8 +70,7 @@ export function encodeSnapshotMessage(group: GroupId, message: SnapshotMessage):
       });
     case "snapshot-offer": {
       const answer = wordNumber(ANSWERS, message.answer);
-      const manifest = message.answer === "offered" ? message.manifest : null;
-      return encodePayload(type, kvd.SnapshotOffer, { group, answer, manifest });
+      return encodePayload(type, kvd.SnapshotOffer, { group, answer, ...offerBody(message) });
     }
     case "chunk-ask":
       return encodePayload(type, kvd.ChunkAsk, { group, hash: message.hash, index: message.index });
@@ -67,6 +82,15 @@ export function encodeSnapshotMessage(group: GroupId, message: SnapshotMessage):
     default:
       return unreachable(message);
   }
+}
+
+function offerBody(
+  offer: Extract<SnapshotMessage, { kind: "snapshot-offer" }>,
+): kvd.SnapshotOffer.$Properties {
+  if (offer.answer === "offered") return { manifest: offer.manifest, draft: offer.draftId ?? null };
+  if (offer.answer === "none" || offer.draft === undefined) return {};
+  const { id, chunks, bytesMax } = offer.draft;
+  return { draft: id, chunks, bytesMax };
 }
 
 /** Decodes a message, whose bytes are views of `payload`, or says why it is malformed. Never throws. */
@@ -103,9 +127,18 @@ function readAsk({ group, least, hash }: kvd.SnapshotAsk): ReceivedSnapshotMessa
 
 function readOffer(body: kvd.SnapshotOffer): ReceivedSnapshotMessage {
   const answer = wordField(ANSWERS, body.answer, "answer");
-  if (answer !== "offered") return from(body.group, { kind: "snapshot-offer", answer });
-  if (body.manifest.length === 0) malformed("an offer without a manifest");
-  return from(body.group, { kind: "snapshot-offer", answer, manifest: body.manifest });
+  const kind = "snapshot-offer";
+  const { group, manifest, chunks } = body;
+  const id = body.draft.length === 0 ? undefined : hashField(body.draft);
+  if (answer === "none") return from(group, { kind, answer });
+  if (answer === "making")
+    return from(group, {
+      kind,
+      answer,
+      draft: id && { id, chunks, bytesMax: amountField(body.bytesMax, "size") },
+    });
+  if (manifest.length === 0) malformed("an offer without a manifest");
+  return from(group, { kind, answer, manifest, draftId: id });
 }
 
 function hashField(value: Uint8Array): Uint8Array {

@@ -25,11 +25,14 @@ const message: fc.Arbitrary<SnapshotMessage> = fc.oneof(
     kind: fc.constant("snapshot-offer" as const),
     answer: fc.constant("offered" as const),
     manifest: bytes,
+    draftId: fc.option(hash, { nil: undefined }),
   }),
   fc.record({
     kind: fc.constant("snapshot-offer" as const),
-    answer: fc.constantFrom("making" as const, "none" as const),
+    answer: fc.constant("making" as const),
+    draft: fc.option(fc.record({ id: hash, chunks: index, bytesMax: fc.maxSafeNat() }), { nil: undefined }),
   }),
+  fc.record({ kind: fc.constant("snapshot-offer" as const), answer: fc.constant("none" as const) }),
   fc.record({ kind: fc.constant("chunk-ask" as const), hash, index }),
   fc.record({
     kind: fc.constant("chunk" as const),

@@ -1,16 +1,22 @@
-import { unreachable } from "../../../base/assert.ts";
+import { present, unreachable } from "../../../base/assert.ts";
 import { equalBytes } from "../../../base/bytes.ts";
 import type { NodeId, Slot } from "../../../base/ids.ts";
-import { CHUNKS_ASKED_MAX, SNAPSHOT_BYTES_PER_SECOND } from "../../../base/limits.ts";
-import type { SnapshotManifest, SnapshotReceiver } from "../../../storage/snapshot.ts";
+import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "../../../storage/snapshot.ts";
 import type { SnapshotMessage } from "../../../wire/members/snapshot-codec.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { PeerSender } from "../../members/peer-sender.ts";
 
 /** A member that has not answered the question for a snapshot after this long is passed over. */
 const ANSWER_MS = 1000;
-/** Pause before members are asked again that are making a snapshot, or have none. */
+/** Pause before members are asked again that have no snapshot. */
 const ASK_AGAIN_MS = 300;
+/** A member that is making a snapshot is asked this often how far it has come. */
+const POLL_MS = 50;
+/** Bounds of the window: the chunks that are asked for and not yet on disk. The upper one fits the memory of a link. */
+export const WINDOW_CHUNKS_MIN = 4;
+export const WINDOW_CHUNKS_MAX = 24;
+/** The window grows while a chunk takes less than this, so a slow path or disk gets no long queue. */
+const CHUNK_MS_MAX = 300;
 /** When no chunk has come for this long, the sender is gone, or the path is slower than was thought. */
 const SILENCE_MS_MIN = 3000;
 const SILENCE_MS_MAX = 60_000;
@@ -38,10 +44,8 @@ export type FetchNotice =
       readonly bytes: number;
       readonly percent: number;
     }
-  | {
-      readonly kind: "snapshot-building" | "snapshot-damaged" | "snapshot-installed";
-      readonly watermark: Slot;
-    };
+  | { readonly kind: "snapshot-damaged"; readonly source: NodeId }
+  | { readonly kind: "snapshot-installed"; readonly watermark: Slot };
 
 export interface FetchNotices {
   add(notice: FetchNotice): void;
@@ -54,15 +58,33 @@ export interface ReadyState {
   readonly state: number;
 }
 
+type Offer = Extract<SnapshotMessage, { kind: "snapshot-offer" }>;
+
+/** What an offer says about a snapshot or its draft. */
+interface Offered {
+  /** The id of the draft, which also names the finished snapshot; else the manifest's hash. */
+  readonly name: Uint8Array;
+  readonly manifest: SnapshotManifest | undefined;
+  /** This many can be asked for. */
+  readonly chunks: number;
+  /** For a draft, an estimate of its final size. */
+  readonly bytes: number;
+}
+
 interface Receiving {
   readonly kind: "receiving";
   readonly source: NodeId;
   readonly receiver: SnapshotReceiver;
-  /** Chunks asked for, or being written. */
-  readonly underWay: Map<number, "asked" | "writing">;
+  offered: Offered;
+  /** Chunks that have not come yet, and when they were asked for. */
+  readonly asked: Map<number, number>;
+  /** The number of chunks that have come, and are not on disk yet. */
+  writing: number;
+  receivedBytes: number;
+  window: number;
   next: number;
-  /** Pacing: nothing is asked for before. */
-  askMs: number;
+  /** When the source was last asked for the snapshot itself. */
+  remindedMs: number;
   heardMs: number;
   wrong: number;
   progressMs: number;
@@ -72,20 +94,14 @@ type State =
   | { readonly kind: "idle"; readonly untilMs: number }
   | { readonly kind: "asking"; readonly source: NodeId; readonly sentMs: number; readonly isMaking: boolean }
   | Receiving
-  | {
-      readonly kind: "building";
-      readonly source: NodeId;
-      readonly receiver: SnapshotReceiver;
-      remindMs: number;
-    }
-  | { readonly kind: "ready"; readonly receiver: SnapshotReceiver; readonly ready: ReadyState };
+  | { readonly kind: "ready"; readonly ready: ReadyState };
 
 const IDLE: State = { kind: "idle", untilMs: 0 };
 
 /**
- * Fetches the snapshot that this node needs from another member: asks for one, pulls its chunks, a few at a time and
- * no faster than is good for the cluster, and has a state built from them. Chunks that are on disk are not asked for
- * again as long as a member has the same snapshot, also after a restart of either side.
+ * Fetches the snapshot that this node needs from another member: asks for one, and pulls a window of its chunks while the
+ * member still writes it and this node already builds a state from it. Chunks that are on disk are not asked for again as
+ * long as a member has the same finished snapshot, also after a restart of either side.
  */
 export class SnapshotFetch {
   readonly #context: GroupContext;
@@ -97,6 +113,8 @@ export class SnapshotFetch {
   #asked: NodeId | undefined;
   /** How many more members to ask for the same snapshot that is partly received. */
   #asksForSame: number | undefined;
+  /** The id of the draft that is partly received. */
+  #draftId: Uint8Array | undefined;
   #silenceMs = SILENCE_MS_MIN;
   /** When a member last made or gave a snapshot, or none was needed. */
   #hopeMs: number | undefined;
@@ -130,29 +148,25 @@ export class SnapshotFetch {
   tick(least: Slot | undefined, nowMs: number): void {
     if (this.#least === undefined && least !== undefined)
       this.#notices.add({ kind: "snapshot-needed", least });
+    const isOver = this.#least !== undefined && least === undefined;
     this.#least = least;
     if (least === undefined) this.lacksRoom = false;
     const state = this.#state;
     const isHoping = state.kind === "asking" ? state.isMaking : state.kind !== "idle";
     if (this.#hopeMs === undefined || isHoping || least === undefined) this.#hopeMs = nowMs;
-    if (this.#isUseless(state)) return this.#abandon();
+    if (isOver || this.#isTooShort(state)) return this.#abandon();
     switch (state.kind) {
       case "idle":
         if (least !== undefined && nowMs >= state.untilMs) this.#askNext(nowMs);
         return;
       case "asking":
-        if (state.isMaking && nowMs - state.sentMs >= ASK_AGAIN_MS) this.#ask(state.source, nowMs);
+        if (state.isMaking && nowMs - state.sentMs >= POLL_MS) this.#ask(state.source, nowMs);
         else if (nowMs - state.sentMs >= ANSWER_MS) this.#askNext(nowMs);
         return;
       case "receiving":
-        if (this.#isSilent(state, nowMs)) this.#resume(nowMs);
-        else this.#askChunks(state, nowMs);
-        return;
-      case "building":
-        if (nowMs < state.remindMs) return;
-        state.remindMs = nowMs + REMIND_MS;
-        this.#sendAsk(state.source, state.receiver.manifest.hash);
-        return;
+        if (this.#isSilent(state, nowMs)) return this.#resume(nowMs);
+        this.#remind(state, nowMs);
+        return this.#askChunks(state, nowMs);
       case "ready":
         return;
       default:
@@ -160,53 +174,34 @@ export class SnapshotFetch {
     }
   }
 
-  onOffer(from: NodeId, offer: Extract<SnapshotMessage, { kind: "snapshot-offer" }>, nowMs: number): void {
+  onOffer(from: NodeId, offer: Offer, nowMs: number): void {
     const state = this.#state;
-    if (state.kind !== "asking" || state.source !== from || this.#least === undefined) return;
-    if (offer.answer === "making") {
+    if (!("source" in state) || state.source !== from || this.#least === undefined) return;
+    const offered = this.#read(offer);
+    if (state.kind === "receiving") return this.#onNews(state, offer, offered, nowMs);
+    // The size of a draft is only an upper bound, so the finished snapshot may still fit.
+    if (offer.answer === "making" && (offered === undefined || !this.#fits(offered)))
       this.#state = { ...state, sentMs: nowMs, isMaking: true };
-      return;
-    }
-    const { snapshotStorage, space, clock } = this.#context;
-    const manifest = offer.answer === "offered" ? snapshotStorage.manifestOf(offer.manifest) : undefined;
-    if (manifest === undefined || manifest.watermark < this.#least) return this.#askNext(nowMs);
-    if (!space.hasRoomFor(ROOM_FACTOR * manifest.bytes)) return this.#waitForRoom(nowMs);
-    this.lacksRoom = false;
-    this.#asksForSame = undefined;
-    const receiving: Receiving = {
-      kind: "receiving",
-      source: from,
-      receiver: snapshotStorage.receive(manifest, {
-        fits: (bytes) => space.canSpare(bytes),
-        onDropped: () => this.#waitForRoom(clock.nowMs()),
-      }),
-      underWay: new Map(),
-      next: 0,
-      askMs: nowMs,
-      heardMs: nowMs,
-      wrong: 0,
-      progressMs: nowMs,
-    };
-    this.#state = receiving;
-    this.#askChunks(receiving, nowMs);
+    else if (offered === undefined || (offered.manifest?.watermark ?? this.#least) < this.#least)
+      this.#askNext(nowMs);
+    else if (this.#fits(offered)) this.#begin(from, offered, nowMs);
+    else this.#waitForRoom(nowMs);
   }
 
   onChunk(from: NodeId, chunk: Extract<SnapshotMessage, { kind: "chunk" }>, nowMs: number): void {
     const state = this.#state;
     const { index, hash, content } = chunk;
-    if (state.kind !== "receiving") return;
-    if (!equalBytes(hash, state.receiver.manifest.hash) || state.underWay.get(index) !== "asked") return;
+    if (state.kind !== "receiving" || !equalBytes(hash, state.offered.name)) return;
+    const askedMs = state.asked.get(index);
+    if (askedMs === undefined) return;
     // A member that was given up may only have been slow: its chunks are as good.
     if (content === undefined) return state.source === from ? this.#askNext(nowMs) : undefined;
     this.#silenceMs = withinSilence(SILENCE_FACTOR * (nowMs - state.heardMs));
     state.heardMs = nowMs;
-    const onDisk = (): void => {
-      state.underWay.delete(index);
-      if (this.#state === state) this.#buildIfWhole(state);
-    };
-    if (state.receiver.add(index, content, onDisk)) {
-      state.underWay.set(index, "writing");
-      if (this.#state === state) this.#askChunks(state, nowMs);
+    if (state.receiver.add(index, content, () => this.#onDisk(state, askedMs))) {
+      state.asked.delete(index);
+      state.writing++;
+      state.receivedBytes += content.length;
     } else if (++state.wrong >= WRONG_CHUNKS_MAX) {
       state.receiver.abandon();
       this.#askNext(nowMs);
@@ -221,32 +216,107 @@ export class SnapshotFetch {
     this.#state = IDLE;
   }
 
+  /** Undefined when the offer has nothing to fetch. */
+  #read(offer: Offer): Offered | undefined {
+    if (offer.answer === "none") return undefined;
+    if (offer.answer === "making") {
+      const { draft } = offer;
+      return draft && { name: draft.id, manifest: undefined, chunks: draft.chunks, bytes: draft.bytesMax };
+    }
+    const manifest = this.#context.snapshotStorage.manifestOf(offer.manifest);
+    if (manifest === undefined) return undefined;
+    const { hash, chunks, bytes } = manifest;
+    return { name: offer.draftId ?? hash, manifest, chunks, bytes };
+  }
+
+  #fits({ bytes }: Offered): boolean {
+    return this.#context.space.hasRoomFor(ROOM_FACTOR * bytes);
+  }
+
+  #begin(source: NodeId, offered: Offered, nowMs: number): void {
+    const { snapshotStorage, space, clock } = this.#context;
+    this.lacksRoom = false;
+    this.#asksForSame = undefined;
+    const { receiving } = snapshotStorage;
+    const isSameDraft =
+      receiving !== undefined && this.#draftId !== undefined && equalBytes(this.#draftId, offered.name);
+    const receiver = isSameDraft
+      ? receiving
+      : snapshotStorage.receive(offered.manifest, {
+          fits: (bytes) => space.canSpare(bytes),
+          onDropped: () => this.#waitForRoom(clock.nowMs()),
+        });
+    const state: Receiving = {
+      kind: "receiving",
+      source,
+      receiver,
+      offered,
+      asked: new Map(),
+      writing: 0,
+      receivedBytes: 0,
+      window: WINDOW_CHUNKS_MIN,
+      next: 0,
+      remindedMs: nowMs,
+      heardMs: nowMs,
+      wrong: 0,
+      progressMs: nowMs,
+    };
+    this.#state = state;
+    receiver.build((built) => this.#onBuilt(state, built));
+    this.#follow(state, offered, nowMs);
+  }
+
+  /** An answer to a reminder. Answers may overtake each other. */
+  #onNews(state: Receiving, offer: Offer, offered: Offered | undefined, nowMs: number): void {
+    if (state.receiver.manifest !== undefined) return;
+    if (offer.answer === "none") return this.#askNext(nowMs);
+    if (offered === undefined || !equalBytes(offered.name, state.offered.name)) return;
+    if (state.asked.size === 0) state.heardMs = nowMs;
+    this.#follow(state, offered, nowMs);
+  }
+
+  #follow(state: Receiving, offered: Offered, nowMs: number): void {
+    const { receiver } = state;
+    if (receiver.manifest === undefined && offered.manifest !== undefined)
+      receiver.describe(offered.manifest);
+    this.#draftId = receiver.manifest === undefined ? offered.name : undefined;
+    state.offered = offered;
+    this.#askChunks(state, nowMs);
+  }
+
+  #onDisk(state: Receiving, askedMs: number): void {
+    if (this.#state !== state) return;
+    const nowMs = this.#context.clock.nowMs();
+    const wanted = state.window + (nowMs - askedMs < CHUNK_MS_MAX ? 1 : -1);
+    state.window = Math.min(WINDOW_CHUNKS_MAX, Math.max(WINDOW_CHUNKS_MIN, wanted));
+    state.writing--;
+    this.#askChunks(state, nowMs);
+  }
+
+  #onBuilt(state: Receiving, built: BuiltState): void {
+    if (this.#state !== state) return;
+    const { manifest } = state.receiver;
+    if (built.kind === "built") {
+      const ready = { manifest: present(manifest, "I19: a built state has a manifest"), state: built.state };
+      this.#state = { kind: "ready", ready };
+      return;
+    }
+    this.#notices.add({ kind: "snapshot-damaged", source: state.source });
+    this.#state = IDLE;
+  }
+
   #waitForRoom(nowMs: number): void {
     this.lacksRoom = true;
     this.#state = { kind: "idle", untilMs: nowMs + NO_ROOM_MS };
   }
 
-  #isUseless(state: State): boolean {
-    const least = this.#least;
-    switch (state.kind) {
-      case "idle":
-        return false;
-      case "asking":
-        return least === undefined;
-      case "receiving":
-      case "ready":
-        return least === undefined || state.receiver.manifest.watermark < least;
-      // A build runs to its end.
-      case "building":
-        return false;
-      default:
-        return unreachable(state);
-    }
+  #isTooShort(state: State): boolean {
+    const manifest = state.kind === "receiving" ? state.receiver.manifest : this.ready?.manifest;
+    return manifest !== undefined && manifest.watermark < (this.#least ?? 0);
   }
 
   #abandon(): void {
-    const state = this.#state;
-    if (state.kind === "receiving" || state.kind === "ready") state.receiver.abandon();
+    this.#context.snapshotStorage.receiving?.abandon();
     this.#state = IDLE;
     this.#asksForSame = undefined;
   }
@@ -258,8 +328,14 @@ export class SnapshotFetch {
     this.#askNext(nowMs);
   }
 
-  #isSilent({ underWay, heardMs }: Receiving, nowMs: number): boolean {
-    return nowMs - heardMs >= this.#silenceMs && [...underWay.values()].includes("asked");
+  #isSilent({ asked, receiver, heardMs }: Receiving, nowMs: number): boolean {
+    return nowMs - heardMs >= this.#silenceMs && (asked.size > 0 || receiver.manifest === undefined);
+  }
+
+  #remind(state: Receiving, nowMs: number): void {
+    if (nowMs - state.remindedMs < (state.receiver.manifest === undefined ? POLL_MS : REMIND_MS)) return;
+    state.remindedMs = nowMs;
+    this.#sendAsk(state.source, state.offered.name);
   }
 
   #askNext(nowMs: number): void {
@@ -297,7 +373,7 @@ export class SnapshotFetch {
     const { receiving } = this.#context.snapshotStorage;
     const isForSame = receiving !== undefined && (this.#asksForSame ?? 0) > 0;
     if (isForSame) this.#asksForSame = (this.#asksForSame ?? 0) - 1;
-    this.#sendAsk(source, isForSame ? receiving.manifest.hash : undefined);
+    this.#sendAsk(source, isForSame ? (receiving.manifest?.hash ?? this.#draftId) : undefined);
   }
 
   #sendAsk(to: NodeId, hash: Uint8Array | undefined): void {
@@ -306,49 +382,24 @@ export class SnapshotFetch {
   }
 
   #askChunks(state: Receiving, nowMs: number): void {
-    const { manifest } = state.receiver;
-    const { chunks, bytes, hash } = manifest;
+    const { source, receiver, asked, offered } = state;
+    const { name: hash, chunks, bytes, manifest } = offered;
     if (nowMs >= state.progressMs) {
       state.progressMs = nowMs + PROGRESS_MS;
-      const percent = Math.floor((100 * state.receiver.nextMissing(0)) / Math.max(1, chunks));
-      this.#notices.add({ kind: "snapshot-fetching", source: state.source, bytes, percent });
+      const part = manifest === undefined ? state.receivedBytes / bytes : receiver.nextMissing(0) / chunks;
+      const percent = Math.min(100, Math.floor(100 * part || 0));
+      this.#notices.add({ kind: "snapshot-fetching", source, bytes, percent });
     }
-    while (state.underWay.size < CHUNKS_ASKED_MAX && nowMs >= state.askMs) {
-      const index = state.receiver.nextMissing(state.next);
-      if (index >= chunks) break;
-      if (state.underWay.size === 0) state.heardMs = nowMs;
+    while (asked.size + state.writing < state.window) {
+      const index = receiver.nextMissing(state.next);
+      if (index >= chunks) return;
+      if (asked.size === 0) state.heardMs = nowMs;
       state.next = index + 1;
-      // A pause is not made up for: it must not be followed by a flood of chunks.
-      const startMs = Math.max(state.askMs, nowMs - TICKS_BEHIND_MS);
-      state.askMs = startMs + (bytes / chunks / SNAPSHOT_BYTES_PER_SECOND) * 1000;
-      state.underWay.set(index, "asked");
-      this.#peerSender.sendSnapshot(state.source, { kind: "chunk-ask", hash, index });
+      asked.set(index, nowMs);
+      this.#peerSender.sendSnapshot(source, { kind: "chunk-ask", hash, index });
     }
-    this.#buildIfWhole(state);
-  }
-
-  #buildIfWhole(state: Receiving): void {
-    const { receiver } = state;
-    if (state.underWay.size > 0 || receiver.nextMissing(0) < receiver.manifest.chunks) return;
-    const building: State = { kind: "building", source: state.source, receiver, remindMs: 0 };
-    this.#state = building;
-    const { watermark } = receiver.manifest;
-    this.#notices.add({ kind: "snapshot-building", watermark });
-    receiver.build((built) => {
-      if (this.#state !== building) return;
-      if (built.kind === "damaged") {
-        this.#notices.add({ kind: "snapshot-damaged", watermark });
-        this.#state = IDLE;
-      } else {
-        const ready = { manifest: receiver.manifest, state: built.state };
-        this.#state = { kind: "ready", receiver, ready };
-      }
-    });
   }
 }
-
-/** Pacing makes up for a delay of at most this long. */
-const TICKS_BEHIND_MS = 20;
 
 function withinSilence(ms: number): number {
   return Math.min(SILENCE_MS_MAX, Math.max(SILENCE_MS_MIN, ms));

@@ -1,5 +1,6 @@
 import type { Slot } from "../../../base/ids.ts";
-import { SNAPSHOT_PERIOD_BYTES, SNAPSHOT_PERIOD_SLOTS } from "../../../base/limits.ts";
+import { SNAPSHOT_HASH_BYTES, SNAPSHOT_PERIOD_BYTES, SNAPSHOT_PERIOD_SLOTS } from "../../../base/limits.ts";
+import type { SnapshotManifest } from "../../../storage/snapshot.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { SnapshotPeriod } from "../../node-deps.ts";
 
@@ -29,6 +30,8 @@ export class SnapshotMaker {
   #pausedUntilMs: number | undefined;
   /** When the last snapshot was dropped for lack of room, until the pause after it is over. */
   #droppedMs: number | undefined;
+  /** The snapshot that was begun last. Members name it by this id until it has a manifest. */
+  begun: { readonly id: Uint8Array; readonly manifest?: SnapshotManifest } | undefined;
   /** A snapshot is due, and the disk has no room for it. */
   lacksRoom = false;
   /** The last snapshot is old, and the next one waits on purpose. */
@@ -72,7 +75,7 @@ export class SnapshotMaker {
 
   /** Begins a snapshot if one is due. The log begins at `firstKept`. */
   tick(nowMs: number, firstKept: Slot): void {
-    const { snapshotStorage, space, clock } = this.#context;
+    const { snapshotStorage, space, clock, random } = this.#context;
     this.#beganMs ??= nowMs;
     if (this.#droppedMs !== undefined && nowMs - this.#droppedMs >= NO_ROOM_MS) this.#droppedMs = undefined;
     const isOld = !snapshotStorage.isWriting && this.#isOld();
@@ -85,7 +88,12 @@ export class SnapshotMaker {
     this.#beganMs = nowMs;
     this.isPaused = false;
     this.#pausedUntilMs = undefined;
-    snapshotStorage.write(() => undefined, {
+    const id = random.bytes(SNAPSHOT_HASH_BYTES);
+    this.begun = { id };
+    const onWritten = (manifest: SnapshotManifest): void => {
+      this.begun = { id, manifest };
+    };
+    snapshotStorage.write(onWritten, {
       fits: (chunkBytes) => space.canSpare(chunkBytes),
       onDropped: () => {
         this.#bytes += bytes;

@@ -3,6 +3,7 @@ import type { Slot } from "../../../../src/base/ids.ts";
 import { FRESH_META } from "../../../../src/kv/state.ts";
 import type {
   BuiltState,
+  SnapshotDraft,
   SnapshotManifest,
   SnapshotReceiver,
   SnapshotRoom,
@@ -35,32 +36,37 @@ export function chunkOf(manifest: SnapshotManifest, index: number): Uint8Array {
 }
 
 class FakeReceiver implements SnapshotReceiver {
-  readonly manifest: SnapshotManifest;
+  manifest: SnapshotManifest | undefined;
+  #onBuilt: ((built: BuiltState) => void) | undefined;
   readonly #has = new Set<number>();
   isAbandoned = false;
   built: BuiltState = { kind: "built", state: 2 };
   /** Operations that the test has to finish. */
   readonly pending: (() => void)[] = [];
 
-  constructor(manifest: SnapshotManifest) {
+  constructor(manifest: SnapshotManifest | undefined) {
+    this.manifest = manifest;
+  }
+
+  describe(manifest: SnapshotManifest): void {
     this.manifest = manifest;
   }
 
   nextMissing(from: number): number {
     let index = from;
     while (this.#has.has(index)) index++;
-    return Math.min(index, this.manifest.chunks);
+    return index;
   }
 
   add(index: number, chunk: Uint8Array, done: () => void): boolean {
-    if (!equalBytes(chunk, chunkOf(this.manifest, index))) return false;
+    if (this.manifest !== undefined && !equalBytes(chunk, chunkOf(this.manifest, index))) return false;
     this.#has.add(index);
     this.pending.push(done);
     return true;
   }
 
   build(done: (built: BuiltState) => void): void {
-    this.pending.push(() => done(this.built));
+    this.#onBuilt = done;
   }
 
   abandon(): void {
@@ -69,6 +75,9 @@ class FakeReceiver implements SnapshotReceiver {
 
   finish(): void {
     for (const done of this.pending.splice(0)) done();
+    if (this.nextMissing(0) !== this.manifest?.chunks) return;
+    this.isAbandoned ||= this.built.kind === "damaged";
+    this.#onBuilt?.(this.built);
   }
 }
 
@@ -76,6 +85,7 @@ class FakeReceiver implements SnapshotReceiver {
 export class FakeSnapshots implements SnapshotStorage {
   latest: SnapshotManifest | undefined;
   isWriting = false;
+  draft: SnapshotDraft | undefined;
   writes = 0;
   room: SnapshotRoom | undefined;
   receiver: FakeReceiver | undefined;
@@ -112,9 +122,15 @@ export class FakeSnapshots implements SnapshotStorage {
     );
   }
 
-  receive(manifest: SnapshotManifest): SnapshotReceiver {
+  receive(manifest: SnapshotManifest | undefined): SnapshotReceiver {
     const known = this.receiver;
-    if (known?.isAbandoned === false && equalBytes(known.manifest.hash, manifest.hash)) return known;
+    if (
+      known?.isAbandoned === false &&
+      known.manifest &&
+      manifest &&
+      equalBytes(known.manifest.hash, manifest.hash)
+    )
+      return known;
     this.receiver = new FakeReceiver(manifest);
     return this.receiver;
   }

@@ -1,7 +1,11 @@
 import t from "tap";
 import { NOBODY, type NodeId, nodeId, type Slot } from "../../../../src/base/ids.ts";
-import { CHUNKS_ASKED_MAX, SNAPSHOT_BYTES_PER_SECOND } from "../../../../src/base/limits.ts";
-import { type FetchNotice, SnapshotFetch } from "../../../../src/node/state/snapshots/snapshot-fetch.ts";
+import {
+  type FetchNotice,
+  SnapshotFetch,
+  WINDOW_CHUNKS_MAX,
+  WINDOW_CHUNKS_MIN,
+} from "../../../../src/node/state/snapshots/snapshot-fetch.ts";
 import type { SnapshotManifest } from "../../../../src/storage/snapshot.ts";
 import type { SnapshotMessage } from "../../../../src/wire/members/snapshot-codec.ts";
 import { fakeContext } from "../../fake-context.ts";
@@ -10,6 +14,7 @@ import { chunkOf, FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
 const at = (value: number): Slot => value as Slot;
 const N2 = nodeId(2);
 const N3 = nodeId(3);
+const DRAFT = new Uint8Array(32).fill(7);
 
 class Bench {
   readonly snapshots: FakeSnapshots;
@@ -24,6 +29,7 @@ class Bench {
     this.snapshots = snapshots;
     this.fetch = new SnapshotFetch(
       fakeContext({
+        clock: { nowMs: () => this.nowMs },
         consensus: { view: { leader: NOBODY } },
         space: { hasRoomFor: (bytes) => bytes <= this.roomBytes },
         snapshotStorage: snapshots,
@@ -43,9 +49,18 @@ class Bench {
     return this.sent.splice(0);
   }
 
-  offer(from: NodeId, manifest: SnapshotManifest): void {
+  offer(from: NodeId, manifest: SnapshotManifest, draftId?: Uint8Array): void {
     const { encoded } = manifest;
-    this.fetch.onOffer(from, { kind: "snapshot-offer", answer: "offered", manifest: encoded }, this.nowMs);
+    this.fetch.onOffer(
+      from,
+      { kind: "snapshot-offer", answer: "offered", manifest: encoded, draftId },
+      this.nowMs,
+    );
+  }
+
+  offerDraft(from: NodeId, chunks: number): void {
+    const draft = { id: DRAFT, chunks, bytesMax: 9000 };
+    this.fetch.onOffer(from, { kind: "snapshot-offer", answer: "making", draft }, this.nowMs);
   }
 
   answer(from: NodeId, answer: "making" | "none"): void {
@@ -89,7 +104,6 @@ t.test("a snapshot that is needed is asked for, pulled, built, and ready", async
   t.same(bench.notices, [
     { kind: "snapshot-needed", least: 10 },
     { kind: "snapshot-fetching", source: N2, bytes: manifest.bytes, percent: 0 },
-    { kind: "snapshot-building", watermark: 20 },
     { kind: "snapshot-installed", watermark: 20 },
   ]);
 });
@@ -140,30 +154,71 @@ t.test("outstanding chunks are bounded, including those still being written", as
   bench.offer(N2, manifest);
   bench.run(100);
   const asked = bench.take();
-  t.equal(asked.length, CHUNKS_ASKED_MAX);
+  t.equal(asked.length, WINDOW_CHUNKS_MIN);
   const hash = manifest.hash;
   bench.fetch.onChunk(N2, { kind: "chunk", hash, index: 0, content: chunkOf(manifest, 0) }, bench.nowMs);
   bench.run(100);
   t.same(bench.take(), [], "it is not on disk yet");
   bench.snapshots.receiver?.finish();
   bench.run(100);
-  t.equal(bench.take().length, 1);
+  t.equal(bench.take().length, 2, "it came quickly, so the window has grown");
 });
 
-t.test("chunks are not asked for faster than is good for the cluster", async (t) => {
+t.test("the window grows on a fast path, and shrinks on a slow one", async (t) => {
   const bench = new Bench();
   bench.run(10);
-  bench.take();
-  const chunks = 2000;
-  const manifest = { ...manifestAt(20, 200), chunks, bytes: SNAPSHOT_BYTES_PER_SECOND * 4 };
-  bench.snapshots.manifestOf = () => manifest;
+  const manifest = manifestAt(20, 250);
   bench.offer(N2, manifest);
-  let served = 0;
-  for (const endMs = bench.nowMs + 1000; bench.nowMs < endMs; ) {
-    served += bench.serve(manifest).length;
-    bench.run(10);
-  }
-  t.ok(served > chunks / 6 && served < chunks / 3.5, `${served} of ${chunks} in a second of four`);
+  const windows = (roundMs: number) =>
+    Array.from({ length: 5 }, () => {
+      bench.run(roundMs);
+      return bench.serve(manifest).length;
+    });
+  t.same(windows(30), [WINDOW_CHUNKS_MIN, 8, 16, WINDOW_CHUNKS_MAX, WINDOW_CHUNKS_MAX]);
+  t.equal(windows(500).at(-1), WINDOW_CHUNKS_MIN);
+});
+
+t.test("a draft is fetched as it grows, and is ready only with its manifest", async (t) => {
+  const bench = new Bench();
+  const manifest = manifestAt(20, 3);
+  bench.run(10);
+  bench.offerDraft(N2, 1);
+  t.same(bench.serve(manifest), [0]);
+  bench.run(60);
+  t.match(bench.take(), [{ to: N2, message: { kind: "snapshot-ask", hash: DRAFT } }]);
+  bench.offerDraft(N2, 3);
+  t.same(bench.serve(manifest), [1, 2]);
+  bench.offer(N2, manifestAt(15, 3));
+  bench.snapshots.receiver?.finish();
+  t.equal(bench.fetch.ready, undefined, "that is the manifest of another snapshot");
+  bench.offer(N2, manifest, DRAFT);
+  bench.snapshots.receiver?.finish();
+  t.match(bench.fetch.ready, { manifest: { watermark: 20 } });
+});
+
+t.test("a draft goes on after a silence, and is given up when its sender has dropped it", async (t) => {
+  const bench = new Bench(new FakeSnapshots(), [N2]);
+  const manifest = manifestAt(20, 3);
+  bench.run(10);
+  bench.offerDraft(N2, 1);
+  bench.serve(manifest);
+  bench.run(3100);
+  bench.offerDraft(N2, 2);
+  t.same(bench.serve(manifest), [1]);
+  bench.answer(N2, "none");
+  bench.offer(N2, manifest);
+  t.same(bench.serve(manifest), [0, 1, 2]);
+});
+
+t.test("a draft whose estimate does not fit on the disk is fetched once it is finished", async (t) => {
+  const bench = new Bench();
+  const manifest = manifestAt(20, 3);
+  bench.roomBytes = 3 * manifest.bytes;
+  bench.run(10);
+  bench.offerDraft(N2, 1);
+  t.same(bench.serve(manifest), []);
+  bench.offer(N2, manifest, DRAFT);
+  t.same(bench.serve(manifest), [0, 1, 2]);
 });
 
 t.test(
@@ -174,7 +229,7 @@ t.test(
     bench.take();
     const manifest = manifestAt(20, 3);
     bench.offer(N2, manifest);
-    bench.serve(manifest);
+    bench.take();
     bench.run(8000);
     const asks = bench
       .take()
@@ -246,8 +301,6 @@ t.test("a damaged build starts again", async (t) => {
   bench.offer(N2, manifest);
   if (bench.snapshots.receiver !== undefined) bench.snapshots.receiver.built = { kind: "damaged" };
   bench.serve(manifest);
-  bench.snapshots.receiver?.abandon();
-  for (const done of bench.snapshots.receiver?.pending.splice(0) ?? []) done();
   bench.take();
   bench.run(400);
   t.match(bench.take(), [{ message: { kind: "snapshot-ask", hash: undefined } }]);
@@ -275,16 +328,16 @@ t.test("a snapshot that does not fit on the disk is not begun, and asked for aga
 t.test("a path on which a chunk takes long is given ever more time, and late chunks count", async (t) => {
   const manifest = manifestAt(12);
   const bench = new Bench();
-  /** Offers the snapshot on each request for `durationMs`, and returns the times of the requests. */
+  /** Offers the snapshot on each request for `durationMs`, and returns the times at which chunks were asked for. */
   const offers = (durationMs: number) => {
     const timesMs: number[] = [];
     for (const endMs = bench.nowMs + durationMs; bench.nowMs < endMs; ) {
       bench.run(10);
       const ask = bench.sent.findLast(({ message }) => message.kind === "snapshot-ask");
       if (ask === undefined) continue;
-      timesMs.push(bench.nowMs);
       bench.take();
       bench.offer(ask.to, manifest);
+      if (bench.sent.length > 0) timesMs.push(bench.nowMs);
     }
     return timesMs;
   };

@@ -1,6 +1,7 @@
 import t from "tap";
 import { nodeId, type Slot } from "../../../../src/base/ids.ts";
 import { Pins } from "../../../../src/node/state/snapshots/pins.ts";
+import type { SnapshotMaker } from "../../../../src/node/state/snapshots/snapshot-maker.ts";
 import { SnapshotServer } from "../../../../src/node/state/snapshots/snapshot-server.ts";
 import type { SnapshotMessage } from "../../../../src/wire/members/snapshot-codec.ts";
 import { fakeContext } from "../../fake-context.ts";
@@ -19,9 +20,14 @@ function setUp(firstKept: number, needed?: Slot) {
     snapshotStorage: snapshots,
   });
   const pins = new Pins(context);
+  const maker: Pick<SnapshotMaker, "want" | "begun" | "bytesMax"> = {
+    want: (least) => wanted.push(least),
+    begun: undefined,
+    bytesMax: 5000,
+  };
   const server = new SnapshotServer(
     context,
-    { want: (least) => wanted.push(least) },
+    maker,
     { sendSnapshot: (_, message) => sent.push(message) },
     pins,
   );
@@ -29,7 +35,7 @@ function setUp(firstKept: number, needed?: Slot) {
     server.onAsk(N2, { kind: "snapshot-ask", least: at(least), hash }, nowMs);
     return sent.pop();
   };
-  return { snapshots, pins, server, wanted, ask, sent };
+  return { snapshots, maker, pins, server, wanted, ask, sent };
 }
 
 t.test("an offered snapshot is recent enough, and the log continues it", async (t) => {
@@ -74,6 +80,30 @@ t.test("chunks are of the snapshot that was asked for, or none", async (t) => {
   t.same(chunk(manifest.hash, 2), chunkOf(manifest, 2));
   t.equal(chunk(manifest.hash, 3), undefined);
   t.equal(chunk(manifestAt(41).hash, 0), undefined);
+});
+
+t.test("a draft is served as far as it is written, and keeps its name when it is finished", async (t) => {
+  const { snapshots, maker, pins, server, ask, sent } = setUp(1);
+  const [id, manifest] = [new Uint8Array(32).fill(1), manifestAt(95)];
+  const chunk = (index: number): Uint8Array | undefined => {
+    server.onChunkAsk(N2, { kind: "chunk-ask", hash: id, index }, 0);
+    const message = sent.pop();
+    return message?.kind === "chunk" ? message.content : undefined;
+  };
+  snapshots.latest = manifestAt(40);
+  snapshots.draft = { chunks: 2, watermarkMin: at(90), readChunk: (index) => chunkOf(manifest, index) };
+  maker.begun = { id };
+  t.match(ask(10), { answer: "making", draft: { id, chunks: 2, bytesMax: 5000 } }, "the older one will go");
+  t.equal(pins.neededFrom(0), 90);
+  t.same(ask(91), { kind: "snapshot-offer", answer: "making" }, "it may end too early");
+  t.same([chunk(1), chunk(2)], [chunkOf(manifest, 1), undefined]);
+  snapshots.draft = undefined;
+  t.match(ask(10, 0, id), { answer: "none" }, "it was dropped");
+  t.equal(chunk(1), undefined, "and the older one does not stand in for it");
+  snapshots.latest = manifest;
+  maker.begun = { id, manifest };
+  t.match(ask(10, 0, id), { answer: "offered", manifest: manifest.encoded, draftId: id });
+  t.same(chunk(2), chunkOf(manifest, 2));
 });
 
 t.test("the log that follows stays until the member has had time to fetch it", async (t) => {
