@@ -4,11 +4,13 @@ import { Round } from "../../src/client/calls/quorum-reads.ts";
 import * as bindings from "../../src/kv/exactly-once/bindings.ts";
 import { PastRecord } from "../../src/kv/history/past-record.ts";
 import { Replies } from "../../src/node/replies.ts";
+import { Queries } from "../../src/node/requests/queries.ts";
 import { Reads } from "../../src/node/requests/reads/reads.ts";
 import { Staleness } from "../../src/node/requests/reads/staleness.ts";
 import { WatchPage } from "../../src/node/requests/watches/watch-page.ts";
+import { Watches } from "../../src/node/requests/watches/watches.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
-import { override } from "./override.ts";
+import { during, override } from "./override.ts";
 
 /** Rules of the answers that clients get. */
 export const ANSWER_MUTANTS: readonly Mutant[] = [
@@ -116,6 +118,20 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
         bindings,
         "encodeBindings",
         (encode) => (senders) => encode(senders.map((sender) => ({ ...sender, hash: "" }))),
+      );
+    },
+  },
+  {
+    name: "watch-ignores-install",
+    breaks: "a waiting watch does not look at the changes that a snapshot has brought",
+    invariants: [42],
+    detectors: [testFile("node/state/snapshots/snapshots")],
+    apply() {
+      const isInstalling = during(Queries.prototype, "onInstalled");
+      override(
+        Watches.prototype,
+        "fallBehind",
+        (fallBehind) => () => (isInstalling() ? undefined : fallBehind()),
       );
     },
   },

@@ -6,7 +6,9 @@ import type { Environment } from "../../src/storage/disk.ts";
 import * as record from "../../src/storage/format/record.ts";
 import { RowJoiner } from "../../src/storage/format/snapshot-chunks.ts";
 import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
+import { LmdbSnapshots } from "../../src/storage/lmdb-snapshots.ts";
 import * as snapshotWriter from "../../src/storage/snapshots/snapshot-writer.ts";
+import * as builtRows from "../../src/storage/state/built-rows.ts";
 import { ChangeSearch } from "../../src/storage/state/change-search.ts";
 import { PieceWriter } from "../../src/storage/state/piece-writer.ts";
 import { PinnedState } from "../../src/storage/state/pinned-state.ts";
@@ -248,6 +250,28 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
       const isSearching = during(ChangeSearch.prototype, "referenceFor");
       override(bytes, "equalBytes", (isEqual) => (one, other) => isSearching() || isEqual(one, other));
       override(Buffer, "compare", (compare) => (one, other) => (isSearching() ? 0 : compare(one, other)));
+    },
+  },
+  {
+    name: "built-reference-dangles",
+    breaks: "a state that is being built drops a change to which a key refers",
+    invariants: [18],
+    detectors: [testFile("storage/state/built-rows")],
+    apply() {
+      override(builtRows, "rescuedKeys", () => () => []);
+    },
+  },
+  {
+    name: "draft-ahead-of-disk",
+    breaks: "a draft offers a chunk that is not written yet",
+    invariants: [],
+    detectors: [testFile("contract/storage")],
+    apply() {
+      overrideGetter(
+        LmdbSnapshots.prototype,
+        "draft",
+        (draft) => draft && { ...draft, chunks: draft.chunks + 1 },
+      );
     },
   },
   {

@@ -45,6 +45,7 @@ const SITUATIONS = [
   "read-at-stranded-leader",
   "packets-joined",
   "large-value",
+  "install-under-watch",
   "link-aged-while-roaming",
 ];
 

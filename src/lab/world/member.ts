@@ -332,6 +332,11 @@ export class Member {
     // nothing.
     if (!this.storage.isReplaced) this.#options.onStep?.(this.name, step);
     this.heardDisks.hear(step);
+    if (
+      step.input.kind === "install" &&
+      this.groups.some(({ id, queries }) => id === step.group && queries.watchCount > 0)
+    )
+      this.#options.trace.count("situation:install-under-watch");
     if (step.effects.chosen.length === 0) return;
     this.#pass("apply-before");
     this.#isApplying = true;

@@ -39,6 +39,10 @@ export class Queries {
     return this.#reads.isWaiting || this.#watches.count + this.#pastReads.count > 0;
   }
 
+  get watchCount(): number {
+    return this.#watches.count;
+  }
+
   read(origin: Origin, request: ReadRequest): void {
     this.#reads.begin(origin, request);
   }
