@@ -189,7 +189,7 @@ export const PAGE_SLOTS_MAX = 1024;
 
 /**
  * The part of its log that a node keeps for members that are behind, although its own state covers it. This
- * is enough for a restart or a short absence. A member that is further behind gets a snapshot.
+ * is enough for a restart or a short absence. Beyond it, the log stays only while that is cheaper than a snapshot.
  */
 export const LOG_TAIL_SLOTS = 10_000;
 export const LOG_TAIL_BYTES = 64 * MIB;
@@ -201,16 +201,8 @@ export const SNAPSHOT_PERIOD_BYTES = 256 * MIB;
 export const CHUNK_BYTES_MAX = TXN_BYTES_MAX;
 /** Length of the hash that identifies a snapshot. */
 export const SNAPSHOT_HASH_BYTES = 32;
-/**
- * Chunks requested and not yet on the receiver's disk. This covers a round trip, and fits the memory of a
- * link.
- */
+/** Chunks that an operator asks for at a time. This covers a round trip, and fits the memory of a link. */
 export const CHUNKS_ASKED_MAX = 4;
-/**
- * The rate at which a member receives a snapshot. It is a fraction of what a disk and a network carry, so
- * that the cluster keeps serving.
- */
-export const SNAPSHOT_BYTES_PER_SECOND = 32 * MIB;
 
 /** A storage step that takes longer than this counts as a failed disk, and the process stops. */
 export const STORAGE_HANG_MS = 10_000;

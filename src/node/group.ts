@@ -48,6 +48,7 @@ export class Group {
   /** The values last passed to the protocol. */
   #leaseMs = 0;
   #logKeptFrom: Slot | undefined;
+  #isLogCheap = false;
 
   constructor(node: NodeContext, core: GroupCore) {
     const context = groupContext(node, core);
@@ -238,12 +239,14 @@ export class Group {
     this.step({ kind: "lease", leaseMs });
   }
 
-  /** Tells the protocol from where the log must be kept, because it continues a snapshot. */
+  /** Tells the protocol from where the log must be kept because it continues a snapshot, and whether it may grow. */
   #keepLog(nowMs: number): void {
     const from = this.snapshots.logNeededFrom(nowMs);
-    if (from === this.#logKeptFrom) return;
+    const isCheap = this.snapshots.isLogCheap;
+    if (from === this.#logKeptFrom && isCheap === this.#isLogCheap) return;
     this.#logKeptFrom = from;
-    this.step({ kind: "keep-log", from });
+    this.#isLogCheap = isCheap;
+    this.step({ kind: "keep-log", from, isCheap });
   }
 
   /** Replaces the current state with one built from a snapshot, once no flush or snapshot is being written. */

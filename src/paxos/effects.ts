@@ -39,9 +39,9 @@ export type Input =
     }
   /**
    * Keep the log from `from` on, even if every member has it, because a snapshot relies on it. Undefined: no
-   * snapshot does.
+   * snapshot does. `isCheap`: the log may outgrow its tail for a member that lacks it.
    */
-  | { readonly kind: "keep-log"; readonly from: Slot | undefined }
+  | { readonly kind: "keep-log"; readonly from: Slot | undefined; readonly isCheap: boolean }
   /** An operator wants at most this many learned slots of the log to be kept for other members. */
   | { readonly kind: "shorten-log"; readonly keep: number }
   /** An operator, or this node because it stops, wants `to` to lead. NOBODY means the best follower. */

@@ -245,7 +245,7 @@ export class Replica {
       case "install":
         return this._onInstall(input);
       case "keep-log":
-        return this._truncation.keepFrom(input.from);
+        return this._truncation.keep(input);
       case "shorten-log":
         return this._truncation.stopKeepingBelow(this._log.learned - input.keep);
       case "hand-over":

@@ -22,6 +22,7 @@ import { ChainDigest, DigestRing } from "../paxos/log/digest.ts";
 import { Learner } from "../paxos/log/learner.ts";
 import { Log } from "../paxos/log/log.ts";
 import { LogTail } from "../paxos/log/log-tail.ts";
+import { PageWindow } from "../paxos/log/page-window.ts";
 import { Truncation } from "../paxos/log/truncation.ts";
 import { Configuration } from "../paxos/membership/configuration.ts";
 import { QuorumSystem } from "../paxos/membership/quorum.ts";
@@ -57,6 +58,7 @@ const CLASSES = new Map<string, { readonly prototype: object }>(
     Log,
     MembershipChange,
     Outbox,
+    PageWindow,
     Peers,
     PhaseOne,
     PhaseTwo,

@@ -5,6 +5,7 @@ import { PhaseOne } from "../../src/paxos/leader/phase-one.ts";
 import { CatchUp } from "../../src/paxos/log/catch-up.ts";
 import { Learner } from "../../src/paxos/log/learner.ts";
 import { Log } from "../../src/paxos/log/log.ts";
+import { PageWindow } from "../../src/paxos/log/page-window.ts";
 import { Truncation } from "../../src/paxos/log/truncation.ts";
 import { Outbox } from "../../src/paxos/outbox.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
@@ -104,6 +105,24 @@ export const LOG_MUTANTS: readonly Mutant[] = [
         "onStateDurable",
         (onDurable) => (watermark) => onDurable(slot(watermark + 1000)),
       );
+    },
+  },
+  {
+    name: "cheap-log-truncated",
+    breaks: "the log is cut to its tail although replaying it is cheaper than a snapshot",
+    invariants: [],
+    detectors: [testFile("paxos/log/truncation")],
+    apply() {
+      override(Truncation.prototype, "keep", (keep) => (kept) => keep({ ...kept, isCheap: false }));
+    },
+  },
+  {
+    name: "lost-page-awaited",
+    breaks: "a member waits for ever for a page of its window",
+    invariants: [],
+    detectors: [testFile("paxos/log/catch-up")],
+    apply() {
+      override(PageWindow.prototype, "isLate", () => () => false);
     },
   },
   {

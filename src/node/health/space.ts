@@ -30,6 +30,8 @@ const LARGE_LOG_PART = 1 / 16;
 const EXHAUSTED_PART = 1 / 4;
 /** A node accepts entries again at this multiple of that part, so that it does not flap. */
 const CLEARANCE = 1.25;
+/** A snapshot costs about as much as a log of this many times the state's size: it has recent values twice, and both ends write it. */
+const SNAPSHOT_COST = 2;
 /** Parts of the quota that raise an alarm. */
 const QUOTA_WARNINGS = [0.85, SHORT_PART];
 
@@ -178,7 +180,7 @@ export class Space {
     return this.#isLogLarge;
   }
 
-  /** Whether the log may grow for a member that is behind: there is room, and it is no larger than the state. */
+  /** Whether the log may grow for a member that is behind: there is room, and replaying it is cheaper than a snapshot. */
   get isLogCheap(): boolean {
     return this.#isLogCheap;
   }
@@ -328,7 +330,8 @@ export class Space {
     this.#isShort = this.#isAtLimit || usedBytes >= SHORT_PART * (usedBytes + this.#marginBytes());
     this.#isLogLarge =
       logBytes > Math.max(leftBytes, (this.#limits.quotaBytes ?? 0) * LARGE_LOG_PART, FREED_BYTES_MIN);
-    this.#isLogCheap = logBytes <= stateBytes && !this.#isShort && !this.#isLogLarge && !this.isLogShort;
+    this.#isLogCheap =
+      logBytes <= SNAPSHOT_COST * stateBytes && !this.#isShort && !this.#isLogLarge && !this.isLogShort;
   }
 
   /** Once writes are refused, only a compaction makes them wait again, since flushes and snapshots go on all the time. */

@@ -1,6 +1,6 @@
-import { BALLOT_ZERO, type Ballot, type NodeId, type Slot } from "../../base/ids.ts";
-import { IN_FLIGHT_BYTES_MAX, IN_FLIGHT_SLOTS_MAX } from "../../base/limits.ts";
-import type { AcceptMessage, ChosenMessage } from "../../paxos/messages.ts";
+import { BALLOT_ZERO, type Ballot, type Slot } from "../../base/ids.ts";
+import { IN_FLIGHT_BYTES_MAX } from "../../base/limits.ts";
+import type { AcceptMessage } from "../../paxos/messages.ts";
 import { Fifo } from "../../transport/fifo.ts";
 
 /** An Accept stays on its way for this long after it was sent, even if its slot is chosen. */
@@ -10,7 +10,7 @@ export const GRACE_BYTES_MAX = IN_FLIGHT_BYTES_MAX / 2;
 
 /**
  * Lets a leader's recent Accepts reach a member that is a little slower than the quorum. If they were withdrawn as soon
- * as their slots are chosen, that member would get a part of each, and then fetch all of it, one page at a time. So it
+ * as their slots are chosen, that member would get a part of each, and then fetch all of it again. So it
  * would stay behind for as long as the load lasts, and reads at it would wait.
  */
 export class LateAccepts {
@@ -19,8 +19,6 @@ export class LateAccepts {
   #bytes = 0;
   #ballot: Ballot = BALLOT_ZERO;
   #lastSlot = 0;
-  /** These members need their paths for pages, and might drop an Accept as too far ahead. */
-  readonly #farBehind = new Set<NodeId>();
 
   onAccept({ ballot, slot, value }: AcceptMessage, nowMs: number): void {
     if (ballot !== this.#ballot) this.#begin(ballot);
@@ -29,11 +27,6 @@ export class LateAccepts {
     this.#lastSlot = slot;
     this.#recent.push({ slot, bytes: value.bytes.length, sentMs: nowMs });
     this.#bytes += value.bytes.length;
-  }
-
-  onPage(to: NodeId, { from, values, learned }: ChosenMessage): void {
-    if (learned - (from + values.length) > IN_FLIGHT_SLOTS_MAX) this.#farBehind.add(to);
-    else this.#farBehind.delete(to);
   }
 
   /** Ends the grace of the Accepts that are too old or too many. */
@@ -45,9 +38,9 @@ export class LateAccepts {
     }
   }
 
-  /** The lowest slot whose Accept to this member has the grace; undefined if none has. */
-  firstInGrace(to: NodeId): Slot | undefined {
-    return this.#farBehind.has(to) ? undefined : this.#recent.peek()?.slot;
+  /** The lowest slot whose Accept has the grace; undefined if none has. */
+  firstInGrace(): Slot | undefined {
+    return this.#recent.peek()?.slot;
   }
 
   #begin(ballot: Ballot): void {
@@ -55,6 +48,5 @@ export class LateAccepts {
     this.#recent = new Fifo();
     this.#bytes = 0;
     this.#lastSlot = 0;
-    this.#farBehind.clear();
   }
 }

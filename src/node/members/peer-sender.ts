@@ -99,7 +99,7 @@ export class PeerSender {
   /** Whether this slot's Accept is on its way to the member, so that a page would only bring it twice. */
   isComing(to: NodeId, ballot: Ballot, wanted: Slot): boolean {
     const { transport, peers, group } = this.#context;
-    const [link, firstInGrace] = [peers.linkTo(to), this.#late?.firstInGrace(to)];
+    const [link, firstInGrace] = [peers.linkTo(to), this.#late?.firstInGrace()];
     // Without the grace, the next tick withdraws it.
     if (link === undefined || firstInGrace === undefined || wanted < firstInGrace) return false;
     return transport.isOnItsWay(link, { channel: group, epoch: ballot, position: wanted });
@@ -112,7 +112,7 @@ export class PeerSender {
     for (const { id } of groupRoster.members) {
       const link = peers.linkTo(id);
       if (link === undefined) continue;
-      const position = Math.min(chosen, this.#late?.firstInGrace(id) ?? chosen);
+      const position = Math.min(chosen, this.#late?.firstInGrace() ?? chosen);
       transport.withdraw(link, { channel: group, epoch: promised, position });
     }
   }
@@ -125,7 +125,6 @@ export class PeerSender {
     if (message.kind === "heartbeat" || message.kind === "heartbeat-ack")
       transport.sendDatagram(link, payload);
     else transport.sendMessage(link, payload, subjectOf(this.#context.group, message));
-    if (message.kind === "chosen") this.#late?.onPage(to, message);
   }
 
   /** The link to a member, if there is one. Counts the payload as sent over it, or as unsent. */
@@ -141,7 +140,7 @@ export class PeerSender {
 /**
  * The subject by which the transport withdraws a message and drops repeats that are still in flight. Members ask again
  * for large pages that are late, so pages share a subject whatever their first slot, and only one is in flight at a
- * time.
+ * time. A range is asked for only once, so its page needs no subject.
  */
 function subjectOf(channel: GroupId, message: Message): Withdrawable | undefined {
   switch (message.kind) {
@@ -150,6 +149,7 @@ function subjectOf(channel: GroupId, message: Message): Withdrawable | undefined
     case "promise":
       return { channel, epoch: message.ballot, position: Number.POSITIVE_INFINITY };
     case "chosen":
+      if (message.end !== undefined) return undefined;
       return { channel, epoch: Number.POSITIVE_INFINITY, position: Number.POSITIVE_INFINITY };
     default:
       return undefined;

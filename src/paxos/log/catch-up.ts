@@ -7,15 +7,25 @@ import type { Peers } from "../peers.ts";
 import type { Value } from "../value.ts";
 import type { Learner } from "./learner.ts";
 import type { Log } from "./log.ts";
+import { PageWindow } from "./page-window.ts";
 
 /** A page that has not arrived after this time is requested from another member. */
 const ANSWER_MS = 200;
 /** After this many requests in a row without an answer the members that hold the slot count as gone. */
 const UNANSWERED_MAX = 5;
+/** A page of a window may take this many times as long as the one before the window, and at least twice ANSWER_MS. */
+const PATIENCE_FACTOR = 4;
+
+interface Streaming {
+  readonly kind: "streaming";
+  readonly peer: NodeId;
+  readonly window: PageWindow;
+}
 
 type CatchUpState =
   | { readonly kind: "idle" }
-  | { readonly kind: "asking"; readonly peer: NodeId; readonly wanted: Slot; readonly sentMs: number };
+  | { readonly kind: "asking"; readonly peer: NodeId; readonly wanted: Slot; readonly sentMs: number }
+  | Streaming;
 
 const IDLE: CatchUpState = { kind: "idle" };
 
@@ -28,8 +38,9 @@ export interface CatchUpDeps {
 }
 
 /**
- * Fetches chosen values that this node missed, one page at a time, and serves them to other members. A chosen
- * value never changes, so any member may serve it, and a late or repeated page does no harm.
+ * Fetches chosen values that this node missed, and serves them to other members. It asks for one page, and for a window of
+ * pages if that leaves much more to fetch. A chosen value never changes, so any member may serve it, and a late or repeated
+ * page does no harm.
  */
 export class CatchUp {
   private readonly _deps: CatchUpDeps;
@@ -67,6 +78,11 @@ export class CatchUp {
     }
     const isStalled = this._stalledAt === log.learned;
     this._stalledAt = log.learned;
+    if (this._state.kind === "streaming") {
+      if (!this._state.window.isLate(nowMs)) return this._stream(this._state, leader, nowMs);
+      this._avoid = this._state.peer;
+      this._state = IDLE;
+    }
     // The slot has come by its Accept, so the leader will not answer.
     if (this._state.kind === "asking" && !this._isMissing(this._state.wanted)) {
       this._state = IDLE;
@@ -84,22 +100,52 @@ export class CatchUp {
     if (isStalled || log.damagedBelowLearned() !== undefined) this._ask(leader, nowMs);
   }
 
-  onFetch(from: NodeId, message: FetchMessage): void {
+  onFetch(to: NodeId, { from: first, range }: FetchMessage): void {
     const { log, outbox } = this._deps;
-    const values = this._page(message.from);
     const { learned, firstKept } = log;
-    outbox.send(from, { kind: "chosen", from: message.from, values, learned, firstKept });
+    const from = range?.start ?? first;
+    const values = this._page(from, Math.min(learned, range?.end ?? learned));
+    outbox.send(to, { kind: "chosen", from, values, learned, firstKept, ...(range && { end: range.end }) });
   }
 
   onChosen(from: NodeId, message: ChosenMessage, leader: NodeId, nowMs: number): void {
-    this._deps.peers.note(from, message.learned, message.firstKept);
+    const { log, peers } = this._deps;
+    peers.note(from, message.learned, message.firstKept);
     const isHelpful = this._take(message);
-    if (this._state.kind !== "asking" || this._state.peer !== from) return;
+    const state = this._state;
+    if (state.kind === "idle" || state.peer !== from) return;
+    // A member before 0.5.0 answers with the page at the watermark, and each such page begins a new window.
+    const isOfWindow = message.end !== undefined || !isHelpful;
+    if (state.kind === "streaming" && isOfWindow && message.values.length > 0) {
+      state.window.add(message, nowMs);
+      return this._stream(state, leader, nowMs);
+    }
+    if (state.kind === "asking" && message.end !== undefined && !isHelpful) return;
+    const tookMs = state.kind === "asking" ? this._unanswered * ANSWER_MS + nowMs - state.sentMs : 0;
     this._avoid = isHelpful ? NOBODY : from;
-    this._unserved = isHelpful ? undefined : this._state.wanted;
-    if (isHelpful) this._unanswered = 0;
+    this._unserved = !isHelpful && state.kind === "asking" ? state.wanted : undefined;
     this._state = IDLE;
-    if (isHelpful && !this._deps.log.isCrowded) this._ask(leader, nowMs);
+    if (!isHelpful) return;
+    this._unanswered = 0;
+    if (log.isCrowded) return;
+    if (tookMs >= UNANSWERED_MAX * ANSWER_MS) return this._ask(leader, nowMs);
+    const window = new PageWindow(message, Math.max(2 * ANSWER_MS, PATIENCE_FACTOR * tookMs));
+    this._state = { kind: "streaming", peer: from, window };
+    this._stream(this._state, leader, nowMs);
+  }
+
+  /** Learns the pages that have come, and asks for more. The last slots, and damaged ones, take a page of their own. */
+  private _stream({ peer, window }: Streaming, leader: NodeId, nowMs: number): void {
+    const { log, peers, outbox } = this._deps;
+    for (let page = window.next(log.learned); page && this._take(page); page = window.next(log.learned));
+    if (log.isCrowded) return;
+    const damaged = log.damagedBelowLearned();
+    const available = damaged === undefined ? peers.learned(peer) : 0;
+    for (const range of window.fill(log.learned, available, nowMs))
+      outbox.send(peer, { kind: "fetch", from: log.learned, range });
+    if (!window.isEmpty) return;
+    this._state = IDLE;
+    this._ask(leader, nowMs);
   }
 
   private _ask(leader: NodeId, nowMs: number): void {
@@ -174,11 +220,11 @@ export class CatchUp {
     return isHelpful;
   }
 
-  private _page(from: Slot): readonly Value[] {
+  private _page(from: Slot, end: number): readonly Value[] {
     const { log } = this._deps;
     const values: Value[] = [];
     let bytes = 0;
-    for (let slot = from; slot < log.learned && values.length < PAGE_SLOTS_MAX; slot = offsetSlot(slot, 1)) {
+    for (let slot = from; slot < end && values.length < PAGE_SLOTS_MAX; slot = offsetSlot(slot, 1)) {
       const entry = log.read(slot);
       if (entry === undefined || entry === "damaged") break;
       bytes += entry.value.bytes.length;

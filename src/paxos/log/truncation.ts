@@ -10,8 +10,8 @@ const STEPS_PER_TAIL = 20;
 
 /**
  * Truncates the log below this node's durable state. Slots that the state of every other member covers too go
- * at once; of the rest a tail stays for members that are slightly behind. A member that lacks a truncated
- * slot needs a snapshot.
+ * at once. The rest stays for as long as replaying it is cheaper than a snapshot, and after that a tail of it stays
+ * for members that are slightly behind. A member that lacks a truncated slot needs a snapshot.
  */
 export class Truncation {
   private readonly _log: Log;
@@ -22,6 +22,7 @@ export class Truncation {
   private _everywhere: Slot = slot(1);
   /** The log from this slot on follows a snapshot that is still relied on; infinity without one. */
   private _keptFrom = Number.POSITIVE_INFINITY;
+  private _isCheap = false;
   /** Slots below this one need not be kept for other members. */
   private _unwanted = 0;
   /** The log's `learnedBytes` at the last truncation. */
@@ -55,9 +56,10 @@ export class Truncation {
     if (watermark > this._everywhere) this._everywhere = watermark;
   }
 
-  /** Keeps everything from `from` on, even if every member has it. Undefined ends this. */
-  keepFrom(from: Slot | undefined): void {
+  /** Keeps everything from `from` on, even if every member has it. While the log is cheap, it may outgrow its tail. */
+  keep({ from, isCheap }: { readonly from: Slot | undefined; readonly isCheap: boolean }): void {
     this._keptFrom = from ?? Number.POSITIVE_INFINITY;
+    this._isCheap = isCheap;
   }
 
   /** Call when slots below `below` need not be kept for other members any more. */
@@ -67,7 +69,10 @@ export class Truncation {
 
   onTick(): void {
     const { learned, firstKept, learnedBytes } = this._log;
-    const tailFrom = this._tail.from(learned, learnedBytes);
+    const boundedFrom = this._tail.from(learned, learnedBytes);
+    // A long log is of no use to a member that lacks its beginning. After a start, nothing is known of the members yet.
+    const isUseful = this._everywhere >= firstKept || this._everywhere === 1;
+    const tailFrom = this._isCheap && isUseful ? 0 : boundedFrom;
     const allowed = Math.min(this._stateDurable, learned, this._keptFrom);
     const unwanted = Math.min(this._unwanted, allowed);
     const limit = Math.min(Math.max(this._everywhere, tailFrom, unwanted), allowed);

@@ -1,10 +1,8 @@
 import t from "tap";
 import { ballot, GROUP_ZERO, type GroupId, nodeId, slot } from "../../../src/base/ids.ts";
-import { IN_FLIGHT_SLOTS_MAX } from "../../../src/base/limits.ts";
 import { GRACE_BYTES_MAX, GRACE_MS } from "../../../src/node/members/late-accepts.ts";
 import { PeerSender } from "../../../src/node/members/peer-sender.ts";
 import { Roster } from "../../../src/node/members/roster.ts";
-import { NOOP } from "../../../src/paxos/value.ts";
 import type { LinkId, Withdrawable } from "../../../src/transport/service.ts";
 import { membershipOf } from "../../paxos/fixtures.ts";
 import { fakeContext } from "../fake-context.ts";
@@ -48,14 +46,6 @@ class Leader {
       const message = { kind: "accept", ballot: this.ballot, slot: at, chosen: at, value } as const;
       this.#sender.broadcast({ to: [FOLLOWER], message });
     }
-  }
-
-  sendPage(from: number, count: number): void {
-    const page = { from: slot(from), values: new Array(count).fill(NOOP), firstKept: slot(1) };
-    this.#sender.broadcast({
-      to: [FOLLOWER],
-      message: { kind: "chosen", ...page, learned: slot(this.#next) },
-    });
   }
 
   /** After a tick: the chosen slots whose Accepts stay on their way, and those for which a fetch is ignored. */
@@ -103,21 +93,6 @@ t.test("a new ballot ends the grace of the earlier one", async (t) => {
   leader.choose(1);
   t.same(leader.tick(), both(3));
 });
-
-t.test(
-  "a follower that is far behind has the path for its pages, until one comes near the end",
-  async (t) => {
-    const leader = new Leader();
-    leader.choose(IN_FLIGHT_SLOTS_MAX + 2);
-    leader.nowMs = GRACE_MS;
-    leader.sendPage(1, 1);
-    leader.choose(1);
-    t.same(leader.tick(), both());
-    leader.sendPage(2, 2);
-    leader.choose(1);
-    t.same(leader.tick(), both(IN_FLIGHT_SLOTS_MAX + 4));
-  },
-);
 
 t.test("another group gives no grace", async (t) => {
   const leader = new Leader(1 as GroupId);

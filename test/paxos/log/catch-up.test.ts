@@ -1,7 +1,7 @@
 import t from "tap";
 import { PAGE_BYTES_MAX, PAGE_SLOTS_MAX } from "../../../src/base/limits.ts";
 import type { Effects } from "../../../src/paxos/effects.ts";
-import type { ChosenMessage, HeartbeatAckMessage } from "../../../src/paxos/messages.ts";
+import type { ChosenMessage, FetchMessage, HeartbeatAckMessage } from "../../../src/paxos/messages.ts";
 import { NOOP } from "../../../src/paxos/value.ts";
 import { Bench, b, batch, entryOf, messagesOf, n, s } from "../fixtures.ts";
 
@@ -41,6 +41,53 @@ t.test("the next page is asked as soon as one arrives, until nothing is missing"
   const second = bench.receive(2, page(1001, 1000, 2001));
   t.equal(messagesOf(second, "fetch").length, 0);
   t.equal(bench.replica.view(bench.nowMs).chosen, s(2001));
+});
+
+const FAR = 100 * PAGE_SLOTS_MAX;
+
+/** A bench that has got its first page of a long log, and the fetches that followed. */
+function farBehind(): { readonly bench: Bench; readonly asked: readonly FetchMessage[] } {
+  const bench = new Bench();
+  tell(bench, 2, FAR);
+  bench.run(20);
+  return { bench, asked: messagesOf(bench.receive(2, page(1, PAGE_SLOTS_MAX, FAR)), "fetch") };
+}
+
+function answer(bench: Bench, { range }: FetchMessage, count?: number): Effects {
+  if (range === undefined) throw new Error("no range was asked for");
+  return bench.receive(2, { ...page(range.start, count ?? range.end - range.start, FAR), end: range.end });
+}
+
+t.test("a member far behind asks for a bounded window of pages, and learns them in order", async (t) => {
+  let { bench, asked } = farBehind();
+  const windows: number[] = [];
+  for (let round = 0; round < 4; round++) {
+    windows.push(asked.length);
+    const steps = asked.toReversed().map((fetch) => answer(bench, fetch));
+    const learned = steps.map(({ chosen }) => chosen.length);
+    t.same(learned, [...Array(asked.length - 1).fill(0), asked.length * PAGE_SLOTS_MAX]);
+    asked = steps.flatMap((effects) => messagesOf(effects, "fetch"));
+  }
+  t.same(windows, [2, 4, 8, 8]);
+});
+
+t.test("the rest of a range is asked for when its page ends early", async (t) => {
+  const { bench, asked } = farBehind();
+  const [first, second] = asked as [FetchMessage, FetchMessage];
+  answer(bench, second);
+  const [rest] = messagesOf(answer(bench, first, 10), "fetch") as [FetchMessage];
+  t.same(rest.range, { start: first.from + 10, end: first.range?.end });
+  t.equal(answer(bench, rest).chosen.length, 2 * PAGE_SLOTS_MAX - 10);
+});
+
+t.test("a member that ignores ranges is read page by page, and a lost page is asked for again", async (t) => {
+  const { bench, asked } = farBehind();
+  const from = 1 + PAGE_SLOTS_MAX;
+  t.match(asked, [{ from }, { from }]);
+  const next = messagesOf(bench.receive(2, page(from, PAGE_SLOTS_MAX, FAR)), "fetch");
+  t.match(next, [{ from: from + PAGE_SLOTS_MAX }]);
+  const again = bench.run(450).flatMap((effects) => messagesOf(effects, "fetch"));
+  t.same(again, [{ kind: "fetch", from: from + PAGE_SLOTS_MAX }]);
 });
 
 t.test("a silent or unhelpful member is passed over for another", async (t) => {

@@ -96,7 +96,7 @@ t.test("the log that follows a snapshot stays, whatever else allows it to go", a
     truncation.onStateDurable(s(5000));
     truncation.onEverywhere(s(5000));
     truncation.stopKeepingBelow(5000);
-    truncation.keepFrom(s(1234));
+    truncation.keep({ from: s(1234), isCheap: false });
   };
   t.equal(truncated(bounds, prepare), 1234);
 });
@@ -118,4 +118,20 @@ t.test("an operator's truncation is done even if every member is further ahead",
     truncation.stopKeepingBelow(300);
   };
   t.equal(truncated(EVERYTHING, prepare), 300, "all of it, and no more for less than a step");
+});
+
+t.test("a cheap log outgrows its tail for a member that is away, while that member can use it", async (t) => {
+  const log = new Log({ read: () => undefined }, { ...FRESH_LOG, learned: s(5000), end: s(5000) });
+  const truncation = new Truncation(log, new Outbox(), { slots: 20, bytes: EVERYTHING.bytes });
+  const run = (isCheap: boolean, stateDurable: number): number => {
+    truncation.keep({ from: undefined, isCheap });
+    truncation.onStateDurable(s(stateDurable));
+    for (let count = 0; count < 20; count++) truncation.onTick();
+    return log.firstKept;
+  };
+  t.equal(run(true, 1000), 1);
+  truncation.onEverywhere(s(700));
+  t.equal(run(true, 2000), 700);
+  t.equal(run(false, 3000), 3000);
+  t.equal(run(true, 5000), 4980, "the member needs a snapshot now");
 });

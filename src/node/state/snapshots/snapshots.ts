@@ -1,4 +1,5 @@
 import type { NodeId, Slot } from "../../../base/ids.ts";
+import { LOG_TAIL } from "../../../paxos/log/log-tail.ts";
 import { isOnlyVoter } from "../../../paxos/membership/membership-step.ts";
 import type { SnapshotMessage } from "../../../wire/members/snapshot-codec.ts";
 import type { GroupContext } from "../../group-context.ts";
@@ -52,6 +53,12 @@ export class Snapshots {
   /** Whether a periodic snapshot waits on purpose. */
   get isPaused(): boolean {
     return this.#maker.isPaused;
+  }
+
+  /** Whether the log may outgrow its tail to spare a member a snapshot. An operator who has lowered the tail wants it short. */
+  get isLogCheap(): boolean {
+    const { space, options } = this.#context;
+    return space.isLogCheap && options.tail.slots >= LOG_TAIL.slots && options.tail.bytes >= LOG_TAIL.bytes;
   }
 
   /** The first slot that the log must keep, if any. A snapshot may need it, or a member that is fetching the log. */

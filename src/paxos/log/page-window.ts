@@ -1,0 +1,88 @@
+import { offsetSlot, type Slot } from "../../base/ids.ts";
+import { PAGE_BYTES_MAX, PAGE_SLOTS_MAX } from "../../base/limits.ts";
+import type { ChosenMessage, FetchMessage } from "../messages.ts";
+
+const PAGES_MIN = 2;
+/** The transport sends about this much of large messages without waiting for an acknowledgement. */
+const WINDOW_BYTES_MAX = 8 * PAGE_BYTES_MAX;
+/** A range is cut to fill this part of a page, so that it still fits when its values are a little larger. */
+const PAGE_PART = 7 / 8;
+
+type Range = NonNullable<FetchMessage["range"]>;
+
+interface Asked extends Range {
+  readonly sentMs: number;
+  /** Waits here until the slots before it are learned. */
+  page: ChosenMessage | undefined;
+}
+
+/**
+ * The ranges of slots that a member far behind has asked for. It asks for several at once, so that its pace does not
+ * depend on the round trip. Their pages come in any order, and are learned in order. The window grows while pages come
+ * quickly. It holds at most one page for each range, which bounds its memory.
+ */
+export class PageWindow {
+  /** Consecutive. */
+  private _asked: Asked[] = [];
+  private _pages = PAGES_MIN;
+  private _rangeSlots = 1;
+  private readonly _patienceMs: number;
+
+  /** `first` is the page before the window. A later one that takes `patienceMs` counts as lost. */
+  constructor(first: ChosenMessage, patienceMs: number) {
+    this._patienceMs = patienceMs;
+    this._fitTo(first);
+  }
+
+  get isEmpty(): boolean {
+    return this._asked.length === 0;
+  }
+
+  isLate(nowMs: number): boolean {
+    return this._asked.some(({ page, sentMs }) => page === undefined && nowMs - sentMs >= this._patienceMs);
+  }
+
+  /** Keeps the page if its range is waiting for it. It must have values. */
+  add(page: ChosenMessage, nowMs: number): void {
+    const asked = this._asked.find(({ start }) => start === page.from);
+    if (asked === undefined) return;
+    asked.page = page;
+    this._pages += nowMs - asked.sentMs < this._patienceMs / 2 ? 1 : -1;
+    this._fitTo(page);
+  }
+
+  /** The page that continues the log, if it has come. Learn it before the next call. */
+  next(learned: Slot): ChosenMessage | undefined {
+    this._asked = this._asked.filter(({ end }) => end > learned);
+    const page = this._asked[0]?.page;
+    return page !== undefined && page.from + page.values.length > learned ? page : undefined;
+  }
+
+  /** The ranges to ask for now. Call when `next` has no page. The source has the slots below `available`. */
+  fill(learned: Slot, available: number, nowMs: number): readonly Range[] {
+    const [first] = this._asked;
+    const added: Asked[] = [];
+    // Its page has ended early.
+    if (first?.page !== undefined) {
+      this._asked[0] = { start: learned, end: first.end, sentMs: nowMs, page: undefined };
+      added.push(this._asked[0]);
+    }
+    while (this._asked.length < this._pages) {
+      const start = this._asked.at(-1)?.end ?? learned;
+      const asked = { start, end: offsetSlot(start, this._rangeSlots), sentMs: nowMs, page: undefined };
+      if (asked.end > available) break;
+      this._asked.push(asked);
+      added.push(asked);
+    }
+    return added.map(({ start, end }) => ({ start, end }));
+  }
+
+  /** Expects the next values to be as large as those of this page. */
+  private _fitTo({ values }: ChosenMessage): void {
+    const slotBytes = values.reduce((sum, { bytes }) => sum + bytes.length, 1) / values.length;
+    const slots = Math.floor((PAGE_PART * PAGE_BYTES_MAX) / slotBytes);
+    this._rangeSlots = Math.max(1, Math.min(PAGE_SLOTS_MAX, slots));
+    const pagesMax = Math.floor(WINDOW_BYTES_MAX / Math.max(PAGE_BYTES_MAX, slotBytes));
+    this._pages = Math.max(PAGES_MIN, Math.min(pagesMax, this._pages));
+  }
+}
