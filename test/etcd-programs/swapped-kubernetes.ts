@@ -40,13 +40,17 @@ export async function checkSwappedKubernetes(site: Site): Promise<void> {
 
   await n1.host.run(`${AS_ADMIN} kvadm cert renew --ca ${PKI}/etcd`);
   const expiring = n1.host.read(`${PKI}/apiserver-etcd-client.crt`);
-  await n1.host.run("kubeadm certs renew apiserver-etcd-client --config kubeadm.yaml");
+  // Without a version, kubeadm would ask the internet for one.
+  const version = await n1.host.run("kubeadm version -o short");
+  const local = `apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\nkubernetesVersion: ${version}`;
+  n1.host.write("home/local.yaml", local);
+  await n1.host.run("kubeadm certs renew apiserver-etcd-client --config local.yaml");
   assert.notEqual(n1.host.read(`${PKI}/apiserver-etcd-client.crt`), expiring);
   const n4 = await KubeadmHost.install(site, "n4", { first: n1 });
   await across("with renewed certificates and a new node", () => replace(n1, n3, n4));
   await n4.etcdctl("snapshot save nightly.db");
   await untilBackedUp(n4.host);
-  assert.doesNotMatch((await n1.host.attempt(`${AS_ADMIN} kvadm doctor`)).stdout, /the setting|differs/);
+  await untilAlike(n1.host);
   site.say("n4 has the door, the trust and a backup, and doctor finds no difference");
 
   await n1.host.copyTo(n4.host, "prod");
@@ -73,10 +77,8 @@ async function moveToKvd(site: Site, all: readonly [KubeadmHost, ...KubeadmHost[
   });
   const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
   console.log(told);
-  // A busy machine may earn a warning, so the status does not count.
   commands++;
-  const { stdout } = await first.host.attempt("kvadm doctor --key-file prod/admin.key");
-  assert.doesNotMatch(stdout, /^critical|the setting|differs/m);
+  await untilAlike(first.host);
   assert.ok(commands <= COMMANDS_MAX);
   site.say(`${commands} commands in all; ${seconds} s from the stop of etcd to the end of the verification`);
 }
@@ -88,6 +90,15 @@ async function replace(admin: KubeadmHost, old: KubeadmHost, { host }: KubeadmHo
   cpSync(admin.host.path("home/n4.node"), host.path("etc/kvd/n4.node"));
   await host.run("systemctl enable --now kvd");
   await admin.host.run(`${replacing} --wait`);
+}
+
+/** A busy machine may earn warnings, and an election, so doctor's status does not count. */
+async function untilAlike(host: PackagedHost): Promise<void> {
+  const findings = await eventually("doctor finds nothing critical", async () => {
+    const { status, stdout } = await host.attempt("kvadm doctor --key-file prod/admin.key");
+    return (status === 0 || status === 7) && !/^critical/m.test(stdout) && { stdout };
+  });
+  assert.doesNotMatch(findings.stdout, /the setting|differs/);
 }
 
 async function untilBackedUp(host: PackagedHost): Promise<void> {

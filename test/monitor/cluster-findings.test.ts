@@ -58,6 +58,21 @@ t.test("a setting that differs is reported with each node's value", async (t) =>
   ]);
 });
 
+t.test("members that serve clients differently are named", async (t) => {
+  t.match(
+    clusterFindings(surveyed([setting("etcd.listen", "on for loopback"), setting("etcd.listen", "off")])),
+    [{ evidence: "etcd.listen is on for loopback at n1; off at n2", consequence: "no door" }],
+  );
+  const revoking = (checksum: number, doorUrl?: string) => ({
+    status: doorUrl === undefined ? {} : { doorUrl },
+    measures: { figures: new Map([["revocations_checksum", checksum]]) },
+  });
+  t.same(clusterFindings(surveyed([revoking(0xab, "a"), revoking(0xab, "b"), revoking(0)])), []);
+  t.match(clusterFindings(surveyed([revoking(0xab, "a"), revoking(0, "b")])), [
+    { evidence: "the file tls.crl differs between the members; its checksum is ab at n1; none at n2" },
+  ]);
+});
+
 t.test("a leader that changes again and again is a finding", async (t) => {
   t.same(clusterFindings(surveyed([leaders(4), leaders(2)])), []);
   t.match(clusterFindings(surveyed([leaders(2), leaders(9)])), [

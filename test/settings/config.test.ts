@@ -129,6 +129,14 @@ t.test("the settings of a section are found by flag, variable, section and whole
   t.match(errorOf(`${GOOD}http: off\n`), /'http' begins a section/);
 });
 
+t.test("inherited settings count where the node has no own, with paths in its directory", async (t) => {
+  const text = "etcd.listen: 127.0.0.1:2379\netcd.max_txn_ops: 500\ntls.ca: inherited.pem\n";
+  const readInherited = (directory: string) => ({ path: `${directory}/inherited.yaml`, text });
+  const { config } = load(`${GOOD}etcd: { max_txn_ops: 7 }\n`, { readInherited });
+  t.match(config, { etcd: { listen: { port: 2379 }, txnOperationsMax: 7 }, tls: { ca: "/d/inherited.pem" } });
+  t.equal(load(`${GOOD}etcd: { listen: off }\n`, { readInherited }).config.etcd, undefined);
+});
+
 t.test("the window of the past has a default, and bounds", async (t) => {
   t.same(load(GOOD).config.history, { ageMs: 3_600_000, revisions: 1_000_000 });
   const short = load(`${GOOD}history:\n  age: 90s\n  revisions: 1000\n`);

@@ -73,3 +73,10 @@ t.test("a certificate survives CRLF, and the checksum covers it", async (t) => {
   t.same(parseNodeFile(text.replaceAll("\n", "\r\n"), crypto), plan);
   t.throws(() => parseNodeFile(text.replace("  abc\n", "  abd\n"), crypto), /file was changed/);
 });
+
+t.test("inherited settings survive their file, and the checksum covers them", async (t) => {
+  const plan = { ...PLAN, inherited: { settings: { "etcd.client_cert": "required" }, trust: "" } };
+  const text = formatNodeFile(plan, crypto);
+  t.same(parseNodeFile(text, crypto), plan);
+  t.throws(() => parseNodeFile(text.replace("required", "optional"), crypto), /file was changed/);
+});

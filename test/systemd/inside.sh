@@ -109,8 +109,14 @@ check "mended, it starts" systemctl start kvd
 step "backups"
 backup_has() { kvadm backup changes /var/backups/kvd --prefix "$1" | grep '^1 \+put'; }
 backup_has_ended() { has_property kvd-backup ActiveState '^inactive$'; }
+check "the first start has scheduled a backup" systemctl is-enabled kvd-backup.timer
+check "which follows" until_true 120 pgrep -u kvd -f 'backup run.* --follow .*--keep 7d'
+check "and has a full copy" until_true 120 kvadm backup ls /var/backups/kvd
+# From here on, as on a machine that is no node.
+systemctl disable --now kvd-backup.timer kvd-backup
+rm -r /etc/kvd/backup.env /var/backups/kvd/*
 check "the timer is enabled" systemctl enable --now kvd kvd-backup.timer
-check "it makes a full copy at once" until_true 60 journal_has kvd-backup "a full copy of 1 keys"
+check "it makes a full copy at once" until_true 60 kvadm backup ls /var/backups/kvd
 check "and the run ends" until_true 30 backup_has_ended
 check "the next one is planned" until_true 30 has_property kvd-backup.timer NextElapseUSecMonotonic '[1-9]'
 check "the node tells the alert of it" bash -c 'exec 3<> /dev/tcp/127.0.0.1/7480; printf "GET /metrics HTTP/1.1\r\nHost: 127.0.0.1:7480\r\nConnection: close\r\n\r\n" >&3; grep -q "^kvd_backup_time_seconds" <&3'
@@ -270,6 +276,8 @@ check "the journal has the reason" journal_has kvd "etcd_ended.*SIGKILL"
 check "the sandbox allows a renewal" kvadm cert renew --valid 5d
 check "the door loads the new certificate" until_true 60 journal_has kvd etcd_certificate_renewed
 check "doctor warns of its end" doctor_says "its certificate expires in 5 days"
+check "the node has made a key, and its backup runs" until_true 120 kvadm backup ls /var/backups/kvd
+systemctl stop kvd-backup
 install -m 0600 -o kvd prod/admin.key /etc/kvd/backup.key
 install -d -o kvd /srv/kvd
 cat >> /etc/default/kvd-backup << 'SETTINGS'

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { toHex } from "../../base/bytes.ts";
 import { KvdError } from "../../base/errors.ts";
 import type { Client } from "../../client/client.ts";
@@ -21,7 +22,8 @@ export type Aborted =
 export async function abortMove(move: Move, force: boolean): Promise<Aborted> {
   const { plan, machine } = move;
   const journal = machine.journal();
-  if (journal === undefined) return { outcome: "nothing_begun" };
+  const hasEnded = journal?.stage === "returned" && !existsSync(machine.fileForEtcd());
+  if (journal === undefined || hasEnded) return { outcome: "nothing_begun" };
   if (journal.stage === "returned")
     throw unsafe(
       "returned",

@@ -111,6 +111,11 @@ export class Machine {
     return typeof named === "string" ? named : this.services.dataDirectory;
   }
 
+  /** The file of the way back. It exists until that has ended. */
+  fileForEtcd(): string {
+    return join(dirname(this.dataDirectory()), "etcd.db");
+  }
+
   /** `text` with these settings, and with its own others and its comments. Throws if kvd would refuse the result. */
   settingsWith(text: string | null, settings: Readonly<Record<string, string>>): string {
     const { document, problems } = readYaml(text ?? "");
@@ -157,6 +162,11 @@ export class Machine {
     await this.writeSettings(settingsBefore);
     return kept;
   }
+}
+
+/** The path itself, or its lowest parent that exists. */
+export function nearestDirectory(path: string): string {
+  return existsSync(path) ? path : nearestDirectory(dirname(path));
 }
 
 /** For the names of directories that are set aside. */

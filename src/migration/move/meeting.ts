@@ -25,6 +25,8 @@ const NOTE = z.object({
   name: z.string(),
   direction: z.enum(["to kvd", "back to etcd"]),
   offer: OFFER.optional(),
+  /** It has passed the checks of the way back. */
+  isReady: z.boolean().optional(),
   /** Its door is closed. */
   isClosed: z.boolean().optional(),
   /** The revision of the file for etcd that it serves. */
@@ -67,7 +69,7 @@ export function meetingOf(
 /** No certificate can take the place of the key, because this suite has none. */
 const TLS = { ciphers: "ECDHE-PSK-CHACHA20-POLY1305", maxVersion: "TLSv1.2" } as const;
 const ASK_EVERY_MS = 100;
-const ANSWER_MS = 2_000;
+const ANSWER_MS = 5_000;
 const NOTE_BYTES_MAX = 64 * 1024;
 
 /** One machine's part in the meeting. Methods reject with a ProgramError. */

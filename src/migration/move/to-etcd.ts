@@ -1,6 +1,8 @@
 import { existsSync, statSync } from "node:fs";
-import { mkdir, rename, rm } from "node:fs/promises";
+import { chown, mkdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
+import type { Saved } from "../../backup/snapshot/whole-snapshot.ts";
 import { present } from "../../base/assert.ts";
 import { toHex } from "../../base/bytes.ts";
 import { EXIT_CODES } from "../../base/exit-codes.ts";
@@ -15,6 +17,7 @@ import {
   asAdmin,
   type Journal,
   type Move,
+  nearestDirectory,
   ownMember,
   setAside,
   timeStamp,
@@ -37,15 +40,20 @@ type Returning = Extract<Journal, { open: unknown }>;
 
 export interface Returned {
   readonly member: PlannedMember;
-  /** Where kvd's data directory is now; undefined if an earlier run has set it aside, and after a dry run. */
+  /** Where kvd's data directory is now; undefined if an earlier run has set it aside, or after a dry run. */
   readonly kept: string | undefined;
 }
 
-/** This machine's part in the way back. `tool` is etcdutl, if it is not on the PATH. Rejects with a ProgramError. */
-export async function moveToEtcd(
-  move: Move,
-  { tool, isDryRun }: { readonly tool: string | undefined; readonly isDryRun: boolean },
-): Promise<Returned> {
+interface BackOptions {
+  /** etcdutl, if it is not on the PATH. */
+  readonly tool: string | undefined;
+  readonly isDryRun: boolean;
+  /** Go on even if etcd would let in someone whom kvd refuses. */
+  readonly force: boolean;
+}
+
+/** This machine's part in the way back. Rejects with a ProgramError. */
+export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOptions): Promise<Returned> {
   const { machine } = move;
   await machine.services.demandUsable();
   const restorer = await restorerOf(tool);
@@ -58,16 +66,19 @@ export async function moveToEtcd(
       throw unsafe("etcd_runs", "etcd runs on this machine, with its old data: stop it first");
     unlock();
   }
-  if (isDryRun) return { member, kept: undefined };
-  const path = join(dirname(machine.dataDirectory()), "etcd.db");
+  const path = machine.fileForEtcd();
   const saver = present(members[0], "a cluster has a member").name;
   const saves = saver === member.name;
-  if (journal.stage === "returned" && !existsSync(path))
-    return { member, kept: await machine.retire(journal) };
+  const check = () =>
+    journal === begun ? undefined : refuseLooser(move, journal, { tries: saves || isDryRun, force });
+  if (isDryRun) await check();
+  if (isDryRun || (journal.stage === "returned" && !existsSync(path))) return { member, kept: undefined };
   try {
     return await Meeting.during(meetingOf(move, members, member, "back to etcd"), async (meeting) => {
       let { revision } = journal;
       if (journal.stage === "closed") {
+        await check();
+        meeting.tell({ isReady: true });
         await closeDoor(move, meeting, journal);
         revision = saves ? await save(move, meeting, journal, path) : await fetch(meeting, saver, path);
         if (revision < journal.revision)
@@ -78,7 +89,7 @@ export async function moveToEtcd(
         await restore(move, journal, { restorer, path });
         await machine.record({ ...journal, stage: "returned", revision });
       }
-      meeting.tell({ isClosed: true, isDone: true, fileRevision: revision }, path);
+      meeting.tell({ isReady: true, isClosed: true, isDone: true, fileRevision: revision }, path);
       const kept = await machine.retire(journal);
       if (saves) await meeting.gather("restored the file", (note) => note.isDone);
       await rm(path);
@@ -161,8 +172,55 @@ function returningMember({ members }: Plan, name: string, endpoint: string): Pla
   };
 }
 
+/** Rejects if etcd would let in someone whom kvd refuses. If it `tries` a file, it also reports what the conversion has to say. */
+async function refuseLooser(
+  move: Move,
+  { member, members }: Returning,
+  { tries, force }: { readonly tries: boolean; readonly force: boolean },
+): Promise<void> {
+  const reasons: string[] = [];
+  const onNote = (note: string) =>
+    note.includes("would admit") ? reasons.push(note) : move.job.onNote(note);
+  await asAdmin(move.plan, members, async (client) => {
+    const { measures } = await client.status(endpointOf(member.endpoint));
+    const checks = [
+      ["tls.crl", "--client-crl-file", Boolean(measures?.figures.get("revocations_checksum"))],
+      [
+        "tls.allowed_hosts",
+        "--client-cert-allowed-hostname",
+        (measures?.settings.get("tls.allowed_hosts") ?? "none") !== "none",
+      ],
+      [
+        "etcd.client_cert",
+        "--client-cert-auth",
+        (measures?.settings.get("etcd.client_cert") ?? "optional") !== "optional",
+      ],
+    ] as const;
+    for (const [setting, flag, isOn] of checks)
+      if (isOn && member.settings[setting] === undefined)
+        reasons.push(
+          `kvd has ${setting}, and etcd has no ${flag}: add it, and name that configuration with --etcd-config`,
+        );
+    const nowhere = {
+      write: async () => undefined,
+      finish: async () => undefined,
+      abandon: async () => undefined,
+    };
+    if (tries) await saveTo(nowhere, client, { ...move, job: { ...move.job, onNote } });
+  });
+  if (reasons.length > 0 && !force)
+    throw unsafe("looser", [...reasons, "to go back all the same, add --force"].join("\n"));
+  for (const reason of reasons) move.job.onNote(reason);
+}
+
+function saveTo(sink: Sink, client: Client, { machine, job }: Move): Promise<Saved> {
+  const limits = { timeoutMs: REQUEST_MS, chunkTimeoutMs: undefined, maxAgeMs: 0 };
+  const fetching = { client, sender: undefined, ...limits, needsQuorum: true, job };
+  return saveForEtcd(sink, dirname(machine.fileForEtcd()), fetching);
+}
+
 async function closeDoor({ machine }: Move, meeting: Meeting, journal: Returning): Promise<void> {
-  await meeting.gather("begun the way back", () => true);
+  await meeting.gather("begun the way back", (note) => note.isReady);
   await machine.record(journal);
   await machine.services.stopBackup();
   await machine.writeSettings(
@@ -179,14 +237,8 @@ async function save(move: Move, meeting: Meeting, { members }: Returning, path: 
   const saving = asAdmin(move.plan, members, async (client) => {
     await untilServing(move, client);
     await revokeBackups(client);
-    const fetching = {
-      client,
-      sender: undefined,
-      timeoutMs: REQUEST_MS,
-      chunkTimeoutMs: undefined,
-      maxAgeMs: 0,
-    };
-    return saveForEtcd(sink, dirname(path), { ...fetching, needsQuorum: true, job: move.job });
+    // The trial has shown the notes.
+    return saveTo(sink, client, { ...move, job: { ...move.job, onNote: () => undefined } });
   });
   const { revision } = (await saving.finally(() => sink.abandon())).manifest.machine;
   meeting.tell({ fileRevision: revision }, path);
@@ -222,6 +274,7 @@ async function restore(
   const hash = await verifiedHash(file, job).finally(() => file.close());
   const [data, log, stamp] = [member.data_dir, logPath(member), timeStamp()];
   const fresh = { data: join(data, "from-kvd"), log: member.wal_dir && `${log}.from-kvd` };
+  const { uid, gid } = statSync(nearestDirectory(data));
   await local(data, () => mkdir(data, { recursive: true, mode: 0o700 }));
   for (const left of Object.values(fresh)) if (left) await rm(left, { recursive: true, force: true });
   job.onProgress(undefined, "etcd's data directory is being made");
@@ -237,7 +290,6 @@ async function restore(
     ],
     "see that its disk has space",
   );
-  const { uid, gid } = statSync(data);
   const replace = async (directory: string, by: string): Promise<void> => {
     await execute("chown", ["-R", `${uid}:${gid}`, by], "run this as root");
     await setAside(directory, `${directory}.before-${stamp}`);
@@ -245,6 +297,7 @@ async function restore(
   };
   await replace(join(data, "member"), join(fresh.data, "member"));
   if (fresh.log) await replace(log, fresh.log);
+  await chown(data, uid, gid);
   await rm(fresh.data, { recursive: true });
   await execute("sync", ["-f", data], "check its disk");
 }

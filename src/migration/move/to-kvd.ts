@@ -25,6 +25,7 @@ import {
   type Journal,
   type Move,
   namesIn,
+  nearestDirectory,
   type Origin,
   ownMember,
   timeStamp,
@@ -151,10 +152,6 @@ function sharesLoopback(one: PlannedMember, other: PlannedMember): boolean {
   return hostOf(one) === hostOf(other);
 }
 
-function nearestDirectory(path: string): string {
-  return existsSync(path) ? path : nearestDirectory(dirname(path));
-}
-
 /** Locks the member's file once etcd has ended, and nothing would start it again. */
 async function lockStopped(
   { plan, machine, job }: Move,
@@ -224,7 +221,7 @@ async function createNode(
   const crypto = new SystemCrypto();
   const directory = machine.dataDirectory();
   const clusterId = restoredClusterId(crypto, prepared.node.clusterId, store);
-  const founding = stateFromEtcd(store, genesis, crypto);
+  const founding = stateFromEtcd(store, genesis, crypto, keys?.founder?.id);
   // Only an earlier attempt can have left these, and its node has never run.
   for (const name of namesIn(directory)) await rm(join(directory, name), { recursive: true });
   await initDataDirectory(

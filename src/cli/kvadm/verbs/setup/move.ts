@@ -95,6 +95,7 @@ const backCommand: Command = {
   options: {
     ...MACHINE_OPTIONS,
     etcdutl: { type: "string", describe: "etcd's program etcdutl [that of the PATH]" },
+    force: { type: "boolean", describe: "go back even if etcd would let in someone whom kvd refuses" },
   },
   examples: [["$0 move back prod", "then start etcd on every machine"]],
   run: toEtcd,
@@ -255,7 +256,7 @@ function abortText(aborted: Aborted): Text {
   if (aborted.outcome !== "given_up")
     return aborted.outcome === "door_open"
       ? "kvd serves etcd's clients here again\n"
-      : ["no move has begun here\n", next];
+      : ["no move is under way here\n", next];
   const { lost, kept } = aborted;
   return [
     lost === undefined ? "the move is given up here, and no write is lost\n" : { note: `warning: ${lost}\n` },
@@ -266,7 +267,11 @@ function abortText(aborted: Aborted): Text {
 
 async function toEtcd(run: Run): Promise<Result> {
   const { moveToEtcd } = await import("../../../../migration/move/to-etcd.ts");
-  const options = { tool: run.args.optionalPath("etcdutl"), isDryRun: run.args.flag("dry-run") };
+  const options = {
+    tool: run.args.optionalPath("etcdutl"),
+    isDryRun: run.args.flag("dry-run"),
+    force: run.args.flag("force"),
+  };
   const [{ member, kept }] = await onMachine(run, (move) => moveToEtcd(move, options));
   const { name, etcd_name, peer_url, data_dir } = member;
   const json = { dry_run: options.isDryRun, node: name, etcd_name, peer_url, data_dir, kept: kept ?? null };

@@ -267,6 +267,18 @@ t.test("the directory remembers what it keeps, and a run names what it removes",
   t.match(await backup("run --to @/kept --full-every 1ms --keep-weekly 0"), { stdout: /removed 000001-/ });
 });
 
+t.test("a backup that outgrows its size loses its oldest folders, and never the newest", async (t) => {
+  const folders = () => fs.readdirSync(join(root, "small")).map((name) => Number.parseInt(name, 10));
+  for (const _ of [1, 2]) await backup("run --to @/small --full-every 1ms --keep-size 100%");
+  t.strictSame(folders(), [1, 2]);
+  t.match(await backup("run --to @/small --keep-size 1"), {
+    stderr: /removed 000001-.*\n.*the newest folder alone/,
+  });
+  t.strictSame(folders(), [2]);
+  t.match(await backup("verify @/small"), { status: 0 });
+  t.match(await backup("run --to @/small --keep-size 120%"), { status: 2, stderr: /neither a size/ });
+});
+
 t.test("a URL is refused with advice", async (t) => {
   for (const line of ["run --to s3://b", "ls s3://b"])
     t.match(await backup(line), { status: 2, stderr: /is a URL.*rclone/ });
