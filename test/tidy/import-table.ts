@@ -223,7 +223,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "certificates",
       "dev",
     ],
-    outside: ["protobufjs/minimal.js", "yaml", "zod", "node:*"],
+    outside: ["yauzl", "protobufjs/minimal.js", "yaml", "zod", "node:*"],
   },
   kube: {
     rooms: ["objects", "past"],

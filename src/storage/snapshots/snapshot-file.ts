@@ -224,17 +224,24 @@ export function damaged(why: string): SnapshotFileError {
   return new SnapshotFileError("damaged", `the snapshot is damaged: ${why}; use another copy`);
 }
 
-/** How wrapped snapshots begin, and how to unwrap them. */
-const WRAPPINGS = [
+/** How to recognise wrapped snapshots, and how to unwrap them. */
+const WRAPPINGS: readonly (readonly [magic: string, how: string, command: string, offset?: number])[] = [
   ["age-encryption.org/", "encrypted with age", "age -d -i KEY-FILE"],
   ["-----BEGIN AGE ", "encrypted with age", "age -d -i KEY-FILE"],
-  ["\x1f\x8b", "compressed with gzip", "gzip -dc"],
   ["\x28\xb5\x2f\xfd", "compressed with zstd", "zstd -dc"],
-] as const;
+  ["\xfd7zXZ", "compressed with xz", "xz -dc"],
+  ["\x5d\x00\x00", "compressed with lzma", "xz -dc --format=lzma"],
+  ["BZh", "compressed with bzip2", "bzip2 -dc"],
+  ["\x04\x22\x4d\x18", "compressed with lz4", "lz4 -dc"],
+  ["7z\xbc\xaf", "an archive of 7z", "7z e -so FILE"],
+  ["-----BEGIN PGP ", "encrypted with gpg", "gpg -d"],
+  ["Salted__", "encrypted with openssl", "openssl enc -d -CIPHER"],
+  ["ustar", "an archive of tar", "tar -xOf FILE NAME", 257],
+];
 
 function notASnapshot(bytes: Uint8Array): SnapshotFileError {
-  const start = String.fromCharCode(...bytes.subarray(0, HEADER_BYTES));
-  const [, how, command] = WRAPPINGS.find(([magic]) => start.startsWith(magic)) ?? [];
+  const start = String.fromCharCode(...bytes.subarray(0, 512));
+  const [, how, command] = WRAPPINGS.find(([magic, , , offset]) => start.startsWith(magic, offset)) ?? [];
   const message =
     how === undefined
       ? "this is not a snapshot of kvd: name a file that kvadm snapshot save or etcdctl snapshot save wrote"

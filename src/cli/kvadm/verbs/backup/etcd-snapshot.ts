@@ -1,5 +1,4 @@
-import { statSync } from "node:fs";
-import { openEtcdFile, receiveEtcdFile } from "../../../../migration/snapshot/etcd-file.ts";
+import type { EtcdFile } from "../../../../migration/snapshot/etcd-file.ts";
 import { type EtcdStore, readEtcdStore } from "../../../../migration/snapshot/etcd-store.ts";
 import { ScratchFile } from "../../../../migration/snapshot/scratch-file.ts";
 import { formatBytes } from "../../../../monitor/status-table.ts";
@@ -8,27 +7,18 @@ import type { Run } from "../../../shared/program/command.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import type { Result } from "../../../shared/program/result.ts";
 
-export interface EtcdInput {
-  readonly path: string;
-  /** Used if `path` is no regular file. */
-  readonly pieces: AsyncIterable<Uint8Array>;
-  /** For temporary files. */
-  readonly directory: string;
-}
-
-/** Reads a file of etcd, and keeps it open for the duration of `use`. */
-export async function withEtcdStore<Value>(
+/** Reads a file of etcd. `directory` takes temporary files. */
+export function withEtcdStore<Value>(
   run: Run,
-  { path, pieces, directory }: EtcdInput,
+  file: EtcdFile,
+  directory: string,
   use: (store: EtcdStore) => Promise<Value>,
 ): Promise<Value> {
-  const isSeekable = path !== "-" && statSync(path).isFile();
-  const file = await (isSeekable ? openEtcdFile(path) : receiveEtcdFile(pieces, directory));
   return runJob(run, "nothing was made", (job) =>
     ScratchFile.during(directory, async (scratch) =>
       use(await readEtcdStore(file, scratch, job).finally(file.demandUnchanged)),
     ),
-  ).finally(() => file.close());
+  );
 }
 
 /** What `inspect` and `verify` print. */
@@ -51,7 +41,9 @@ export function etcdStoreResult(kind: string, store: EtcdStore): Result {
   const text = titledText([
     [
       "format",
-      hasHash ? "a snapshot of etcd" : "the database of a member of etcd, which has no hash to check",
+      hasHash
+        ? "a snapshot of etcd"
+        : "the database of a member of etcd, or a snapshot without its end: it has no hash to check",
     ],
     ["raft index", `${raftIndex}`],
     ["revision", `${json.revision}, changes known above ${json.compacted}`],

@@ -15,7 +15,7 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { endpointsOf, namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
-import { snapshotProblem } from "../../recovery/snapshot-input.ts";
+import { snapshotProblem } from "../../../shared/syntax/snapshot-input.ts";
 
 export const saveSnapshot: Command = {
   usage: "save <file>",

@@ -6,14 +6,13 @@ import { toHex } from "../../../../base/bytes.ts";
 import { usageError } from "../../../../base/program-error.ts";
 import { formatEndpoint } from "../../../../client/endpoint-text.ts";
 import { SystemCrypto } from "../../../../io/system-crypto.ts";
-import { isBolt, META } from "../../../../migration/bolt/bolt-layout.ts";
 import type { EtcdStore } from "../../../../migration/snapshot/etcd-store.ts";
 import { stateFromEtcd } from "../../../../migration/snapshot/etcd-to-kvd.ts";
 import { formatBytes } from "../../../../monitor/status-table.ts";
 import { formatNodeKeys } from "../../../../settings/node-keys-text.ts";
 import { initDataDirectory } from "../../../../storage/data-directory.ts";
 import { dataDirectoryProblem } from "../../../../storage/directory/data-directory-problem.ts";
-import { openSnapshotSource, type SnapshotSource } from "../../../../storage/snapshots/snapshot-source.ts";
+import type { SnapshotSource } from "../../../../storage/snapshots/snapshot-source.ts";
 import {
   type FoundingState,
   refusePartial,
@@ -23,16 +22,22 @@ import {
 } from "../../../../storage/state/founding-state.ts";
 import { titledText } from "../../../../text/table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { print } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { type NewNode, NODE_OPTIONS, newNodeOf } from "../../../shared/settings/new-node.ts";
-import { peeked, snapshotPieces, snapshotProblem } from "../../recovery/snapshot-input.ts";
+import { readSnapshotFile } from "../../../shared/syntax/snapshot-input.ts";
 import { etcdStoreResult, withEtcdStore } from "./etcd-snapshot.ts";
 import { saveSnapshot } from "./snapshot-save.ts";
+
+const NO_HASH =
+  "kvadm: warning: the file has no hash, so a changed value in it would go unnoticed. That is normal for a member's own file; " +
+  "if etcdctl snapshot save wrote this one, it has lost its end, so prefer another copy\n";
 
 const FILE = {
   file: {
     type: "string",
-    describe: "a snapshot of kvd or etcd, or a stopped etcd's member/snap/db; - reads stdin",
+    describe:
+      "a snapshot of kvd or etcd, or a stopped etcd's member/snap/db, also in gzip or zip; - reads stdin",
   },
 } as const;
 
@@ -125,6 +130,7 @@ async function restore(run: Run): Promise<Result> {
     etcd(store) {
       const crypto = new SystemCrypto();
       const state = stateFromEtcd(store, genesis, crypto);
+      if (!store.hasHash) print(run, { note: NO_HASH });
       if (!run.args.flag("after-loss")) return createNode(node, state, { hash: store.hash });
       // A node that was restored without the option must not join these.
       const hash = crypto.sha256(store.hash);
@@ -187,18 +193,15 @@ interface Reading {
   etcd(store: EtcdStore): Promise<Result>;
 }
 
-async function reading(run: Run, { doing, directory = tmpdir(), kvd, etcd }: Reading): Promise<Result> {
+function reading(run: Run, { doing, directory = tmpdir(), kvd, etcd }: Reading): Promise<Result> {
   const path = run.args.text("file");
-  const input = snapshotPieces(run, path, doing);
-  try {
-    const { start, pieces } = await peeked(input, META.end);
-    if (isBolt(start)) return await withEtcdStore(run, { path, pieces, directory }, etcd);
-    return await kvd(await openSnapshotSource(new SystemCrypto(), pieces));
-  } catch (error) {
-    throw snapshotProblem(error, path);
-  } finally {
-    await input.return();
-  }
+  return readSnapshotFile(run, {
+    path,
+    doing,
+    directory,
+    kvd,
+    etcd: (file) => withEtcdStore(run, file, directory, etcd),
+  });
 }
 
 function resultOf(kind: string, source: SnapshotSource, more: Readonly<Record<string, number>>): Result {

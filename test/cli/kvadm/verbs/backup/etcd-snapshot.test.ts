@@ -1,6 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { crc32, deflateRawSync, gzipSync } from "node:zlib";
 import t from "tap";
 import { KEY_BYTES_MAX } from "../../../../../src/base/limits.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
@@ -105,5 +106,58 @@ t.test("no user is dropped or replaced in silence", async (t) => {
     status: 5,
     stderr: /names its own admin "admin".*'#1': a user's name must/s,
     made: "nothing",
+  });
+});
+
+/** An archive as Go writes it: the sizes and checksums are only in the directory at its end. */
+function zipOf(...contents: Buffer[]): Buffer {
+  const [files, directory]: [Buffer[], Buffer[]] = [[], []];
+  for (const content of contents) {
+    const [local, entry, packed] = [Buffer.alloc(31, 0), Buffer.alloc(47, 0), deflateRawSync(content)];
+    local.write("PK\x03\x04");
+    local.writeUInt16LE(1, 26);
+    entry.write("PK\x01\x02");
+    const offset = Buffer.concat(files).length;
+    for (const [at, value] of Object.entries({
+      10: 8,
+      16: crc32(content),
+      20: packed.length,
+      24: content.length,
+      28: 1,
+      42: offset,
+    }))
+      entry.writeUInt32LE(value, Number(at));
+    files.push(local, packed);
+    directory.push(entry);
+  }
+  const end = Buffer.alloc(22);
+  end.write("PK\x05\x06");
+  end.writeUInt16LE(contents.length, 10);
+  end.writeUInt32LE(Buffer.concat(directory).length, 12);
+  end.writeUInt32LE(Buffer.concat(files).length, 16);
+  return Buffer.concat([...files, ...directory, end]);
+}
+
+t.test("gzip and zip are read, and other packings are named", async (t) => {
+  const whole = await snapshotOf({ meta: [], key: [put(2, "a")] });
+  const [gzip, zip] = [gzipSync(whole), zipOf(Buffer.from("settings"), whole)];
+  for (const content of [gzip, zip, gzipSync(zip)])
+    t.match(await run("restore", content), { status: 0, stdout: /1 keys/, stderr: /^$/, made: "node" });
+  const checksumAt = zip.length - 22 - 47 + 16;
+  for (const [content, stderr] of [
+    [gzip.subarray(0, -5), /damaged: it cannot be unpacked as gzip/],
+    [zip.subarray(0, -5), /damaged: it cannot be unpacked as zip/],
+    [Buffer.from(zip).fill(0, checksumAt, checksumAt + 4), /checksum in its zip archive/],
+    [Buffer.from("\xfd7zXZ\0".padEnd(64), "latin1"), /xz -dc/],
+    [gzipSync(Buffer.from("ustar".padStart(262).padEnd(1024))), /archive of tar/],
+  ] as const)
+    t.match(await run("restore", content), { status: 7, stderr, made: "nothing" });
+});
+
+t.test("a restore says that it had no hash to check", async (t) => {
+  const whole = await snapshotOf({ meta: [], key: [put(2, "a")] });
+  t.match(await run("restore", whole.subarray(0, -32)), {
+    status: 0,
+    stderr: /warning: the file has no hash/,
   });
 });

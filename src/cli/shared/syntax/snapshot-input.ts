@@ -1,0 +1,117 @@
+import { statSync } from "node:fs";
+import type { ExitCode } from "../../../base/exit-codes.ts";
+import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import { ProgramError } from "../../../base/program-error.ts";
+import { filePieces } from "../../../files/text-file.ts";
+import { SystemCrypto } from "../../../io/system-crypto.ts";
+import { isBolt } from "../../../migration/bolt/bolt-layout.ts";
+import { type EtcdFile, openEtcdFile, receiveEtcdFile } from "../../../migration/snapshot/etcd-file.ts";
+import { gunzipped, packingOf, unzipped } from "../../../migration/snapshot/unpacking.ts";
+import type { SnapshotFileCode } from "../../../storage/snapshots/snapshot-file.ts";
+import { SnapshotFileError } from "../../../storage/snapshots/snapshot-file.ts";
+import { openSnapshotSource, type SnapshotSource } from "../../../storage/snapshots/snapshot-source.ts";
+import type { Run } from "../program/command.ts";
+import { ProgressLine } from "../terminal/progress-line.ts";
+
+type Pieces = AsyncIterable<Uint8Array>;
+type Input = AsyncGenerator<Uint8Array, void>;
+
+/** Enough to recognise each kind of file. The name of tar's format ends last. */
+const START_BYTES = 512;
+/** An archive can be made to contain itself. */
+const PACKINGS_MAX = 3;
+
+const EXIT_BY_CODE: Readonly<Record<SnapshotFileCode, ExitCode>> = {
+  // A flipped bit in the first bytes of a snapshot also causes this.
+  not_a_snapshot: EXIT_CODES.unhealthy,
+  other_format: EXIT_CODES.unsafe,
+  damaged: EXIT_CODES.unhealthy,
+};
+
+/** Converts a snapshot file error to a program error. Returns any other error unchanged. */
+export function snapshotProblem(error: unknown, file: string): unknown {
+  if (!(error instanceof SnapshotFileError)) return error;
+  const message = `${nameOf(file)}: ${error.message}`;
+  return new ProgramError(message, { exitCode: EXIT_BY_CODE[error.code], code: error.code });
+}
+
+/** What a verb does with a file of either format. */
+export interface SnapshotReading<Value> {
+  /** `-` is standard input. */
+  readonly path: string;
+  /** For the line of progress, such as "verified". */
+  readonly doing: string;
+  /** For temporary files. */
+  readonly directory: string;
+  kvd(source: SnapshotSource): Promise<Value>;
+  /** The file is closed afterwards. */
+  etcd(file: EtcdFile): Promise<Value>;
+}
+
+/** Opens a snapshot of kvd or of etcd, also inside gzip or zip. Rejects with a ProgramError if it is neither, or damaged. */
+export async function readSnapshotFile<Value>(run: Run, reading: SnapshotReading<Value>): Promise<Value> {
+  const { path, doing, directory, kvd, etcd } = reading;
+  const stats = path === "-" ? undefined : statSync(path, { throwIfNoEntry: false });
+  const shown = (pieces: Pieces, bytes?: number): Input => withProgress(run, pieces, doing, bytes);
+  const read = async (input: Input, depth: number): Promise<Value> => {
+    const { start, pieces } = await peeked(input, START_BYTES);
+    // Both a zip archive and etcd's tree need a file in which one can seek.
+    const withFile = async (use: (file: EtcdFile) => Promise<Value>): Promise<Value> => {
+      const file = await (depth === 0 && stats?.isFile()
+        ? openEtcdFile(path)
+        : receiveEtcdFile(pieces, directory));
+      return use(file).finally(() => file.close());
+    };
+    const packing = depth < PACKINGS_MAX ? packingOf(start) : undefined;
+    try {
+      if (packing === "gzip") return await read(gunzipped(pieces), depth + 1);
+      if (packing === "zip") return await withFile((file) => read(shown(unzipped(file)), depth + 1));
+      return await (isBolt(start)
+        ? withFile(etcd)
+        : kvd(await openSnapshotSource(new SystemCrypto(), pieces)));
+    } finally {
+      await input.return();
+    }
+  };
+  const input = shown(path === "-" ? run.terminal.input() : filePieces(path), stats?.size);
+  return read(input, 0).catch((error: unknown) => Promise.reject(snapshotProblem(error, path)));
+}
+
+async function* withProgress(run: Run, pieces: Pieces, doing: string, all: number | undefined): Input {
+  const progress = new ProgressLine(run.terminal, () => performance.now());
+  const isQuiet = run.args.flag("quiet");
+  let read = 0;
+  try {
+    for await (const piece of pieces) {
+      yield piece;
+      read += piece.length;
+      if (!isQuiet)
+        progress.show(all ? read / all : undefined, `${doing} ${(read / 2 ** 20).toFixed(0)} MiB`);
+    }
+  } finally {
+    progress.clear();
+  }
+}
+
+/** Reads at least `bytes`, unless the input ends first. `pieces` is the whole input, including that start. */
+async function peeked(
+  input: Input,
+  bytes: number,
+): Promise<{ readonly start: Buffer; readonly pieces: Pieces }> {
+  const first: Uint8Array[] = [];
+  while (Buffer.concat(first).length < bytes) {
+    const next = await input.next();
+    if (next.done) break;
+    first.push(next.value);
+  }
+  const start = Buffer.concat(first);
+  async function* all(): AsyncGenerator<Uint8Array> {
+    yield start;
+    yield* input;
+  }
+  return { start, pieces: all() };
+}
+
+function nameOf(file: string): string {
+  return file === "-" ? "standard input" : file;
+}
