@@ -1,5 +1,5 @@
 import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
-import { MESSAGE_BYTES_MAX } from "../../base/limits.ts";
+import { ELECTION_TIMEOUT_MS, MESSAGE_BYTES_MAX } from "../../base/limits.ts";
 import type { Address, Clock, Crypto, Lookup, Network, Random, Timers } from "../../base/seams.ts";
 import { RTT_INITIAL_MS } from "../../transport/delivery/rtt.ts";
 import { type Silence, silenceText } from "../../transport/echo.ts";
@@ -230,7 +230,9 @@ export class Links implements LinkHandler {
       const quietMs = nowMs - node.quietSinceMs;
       const stats = this.#transport.stats(link);
       const rttMs = stats?.rttMs || RTT_INITIAL_MS;
-      if (quietMs >= Math.max(silenceMs, 8 * rttMs)) {
+      // No other node can help before the members suspect the leader too, and a new link would add to its load.
+      const leaderMs = node === this.#directory.leader ? ELECTION_TIMEOUT_MS : 0;
+      if (quietMs >= Math.max(silenceMs, leaderMs, 8 * rttMs)) {
         this.#giveUp(node, link);
       } else if (quietMs >= probeMs && nowMs - node.probedMs >= probeMs) {
         // The transport repeats whatever is not acknowledged.
@@ -421,9 +423,11 @@ export class Links implements LinkHandler {
    */
   #alertAnother(silent: KnownNode, nowMs: number): void {
     const linked = [...this.#byLink.values()].find((node) => node !== silent && node.phase.kind === "up");
-    const other = linked ?? this.#directory.nextToOpen(nowMs);
+    // Its answer also tells whether the silent node still leads.
+    if (linked !== undefined) return this.probe(linked, nowMs);
+    const other = this.#directory.nextToOpen(nowMs);
     if (other === undefined) return;
-    if (other === linked || silent.probedMs < silent.quietSinceMs) this.#nudge(other);
+    if (silent.probedMs < silent.quietSinceMs) this.#nudge(other);
     else this.open(other);
   }
 

@@ -1,5 +1,3 @@
-import { ELECTION_TIMEOUT_MS } from "../../base/limits.ts";
-
 /** A quiet node gets a probe after `probeMs`, and counts as dead after `silenceMs`. */
 export interface Limits {
   readonly probeMs: number;
@@ -8,11 +6,8 @@ export interface Limits {
   readonly repeatMs: number;
 }
 
-/**
- * For a node that owes an answer, and has given no reason to be slow. As in the members' failure detector, a refusal
- * shows a dead process at once. A silent leader is not replaced any sooner than this.
- */
-export const PRESSING: Limits = { probeMs: 150, silenceMs: ELECTION_TIMEOUT_MS, repeatMs: 0 };
+/** For a node that owes an answer, and has given no reason to be slow. */
+export const PRESSING: Limits = { probeMs: 150, silenceMs: 400, repeatMs: 0 };
 /** For a busy node, and for links that only wait, so that thousands of watchers do not keep a node busy with probes. */
 const WAITING: Limits = { probeMs: 500, silenceMs: 1_300, repeatMs: 0 };
 /** A node counts as busy for this long after it has said so, and for the wait that it has announced. */
@@ -55,7 +50,7 @@ export class Patience {
     const repeatMs = Math.max(WAIT_MS.min, Math.min(WAIT_MS.max, waitMs));
     const probeMs = Math.max(WAITING.probeMs, 2 * Math.min(WAIT_MS.max, waitMs));
     // There must be time to repeat a lost probe, because an overloaded node loses packets.
-    this.#busy = { probeMs, repeatMs, silenceMs: probeMs + repeatMs + WAIT_MS.min };
+    this.#busy = { probeMs, repeatMs, silenceMs: probeMs + repeatMs + PRESSING.silenceMs };
     this.#untilMs = nowMs + repeatMs + BUSY_MS;
   }
 }

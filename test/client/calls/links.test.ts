@@ -111,7 +111,7 @@ t.test("leaders that fail in turns are each given up as quickly as the first", a
     outagesMs.push(world.nowMs() - startMs);
     failing.isFrozen = false;
   }
-  t.ok(Math.max(...outagesMs) < 1200, outagesMs.join());
+  t.ok(Math.max(...outagesMs) < 600, outagesMs.join());
   client.close();
 });
 
