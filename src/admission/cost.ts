@@ -19,6 +19,7 @@ const QUEUED_OPERATIONS = new Set<Operation["kind"]>([
   "put-all",
   "delete",
   "delete-range",
+  "clear-range",
   "delete-shards",
   "modify",
   "txn",
@@ -37,6 +38,9 @@ export function costOf(request: Request, operation: Operation | undefined): numb
     case "mutate": {
       if (operation === undefined || !QUEUED_OPERATIONS.has(operation.kind)) return undefined;
       const share = workInKeys(operation) / SLOT_KEYS_MAX;
+      // The commands of a sharded delete must all leave at once, or a sender that died would leave some groups' keys.
+      const isShare = operation.kind === "clear-range" && operation.scope !== undefined;
+      if (isShare) return REQUEST_COST + request.command.length;
       const walkCost = share >= 1 ? SLOT_COST : Math.floor(WALK_COST * share);
       return REQUEST_COST + request.command.length + walkCost;
     }

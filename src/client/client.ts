@@ -80,7 +80,7 @@ import { Diff } from "./past/diff.ts";
 import { Restore, type RestoreSource } from "./past/restore.ts";
 import { revisionsOf } from "./past/revisions.ts";
 import { countKeys } from "./ranges/count.ts";
-import { deleteInSteps } from "./ranges/delete-in-steps.ts";
+import { deleteRange } from "./ranges/delete-range.ts";
 import { type ListPage, type ListQuery, listPage } from "./ranges/list-page.ts";
 import { Ranges } from "./ranges/ranges.ts";
 import { SpreadDelete } from "./ranges/spread-delete.ts";
@@ -273,14 +273,14 @@ export class Client {
   }
 
   /**
-   * Deletes a range of keys, in steps of 10,000 that are each executed once. If a later step fails, the
-   * earlier ones stay applied and the error's outcome is `unknown`.
+   * Deletes all keys that a range has at one moment, or none. Under a sharded prefix that holds for each group. While a
+   * member runs a release before 0.5.0, it takes steps of 10,000 keys, and a failure leaves the earlier ones applied.
    */
   async deleteRange(options: DeleteRangeOptions): Promise<DeleteRangeReply> {
-    return deleteInSteps(options, {
+    return deleteRange(options, {
       nowMs: () => this.#clock.nowMs(),
-      timeoutMs: this.#caller.timeoutMs,
-      step: (make, stepOptions) => this.#change(make, stepOptions),
+      caller: this.#caller,
+      get: (key, how) => this.get(key, { ...how, consistency: "linearizable" }),
       spread: (how) =>
         new SpreadDelete(
           { ...this.#system, caller: this.#caller, shards: this.shards, ranges: this.#ranges },

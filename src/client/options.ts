@@ -185,6 +185,8 @@ export interface DeleteRangeOptions extends FencedOptions, IntervalOptions {
   readonly expectedCount?: number;
   /** Deletes at most this many keys, from the start of the range. */
   readonly limit?: number;
+  /** The most keys that one revision removes; 100,000 by default and at most. Other writes wait less for smaller steps. */
+  readonly stepKeys?: number;
 }
 
 /**

@@ -4,6 +4,7 @@ import { CLUSTER_0_2, CLUSTER_0_3, type ClusterVersion } from "../base/cluster-v
 import { VALUE_BYTES_MAX, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../base/limits.ts";
 import type { Principals } from "./access/principals.ts";
 import type { AuditTrail } from "./audit/trail.ts";
+import type { Clearing } from "./clearings.ts";
 import type { Expiries } from "./expiries.ts";
 import { ANONYMOUS, type Author, type Authors } from "./history/authors.ts";
 import { arrivalNote, type ChangeRecord, touchNote } from "./history/change-record.ts";
@@ -51,6 +52,7 @@ export interface DraftStart {
   readonly lastLeaseId: number;
   readonly compacted: number;
   readonly floor?: number;
+  readonly clearings?: readonly Clearing[];
   readonly leaderLeaseMs: number;
   readonly clusterVersion?: ClusterVersion;
   /** The serial of a principal that this slot creates. */
@@ -109,6 +111,8 @@ export class Draft {
   /** Who makes the changes that follow. */
   author: Author = ANONYMOUS;
   floor: number;
+  /** The oldest first. */
+  clearings: readonly Clearing[];
   leaderLeaseMs: number;
   readonly #authors: Authors;
   readonly #leaderMs: number;
@@ -124,6 +128,7 @@ export class Draft {
     this.#changed = new ChangedKeys(expectedKeys);
     this.#reader = reader;
     this.floor = start.floor ?? 0;
+    this.clearings = start.clearings ?? [];
     this.leaderLeaseMs = start.leaderLeaseMs;
     this.#revision = start.revision;
     this.#keyCount = start.keyCount;

@@ -16,6 +16,7 @@ import type { Principal } from "./access/principal.ts";
 import { Principals, type ReadonlyPrincipals } from "./access/principals.ts";
 import type { AuditNote } from "./audit/entry.ts";
 import { AuditTrail } from "./audit/trail.ts";
+import type { Clearing } from "./clearings.ts";
 import type { Batch, Command, FastBatch, Result } from "./command.ts";
 import { CLIENT_BYTES, changedKeysMax, declarationOf, invalidIdentityReason } from "./command.ts";
 import { Draft, type DraftReader, type DraftStart } from "./draft.ts";
@@ -30,7 +31,8 @@ import type { FastChanges } from "./history/fast-puts.ts";
 import { firstChangeFrom, nextWallMs } from "./history/revision-at.ts";
 import type { Overlay } from "./memtable/overlay.ts";
 import { firstUnusedAt } from "./operations/advance-revision.ts";
-import { execute } from "./operations/execute.ts";
+import { continueClearing } from "./operations/clear-range.ts";
+import { execute, makeWay } from "./operations/execute.ts";
 import { expireDue } from "./operations/expire.ts";
 import type { CommandOutcome } from "./outcome.ts";
 import { type MustPause, NEVER, type Pausable, runToEnd } from "./pausable.ts";
@@ -100,6 +102,7 @@ export class Machine {
   #wallMs: number;
   #sinceMs: number;
   #mustSkip: boolean;
+  #clearings: readonly Clearing[];
 
   constructor(
     reader: MachineReader,
@@ -127,6 +130,7 @@ export class Machine {
     this.#wallMs = recovered.meta.wall?.lastMs ?? 0;
     this.#sinceMs = recovered.meta.wall?.sinceMs ?? 0;
     this.#mustSkip = recovered.meta.mustSkip === true;
+    this.#clearings = recovered.meta.clearings ?? [];
     this.#authors = new Authors(recovered.meta.authors);
   }
 
@@ -184,6 +188,11 @@ export class Machine {
     return this.#mustSkip;
   }
 
+  /** The range deletes that are not finished. */
+  get clearings(): readonly Clearing[] {
+    return this.#clearings;
+  }
+
   get clusterVersion(): ClusterVersion {
     return this.#clusterVersion;
   }
@@ -235,6 +244,7 @@ export class Machine {
 
   /** The cluster time at which a key, lease or stored result is next due for removal; infinite if none is. */
   get dueMs(): number {
+    if (this.#clearings.length > 0) return this.#timeMs;
     return Math.min(this.#executed.dueMs, this.#expiries.first?.atMs ?? Number.POSITIVE_INFINITY);
   }
 
@@ -257,6 +267,7 @@ export class Machine {
       lastLeaseId: this.#lastLeaseId,
       compacted: this.#compacted,
       floor: this.#floor,
+      clearings: this.#clearings,
       leaderLeaseMs: this.#leaderLeaseMs,
       timeMs: this.#timeMs,
       wallMs: this.#wallMs,
@@ -277,6 +288,8 @@ export class Machine {
     const draft = new Draft(this.#reader, start, batch.commands.length);
     // This comes first, so that no command of the slot sees an expired key.
     if (this.#expiries.first !== undefined) yield* expireDue(draft, SLOT_KEYS_MAX - keysChangedMax(batch));
+    // Only an empty batch takes such a step, so that no command waits for one in its own slot.
+    if (batch.commands.length === 0) yield* continueClearing(draft);
     const outcomes: CommandOutcome[] = [];
     const bindings = this.#bindingsOf(batch, batch.commands);
     const isUnbound = this.#usesBindings() && bindings.length === 0;
@@ -298,6 +311,7 @@ export class Machine {
     // After a reset of the time, the history begins at the new time.
     this.#sinceMs = Math.min(this.#sinceMs, this.#wallMs);
     this.#floor = draft.floor;
+    this.#clearings = draft.clearings;
     this.#leaderLeaseMs = draft.leaderLeaseMs;
     return { effects: this.#effects(slot, draft.rows()), outcomes };
   }
@@ -308,7 +322,7 @@ export class Machine {
    */
   applyFast(slot: Slot, batch: FastBatch, overlay: Overlay): AppliedSlot | undefined {
     const expiryMs = this.#expiries.first?.atMs ?? Number.POSITIVE_INFINITY;
-    if (expiryMs <= Math.max(this.#timeMs, batch.stampMs)) return undefined;
+    if (expiryMs <= Math.max(this.#timeMs, batch.stampMs) || this.#clearings.length > 0) return undefined;
     if (!canSucceed(batch, this.ownedShards) || (this.#usesBindings() && batch.bindings === undefined))
       return undefined;
     this.#advance(slot);
@@ -406,6 +420,8 @@ export class Machine {
     const refusal = isRepeat(verdict) ? undefined : writeRefusal(this.ownedShards, command.operation);
     if (refusal !== undefined) return { kind: "failure", failure: refusal };
     if (verdict.kind === "answered") return verdict.outcome;
+    const blocked = draft.clearings.length === 0 ? undefined : yield* makeWay(command.operation, draft);
+    if (blocked !== undefined) return { kind: "failure", failure: blocked };
     const outcome = yield* execute(command.operation, draft);
     const payloadHash = binding?.fingerprint ?? checksum();
     this.#executed.record(slot, verdict.history, { identity, payloadHash, timeMs, outcome });
@@ -468,6 +484,7 @@ export class Machine {
       ...(this.#wallMs > 0 && { wall: { sinceMs: this.#sinceMs, lastMs: this.#wallMs } }),
       ...(authors && { authors }),
       ...(this.#mustSkip && { mustSkip: true }),
+      ...(this.#clearings.length > 0 && { clearings: this.#clearings }),
     };
     const sharding = this.ownedShards.encoded;
     return { slot, fast, rows, meta: sharding === undefined ? meta : { ...meta, sharding } };

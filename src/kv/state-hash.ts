@@ -4,6 +4,7 @@ import type { Crypto } from "../base/seams.ts";
 import { encodeShape } from "../base/shape.ts";
 import type { Principal } from "./access/principal.ts";
 import { EXTENSION, extensionOf, ROLES } from "./access/principal.ts";
+import { CLEARINGS } from "./clearings.ts";
 import type { ChangeRecord } from "./history/change-record.ts";
 import type { FastChange } from "./history/fast-puts.ts";
 import { type MustPause, NEVER, type Pausable, runToEnd } from "./pausable.ts";
@@ -204,6 +205,7 @@ export class StateHash {
     }
     if (meta.authors !== undefined) this.#lasting(meta.authors);
     if (meta.sharding !== undefined) this.#lasting(meta.sharding);
+    if (meta.clearings !== undefined) this.#bytes(encodeShape(CLEARINGS, meta.clearings));
   }
 
   #lasting(bytes: Uint8Array): void {

@@ -1,6 +1,7 @@
 import type { ClusterVersion } from "../base/cluster-version.ts";
 import { BALLOT_ZERO, type Ballot } from "../base/ids.ts";
 import type { Principal } from "./access/principal.ts";
+import type { Clearing } from "./clearings.ts";
 import type { ChangeRecord } from "./history/change-record.ts";
 import type { KeyHead, KeyRecord, ListedHead } from "./key-record.ts";
 
@@ -112,6 +113,8 @@ export interface MachineMeta {
   readonly authors?: Uint8Array;
   /** Set in a restored cluster until its first batch has skipped the revisions that the lost one may have used. */
   readonly mustSkip?: true;
+  /** The range deletes that are not finished, the oldest first; absent without any. */
+  readonly clearings?: readonly Clearing[];
 }
 
 /** The wall-clock times that the history covers, in ms since 1970. */

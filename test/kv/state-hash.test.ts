@@ -85,7 +85,7 @@ t.test("whatever a slot does to the state shows in the hash, to the bit", async 
   hashes.add(of(0, { ...slotOf(), slot: slot(4) }));
   for (const name of Object.keys(FRESH_META) as Exclude<
     keyof MachineMeta,
-    "sharding" | "clusterVersion" | "floor" | "wall" | "authors" | "mustSkip"
+    "sharding" | "clusterVersion" | "floor" | "wall" | "authors" | "mustSkip" | "clearings"
   >[]) {
     const changed = name === "stampBallot" ? ballot(1, nodeId(1)) : FRESH_META[name] + 1;
     hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, [name]: changed } }));
@@ -94,7 +94,18 @@ t.test("whatever a slot does to the state shows in the hash, to the bit", async 
     hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, sharding: Uint8Array.of(byte) } }));
   hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, clusterVersion: CLUSTER_LATEST } }));
   for (const floor of [1, 2]) hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, floor } }));
-  t.equal(hashes.size, ROWS.length + 9 + Object.keys(FRESH_META).length);
+  for (const revision of [1, 2]) {
+    const clearing = {
+      start: bytes("a"),
+      end: bytes("b"),
+      revision,
+      stepKeys: 1,
+      scope: undefined,
+      author: "",
+    };
+    hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, clearings: [clearing] } }));
+  }
+  t.equal(hashes.size, ROWS.length + 11 + Object.keys(FRESH_META).length);
   for (const hash of hashes) t.ok(Number.isSafeInteger(hash) && hash >= 0);
 });
 

@@ -1,4 +1,5 @@
 import { RESULT_GRACE_MS } from "../../src/base/limits.ts";
+import * as clearings from "../../src/kv/clearings.ts";
 import { ClusterTimeEstimate } from "../../src/kv/cluster-time.ts";
 import { Draft } from "../../src/kv/draft.ts";
 import { ExactlyOnce } from "../../src/kv/exactly-once/exactly-once.ts";
@@ -7,8 +8,10 @@ import * as revisionAt from "../../src/kv/history/revision-at.ts";
 import { WorkBudget } from "../../src/kv/history/work-budget.ts";
 import { Machine } from "../../src/kv/machine.ts";
 import { Generation } from "../../src/kv/memtable/generation.ts";
+import * as clearRange from "../../src/kv/operations/clear-range.ts";
 import * as condition from "../../src/kv/operations/condition.ts";
 import { Compaction } from "../../src/node/requests/writes/compaction.ts";
+import { State } from "../../src/node/state/state.ts";
 import { PinnedState } from "../../src/storage/state/pinned-state.ts";
 import { ReplacedRecords } from "../../src/storage/state/replaced-records.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
@@ -97,6 +100,42 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     detectors: [SWARM],
     apply() {
       override(Draft.prototype, "undo", () => function* () {});
+    },
+  },
+  {
+    name: "clearing-takes-newer-keys",
+    breaks: "the later steps of a range delete also remove keys that were written after it",
+    invariants: [22],
+    detectors: [testFile("node/clearing"), SWARM],
+    apply() {
+      override(clearings, "dooms", (dooms) => (one, key) => dooms(one, key, { modRevision: 0 }));
+    },
+  },
+  {
+    name: "doomed-keys-are-read",
+    breaks: "a range shows the keys that a range delete has yet to remove",
+    invariants: [22],
+    detectors: [testFile("node/clearing"), SWARM],
+    apply() {
+      override(clearings, "meetsClearing", () => () => false);
+    },
+  },
+  {
+    name: "doomed-key-is-overwritten",
+    breaks: "a write finds the old record of a key that a range delete has yet to remove",
+    invariants: [22],
+    detectors: [testFile("node/clearing"), SWARM],
+    apply() {
+      override(clearRange, "removeNamed", () => function* () {});
+    },
+  },
+  {
+    name: "read-in-mid-slot",
+    breaks: "a node does not know that a slot is applied in part",
+    invariants: [14],
+    detectors: [testFile("node/state/state")],
+    apply() {
+      overrideGetter(State.prototype, "isMidSlot", () => false);
     },
   },
   {

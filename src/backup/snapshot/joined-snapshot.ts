@@ -88,7 +88,15 @@ function joinedMeta({ home, others }: Parts): MachineMeta {
   const prefixes = map.prefixes.map((prefix) => ({ ...prefix, owners: ALL_HOME }));
   whole.setMap({ ...map, epoch: map.epoch + 1, prefixes, move: undefined, past: [] });
   const sharding = present(whole.encoded, "owned shards with a map are encoded");
-  return { ...home.manifest.machine, revision, compacted: revision, timeMs, sharding };
+  const clearings = machines.flatMap((machine) => machine.clearings ?? []);
+  return {
+    ...home.manifest.machine,
+    revision,
+    compacted: revision,
+    timeMs,
+    sharding,
+    ...(clearings.length > 0 && { clearings }),
+  };
 }
 
 /** The commands that spread a restored cluster's keys as they were. */

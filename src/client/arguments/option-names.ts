@@ -131,12 +131,12 @@ const RESTORE: Names<RestoreOptions> = {
 };
 export const PAST_NAMES = { revisions: REVISIONS, diff: DIFF, restore: RESTORE } as const;
 
-/** Options of `deleteRange`, whose steps are separate changes. */
 export const DELETE_RANGE_NAMES: Names<DeleteRangeOptions> = {
   ...FENCED,
   ...INTERVAL,
   expectedCount: true,
   limit: true,
+  stepKeys: true,
 };
 
 export const LOCK_NAMES = {

@@ -1,4 +1,5 @@
 import { hasCode, KvdError } from "../../base/errors.ts";
+import type { GroupId } from "../../base/ids.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
 import type { Clock, Timers } from "../../base/seams.ts";
 import { encodeShape } from "../../base/shape.ts";
@@ -15,6 +16,7 @@ import { MOVED_RETRY_MS, sectionsOf, sharesOf } from "../calls/sections.ts";
 import type { RequestOptions } from "../options.ts";
 import type { Answered, DeleteRangeReply } from "../replies.ts";
 import type { Shards } from "../shards.ts";
+import { clearOperation, ignoreOlderCluster } from "./clear.ts";
 import type { Ranges } from "./ranges.ts";
 
 export interface SpreadDeleteSource {
@@ -25,10 +27,19 @@ export interface SpreadDeleteSource {
   readonly timers: Timers;
 }
 
-/** Deletes a range that spans several groups, one group after the other. */
+export interface SpreadExtent {
+  readonly limit: number;
+  /** Counts first, and refuses another number than `limit`. That is not atomic. */
+  readonly isExact: boolean;
+  readonly stepKeys: number | undefined;
+}
+
+/** Deletes a range that spans several groups, by one command for each. */
 export class SpreadDelete {
   /** The keys that are known to be deleted. */
   count = 0;
+  /** The last key of each group that is still removing keys. */
+  readonly lastKeys: Uint8Array[] = [];
   readonly #source: SpreadDeleteSource;
   readonly #deadline: Deadline;
   #last: Answered = { revision: 0, servedBy: "" };
@@ -40,15 +51,16 @@ export class SpreadDelete {
     this.#deadline = new Deadline(options, source);
   }
 
-  /** Deletes the first `limit` keys. If `isExact`, it counts first and refuses another number; that is not atomic. */
-  async run({ start, end }: KeyInterval, limit: number, isExact: boolean): Promise<DeleteRangeReply> {
+  /** Deletes the first `limit` keys. */
+  async run({ start, end }: KeyInterval, extent: SpreadExtent): Promise<DeleteRangeReply> {
+    const { limit, isExact } = extent;
     try {
       const found = Number.isFinite(limit)
         ? await this.#survey({ start, end }, isExact ? SLOT_KEYS_MAX + 1 : limit)
         : undefined;
       if (isExact && found !== undefined && found.count !== limit)
         throw new KvdError(wrongCount(found.count, limit));
-      await this.#delete({ start, end: found?.nextKey ?? end }, limit);
+      await this.#delete({ start, end: found?.nextKey ?? end }, extent);
       const { revision, servedBy } = this.#last;
       return {
         count: this.count,
@@ -88,35 +100,56 @@ export class SpreadDelete {
     }
   }
 
-  async #delete(interval: KeyInterval, limit: number): Promise<void> {
+  async #delete(interval: KeyInterval, extent: SpreadExtent): Promise<void> {
     const { shards, timers } = this.#source;
     for (let left: readonly Section[] = [interval]; left.length > 0; ) {
       const { map } = await shards.view(this.#deadline.request);
       const sections = left.flatMap((section) =>
         section.scope === undefined ? sectionsOf(map.prefixes, section) : section,
       );
-      const refused: Section[] = [];
-      for (const share of sections.flatMap((section) => sharesOf(map, section))) {
-        const start = await this.#deleteShare(share, limit);
-        if (start !== undefined) refused.push({ ...share, start });
-      }
-      left = refused;
+      left = await this.#deleteShares(
+        sections.flatMap((section) => sharesOf(map, section)),
+        extent,
+      );
       if (left.length > 0) await pause(timers, MOVED_RETRY_MS, this.#deadline.signal);
     }
   }
 
-  /** Returns the key from which the rest has to be deleted elsewhere; undefined when nothing is left. */
-  async #deleteShare(share: Share, limit: number): Promise<Uint8Array | undefined> {
+  /** Returns what has to be deleted elsewhere. All commands leave at once, unless each depends on the counts before it. */
+  async #deleteShares(shares: readonly Share[], extent: SpreadExtent): Promise<Section[]> {
+    const sent: Promise<Section[]>[] = [];
+    for (const share of shares) {
+      sent.push(this.#deleteShare(share, extent));
+      if (Number.isFinite(extent.limit)) await sent.at(-1);
+    }
+    await Promise.allSettled(sent);
+    return (await Promise.all(sent)).flat();
+  }
+
+  async #deleteShare(share: Share, { limit, stepKeys }: SpreadExtent): Promise<Section[]> {
     let start: Uint8Array | undefined = share.start;
     try {
+      if (this.count >= limit || (await this.#clear(share, { limit: limit - this.count, stepKeys })))
+        return [];
       while (start !== undefined && this.count < limit)
         start = await this.#step({ ...share, start }, Math.min(SLOT_KEYS_MAX, limit - this.count));
-      return undefined;
+      return [];
     } catch (error) {
-      if (!hasCode(error, "moved") && !hasCode(error, "cross_shard")) throw error;
       this.#isDoubtful ||= error instanceof KvdError && error.failure.outcome === "unknown";
-      return start;
+      if (!hasCode(error, "moved") && !hasCode(error, "cross_shard")) throw error;
+      return start === undefined ? [] : [{ ...share, start }];
     }
+  }
+
+  /** False in a cluster with an earlier release. */
+  async #clear(share: Share, extent: Omit<SpreadExtent, "isExact">): Promise<boolean> {
+    const operation = clearOperation(share, {
+      ...extent,
+      scope: share.scope && encodeShape(SCOPE, share.scope),
+    });
+    const reply = await this.#send(operation, share.group).catch(ignoreOlderCluster);
+    if (reply?.lastKey !== undefined) this.lastKeys.push(reply.lastKey);
+    return reply !== undefined;
   }
 
   /** Returns the key at which the next step begins. */
@@ -125,14 +158,23 @@ export class SpreadDelete {
       scope === undefined
         ? { kind: "delete-range", start, end, extent: { kind: "up-to", keys: limit } }
         : { kind: "delete-shards", start, end, limit, scope: encodeShape(SCOPE, scope) };
-    const reply = await this.#source.caller
-      .in(group)
-      .change<typeof operation.kind>(() => operation, this.#deadline.request);
-    this.#last = reply;
-    this.count += reply.count;
-    this.#before[group] ??= revisionBefore(reply);
+    const reply = await this.#send(operation, group);
     if (reply.kind === "delete-shards") return reply.nextKey;
     return reply.more ? start : undefined;
+  }
+
+  async #send<Kind extends "clear-range" | "delete-range" | "delete-shards">(
+    operation: OperationOf<Kind>,
+    group: GroupId,
+  ) {
+    const reply = await this.#source.caller
+      .in(group)
+      .change<Kind>(() => operation, this.#deadline.concurrentRequest);
+    const counted = reply as Answered & { readonly count: number };
+    this.#last = counted;
+    this.count += counted.count;
+    this.#before[group] = Math.min(this.#before[group] ?? Number.POSITIVE_INFINITY, revisionBefore(counted));
+    return reply;
   }
 }
 

@@ -11,7 +11,6 @@ import type {
 } from "../protocol/messages.generated.ts";
 import type { Sparse } from "../protocol/schema.ts";
 import type { DoorCall, Service } from "../protocol/service.ts";
-import { readable } from "./floor.ts";
 import { boundsOf, intervalOf, isOneKey } from "./intervals.ts";
 import { ListCounts } from "./list-counts.ts";
 import { checkAccess, checkPermitted } from "./permissions.ts";
@@ -19,9 +18,6 @@ import { range } from "./range.ts";
 import { checkKey, checkPut, checkTxn } from "./request-checks.ts";
 import { isSerializable, serializableTxn } from "./serializable-txn.ts";
 import { txn } from "./txn.ts";
-
-/** The time for all steps of a range's delete. It is enough for many millions of keys, or for an outage in between. */
-const DELETE_MS = 600_000;
 
 export function kvService(txnOperationsMax: number): Service<"KV"> {
   const lists = new ListCounts();
@@ -80,11 +76,8 @@ async function deleteRange(
     const { revision, deleted } = await call.client.delete(request.key, call.options);
     return { header: call.header(revision), deleted: deleted ? 1 : 0 };
   }
-  // etcd deletes all keys or none. So a delete begins only if the cluster answers in time, and then outlives its call.
-  await readable(call);
   const { revision, count } = await call.auditedClient.deleteRange({
-    requester: call.options.requester,
-    timeoutMs: DELETE_MS,
+    ...call.options,
     ...boundsOf(interval),
   });
   return { header: call.header(revision), deleted: count };

@@ -3,6 +3,7 @@ import { copyBytes } from "../../base/bytes.ts";
 import type { Slot } from "../../base/ids.ts";
 import { SLICE_BYTES_MAX, SLICE_ROWS_MAX } from "../../base/limits.ts";
 import { SerialMap } from "../../base/serial-map.ts";
+import type { KeyInterval } from "../key-record.ts";
 import { keyText } from "../key-text.ts";
 import type { MustPause, Pausable } from "../pausable.ts";
 import { resultBytes } from "../result-memory.ts";
@@ -34,6 +35,8 @@ export class Generation {
   readonly #audit = new Map<number, Row>();
   readonly #side = new Map<number, Row>();
   readonly #tombstones = new Map<string, TombstoneRow>();
+  /** The lowest and the highest key with a tombstone row, as texts. */
+  #deleted: { low: string; high: string } | undefined;
   #watermark: Slot;
   #meta: MachineMeta | undefined;
   #bytes = 0;
@@ -51,6 +54,14 @@ export class Generation {
   /** A key's tombstone row; undefined when these slots did not change it. */
   tombstone(key: Uint8Array): TombstoneRow | undefined {
     return this.#tombstones.size === 0 ? undefined : this.#tombstones.get(keyText(key));
+  }
+
+  /** How many of these slots' deletes may lie in the interval. */
+  deletesIn({ start, end }: KeyInterval): number {
+    const span = this.#deleted;
+    const isMet =
+      span !== undefined && keyText(start) <= span.high && (end === undefined || span.low < keyText(end));
+    return isMet ? this.#tombstones.size : 0;
   }
 
   /** The memory in use, roughly. */
@@ -128,10 +139,18 @@ export class Generation {
         this.#bytes += row.body?.length ?? 0;
         return this.#set(row.table === "audit" ? this.#audit : this.#side, row.id, row);
       case "tombstones":
-        return this.#set(this.#tombstones, keyText(row.key), { ...row, key: copyBytes(row.key) });
+        return this.#addTombstone(row);
       default:
         unreachable(row);
     }
+  }
+
+  #addTombstone(row: TombstoneRow): void {
+    const text = keyText(row.key);
+    this.#set(this.#tombstones, text, { ...row, key: copyBytes(row.key) });
+    this.#deleted ??= { low: text, high: text };
+    if (text < this.#deleted.low) this.#deleted.low = text;
+    if (text > this.#deleted.high) this.#deleted.high = text;
   }
 
   #set<Id, Kept extends Row>(table: Map<Id, Kept>, id: Id, row: Kept): void {

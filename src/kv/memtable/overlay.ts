@@ -62,6 +62,14 @@ export class Overlay implements AppliedState, Scanner {
     return this.#generations.length > (this.#open === undefined ? 1 : 2);
   }
 
+  /** How many deleted keys a range may have to pass over, of those that the next flushes take away. */
+  sealedDeletesIn(interval: KeyInterval): number {
+    return this.#generations.reduce(
+      (sum, one) => sum + (one === this.#open ? 0 : one.deletesIn(interval)),
+      0,
+    );
+  }
+
   /** Applied and not yet flushed. */
   get slots(): number {
     return this.#next - this.#watermark;

@@ -1,6 +1,7 @@
 import { advanceRevision } from "./advance-revision.ts";
 import { auditNote, limitAudit } from "./audit.ts";
 import { changeAccess } from "./change-access.ts";
+import { clearRange } from "./clear-range.ts";
 import { compact } from "./compact.ts";
 import { configure } from "./configure.ts";
 import { deleteKey } from "./delete.ts";
@@ -22,6 +23,7 @@ export const OPERATIONS = [
   put,
   deleteKey,
   deleteRange,
+  clearRange,
   putAll,
   modify,
   txn,

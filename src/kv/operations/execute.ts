@@ -1,9 +1,10 @@
 import { type Failure, failure } from "../../base/errors.ts";
 import type { Fence } from "../arguments/operation-parts.ts";
-import { declarationOf, fenceOf, invalidReason, type Operation } from "../command.ts";
+import { declarationOf, fenceOf, invalidReason, keysOfOperation, type Operation } from "../command.ts";
 import type { Draft } from "../draft.ts";
 import type { CommandOutcome } from "../outcome.ts";
 import type { Pausable } from "../pausable.ts";
+import { clearingRefusal, removeNamed } from "./clear-range.ts";
 
 /** Executes one operation on the draft. A failure changes nothing. */
 export function* execute(operation: Operation, draft: Draft): Pausable<CommandOutcome> {
@@ -15,6 +16,15 @@ export function* execute(operation: Operation, draft: Draft): Pausable<CommandOu
   if (fenced !== undefined) return { kind: "failure", failure: fenced };
   const applied = declarationOf(operation).apply(operation, draft);
   return "kind" in applied ? applied : yield* applied;
+}
+
+/** Ensures that the operation meets no doomed key, or says why it has to come again later. */
+export function* makeWay(operation: Operation, draft: Draft): Pausable<Failure | undefined> {
+  if (invalidReason(operation) !== undefined) return undefined;
+  const intervals = keysOfOperation(operation);
+  const refusal = clearingRefusal(draft.clearings, intervals, operation.kind === "clear-range");
+  if (refusal === undefined) yield* removeNamed(intervals, draft);
+  return refusal;
 }
 
 /** Fails unless the lock's key is still the one that was created at the token. */

@@ -1,5 +1,6 @@
 import { assert } from "../../base/assert.ts";
-import { RANGE_READ_BYTES_MAX } from "../../base/limits.ts";
+import { CLUSTER_0_5 } from "../../base/cluster-version.ts";
+import { RANGE_READ_BYTES_MAX, TXN_DELETED_BYTES_MAX } from "../../base/limits.ts";
 import type { Draft } from "../draft.ts";
 import { EXPIRY, LEASE } from "../history/authors.ts";
 import { textBytes } from "../key-text.ts";
@@ -36,10 +37,14 @@ export function* expireDue(draft: Draft, limit: number): Pausable<void> {
   }
 }
 
-/** Deletes a lease's keys as far as is allowed, and the lease once it has none. */
+/**
+ * Deletes a lease's keys, and the lease once it has none. From cluster version 0.5.0 on it exceeds the allowance, so that the
+ * keys go at one revision, unless they are too long for that.
+ */
 export function* endLease(draft: Draft, id: number, allowance: Allowance): Pausable<void> {
   const { expiries } = draft;
-  while (leaves(allowance)) {
+  const isAtOnce = draft.clusterVersion >= CLUSTER_0_5;
+  for (let keyBytes = 0; isAtOnce ? keyBytes <= TXN_DELETED_BYTES_MAX : leaves(allowance); ) {
     const key = expiries.nextEnding(id);
     if (key === undefined) {
       expiries.removeLease(id);
@@ -47,6 +52,7 @@ export function* endLease(draft: Draft, id: number, allowance: Allowance): Pausa
       return;
     }
     endKey(draft, key, allowance);
+    keyBytes += key.length;
     if (draft.mustPause()) yield;
   }
 }

@@ -46,7 +46,10 @@ export class MoveSteps {
     if (step.kind === "cancel" || step.kind === "reclaim") return this.#cancel(part, step.kind);
     switch (part.kind) {
       case "offered":
-        return step.kind === "release" ? this.#release(part) : undefined;
+        // The target group would take doomed keys for live ones.
+        return step.kind === "release" && this.#draft.clearings.length === 0
+          ? this.#release(part)
+          : undefined;
       case "released":
         return step.kind === "forget" ? this.#forget(part.move, part.move.prefix) : undefined;
       case "forgetting":

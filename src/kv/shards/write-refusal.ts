@@ -21,7 +21,10 @@ export function writeRefusal(
 ): Failure | undefined {
   if (ownedShards.isWhole || operation.kind === "compact") return undefined;
   if (operation.kind === "note-backup" && version >= CLUSTER_0_5) return undefined;
-  if (operation.kind === "delete-shards") {
+  if (
+    (operation.kind === "delete-shards" || operation.kind === "clear-range") &&
+    operation.scope !== undefined
+  ) {
     const scope = decodeShape(SCOPE, operation.scope);
     return typeof scope === "string" || ownedShards.servesAll(scope) ? undefined : movedAway(ownedShards);
   }

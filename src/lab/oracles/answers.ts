@@ -14,6 +14,7 @@ import type { Asked, ClientListener } from "./client-tap.ts";
 import { equalData } from "./equal-data.ts";
 import { checkHistory, checkPastRefusal, revisionShownAt } from "./past-answers.ts";
 import { equalRecords, type Model } from "./reference/model.ts";
+import { isDoomed } from "./reference/reference-clearing.ts";
 import type { StaleBounds } from "./stale-bounds.ts";
 import { demand } from "./violation.ts";
 
@@ -195,7 +196,17 @@ export class Answers implements ClientListener {
     demand(equalRecords(record, right), "I22 a read shows its revision", () =>
       describeRead(reply, key, record, right),
     );
-    if (request.revision === undefined) this.#checkEnd(request.key, reply, timeLeftMs);
+    if (request.revision !== undefined) return;
+    this.#checkEnd(request.key, reply, timeLeftMs);
+    if (record !== undefined) this.#checkNotDoomed(key, record.modRevision, reply);
+  }
+
+  #checkNotDoomed(key: string, modRevision: number, { applied, servedBy }: Reply): void {
+    demand(
+      !isDoomed(this.#model.metaAt(applied).clearings ?? [], key, modRevision),
+      "I22 no read shows a key of a range that was deleted",
+      () => `${servedBy} showed ${key} at watermark ${applied}`,
+    );
   }
 
   /** The revision that the read shows. */
@@ -294,6 +305,7 @@ export class Answers implements ClientListener {
     );
     for (const [index, { key, record, timeLeftMs }] of items.entries()) {
       if (request.revision === undefined) this.#checkEnd(key, reply, timeLeftMs);
+      if (request.revision === undefined) this.#checkNotDoomed(keyText(key), record.modRevision, reply);
       const wanted = right[index];
       const shown =
         request.keysOnly && wanted !== undefined ? { ...record, value: wanted.record.value } : record;

@@ -133,7 +133,7 @@ export class ClusterOracle {
     this.answers.onChosen(at, batch);
     const ended = this.#model.apply(at, batch);
     this.#pace.onApplied(at, batch, this.#model.metaAt(at + 1).timeMs);
-    if (ended !== undefined) this.#options.onEnded(ended);
+    for (const one of ended) this.#options.onEnded(one);
   }
 
   #onProposed(index: number, bytes: Uint8Array): void {

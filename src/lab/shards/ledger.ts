@@ -1,7 +1,8 @@
-import { toHex } from "../../base/bytes.ts";
+import { equalBytes, toHex } from "../../base/bytes.ts";
 import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
 import type { Crypto } from "../../base/seams.ts";
+import { dooms } from "../../kv/clearings.ts";
 import type { Batch, Command, RequestIdentity, Result } from "../../kv/command.ts";
 import { changedKeysMax, keysOfOperation } from "../../kv/command.ts";
 import { ExactlyOnce } from "../../kv/exactly-once/exactly-once.ts";
@@ -132,6 +133,7 @@ export class Ledger {
   #apply(replica: LoneReplica, batch: Batch): void {
     const { machine } = replica;
     let { revision } = machine;
+    const { clearings } = machine;
     const mayEnd = this.reference
       .dueKeys(Math.max(machine.timeMs, batch.stampMs))
       .filter((key) => machine.ownedShards.serves(textBytes(key)));
@@ -147,9 +149,31 @@ export class Ledger {
       this.reference.remove(ended, { wallMs: nextWallMs(), revision: revision++, timeMs, isExpiry: true });
       this.#options.count("operation:ended");
     }
+    /** Follows the revisions at which clearings remove doomed keys. */
+    const followClearings = (isDue: (key: Uint8Array) => boolean): void => {
+      for (const one of [...clearings, ...machine.clearings]) {
+        const removed = events.filter(
+          (event) => event.revision === revision + 1 && event.record === undefined,
+        );
+        if (
+          !removed.some(
+            ({ key, previousRevision }) => isDue(key) && dooms(one, key, { modRevision: previousRevision }),
+          )
+        )
+          continue;
+        this.reference.remove(
+          removed.map(({ key }) => keyText(key)),
+          { wallMs: nextWallMs(), revision: revision++, timeMs },
+        );
+      }
+    };
+    if (batch.commands.length === 0) followClearings(() => true);
     for (const [index, command] of batch.commands.entries()) {
       const outcome = outcomes[index];
       if (outcome === undefined || !this.#isExecution(command, outcome)) continue;
+      followClearings((key) =>
+        keysOfOperation(command.operation).some(({ start }) => equalBytes(start, key)),
+      );
       this.#execute(command, outcome, { revision, timeMs, wallMs: nextWallMs(), events });
       if (outcome.kind === "result") revision = outcome.result.revision;
     }
@@ -193,7 +217,11 @@ export class Ledger {
     if (result?.kind === "reset-time") this.reference.onTimeReset();
     const [first] = keysOfOperation(operation);
     if (first === undefined) return;
-    if (result?.kind === "delete-range" || result?.kind === "delete-shards") {
+    if (
+      result?.kind === "delete-range" ||
+      result?.kind === "clear-range" ||
+      result?.kind === "delete-shards"
+    ) {
       // The requesting client checks that no key is left.
       const deleted = at.events.filter(({ revision }) => result.count > 0 && revision === result.revision);
       const keys = deleted.map(({ key }) => keyText(key));

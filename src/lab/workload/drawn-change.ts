@@ -16,6 +16,7 @@ import {
 } from "../../client/arguments/txn.ts";
 import type { Client } from "../../client/client.ts";
 import type { ChangeOptions, LifetimeOptions, WriteOptions } from "../../client/options.ts";
+import { clearOperation } from "../../client/ranges/clear.ts";
 import type { AccessChange } from "../../kv/access/access-change.ts";
 import { prefixGrant } from "../../kv/access/grants.ts";
 import { ACCESSES } from "../../kv/access/key-access.ts";
@@ -35,6 +36,7 @@ export const COMMONNESS = {
   put: 3,
   delete: 1,
   "delete-range": 1,
+  "clear-range": 1,
   "put-all": 1,
   modify: 5,
   txn: 3,
@@ -104,6 +106,8 @@ export class ChangeDraw {
         return this.#put();
       case "delete":
         return this.#delete();
+      case "clear-range":
+        return this.#clearRange();
       case "delete-range":
         return this.#deleteRange();
       case "put-all":
@@ -235,6 +239,18 @@ export class ChangeDraw {
     const extent = { kind: isExact ? "exactly" : "up-to", keys } as const;
     const operation = { kind: "delete-range", ...intervalOf(interval), extent } as const;
     return { operation, ask: (client, options) => client.deleteRange({ ...how, ...options }) };
+  }
+
+  /** Its steps are tiny, so that most of these leave a clearing. */
+  #clearRange(): DrawnChange {
+    const random = this.#random;
+    const interval = random.isLucky(0.7) ? { prefix: this.#hot.prefix } : this.#interval();
+    const extent = { limit: random.between(2, 2 * this.#hot.keys.length), stepKeys: random.between(1, 2) };
+    const operation = clearOperation(intervalOf(interval), extent);
+    return {
+      operation,
+      ask: (client, options) => client.deleteRange({ ...interval, ...extent, ...options }),
+    };
   }
 
   #putAll(): DrawnChange {

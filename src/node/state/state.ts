@@ -1,12 +1,13 @@
 import { assert, broken, present } from "../../base/assert.ts";
 import { type Failure, failure } from "../../base/errors.ts";
 import type { GroupId, Slot } from "../../base/ids.ts";
-import { OVERLAY_BYTES_MAX } from "../../base/limits.ts";
+import { OVERLAY_BYTES_MAX, SLOT_KEYS_MAX } from "../../base/limits.ts";
 import type { Crypto } from "../../base/seams.ts";
 import type { Batch } from "../../kv/command.ts";
 import { keysOfOperation } from "../../kv/command.ts";
 import type { EventReader } from "../../kv/history/change-record.ts";
 import { EventHistory } from "../../kv/history/event-history.ts";
+import type { KeyInterval } from "../../kv/key-record.ts";
 import { type AppliedSlot, Machine } from "../../kv/machine.ts";
 import { Overlay } from "../../kv/memtable/overlay.ts";
 import type { CommandOutcome } from "../../kv/outcome.ts";
@@ -189,6 +190,11 @@ export class State {
   /** Whether a slot is applied in part. Nothing may be read then. */
   get isMidSlot(): boolean {
     return this.#loaded.paused !== undefined;
+  }
+
+  /** Whether a walk over the interval could take too long for now, because a huge delete is not yet on disk. */
+  isSlowToWalk(interval: KeyInterval): boolean {
+    return this.#loaded.overlay.sealedDeletesIn(interval) > 2 * SLOT_KEYS_MAX;
   }
 
   /** See `StateStorage.prefetch`. */

@@ -2,6 +2,8 @@ import { copyBytes, EMPTY_BYTES } from "../../base/bytes.ts";
 import { CLUSTER_0_2, CLUSTER_VERSIONS } from "../../base/cluster-version.ts";
 import { type Ballot, isBallot, isSlot } from "../../base/ids.ts";
 import { FieldReader, FieldWriter, LayoutError } from "../../base/layout.ts";
+import { decodeShape, encodeShape } from "../../base/shape.ts";
+import { CLEARINGS } from "../../kv/clearings.ts";
 import type { StateMark } from "../snapshot.ts";
 import { readMembership, writeMembership } from "./membership-record.ts";
 import type { RowTable } from "./schema.ts";
@@ -46,7 +48,7 @@ export function writeStateMark(writer: FieldWriter, mark: StateMark): void {
     .safeInteger(mark.counts.eventRows)
     .safeInteger(mark.counts.tombstones);
   writeMembership(writer, mark.membership);
-  // A state with `mustSkip` also has `wall`, and one with `wall` has a cluster version.
+  // A state with `mustSkip` or `clearings` also has `wall`, and one with `wall` has a cluster version.
   const {
     sharding,
     clusterVersion = CLUSTER_0_2,
@@ -54,12 +56,14 @@ export function writeStateMark(writer: FieldWriter, mark: StateMark): void {
     wall,
     authors = EMPTY_BYTES,
     mustSkip,
+    clearings,
   } = mark.machine;
   if (sharding !== undefined || clusterVersion || floor) writer.bytes(sharding ?? EMPTY_BYTES);
   if (clusterVersion || floor) writer.u8(clusterVersion);
   if (floor || wall) writer.safeInteger(floor);
   if (wall) writer.safeInteger(wall.sinceMs).safeInteger(wall.lastMs).bytes(authors);
-  if (mustSkip) writer.u8(1);
+  if (mustSkip || clearings) writer.u8(mustSkip ? 1 : 0);
+  if (clearings) writer.bytes(encodeShape(CLEARINGS, clearings));
 }
 
 export function decodeStateMark(body: Uint8Array): StateMark {
@@ -96,11 +100,15 @@ export function readStateMark(reader: FieldReader): StateMark {
   const wall = reader.isAtEnd ? undefined : { sinceMs: reader.safeInteger(), lastMs: reader.safeInteger() };
   const authors = wall === undefined ? EMPTY_BYTES : copyBytes(reader.bytes());
   const mustSkip = !reader.isAtEnd && reader.u8() === 1;
+  const clearings = reader.isAtEnd ? undefined : decodeShape(CLEARINGS, copyBytes(reader.bytes()));
+  if (typeof clearings === "string")
+    throw new LayoutError(`the unfinished range deletes are malformed: ${clearings}`);
   const optional = {
     ...(clusterVersion > CLUSTER_0_2 && { clusterVersion }),
     ...(floor > 0 && { floor }),
     ...(wall && { wall }),
     ...(mustSkip && { mustSkip }),
+    ...(clearings && { clearings }),
     ...(authors.length > 0 && { authors }),
     ...(sharding.length > 0 && { sharding }),
   };

@@ -3,7 +3,7 @@ import { BALLOT_ZERO } from "../../../src/base/ids.ts";
 import { LEASE_KEYS_MAX, SLOT_KEYS_MAX } from "../../../src/base/limits.ts";
 import type { Operation } from "../../../src/kv/command.ts";
 import { Machine } from "../../../src/kv/machine.ts";
-import { Bench, code } from "../test-bench.ts";
+import { Asker, Bench, code } from "../test-bench.ts";
 import { command, put, testCrypto, text } from "../test-state.ts";
 
 const grant = (leaseId: number, ttlMs = 1000): Operation => ({ kind: "lease-grant", leaseId, ttlMs });
@@ -212,4 +212,23 @@ t.test("an owned lease is visible to its owner, and to requests without an owner
   t.match(bench.machine.expiries.lease(7), { owner: "ada" });
   ask(500, leased("k", 7));
   t.match(ask(500, { kind: "lease-revoke", leaseId: 7, owner: "ada" }), { result: { count: 1 } });
+});
+
+t.test("in an upgraded cluster a revoked lease loses all of its keys at one revision", async (t) => {
+  const asker = new Asker();
+  asker.askUpgraded({ kind: "lease-grant", leaseId: 7, ttlMs: 1000 });
+  const lifetime = { kind: "lease", leaseId: 7 } as const;
+  for (const [prefix, length] of [
+    ["a", SLOT_KEYS_MAX],
+    ["b", 1],
+  ] as const) {
+    const entries = Array.from({ length }, (_, index) => ({
+      key: text(prefix + index),
+      value: text(""),
+      lifetime,
+    }));
+    asker.askUpgraded({ kind: "put-all", entries });
+  }
+  const result = { revision: 3, count: SLOT_KEYS_MAX + 1, more: false };
+  t.match(asker.askUpgraded({ kind: "lease-revoke", leaseId: 7 }), { result });
 });

@@ -101,6 +101,19 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
     .tuple(interval, fc.constantFrom("up-to" as const, "exactly" as const), fc.integer({ min: 1, max: 4 }))
     .map(([within, kind, keys]) => ({ kind: "delete-range" as const, ...within, extent: { kind, keys } })),
   fc
+    .tuple(interval, fc.integer({ min: 0, max: 3 }), fc.constantFrom(1, 1, 2))
+    .map(([within, limit, stepKeys]) => ({
+      kind: "clear-range" as const,
+      ...within,
+      limit,
+      stepKeys,
+      scope: undefined,
+    })),
+  fc.constant({
+    kind: "put-all" as const,
+    entries: KEYS.map((one) => ({ key: text(one), value: text("1") })),
+  }),
+  fc
     .array(
       fc.tuple(key, value, lived).map(([key, value, rest]) => ({ key, value, ...rest })),
       { maxLength: 3 },
@@ -138,10 +151,13 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
   fc.record({ kind: fc.constant("principal-revoke" as const), id: principalId }),
 );
 
+/** The answer to a request over a range whose delete is under way. */
+const NOT_YET = { kind: "failure", code: "overloaded", conflict: undefined } as const;
+
 const slot = fc.record({
   operations: fc.array(
     operation.filter((made) => invalidReason(made) === undefined),
-    { minLength: 1, maxLength: 4 },
+    { maxLength: 4 },
   ),
   /** Whether the first command comes again, as a repeat of a lost answer would. */
   repeats: fc.boolean(),
@@ -181,7 +197,7 @@ t.test(
           model.apply(at, batch(stampMs, ...all));
           const expected = all.map(({ identity }, index) => {
             const key = executionKey(identity.client, identity.sequence);
-            const outcome = model.executionOf(key)?.outcome;
+            const outcome = model.executionOf(key)?.outcome ?? NOT_YET;
             const isRepeat = index >= commands.length && outcome?.kind === "result";
             return isRepeat ? { ...outcome, repeated: true } : outcome;
           });

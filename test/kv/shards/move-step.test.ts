@@ -12,6 +12,7 @@ import { MoveProgress, stageOf } from "../../../src/kv/shards/move-progress.ts";
 import { MOVE_STEP, type MoveStep } from "../../../src/kv/shards/move-step.ts";
 import { firstCursor, PAGE_ROWS_MAX } from "../../../src/kv/shards/page.ts";
 import { PageMaker } from "../../../src/kv/shards/page-maker.ts";
+import { SCOPE } from "../../../src/kv/shards/shard.ts";
 import { equalData } from "../../../src/lab/oracles/equal-data.ts";
 import { LoneReplica } from "../../../src/lab/shards/lone-replica.ts";
 import { encodedCommand } from "../../../src/node/requests/writes/encoded-command.ts";
@@ -179,4 +180,19 @@ t.test("a move does not end before home has done its part", async (t) => {
     code(moving.change({ kind: "switch-owner", releasedAt: 1, adoptedAt: 2 }, { kind: "end-move" })),
     "bad_request not_applied",
   );
+});
+
+t.test("a group releases no shards before its range deletes are finished", async (t) => {
+  const moving = new Moving();
+  const { home, move } = moving;
+  for (const key of ["p/b", "p/c"]) moving.ask(home, put(key, "1"));
+  moving.step(home, { kind: "offer", move });
+  const [start, end, scope] = [text("p/"), text("p0"), encodeShape(SCOPE, move)];
+  t.match(moving.ask(home, { kind: "clear-range", start, end, limit: 0, stepKeys: 2, scope }), {
+    result: { count: 3 },
+  });
+  t.equal(moving.step(home, { kind: "release", move }), "offered");
+  home.apply(batch(1));
+  t.equal(home.machine.keyCount, 0);
+  t.equal(moving.step(home, { kind: "release", move }), "released");
 });

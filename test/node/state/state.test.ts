@@ -183,3 +183,22 @@ t.test("nothing is applied while memory is full of what is not on disk", async (
   run({ ...BATCH, commands: [command(put("more", "x".repeat(VALUE_BYTES_MAX)), { sequence: slots + 1 })] });
   t.ok(order.length > applied, "a slice that is half written makes room");
 });
+
+t.test("a slot that pauses is applied once, and gives the same state as one that does not", async (t) => {
+  const commands = ["a", "b", "c"].map((key, index) => command(put(key, "v"), { sequence: index + 1 }));
+  const [steady, pausing] = [harness(1, 1).state, harness(1, 1).state];
+  const chosen = value();
+  for (const state of [steady, pausing]) state.add([{ slot: slot(1), value: chosen }]);
+  const outcomes = steady.apply(chosen, { ...BATCH, commands });
+  let [pauses, late] = [0, pausing.apply(chosen, { ...BATCH, commands }, () => true)];
+  for (; late === undefined; late = pausing.apply(chosen)) {
+    if (pausing.isMidSlot && pausing.applied === 1 && pausing.next() === chosen) pauses++;
+    pausing.hurryTo(slot(2));
+    pausing.onLearned(slot(2));
+    pausing.flush(0, () => undefined);
+    if (pausing.isFlushing) t.fail("a part of the slot was flushed");
+  }
+  t.ok(pauses > commands.length);
+  t.strictSame(late, outcomes);
+  t.same([pausing.isMidSlot, pausing.applied, pausing.hashes.last], [false, 2, steady.hashes.last]);
+});

@@ -154,6 +154,7 @@ function tookRevision(answer: Result | StepAnswer): boolean {
     case "delete":
       return answer.deleted;
     case "delete-range":
+    case "clear-range":
       return answer.count > 0;
     case "modify":
       return answer.changed;

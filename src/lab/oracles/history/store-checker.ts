@@ -4,6 +4,7 @@ import { keyText } from "../../../kv/key-text.ts";
 import { stepsOf } from "../../../kv/operations/txn-steps.ts";
 import { getOrSet } from "../../maps.ts";
 import { perform } from "../reference/reference-operations.ts";
+import type { ReferenceOutcome } from "../reference/reference-refusal.ts";
 import { ReferenceStore } from "../reference/reference-store.ts";
 import type { StoreAnswer, StoreCall } from "./call-log.ts";
 import { type Call, checkObject, type ObjectSpec, type ObjectVerdict } from "./object-checker.ts";
@@ -157,8 +158,14 @@ function stepChange(
         : undefined;
   if (performed === undefined || performed.store.revision !== revision) return undefined;
   const known = new Map<number, number>();
-  const isSo = agrees(performed.outcome, answer, known) || isTooLateToTouch(store, operation, answer);
+  const isSo = agrees(asTold(performed.outcome), answer, known) || isTooLateToTouch(store, operation, answer);
   return isSo ? withKnown(performed.store, known) : undefined;
+}
+
+/** The client keeps the last key of a clearing to itself. */
+function asTold(outcome: ReferenceOutcome): ReferenceOutcome {
+  if (outcome.kind !== "result" || outcome.result.kind !== "clear-range") return outcome;
+  return { ...outcome, result: { ...outcome.result, lastKey: undefined } };
 }
 
 /**

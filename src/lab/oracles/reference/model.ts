@@ -17,6 +17,7 @@ import { type Expiry, FRESH_META, type Lease, type MachineMeta, type WallSpan } 
 import { getOrSet } from "../../maps.ts";
 import { equalData } from "../equal-data.ts";
 import { demand } from "../violation.ts";
+import { afterStep, mustWait, withoutNamed } from "./reference-clearing.ts";
 import { withoutEnded } from "./reference-expiry.ts";
 import { perform, roomOf } from "./reference-operations.ts";
 import type { ReferenceOutcome } from "./reference-refusal.ts";
@@ -43,7 +44,7 @@ export interface Execution {
   readonly clientKeepUntilMs: number;
 }
 
-/** Keys that expired at one revision. */
+/** Keys that expired at one revision, or that a clearing removed. */
 export interface Ended {
   readonly slot: Slot;
   readonly revision: number;
@@ -91,6 +92,8 @@ export class Model {
   #wall: WallSpan | undefined;
   /** The wall clock of the last batch's leader. */
   #leaderMs = 0;
+  /** Of the last slot. */
+  #ended: Ended[] = [];
   readonly #changes = new Map<string, Change[]>();
   readonly #leases = new Map<number, Standing<Lease>[]>();
   readonly #ends = new Map<string, Standing<Expiry>[]>();
@@ -120,18 +123,19 @@ export class Model {
   }
 
   /**
-   * Applies the next slot: its batch, or undefined when it holds no commands. Returns the keys whose time was
-   * over.
+   * Applies the next slot: its batch, or undefined when it holds no commands. Returns the keys that no command of it
+   * has removed.
    */
-  apply(slot: Slot, batch: Batch | undefined): Ended | undefined {
+  apply(slot: Slot, batch: Batch | undefined): readonly Ended[] {
     demand(
       slot === this.watermark,
       "I14 the model sees every slot",
       () => `got slot ${slot} after slot ${this.watermark - 1}`,
     );
-    const ended = batch === undefined ? undefined : this.#applyBatch(slot, batch);
+    this.#ended = [];
+    if (batch !== undefined) this.#applyBatch(slot, batch);
     const { revision, timeMs, stampBallot, records, ends, leases, principals } = this.#store;
-    const { lastLeaseId, compacted, floor, leaderLeaseMs } = this.#store;
+    const { lastLeaseId, compacted, floor, leaderLeaseMs, clearings } = this.#store;
     this.#metas.push({
       revision,
       timeMs,
@@ -146,8 +150,9 @@ export class Model {
       ...(this.#clusterVersion > CLUSTER_0_2 && { clusterVersion: this.#clusterVersion }),
       ...(floor > 0 && { floor }),
       ...(this.#wall && { wall: this.#wall }),
+      ...(clearings.length > 0 && { clearings }),
     });
-    return ended;
+    return this.#ended;
   }
 
   /** The state's counters and times after all slots below `watermark`. */
@@ -237,20 +242,21 @@ export class Model {
     return lastOf(this.#ofClients.get(client), (execution) => execution.slot < watermark);
   }
 
-  #applyBatch(slot: Slot, batch: Batch): Ended | undefined {
+  #applyBatch(slot: Slot, batch: Batch): void {
     const isFirst = this.#store.stampBallot === 0;
     const isStale = batch.stampBallot < this.#store.stampBallot;
     if (!isStale && batch.stampMs > this.#store.timeMs) this.#store.timeMs = batch.stampMs;
     this.#store.stampBallot = Math.max(this.#store.stampBallot, batch.stampBallot);
     this.#clusterVersion = laterVersion(this.#clusterVersion, batch.clusterVersion);
     if (this.#clusterVersion >= CLUSTER_0_3) this.#followWall(Math.floor(batch.wallMs), isFirst);
+    this.#store.clusterVersion = this.#clusterVersion;
     // Expiry comes first, so that no command of the slot sees an expired key.
     const rest = withoutEnded(this.#store, roomOf(batch));
-    const keys = [...rest.touchedKeys];
-    const hasEnded = rest !== this.#store && keys.length > 0;
     const { ends } = this.#store;
-    this.#goOn(slot, rest, (key) => ({ kind: ends.get(key)?.kind === "lease" ? "lease" : "expiry" }));
-    this.#store.clusterVersion = this.#clusterVersion;
+    this.#end(slot, rest, (key) => ({ kind: ends.get(key)?.kind === "lease" ? "lease" : "expiry" }));
+    const [oldest] = this.#store.clearings;
+    if (oldest !== undefined && batch.commands.length === 0)
+      this.#end(slot, afterStep(this.#store, oldest), () => authorNamed(oldest.author));
     this.#store.serial =
       this.#clusterVersion >= CLUSTER_0_3 && !isFirst ? slot + this.#store.timeMs : undefined;
     if (this.#clusterVersion < CLUSTER_0_3)
@@ -258,7 +264,12 @@ export class Model {
     else if (batch.bindings !== undefined)
       for (const [index, { client }] of decodeBindings(batch.bindings, batch.commands).entries())
         this.#perform(slot, batch.commands[index] as Command, client);
-    return hasEnded ? { slot, revision: rest.revision, keys } : undefined;
+  }
+
+  #end(slot: Slot, store: ReferenceStore, authorOf: (key: string) => Author): void {
+    const keys = [...store.touchedKeys];
+    if (store !== this.#store && keys.length > 0) this.#ended.push({ slot, revision: store.revision, keys });
+    this.#goOn(slot, store, authorOf);
   }
 
   #followWall(leaderMs: number, isFirst: boolean): void {
@@ -279,10 +290,18 @@ export class Model {
     if (known !== undefined && sequence <= known.acknowledged) return;
     if (timeMs > deadlineMs) return;
     // A repeat before its deadline gets the stored result, which is kept beyond the deadline.
-    if (isRepeat) return;
+    if (isRepeat || mustWait(this.#store, command.operation)) return;
+    const { clearings } = this.#store;
+    for (const clearing of clearings)
+      this.#end(slot, withoutNamed(this.#store, clearing, command.operation), () =>
+        authorNamed(clearing.author),
+      );
     const { store, outcome } = perform(this.#store, command.operation);
     const id = client.slice(CLIENT_BYTES).replace(/\.\d*$/, "");
-    this.#goOn(slot, store, () => (id === "" ? { kind: "anonymous" } : { kind: "principal", id }));
+    store.clearings = store.clearings.map((one, index) =>
+      index < clearings.length ? one : { ...one, author: id },
+    );
+    this.#goOn(slot, store, () => authorNamed(id));
     if (command.operation.kind === "reset-time" && this.#wall !== undefined)
       this.#wall = { sinceMs: Math.min(this.#wall.sinceMs, this.#leaderMs), lastMs: this.#leaderMs };
     const keepUntilMs = deadlineMs + RESULT_GRACE_MS;
@@ -345,6 +364,10 @@ export class Model {
     changes.push(change);
     this.#log.push({ key, change });
   }
+}
+
+function authorNamed(id: string): Author {
+  return id === "" ? { kind: "anonymous" } : { kind: "principal", id };
 }
 
 function listOf<Key, Item>(lists: Map<Key, Item[]>, key: Key): Item[] {

@@ -1,3 +1,4 @@
+import { CLUSTER_0_5 } from "../../../base/cluster-version.ts";
 import { ReferenceStore } from "./reference-store.ts";
 
 type Due =
@@ -25,10 +26,11 @@ export function withoutEnded(store: ReferenceStore, room: number): ReferenceStor
 }
 
 /**
- * Removes the first `room` keys of a lease, and the lease itself when there is room left. Returns how many
- * keys and leases it has removed.
+ * Removes the keys of a lease and then the lease itself; before cluster version 0.5.0 only the first `allowed` of these.
+ * Returns how many it has removed.
  */
-export function endLease(store: ReferenceStore, id: number, room: number): number {
+export function endLease(store: ReferenceStore, id: number, allowed: number): number {
+  const room = store.clusterVersion >= CLUSTER_0_5 ? Number.POSITIVE_INFINITY : allowed;
   const keys = store.keysOf(id);
   for (const key of keys.slice(0, room)) store.remove(key);
   if (keys.length >= room) return room;

@@ -18,6 +18,7 @@ import { keyText, textBytes } from "../../../kv/key-text.ts";
 import type { Expiry, Lease } from "../../../kv/state.ts";
 import { changeAccess, countingAccess } from "./reference-access.ts";
 import { changedValue } from "./reference-change.ts";
+import { clearRange } from "./reference-clearing.ts";
 import { endLease } from "./reference-expiry.ts";
 import { conflictWith, type ReferenceOutcome, Refused } from "./reference-refusal.ts";
 import { ReferenceStore } from "./reference-store.ts";
@@ -65,6 +66,8 @@ function resultOf(store: ReferenceStore, operation: Operation): Result {
     }
     case "delete-range":
       return deleteRange(store, operation);
+    case "clear-range":
+      return clearRange(store, operation);
     case "put-all":
       for (const { key, value, lifetime } of operation.entries)
         store.put(key, value, endOf(store, key, lifetime));
@@ -78,12 +81,8 @@ function resultOf(store: ReferenceStore, operation: Operation): Result {
     case "advance-revision":
       store.advance(operation.pastCompacted ? store.compacted + 1 : operation.to);
       return { kind: operation.kind, revision: store.revision };
-    case "raise-floor": {
-      const { revision, floor: previousFloor } = store;
-      if (operation.revision > previousFloor && operation.revision <= revision)
-        store.floor = operation.revision;
-      return { kind: operation.kind, revision, floor: store.floor, previousFloor };
-    }
+    case "raise-floor":
+      return raiseFloor(store, operation);
     case "touch":
       return touch(store, operation);
     case "lease-grant":
@@ -154,6 +153,8 @@ export function keysMaxOf(operation: Operation): number {
       return SLOT_KEYS_MAX;
     case "delete-range":
       return operation.extent.keys;
+    case "clear-range":
+      return Math.min(operation.limit || SLOT_KEYS_MAX, SLOT_KEYS_MAX);
     case "put-all":
       return operation.entries.length;
     case "txn":
@@ -177,6 +178,12 @@ function keysOfSteps(steps: readonly TxnStep[]): number {
     else if (step.kind !== "get" && step.kind !== "range") keys++;
   }
   return Math.min(keys, SLOT_KEYS_MAX);
+}
+
+function raiseFloor(store: ReferenceStore, operation: OperationOf<"raise-floor">): Result {
+  const { revision, floor: previousFloor } = store;
+  if (operation.revision > previousFloor && operation.revision <= revision) store.floor = operation.revision;
+  return { kind: operation.kind, revision, floor: store.floor, previousFloor };
 }
 
 function deleteRange(store: ReferenceStore, operation: OperationOf<"delete-range">): Result {
@@ -325,7 +332,7 @@ function prolongOrEnd(
   // The rest of the lease is due at once, and ends in the slots that follow.
   store.setLease(leaseId, { ...lease, expiresMs: 0 });
   endLease(store, leaseId, SLOT_KEYS_MAX);
-  const count = Math.min(keyCount, SLOT_KEYS_MAX);
+  const count = keyCount - store.keysOf(leaseId).length;
   return { kind, revision: store.revision, count, more: keyCount > count };
 }
 

@@ -1,5 +1,6 @@
 import { CLUSTER_0_2, type ClusterVersion } from "../../../base/cluster-version.ts";
 import type { Principal } from "../../../kv/access/principal.ts";
+import type { Clearing } from "../../../kv/clearings.ts";
 import type { KeyInterval, KeyRecord } from "../../../kv/key-record.ts";
 import { keyText } from "../../../kv/key-text.ts";
 import type { Expiry, Lease } from "../../../kv/state.ts";
@@ -52,6 +53,7 @@ export class ReferenceStore {
   /** The greatest revision whose changes are compacted. */
   compacted: number;
   floor: number;
+  clearings: readonly Clearing[];
   leaderLeaseMs: number;
   clusterVersion: ClusterVersion;
   /** The serial of a principal that the current slot creates. */
@@ -72,6 +74,7 @@ export class ReferenceStore {
     this.serial = from?.serial;
     this.compacted = from?.compacted ?? 0;
     this.floor = from?.floor ?? 0;
+    this.clearings = from?.clearings ?? [];
     this.leaderLeaseMs = from?.leaderLeaseMs ?? 0;
   }
 

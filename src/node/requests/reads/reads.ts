@@ -1,6 +1,7 @@
 import { type Failure, failure } from "../../../base/errors.ts";
 import { GROUP_ZERO, type Slot } from "../../../base/ids.ts";
 import { SuspensionClock } from "../../../base/suspension-clock.ts";
+import { dooms, meetsClearing } from "../../../kv/clearings.ts";
 import type { Freshness } from "../../../wire/reply-messages.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { Origin } from "../../replies.ts";
@@ -128,7 +129,9 @@ export class Reads {
         ? failure(
             "behind",
             "not_applied",
-            "this replica is too far behind for the read; try again, or try another node",
+            !this.#context.state.isMidSlot && this.#awaitsDelete(read.request)
+              ? "the cluster is still removing the keys of a large range delete; try again in a moment"
+              : "this replica is too far behind for the read; try again, or try another node",
           )
         : failure("timeout", "not_applied", "no quorum confirmed the read in time");
       this.#context.replies.refuse(read.origin, reason);
@@ -146,16 +149,32 @@ export class Reads {
     this.#answerInTurn(read, floor.isConfirmed);
   }
 
-  /** Leaves a read of keys to a later turn if this one has taken long enough. */
+  /** Leaves a read of keys to a later turn if this one has taken long enough, or if a delete is in its way. */
   #answerInTurn(read: WaitingRead, isConfirmed: boolean): void {
     const { clock, state } = this.#context;
     const { kind } = read.request;
-    read.origin.isAnswerable = true;
-    if (this.isTurnSpent && (kind === "get" || kind === "range"))
+    const awaitsDelete = this.#awaitsDelete(read.request);
+    read.origin.isAnswerable = !awaitsDelete;
+    if (awaitsDelete || (this.isTurnSpent && (kind === "get" || kind === "range")))
       return this.#waiting.waitFor({ applied: state.applied, revision: 0, isConfirmed }, [read]);
     const startMs = clock.nowMs();
     this.#answer(read, isConfirmed);
     this.#spentMs += clock.nowMs() - startMs;
+  }
+
+  /** Whether a read of the present would see doomed keys, or would have to pass over a great many deleted ones. */
+  #awaitsDelete(request: ReadRequest): boolean {
+    if (request.kind !== "get" && request.kind !== "range") return false;
+    if (request.revision !== undefined || request.atMs !== undefined) return false;
+    const { state } = this.#context;
+    const { clearings } = state.machine;
+    if (request.kind === "range") {
+      const intervals = request.alsoCounts === undefined ? [request] : [request, request.alsoCounts];
+      if (intervals.some((one) => meetsClearing(clearings, one))) return true;
+      return !isPast(request) && state.isSlowToWalk(request);
+    }
+    const head = clearings.length === 0 ? undefined : state.reader.head(request.key);
+    return head !== undefined && clearings.some((one) => dooms(one, request.key, head));
   }
 
   /** Checks the age here, right before the state is read: the read may have waited, or the whole node paused. */

@@ -13,6 +13,7 @@ import {
   DEADLINE_AHEAD_MS_MAX,
   EXPIRIES_MAX,
   HOME_STAMP_MS,
+  OVERLAY_BYTES_MAX,
   PRINCIPALS_MAX,
   VALUE_BYTES_MAX_BEFORE_UPGRADE,
 } from "../../../base/limits.ts";
@@ -137,6 +138,7 @@ export class Writes {
       this.#founding = undefined;
       return this.#batchOf(founding);
     }
+    if (this.#isClearingDue()) return this.#batchOf([]);
     if (this.#proposals.queued > 0) return this.#batchOf(this.#proposals.takeBatch());
     // Other batches usually advance time, but they may be rare, or too full to expire everything that is due.
     return this.#isEmptyBatchDue() ? this.#batchOf([]) : undefined;
@@ -219,6 +221,14 @@ export class Writes {
     if (ownedShards.map.groups.length > 0 && time.timeMs >= stampedMs + HOME_STAMP_MS) return true;
     // A new cluster's time begins with its first leader: until then clients take any node's wall clock for it.
     return stampedMs === 0 || time.timeMs >= dueMs;
+  }
+
+  /** An empty batch takes the next step of a large range delete. One is under way at a time, so writes come in between. */
+  #isClearingDue(): boolean {
+    const { state } = this.#context;
+    if (state.machine.clearings.length === 0 || !this.#emptyBatches.isApplied(state.applied)) return false;
+    // The other half of the memory stays free for those writes.
+    return state.space.unflushedBytes < OVERLAY_BYTES_MAX / 2;
   }
 
   #isTimeAwaited(): boolean {
@@ -378,8 +388,12 @@ export class EmptyBatchPacer {
 
   /** `nowMs` is monotonic; every slot below `applied` is applied. */
   isTime(nowMs: number, applied: Slot): boolean {
-    if (this.#slot !== undefined && this.#slot >= applied) return false;
-    return nowMs - this.#proposedAtMs >= EMPTY_BATCH_MS;
+    return this.isApplied(applied) && nowMs - this.#proposedAtMs >= EMPTY_BATCH_MS;
+  }
+
+  /** Whether no empty batch is under way. */
+  isApplied(applied: Slot): boolean {
+    return this.#slot === undefined || this.#slot < applied;
   }
 
   /** An empty batch went into `slot`. */

@@ -16,6 +16,7 @@ class Bench {
   nowMs = 1_000;
   applied = slot(10);
   revision = 7;
+  isMidSlot = false;
   refusal: Failure | undefined;
   readonly told = new Map<number, Told>();
   /** The number of keys in each prefetch. */
@@ -48,6 +49,10 @@ class Bench {
           return bench.revision;
         },
         expiries: { size: 0 },
+        clearings: [],
+      },
+      get isMidSlot() {
+        return bench.isMidSlot;
       },
       reader: { get: () => undefined },
       prefetch: (keys: () => readonly Uint8Array[]) => bench.prefetched.push(keys().length),
@@ -222,4 +227,13 @@ t.test("unconfirmed and invalid reads are refused", async (t) => {
   const consistency = { level: "stale" } as const;
   bench.reads.begin({ link: 1 as LinkId, id: 99 }, { kind: "get", id: 99, timeoutMs: 1, key, consistency });
   t.equal(bench.told.get(99), "bad_request");
+});
+
+t.test("no read is answered while a slot is applied in part", async (t) => {
+  const bench = new Bench();
+  bench.isMidSlot = true;
+  t.equal(bench.ask({ level: "stale" }), undefined);
+  bench.isMidSlot = false;
+  bench.reads.answerReached();
+  t.match(bench.last, { level: "stale" });
 });

@@ -279,7 +279,8 @@ function operationText(operation: Operation): string {
     case "modify":
       return `${operation.change.kind} ${quoteBytes(operation.key)}`;
     case "delete-range":
-      return `delete-range from ${quoteBytes(operation.start)}`;
+    case "clear-range":
+      return `${operation.kind} from ${quoteBytes(operation.start)}`;
     case "put-all":
       return `put-all ${operation.entries.length} keys`;
     default:

@@ -1,34 +1,42 @@
 import t from "tap";
 import { failure, KvdError } from "../../../src/base/errors.ts";
 import type { ChangeOptions, DeleteRangeOptions } from "../../../src/client/options.ts";
-import { deleteInSteps } from "../../../src/client/ranges/delete-in-steps.ts";
+import { type DeleteSource, deleteRange } from "../../../src/client/ranges/delete-range.ts";
 import type { OperationOf } from "../../../src/kv/command.ts";
 
 const REQUEST_ID = { client: new Uint8Array(16), sequence: 1, deadlineMs: 1 };
 
-/** A store with `keys` keys, in which each step takes 300 ms. */
+type Change = (
+  make: () => OperationOf<"delete-range" | "clear-range">,
+  options: ChangeOptions,
+) => Promise<object>;
+
+function sourceOf(change: Change, parts: Partial<DeleteSource>): DeleteSource {
+  const unexpected = () => {
+    throw new Error("this was not expected");
+  };
+  const caller = { timeoutMs: 1_000, change } as DeleteSource["caller"];
+  return { spread: unexpected, get: unexpected, nowMs: () => 0, caller, ...parts };
+}
+
+/** A cluster of an earlier release with `keys` keys, in which each step takes 300 ms. */
 function store(keys: number, failsAt = Number.POSITIVE_INFINITY) {
   const asked: { operation: OperationOf<"delete-range">; options: ChangeOptions }[] = [];
   let nowMs = 0;
   let left = keys;
-  const run = (options: DeleteRangeOptions) =>
-    deleteInSteps(options, {
-      spread: () => {
-        throw new Error("nothing is sharded here");
-      },
-      nowMs: () => nowMs,
-      timeoutMs: 1_000,
-      step: async (make, stepOptions) => {
-        const operation = make();
-        asked.push({ operation, options: stepOptions });
-        nowMs += 300;
-        if (asked.length === failsAt)
-          throw new KvdError(failure("no_leader", "not_applied", "nobody leads"), "id");
-        const count = Math.min(left, operation.extent.keys);
-        left -= count;
-        return { kind: "delete-range", revision: asked.length, count, more: left > 0, servedBy: "n1" };
-      },
-    });
+  const change: Change = async (make, stepOptions) => {
+    const operation = make();
+    if (operation.kind === "clear-range")
+      throw new KvdError(failure("bad_request", "not_applied", "not known"));
+    asked.push({ operation, options: stepOptions });
+    nowMs += 300;
+    if (asked.length === failsAt)
+      throw new KvdError(failure("no_leader", "not_applied", "nobody leads"), "id");
+    const count = Math.min(left, operation.extent.keys);
+    left -= count;
+    return { kind: "delete-range", revision: asked.length, count, more: left > 0, servedBy: "n1" };
+  };
+  const run = (options: DeleteRangeOptions) => deleteRange(options, sourceOf(change, { nowMs: () => nowMs }));
   return { asked, run };
 }
 
@@ -40,7 +48,7 @@ const errorOf = (promise: Promise<unknown>): Promise<unknown> =>
 
 const extents = ({ asked }: ReturnType<typeof store>) => asked.map(({ operation }) => operation.extent);
 
-t.test("a large range is deleted in steps of 10,000, within one time-out", async (t) => {
+t.test("in an older cluster a large range is deleted in steps of 10,000, within one time-out", async (t) => {
   const large = store(25_000);
   t.same(await large.run({ prefix: "a" }), {
     count: 25_000,
@@ -117,4 +125,17 @@ t.test("once a step has deleted something, no error says that nothing was change
     failure: { code: "no_leader", outcome: "unknown", retryable: true },
     message: /deleted 10000 keys.*nobody leads.*delete again/,
   });
+});
+
+t.test("a delete is one command, and has succeeded even if the wait for its last key fails", async (t) => {
+  const kinds: string[] = [];
+  const change: Change = async (make) => {
+    kinds.push(make().kind);
+    return { revision: 7, count: 500_000, more: false, lastKey: Uint8Array.of(1), servedBy: "n1" };
+  };
+  const run = (get: DeleteSource["get"]) => deleteRange({ prefix: "" }, sourceOf(change, { get }));
+  const reply = { count: 500_000, before: 6, more: false, servedBy: "n1" };
+  t.strictSame(await run(async () => ({ revision: 56 })), { ...reply, revision: 56 });
+  t.strictSame(await run(() => Promise.reject(new Error("timed out"))), { ...reply, revision: 7 });
+  t.same(kinds, ["clear-range", "clear-range"]);
 });

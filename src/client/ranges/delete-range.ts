@@ -1,0 +1,165 @@
+import { hasCode, KvdError } from "../../base/errors.ts";
+import { SLOT_KEYS_MAX, TXN_KEYS_MAX } from "../../base/limits.ts";
+import type { Extent } from "../../kv/arguments/operation-parts.ts";
+import type { KeyInterval } from "../../kv/key-record.ts";
+import { fenced } from "../arguments/fence.ts";
+import { intervalOf } from "../arguments/key-bytes.ts";
+import { misuse, refuseUnfit, wholeNumber } from "../arguments/misuse.ts";
+import { DELETE_RANGE_NAMES } from "../arguments/option-names.ts";
+import type { Caller } from "../calls/caller.ts";
+import type { ChangeOptions, DeleteRangeOptions, RequestOptions } from "../options.ts";
+import type { DeleteRangeReply } from "../replies.ts";
+import { clearOperation, ignoreOlderCluster } from "./clear.ts";
+import { revisionBefore, type SpreadDelete } from "./spread-delete.ts";
+
+/** The wait for the last keys takes at most this part of the time that is left, so that the answer still comes in time. */
+const WAIT_PART = 0.8;
+
+export interface DeleteSource {
+  readonly nowMs: () => number;
+  readonly caller: Pick<Caller, "change" | "timeoutMs">;
+  /** Takes over when the range spans several groups. */
+  readonly spread: (options: RequestOptions) => SpreadDelete;
+  /** A linearizable read. */
+  readonly get: (key: Uint8Array, options: RequestOptions) => Promise<{ readonly revision: number }>;
+}
+
+/** Deletes a range by one command, or by one for each group. */
+export async function deleteRange(
+  options: DeleteRangeOptions,
+  source: DeleteSource,
+): Promise<DeleteRangeReply> {
+  refuseUnfit("option", options, DELETE_RANGE_NAMES);
+  const limit = limitOf(options);
+  // An option that is undefined by accident must not delete every key.
+  if (options.prefix === undefined && options.start === undefined && options.end === undefined)
+    throw misuse("no range is given; pass a prefix, a start or an end (the prefix '' matches every key)");
+  return new RangeDelete(options, limit, source).run();
+}
+
+class RangeDelete {
+  readonly #options: DeleteRangeOptions;
+  readonly #source: DeleteSource;
+  readonly #interval: KeyInterval;
+  readonly #limit: number;
+  readonly #endMs: number;
+  readonly #isNamed: boolean;
+  /** The keys that earlier steps have deleted. */
+  #count = 0;
+
+  constructor(options: DeleteRangeOptions, limit: number, source: DeleteSource) {
+    this.#options = options;
+    this.#source = source;
+    this.#interval = intervalOf(options);
+    this.#limit = limit;
+    this.#endMs = source.nowMs() + (options.timeoutMs ?? source.caller.timeoutMs);
+    this.#isNamed = (options.requestId ?? options.identity) !== undefined;
+  }
+
+  async run(): Promise<DeleteRangeReply> {
+    const { expectedCount, stepKeys, fence } = this.#options;
+    // A retry with a request id must have the same content as an attempt by an earlier release.
+    const isOneStep = expectedCount !== undefined || (this.#isNamed && stepKeys === undefined);
+    try {
+      return (isOneStep ? undefined : await this.#clear()) ?? (await this.#inSteps());
+    } catch (error) {
+      // A fence or a request id belongs to one group.
+      if (hasCode(error, "cross_shard") && !this.#isNamed && fence === undefined) return this.#spread();
+      throw afterSteps(error, this.#count);
+    }
+  }
+
+  /** Undefined in a cluster with an earlier release. */
+  async #clear(): Promise<DeleteRangeReply | undefined> {
+    const options = this.#options;
+    const operation = clearOperation(this.#interval, { limit: this.#limit, stepKeys: options.stepKeys });
+    const reply = await this.#source.caller
+      .change<"clear-range">(() => fenced(operation, options), this.#request())
+      .catch(ignoreOlderCluster);
+    if (reply === undefined) return undefined;
+    const { kind: _, lastKey, ...answer } = reply;
+    const revision = (lastKey && (await this.#awaitRemoval(lastKey))) ?? reply.revision;
+    return { ...answer, revision: this.#isNamed ? reply.revision : revision, before: revisionBefore(reply) };
+  }
+
+  /** A read of a doomed key is answered once that key is gone. The delete has succeeded, even if this read fails. */
+  async #awaitRemoval(lastKey: Uint8Array): Promise<number | undefined> {
+    const { signal } = this.#options;
+    const timeoutMs = Math.max(1, Math.floor(WAIT_PART * (this.#endMs - this.#source.nowMs())));
+    const read = await this.#source
+      .get(lastKey, { timeoutMs, ...(signal && { signal }) })
+      .catch(() => undefined);
+    return read?.revision;
+  }
+
+  /** Sends as many requests as it takes; each of them is executed once. */
+  async #inSteps(): Promise<DeleteRangeReply> {
+    const options = this.#options;
+    let before: number | undefined;
+    for (;;) {
+      const extent: Extent =
+        options.expectedCount === undefined
+          ? { kind: "up-to", keys: Math.min(SLOT_KEYS_MAX, this.#limit - this.#count) }
+          : { kind: "exactly", keys: options.expectedCount };
+      const { kind: _, ...reply } = await this.#source.caller.change<"delete-range">(
+        () => fenced({ kind: "delete-range", ...this.#interval, extent }, options),
+        this.#request(),
+      );
+      this.#count += reply.count;
+      before ??= revisionBefore(reply);
+      if (!reply.more || this.#count >= this.#limit || this.#isNamed)
+        return { ...reply, count: this.#count, before };
+    }
+  }
+
+  async #spread(): Promise<DeleteRangeReply> {
+    const { expectedCount, stepKeys } = this.#options;
+    const spread = this.#source.spread(this.#request());
+    const reply = await spread
+      .run(this.#interval, {
+        limit: this.#limit - this.#count,
+        isExact: expectedCount !== undefined,
+        stepKeys,
+      })
+      .catch((error: unknown) => {
+        throw afterSteps(error, this.#count + spread.count);
+      });
+    await Promise.all(spread.lastKeys.map((key) => this.#awaitRemoval(key)));
+    return { ...reply, count: this.#count + reply.count };
+  }
+
+  #request(): ChangeOptions {
+    const { requester, signal, requestId, identity } = this.#options;
+    return {
+      timeoutMs: Math.max(1, this.#endMs - this.#source.nowMs()),
+      // A busy client drops the requests of a requester that has gone, which would leave the range half deleted.
+      requester: this.#count === 0 ? requester : undefined,
+      ...(signal === undefined ? {} : { signal }),
+      ...(requestId === undefined ? {} : { requestId }),
+      ...(identity === undefined ? {} : { identity }),
+    };
+  }
+}
+
+function limitOf({ expectedCount, limit, requestId, identity, stepKeys }: DeleteRangeOptions): number {
+  if (stepKeys !== undefined && !(wholeNumber(stepKeys, "stepKeys") >= 1 && stepKeys <= TXN_KEYS_MAX))
+    throw misuse(`stepKeys must be from 1 to ${TXN_KEYS_MAX}, not ${stepKeys}`);
+  if (expectedCount !== undefined) {
+    if (limit !== undefined) throw misuse("limit and expectedCount exclude each other; name one");
+    return wholeNumber(expectedCount, "expectedCount");
+  }
+  const keys = limit === undefined ? Number.POSITIVE_INFINITY : wholeNumber(limit, "limit");
+  // A request id belongs to one request, whose content is fixed.
+  if ((requestId ?? identity) !== undefined && keys > SLOT_KEYS_MAX)
+    throw misuse(`a request id needs an expectedCount, or a limit of at most ${SLOT_KEYS_MAX} keys`);
+  if (keys === 0) throw misuse("a limit of 0 deletes nothing; pass at least 1");
+  return keys;
+}
+
+/** Earlier steps have deleted keys, so the outcome must not be `not_applied`. */
+function afterSteps(error: unknown, count: number): unknown {
+  if (count === 0 || !(error instanceof KvdError)) return error;
+  const { failure } = error;
+  const message = `deleted ${count} keys, then failed: ${failure.message}; delete again to continue`;
+  return new KvdError({ ...failure, outcome: "unknown", message });
+}

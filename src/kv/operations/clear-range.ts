@@ -1,0 +1,157 @@
+import { concatBytes, copyBytes } from "../../base/bytes.ts";
+import { CLUSTER_0_5 } from "../../base/cluster-version.ts";
+import { type Failure, failure } from "../../base/errors.ts";
+import { SLOT_KEYS_MAX, TXN_DELETED_BYTES_MAX, TXN_KEYS_MAX } from "../../base/limits.ts";
+import { decodeShape } from "../../base/shape.ts";
+import { isOneKey } from "../access/key-access.ts";
+import { count, fence, field, flag } from "../arguments/fields.ts";
+import { badRequest, invalidRangeReason } from "../arguments/invalid-reasons.ts";
+import { deletionActs } from "../audit/entry.ts";
+import { CLEARINGS_MAX, type Clearing, dooms, meetsClearing } from "../clearings.ts";
+import type { Draft, FoundKey } from "../draft.ts";
+import { ANONYMOUS, type Author } from "../history/authors.ts";
+import type { KeyInterval } from "../key-record.ts";
+import type { Pausable } from "../pausable.ts";
+import { isInScope, SCOPE, type Scope } from "../shards/shard.ts";
+import { operation } from "./operation.ts";
+
+const ZERO_BYTE = new Uint8Array(1);
+
+/**
+ * Deletes a range of any size. It counts the keys, and removes them at one revision if there are at most `stepKeys`. A larger
+ * range would not fit into memory, so most of it is left to a `Clearing`.
+ */
+export const clearRange = operation({
+  kind: "clear-range",
+  type: 40,
+  fields: {
+    start: field("bytes", 1, "start"),
+    end: field("bytesIfAny", 2, "end"),
+    // Only the first so many keys; 0: all.
+    limit: count(4, "limit"),
+    stepKeys: field("positive", 5, "keys of a step", (keys) =>
+      keys <= TXN_KEYS_MAX
+        ? undefined
+        : badRequest(`one step deletes at most ${TXN_KEYS_MAX} keys, not ${keys}`),
+    ),
+    // Only the keys of these shards, as an encoded `Scope`.
+    scope: field("bytesIfAny", 8, "shards"),
+  },
+  options: { fence: fence(6) },
+  // `more`: the range has keys beyond the limit. `lastKey`: if a clearing goes on, the key that it removes last.
+  result: { count: count(12, "count"), more: flag(13), lastKey: field("bytesIfAny", 62, "last key") },
+  invalidReason: (operation) => invalidRangeReason(operation),
+  access: ({ start, end }) => [{ access: "write", start, end }],
+  changedKeysMax: ({ limit, scope }) =>
+    limit === 0 || scope !== undefined ? SLOT_KEYS_MAX : Math.min(limit, SLOT_KEYS_MAX),
+  versionNeeded: () => CLUSTER_0_5,
+  // Under a sharded prefix the commands of other groups join the entry.
+  acts: (operation, { count, revision, more }) =>
+    deletionActs(
+      operation,
+      operation.scope ? { count, revision: 0, isOpen: true } : { count, revision, isOpen: more },
+    ),
+  *apply(operation, draft) {
+    const scope = operation.scope && decodeShape(SCOPE, copyBytes(operation.scope));
+    if (typeof scope === "string")
+      return { kind: "failure", failure: badRequest(`the shards are malformed: ${scope}`) };
+    const { first, count, last, more } = yield* survey({ ...operation, scope }, draft);
+    const isWhole = first.length === count;
+    // Every other request waits for this slot, so it takes no more than a later step.
+    const now = isWhole ? first : first.slice(0, SLOT_KEYS_MAX);
+    yield* draft.deleteFound(now);
+    const { revision, author } = draft;
+    const [done, lastKey] = [now.at(-1), isWhole ? undefined : last && copyBytes(last)];
+    if (done !== undefined && lastKey !== undefined) {
+      const stepKeys = Math.min(operation.stepKeys, SLOT_KEYS_MAX);
+      const id = author.kind === "principal" ? author.id : "";
+      const interval = { start: above(done.key), end: above(lastKey) };
+      draft.clearings = [...draft.clearings, { ...interval, revision, stepKeys, scope, author: id }];
+    }
+    return { kind: "result", result: { kind: "clear-range", revision, count, more, lastKey } };
+  },
+});
+
+interface Asked extends KeyInterval {
+  readonly limit: number;
+  readonly stepKeys: number;
+  readonly scope: Scope | undefined;
+}
+
+/** Counts the keys to delete, and keeps as many of the first ones as one revision may take. */
+function* survey({ limit, stepKeys, scope, ...interval }: Asked, draft: Draft) {
+  const found = { first: [] as FoundKey[], count: 0, last: undefined as Uint8Array | undefined, more: false };
+  let keyBytes = 0;
+  for (const item of draft.scanHeads(interval)) {
+    if (item === undefined) {
+      yield undefined;
+      continue;
+    }
+    const [key, { modRevision }] = item;
+    if (scope !== undefined && !isInScope(key, scope)) continue;
+    if (limit > 0 && found.count === limit) return { ...found, more: true };
+    keyBytes += key.length;
+    if (++found.count <= stepKeys && keyBytes <= TXN_DELETED_BYTES_MAX)
+      found.first.push({ key, modRevision });
+    found.last = key;
+  }
+  return found;
+}
+
+/** Takes the next step of the oldest clearing. */
+export function* continueClearing(draft: Draft): Pausable<void> {
+  const [clearing, ...others] = draft.clearings;
+  if (clearing === undefined) return;
+  const doomed: FoundKey[] = [];
+  let seen = 0;
+  let next: Uint8Array | undefined;
+  for (const item of draft.scanHeads(clearing)) {
+    if (item === undefined) yield;
+    else if (seen++ === clearing.stepKeys) {
+      next = copyBytes(item[0]);
+      break;
+    } else if (dooms(clearing, ...item)) doomed.push({ key: item[0], modRevision: item[1].modRevision });
+  }
+  draft.begin();
+  draft.author = authorOf(clearing);
+  yield* draft.deleteFound(doomed);
+  draft.clearings = next === undefined ? others : [{ ...clearing, start: next }, ...others];
+}
+
+/** Why a request with these keys has to come again later. The refusal is not stored as its result. */
+export function clearingRefusal(
+  clearings: readonly Clearing[],
+  intervals: readonly KeyInterval[],
+  isClearing: boolean,
+): Failure | undefined {
+  const isBlocked = intervals.some((one) => !isOneKey(one) && meetsClearing(clearings, one));
+  if (!isBlocked && !(isClearing && clearings.length >= CLEARINGS_MAX)) return undefined;
+  return failure(
+    "overloaded",
+    "not_applied",
+    "the cluster is still removing the keys of a large range delete; try again in a moment",
+  );
+}
+
+/** Removes the doomed ones among the single keys that a request names, ahead of their clearings. */
+export function* removeNamed(intervals: readonly KeyInterval[], draft: Draft): Pausable<void> {
+  const { author } = draft;
+  for (const clearing of draft.clearings) {
+    draft.begin();
+    for (const { start: key } of intervals.filter((one) => isOneKey(one) && meetsClearing([clearing], one))) {
+      const head = draft.head(key);
+      if (head === undefined || !dooms(clearing, key, head)) continue;
+      draft.author = authorOf(clearing);
+      yield* draft.deleteFound([{ key, modRevision: head.modRevision }]);
+    }
+  }
+  draft.author = author;
+}
+
+function authorOf({ author: id }: Clearing): Author {
+  return id === "" ? ANONYMOUS : { kind: "principal", id };
+}
+
+function above(key: Uint8Array): Uint8Array {
+  return concatBytes([key, ZERO_BYTE]);
+}
