@@ -22,15 +22,24 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "votes-on-disk-forgotten",
-    breaks: "an entry above the gap counts as absent once it has left memory",
-    invariants: [7, 8],
+    breaks: "a promise omits the votes above the gap that have left memory",
+    invariants: [7],
     detectors: [explorer("far-behind"), FAR_BEHIND],
-    apply: () =>
+    apply() {
+      let isReporting = false;
+      override(Acceptor.prototype, "onPrepare", (onPrepare) => (from, message) => {
+        isReporting = true;
+        const verdict = onPrepare(from, message);
+        isReporting = false;
+        return verdict;
+      });
       override(
         Log.prototype,
         "read",
-        (read, log) => (slot) => (slot > log.learned && !log.isInMemory(slot) ? undefined : read(slot)),
-      ),
+        (read, log) => (slot) =>
+          isReporting && slot > log.learned && !log.isInMemory(slot) ? undefined : read(slot),
+      );
+    },
   },
   {
     name: "serves-after-one-window",

@@ -178,3 +178,17 @@ t.test("changes that come out of order are never left out silently", async (t) =
     await storage.close();
   }
 });
+
+t.test(
+  "a row that is lost above a huge gap makes the log unusable, instead of filling the memory",
+  async (t) => {
+    const path = await written(t);
+    const storage = await openDataDirectory(path, deps);
+    await write(storage, entryWrite(50_000_000, pattern(50)));
+    t.equal(storage.unlearnedEntries(GROUP_ZERO), 6);
+    await storage.close();
+    t.same(await damagedOf(path), [], "the gap itself is no damage");
+    await tamper(path, () => [removal(8)]);
+    t.equal(await codeOf(t, openDataDirectory(path, deps)), "amnesia");
+  },
+);
