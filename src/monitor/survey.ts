@@ -1,3 +1,4 @@
+import { EMPTY_BYTES, equalBytes } from "../base/bytes.ts";
 import { KvdError } from "../base/errors.ts";
 import { usageError } from "../base/program-error.ts";
 import type { Address } from "../base/seams.ts";
@@ -69,7 +70,24 @@ export async function askMembers(client: Client, nodeTimeoutMs: number): Promise
       return { name, address, endpoint, status: undefined, cause };
     }),
   );
-  return all.toSorted((left, right) => compareNames(left.name, right.name));
+  const others = all.every(({ status }) => status !== undefined) ? [] : await Promise.all(elsewhere);
+  return currentMembers(all, others).toSorted((left, right) => compareNames(left.name, right.name));
+}
+
+/**
+ * The client may have its list of members from a node that is far behind, and has missed changes. So the node that has
+ * learned most says who is a member, even if the list lacks it.
+ */
+function currentMembers(listed: readonly Surveyed[], others: readonly Surveyed[]): readonly Surveyed[] {
+  const clusterId = bestInformed(listed)?.clusterId ?? EMPTY_BYTES;
+  const unlisted = others.flatMap(({ status, ...one }) => {
+    const isNew = status !== undefined && !listed.some(({ name }) => name === status.name);
+    return isNew && equalBytes(status.clusterId, clusterId) ? [{ ...one, name: status.name, status }] : [];
+  });
+  const all = [...listed, ...unlisted];
+  const best = bestInformed(all);
+  if (best === undefined || unlisted.length === 0) return listed;
+  return all.filter(({ name }) => name === best.name || best.peers.some((peer) => peer.name === name));
 }
 
 /**
