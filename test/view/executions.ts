@@ -19,7 +19,7 @@ export const HOSTILE_KEY = "</script><img src=x onerror=alert(1)>";
 export function incident(fault = "pause -n n1", repair = "resume -n n1"): string {
   return `start -n n1\nstart -n n2\nstart -n n3\nwait -t 1\nfailover -n n1
 set -n n2 -k long -v ${"x".repeat(300)}\nset -n n1 -k '${HOSTILE_KEY}' -v 1\nwait -t 0.2
-${fault}\nwait -t 1\n${repair}\nwait -t 1\n`;
+${fault}\nwait -t 1.5\n${repair}\nwait -t 1\n`;
 }
 
 /** The trace of a simulated scenario. */

@@ -135,7 +135,7 @@ t.test("real traces show a pause as silence, even if their clocks differ by seco
     const timeline = timelineOf(asReal(skewsMs));
     t.strictSame(flawsOf(timeline), []);
     t.equal(timeline.marked("fault").length, 1);
-    t.match(rootOf(timeline, lastElection(timeline)), /^n1 silent for 10\d\d ms/);
+    t.match(rootOf(timeline, lastElection(timeline)), /^n1 silent for 15\d\d ms/);
   }
 });
 
