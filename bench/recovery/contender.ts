@@ -6,7 +6,7 @@ import { DEFAULT_LOAD, type Load } from "../load/load.ts";
 import { REPOSITORY } from "../systems/checkout.ts";
 import { Cluster } from "../systems/cluster.ts";
 import { etcdMetric, startEtcd } from "../systems/etcd.ts";
-import { type Kvd, type KvdOptions, prepareKvd } from "../systems/kvd.ts";
+import { type Certificates, type Kvd, type KvdOptions, prepareKvd } from "../systems/kvd.ts";
 import { hostOf } from "../systems/network.ts";
 import { type CommandLine, outputOf } from "../systems/processes.ts";
 
@@ -49,11 +49,18 @@ export async function kvdContender(options: KvdOptions = {}): Promise<Contender 
   };
 }
 
-export async function etcdContender(): Promise<Contender & { etcdctl(...args: string[]): Promise<string> }> {
-  // etcd uses the certificates of kvd's nodes, which never start.
+let lent: Promise<Certificates> | undefined;
+
+/** All clusters of etcd use the certificates of these nodes, which never start. */
+async function lendCertificates(): Promise<Certificates> {
   const kvd = await prepareKvd({});
   kvd.close?.();
-  const certificates = present(kvd.certificates, "the nodes are encrypted");
+  return present(kvd.certificates, "the nodes are encrypted");
+}
+
+export async function etcdContender(): Promise<Contender & { etcdctl(...args: string[]): Promise<string> }> {
+  lent ??= lendCertificates();
+  const certificates = await lent;
   const cluster = await startEtcd(certificates);
   const { healthUrls, endpoints, directory } = cluster.system;
   const etcdctl = (...args: string[]) =>

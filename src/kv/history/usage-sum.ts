@@ -35,8 +35,10 @@ export class UsageSum {
   #last: Sum | undefined;
   /** Undefined when all is read. */
   #cursor: UsageCursor | undefined;
-  /** The changes that follow the cursor, last first. A revision is read whole, but may take several turns to sum. */
+  /** The changes that follow the cursor, last first. */
   #pending: ChangeRecord[] = [];
+  /** The row at which reading stopped inside a revision, and how many changes of that revision lie before it. */
+  #within: { readonly revision: number; readonly part: number; readonly seen: number } | undefined;
   #work = 0;
   #replyBytes = 0;
 
@@ -79,7 +81,7 @@ export class UsageSum {
     while (!budget.isSpent && !this.#isFull()) {
       if (this.#pending.length === 0) this.#pending = this.#read({ ...cursor, revision, skip }, budget);
       const change = this.#pending.pop();
-      if (change === undefined) return undefined;
+      if (change === undefined) return this.#within && { ...cursor, revision, skip };
       skip = change.revision === revision ? skip + 1 : 1;
       revision = change.revision;
       if (this.#includes(change.key)) this.#sumChange(change, cursor.compacted, budget);
@@ -87,16 +89,31 @@ export class UsageSum {
     return { ...cursor, revision, skip };
   }
 
-  /** The next whole revisions, last change first. Changes that were compacted meanwhile take no space any more. */
+  /** The next changes, last change first. Changes that were compacted meanwhile take no space any more. */
   #read({ revision, skip, last }: HistoryCursor, budget: WorkBudget): ChangeRecord[] {
     const { events } = this.#source;
     const changes: ChangeRecord[] = [];
-    let skipped = 0;
-    for (const change of events.events(Math.max(revision, events.compacted + 1))) {
-      const isBetween = changes.length > 0 && changes.at(-1)?.revision !== change.revision;
-      if (change.revision > last || (isBetween && budget.isSpent)) break;
-      budget.spend(0.25 + (change.record?.value.length ?? 0) / BYTES_PER_WORK);
-      if (change.revision !== revision || ++skipped > skip) changes.push(change);
+    const from = Math.max(revision, events.compacted + 1);
+    const resumed = this.#within?.revision === from ? this.#within : undefined;
+    this.#within = undefined;
+    let [current, seen] = [from, resumed?.seen ?? 0];
+    for (const row of events.rows(from, resumed?.part ?? 0)) {
+      if (row.within?.revision === current && budget.isSpent) {
+        this.#within = { ...row.within, seen };
+        break;
+      }
+      for (const change of row.events) {
+        const isBetween = change.revision !== current;
+        if (change.revision > last || (isBetween && changes.length > 0 && budget.isSpent))
+          return changes.reverse();
+        seen = isBetween ? 1 : seen + 1;
+        current = change.revision;
+        const work = 0.25 + (change.record?.value.length ?? 0) / BYTES_PER_WORK;
+        budget.spend(work);
+        if (current !== revision || seen > skip) changes.push(change);
+        // Passing what earlier steps have summed must not end this one, or none would get further.
+        else this.#work -= work;
+      }
     }
     return changes.reverse();
   }

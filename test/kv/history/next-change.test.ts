@@ -6,7 +6,7 @@ import { NextChange } from "../../../src/kv/history/next-change.ts";
 import { WorkBudget } from "../../../src/kv/history/work-budget.ts";
 import { Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";
-import { put, text } from "../test-state.ts";
+import { put, putAll, text } from "../test-state.ts";
 
 t.test("a key's next change is found however often its search is interrupted by more of them", async () => {
   fc.assert(
@@ -56,7 +56,25 @@ t.test("the past of a key is found without a walk over all of it", async (t) => 
 t.test("a key that has changed only once since needs no forward search", async (t) => {
   const recorded = new Recorded();
   for (const key of ["a", "b", "a"]) recorded.apply([put(key, "x")]);
-  const events = t.capture(recorded.events, "events", recorded.events.events);
+  const events = t.capture(recorded.events, "rows", recorded.events.rows);
   t.match(new NextChange(recorded.events, text("a"), 1).run(new WorkBudget(100)), { revision: 3 });
   t.same(events(), []);
+});
+
+t.test("the forward search pauses inside a revision of many changes, and goes on from there", async (t) => {
+  const recorded = new Recorded();
+  recorded.apply([
+    putAll(Object.fromEntries(Array.from({ length: 2000 }, (_, index) => [`k${index}`, "x"]))),
+  ]);
+  for (let slot = 0; slot < 1000; slot++) recorded.apply([put("hot", "x")]);
+  const search = new NextChange(recorded.events, text("hot"), 0);
+  const spent: number[] = [];
+  let found: ChangeRecord | "none" | undefined;
+  while (found === undefined) {
+    const budget = new WorkBudget(100);
+    found = search.run(budget);
+    spent.push(budget.spent);
+  }
+  t.match(found, { revision: 2 });
+  t.ok(Math.max(...spent) < 500 && spent.length < 50, `${spent}`);
 });
