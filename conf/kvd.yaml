@@ -79,8 +79,8 @@ security: auto
   # A whole number from 1 to 1000000000; by default 1000000.
   # revisions: 1000000
 
-# How much of its log a node keeps for members that lag, up to either limit. A member that lags further has to fetch
-# a snapshot of all data. A slot is one entry of the log: a batch of writes.
+# How much of its log a node always keeps for members that lag, up to either limit. Unless you lower one, it keeps more
+# while that is cheaper than a snapshot of all data, and space allows. A slot is one entry of the log: a batch of writes.
 # tail:
   # A whole number from 1 to 1000000000; by default 10000.
   # slots: 10000
