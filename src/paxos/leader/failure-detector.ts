@@ -26,6 +26,7 @@ interface Contact {
   state: "heard" | "probed" | "refused";
 }
 
+/** Whom one member trusts, by what it has heard of the others. Times are on its monotonic clock. */
 export class FailureDetector {
   readonly timeoutMs: number;
   private readonly _contacts = new Map<NodeId, Contact>();
