@@ -15,6 +15,7 @@ const ENTRIES = [
   "cli/kvadm",
   "daemon/state-worker",
   "daemon/door-process",
+  "daemon/console/kube-process",
   "io/password-worker",
   "processes/held-guard",
 ];

@@ -82,10 +82,7 @@ function picturesOf(page, revision) {
     past: [`${past}&all=yes`, () => click(".past .entry:has-text('limits')")],
     restore: [past, () => click("text=Restore…").then(() => see(".steps li"))],
     mistyped: ["past?from=noon", () => see("[role=alert]")],
-    kubernetes: [
-      "kubernetes?namespace=shop&object=deployment",
-      () => see(".kube del").then(() => see(".timeline pre")),
-    ],
+    kubernetes: ["kubernetes?namespace=shop", () => see(".kube del").then(() => see(".timeline pre"))],
     objects: ["kubernetes", () => click(".kube .primary").then(() => see(".steps li"))],
     secret: ["keys?at=/registry/secrets/shop/database", () => see(".difference")],
     space: ["space", () => see(".list")],
@@ -110,7 +107,7 @@ async function tour(page, url, { revision, startLoad }) {
       await page.setViewportSize(size);
       await page.emulateMedia({ colorScheme });
       const path = join(gallery, `${name}-${size.width}.png`);
-      if (name === "kubernetes" && size === WIDE) await page.setViewportSize({ ...WIDE, height: 450 });
+      if (name === "kubernetes" && size === WIDE) await page.setViewportSize({ ...WIDE, height: 520 });
       await page.screenshot({ path, fullPage: name === "cluster" });
     }
     await page.keyboard.press("Escape");

@@ -30,6 +30,7 @@ import type {
   ObjectPlanReport,
   PlanReport,
   SessionReport,
+  TimelineEnd,
   TimelineReport,
 } from "./reports.ts";
 
@@ -99,14 +100,20 @@ export interface Restore {
   readonly only?: string;
 }
 
-/** The object of Kubernetes to restore, as `KIND/NAME`. Without `from`, it comes back from before its deletion. */
+/** Takes back the write of `KIND/NAME` at a revision, or else the restore with the number `undo`. */
 export interface ObjectWish {
   readonly object: string;
-  readonly namespace?: string | undefined;
-  readonly from?: string;
-  /** Without `from`: undoes the last deletion that began below this revision. */
-  readonly before?: number;
-  readonly roll_back?: boolean;
+  readonly namespace: string | undefined;
+  readonly revision: number;
+  readonly time_ms: number | undefined;
+  readonly undo: number | undefined;
+  readonly roll_back: boolean;
+}
+
+/** A request that may reach into an encrypted backup. */
+interface Opening {
+  readonly identity: string | undefined;
+  readonly signal: AbortSignal | null;
 }
 
 type Options = Pick<RequestInit, "method" | "body" | "signal"> & {
@@ -279,37 +286,26 @@ export class Api {
     for await (const keys of this.keys(prefix)) yield keys.map((key) => escaped(key.subarray(prefix.length)));
   }
 
-  /** The namespaces that were deleted last, or are terminating, and have not come back. */
-  async deletedNamespaces(since: Date, signal: AbortSignal): Promise<readonly string[]> {
-    const { value: page } = await this.timeline(since, { object: NAMESPACES }, signal).next();
-    const lastChanges = new Map(page?.rows.toReversed().map(({ object, what }) => [object, what]));
-    const deleted = [...lastChanges].filter(([, what]) => what === "deleted" || what === "terminating");
-    return deleted.flatMap(([object]) => object.split("/").slice(1));
+  timeline(
+    filter: { object: string | undefined; namespace: string | undefined; all: boolean; since_ms: number },
+    end: TimelineEnd | undefined,
+    opening: Opening,
+  ): Promise<TimelineReport> {
+    return this.#json(
+      pathOf("/console/kube/changes", { ...filter, last: end?.last, until_ms: end?.untilMs }),
+      optionsOf(opening),
+    );
   }
 
-  async *timeline(
-    since: Date,
-    filter: { object: string | undefined; namespace?: string | undefined; all?: boolean },
-    signal: AbortSignal,
-  ): AsyncGenerator<TimelineReport, undefined> {
-    let page: TimelineReport | undefined;
-    do {
-      const path = pathOf("/console/kube/changes", {
-        ...filter,
-        since_ms: since.getTime(),
-        last: page?.next,
-      });
-      page = await this.#json<TimelineReport>(path, { signal });
-      yield page;
-    } while (page.next !== undefined);
+  planObjects(wish: ObjectWish, opening: Opening): Promise<ObjectPlanReport> {
+    return this.#json(pathOf("/console/kube/restore", { ...wish }), optionsOf(opening));
   }
 
-  planObjects(wish: ObjectWish, signal: AbortSignal): Promise<ObjectPlanReport> {
-    return this.#json(pathOf("/console/kube/restore", { ...wish }), { signal });
-  }
-
-  restoreObjects(wish: ObjectWish, seen: string): Promise<ObjectPlanReport> {
-    return this.#json(pathOf("/console/kube/restore", { ...wish, seen }), { method: "POST", signal: null });
+  restoreObjects(wish: ObjectWish, seen: string, identity: Opening["identity"]): Promise<ObjectPlanReport> {
+    return this.#json(pathOf("/console/kube/restore", { ...wish, seen }), {
+      method: "POST",
+      ...optionsOf({ identity, signal: null }),
+    });
   }
 
   /** The largest entries directly below a prefix. A large store takes long, so only `signal` ends the wait. */
@@ -448,4 +444,8 @@ async function* eventsOf({ body }: Response): Pages<Partial<Record<"event" | "id
     rest = blocks.pop() ?? "";
     yield blocks.map((block) => Object.fromEntries(block.split("\n").map((line) => line.split(/: (.*)/s))));
   }
+}
+
+function optionsOf({ identity, signal }: Opening): Options {
+  return { signal, headers: identity === undefined ? {} : { "Kvd-Identity": identity } };
 }

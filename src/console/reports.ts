@@ -104,7 +104,7 @@ export interface PlanReport {
   /** The revisions that a restore of keys has written. */
   readonly written?: string | null;
   readonly put: number;
-  /** A restore of Kubernetes' objects deletes nothing. */
+  /** Of the restores of Kubernetes' objects, only an undo deletes any. */
   readonly delete?: number;
   readonly leave: number;
   /** The first few. */
@@ -117,14 +117,26 @@ export interface PlanReport {
 
 export interface ObjectPlanReport extends PlanReport {
   readonly warnings: readonly string[];
+  readonly isIncomplete: boolean;
+  /** Once it is applied, its number for `kvcli kube restore --undo`. */
+  readonly undo: number | undefined;
 }
 
-/** A page of the changes of Kubernetes' objects, newest first. */
+/** A page of what has happened to Kubernetes' objects, newest first. */
 export interface TimelineReport {
   readonly rows: readonly TimelineRow[];
-  /** The `last` of the next page. */
-  readonly next: number | undefined;
-  readonly notes: readonly string[];
+  /** Where the next page ends. */
+  readonly next: TimelineEnd | undefined;
+  /** How far back the history and the backup reach. */
+  readonly reach: string;
+  /** Whether the page lies in an encrypted backup, which the request could not open. */
+  readonly needsIdentity: boolean;
+}
+
+/** The newest revision and time of a page. */
+export interface TimelineEnd {
+  readonly last: number;
+  readonly untilMs: number;
 }
 
 export interface TimelineRow {
@@ -132,10 +144,36 @@ export interface TimelineRow {
   /** `KIND/NAME`. */
   readonly object: string;
   readonly namespace: string | undefined;
-  readonly what: "created" | "changed" | "terminating" | "deleted";
+  readonly what: "created" | "changed" | "terminating" | "deleted" | "restored";
   readonly revision: number;
   readonly timeMs: number | undefined;
-  readonly manager: string | undefined;
+  /** The field manager, or the principal of a restore. */
+  readonly by: string | undefined;
+  /** The number of the restore that made this change. */
+  readonly restore: number | undefined;
   /** The fields that have changed. */
   readonly lines: readonly string[];
+  readonly summary: string | undefined;
+  /** Undefined if no restore would change anything. */
+  readonly remedy: "restore" | "roll_back" | "undo" | undefined;
 }
+
+type Asked = Readonly<Record<"object" | "namespace" | "identity", string | undefined>>;
+
+export interface TimelineRequest extends Asked {
+  readonly kind: "timeline";
+  readonly sinceMs: number;
+  readonly end: TimelineEnd | undefined;
+  readonly isAll: boolean;
+}
+
+/** It names the write at `revision` and `timeMs`, or the restore to `undo`. */
+export interface RestoreRequest
+  extends Asked,
+    Readonly<Record<"revision" | "timeMs" | "undo" | "seen", number | undefined>> {
+  readonly kind: "restore";
+  readonly rollsBack: boolean;
+  readonly isApplied: boolean;
+}
+
+export type KubeRequest = TimelineRequest | RestoreRequest;

@@ -223,10 +223,11 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   // Kubernetes gets a view, in which a button brings a namespace back. A Secret shows only on request.
   await replay(client);
   await client.put(`/registry/roles/shop/${MARKUP}`, "k8s:enc:aescbc:v1:");
-  await page.reload();
-  await see("header a", "kubernetes");
-  await press("0");
+  await page.goto(url);
+  await see("header a[aria-current=page]", "kubernetes");
   await see(".timeline li", MARKUP);
+  await see(".timeline li", "scaled web from 3 to 5; 2 Pods created");
+  t.equal(await page.locator(".timeline button").count(), 1, "only the namespace can come back");
   await page.getByLabel("Kind or object").fill("deploy");
   await press("Enter");
   await see(".timeline li", /deployment\/web in shop by kubectlspec.replicas: 3 → 5/);
@@ -234,7 +235,9 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await page.locator("[aria-label=Namespaces] button").press("Enter");
   await see("dialog .warning", "the content of a volume");
   await page.locator("dialog .primary").press("Enter");
-  await see("dialog h2", "Restored");
+  await see("dialog code", "kvcli kube restore --undo");
+  await page.goto(`${url}/#kubernetes?namespace=shop`);
+  await see(".timeline li", /restorednamespace\/shop by \w+ \(restore \d+\).*Undo…/);
   await page.goto(`${url}/#keys?at=/registry/secrets/shop/database`);
   await see(".history ins", "password: (masked)");
   t.notMatch(await page.content(), /swordfish|c3dvcmRm/);
@@ -247,7 +250,7 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   // The button of an earlier deletion undoes that one.
   const twice = "/registry/configmaps/shop/twice";
   for (const life of ["first", "second"]) {
-    await client.put(twice, life);
+    await client.put(twice, JSON.stringify({ apiVersion: "v1", metadata: { uid: life } }));
     await client.delete(twice);
   }
   await page.goto(`${url}/#kubernetes?object=cm/twice`);

@@ -16,6 +16,7 @@ import {
 import { checkEtcd3gw, ETCD3GW_TESTS, PYTHON } from "./etcd3gw.ts";
 import { checkEtcdctl } from "./etcdctl.ts";
 import { checkFailedMoves } from "./failed-moves.ts";
+import { checkKubeHarm } from "./kube-harm.ts";
 import { checkKubeUndo } from "./kube-undo.ts";
 import { checkKubernetes } from "./kubernetes.ts";
 import { checkLostCluster } from "./lost-cluster.ts";
@@ -40,6 +41,7 @@ the PATH is skipped. --keep leaves the directories and logs of the parts that pa
   patroni     patroni, postgresql, python3-etcd (Debian); root
   lost        kubernetes-server, kubernetes-client (conda-forge)
   kube-undo   age (Debian); kubernetes-server, kubernetes-client (conda-forge)
+  kube-harm   as lost; it takes KUBE_SEED and KUBE_ROUNDS, and must fail with KUBE_FORCE=1
   kubernetes  kubernetes-server, kubernetes-client (conda-forge)
   import      the same, and etcd-server (Debian)
   swap-kube   as import, and etcd-client (Debian); root
@@ -80,6 +82,11 @@ const PARTS: readonly Part[] = [
     name: "kube-undo",
     check: checkKubeUndo,
     lacks: () => absent("kube-apiserver", "kube-controller-manager", "kubectl", "age-keygen"),
+  },
+  {
+    name: "kube-harm",
+    check: checkKubeHarm,
+    lacks: () => absent("kube-apiserver", "kube-controller-manager", "kubectl"),
   },
   {
     name: "kubernetes",

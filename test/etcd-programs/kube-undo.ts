@@ -96,12 +96,13 @@ async function deleteAndRestore({ site, kvd, kubectl }: Story): Promise<void> {
   site.write("history.jsonl", history);
   site.write("copy.yaml", manifests);
   assert.match(changes, /changed +deployment\/web -n shop {2}manager=kubectl\n +spec.replicas: 3 → 5\n/);
-  assert.match(changes, /terminating +namespace\/shop\n.*deleted +namespace\/shop\n/s);
-  assert.doesNotMatch(changes, /event\/|status\./);
+  assert.match(changes, /deleted +namespace\/shop\n +\d+ Pods, .* deleted\n/);
+  assert.doesNotMatch(changes, /event\/|pod\/|status\./);
+  assert.ok(changes.split("\n").length <= 24, `the story fits a screen:\n${changes}`);
   const { revision } = JSON.parse(await kvd.run("kvcli put mark 1 -o json"));
   await kvd.run(`kvadm compact --history ${revision}`);
-  await assert.rejects(kvd.run("kvcli kube restore namespace/archive --yes"), /the history has no deletion/);
-  await kvd.run("kvcli kube restore namespace/archive --from backup --identity backup.key --yes");
+  await assert.rejects(kvd.run("kvcli kube restore namespace/archive --yes"), /is encrypted.*--identity/);
+  await kvd.run("kvcli kube restore namespace/archive --identity backup.key --yes");
   site.say("a namespace is back from an encrypted backup, after its history has gone");
 }
 

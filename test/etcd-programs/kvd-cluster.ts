@@ -45,6 +45,11 @@ export class KvdCluster {
     return this.#site.run("apps", `env ${AS_ADMIN} KVD_TIMEOUT=60s`, ...line);
   }
 
+  /** Like `run`, whatever the status. */
+  attempt(...line: Line): ReturnType<Site["attempt"]> {
+    return this.#site.attempt("apps", `env ${AS_ADMIN} KVD_TIMEOUT=60s`, ...line);
+  }
+
   async leader(): Promise<NodeName> {
     return eventually("there is a leader", async () => {
       const name = (await this.run("kvadm leader -o value").catch(() => "")).trim();

@@ -26,7 +26,7 @@ export function valuesOf(path: string): readonly Buffer[] {
   );
 }
 
-export async function replay(client: Client): Promise<void> {
-  for (const { key, value } of RECORDING.writes)
+export async function replay(client: Client, writes = RECORDING.writes): Promise<void> {
+  for (const { key, value } of writes)
     await (value === undefined ? client.delete(key) : client.put(key, Buffer.from(value, "base64")));
 }

@@ -226,12 +226,19 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     outside: ["yauzl", "protobufjs/minimal.js", "yaml", "zod", "node:*"],
   },
   kube: {
-    rooms: ["objects", "past"],
+    rooms: ["objects", "past", "files"],
     // The console's page runs `objects/` in a browser.
     folders: [],
     outside: ["cborg", "protobufjs/minimal.js", "yaml"],
     exceptions: {
-      "src/kube/past/backup-moment.ts": { folders: ["client", "backup"] },
+      "src/kube/past/backup.ts": {
+        folders: ["base", "kv", "client", "io", "files", "storage", "backup", "migration"],
+        outside: ["node:os"],
+      },
+      "src/kube/files/": {
+        folders: ["base", "kv", "client", "storage", "migration"],
+        outside: ["node:timers/promises"],
+      },
       "src/kube/past/": { folders: ["base", "kv", "client", "text"] },
     },
   },
@@ -259,6 +266,8 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     ],
     files: ["src/console/reports.ts"],
     outside: ["pino", "yaml", "zod", "node:*"],
+    // These run in a process of their own, so the node knows nothing of Kubernetes.
+    exceptions: { "src/daemon/console/kube-": { folders: ["kube", "backup"] } },
   },
   diagnosis: {
     folders: [

@@ -100,14 +100,15 @@ export class Restore {
 
   /**
    * Writes the keys, and yields what has become of each. It makes progress only while the caller iterates. After an error
-   * or an early end some keys may be written; a new restore from the same point does the rest.
+   * or an early end some keys may be written; a new restore from the same point does the rest. Each request first
+   * makes the put `mark`, so a reader of the history can tell the restore's revisions from others.
    */
-  async *apply(steps: Steps = this.steps()): AsyncGenerator<RestoreStep, void, undefined> {
+  async *apply(steps: Steps = this.steps(), mark?: TxnDo): AsyncGenerator<RestoreStep, void, undefined> {
     const inFlight: { readonly weight: number; readonly done: Promise<readonly RestoreStep[]> }[] = [];
     let weight = 0;
     try {
       for await (const batch of this.#batches(steps)) {
-        const done = this.#write(batch.steps);
+        const done = this.#write(batch.steps, mark ? [mark] : []);
         done.catch(() => undefined);
         inFlight.push({ weight: batch.weight, done });
         weight += batch.weight;
@@ -214,16 +215,20 @@ export class Restore {
     return "kind" in locateTogether(prefixes, [keyAccess("write", first.key), keyAccess("write", other.key)]);
   }
 
-  async #write(steps: readonly RestoreStep[]): Promise<readonly RestoreStep[]> {
+  async #write(steps: readonly RestoreStep[], marks: readonly TxnDo[]): Promise<readonly RestoreStep[]> {
     const writes = steps.filter(({ action }) => action !== "leave").map(({ difference }) => difference);
     if (writes.length === 0) return steps;
-    const request = { do: writes.map((difference) => guardedWrite(difference, this.#options)) };
+    const request = {
+      do: [...marks, ...writes.map((difference) => guardedWrite(difference, this.#options))],
+    };
     const leave = (keys: readonly Difference[], reason: LeaveReason): readonly RestoreStep[] =>
       steps.map((step) => (keys.includes(step.difference) ? { ...step, action: "leave", reason } : step));
     try {
       const how = requestOptionsOf(this.#options);
       const { answers, revision } = await this.#source.caller.change<"txn">(() => txnOperation(request), how);
-      const isWritten = answers.map((answer) => answer.kind === "txn" && answer.succeeded);
+      const isWritten = answers
+        .slice(marks.length)
+        .map((answer) => answer.kind === "txn" && answer.succeeded);
       this.#mayHaveWritten = true;
       const written = writes[isWritten.indexOf(true)];
       if (written !== undefined) this.#written.add(this.#groupOf(written.key), revision);

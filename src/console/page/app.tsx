@@ -97,6 +97,9 @@ function Header({ view, health }: { readonly view: Place["view"]; readonly healt
   const { value: hasKubernetes } = useAnswer(
     async () => REGISTRY.startsWith(escaped(root)) && Boolean((await api.namespaces().next()).value?.length),
   );
+  useEffect(() => {
+    if (hasKubernetes && location.hash === "") location.replace(linkTo("kubernetes"));
+  }, [hasKubernetes]);
   const hidden: readonly string[] = [
     ...(isAdmin ? [] : ADMIN_VIEWS),
     ...(hasKubernetes ? [] : ["kubernetes"]),
@@ -113,7 +116,7 @@ function Header({ view, health }: { readonly view: Place["view"]; readonly healt
             key={name}
             href={linkTo(name)}
             aria-current={name === view && "page"}
-            aria-keyshortcuts={`${(index + 1) % 10}`}
+            aria-keyshortcuts={`${hasKubernetes ? index : index + 1}`}
             onKeyDown={moveInTree}
           >
             {name}

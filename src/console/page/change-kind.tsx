@@ -6,6 +6,7 @@ const TONES = {
   changed: "advice",
   terminating: "warning",
   deleted: "critical",
+  restored: "good",
   unchanged: "neutral",
 } as const;
 

@@ -4,6 +4,7 @@ import { escaped, unescaped } from "../bytes-text.ts";
 /** The node shows these only to an admin. */
 export const ADMIN_VIEWS = ["load", "audit", "principals"] as const;
 export const VIEWS = [
+  "kubernetes",
   "cluster",
   "keys",
   "changes",
@@ -11,7 +12,6 @@ export const VIEWS = [
   "space",
   "locks",
   ...ADMIN_VIEWS,
-  "kubernetes",
 ] as const;
 
 /** The content of the address: a view, and the key or the prefix that it is about. */

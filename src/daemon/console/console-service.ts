@@ -8,6 +8,7 @@ import { SystemClock } from "../../io/system-clock.ts";
 import type { NodeStatus } from "../../wire/status-messages.ts";
 import { ActivityHistory, SAMPLE_MS } from "./activity-history.ts";
 import { clusterReport, loneReport } from "./cluster-report.ts";
+import { KubeTasks } from "./kube-tasks.ts";
 import { SharedSurvey } from "./shared-survey.ts";
 
 /** scripts/bundle-page.mjs writes them here. The path starts at the daemon's bundle, build/programs/cli. */
@@ -32,6 +33,7 @@ export class ConsoleService implements ConsoleSource {
   readonly #timers: Timers;
   readonly #history: ActivityHistory;
   readonly #survey: SharedSurvey;
+  readonly #tasks = new KubeTasks();
   #sampling: Timer | undefined;
 
   constructor(node: LocalNode, timers: Timers) {
@@ -68,6 +70,9 @@ export class ConsoleService implements ConsoleSource {
   history(): HistoryReport {
     return this.#history.report();
   }
+
+  readonly kube: ConsoleSource["kube"] = (request, viewer, signal) =>
+    this.#tasks.run({ address: this.#node.address, key: this.#node.key, viewer, request }, signal);
 
   /** The other members of an encrypted cluster do not know the gateway's key, so it asks them with the viewer's. */
   async #report(token: string | undefined): Promise<ClusterReport> {

@@ -1,20 +1,11 @@
 import { prefixEnd } from "../../base/bytes.ts";
 import { bytesOf } from "../../client/arguments/key-bytes.ts";
-import { formatRevisions } from "../../client/past/revisions.ts";
-import type { ObjectPlanReport, TimelineReport } from "../../console/reports.ts";
-import { fullLabelOf, labelOf, namespaceOf, REGISTRY } from "../../kube/objects/names.ts";
-import { firstFieldLines, visible } from "../../kube/objects/object-text.ts";
-import { REASONS } from "../../kube/past/candidate.ts";
-import { latestChanges, type ObjectChange, spanSince } from "../../kube/past/changes.ts";
-import { deletionInHistory } from "../../kube/past/deletion.ts";
-import { applyObjects, firstOfEachKind, planObjects } from "../../kube/past/object-restore.ts";
-import { keyOf, type Registry, selectorOf, type Typed, targetOf } from "../../kube/past/registry.ts";
+import type { KubeRequest } from "../../console/reports.ts";
+import { REGISTRY } from "../../kube/objects/names.ts";
 import { badRequest } from "../http/http-error.ts";
 import type { Parameter } from "../http/parameters.ts";
-import type { Input, Route } from "../http/route.ts";
+import type { Context, Input, Route } from "../http/route.ts";
 
-/** A plan is made on the node's thread and in its memory, so larger ones are left to kvcli. */
-const OBJECTS_MAX = 20_000;
 const WHOLE = { kind: "integer", min: 0, max: Number.MAX_SAFE_INTEGER } as const;
 
 const SELECTOR: readonly Parameter[] = [
@@ -24,107 +15,93 @@ const SELECTOR: readonly Parameter[] = [
 const TIMELINE: readonly Parameter[] = [
   { name: "since_ms", ...WHOLE, describe: "the time at which the list ends" },
   { name: "last", ...WHOLE, describe: "the newest revision of the page" },
-  { name: "all", kind: "flag", describe: "includes leases, events and status" },
+  { name: "until_ms", ...WHOLE, describe: "the newest time of the page" },
+  { name: "all", kind: "flag", describe: "lists every write by itself" },
 ];
 const RESTORE: readonly Parameter[] = [
-  { name: "from", ...WHOLE, describe: "the revision to restore; by default the one before the deletion" },
-  { name: "before", ...WHOLE, describe: "undoes the last deletion that began below this revision" },
+  { name: "revision", ...WHOLE, describe: "restores the state before this revision" },
+  { name: "time_ms", ...WHOLE, describe: "its time, by which a backup finds it" },
+  { name: "undo", ...WHOLE, describe: "takes back the restore with this number instead" },
   { name: "seen", ...WHOLE, describe: "from the plan: an object that has changed since then is left" },
   { name: "roll_back", kind: "flag", describe: "also restores objects that exist" },
 ];
 
-/** `kvcli kube` for the console's page. */
-export const CONSOLE_KUBE_ROUTES: readonly Route[] = [
-  route("GET", "changes", TIMELINE, timeline),
-  route("GET", "restore", RESTORE, restore),
-  route("POST", "restore", RESTORE, restore),
-];
+/** Whose rights a request has, and whom the history and the audit trail name. */
+export type Viewer = Pick<Context, "rights" | "source">;
 
-function route(
-  method: "GET" | "POST",
-  name: string,
-  parameters: readonly Parameter[],
-  report: (registry: Registry, input: Input) => Promise<object>,
-): Route {
-  const access = method === "POST" ? "write" : "read";
-  const start = bytesOf(REGISTRY);
-  return {
-    method,
-    path: `/console/kube/${name}`,
-    access,
-    parameters: [...SELECTOR, ...parameters],
-    bodyBytesMax: method === "POST" ? 1024 : 0,
-    document: { tag: "console", summary: "A part of the console.", replies: {} },
-    plan: (input) => ({
-      touches: [{ access, start, end: prefixEnd(start) }],
-      act: async ({ client, gone, stopping }) => {
-        const notes: string[] = [];
-        const job = {
-          signal: AbortSignal.any([gone, stopping]),
-          onProgress() {},
-          onNote: (note: string) => notes.push(note),
-        };
-        const value = { ...(await report({ ...job, client, root: REGISTRY }, input)), notes };
-        return { status: 200, headers: { "Cache-Control": "no-store" }, body: { kind: "json", value } };
-      },
-    }),
+export type KubeReporter = (request: KubeRequest, viewer: Viewer, signal: AbortSignal) => Promise<object>;
+
+/** `kvcli kube` for the console's page. */
+export function consoleKubeRoutes(report: KubeReporter): readonly Route[] {
+  const route = (
+    method: "GET" | "POST",
+    name: string,
+    parameters: readonly Parameter[],
+    requestOf: (input: Input) => KubeRequest,
+  ): Route => {
+    const access = method === "POST" ? "write" : "read";
+    const start = bytesOf(REGISTRY);
+    return {
+      method,
+      path: `/console/kube/${name}`,
+      access,
+      parameters: [...SELECTOR, ...parameters],
+      bodyBytesMax: method === "POST" ? 1024 : 0,
+      document: { tag: "console", summary: "A part of the console.", replies: {} },
+      plan: (input) => ({
+        touches: [{ access, start, end: prefixEnd(start) }],
+        act: async ({ rights, source, gone, stopping }) => {
+          const value = {
+            ...(await report(requestOf(input), { rights, source }, AbortSignal.any([gone, stopping]))),
+          };
+          return { status: 200, headers: { "Cache-Control": "no-store" }, body: { kind: "json", value } };
+        },
+      }),
+    };
   };
+  return [
+    route("GET", "changes", TIMELINE, timelineOf),
+    route("GET", "restore", RESTORE, restoreOf),
+    route("POST", "restore", RESTORE, restoreOf),
+  ];
 }
 
-function typedIn({ query }: Input): Typed {
-  return { object: query.text("object"), namespace: query.text("namespace") };
+/** The identity of an encrypted backup comes in a header, which no log keeps. */
+function sharedOf({ query, headers }: Input) {
+  return {
+    object: query.text("object"),
+    namespace: query.text("namespace"),
+    identity: headers["kvd-identity"]?.toString(),
+  };
 }
 
 function wholeIn({ query }: Input, name: string): number | undefined {
   return query.integer(name, WHOLE.min, WHOLE.max);
 }
 
-async function timeline(registry: Registry, input: Input): Promise<Omit<TimelineReport, "notes">> {
-  const { first, last } = await spanSince(registry, new Date(wholeIn(input, "since_ms") ?? 0));
-  const query = {
-    ...(await selectorOf(registry, typedIn(input))),
-    first,
-    last: Math.min(last, wholeIn(input, "last") ?? last),
-    isAll: input.query.flag("all"),
-    showsSecrets: false,
-  };
-  return latestChanges(
-    registry,
-    query,
-    ({ name, what, revision, time, manager, fields, flaw }: ObjectChange) => ({
-      key: keyOf(registry, name),
-      object: labelOf(name),
-      namespace: name.namespace,
-      what,
-      revision,
-      timeMs: time?.getTime(),
-      manager,
-      lines: flaw === undefined ? firstFieldLines(fields) : [`(${flaw})`],
-    }),
+function timelineOf(input: Input): KubeRequest {
+  const [sinceMs = 0, last, untilMs = Date.now()] = ["since_ms", "last", "until_ms"].map((name) =>
+    wholeIn(input, name),
   );
+  const end = last === undefined ? undefined : { last, untilMs };
+  return { kind: "timeline", ...sharedOf(input), sinceMs, end, isAll: input.query.flag("all") };
 }
 
-async function restore(registry: Registry, input: Input): Promise<ObjectPlanReport> {
-  const seen = wholeIn(input, "seen");
-  if (input.method === "POST" && seen === undefined)
-    throw badRequest("get the plan first, and pass its from and seen");
-  const target = await targetOf(registry, typedIn(input));
-  const from =
-    wholeIn(input, "from") ??
-    (await deletionInHistory(registry, target, wholeIn(input, "before"))).revision - 1;
-  const wish = { target, from, rollsBack: input.query.flag("roll_back"), objectsMax: OBJECTS_MAX };
-  const plan = await planObjects(registry, { ...wish, ...(seen !== undefined && { seen }) });
-  const { puts, left } = input.method === "POST" ? await applyObjects(registry, plan) : plan;
+function restoreOf(input: Input): KubeRequest {
+  const [revision, timeMs, undo, seen] = ["revision", "time_ms", "undo", "seen"].map((name) =>
+    wholeIn(input, name),
+  );
+  const isApplied = input.method === "POST";
+  if (isApplied && seen === undefined) throw badRequest("get the plan first, and pass its seen");
+  if ((revision ?? undo) === undefined) throw badRequest("name a revision, or a restore to undo");
   return {
-    from: `${from}`,
-    seen: formatRevisions(plan.restore.seen),
-    put: puts.length,
-    leave: left.length,
-    steps: firstOfEachKind([...puts, ...left]).map(({ name, reason, fields }) => ({
-      action: reason === undefined ? "put" : "leave",
-      name: visible(name.namespace === namespaceOf(target) ? labelOf(name) : fullLabelOf(name)),
-      detail: reason === undefined ? ["", ...fields].join("\n") : REASONS[reason],
-    })),
-    warnings: plan.warnings,
+    kind: "restore",
+    ...sharedOf(input),
+    revision,
+    timeMs,
+    undo,
+    seen,
+    rollsBack: input.query.flag("roll_back"),
+    isApplied,
   };
 }

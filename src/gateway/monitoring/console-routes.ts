@@ -4,7 +4,7 @@ import { isUnrestricted } from "../../kv/access/principal.ts";
 import { mayWrite } from "../../kv/access/rights.ts";
 import { bearerOf } from "../access/authenticator.ts";
 import type { AnswerBody, Context, Input, Route } from "../http/route.ts";
-import { CONSOLE_KUBE_ROUTES } from "./console-kube.ts";
+import { consoleKubeRoutes, type KubeReporter } from "./console-kube.ts";
 import type { HealthOptions } from "./health-routes.ts";
 
 /** The parts of the console that come from the daemon. */
@@ -13,6 +13,7 @@ export interface ConsoleSource {
   /** `token` is the viewer's, and has been checked. It is undefined where none is needed. */
   cluster(token: string | undefined): Promise<ClusterReport>;
   history(): HistoryReport;
+  readonly kube: KubeReporter;
 }
 
 const HEADERS = {
@@ -67,7 +68,7 @@ export function consoleRoutes({ node, version }: HealthOptions, source: ConsoleS
       source.cluster(rights && bearerOf(headers.authorization ?? "")),
     ),
     report("/console/history", async () => source.history()),
-    ...CONSOLE_KUBE_ROUTES,
+    ...consoleKubeRoutes(source.kube),
   ];
 }
 

@@ -1,4 +1,15 @@
-import { at, type Fields, isFields, listAt, type Tree } from "./tree.ts";
+import { at, type Fields, fieldsAt, listAt, type Tree, textAt } from "./tree.ts";
+
+export const DEFINITION_KIND = "CustomResourceDefinition";
+
+/** A definition's entries for its versions, by name. */
+export function versionsOf(definition: Fields | undefined): ReadonlyMap<string | undefined, Tree> {
+  return new Map(listAt(definition, "spec", "versions").map((version) => [textAt(version, "name"), version]));
+}
+
+export function storageVersionOf(definition: Fields): string | undefined {
+  return [...versionsOf(definition)].find(([, version]) => at(version, "storage") === true)?.[0];
+}
 
 /**
  * Kubernetes stores the definition of a custom resource in version v1beta1, but serves and accepts only v1. This converts
@@ -13,19 +24,19 @@ export function inServedVersion(object: Fields): Fields {
     additionalPrinterColumns,
     selectableFields,
     ...spec
-  } = fieldsOf(at(object, "spec"));
+  } = fieldsAt(object, "spec");
   const shared = defined({ schema, subresources, additionalPrinterColumns, selectableFields });
   const {
     strategy,
     webhookClientConfig: clientConfig,
     conversionReviewVersions,
-  } = fieldsOf(at(spec, "conversion"));
+  } = fieldsAt(spec, "conversion");
   return {
     ...object,
     apiVersion: "apiextensions.k8s.io/v1",
     spec: defined({
       ...spec,
-      versions: listAt(spec, "versions").map((version) => withColumns({ ...fieldsOf(version), ...shared })),
+      versions: listAt(spec, "versions").map((version) => withColumns({ ...fieldsAt(version), ...shared })),
       conversion: defined({
         strategy,
         webhook: clientConfig && defined({ clientConfig, conversionReviewVersions }),
@@ -36,15 +47,11 @@ export function inServedVersion(object: Fields): Fields {
 }
 
 function withColumns(version: Fields): Fields {
-  const columns = listAt(version, "additionalPrinterColumns").map(fieldsOf);
+  const columns = listAt(version, "additionalPrinterColumns").map((column) => fieldsAt(column));
   const additionalPrinterColumns = columns.map(({ JSONPath: jsonPath, ...column }) =>
     defined({ ...column, jsonPath }),
   );
   return columns.length === 0 ? version : { ...version, additionalPrinterColumns };
-}
-
-function fieldsOf(tree: Tree | undefined): Fields {
-  return isFields(tree) ? tree : {};
 }
 
 function defined(fields: Readonly<Record<string, Tree | undefined>>): Fields {

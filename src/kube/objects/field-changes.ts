@@ -69,6 +69,13 @@ export function managerOf(
   return others.length === 0 ? manager : undefined;
 }
 
+/** Whether this field manager is a part of Kubernetes. In k3s, all parts have one name. */
+export function isSystemManager(manager: string | undefined): boolean {
+  return /^(kube-(apiserver|controller-manager|scheduler)|cloud-controller-manager|kubelet|k3s)$/.test(
+    manager ?? "",
+  );
+}
+
 /** A restore writes an older state, whose managers have no part in that change. */
 function isOlder(object: Fields, other: Fields | undefined): boolean {
   const generationOf = (one?: Fields): number => {

@@ -116,3 +116,12 @@ export function isTransient(folder: string): boolean {
 export function hasContents({ folder }: ObjectName): boolean {
   return folder === NAMESPACES || folder === DEFINITIONS;
 }
+
+/** The paths of an object's namespace and definition. */
+export function homesOf({ folder, namespace }: ObjectName): readonly string[] {
+  const definition = definitionOf(folder);
+  return [
+    ...(namespace ? [`${NAMESPACES}/${namespace}`] : []),
+    ...(definition ? [`${DEFINITIONS}/${definition}`] : []),
+  ];
+}

@@ -1,7 +1,7 @@
-import { stringify } from "yaml";
 import { type FieldChange, fieldChanges, managerOf } from "./field-changes.ts";
 import { isSecret, masked, readStored, type Stored } from "./stored-object.ts";
 import { type Fields, type Tree, textAt, without } from "./tree.ts";
+import { escapeOf, yamlText } from "./yaml-text.ts";
 
 const FIRST_FIELDS = 10;
 const VALUE_CHARACTERS_MAX = 80;
@@ -21,10 +21,7 @@ export function shownObject(object: Fields, { showsSecrets }: Showing): Tree {
 /** YAML without a final newline. Like kubectl, it leaves out the managed fields. */
 export function storedText({ object, flaw }: Stored, showing: Showing): string {
   if (object === undefined) return `(${flaw})`;
-  const shown = shownObject(without(object, ["metadata", "managedFields"]), showing);
-  // Kubernetes reads YAML 1.1, where `no` needs quotes. The library quotes the upper control characters, but keeps them.
-  const yaml = stringify(shown, { version: "1.1", lineWidth: 0 });
-  return yaml.replace(/[\x7f-\x9f]/g, escapeOf).slice(0, -1);
+  return yamlText(shownObject(without(object, ["metadata", "managedFields"]), showing));
 }
 
 /** `Deployment web`. */
@@ -80,8 +77,4 @@ function valueText(value: Tree | undefined): string {
 /** Escapes the characters that could end a line, steer a terminal or reorder the text. */
 export function visible(text: string): string {
   return text.replace(/[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu, escapeOf);
-}
-
-function escapeOf(character: string): string {
-  return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }

@@ -2,6 +2,9 @@ import protobuf from "protobufjs/minimal.js";
 import { MESSAGES } from "./schema.generated.ts";
 import { at, type Fields, type Tree, textAt } from "./tree.ts";
 
+const MAGIC = Uint8Array.of(0x6b, 0x38, 0x73, 0);
+const ENVELOPE = { type: 1, content: 2 } as const;
+const METADATA = { number: 1, generation: 7, annotations: 12, finalizers: 14 } as const;
 const WIRE = { varint: 0, delimited: 2 } as const;
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
@@ -16,6 +19,7 @@ interface Field {
 
 /** A number, or the bytes of any other field. */
 type Encoded = bigint | Uint8Array;
+type Numbered = readonly [number, Encoded];
 
 /** The messages that are no objects in JSON. */
 const JSON_FORMS: Readonly<Record<string, (fields: ReadonlyMap<number, Encoded>) => Tree | undefined>> = {
@@ -31,18 +35,101 @@ const JSON_FORMS: Readonly<Record<string, (fields: ReadonlyMap<number, Encoded>)
 const UNKNOWN_KIND = "1 metadata ObjectMeta";
 const layouts = new Map<string, ReadonlyMap<number, Field>>();
 
-/** Turns Kubernetes' envelope, without its magic bytes, into the JSON that an API server shows. Throws if it is damaged. */
-export function decodeEnvelope(bytes: Uint8Array): Fields {
-  const envelope = new Map(split(bytes));
-  const type = decoded("TypeMeta", envelope.get(1));
-  const [apiVersion, kind] = [textAt(type, "apiVersion"), textAt(type, "kind")];
-  if (!apiVersion || !kind) throw new TypeError("the envelope names no kind");
-  return { apiVersion, kind, ...messageOf(`${apiVersion}.${kind}`, bytesOf(envelope.get(2))) };
+/** What an update changes in an object. */
+export interface Edit {
+  readonly generation?: number;
+  /** A stored value whose status replaces that of the object. */
+  readonly statusFrom?: Uint8Array;
+  /** These are added. */
+  readonly finalizers?: readonly string[];
+  readonly annotation?: readonly [name: string, text: string];
 }
 
-function split(bytes: Uint8Array): readonly (readonly [number, Encoded])[] {
+export function isEnvelope(value: Uint8Array): boolean {
+  return MAGIC.every((byte, index) => value[index] === byte);
+}
+
+/** Turns Kubernetes' envelope into the JSON that an API server shows. Throws if it is damaged. */
+export function decodeEnvelope(value: Uint8Array): Fields {
+  const { apiVersion, kind, content } = opened(value);
+  return { apiVersion, kind, ...messageOf(`${apiVersion}.${kind}`, content) };
+}
+
+function opened(value: Uint8Array) {
+  const fields = split(value.subarray(MAGIC.length));
+  const envelope = new Map(fields);
+  const type = decoded("TypeMeta", envelope.get(ENVELOPE.type));
+  const [apiVersion, kind] = [textAt(type, "apiVersion"), textAt(type, "kind")];
+  if (!apiVersion || !kind) throw new TypeError("the envelope names no kind");
+  return { fields, apiVersion, kind, content: bytesOf(envelope.get(ENVELOPE.content)) };
+}
+
+/** Keeps the bytes of all other fields, also of those that the table lacks. */
+export function editedEnvelope(value: Uint8Array, edit: Edit): Uint8Array {
+  const { fields, apiVersion, kind, content } = opened(value);
+  const layout = layoutOf(MESSAGES[`${apiVersion}.${kind}`] ?? UNKNOWN_KIND);
+  const isStatus = ([number]: Numbered): boolean => layout.get(number)?.name === "status";
+  const source = edit.statusFrom && isEnvelope(edit.statusFrom) ? opened(edit.statusFrom).content : content;
+  const parts = [...split(content).filter((part) => !isStatus(part)), ...split(source).filter(isStatus)];
+  const object = joined(replaced(parts, METADATA.number, (metadata) => editedMetadata(metadata, edit)));
+  return joined(
+    replaced(fields, ENVELOPE.content, () => object),
+    MAGIC,
+  );
+}
+
+function editedMetadata(bytes: Uint8Array, { generation, finalizers = [], annotation }: Edit): Uint8Array {
+  const text = (number: number, words: string): Numbered => [number, new TextEncoder().encode(words)];
+  const isReplaced = ([number, encoded]: Numbered): boolean =>
+    number === METADATA.annotations
+      ? decoded("string", new Map(split(bytesOf(encoded))).get(1)) === annotation?.[0]
+      : number === METADATA.generation && generation !== undefined;
+  const fields = split(bytes).filter((field) => !isReplaced(field));
+  if (generation !== undefined) fields.push([METADATA.generation, BigInt(generation)]);
+  if (annotation)
+    fields.push([METADATA.annotations, joined(annotation.map((part, index) => text(index + 1, part)))]);
+  return joined([...fields, ...finalizers.map((name) => text(METADATA.finalizers, name))]);
+}
+
+function replaced(fields: readonly Numbered[], wanted: number, edit: (bytes: Uint8Array) => Uint8Array) {
+  return fields.map(
+    ([number, encoded]): Numbered => [number, number === wanted ? edit(bytesOf(encoded)) : encoded],
+  );
+}
+
+/** The inverse of `split`, for messages without numbers of fixed width. Those of Kubernetes that are edited have none. */
+function joined(fields: readonly Numbered[], start = new Uint8Array()): Uint8Array {
+  const pieces = fields
+    .toSorted(([left], [right]) => left - right)
+    .flatMap(([number, encoded]) =>
+      typeof encoded === "bigint"
+        ? [varintOf(number * 8 + WIRE.varint), varintOf(encoded)]
+        : [varintOf(number * 8 + WIRE.delimited), varintOf(encoded.length), encoded],
+    );
+  const bytes = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, start.length));
+  let offset = 0;
+  for (const piece of [start, ...pieces]) {
+    bytes.set(piece, offset);
+    offset += piece.length;
+  }
+  return bytes;
+}
+
+function varintOf(integer: number | bigint): Uint8Array {
+  const bytes: number[] = [];
+  let left = BigInt.asUintN(64, BigInt(integer));
+  for (; left > 0x7fn; left >>= 7n) bytes.push(Number(left & 0x7fn) | 0x80);
+  return Uint8Array.of(...bytes, Number(left));
+}
+
+/** A text in a message of any type. Throws if the message is damaged. */
+export function textField(message: Uint8Array, number: number): string {
+  return decoder.decode(bytesOf(new Map(split(message)).get(number)));
+}
+
+function split(bytes: Uint8Array): readonly Numbered[] {
   const reader = new protobuf.Reader(bytes);
-  const fields: [number, Encoded][] = [];
+  const fields: Numbered[] = [];
   while (reader.pos < reader.len) {
     const tag = reader.uint32();
     const [number, wire, start] = [tag >>> 3, tag & 7, reader.pos];

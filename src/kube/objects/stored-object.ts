@@ -1,12 +1,14 @@
 import { inServedVersion } from "./definition.ts";
-import { decodeEnvelope } from "./protobuf.ts";
+import { isCbor, jsonTextOf, type parseExactly } from "./json-text.ts";
+import { decodeEnvelope, isEnvelope, textField } from "./protobuf.ts";
 import { at, DEPTH_MAX, type Fields, isFields, isTooDeep, type Tree, textAt } from "./tree.ts";
 
-const PROTOBUF = "k8s\0";
-const ENCRYPTED = /^k8s:enc:(\w+):/;
+const ENCRYPTED = /^k8s:enc:(\w+):(?:(v\d+):(?:([^:]*):)?)?/;
+/** The field in which KMS v2 names the key of the service. */
+const KMS_KEY_ID = 2;
 /** The API server sorts the fields of a custom resource, and begins all other JSON with the kind. */
 const JSON_START = /^\{("kind":"\w+",)?"apiVersion":"/;
-const START_BYTES = 100;
+const START_BYTES = 300;
 const MASK = "(masked)";
 const OPEN_FIELDS = ["apiVersion", "kind", "metadata", "type", "immutable"];
 const decoder = new TextDecoder();
@@ -17,24 +19,40 @@ export type Stored =
   | { readonly object?: undefined; readonly flaw: string };
 
 /** Undefined if the value is not one of Kubernetes. It never throws. */
-export function readStored(value: Uint8Array | undefined): Stored | undefined {
+export function readStored(
+  value: Uint8Array | undefined,
+  parse: typeof parseExactly = JSON.parse,
+): Stored | undefined {
   if (value === undefined) return undefined;
   const start = decoder.decode(value.subarray(0, START_BYTES));
   const flawed = (why: string): Stored => ({ flaw: `a Kubernetes object of ${value.length} bytes, ${why}` });
-  const provider = ENCRYPTED.exec(start)?.[1];
-  if (provider !== undefined) return flawed(`encrypted by the API server with ${provider}`);
-  const isProtobuf = start.startsWith(PROTOBUF);
-  if (!isProtobuf && !start.startsWith('{"')) return undefined;
+  const key = encryptionKeyOf(value);
+  if (key !== undefined) return flawed(`encrypted by the API server with ${key}`);
+  const isBinary = isEnvelope(value) || isCbor(value);
+  if (!isBinary && !start.startsWith('{"')) return undefined;
   try {
-    const object: Fields = isProtobuf
-      ? decodeEnvelope(value.subarray(PROTOBUF.length))
-      : JSON.parse(decoder.decode(value));
-    if (!isProtobuf && !(textAt(object, "apiVersion") && uidOf(object))) return undefined;
+    const object = isEnvelope(value) ? decodeEnvelope(value) : parse(jsonTextOf(value));
+    if (!isEnvelope(value) && !(textAt(object, "apiVersion") && uidOf(object))) return undefined;
     return isTooDeep(object)
       ? flawed(`nested more than ${DEPTH_MAX} levels deep`)
       : { object: inServedVersion(object) };
   } catch {
-    return isProtobuf || JSON_START.test(start) ? flawed("damaged") : undefined;
+    return isBinary || JSON_START.test(start) ? flawed("damaged") : undefined;
+  }
+}
+
+/** The provider and the key that the API server needs for this value: `aescbc key old`. Undefined if it is not encrypted. */
+export function encryptionKeyOf(value: Uint8Array): string | undefined {
+  const [prefix, provider, version, name = ""] =
+    ENCRYPTED.exec(decoder.decode(value.subarray(0, START_BYTES))) ?? [];
+  if (prefix === undefined) return undefined;
+  if (provider !== "kms") return `${provider} key ${name}`;
+  const plugin = `kms ${version} provider ${name}`;
+  if (version !== "v2") return plugin;
+  try {
+    return `${plugin} key ${textField(value.subarray(new TextEncoder().encode(prefix).length), KMS_KEY_ID)}`;
+  } catch {
+    return plugin;
   }
 }
 

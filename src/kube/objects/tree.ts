@@ -28,6 +28,15 @@ export function listAt(tree: Tree | undefined, ...path: readonly string[]): read
   return Array.isArray(found) ? found : [];
 }
 
+export function textsAt(tree: Tree | undefined, ...path: readonly string[]): readonly string[] {
+  return listAt(tree, ...path).filter((item) => typeof item === "string");
+}
+
+export function fieldsAt(tree: Tree | undefined, ...path: readonly string[]): Fields {
+  const found = at(tree, ...path);
+  return isFields(found) ? found : {};
+}
+
 /** A copy that lacks the field at the end of the path. */
 export function without(fields: Fields, [name = "", ...rest]: readonly string[]): Fields {
   const { [name]: inner, ...others } = fields;

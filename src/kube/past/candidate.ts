@@ -1,14 +1,15 @@
-import type { RestoreStep } from "../../client/replies.ts";
-import { haveSameValue } from "../../kv/history/past-differences.ts";
+import { equalBytes } from "../../base/bytes.ts";
 import { fieldChanges, isNoise } from "../objects/field-changes.ts";
+import { isFixed } from "../objects/fixed-fields.ts";
 import { manifestOf } from "../objects/manifest.ts";
 import { isTransient, type ObjectName, SERVICES } from "../objects/names.ts";
 import { firstFieldLines } from "../objects/object-text.ts";
-import { isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
+import { encryptionKeyOf, isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
 import { at, type Fields, listAt, textAt } from "../objects/tree.ts";
+import { restoredValue } from "../objects/update.ts";
 
 /** Why a restore leaves an object as it is. */
-export const REASONS = {
+const REASONS = {
   remade: "Kubernetes makes it anew",
   exists: "it exists, and keeps its newer state",
   replaced: "another object has its name now",
@@ -18,8 +19,23 @@ export const REASONS = {
   no_definition: "the definition of its kind is deleted; restore that first",
   leased: "it belongs to a lease",
   changed: "it has changed since the plan",
+  edited: "someone has changed it since that restore",
+  in_use: "it holds objects that were made since that restore",
 } as const;
-export type Reason = keyof typeof REASONS;
+
+/** Why the API server might not read or accept an object. `text` has the details and the remedy. */
+export interface Doubt {
+  readonly code:
+    | "unknown_key"
+    | "unknown_version"
+    | "unknown_encoding"
+    | "encrypted"
+    | "fixed_field"
+    | "unknown_owner";
+  readonly text: string;
+}
+
+export type Reason = keyof typeof REASONS | Doubt;
 
 export const NODE_PORT = "node port";
 
@@ -39,42 +55,94 @@ export interface Owned {
   readonly ownerUids: readonly string[];
 }
 
+interface Storage {
+  readonly encryptionKey: string | undefined;
+  /** Undefined if the value cannot be read. */
+  readonly apiVersion: string | undefined;
+  readonly kind: string | undefined;
+  /** Whether its kind is newer than kvd's table of fields. */
+  readonly isOpaque: boolean;
+}
+
 /** What a plan remembers of an object that differs from its past. It holds no value, because there may be many. */
 export interface Candidate extends Owned {
   readonly name: ObjectName;
-  /** What has become of it since. */
-  readonly fate: "deleted" | "terminating" | "changed" | "replaced";
+  /** What has become of it since. Only an undo has `created` objects, and deletes them. */
+  readonly fate: "created" | "deleted" | "terminating" | "changed" | "replaced";
   /** Undefined if it is to be put back. */
   reason: Reason | undefined;
   readonly bytes: number;
   /** The first fields that the restore changes in an object that exists, as lines. */
   readonly fields: readonly string[];
+  /** The paths of all these fields, and the first one that no update may change. */
+  readonly paths: readonly (readonly string[])[];
+  readonly fixedPath: readonly string[] | undefined;
+  /** How the old value is stored, and how the current one is. */
+  readonly old: Storage;
+  readonly current: Storage | undefined;
+  /** The version that a custom resource gets in place of its old one. */
+  newApiVersion?: string;
+  /** The time of its last change, if the history has it. */
+  readonly changedMs: number | undefined;
   /** The addresses and ports of a Service. */
   readonly addresses: readonly string[];
   /** The volume of a claim. */
   readonly volume: string | undefined;
 }
 
+interface States extends Readonly<Record<"before" | "after", { readonly value: Uint8Array } | undefined>> {
+  /** Of the last change. */
+  readonly time?: Date | undefined;
+}
+
 /** Undefined if there is nothing to put back: the object is new, or only its status differs. */
-export function candidateOf(name: ObjectName, step: RestoreStep, mode: RestoreMode): Candidate | undefined {
-  const { before, after } = step.difference;
-  if (before === undefined || haveSameValue(before, after)) return undefined;
+export function candidateOf(name: ObjectName, states: States, mode: RestoreMode): Candidate | undefined {
+  const { before, after } = states;
+  if (before === undefined || (after && equalBytes(before.value, after.value))) return undefined;
+  const one = described(name, states, mode);
+  const old = objectIn(before);
+  const isReadable = old !== undefined && one.current?.apiVersion !== undefined;
+  if (one.fate === "changed" && isReadable && one.paths.length === 0) return undefined;
+  one.reason = reasonToLeave(name, old, one.fate, mode);
+  return one;
+}
+
+/** A candidate that has no reason to be left yet. */
+export function described(name: ObjectName, { before, after, time }: States, mode: RestoreMode): Candidate {
   const [old, now] = [objectIn(before), objectIn(after)];
-  const fate = after === undefined ? "deleted" : fateOf(old, now);
-  const changes = fate === "changed" && old && now ? fieldChanges(now, old) : undefined;
-  if (changes?.every(isNoise) && !isTerminating(old)) return undefined;
-  const reason = reasonToLeave(name, old, fate, mode) ?? (step.action === "leave" ? "leased" : undefined);
-  const fields = reason === undefined ? (changes ?? []).filter((change) => !isNoise(change)) : [];
+  const fate = before === undefined ? "created" : after === undefined ? "deleted" : fateOf(old, now);
+  const written =
+    before && now && fate === "changed" && objectIn({ value: restoredValue(before.value, after?.value) });
+  const changes = written ? fieldChanges(now, written).filter((change) => !isNoise(change)) : [];
+  const paths = changes.map(({ path }) => path);
   return {
     name,
     fate,
-    reason,
-    ...ownedOf(old),
-    bytes: before.value.length + (after?.value.length ?? 0),
-    fields: firstFieldLines(fields),
+    reason: undefined,
+    ...ownedOf(old ?? (before ? undefined : now)),
+    bytes: (before?.value.length ?? 0) + (after?.value.length ?? 0),
+    fields: firstFieldLines(changes),
+    paths,
+    fixedPath: now && paths.find((path) => isFixed(name.folder, now, path)),
+    old: storageOf(before?.value ?? new Uint8Array(), old),
+    current: after && storageOf(after.value, now),
+    changedMs: time?.getTime(),
     addresses: name.folder === SERVICES ? addressesOf(old && mode.asManifests ? manifestOf(old) : old) : [],
     volume: textAt(old, "spec", "volumeName"),
   };
+}
+
+function storageOf(value: Uint8Array, object: Fields | undefined): Storage {
+  return {
+    encryptionKey: object ? undefined : encryptionKeyOf(value),
+    apiVersion: textAt(object, "apiVersion"),
+    kind: textAt(object, "kind"),
+    isOpaque: at(object, "#2") !== undefined,
+  };
+}
+
+export function reasonText(reason: Reason): string {
+  return typeof reason === "string" ? REASONS[reason] : reason.text;
 }
 
 export function ownedOf(object: Fields | undefined): Owned {
@@ -101,7 +169,7 @@ function reasonToLeave(
 }
 
 /** Other dependants come back, because they hold something: a ReplicaSet an earlier rollout, a Secret a password. */
-function isRemade({ folder, name }: ObjectName, object: Fields | undefined): boolean {
+export function isRemade({ folder, name }: ObjectName, object: Fields | undefined): boolean {
   if (folder === "pods" || folder === "endpointslices") return hasController(object);
   if (folder === "configmaps") return name === "kube-root-ca.crt";
   if (folder !== "services/endpoints") return isTransient(folder);

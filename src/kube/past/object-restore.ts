@@ -8,144 +8,207 @@ import type { RestoreStep } from "../../client/replies.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { shownKey } from "../../kv/key-text.ts";
 import { textOf } from "../../text/word-bytes.ts";
-import { isPlainDefaultAccount, manifestOf } from "../objects/manifest.ts";
 import { fullLabelOf, type ObjectName, pathOf } from "../objects/names.ts";
-import { storedText, visible } from "../objects/object-text.ts";
-import { isSecret, isTerminating, objectIn } from "../objects/stored-object.ts";
-import { type Candidate, hasController, REASONS } from "./candidate.ts";
-import { choose, type Wish } from "./choice.ts";
+import { visible } from "../objects/object-text.ts";
+import { isTerminating, objectIn } from "../objects/stored-object.ts";
+import { restoredValue } from "../objects/update.ts";
+import type { Candidate } from "./candidate.ts";
+import { type Choice, choose, type Wish } from "./choice.ts";
+import { Doubts } from "./doubts.ts";
+import { markKeyOf } from "./mark.ts";
 import { HELD_BYTES_MAX, packed, roundsOf } from "./ownership.ts";
-import { keyOf, nameOf, type Registry } from "./registry.ts";
+import { type Cluster, keyOf, recordOf } from "./registry.ts";
+import { scopeOfTargets } from "./scope.ts";
+import { chooseUndo, writesOfRestore } from "./undo.ts";
 import { warningsOf } from "./warnings.ts";
 
 const NAMED_OBJECTS_MAX = 10;
 
-export type RestoreWish = Wish & Pick<RestoreOptions, "from" | "seen">;
-
-/** A restore of Kubernetes' keys, narrowed to one object with all that belongs to it. */
-export interface ObjectPlan {
-  readonly wish: RestoreWish;
-  readonly restore: Restore;
-  /** The objects to put back, in order. */
-  readonly puts: readonly Candidate[];
-  /** The same objects, divided as they are written. */
-  readonly rounds: readonly (readonly Candidate[])[];
-  readonly left: readonly Candidate[];
-  readonly warnings: readonly string[];
-  /** Whether something keeps the target itself from coming back. */
-  readonly isBlocked: boolean;
+export interface RestoreWish extends Wish, Pick<RestoreOptions, "from" | "seen"> {
+  /** Whether `from` may be a state of another cluster. */
+  readonly isForeign?: boolean;
 }
 
-/** Changes nothing. Throws `bad_request` if the target did not exist at `from`, or was already terminating. */
-export async function planObjects(registry: Registry, wish: RestoreWish): Promise<ObjectPlan> {
-  const { client, root, signal } = registry;
-  const { target, from, seen } = wish;
-  const states = { from, ...(seen !== undefined && { seen }) };
-  const onProgress = (key: Uint8Array): void => registry.onProgress(undefined, `comparing ${shownKey(key)}`);
-  const restore = await client.restore({ prefix: root, ...states, keepNew: true, signal, onProgress });
-  const old = await oldRecord(registry, wish, restore);
-  if (old === undefined || isTerminating(objectIn(old))) {
+/** What a restore does with its objects. */
+export interface Outcome {
+  /** The objects to write, in order. An undo deletes those that are `created`. */
+  readonly puts: readonly Candidate[];
+  readonly left: readonly Candidate[];
+  /** Whether something that was asked for does not come back. */
+  readonly isIncomplete: boolean;
+}
+
+/** A restore of Kubernetes' keys, narrowed to some objects with all that belongs to them. */
+export interface ObjectPlan extends Outcome, Pick<Choice, "review"> {
+  readonly wish: RestoreWish;
+  readonly restore: Restore;
+  /** The same objects as `puts`, divided as they are written. */
+  readonly rounds: readonly (readonly Candidate[])[];
+  readonly warnings: readonly string[];
+}
+
+/** Changes nothing. Throws `bad_request` if a target did not exist at `from`, or was already terminating. */
+export async function planObjects(cluster: Cluster, wish: RestoreWish): Promise<ObjectPlan> {
+  const { scope } = wish;
+  const restore = await restoreOf(cluster, wish, true);
+  for (const target of scope.targets) {
+    const old = await oldRecord(cluster, target, restore.from ?? wish.from);
+    if (old !== undefined && !isTerminating(objectIn(old))) continue;
     const problem = old
       ? "was already being deleted then;"
       : "did not exist then; check its name and namespace, or";
-    throw misuse(
-      `${visible(fullLabelOf(target))} ${problem} name a time before its deletion with --at, and a backup with --from if the history is too short`,
-    );
+    throw misuse(`${visible(fullLabelOf(target))} ${problem} name a time before its deletion with --at`);
   }
-  const chosen = await choose(registry, restore.steps(), wish);
+  const choice = await choose(cluster, restore.steps(), wish, new Doubts(wish.isForeign ?? false));
+  if (scope.readsValues && !choice.hasFound) cluster.onNote(`nothing of ${scope.label} differs from then`);
+  return planOf(cluster, wish, restore, choice);
+}
+
+/** Plans to take back the restore with this number. It needs no API server. */
+export async function planUndo(
+  cluster: Cluster,
+  number: number,
+  how: Pick<RestoreWish, "seen" | "isForced">,
+): Promise<ObjectPlan> {
+  const written = await writesOfRestore(cluster, number);
+  const scope = { ...scopeOfTargets([]), label: `the state before restore ${number}` };
+  const wish = { ...how, scope, from: number, rollsBack: true };
+  const restore = await restoreOf(cluster, wish, false);
+  const undone = { written, isForced: how.isForced ?? false };
+  return planOf(
+    cluster,
+    wish,
+    restore,
+    await chooseUndo(cluster, restore.steps(), undone, new Doubts(false)),
+  );
+}
+
+function restoreOf(cluster: Cluster, { from, seen }: RestoreWish, keepNew: boolean): Promise<Restore> {
+  const { client, root, signal } = cluster;
+  const onProgress = (key: Uint8Array): void => cluster.onProgress(undefined, `comparing ${shownKey(key)}`);
+  return client.restore({
+    prefix: root,
+    from,
+    ...(seen !== undefined && { seen }),
+    keepNew,
+    signal,
+    onProgress,
+  });
+}
+
+async function planOf(
+  cluster: Cluster,
+  wish: RestoreWish,
+  restore: Restore,
+  { chosen, review }: Choice,
+): Promise<ObjectPlan> {
+  await review(cluster);
   const rounds = roundsOf(chosen.filter(({ reason }) => reason === undefined));
-  const puts = rounds.flat();
-  const left = chosen.filter(({ reason }) => reason !== undefined);
-  const isBlocked =
-    puts.length === 0 && left.some(({ name, fate }) => fate !== "changed" && pathOf(name) === pathOf(target));
-  return { wish, restore, puts, rounds, left, warnings: await warningsOf(registry, puts, wish), isBlocked };
+  const outcome = outcomeOf([...rounds.flat(), ...chosen.filter(({ reason }) => reason !== undefined)], wish);
+  return {
+    ...outcome,
+    wish,
+    restore,
+    rounds,
+    review,
+    warnings: await warningsOf(cluster, outcome.puts, wish),
+  };
+}
+
+export function outcomeOf(candidates: readonly Candidate[], { scope, asManifests }: Wish): Outcome {
+  const puts = candidates.filter(({ reason }) => reason === undefined);
+  const left = candidates.filter(({ reason }) => reason !== undefined);
+  const targets = new Set(scope.targets.map(pathOf));
+  const isMissed = ({ name, fate, reason = "remade" }: Candidate): boolean => {
+    if (typeof reason === "object" || ["changed", "edited", "in_use"].includes(reason)) return true;
+    if (scope.readsValues) return reason === "no_namespace" || reason === "no_definition";
+    return fate !== "changed" && targets.has(pathOf(name)) && (puts.length === 0 || targets.size > 1);
+  };
+  const lacksManifest = asManifests === true && puts.some(({ old }) => old.apiVersion === undefined);
+  return { puts, left, isIncomplete: lacksManifest || left.some(isMissed) };
 }
 
 async function oldRecord(
-  registry: Registry,
-  { target, from }: RestoreWish,
-  restore: Restore,
+  cluster: Cluster,
+  target: ObjectName,
+  from: RestoreWish["from"],
 ): Promise<KeyRecord | undefined> {
-  const { client, signal } = registry;
-  const key = keyOf(registry, target);
-  for await (const { before } of await client.diff({ key, from: restore.from ?? from, signal }))
+  const { client, signal } = cluster;
+  for await (const { before } of await client.diff({ key: keyOf(cluster, target), from, signal }))
     return before;
-  return (await client.get(key, { signal })).record;
+  return recordOf(cluster, target);
 }
 
 /** Shortens a plan to a few objects for each kind and outcome, or to one object if Kubernetes recreates them itself. */
 export function firstOfEachKind(candidates: readonly Candidate[]): readonly Candidate[] {
   const counts = new Map<string, number>();
   return candidates.filter(({ name, fate, reason }) => {
-    const group = `${name.folder} ${reason ?? fate}`;
+    const group = `${name.folder} ${typeof reason === "object" ? reason.text : (reason ?? fate)}`;
     const count = (counts.get(group) ?? 0) + 1;
     counts.set(group, count);
     return count <= (reason === "remade" ? 1 : NAMED_OBJECTS_MAX);
   });
 }
 
-/** Writes the stored bytes. In the result, the objects that have changed since the plan are among those left. */
-export async function applyObjects(
-  registry: Registry,
-  plan: ObjectPlan,
-): Promise<Pick<ObjectPlan, "puts" | "left">> {
-  const changed = new Set<string>();
-  for await (const steps of roundsWithValues(registry, plan)) {
-    registry.signal.throwIfAborted();
-    for await (const step of plan.restore.apply(steps))
-      if (step.action === "leave") changed.add(pathOf(nameIn(registry, step)));
+/** The number by which `planUndo` knows this restore. Undefined if the keys are sharded. */
+export function numberOf({ restore: { seen } }: ObjectPlan): number | undefined {
+  return typeof seen === "number" ? seen : undefined;
+}
+
+/** Writes the objects. In the result, those that have changed or come into doubt since the plan are among those left. */
+export async function applyObjects(cluster: Cluster, plan: ObjectPlan): Promise<Outcome> {
+  const { client, signal } = cluster;
+  // A person may have taken long to confirm the plan.
+  await plan.review(cluster);
+  const number = numberOf(plan);
+  const mark =
+    number === undefined ? undefined : { put: markKeyOf(cluster, number), value: plan.wish.scope.label };
+  for await (const round of roundsWithValues(cluster, plan)) {
+    signal.throwIfAborted();
+    const byStep = new Map(round.map(([one, step]) => [step.difference.key, one]));
+    for await (const { action, difference } of plan.restore.apply(round.map(asUpdate), mark))
+      if (action === "leave") present(byStep.get(difference.key), "a result is of a step").reason = "changed";
   }
-  const hasChanged = ({ name }: Candidate): boolean => changed.has(pathOf(name));
-  const late = plan.puts
-    .filter(hasChanged)
-    .map((one): Candidate => ({ ...one, reason: "changed", fields: [] }));
-  return { puts: plan.puts.filter((one) => !hasChanged(one)), left: [...late, ...plan.left] };
+  // The audit trail keeps every delete of a range, with its principal.
+  if (mark !== undefined) await client.deleteRange({ prefix: mark.put, signal });
+  return outcomeOf([...plan.puts, ...plan.left], plan.wish);
 }
 
-/** A document of YAML for each object. They get new uids, so the objects that a controller owns are left to it. */
-export async function* manifestsOf(
-  registry: Registry,
+function asUpdate([{ newApiVersion }, step]: Valued): RestoreStep {
+  const { before, after } = step.difference;
+  if (before === undefined) return { ...step, action: "delete" };
+  const value = restoredValue(before.value, after?.value, newApiVersion);
+  return { ...step, difference: { ...step.difference, before: { ...before, value } } };
+}
+
+type Valued = readonly [Candidate, RestoreStep];
+
+/** The old value of each object to put back, in order. */
+export async function* oldValuesOf(
+  cluster: Cluster,
   plan: ObjectPlan,
-  showsSecrets: boolean,
-): AsyncGenerator<string> {
-  const leave = (name: ObjectName, why: string): void =>
-    registry.onNote(`${visible(fullLabelOf(name))} is left out: ${why}`);
-  for (const warning of plan.warnings) registry.onNote(warning);
-  for (const { name, reason } of plan.left) if (reason && reason !== "remade") leave(name, REASONS[reason]);
-  if (plan.puts.length === 0) registry.onNote("there is nothing to restore, and so no manifest");
-  for await (const steps of roundsWithValues(registry, plan))
-    for (const step of steps) {
-      const name = nameIn(registry, step);
-      const object = objectIn(step.difference.before);
-      if (object === undefined) leave(name, "kvd cannot read its value");
-      else if (hasController(object) && pathOf(name) !== pathOf(plan.wish.target))
-        leave(name, "a controller owns it");
-      else if (isSecret(object) && !showsSecrets) leave(name, "a Secret needs --show-secrets");
-      else if (!isPlainDefaultAccount(object))
-        yield `---\n${storedText({ object: manifestOf(object) }, { showsSecrets })}\n`;
-    }
-}
-
-function nameIn(registry: Registry, { difference }: RestoreStep): ObjectName {
-  return present(nameOf(registry, difference.key), "a planned key names an object");
+): AsyncGenerator<readonly [Candidate, Uint8Array | undefined]> {
+  for await (const round of roundsWithValues(cluster, plan))
+    for (const [one, { difference }] of round) yield [one, difference.before?.value];
 }
 
 /** Reads the values again, for as many rounds at a time as fit into memory. */
-async function* roundsWithValues(
-  registry: Registry,
-  plan: ObjectPlan,
-): AsyncGenerator<readonly RestoreStep[]> {
+async function* roundsWithValues(cluster: Cluster, plan: ObjectPlan): AsyncGenerator<readonly Valued[]> {
   const weightOf = (round: readonly Candidate[]): number => round.reduce((sum, { bytes }) => sum + bytes, 0);
   const total = plan.puts.length;
   let done = 0;
   for (const rounds of packed(plan.rounds, weightOf, HELD_BYTES_MAX)) {
-    const keys = rounds.map((round) => round.map(({ name }) => keyOf(registry, name)));
     const steps = new Map<string, RestoreStep>();
     for (const names of neighboursIn(rounds.flat(), plan.wish))
-      for await (const [key, step] of stepsOf(registry, plan, names)) steps.set(key, step);
-    for (const round of keys) {
-      registry.onProgress(done / total, `${done} of ${total} objects`);
-      yield round.map((key) => present(steps.get(key), "two fixed states always differ in the same keys"));
+      for await (const [key, step] of stepsOf(cluster, plan, names)) steps.set(key, step);
+    for (const round of rounds) {
+      cluster.onProgress(done / total, `${done} of ${total} objects`);
+      yield round
+        .filter(({ reason }) => reason === undefined)
+        .map((one) => [
+          one,
+          present(steps.get(keyOf(cluster, one.name)), "two fixed states always differ in the same keys"),
+        ]);
       done += round.length;
     }
   }
@@ -163,12 +226,12 @@ function neighboursIn(
 }
 
 async function* stepsOf(
-  registry: Registry,
+  cluster: Cluster,
   { wish, restore }: ObjectPlan,
   names: readonly ObjectName[],
 ): AsyncGenerator<readonly [string, RestoreStep]> {
-  const { client, signal } = registry;
-  const keys = new Set(names.map((name) => keyOf(registry, name)));
+  const { client, signal } = cluster;
+  const keys = new Set(names.map((name) => keyOf(cluster, name)));
   const ascending = [...keys].map((key) => bytesOf(key)).sort(compareBytes);
   const start = present(ascending[0], "no round is empty");
   const end = keyAfter(ascending.at(-1) ?? start);

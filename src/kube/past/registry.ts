@@ -1,6 +1,7 @@
 import type { Job } from "../../base/job.ts";
 import { misuse } from "../../client/arguments/misuse.ts";
 import type { Client } from "../../client/client.ts";
+import type { KeyRecord } from "../../kv/key-record.ts";
 import { textOf } from "../../text/word-bytes.ts";
 import {
   BUILT_IN_KINDS,
@@ -8,6 +9,7 @@ import {
   isTransient,
   type Kind,
   nameAt,
+  namespaceOf,
   type ObjectName,
   pathOf,
 } from "../objects/names.ts";
@@ -19,12 +21,30 @@ const BUILT_IN_GROUP = /^(|apps|batch|policy|autoscaling|.*\.k8s\.io)$/;
 /** As in `deployments.v1.apps`. The name of a custom group may begin like this too. */
 const VERSION = /^v\d+((alpha|beta)\d+)?\./;
 
+/** The reads of a client that a snapshot file can answer too. */
+export interface KeyReader {
+  get(
+    key: string,
+    options: { readonly signal: AbortSignal },
+  ): Promise<{ readonly record?: KeyRecord | undefined }>;
+  /** Ascending. */
+  scan(options: { readonly prefix: string; readonly signal: AbortSignal }): AsyncIterable<StoredKey>;
+}
+
+export interface StoredKey {
+  readonly key: Uint8Array;
+  readonly record: KeyRecord;
+}
+
 /** The keys of one Kubernetes cluster, and the job that reads them. */
-export interface Registry extends Job {
-  readonly client: Client;
+export interface Registry<Reader extends KeyReader = KeyReader> extends Job {
+  readonly client: Reader;
   /** The prefix of all these keys. It ends in a slash. */
   readonly root: string;
 }
+
+/** A registry in a running cluster, which has a history and takes writes. */
+export type Cluster = Registry<Client>;
 
 /** Some objects. A part that is undefined matches all. */
 export type Selector = { readonly [Part in keyof ObjectName]: ObjectName[Part] | undefined };
@@ -40,6 +60,32 @@ export function nameOf({ root }: Registry, key: Uint8Array): ObjectName | undefi
   return nameAt(textOf(key)?.slice(root.length) ?? "");
 }
 
+export async function recordOf(registry: Registry, name: ObjectName): Promise<KeyRecord | undefined> {
+  return (await registry.client.get(keyOf(registry, name), { signal: registry.signal })).record;
+}
+
+/** The objects that a selector matches, in the order of their keys. */
+export async function* objectsOf(
+  registry: Registry,
+  selector: Partial<Selector>,
+): AsyncGenerator<{ readonly name: ObjectName; readonly record: KeyRecord }> {
+  const { client, root, signal } = registry;
+  const { folder, namespace, name: own = "" } = selector;
+  const prefix = folder === undefined ? root : `${root}${folder}/${namespace ? `${namespace}/${own}` : ""}`;
+  for await (const { key, record } of client.scan({ prefix, signal })) {
+    const name = nameOf(registry, key);
+    if (name !== undefined && matches(selector, name)) yield { name, record };
+  }
+}
+
+export function matches({ folder, namespace, name }: Partial<Selector>, found: ObjectName): boolean {
+  return (
+    (folder ?? found.folder) === found.folder &&
+    (name ?? found.name) === found.name &&
+    (namespace === undefined || namespace === namespaceOf(found))
+  );
+}
+
 export async function selectorOf(registry: Registry, typed: Typed): Promise<Selector> {
   const { object, namespace } = typed;
   if (object === undefined) return { folder: undefined, namespace, name: undefined };
@@ -47,16 +93,6 @@ export async function selectorOf(registry: Registry, typed: Typed): Promise<Sele
   if (word === undefined) throw misuse(`'${visible(object)}' is not KIND/NAME, such as deployment/web`);
   const { folder, isNamespaced } = await kindOf(registry, word.toLowerCase());
   return { folder, name, namespace: isNamespaced ? namespace : undefined };
-}
-
-/** The one object that is meant. Its namespace is `default` unless another is named. */
-export async function targetOf(
-  registry: Registry,
-  { object, namespace = "default" }: Typed,
-): Promise<ObjectName> {
-  const { folder, name, ...place } = await selectorOf(registry, { object, namespace });
-  if (folder !== undefined && name !== undefined) return { folder, name, ...place };
-  throw misuse("name one object as KIND/NAME, such as namespace/shop or deployment/web");
 }
 
 async function kindOf(registry: Registry, typed: string): Promise<Kind> {

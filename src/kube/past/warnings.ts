@@ -12,7 +12,7 @@ export async function warningsOf(
   { asManifests }: RestoreMode,
 ): Promise<readonly string[]> {
   const returning = (folder: string) =>
-    puts.filter((one) => one.name.folder === folder && one.fate !== "changed");
+    puts.filter((one) => one.name.folder === folder && one.fate !== "changed" && one.fate !== "created");
   const about = ([first, ...others]: readonly Candidate[], text: string): readonly string[] =>
     first ? [`${labelOf(first.name)}${others.length > 0 ? ` and ${others.length} more` : ""}: ${text}`] : [];
   const claims = returning("persistentvolumeclaims");
@@ -30,12 +30,12 @@ export async function warningsOf(
       "the deletion is still under way, and may take more objects; repeat this restore in a minute",
     ),
     ...about(
-      puts.filter(({ uid }) => uid === undefined),
+      puts.filter(({ uid, fate }) => uid === undefined && fate !== "created"),
       "kvd cannot read the value, so it puts the bytes back without a check of owners or of a deletion that had begun",
     ),
     ...about(
       await withLostVolumes(registry, claims),
-      "the volume is deleted or bound to another claim, so Kubernetes will mark the claim as Lost",
+      "the volume is deleted or bound to another claim, so Kubernetes will mark the claim as Lost; restore the volume first, or delete the claim and make a new one",
     ),
     ...about(
       returning(SERVICES).filter(({ addresses }) => addresses.some((one) => one.startsWith(NODE_PORT))),

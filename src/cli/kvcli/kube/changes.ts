@@ -1,68 +1,89 @@
 import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
-import { fullLabelOf } from "../../../kube/objects/names.ts";
-import { fieldLine, pathText, visible } from "../../../kube/objects/object-text.ts";
-import { type ObjectChange, objectChanges, spanSince } from "../../../kube/past/changes.ts";
+import { ProgramError, usageError } from "../../../base/program-error.ts";
+import { type Past, reachText } from "../../../kube/past/history.ts";
 import { selectorOf } from "../../../kube/past/registry.ts";
+import { type Entry, summaryOf, type TimedChange, visitTimeline } from "../../../kube/past/timeline.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { printForPeople, printResult } from "../../shared/program/output.ts";
-import type { Result } from "../../shared/program/result.ts";
+import type { Json, Result } from "../../shared/program/result.ts";
 import { momentOption } from "../../shared/syntax/moment-option.ts";
-import { stampFields } from "../data/change-lines.ts";
-import { showingOf } from "./decoded.ts";
-import { inRegistry, type KubeRun, nameFields, withKubernetes } from "./registry-job.ts";
+import { wrapped } from "../../shared/terminal/physical-lines.ts";
+import { authorText, stampFields } from "../data/change-lines.ts";
+import { changeJson, changeText, tellingOf } from "./change-lines.ts";
+import { pastFor } from "./past.ts";
+import { inRegistry, type KubeRun, snapshotPathOf, tell, typedOf, withKubernetes } from "./registry-job.ts";
 
-const SINCE_MS = 3_600_000;
+const KIND = "kube-change";
+const SINCE_MS = 7 * 24 * 3_600_000;
+const SUMMARY_COLUMNS = 100;
 
-export async function changes(run: Run): Promise<ExitCode> {
+export function changes(run: Run): Promise<ExitCode> {
   const since = momentOption(run.args, "since") ?? new Date(Date.now() - SINCE_MS);
-  const count = await withKubernetes(run, (kube) => printChanges(kube, since));
-  const hint = run.args.flag("all") ? "" : "; --all adds leases, events and status";
-  if (count === 0)
-    printForPeople(run, { note: `kvcli: no such changes since ${since.toISOString()}${hint}\n` });
-  return EXIT_CODES.done;
-}
-
-/** Returns their number. */
-function printChanges(run: KubeRun, since: Date): Promise<number> {
-  const how = { isAll: run.args.flag("all"), showsSecrets: run.args.flag("show-secrets") };
-  const typed = run.args.flag("all-namespaces") ? { ...run.typed, namespace: undefined } : run.typed;
-  return inRegistry(run, async (registry, clearProgress) => {
-    const query = {
-      ...(await selectorOf(registry, typed)),
-      ...(await spanSince(registry, since)),
-      ...how,
-    };
-    let count = 0;
-    for await (const page of objectChanges(registry, query)) {
-      if (page.length > 0 && run.terminal.isOutputTty) clearProgress();
-      for (const change of page) printResult(run, resultOf(run, change));
-      count += page.length;
-      await run.terminal.flushed();
-    }
-    return count;
+  if (snapshotPathOf(run) !== undefined)
+    throw usageError("--from: name the directory of a backup; kvcli kube diff compares two snapshot files");
+  return withKubernetes(run, async (kube) => {
+    const past = await pastFor(kube);
+    const { count, hidden, reach } = await printTimeline(kube, past, since.getTime());
+    const hint = run.args.flag("all")
+      ? ""
+      : "; --all adds leases, events, status and the work of controllers";
+    const note =
+      count === 0
+        ? `no such changes since ${since.toISOString()}${hint}`
+        : `--all shows ${hidden} more changes by controllers`;
+    if (count === 0 || hidden > 0) printForPeople(run, { note: `kvcli: ${note}\n` });
+    tell(run, reachText(reach));
+    return EXIT_CODES.done;
   });
 }
 
-function resultOf(run: Run, change: ObjectChange): Result {
-  const { name, what, revision, time, manager, fields, flaw } = change;
+async function printTimeline(run: KubeRun, past: Past, sinceMs: number) {
+  let count = 0;
+  const printFrom = (reach: Past) =>
+    inRegistry(run, async (cluster, beforeOutput) => {
+      const query = { ...(await selectorOf(cluster, typedOf(run))), ...tellingOf(run), sinceMs };
+      const hidden = await visitTimeline(cluster, reach, query, async (entries) => {
+        if (entries.length > 0) beforeOutput();
+        for (const entry of entries) {
+          printResult(run, resultOf(run, entry));
+          for (const other of entry.others)
+            printResult(run, { kind: KIND, json: () => jsonOf(other), text: "" });
+        }
+        count += entries.length;
+        await run.terminal.flushed();
+      });
+      return { count, hidden, reach };
+    });
+  return printFrom(past).catch((error: unknown) => {
+    // A backup that nobody has asked for must not keep the history from view.
+    const isAskedFor = run.args.has("from") || run.args.has("identity");
+    if (!(error instanceof ProgramError) || !["usage", "damaged", "file"].includes(error.code) || isAskedFor)
+      throw error;
+    return printFrom({ ...past, backup: error.message });
+  });
+}
+
+function resultOf(run: Run, entry: Entry): Result {
+  const { time, revision, author, restore, consequences } = entry;
+  const summary = summaryOf(entry);
   const text = (): string => {
-    const words = [
-      time?.toISOString() ?? `rev=${revision}`,
-      what.padEnd("terminating".length),
-      fullLabelOf(name),
-    ];
-    const head = visible([...words, ...(manager ? [`manager=${manager}`] : [])].join("  "));
-    const details = flaw ? [`(${flaw})`] : fields.map((field) => fieldLine(field, showingOf(run)));
-    return `${[head, ...details].join("\n    ")}\n`;
+    const by = author?.kind === "principal" ? [`by=${authorText(author)}`] : [];
+    const lines = changeText(run, entry, restore === undefined ? [] : [`restore=${restore}`, ...by]);
+    const columns = run.terminal.isOutputTty ? run.terminal.outputColumns() : SUMMARY_COLUMNS;
+    return `${time?.toISOString() ?? `rev=${revision}`}  ${lines}${summary ? `${wrapped(`    ${summary}`, columns)}\n` : ""}`;
   };
-  const json = () => ({
-    change: what,
-    ...nameFields(name),
-    revision,
+  const counts = [...consequences].flatMap(([change, kinds]) =>
+    [...kinds].map(([kind, count]) => ({ change, kind, count })),
+  );
+  const json = () => ({ ...jsonOf(entry), summary: summary ?? null, consequences: counts });
+  return { kind: KIND, json, text };
+}
+
+function jsonOf(change: TimedChange): Json {
+  return {
+    ...changeJson(change),
+    revision: change.revision,
     ...stampFields(change),
-    manager: manager ?? null,
-    fields: fields.map((field) => ({ ...field, path: pathText(field.path) })),
-    ...(flaw && { unreadable: flaw }),
-  });
-  return { kind: "kube-change", json, text };
+    restore: change.restore ?? null,
+  };
 }

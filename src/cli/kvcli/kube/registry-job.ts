@@ -1,42 +1,72 @@
+import { statSync } from "node:fs";
 import { notFound } from "../../../base/program-error.ts";
 import type { Client } from "../../../client/client.ts";
 import { labelOf, type ObjectName, REGISTRY } from "../../../kube/objects/names.ts";
 import { visible } from "../../../kube/objects/object-text.ts";
-import type { Registry, Typed } from "../../../kube/past/registry.ts";
+import type { KeyReader, Registry, Typed } from "../../../kube/past/registry.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { runJob } from "../../shared/program/job.ts";
+import { print } from "../../shared/program/output.ts";
 import type { Json } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 
-/** A run of `kvcli kube`, with its cluster. */
-export interface KubeRun extends Run {
-  readonly client: Client;
+export const UNCHANGED = "nothing was changed";
+
+/** A run of `kvcli kube`, with its cluster or its file. */
+export interface KubeRun<Reader extends KeyReader = Client> extends Run {
+  readonly client: Reader;
   readonly root: string;
-  readonly typed: Typed;
+}
+
+export function rootOf({ args }: Run): string {
+  return (args.optionalText("etcd-prefix") ?? REGISTRY).replace(/^\/*/, "/").replace(/\/*$/, "/");
+}
+
+/** The selector of a verb that takes `[object] [name]`. */
+export function typedOf({ args }: Run): Typed {
+  const object = ["object", "name"].flatMap((name) => args.optionalText(name) ?? []).join("/");
+  const namespace = args.flag("all-namespaces") ? undefined : args.optionalText("namespace");
+  return { object: object || undefined, namespace };
+}
+
+/** The path in `--from`, unless it is the directory of a backup. */
+export function snapshotPathOf({ args }: Run): string | undefined {
+  const path = args.optionalPath("from");
+  const isDirectory = (path: string): boolean =>
+    statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
+  // The backup's reader explains why it takes no URL.
+  return path === undefined || path.includes("://") || isDirectory(path) ? undefined : path;
 }
 
 export function withKubernetes<T>(run: Run, use: (run: KubeRun) => Promise<T>): Promise<T> {
-  const { args } = run;
-  const root = (args.optionalText("etcd-prefix") ?? REGISTRY).replace(/^\/*/, "/").replace(/\/*$/, "/");
-  const object = ["object", "name"].flatMap((name) => args.optionalText(name) ?? []).join("/");
-  const typed = { object: object || undefined, namespace: args.optionalText("namespace") };
+  const root = rootOf(run);
   return withClient(run, async (client) => {
     const { items } = await client.range({ prefix: root, limit: 1, keysOnly: true });
-    if (items.length > 0) return use({ ...run, client, root, typed });
-    throw notFound(
-      `Kubernetes has no keys below ${visible(root)}; pass the --etcd-prefix of your API server`,
-    );
+    if (items.length === 0) throw noKubernetes(root);
+    return use({ ...run, client, root });
   });
 }
 
-/** One stage of the work, with a line of progress. */
-export function inRegistry<T>(
-  run: KubeRun,
-  work: (registry: Registry, clearProgress: () => void) => Promise<T>,
-  consequence = "nothing was changed",
+export function noKubernetes(root: string, where = ""): Error {
+  return notFound(
+    `Kubernetes has no keys below ${visible(root)}${where}; pass the --etcd-prefix of your API server`,
+  );
+}
+
+/** One stage of the work, with a line of progress. `beforeOutput` erases that line if the output would run into it. */
+export function inRegistry<T, Reader extends KeyReader>(
+  run: KubeRun<Reader>,
+  work: (registry: Registry<Reader>, beforeOutput: () => void) => Promise<T>,
+  consequence = UNCHANGED,
 ): Promise<T> {
-  const { client, root } = run;
-  return runJob(run, consequence, (job, clearProgress) => work({ ...job, client, root }, clearProgress));
+  const { client, root, terminal } = run;
+  return runJob(run, consequence, (job, clearProgress) =>
+    work({ ...job, client, root }, () => terminal.isOutputTty && clearProgress()),
+  );
+}
+
+export function tell(run: Run, message: string): void {
+  print(run, { note: `kvcli: ${message}\n` });
 }
 
 export function nameFields(name: ObjectName): Json {

@@ -1,125 +1,261 @@
-import type { Reading } from "../../../backup/format/file-content.ts";
 import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
 import { usageError } from "../../../base/program-error.ts";
-import { fullLabelOf, type ObjectName } from "../../../kube/objects/names.ts";
+import { manifestsIn } from "../../../kube/files/file-objects.ts";
+import { fullLabelOf } from "../../../kube/objects/names.ts";
 import { visible } from "../../../kube/objects/object-text.ts";
-import { type Candidate, REASONS } from "../../../kube/past/candidate.ts";
-import { deletionInHistory, lastDeletion } from "../../../kube/past/deletion.ts";
+import { type Candidate, reasonText } from "../../../kube/past/candidate.ts";
+import { deletionsOf, lastDeletion, type Moment, type Search, stateAt } from "../../../kube/past/deletion.ts";
+import { reachText } from "../../../kube/past/history.ts";
+import { documentsOf, type Manifests } from "../../../kube/past/manifests.ts";
 import {
   applyObjects,
   firstOfEachKind,
-  manifestsOf,
+  numberOf,
   type ObjectPlan,
+  type Outcome,
+  oldValuesOf,
   planObjects,
+  planUndo,
   type RestoreWish,
 } from "../../../kube/past/object-restore.ts";
-import { targetOf } from "../../../kube/past/registry.ts";
+import type { Cluster, KeyReader, Registry } from "../../../kube/past/registry.ts";
+import { type Scope, scopeOf } from "../../../kube/past/scope.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { print, printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { momentOption } from "../../shared/syntax/moment-option.ts";
 import { tellRevision } from "../past/points.ts";
-import { confirmRestore, revisionFields } from "../past/restore-command.ts";
-import { inRegistry, type KubeRun, nameFields, withKubernetes } from "./registry-job.ts";
+import { commandLine, confirmRestore, restoreCommandLine, revisionFields } from "../past/restore-command.ts";
+import { pastFor } from "./past.ts";
+import {
+  inRegistry,
+  type KubeRun,
+  nameFields,
+  snapshotPathOf,
+  tell,
+  withKubernetes,
+} from "./registry-job.ts";
+import { withSnapshot } from "./snapshot-file.ts";
+
+const INCOMPLETE = "; the restore is incomplete";
 
 export function restore(run: Run): Promise<ExitCode> {
   const { args } = run;
-  if (args.has("identity") && !args.has("from")) throw usageError("--identity requires --from");
   if (args.has("show-secrets") && !args.has("manifests"))
     throw usageError("--show-secrets requires --manifests");
-  const at = momentOption(args);
-  return withKubernetes(run, (kube) => restoreAt(kube, at));
+  const [at, path] = [momentOption(args), snapshotPathOf(run)];
+  const number = args.integer("undo", 0, Number.MAX_SAFE_INTEGER);
+  if (number !== undefined) return undo(run, number);
+  if (path === undefined) return withKubernetes(run, (kube) => restoreFromPast(kube, at));
+  if (at !== undefined) throw usageError("a snapshot file has only one moment, so leave out --at");
+  return withSnapshot(run, path, async (file) => {
+    const scope = await scopeIn(file);
+    if (args.flag("manifests")) return printManifests(file, (registry) => manifestsIn(registry, scope));
+    return withKubernetes(run, (kube) =>
+      carryOut(kube, (cluster) => {
+        const from = () => file.client.scan({ prefix: file.root, signal: cluster.signal });
+        return planObjects(cluster, { ...modeOf(run), scope, from, isForeign: true });
+      }),
+    );
+  });
 }
 
-async function restoreAt(run: KubeRun, at: Date | undefined): Promise<ExitCode> {
-  const { args, client, root } = run;
-  const target = await inRegistry(run, (registry) => targetOf(registry, run.typed));
-  const wish = {
-    target,
-    rollsBack: at !== undefined && !args.flag("if-absent"),
-    asManifests: args.flag("manifests"),
-  };
-  const path = args.optionalPath("from");
-  if (path === undefined) return carryOut(run, { ...wish, from: at ?? (await beforeDeletion(run, target)) });
-  // Loaded on demand, because they bring LMDB.
-  const { withBackupRecords } = await import("../past/backup-records.ts");
-  const { beforeDeletionMs } = await import("../../../kube/past/backup-moment.ts");
-  const defaultMs = (reading: Reading) => beforeDeletionMs({ ...reading.job, client, root }, target, reading);
-  const backup = { client, keys: { prefix: root }, path, defaultMs };
-  return withBackupRecords(run, backup, (from) => carryOut(run, { ...wish, from }));
+function undo(run: Run, number: number): Promise<ExitCode> {
+  const { args } = run;
+  if (
+    args.texts("object").length > 0 ||
+    ["at", "from", "selector", "release", "manifests"].some((name) => args.has(name))
+  )
+    throw usageError(
+      "--undo takes back a whole restore, so leave out the objects, their moment and --manifests",
+    );
+  return withKubernetes(run, (kube) =>
+    carryOut(kube, (cluster) => planUndo(cluster, number, { isForced: args.flag("force") })),
+  );
 }
 
-async function beforeDeletion(run: KubeRun, target: ObjectName): Promise<number> {
-  const { revision, time } = await inRegistry(run, (registry) => deletionInHistory(registry, target));
-  const when = time?.toISOString() ?? `revision ${revision}`;
-  print(run, { note: `kvcli: the deletion of ${visible(fullLabelOf(target))} began at ${when}\n` });
-  const earlier = await inRegistry(run, (registry) => lastDeletion(registry, target, revision));
-  if (earlier !== "unreadable" && earlier?.time) {
-    const at = new Date(earlier.time.getTime() - 1).toISOString();
-    print(run, {
-      note: `kvcli: it was deleted earlier too; to undo that deletion, add --if-absent --at ${at}\n`,
-    });
+function scopeIn(run: KubeRun<KeyReader>): Promise<Scope> {
+  const { args } = run;
+  const [namespace, labels, release] = ["namespace", "selector", "release"].map((name) =>
+    args.optionalText(name),
+  );
+  return inRegistry(run, (registry) =>
+    scopeOf(registry, { words: args.texts("object"), namespace, labels, release }),
+  );
+}
+
+function modeOf({ args }: Run): Omit<RestoreWish, "scope" | "from"> {
+  const rollsBack = args.has("at") && !args.flag("if-absent");
+  return { rollsBack, asManifests: args.flag("manifests"), isForced: args.flag("force") };
+}
+
+/** Objects that were deleted at different times come back one group after the other, each with its own plan. */
+async function restoreFromPast(run: KubeRun, at: Date | undefined): Promise<ExitCode> {
+  const whole = await scopeIn(run);
+  const search = { ...(await pastFor(run)), skipsHistory: run.args.has("from") };
+  const parts = at
+    ? [[whole, { timeMs: at.getTime() }] as const]
+    : await inRegistry(run, (cluster) => deletionsOf(cluster, whole, search));
+  tell(run, reachText(search));
+  let status: ExitCode = EXIT_CODES.done;
+  for (const [scope, moment] of parts) {
+    if (at === undefined) await tellDeletion(run, scope, moment, search);
+    const {
+      from,
+      atMs,
+      isForeign = false,
+      close,
+    } = await inRegistry(run, (cluster) => stateAt(cluster, search, moment));
+    if (atMs === undefined) tellRevision(run, at, typeof from === "function" ? undefined : from);
+    else
+      tell(
+        run,
+        `the objects come from the backup${isForeign ? " of another cluster" : ""}, as they were at ${new Date(atMs).toISOString()}`,
+      );
+    const own = await carryOut(run, (cluster) =>
+      planObjects(cluster, { ...modeOf(run), scope, from, isForeign }),
+    ).finally(close);
+    if (own !== EXIT_CODES.done) status = own;
   }
-  return revision - 1;
+  return status;
 }
 
-async function carryOut(run: KubeRun, wish: RestoreWish): Promise<ExitCode> {
-  const plan = await inRegistry(run, (registry) => planObjects(registry, wish));
-  tellRevision(run, wish.from, plan.restore.from);
-  if (run.args.flag("manifests")) await printManifests(run, plan);
-  else printPlan(run, plan);
-  if (plan.isBlocked) return EXIT_CODES.negative;
-  if (run.args.flag("manifests") || run.args.flag("dry-run") || plan.puts.length === 0)
-    return EXIT_CODES.done;
+async function tellDeletion(
+  run: KubeRun,
+  { label, targets }: Scope,
+  { revision, timeMs }: Moment,
+  search: Search,
+): Promise<void> {
+  if (revision === undefined) return;
+  tell(
+    run,
+    `the deletion of ${label} began at ${timeMs === undefined ? `revision ${revision}` : new Date(timeMs).toISOString()}`,
+  );
+  const [target] = targets;
+  if (target === undefined || targets.length > 1 || search.skipsHistory) return;
+  const earlier = await inRegistry(run, (cluster) => lastDeletion(cluster, target, revision));
+  if (earlier?.timeMs !== undefined)
+    tell(
+      run,
+      `it was deleted earlier too; to undo that deletion, add --if-absent --at ${new Date(earlier.timeMs - 1).toISOString()}`,
+    );
+}
+
+async function carryOut(
+  run: KubeRun,
+  makePlan: (cluster: Cluster) => Promise<ObjectPlan>,
+): Promise<ExitCode> {
+  if (run.args.flag("manifests"))
+    return printManifests(run, async (cluster) => {
+      const plan = await makePlan(cluster);
+      return { ...plan, scope: plan.wish.scope, values: oldValuesOf(cluster, plan) };
+    });
+  const plan = await inRegistry(run, makePlan);
+  printPlan(run, plan);
+  if (run.args.flag("dry-run") || plan.puts.length === 0) return statusOf(plan);
   await confirmRestore(run, "objects");
   const consequence = "some objects may be back; repeat the command for the rest";
-  const { puts, left } = await inRegistry(run, (registry) => applyObjects(registry, plan), consequence);
-  const changed = left.filter(({ reason }) => reason === "changed");
-  for (const one of changed) printResult(run, stepResult(one));
-  const [put, leave] = [puts.length, left.length];
-  printResult(run, {
-    kind: "kube-restore",
-    json: { ...revisionFields(plan.restore), put, leave, changed: changed.length },
-    text: `restored: ${put} put, ${leave} left\n`,
-    value: `${put}\n`,
-  });
-  return changed.length === 0 ? EXIT_CODES.done : EXIT_CODES.negative;
+  const undoLine = undoLineOf(run, plan);
+  try {
+    const outcome = await inRegistry(run, (cluster) => applyObjects(cluster, plan), consequence);
+    const late = plan.puts.filter(({ reason }) => reason !== undefined);
+    for (const one of late) printResult(run, stepResult(one));
+    const { put, deleted, leave } = countsOf(outcome);
+    const { isIncomplete } = outcome;
+    printResult(run, {
+      kind: "kube-restore",
+      json: {
+        ...revisionFields(plan.restore),
+        put,
+        delete: deleted,
+        leave,
+        changed: late.length,
+        incomplete: isIncomplete,
+        undo: undoLine,
+      },
+      text: `restored: ${put} put, ${deleted > 0 ? `${deleted} deleted, ` : ""}${leave} left${isIncomplete ? INCOMPLETE : ""}\n`,
+      value: `${put + deleted}\n`,
+    });
+    return statusOf(outcome);
+  } finally {
+    tell(run, `to undo this: ${undoLine}`);
+  }
 }
 
-function printPlan(run: Run, { restore, puts, left, warnings }: ObjectPlan): void {
+function statusOf({ isIncomplete }: Pick<Outcome, "isIncomplete">): ExitCode {
+  return isIncomplete ? EXIT_CODES.negative : EXIT_CODES.done;
+}
+
+function countsOf({ puts, left }: Outcome) {
+  const deleted = puts.filter(({ fate }) => fate === "created").length;
+  return { put: puts.length - deleted, deleted, leave: left.length };
+}
+
+function undoLineOf(run: KubeRun, plan: ObjectPlan): string {
+  const number = numberOf(plan);
+  if (number === undefined)
+    return restoreCommandLine(run, { prefix: run.root }, plan.restore.seen, "--dry-run");
+  const prefix = run.args.has("etcd-prefix") ? ["--etcd-prefix", run.root] : [];
+  return commandLine(run, ["kube", "restore", "--undo", `${number}`, ...prefix]);
+}
+
+function printPlan(run: Run, plan: ObjectPlan): void {
+  const { restore, puts, left, warnings, isIncomplete } = plan;
   const isDry = run.args.flag("dry-run");
   const all = [...puts, ...left];
   const named = isDry ? all : firstOfEachKind(all);
+  const { put, deleted, leave } = countsOf(plan);
+  const sums = `${put} to put, ${deleted > 0 ? `${deleted} to delete, ` : ""}${leave} to leave`;
+  const doubts = left.flatMap(({ name, reason }) =>
+    typeof reason === "object" ? visible(`${fullLabelOf(name)}: ${reason.text}`) : [],
+  );
   for (const one of named) printResult(run, stepResult(one));
   printResult(run, {
     kind: "kube-restore-plan",
-    json: { ...revisionFields(restore), put: puts.length, leave: left.length, warnings, dry_run: isDry },
+    json: {
+      ...revisionFields(restore),
+      put,
+      delete: deleted,
+      leave,
+      warnings,
+      incomplete: isIncomplete,
+      dry_run: isDry,
+    },
     text: [
       named.length < all.length ? "... and more; --dry-run lists every object\n" : "",
       warnings.map((warning) => `warning: ${warning}\n`),
-      `${puts.length === 0 ? "nothing to restore" : "plan"}: ${puts.length} to put, ${left.length} to leave\n`,
+      `${puts.length === 0 ? "nothing to restore" : "plan"}: ${sums}${isIncomplete ? INCOMPLETE : ""}\n`,
     ],
-    value: warnings.map((warning) => ({ note: `warning: ${warning}\n` })),
+    value: [...warnings, ...doubts].map((warning) => ({ note: `warning: ${warning}\n` })),
   });
 }
 
-function printManifests(run: KubeRun, plan: ObjectPlan): Promise<void> {
-  return inRegistry(run, async (registry, clearProgress) => {
-    for await (const manifest of manifestsOf(registry, plan, run.args.flag("show-secrets"))) {
-      if (run.terminal.isOutputTty) clearProgress();
-      print(run, manifest);
+function printManifests<Reader extends KeyReader>(
+  run: KubeRun<Reader>,
+  choose: (registry: Registry<Reader>) => Promise<Manifests>,
+): Promise<ExitCode> {
+  return inRegistry(run, async (registry, beforeOutput) => {
+    const manifests = await choose(registry);
+    for await (const document of documentsOf(registry, manifests, run.args.flag("show-secrets"))) {
+      beforeOutput();
+      print(run, document);
       await run.terminal.flushed();
     }
+    return statusOf(manifests);
   });
 }
 
 function stepResult({ name, fate, reason, fields }: Candidate): Result {
-  const action = reason === undefined ? "put" : "leave";
-  const head = `${action} ${visible(fullLabelOf(name))}  (${reason === undefined ? fate : REASONS[reason]})`;
+  const action = reason !== undefined ? "leave" : fate === "created" ? "delete" : "put";
+  const head = `${action} ${visible(fullLabelOf(name))}  (${reason === undefined ? fate : reasonText(reason)})`;
+  const why = reason && {
+    reason: typeof reason === "string" ? reason : reason.code,
+    detail: reasonText(reason),
+  };
   return {
     kind: "kube-restore-step",
-    json: { action, ...(reason && { reason }), ...nameFields(name), change: fate },
-    text: `${[head, ...fields].join("\n    ")}\n`,
+    json: { action, ...why, ...nameFields(name), change: fate },
+    text: `${[head, ...(reason ? [] : fields)].join("\n    ")}\n`,
     value: "",
   };
 }

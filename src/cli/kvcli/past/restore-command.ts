@@ -15,7 +15,7 @@ const CONNECTION_OPTIONS = ["endpoints", "key-file", "context"];
 
 /** The command line that puts these keys back as they were at `point`. It is safe to paste into a shell. */
 export function restoreCommandLine(
-  { args }: Run,
+  run: Run,
   keys: KeysOptions,
   point: PastPoint,
   ...more: readonly string[]
@@ -25,20 +25,22 @@ export function restoreCommandLine(
   const shown = [key, prefix, start, end].flatMap((bytes) =>
     bytes === undefined ? [] : showKey(bytesOf(bytes)).replace(/^-/, "\\x2d"),
   );
-  const connection = CONNECTION_OPTIONS.flatMap((name) =>
-    args.has(name) ? [`--${name}`, args.text(name)] : [],
-  );
-  return [
-    ...["kvcli", "restore"],
+  return commandLine(run, [
+    "restore",
     ...(key === undefined ? [prefix === undefined ? "--range" : "--prefix"] : []),
     ...shown,
     ...(shown.some((word) => word.includes("\\")) ? ["-k", "escaped"] : []),
     ...(point instanceof Date ? ["--at", point.toISOString()] : ["--rev", formatRevisions(point)]),
     ...more,
-    ...connection,
-  ]
-    .map(quoteWord)
-    .join(" ");
+  ]);
+}
+
+/** A command of kvcli for the cluster of this run. */
+export function commandLine({ args }: Run, words: readonly string[]): string {
+  const connection = CONNECTION_OPTIONS.flatMap((name) =>
+    args.has(name) ? [`--${name}`, args.text(name)] : [],
+  );
+  return ["kvcli", ...words, ...connection].map(quoteWord).join(" ");
 }
 
 export async function confirmRestore({ args, terminal }: Run, things: string): Promise<void> {

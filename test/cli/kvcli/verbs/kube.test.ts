@@ -1,46 +1,15 @@
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import t, { type Test } from "tap";
+import { generateIdentity, identityToRecipient } from "age-encryption";
 import { parseAllDocuments } from "yaml";
-import { KVADM } from "../../../../src/cli/kvadm.ts";
-import { KVCLI } from "../../../../src/cli/kvcli.ts";
-import type { Client } from "../../../../src/client/client.ts";
+import type { TimelineReport } from "../../../../src/console/reports.ts";
+import { timelineReport } from "../../../../src/daemon/console/kube-reports.ts";
 import { pause } from "../../../../src/io/system-timers.ts";
-import { type ChangesQuery, latestChanges } from "../../../../src/kube/past/changes.ts";
 import { applyObjects, planObjects } from "../../../../src/kube/past/object-restore.ts";
-import { selectorOf, targetOf } from "../../../../src/kube/past/registry.ts";
-import { withSharedCluster } from "../../../e2e/shared-cluster.ts";
+import { scopeOf } from "../../../../src/kube/past/scope.ts";
 import { withDirectory } from "../../../e2e/with-cluster.ts";
 import { replay, valuesOf } from "../../../kube/recorded.ts";
-import { runAt } from "../../run-at.ts";
-
-type Program = (line: string) => ReturnType<typeof runAt>;
-const root = "/registry/";
-const JOB = { root, signal: new AbortController().signal, onProgress() {}, onNote() {} };
-
-function test(
-  title: string,
-  body: (t: Test, client: Client, kvcli: Program, kvadm: Program) => Promise<void>,
-) {
-  t.test(title, { timeout: 120_000 }, (t) =>
-    withSharedCluster(async (cluster, client) => {
-      const [kvcli, kvadm] = [KVCLI, KVADM].map(
-        (program) => (line: string) => runAt(cluster, program, line.split(" "), "30s"),
-      );
-      await client.compact((await client.put(`${root}namespaces/default`, object("default"))).revision);
-      await body(t, client, kvcli!, kvadm!);
-    }, 1),
-  );
-}
-
-function object(uid: string, owners: readonly string[] = [], spec = 0): string {
-  return JSON.stringify({
-    apiVersion: "v1",
-    metadata: { uid, ownerReferences: owners.map((uid) => ({ uid })) },
-    spec,
-  });
-}
-
-const recordOf = async (client: Client, path: string) => (await client.get(root + path)).record;
+import { JOB, moment, object, recordOf, root, storedAt, test } from "./kube-cluster.ts";
 
 test("the verbs tell the story of a namespace in Kubernetes' words", async (t, client, kvcli) => {
   const { revision } = await client.get("x");
@@ -48,9 +17,12 @@ test("the verbs tell the story of a namespace in Kubernetes' words", async (t, c
   const { stdout, stderr } = await kvcli("kube changes -n shop");
   t.match(stdout, /changed +deployment\/web -n shop {2}manager=kubectl\n +spec.replicas: 3 → 5\n/);
   t.match(stdout, /manager=kubectl-set\n +spec.template.spec.containers\[web\].image: web:1.4 → web:1.5\n/);
-  t.match(stdout, /terminating +namespace\/shop\n.*deleted +namespace\/shop\n/s);
-  t.notMatch(stdout, /event\/|status\.|persistentvolume\//);
-  t.match(stderr, /the history does not reach back that far/);
+  t.match(stdout, /^\S+ +created +namespace\/shop.*\n +also created configmap\/settings, /);
+  t.match(stdout, "\n    scaled web from 3 to 5; 2 Pods created\n");
+  t.match(stdout, /deleted +namespace\/shop\n +9 Pods, 2 ReplicaSets, .* more deleted\n$/);
+  t.ok(stdout.split("\n").length < 16, "it fits a screen");
+  t.notMatch(stdout, /event\/|pod\/|status\.|persistentvolume\//);
+  t.match(stderr, /the history reaches back to 2.*no backup in \/nonexistent/);
   t.match((await kvcli("kube changes --all")).stdout, /event\/.*status.phase: /s);
   t.match(
     (await kvcli("kube changes widget first -o json")).stdout,
@@ -114,6 +86,19 @@ test("a namespace comes back from before it was terminating", async (t, client, 
     items.map(({ record }) => record.modRevision),
     [owner!.modRevision, owner!.modRevision],
   );
+  const story = (await kvcli("kube changes -n shop")).stdout;
+  const [, number] = /restored +namespace\/shop +restore=(\d+)\n.* restored\n$/s.exec(story) ?? [];
+  t.match(
+    (await kvcli("kube changes secret/database")).stdout,
+    `restored     secret/database -n shop  restore=${number}\n`,
+  );
+  await client.put(`${root}configmaps/shop/kube-root-ca.crt`, object("made by Kubernetes"));
+  const [, again] =
+    /to undo this: kvcli (.*)/.exec((await kvcli(`kube restore --undo ${number} -y`)).stderr) ?? [];
+  t.match(await kvcli("kube get -n shop"), { status: 1 }, "an undo leaves nothing in the namespace");
+  t.match(await kvcli(`${again} -y`), { status: 0, stdout: /^put namespace\/shop/ });
+  t.equal((await client.count({ prefix: `${root}kvd` })).count, 0, "no mark stays");
+  t.match((await client.operator.audit()).entries[0]?.detail, "kvd-restore-");
   await client.put(`${root}configmaps/shop/settings`, object("another"));
   t.match(await kvcli("kube restore ns/shop"), {
     status: 0,
@@ -121,20 +106,94 @@ test("a namespace comes back from before it was terminating", async (t, client, 
   });
 });
 
-test("a backup has the moment before the deletion too", (t, client, kvcli, kvadm) =>
+test("the backup goes on where the history ends", (t, client, kvcli, kvadm) =>
   withDirectory(async (directory) => {
     const backup = join(directory, "backup");
-    await kvadm(`backup run --to ${backup}`);
+    const near = { KVD_BACKUP_DIR: "", HOME: directory };
+    await kvadm(`backup run --to ${backup}`, near);
+    const before = await moment();
     await replay(client);
     await kvadm(`backup run --to ${backup}`);
     await client.compact((await client.put("x", "")).revision);
     t.match((await kvcli("kube restore ns/shop -y")).stderr, /no deletion of namespace\/shop.*--from/);
-    t.match(await kvcli(`kube restore ns/shop -y --from ${backup}`), {
+    t.match(await kvcli(`kube restore ns/shop --dry-run --from ${backup}`), {
+      status: 0,
+      stdout: /put secret/,
+    });
+    await client.put(`${root}configmaps/default/new`, object("new"));
+    t.match(await kvcli("kube changes", near), {
+      stdout: /scaled web from 3 to 5; 2 Pods created.*deleted +namespace\/shop.*created +configmap\/new/s,
+      stderr: /and the backup in \S+ (to|only)/,
+    });
+    t.match(await kvcli(`kube restore deploy/web -n shop --at ${before}`, near), {
+      status: 2,
+      stderr: /did not exist then/,
+    });
+    t.match(await kvcli("kube restore ns/shop -y", near), {
       status: 0,
       stdout: /put secret\/database/,
     });
     t.ok(valuesOf("namespaces/shop")[0]!.equals((await recordOf(client, "namespaces/shop"))!.value));
   }));
+
+test("an encrypted backup asks for its identity", (t, client, kvcli, kvadm) =>
+  withDirectory(async (directory) => {
+    const [near, file, identity] = [
+      { KVD_BACKUP_DIR: join(directory, "backup") },
+      join(directory, "key"),
+      await generateIdentity(),
+    ];
+    const backUp = `backup run --to ${near.KVD_BACKUP_DIR} --encrypt-to ${await identityToRecipient(identity)}`;
+    writeFileSync(file, identity);
+    await client.put(`${root}configmaps/default/a`, object("a"));
+    await kvadm(backUp);
+    await moment();
+    const { revision } = await client.delete(`${root}configmaps/default/a`);
+    await kvadm(backUp);
+    await client.compact(revision);
+    t.match(await kvcli("kube changes", near), { status: 0, stderr: /is encrypted.*--identity/ });
+    t.match(await kvcli("kube restore cm/a -y", near), { status: 2, stderr: /is encrypted.*--identity/ });
+    t.match((await kvcli(`kube changes --identity ${file}`, near)).stdout, /deleted +configmap\/a/);
+    t.match(await kvcli(`kube restore cm/a -y --identity ${file}`, near), {
+      status: 0,
+      stdout: /restored: 1 put/,
+    });
+  }));
+
+test("a restore takes several objects, a selector or a release", async (t, client, kvcli) => {
+  const put = (name: string, spec: number, metadata = {}) =>
+    client.put(`${root}configmaps/default/${name}`, object(name, [], spec, metadata));
+  const remove = async (...names: readonly string[]) => {
+    for (const name of names) await client.delete(`${root}configmaps/default/${name}`);
+  };
+  const specOf = async (name: string) => (await storedAt(client, `configmaps/default/${name}`))?.["spec"];
+  await put("a", 1, { labels: { app: "web" } });
+  await put("b", 1, { labels: { app: "db" } });
+  await remove("a");
+  await put("b", 2, { labels: { app: "db" } });
+  await remove("b");
+  t.match(await kvcli("kube restore cm a b -y"), { status: 0 });
+  t.strictSame([await specOf("a"), await specOf("b")], [1, 2], "each has its last state");
+  await remove("a", "b");
+  t.match(await kvcli("kube restore -l app=web,!x -y"), {
+    status: 0,
+    stdout: /^put configmap\/a .*\nplan: 1 to put/,
+  });
+  t.match(await kvcli("kube restore -l app=( -y"), { status: 2, stderr: /not a label selector/ });
+  t.match(await kvcli("kube restore -l app=none -y"), {
+    status: 2,
+    stderr: /no deletion of objects with app=none/,
+  });
+  const record = "sh.helm.release.v1.web.v1";
+  await put("c", 1, {
+    annotations: { "meta.helm.sh/release-name": "web", "meta.helm.sh/release-namespace": "default" },
+  });
+  await put(record, 1, { labels: { status: "deployed" } });
+  await put(record, 2, { labels: { status: "uninstalling" } });
+  await remove("c", record);
+  t.match(await kvcli("kube restore --release web -y"), { status: 0, stdout: /restored: 2 put/ });
+  t.equal(await specOf(record), 1, "Helm finds the release deployed");
+});
 
 test("owners precede their dependants, and an orphan stays away", async (t, client, kvcli) => {
   const prefix = `${root}configmaps/default/`;
@@ -166,8 +225,8 @@ test("--at rolls an object back, but never over a change after the plan", async 
   await pause(5);
   await client.put(key, object("web", [], 5));
   const registry = { ...JOB, client };
-  const target = await targetOf(registry, { object: "deployments.apps/web", namespace: undefined });
-  const plan = await planObjects(registry, { target, from: at, rollsBack: true });
+  const scope = await scopeOf(registry, { words: ["deployments.apps/web"] });
+  const plan = await planObjects(registry, { scope, from: at, rollsBack: true });
   await client.put(key, object("web", [], 7));
   t.match(await applyObjects(registry, plan), { left: [{ reason: "changed" }] });
   const line = `kube restore deploy/web -y --at ${at.toISOString()}`;
@@ -205,22 +264,26 @@ test("kubectl's other spellings work", async (t, client, kvcli) => {
     t.match((await kvcli(`kube changes ${words}`)).stdout, "created", words);
 });
 
-test("the pages of the latest changes miss none and repeat none", async (t, client) => {
-  const registry = { ...JOB, client };
-  const first = (await client.get("x")).revision + 1;
-  const names = Array.from({ length: 450 }, (_, index) => `${1000 + index}`);
+test("the pages of the console miss no change and repeat none", async (t, client) => {
+  const names = Array.from({ length: 240 }, (_, index) => `${1000 + index}`);
   for (let index = 0; index < names.length; index += 30)
     await client.putAll(
       names.slice(index, index + 30).map((name) => [`${root}pods/a/${name}`, object(name)]),
     );
-  const selector = await selectorOf(registry, { object: "pods", namespace: "a" });
+  const asked = {
+    kind: "timeline",
+    object: "pods",
+    namespace: "a",
+    identity: undefined,
+    sinceMs: 0,
+    isAll: false,
+  } as const;
   const found: string[] = [];
-  for (let last: number | undefined = (await client.get("x")).revision; last !== undefined; ) {
-    const query: ChangesQuery = { ...selector, first, last, isAll: false, showsSecrets: false };
-    const { rows, next } = await latestChanges(registry, query, (change) => change);
-    found.push(...rows.map(({ name }) => name.name));
-    last = next;
-  }
+  let page: TimelineReport | undefined;
+  do {
+    page = await timelineReport({ ...JOB, client }, { ...asked, end: page?.next });
+    found.push(...page.rows.map(({ object }) => object.slice("pod/".length)));
+  } while (page.next !== undefined);
   t.strictSame(found, names.toReversed());
 });
 

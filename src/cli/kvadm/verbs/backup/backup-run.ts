@@ -1,6 +1,7 @@
 import { statSync } from "node:fs";
 import { SYSTEM_BACKUP_DISK } from "../../../../backup/disk.ts";
 import { refuseInvalidRecipients } from "../../../../backup/format/encryption.ts";
+import { rememberDirectory } from "../../../../backup/known-directories.ts";
 import { BackupWriter } from "../../../../backup/run/backup-writer.ts";
 import {
   type BackupContext,
@@ -68,6 +69,7 @@ async function backUp(run: Run): Promise<Result> {
   const writer = await BackupWriter.open(path, SYSTEM_BACKUP_DISK);
   try {
     warnOfOtherOwner(run, path);
+    rememberDirectory(run.terminal.environment, path);
     return await runJob(run, "what was saved before is whole", (job) =>
       withSource(run, async (source) => {
         // A line of progress would stay between the results of a run that follows.

@@ -1,0 +1,66 @@
+import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
+import { notFound, usageError } from "../../../base/program-error.ts";
+import { fullLabelOf, isTransient } from "../../../kube/objects/names.ts";
+import { shownObject, storedText, visible } from "../../../kube/objects/object-text.ts";
+import { objectIn, readStored } from "../../../kube/objects/stored-object.ts";
+import { type KeyReader, objectsOf, selectorOf } from "../../../kube/past/registry.ts";
+import { labelTestOf } from "../../../kube/past/scope.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { printResult } from "../../shared/program/output.ts";
+import { showingOf } from "./decoded.ts";
+import {
+  inRegistry,
+  type KubeRun,
+  nameFields,
+  snapshotPathOf,
+  typedOf,
+  withKubernetes,
+} from "./registry-job.ts";
+import { withSnapshot } from "./snapshot-file.ts";
+
+export function get(run: Run): Promise<ExitCode> {
+  const path = snapshotPathOf(run);
+  if (path !== undefined) return withSnapshot(run, path, printObjects);
+  if (run.args.has("from"))
+    throw usageError("--from: name a snapshot file; kvadm backup restore --out makes one of a backup");
+  return withKubernetes(run, printObjects);
+}
+
+function printObjects(run: KubeRun<KeyReader>): Promise<ExitCode> {
+  const labels = run.args.optionalText("selector");
+  const test = labels === undefined ? undefined : labelTestOf(labels);
+  return inRegistry(run, async (registry, beforeOutput) => {
+    const selector = await selectorOf(registry, typedOf(run));
+    const isWhole = selector.name !== undefined || run.args.flag("yaml");
+    let count = 0;
+    for await (const { name, record } of objectsOf(registry, selector)) {
+      if ((selector.folder === undefined && isTransient(name.folder)) || test?.(objectIn(record)) === false)
+        continue;
+      const stored = isWhole
+        ? (readStored(record.value) ?? { flaw: "a value that is not Kubernetes'" })
+        : undefined;
+      const content = () =>
+        stored?.object
+          ? { content: shownObject(stored.object, showingOf(run)) }
+          : { unreadable: stored?.flaw };
+      beforeOutput();
+      printResult(run, {
+        kind: "kube-object",
+        json: () => ({
+          ...nameFields(name),
+          revision: record.modRevision,
+          bytes: record.value.length,
+          ...content(),
+        }),
+        text: () =>
+          stored
+            ? `${count > 0 ? "---\n" : ""}${storedText(stored, showingOf(run))}\n`
+            : `${visible(fullLabelOf(name))}\n`,
+      });
+      count++;
+      await run.terminal.flushed();
+    }
+    if (count === 0) throw notFound("no such object is stored; leave out its name or namespace to list more");
+    return EXIT_CODES.done;
+  });
+}

@@ -1,0 +1,34 @@
+import { identitiesIn } from "../../../backup/format/encryption.ts";
+import { knownDirectories } from "../../../backup/known-directories.ts";
+import { usageError } from "../../../base/program-error.ts";
+import { HAND_WRITTEN_BYTES_MAX, readTextOrInput } from "../../../files/text-file.ts";
+import { type AskIdentities, DirectoryBackup, findBackup } from "../../../kube/past/backup.ts";
+import { type Past, pastOf } from "../../../kube/past/history.ts";
+import { inRegistry, type KubeRun } from "./registry-job.ts";
+
+/** The history, with the backup of `--from` or else that of this machine. */
+export function pastFor(run: KubeRun): Promise<Past> {
+  const path = run.args.optionalPath("from");
+  let identities: Promise<readonly string[]> | undefined;
+  const ask: AskIdentities = (directory) => {
+    identities ??= identitiesFor(run, directory);
+    return identities;
+  };
+  return inRegistry(run, async (cluster) => {
+    if (path !== undefined) return pastOf(cluster, new DirectoryBackup(path, ask));
+    return pastOf(cluster, await findBackup(cluster, knownDirectories(run.terminal.environment), ask));
+  });
+}
+
+async function identitiesFor({ args, terminal }: KubeRun, directory: string): Promise<readonly string[]> {
+  const problem = `the backup in ${directory} is encrypted`;
+  const typed = args.optionalText("identity");
+  const path =
+    typed ??
+    (terminal.isInteractive ? (await terminal.ask(`${problem}; the file of its identity: `)).trim() : "");
+  if (path === "") throw usageError(`${problem}: name the file of its private key with --identity`);
+  return identitiesIn(
+    await readTextOrInput(terminal, path, { name: "a file of keys", bytesMax: HAND_WRITTEN_BYTES_MAX }),
+    path,
+  );
+}

@@ -1,0 +1,38 @@
+import { tmpdir } from "node:os";
+import { SystemCrypto } from "../../../io/system-crypto.ts";
+import { SnapshotKeys } from "../../../kube/files/snapshot-keys.ts";
+import { ScratchFile } from "../../../migration/snapshot/scratch-file.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { runJob } from "../../shared/program/job.ts";
+import { readSnapshotFile } from "../../shared/syntax/snapshot-input.ts";
+import { inRegistry, type KubeRun, noKubernetes, rootOf, UNCHANGED } from "./registry-job.ts";
+
+/** Reads and checks a snapshot of etcd or kvd, and keeps it open for the duration of `use`. */
+export function withSnapshot<T>(
+  run: Run,
+  path: string,
+  use: (run: KubeRun<SnapshotKeys>) => Promise<T>,
+): Promise<T> {
+  const [root, directory] = [rootOf(run), tmpdir()];
+  const useKeys = async (client: SnapshotKeys): Promise<T> => {
+    const file = { ...run, client, root };
+    const first = await inRegistry(file, ({ signal }) => client.scan({ prefix: root, signal }).next());
+    if (first.done) throw noKubernetes(root, ` in ${path}`);
+    return use(file);
+  };
+  return ScratchFile.during(directory, (scratch) =>
+    readSnapshotFile(run, {
+      path,
+      directory,
+      doing: "read",
+      etcd: (file) =>
+        runJob(run, UNCHANGED, (job) =>
+          SnapshotKeys.ofEtcd(file, scratch, job).finally(file.demandUnchanged),
+        ).then(useKeys),
+      kvd: (source) =>
+        runJob(run, UNCHANGED, ({ signal }) =>
+          SnapshotKeys.ofKvd(source, new SystemCrypto(), scratch, signal),
+        ).then(useKeys),
+    }),
+  );
+}

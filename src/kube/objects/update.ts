@@ -1,0 +1,92 @@
+// The API server never stores a client's object as it comes. It keeps the status, and raises the generation, so that a
+// controller sees that there is work to do. A restore passes no API server, so this file does the same to the old value.
+import { DEFINITION_KIND, storageVersionOf } from "./definition.ts";
+import { fieldChanges } from "./field-changes.ts";
+import { exactJson, jsonTextOf, parseExactly } from "./json-text.ts";
+import { type Edit, editedEnvelope, isEnvelope } from "./protobuf.ts";
+import { isTerminating, readStored, uidOf } from "./stored-object.ts";
+import { at, type Fields, fieldsAt, listAt, textAt, textsAt, without } from "./tree.ts";
+
+/** A DaemonSet takes the Pods that carry this number for current. */
+const TEMPLATE_GENERATION = "deprecated.daemonset.template.generation";
+/** The status of these kinds tells whether they are being deleted. */
+const CONTAINERS = ["Namespace", DEFINITION_KIND];
+
+/**
+ * The bytes that put the `old` value in the place of the `current` one. They are the old ones if nothing has to change, or
+ * if either cannot be read. `apiVersion` moves a custom resource to another version that needs no conversion.
+ */
+export function restoredValue(old: Uint8Array, current?: Uint8Array, apiVersion?: string): Uint8Array {
+  const [was, is] = [old, current].map((value) => readStored(value)?.object);
+  if (was === undefined || (current !== undefined && is === undefined)) return old;
+  const edit = current && is && uidOf(is) === uidOf(was) ? update(was, is, current) : creation(was);
+  if (edit === undefined && apiVersion === undefined) return old;
+  return isEnvelope(old) ? editedEnvelope(old, edit ?? {}) : editedJson(old, edit ?? {}, apiVersion);
+}
+
+/** An object that returns with its status would look as if its controller had acted already. */
+function creation(was: Fields): Edit | undefined {
+  const isObserved = JSON.stringify(at(was, "status") ?? "").includes('"observedGeneration"');
+  return isObserved && generationOf(was) > 0 ? { generation: generationOf(was) + 1 } : undefined;
+}
+
+function update(was: Fields, is: Fields, current: Uint8Array): Edit {
+  const paths = fieldChanges(is, was).map(({ path }) => path);
+  const crossesDeletion = isTerminating(was) !== isTerminating(is);
+  const isNewWork =
+    crossesDeletion ||
+    paths.some(([top, part]) =>
+      top === "metadata" ? part === "annotations" && at(was, "kind") === "Deployment" : top !== "status",
+    );
+  const generation = Math.max(generationOf(is), generationOf(was));
+  const template = Number(textAt(is, "metadata", "annotations", TEMPLATE_GENERATION));
+  const isNewTemplate = paths.some(([, part]) => part === "template");
+  const finalizers = textsAt(was, "metadata", "finalizers");
+  return {
+    ...(generation > 0 && { generation: generation + Number(isNewWork) }),
+    ...(!(crossesDeletion && CONTAINERS.includes(textAt(was, "kind") ?? "")) && { statusFrom: current }),
+    ...(template > 0 && { annotation: [TEMPLATE_GENERATION, `${template + Number(isNewTemplate)}`] }),
+    // A controller that has added a finalizer still has something to clean up.
+    finalizers: crossesDeletion
+      ? []
+      : textsAt(is, "metadata", "finalizers").filter((name) => !finalizers.includes(name)),
+  };
+}
+
+function generationOf(object: Fields): number {
+  const generation = at(object, "metadata", "generation");
+  return typeof generation === "number" ? generation : 0;
+}
+
+/** CBOR becomes JSON too, which every API server reads. */
+function editedJson(old: Uint8Array, edit: Edit, apiVersion: string | undefined): Uint8Array {
+  const { generation, statusFrom, finalizers = [], annotation } = edit;
+  const object = parseExactly(jsonTextOf(old));
+  const source =
+    statusFrom &&
+    (isEnvelope(statusFrom) ? readStored(statusFrom)?.object : parseExactly(jsonTextOf(statusFrom)));
+  const status = at(source ?? object, "status");
+  const metadata = fieldsAt(object, "metadata");
+  const edited = {
+    ...without(object, ["status"]),
+    ...(apiVersion !== undefined && { apiVersion }),
+    metadata: {
+      ...metadata,
+      ...(generation !== undefined && { generation }),
+      ...(finalizers.length > 0 && { finalizers: [...listAt(metadata, "finalizers"), ...finalizers] }),
+      ...(annotation && {
+        annotations: { ...fieldsAt(metadata, "annotations"), [annotation[0]]: annotation[1] },
+      }),
+    },
+    ...(status !== undefined && { status }),
+  };
+  return new TextEncoder().encode(exactJson(withStoredVersion(edited)));
+}
+
+/** A definition lists every version in which it has stored objects. */
+function withStoredVersion(object: Fields): Fields {
+  const version = at(object, "kind") === DEFINITION_KIND ? storageVersionOf(object) : undefined;
+  if (version === undefined) return object;
+  const storedVersions = [...new Set([...textsAt(object, "status", "storedVersions"), version])];
+  return { ...object, status: { ...fieldsAt(object, "status"), storedVersions } };
+}

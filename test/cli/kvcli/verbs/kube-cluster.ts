@@ -1,0 +1,77 @@
+import t, { type Test } from "tap";
+import type { Job } from "../../../../src/base/job.ts";
+import { KVADM } from "../../../../src/cli/kvadm.ts";
+import { KVCLI } from "../../../../src/cli/kvcli.ts";
+import { runProgram } from "../../../../src/cli/shared/program/program.ts";
+import type { Client } from "../../../../src/client/client.ts";
+import { pause } from "../../../../src/io/system-timers.ts";
+import { objectIn } from "../../../../src/kube/objects/stored-object.ts";
+import { withSharedCluster } from "../../../e2e/shared-cluster.ts";
+import { FakeTerminal } from "../../fake-terminal.ts";
+
+export const root = "/registry/";
+export const JOB: Job & { root: string } = {
+  root,
+  signal: new AbortController().signal,
+  onProgress() {},
+  onNote() {},
+};
+
+type Program = (line: string, more?: Readonly<Record<string, string>>) => ReturnType<typeof runWith>;
+
+export async function runWith(
+  program: typeof KVCLI,
+  line: string,
+  environment: Readonly<Record<string, string>> = {},
+) {
+  const terminal = new FakeTerminal(environment);
+  const status = await runProgram(program, line.split(" "), terminal);
+  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
+}
+
+/** A test with a cluster that has only the namespace `default`, and no history. */
+export function test(
+  title: string,
+  body: (t: Test, client: Client, kvcli: Program, kvadm: Program) => Promise<void>,
+) {
+  t.test(title, { timeout: 120_000 }, (t) =>
+    withSharedCluster(async (cluster, client) => {
+      const environment = {
+        KVD_ENDPOINTS: cluster.endpoints().join(","),
+        KVD_TIMEOUT: "30s",
+        KVD_BACKUP_DIR: "/nonexistent",
+      };
+      const [kvcli, kvadm] = [KVCLI, KVADM].map(
+        (program): Program =>
+          (line, more) =>
+            runWith(program, line, { ...environment, ...more }),
+      );
+      await client.compact((await client.put(`${root}namespaces/default`, object("default"))).revision);
+      await body(t, client, kvcli!, kvadm!);
+    }, 1),
+  );
+}
+
+export function object(
+  uid: string,
+  owners: readonly string[] = [],
+  spec: unknown = 0,
+  metadata: object = {},
+): string {
+  return JSON.stringify({
+    apiVersion: "v1",
+    metadata: { uid, ownerReferences: owners.map((uid) => ({ uid })), ...metadata },
+    spec,
+  });
+}
+
+export const recordOf = async (client: Client, path: string) => (await client.get(root + path)).record;
+export const storedAt = async (client: Client, path: string) => objectIn(await recordOf(client, path));
+
+/** A time between the writes before and after it. */
+export async function moment(): Promise<string> {
+  await pause(5);
+  const now = new Date().toISOString();
+  await pause(5);
+  return now;
+}

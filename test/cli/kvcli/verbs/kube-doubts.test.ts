@@ -1,0 +1,224 @@
+import type { Client } from "../../../../src/client/client.ts";
+import { applyObjects, planObjects } from "../../../../src/kube/past/object-restore.ts";
+import { scopeOf } from "../../../../src/kube/past/scope.ts";
+import { JOB, moment, object, recordOf, root, storedAt, test } from "./kube-cluster.ts";
+
+const DEFINITION = `${root}apiextensions.k8s.io/customresourcedefinitions/pools.example.com`;
+const POOL = "example.com/pools/default/a";
+const sealed = (key: string, content = "x") => `k8s:enc:aescbc:v1:${key}:${content}`;
+const kms = (id: string) => `k8s:enc:kms:v2:vault:\n\x01x\x12${String.fromCharCode(id.length)}${id}`;
+
+/** The last version is that of the storage. */
+function define(
+  client: Client,
+  versions: readonly string[],
+  storedVersions: readonly string[],
+  spec: object = {},
+) {
+  const rule = { "x-kubernetes-validations": [{ rule: "self.zone == oldSelf.zone" }] };
+  const schema = { openAPIV3Schema: { properties: { spec: rule } } };
+  const definition = {
+    kind: "CustomResourceDefinition",
+    apiVersion: "apiextensions.k8s.io/v1",
+    metadata: { uid: "pools", generation: versions.length },
+    spec: {
+      group: "example.com",
+      scope: "Namespaced",
+      names: { plural: "pools", singular: "pool", kind: "Pool" },
+      versions: versions.map((name) => ({ name, storage: name === versions.at(-1), schema })),
+      ...spec,
+    },
+    status: { storedVersions },
+  };
+  return client.put(DEFINITION, JSON.stringify(definition));
+}
+
+function pool(version: string, generation = 1, spec: object = {}): string {
+  const status = { observedGeneration: generation };
+  return JSON.stringify({
+    apiVersion: `example.com/${version}`,
+    kind: "Pool",
+    metadata: { uid: "a", generation },
+    spec,
+    status,
+  });
+}
+
+test("a value comes back only if another object shows that its key is in use", async (t, client, kvcli) => {
+  const [lost, kept] = [`${root}secrets/default/lost`, `${root}secrets/default/kept`];
+  for (const [old, then, now, refusal] of [
+    [sealed("old"), sealed("old"), sealed("old"), undefined],
+    [sealed("old"), sealed("old"), sealed("old", "edited"), undefined],
+    [kms("1"), kms("1"), kms("1"), undefined],
+    [sealed("old"), sealed("old"), sealed("new"), /aescbc key old, which no object.*--force/],
+    [sealed("old"), sealed("old"), sealed("old", "y"), /may stand for another key/],
+    [sealed("old"), sealed("old"), "k8s:enc:aesgcm:v1:old:x", /aescbc key old/],
+    [sealed("old"), sealed("old"), object("kept"), /aescbc key old/],
+    [sealed("old"), sealed("old"), undefined, /aescbc key old/],
+    [kms("1"), kms("1"), kms("2"), /kms v2 provider vault key 1/],
+    [object("lost"), object("kept"), sealed("new"), /not encrypted.*identity/],
+    ["\x07unknown", object("kept"), object("kept"), /an encoding that kvd does not know/],
+  ] as const) {
+    await client.putAll([
+      [lost, old],
+      [kept, then],
+    ]);
+    await client.delete(lost);
+    if (now !== then) await (now === undefined ? client.delete(kept) : client.put(kept, now));
+    const stdout = refusal ? new RegExp(`${refusal.source}.*is incomplete`, "s") : /restored: 1 put/;
+    t.match(
+      await kvcli("kube restore secret/lost -y"),
+      { status: refusal ? 1 : 0, stdout },
+      JSON.stringify([old, now]),
+    );
+    t.equal((await client.get(lost)).record === undefined, refusal !== undefined);
+  }
+  const [, undo] =
+    /to undo this: kvcli (.*)/.exec((await kvcli("kube restore secret/lost -y --force")).stderr) ?? [];
+  t.ok(await recordOf(client, "secrets/default/lost"));
+  t.match(await kvcli(`${undo} -y`), { status: 0, stdout: /^delete secret\/lost/ });
+  t.notOk(await recordOf(client, "secrets/default/lost"));
+});
+
+test("a key that is retired while the plan waits is noticed", async (t, client) => {
+  const [lost, kept] = [`${root}secrets/default/lost`, `${root}secrets/default/kept`];
+  await client.putAll([
+    [lost, sealed("old")],
+    [kept, sealed("old")],
+  ]);
+  const cluster = { ...JOB, client };
+  const scope = await scopeOf(cluster, { words: ["secret/lost"] });
+  const plan = await planObjects(cluster, {
+    scope,
+    from: (await client.delete(lost)).revision - 1,
+    rollsBack: false,
+  });
+  t.equal(plan.puts.length, 1);
+  await client.put(kept, sealed("new"));
+  t.match(await applyObjects(cluster, plan), {
+    isIncomplete: true,
+    left: [{ reason: { code: "unknown_key" } }],
+  });
+  t.notOk(await recordOf(client, "secrets/default/lost"));
+});
+
+test("an object comes back only in a version that its definition stores", async (t, client, kvcli) => {
+  for (const [versions, stored, spec, result] of [
+    [["v1"], ["v1"], {}, /version v1beta1, which its definition no longer has/],
+    [["v1beta1", "v1"], ["v1"], { conversion: { strategy: "Webhook" } }, /only the API server can convert/],
+    [["v1beta1"], ["v1beta1"], { scope: "Cluster" }, /another kind or scope/],
+    [["v1beta1", "v1"], ["v1beta1", "v1"], {}, "example.com/v1beta1"],
+    [["v1beta1", "v1"], ["v1"], {}, "example.com/v1"],
+  ] as const) {
+    await define(client, ["v1beta1"], ["v1beta1"]);
+    await client.put(root + POOL, pool("v1beta1"));
+    await client.delete(root + POOL);
+    await define(client, versions, stored, spec);
+    const at = (await client.history(root + POOL).next()).value!.revision - 1;
+    const scope = await scopeOf({ ...JOB, client }, { words: ["namespace/default"] });
+    const plan = await planObjects({ ...JOB, client }, { scope, from: at, rollsBack: false });
+    if (typeof result !== "string")
+      t.match(plan, { isIncomplete: true, puts: { length: 0 }, left: [{ reason: { text: result } }] });
+    else {
+      t.match(await kvcli("kube restore pool/a -y"), { status: 0 });
+      t.hasStrict(await storedAt(client, POOL), { apiVersion: result, metadata: { generation: 2 } });
+    }
+  }
+});
+
+test("a definition is not rolled back below its objects, and keeps its list of stored versions", async (t, client, kvcli) => {
+  await define(client, ["v1beta1"], ["v1beta1"]);
+  const first = await moment();
+  await define(client, ["v1", "v1beta1"], ["v1beta1"]);
+  const second = await moment();
+  await define(client, ["v1beta1", "v1"], ["v1"]);
+  const line = "kube restore crd/pools.example.com -y --at";
+  t.match(await kvcli(`${line} ${first}`), {
+    status: 1,
+    stdout: /stored in version v1, which it lacked then/,
+  });
+  t.match(await kvcli(`${line} ${second}`), { status: 0 });
+  t.hasStrict(await storedAt(client, DEFINITION.slice(root.length)), {
+    metadata: { generation: 3 },
+    status: { storedVersions: ["v1", "v1beta1"] },
+  });
+});
+
+test("a rollback and its undo look like updates, also after a controller has answered", async (t, client, kvcli) => {
+  await define(client, ["v1"], ["v1"]);
+  await client.put(root + POOL, pool("v1", 1, { size: 3 }));
+  const at = await moment();
+  await client.put(root + POOL, pool("v1", 2, { size: 0 }));
+  const [, undo] =
+    /to undo this: kvcli (.*)/.exec((await kvcli(`kube restore pool/a -y --at ${at}`)).stderr) ?? [];
+  t.hasStrict(await storedAt(client, POOL), {
+    metadata: { generation: 3 },
+    spec: { size: 3 },
+    status: { observedGeneration: 2 },
+  });
+  await client.put(root + POOL, pool("v1", 3, { size: 3 }));
+  t.match(await kvcli(`${undo} -y`), { status: 0, stderr: /to undo this/ });
+  t.hasStrict(await storedAt(client, POOL), {
+    metadata: { generation: 4 },
+    spec: { size: 0 },
+    status: { observedGeneration: 3 },
+  });
+  await client.put(root + POOL, pool("v1", 5, { size: 9 }));
+  t.match(await kvcli(`${undo} -y`), { status: 1, stdout: /someone has changed it since/ });
+  t.match(await kvcli("kube restore --undo 1 -y"), { status: 2, stderr: /no restore 1/ });
+});
+
+test("a rollback leaves what no update could change", async (t, client, kvcli) => {
+  await define(client, ["v1"], ["v1"]);
+  const withFields = (fields: object) => JSON.stringify({ ...JSON.parse(object("x")), ...fields });
+  await client.put(`${root}deployments/default/other`, sealed("k"));
+  for (const [target, path, old, now, stdout] of [
+    [
+      "cm/x",
+      "configmaps/default/x",
+      withFields({ data: { a: "1" } }),
+      withFields({ data: { a: "2" }, immutable: true }),
+      /data.a cannot change/,
+    ],
+    [
+      "node/x",
+      "minions/x",
+      withFields({ spec: {} }),
+      withFields({ spec: { podCIDR: "10.0.0.0/24" } }),
+      /spec.podCIDR cannot change/,
+    ],
+    [
+      "pool/a",
+      POOL,
+      pool("v1", 1, { zone: "a" }),
+      pool("v1", 2, { zone: "b" }),
+      /a rule for changes of spec.zone/,
+    ],
+    ["deploy/x", "deployments/default/x", sealed("k", "1"), sealed("k", "2"), /cannot raise its generation/],
+    [
+      "cj/x",
+      "cronjobs/default/x",
+      withFields({ apiVersion: "batch/v1beta1" }),
+      withFields({ apiVersion: "batch/v1" }),
+      /stored as batch\/v1beta1/,
+    ],
+  ] as const) {
+    await client.put(root + path, old);
+    const at = await moment();
+    const { revision } = await client.put(root + path, now);
+    t.match(await kvcli(`kube restore ${target} -y --at ${at}`), { status: 1, stdout });
+    t.equal((await recordOf(client, path))?.modRevision, revision);
+  }
+});
+
+test("an encrypted object that may be a dependant is named", async (t, client, kvcli) => {
+  await client.putAll([
+    [`${root}deployments/default/web`, object("web")],
+    [`${root}secrets/default/tls`, sealed("k")],
+  ]);
+  for (const path of ["deployments/default/web", "secrets/default/tls"]) await client.delete(root + path);
+  t.match(await kvcli("kube restore deploy/web -y"), {
+    status: 1,
+    stdout: /leave secret\/tls.*by its name.*restored: 1 put/s,
+  });
+});
