@@ -8,7 +8,6 @@ import { Queries } from "../../src/node/requests/queries.ts";
 import { Reads } from "../../src/node/requests/reads/reads.ts";
 import { Staleness } from "../../src/node/requests/reads/staleness.ts";
 import { WatchPage } from "../../src/node/requests/watches/watch-page.ts";
-import { Watches } from "../../src/node/requests/watches/watches.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override } from "./override.ts";
 
@@ -122,16 +121,16 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    name: "watch-ignores-install",
-    breaks: "a waiting watch does not look at the changes that a snapshot has brought",
+    name: "watch-skips-at-install",
+    breaks: "a waiting watch skips the first change that a snapshot has brought",
     invariants: [42],
     detectors: [testFile("node/state/snapshots/snapshots")],
     apply() {
       const isInstalling = during(Queries.prototype, "onInstalled");
       override(
-        Watches.prototype,
-        "fallBehind",
-        (fallBehind) => () => (isInstalling() ? undefined : fallBehind()),
+        WatchPage.prototype,
+        "passed",
+        (passed) => (revision) => passed(revision + Number(isInstalling())),
       );
     },
   },
