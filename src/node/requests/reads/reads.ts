@@ -1,5 +1,6 @@
 import { type Failure, failure } from "../../../base/errors.ts";
 import { GROUP_ZERO, type Slot } from "../../../base/ids.ts";
+import { CANDIDATE_LAG_SLOTS_MAX } from "../../../base/limits.ts";
 import { SuspensionClock } from "../../../base/suspension-clock.ts";
 import { dooms, meetsClearing } from "../../../kv/clearings.ts";
 import type { Freshness } from "../../../wire/reply-messages.ts";
@@ -13,6 +14,17 @@ import { Staleness } from "./staleness.ts";
 import { revisionAt } from "./time-reads.ts";
 import { type Floor, isReached, type ReadRequest, type WaitingRead, WaitingReads } from "./waiting-reads.ts";
 
+const NO_LEADER = failure("no_leader", "not_applied", "no leader is known to confirm the read; try again");
+const BEHIND = failure(
+  "behind",
+  "not_applied",
+  "this replica is too far behind for the read; try again, or try another node",
+);
+const DELETING = failure(
+  "behind",
+  "not_applied",
+  "the cluster is still removing the keys of a large range delete; try again in a moment",
+);
 const LINEARIZABLE: Freshness = { level: "linearizable" };
 /** A turn begins no further read of keys after this long, so that heartbeats and renewals get their turn. */
 const TURN_MS = 10;
@@ -85,8 +97,8 @@ export class Reads {
   onOutcome(id: number, index: Slot | undefined): void {
     const question = this.#waiting.takeConfirmed(id);
     if (question === undefined) return;
-    if (index === undefined) {
-      const reason = failure("no_leader", "not_applied", "no leader is known to confirm the read; try again");
+    if (index === undefined || this.#isOutOfReach(index)) {
+      const reason = index === undefined ? NO_LEADER : BEHIND;
       for (const { origin } of question.reads) this.#context.replies.refuse(origin, reason);
       return;
     }
@@ -126,16 +138,18 @@ export class Reads {
   expire(): void {
     for (const { read, confirmed } of this.#waiting.takeExpired(this.#context.clock.nowMs())) {
       const reason = confirmed
-        ? failure(
-            "behind",
-            "not_applied",
-            !this.#context.state.isMidSlot && this.#awaitsDelete(read.request)
-              ? "the cluster is still removing the keys of a large range delete; try again in a moment"
-              : "this replica is too far behind for the read; try again, or try another node",
-          )
+        ? !this.#context.state.isMidSlot && this.#awaitsDelete(read.request)
+          ? DELETING
+          : BEHIND
         : failure("timeout", "not_applied", "no quorum confirmed the read in time");
       this.#context.replies.refuse(read.origin, reason);
     }
+  }
+
+  /** A member that is far behind says so at once, so that its clients ask another one in time. */
+  #isOutOfReach(index: Slot): boolean {
+    const { chosen, needed } = this.#context.consensus.view;
+    return index > chosen + (needed === undefined ? CANDIDATE_LAG_SLOTS_MAX : 0);
   }
 
   #await(floor: Floor, read: WaitingRead): void {

@@ -2,6 +2,7 @@ import t from "tap";
 import { type Failure, failure } from "../../../../src/base/errors.ts";
 import { GROUP_ZERO, type Slot, slot } from "../../../../src/base/ids.ts";
 import { OwnedShards } from "../../../../src/kv/shards/owned-shards.ts";
+import type { Consensus } from "../../../../src/node/consensus.ts";
 import { Reads } from "../../../../src/node/requests/reads/reads.ts";
 import type { State } from "../../../../src/node/state/state.ts";
 import type { LinkId } from "../../../../src/transport/service.ts";
@@ -18,6 +19,7 @@ class Bench {
   revision = 7;
   isMidSlot = false;
   refusal: Failure | undefined;
+  readonly view: { chosen: Slot; needed?: Slot } = { chosen: slot(10) };
   readonly told = new Map<number, Told>();
   /** The number of keys in each prefetch. */
   readonly prefetched: number[] = [];
@@ -25,6 +27,7 @@ class Bench {
     fakeContext({
       clock: { nowMs: () => this.nowMs, wallMs: () => this.nowMs },
       state: this.#state(),
+      consensus: { view: this.view } as Consensus,
       replies: {
         answer: ({ id }, _body, freshness = { level: "stale" }) => void this.told.set(id, freshness),
         refuse: ({ id }, { code }) => void this.told.set(id, code),
@@ -236,4 +239,16 @@ t.test("no read is answered while a slot is applied in part", async (t) => {
   bench.isMidSlot = false;
   bench.reads.answerReached();
   t.match(bench.last, { level: "stale" });
+});
+
+t.test("a member that is far behind refuses a linearizable read at once", async (t) => {
+  const bench = new Bench();
+  const outcomeAt = (index: number) => {
+    bench.ask({ level: "linearizable" });
+    bench.confirm(slot(index));
+    return bench.last;
+  };
+  t.same([outcomeAt(1_010), outcomeAt(1_011)], [undefined, "behind"]);
+  bench.view.needed = slot(11);
+  t.same([outcomeAt(10), outcomeAt(11)], [{ level: "linearizable" }, "behind"]);
 });
