@@ -71,7 +71,7 @@ export function rowsOfAuthStore(
 ): PrincipalRow[] {
   const table = new Principals([]);
   const fits = (name: string, problem: string | undefined): boolean => {
-    const isFull = table.size >= PRINCIPALS_MAX && name !== ROOT;
+    const isFull = table.used >= PRINCIPALS_MAX && name !== ROOT;
     const reason = isFull ? `a cluster holds ${PRINCIPALS_MAX} users and roles` : problem;
     if (reason !== undefined) onMisfit(name, reason);
     return reason === undefined;

@@ -9,7 +9,7 @@ import { extended, ownGrants, type Principal } from "./principal.ts";
 const RESERVED = "#";
 const ROLE_ROW = "#role ";
 const AUTH_ROW = "#auth";
-export const REVISION_ROW = "#revision";
+const REVISION_ROW = "#revision";
 const NOBODY: Principal = {
   role: "none",
   prefix: EMPTY_BYTES,
@@ -40,8 +40,13 @@ export class Principals {
     for (const { id, principal } of recovered) this.#rows.set(id, principal);
   }
 
-  /** The number of rows, without that of `revision`. */
+  /** The number of rows. The mark of a state has it, and each copy of the state is checked against it. */
   get size(): number {
+    return this.#rows.size;
+  }
+
+  /** The rows that count against PRINCIPALS_MAX. */
+  get used(): number {
     return this.#rows.size - Number(this.#rows.has(REVISION_ROW));
   }
 

@@ -113,7 +113,7 @@ function addsRow({ kind }: AccessChange): boolean {
 }
 
 function limitFailure(change: AccessChange, principals: Principals): Failure | undefined {
-  if (addsRow(change) && principals.size >= PRINCIPALS_MAX)
+  if (addsRow(change) && principals.used >= PRINCIPALS_MAX)
     return badRequest(
       `the cluster has reached its limit of ${PRINCIPALS_MAX} principals and roles; remove unused ones`,
     );

@@ -7,7 +7,6 @@ import type { Crypto } from "../../base/seams.ts";
 import { KEYLESS_VERIFIER } from "../../base/verifier.ts";
 import type { KeyValue } from "../../etcd/protocol/messages.generated.ts";
 import { KEY_ONLY_SERIAL } from "../../kv/access/principal.ts";
-import { REVISION_ROW } from "../../kv/access/principals.ts";
 import type { ChangeRecord } from "../../kv/history/change-record.ts";
 import { cutEvents } from "../../kv/history/event-rows.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
@@ -87,7 +86,7 @@ function metaOf({ keys, leases, principals, census, floor }: EtcdStore): Machine
     keyCount: census.keys,
     expiryCount: census.leasedKeys,
     leaseCount: leases.size,
-    principalCount: principals.filter(({ id }) => id !== REVISION_ROW).length,
+    principalCount: principals.length,
     ...(floor > 0 && { floor }),
   };
 }

@@ -79,7 +79,8 @@ t.test("from 0.5.0 on, the changes of users and roles are counted as etcd counts
   t.equal(principals.revision, 5);
   change({ kind: "set-auth", isEnabled: false });
   ask({ kind: "principal-revoke", id: "ada" });
-  t.same([principals.revision, principals.size], [7, 1]);
+  t.same([principals.revision, principals.used], [7, 1]);
+  t.equal(principals.size, principals.rows().length, "a snapshot is checked against this count");
 });
 
 t.test("a role is stored like a principal, but nobody can treat it as one", async (t) => {

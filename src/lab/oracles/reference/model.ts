@@ -144,7 +144,7 @@ export class Model {
       expiryCount: ends.size,
       leaseCount: leases.size,
       lastLeaseId,
-      principalCount: principals.size - Number(principals.has("#revision")),
+      principalCount: principals.size,
       compacted,
       leaderLeaseMs,
       ...(this.#clusterVersion > CLUSTER_0_2 && { clusterVersion: this.#clusterVersion }),

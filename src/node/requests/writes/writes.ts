@@ -94,7 +94,7 @@ export class Writes {
       isFull: this.#proposals.isFull || (!state.hasRoom && command.operation.kind !== "lease-keep-alive"),
       results: machine.tableSize,
       expiries: machine.expiries.size,
-      principals: machine.principals.size,
+      principals: machine.principals.used,
       clusterVersion: this.#usableVersion(),
       noSpace: space.refusal(this.#context.group),
     });

@@ -95,6 +95,12 @@ t.test("a key whose lease is missing stays, with a note", async (t) => {
   });
 });
 
+t.test("a state whose users have changed passes the check of its rows", async (t) => {
+  const users = [{ name: "ada", passwordHash: "", roles: [] }];
+  const auth = authBuckets({ isEnabled: false, revision: 2, users, roles: [] });
+  t.match(await run("restore", await snapshotOf({ meta: [], key: [], ...auth })), { status: 0 });
+});
+
 t.test("no user is dropped or replaced in silence", async (t) => {
   const users = ["admin", "#1"].map((name) => ({ name, passwordHash: "", roles: [] }));
   const file = await snapshotOf({
