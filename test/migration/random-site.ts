@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { outputOf } from "../../bench/systems/processes.ts";
 import { isEtcdError } from "../../src/etcd/protocol/errors.ts";
 import type { GrpcClient } from "../../src/etcd/protocol/grpc-client.ts";
+import { certificatesIn } from "../../src/io/certificates.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { RANGES } from "../etcd/compare/rights.ts";
 import type { Security } from "./moving-store.ts";
@@ -61,7 +62,7 @@ export async function drawSite(dir: string, seed: number, random: SeededRandom):
       identities.push({ title: `${title} with ${name}:${JSON.stringify(password)}`, tls, name, password });
     }
   const checks = [
-    ["trusted-ca-file", "tls-ca", issuer.path("ca.pem")],
+    ["trusted-ca-file", "tls-ca", issuer.path("ca.crt")],
     ...(random.isLucky(0.7) ? [["client-crl-file", "tls-crl", await issuer.revoke("lost")]] : []),
     ...(random.isLucky(0.5) ? [["client-cert-allowed-hostname", "tls-allowed-hosts", HOST]] : []),
   ].filter(() => rule !== "optional");
@@ -124,7 +125,10 @@ class Issuer {
   }
 
   async begin(): Promise<void> {
-    await this.#request("ca", "authority", []);
+    writeFileSync(
+      this.path("ca.crt"),
+      certificatesIn(`${await this.#request("ca", "authority", [])}`).join(""),
+    );
     writeFileSync(this.path("index"), "");
     const settings = `database=${this.path("index")}\ndefault_md=sha256\ndefault_crl_days=9`;
     writeFileSync(this.path("ca.cnf"), `[ca]\ndefault_ca=own\n[own]\n${settings}\n`);
@@ -135,7 +139,7 @@ class Issuer {
       ...(isSigned ? ["-CA", this.path("ca.pem")] : []),
       ...["-addext", "basicConstraints=CA:FALSE", "-addext", `subjectAltName=${hosts}`],
     ]);
-    return { ca: readFileSync(this.path("ca.pem")), cert: pem, key: pem };
+    return { ca: readFileSync(this.path("ca.crt")), cert: pem, key: pem };
   }
 
   /** Returns the path of the list. */

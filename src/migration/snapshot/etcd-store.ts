@@ -66,8 +66,8 @@ export async function readEtcdStore(file: EtcdFile, scratch: ScratchFile, job: J
 export function founderConflict({ users }: AuthStore, id: string): string | undefined {
   if (!users.some(({ name, roles }) => name === id && !roles.includes(ROOT))) return undefined;
   return (
-    `an encrypted cluster names its own admin "${id}", and etcd's user of that name would get all rights; ` +
-    "in etcd, give that user another name, or the role root"
+    `kvadm cluster new names its own admin "${id}", and etcd's user of that name would get all rights; ` +
+    "make the node files with kvadm move plan, which chooses another name, or rename the user in etcd"
   );
 }
 

@@ -4,9 +4,13 @@ import { EXIT_CODES } from "../../base/exit-codes.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Job } from "../../base/job.ts";
 import { ProgramError } from "../../base/program-error.ts";
+import { decodeShape } from "../../base/shape.ts";
+import { isKeyless } from "../../base/verifier.ts";
 import { type AuthStore, authStoreOf } from "../../etcd/services/auth-store.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import type { Principal } from "../../kv/access/principal.ts";
+import { AUDIT_ENTRY } from "../../kv/audit/entry.ts";
+import type { AuditRow } from "../../kv/audit/trail.ts";
 import { OwnedShards } from "../../kv/shards/owned-shards.ts";
 import type { Row } from "../../kv/slot-effects.ts";
 import type { ReplacedRow } from "../../kv/state.ts";
@@ -23,7 +27,15 @@ import { KeyBucket } from "./key-bucket.ts";
 import { LeaseBucket } from "./lease-bucket.ts";
 import type { ScratchFile } from "./scratch-file.ts";
 
-const TABLES: readonly RowTable[] = ["keys", "events", "replaced", "leases", "expiries", "principals"];
+const TABLES: readonly RowTable[] = [
+  "keys",
+  "events",
+  "replaced",
+  "leases",
+  "expiries",
+  "principals",
+  "audit",
+];
 
 /** etcd's tools expect these, and fill them when they restore the file. */
 const EMPTY_BUCKETS = { alarm: [], cluster: [], members: [], members_removed: [] };
@@ -43,8 +55,10 @@ export async function etcdBuckets(
   const keys = new KeyBucket(machine, scratch, job.signal);
   const leases = new LeaseBucket(machine.timeMs);
   const principals = new Map<string, Principal | undefined>();
+  const withdrawn = new Set<string>();
   for await (const row of rowsOf(snapshot, job)) {
     if (row.table === "principals") principals.set(row.id, row.principal);
+    else if (row.table === "audit") withdrawn.add(withdrawnIn(row) ?? "");
     else if (row.table === "leases" || row.table === "expiries") leases.add(row);
     else if (row.table === "keys" || row.table === "events" || row.table === "replaced") await keys.add(row);
   }
@@ -54,6 +68,8 @@ export async function etcdBuckets(
     [...principals].flatMap(([id, principal]) => (principal ? { id, principal } : [])),
   );
   noteChangedAccess(auth, job);
+  if ([...principals.values()].some((one) => one && !isKeyless(one.verifier)))
+    noteWithdrawn(auth, withdrawn, job);
   return {
     ...EMPTY_BUCKETS,
     ...authBuckets(auth),
@@ -75,6 +91,28 @@ function noteChangedAccess({ isEnabled, users }: AuthStore, job: Job): void {
       `etcd cannot check kvd's keys, so these users will need a certificate: ${names.join(", ")}; ` +
         "to let one log in with a password, run kvadm key update ID --password-file FILE, and save again",
     );
+}
+
+/** The principal whose key and certificates this entry of the audit trail has ended. */
+function withdrawnIn({ id, body }: AuditRow): string | undefined {
+  const entry = id > 0 && body ? decodeShape(AUDIT_ENTRY, body) : "";
+  if (typeof entry === "string" || entry.what !== "key") return undefined;
+  return /^(?:rotated the key of|revoked) (.+)$/.exec(entry.detail)?.[1];
+}
+
+/** kvadm keeps no list of the certificates that it has issued, so it cannot write a revocation list. */
+function noteWithdrawn({ isEnabled, users }: AuthStore, withdrawn: ReadonlySet<string>, job: Job): void {
+  const names = [...withdrawn].filter(
+    (id) => id !== "" && (!isEnabled || users.some(({ name }) => name === id)),
+  );
+  const outcome =
+    names.length === 0
+      ? "the audit trail shows none"
+      : `etcd would admit any former one of ${names.join(", ")}`;
+  job.onNote(
+    `etcd reads only a certificate's name, so it cannot tell one that kvadm key rotate or revoke has withdrawn: ${outcome}; ` +
+      "list such certificates, and those of tls.crl, in etcd's --client-crl-file, or give etcd and its clients a new authority",
+  );
 }
 
 /** The writer reads this bucket after `key`. */

@@ -117,6 +117,10 @@ function verify(run: Run): Promise<Result> {
   });
 }
 
+const TRUST_NOTE =
+  "kvadm: etcd's authentication was off, so it served every certificate of its authority, such as kubeadm's server.crt; " +
+  "kvd does that only with the settings etcd.client_cert: required and etcd.trust_authority: on\n";
+
 async function restore(run: Run): Promise<Result> {
   const node = await newNodeOf(run);
   const { genesis, joined } = node.identity;
@@ -129,8 +133,9 @@ async function restore(run: Run): Promise<Result> {
       createNode(node, restoredState(source, genesis), source.manifest, shardCommands(source.manifest)),
     etcd(store) {
       const crypto = new SystemCrypto();
-      const state = stateFromEtcd(store, genesis, crypto);
+      const state = stateFromEtcd(store, genesis, crypto, node.keys?.founder?.id);
       if (!store.hasHash) print(run, { note: NO_HASH });
+      if (node.keys !== undefined && !store.auth.isEnabled) print(run, { note: TRUST_NOTE });
       if (!run.args.flag("after-loss")) return createNode(node, state, { hash: store.hash });
       // A node that was restored without the option must not join these.
       const hash = crypto.sha256(store.hash);
