@@ -45,6 +45,7 @@ export interface HttpServiceOptions {
 
 /** The HTTP interface beside a node. */
 export interface HttpService {
+  readonly figures: () => Gateway["figures"];
   close(): Promise<void>;
 }
 
@@ -93,6 +94,7 @@ export async function openHttpService(config: HttpConfig, options: HttpServiceOp
   consoleService.start();
   const watching = config.tls && watchCertificate(config.tls, { gateway, timers, log });
   return {
+    figures: () => gateway.figures,
     close: async () => {
       watching?.cancel();
       authenticator?.close();

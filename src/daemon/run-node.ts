@@ -128,7 +128,7 @@ export async function runNode(config: Config, terminal: Surroundings): Promise<n
       crypto,
       ...records.open(storage.identity, { clock, crypto, log }),
       ...PATHS,
-      ...gauges(config.data_dir, figuresOf(machineFigures(network, loop), door, etcd), log),
+      ...gauges(config.data_dir, figuresOf(machineFigures(network, loop), { http, door }, etcd), log),
       certificates,
       keys,
       localPrincipal,
@@ -171,10 +171,11 @@ async function finish({ log, output, records }: LastWords): Promise<never> {
 
 function figuresOf(
   machine: () => ReadonlyMap<string, number>,
-  door: DoorSupervisor | undefined,
+  { http, door }: Awaited<ReturnType<typeof openPorts>>,
   etcd: EtcdConfig | undefined,
 ): () => ReadonlyMap<string, number> {
-  return () => new Map([...machine(), ...doorPorts(etcd), ...(door?.figures ?? [])]);
+  return () =>
+    new Map([...machine(), ...(http?.figures() ?? []), ...doorPorts(etcd), ...(door?.figures ?? [])]);
 }
 
 /** The disk and machine figures that the node polls from files. If a read fails, the node uses the previous value. */

@@ -157,6 +157,11 @@ export class Gateway {
     this.#identities?.renew(tls);
   }
 
+  /** For the node's status. */
+  get figures(): readonly (readonly [string, number])[] {
+    return this.#identities?.figures ?? [];
+  }
+
   /**
    * Accepts no more requests, ends streams, and lets other requests end for a while before it cuts them off.
    */
