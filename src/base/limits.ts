@@ -22,13 +22,13 @@ export const TXN_DEPTH_MAX = 16;
 /** The greatest revision that a request may jump to. A million writes a second stay safe integers for 270 years. */
 export const ADVANCED_REVISION_MAX = 2 ** 48;
 /**
- * Keys that one slot may change. Applying a slot blocks everything else, and its rows go to disk in one slice
+ * Keys that one slot may change. Reads and later slots wait for it, and its rows go to disk in one slice
  * of state.
  */
 export const SLOT_KEYS_MAX = 10_000;
 /**
- * Keys that a transaction may change, if it deletes ranges. It cannot be split into steps, so it may exceed a slot's limit,
- * although the pause can cost an election. The deleted keys may together be only as long as those of any other slot.
+ * Keys that one revision may change, if it deletes ranges. Its changes stay in memory until they go to disk together, so the
+ * deleted keys may together be only as long as those of any other slot.
  */
 export const TXN_KEYS_MAX = 100_000;
 export const TXN_DELETED_BYTES_MAX = SLOT_KEYS_MAX * KEY_BYTES_MAX;
@@ -43,10 +43,7 @@ export const RANGE_READ_BYTES_MAX = 64 * MIB;
  */
 export const TTL_MS_MIN = 100;
 export const TTL_MS_MAX = 10 * 365 * 24 * 3_600_000;
-/**
- * Keys that one lease may hold. When the lease ends they are sorted in one go, which takes about a tenth of a
- * second.
- */
+/** Keys that one lease may hold. They are deleted at one revision. */
 export const LEASE_KEYS_MAX = 100_000;
 /** Leases and keys with a time to live, together. A node holds all of them in memory, some 300 bytes each. */
 export const EXPIRIES_MAX = 1_000_000;
