@@ -32,7 +32,9 @@ export interface Contender {
 export async function kvdContender(options: KvdOptions = {}): Promise<Contender & { cluster: Cluster<Kvd> }> {
   const cluster = await Cluster.start(await prepareKvd(options));
   const { client, addresses, endpoints, directory, keyFile = "" } = cluster.system;
-  const statusOf = (server: number) => client.status(addresses[server] ?? NEW_ADDRESS, { timeoutMs: 200 });
+  // The newcomer is polled, and a lost question must not add to its time.
+  const statusOf = (server: number) =>
+    client.status(addresses[server] ?? NEW_ADDRESS, server === NEWCOMER ? { timeoutMs: 200 } : {});
   return {
     cluster,
     term: async () => (await client.status(addresses[await cluster.leader()] as Address)).ballot,
