@@ -232,7 +232,7 @@ export class Machine {
     return this.#audit;
   }
 
-  /** It is empty outside of home. */
+  /** Outside of home it has only the TTLs of keys. */
   get sideLog(): Pick<SideLog, "page" | "backupUntilMs"> {
     return this.#sideLog;
   }
@@ -417,7 +417,9 @@ export class Machine {
     const timeMs = this.#timeMs;
     const verdict = this.#executed.examine(identity, checksum, timeMs, binding);
     // A group without the shard may only repeat a stored answer: another group may have executed the request.
-    const refusal = isRepeat(verdict) ? undefined : writeRefusal(this.ownedShards, command.operation);
+    const refusal = isRepeat(verdict)
+      ? undefined
+      : writeRefusal(this.ownedShards, command.operation, this.#clusterVersion);
     if (refusal !== undefined) return { kind: "failure", failure: refusal };
     if (verdict.kind === "answered") return verdict.outcome;
     const blocked = draft.clearings.length === 0 ? undefined : yield* makeWay(command.operation, draft);
