@@ -114,3 +114,27 @@ export function nameOf(command: Command): string {
 export function commandOf(commands: readonly Command[], word: string): Command | undefined {
   return commands.find((command) => nameOf(command) === word || command.aliases?.includes(word) === true);
 }
+
+/** The groups and the verb that a command line calls, outermost first, each with the index of its word. */
+export function calledBy(
+  program: CommandTree,
+  words: readonly string[],
+): readonly { readonly command: Command; readonly at: number }[] {
+  const called: { command: Command; at: number }[] = [];
+  const options = Object.entries({ ...program.options, ...program.bareOptions });
+  const takesValue = (word: string): boolean =>
+    options.some(([name, { type, alias }]) => type === "string" && [`--${name}`, `-${alias}`].includes(word));
+  for (let at = 0, { commands } = program; at < words.length && words[at] !== "--"; at++) {
+    const word = words[at] ?? "";
+    if (takesValue(word)) at++;
+    if (word.startsWith("-")) continue;
+    const command = commandOf(commands, word) ?? commandOf(commands, word.toLowerCase());
+    // The word may be the value of an option of a later verb.
+    if (command === undefined && words[at - 1]?.startsWith("-")) continue;
+    if (command === undefined) break;
+    called.push({ command, at });
+    options.push(...Object.entries(command.options ?? {}));
+    commands = command.commands ?? [];
+  }
+  return called;
+}

@@ -1,7 +1,7 @@
 import { usageError } from "../../../base/program-error.ts";
 import { YES_NO_FORMS, yesOrNo } from "../../../base/yes-no.ts";
 import type { CommandTree } from "./command.ts";
-import { commandOf } from "./command.ts";
+import { calledBy } from "./command.ts";
 
 const LONG = /^--([^=]+)=(.*)$/s;
 /** In a group of short options the last one takes the value. A number needs no `=`. */
@@ -39,14 +39,8 @@ export function placesBehindFlags(program: CommandTree, words: readonly string[]
 
 /** The long and short names of the called command's boolean options. */
 function flagsOf(program: CommandTree, words: readonly string[]): ReadonlySet<string> {
-  const options = [program.options, program.bareOptions ?? {}];
-  let commands = program.commands;
-  for (const word of words) {
-    const called = word.startsWith("-") ? undefined : commandOf(commands, word);
-    if (called === undefined) continue;
-    options.push(called.options ?? {});
-    commands = called.commands ?? [];
-  }
+  const called = calledBy(program, words).map(({ command }) => command.options ?? {});
+  const options = [program.options, program.bareOptions ?? {}, ...called];
   const named = options.flatMap((some) => Object.entries(some));
   const flags = named.filter(([, { type }]) => type === "boolean");
   return new Set([

@@ -9,6 +9,7 @@ import {
   Arguments,
   type Command,
   type CommandTree,
+  calledBy,
   commandOf,
   nameOf,
   type Run,
@@ -79,8 +80,8 @@ async function parseAndRun(
   argv: readonly string[],
   { literal, ...around }: Surroundings,
 ): Promise<ExitCode> {
-  const shielded = new ShieldedWords(argv, literal);
-  const words = withNormalizedFlags(program, withLowercaseVerbs(program.commands, shielded.words));
+  const shielded = new ShieldedWords(argv, new Set([...(literal ?? []), ...helpAsData(program, argv)]));
+  const words = withNormalizedFlags(program, withLowercaseVerbs(program, shielded.words));
   const runCall = ({ run, values }: Call): Promise<ExitCode> =>
     runVerb(run, { ...around, args: new Arguments(values, (word) => shielded.reveal(word)), argv });
   const fast = fastCall(program.commands, program.options, words);
@@ -122,17 +123,17 @@ function withHeadings({ name, tasks, commands }: Program, help: string): string 
   return text;
 }
 
-/** Lowercases command names, so that GET works too. */
-function withLowercaseVerbs(all: readonly Command[], words: readonly string[]): readonly string[] {
-  let commands = all;
-  return words.map((word) => {
-    if (word.startsWith("-")) return word;
-    const exact = commandOf(commands, word);
-    const found = exact ?? commandOf(commands, word.toLowerCase());
-    if (found === undefined) return word;
-    commands = found.commands ?? [];
-    return exact === undefined ? word.toLowerCase() : word;
-  });
+/** Lowercases the names of commands, so that GET works too. */
+function withLowercaseVerbs(program: Program, words: readonly string[]): readonly string[] {
+  const called = calledBy(program, words);
+  return words.map((word, index) => (called.some(({ at }) => at === index) ? word.toLowerCase() : word));
+}
+
+/** yargs takes a last word `help` for a command. After a verb that has arguments, it is the user's data. */
+function helpAsData(program: Program, argv: readonly string[]): readonly number[] {
+  const { command, at = 0 } = calledBy(program, argv).at(-1) ?? {};
+  if (Object.values(command?.positionals ?? {}).every(({ choices }) => choices !== undefined)) return [];
+  return argv.flatMap((word, index) => (index > at && word === "help" ? [index] : []));
 }
 
 type Verb = NonNullable<Command["run"]>;
@@ -251,7 +252,7 @@ class ShieldedWords {
   readonly words: readonly string[];
   readonly #argv: readonly string[];
 
-  constructor(argv: readonly string[], literal: ReadonlySet<number> = new Set()) {
+  constructor(argv: readonly string[], literal: ReadonlySet<number>) {
     this.#argv = argv;
     const end = argv.indexOf("--");
     this.words = argv.flatMap((word, index) => {

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import type { Argv } from "yargs";
 import { nearestName } from "../../../base/nearest.ts";
 import { usageError } from "../../../base/program-error.ts";
-import { type Command, type CommandTree, commandOf, nameOf } from "./command.ts";
+import { type Command, type CommandTree, calledBy, commandOf, nameOf } from "./command.ts";
 import { adviceFor, meantBy } from "./foreign-verbs.ts";
 
 /** A noncharacter of Unicode, so that it does not occur in what a user types. */
@@ -140,11 +140,21 @@ function explainUnknownVerb(
   return `unknown command '${wanted}'; ${verbs === undefined ? "" : `the choices are ${verbs}; `}${help}`;
 }
 
-/** Names the missing argument. */
+/** Names the missing argument, or the unknown option that has taken it as its value. */
 function explainMissing(program: CommandTree, argv: readonly string[], given: number): string {
-  const path = pathOf(program.commands, argv);
-  const name = path.at(-1)?.usage.match(/(?<=<)\w+/g)?.[given] ?? "an";
-  return `${usageOf(program, path)}: the ${name} argument is missing; ${helpOn(program, argv[0])}`;
+  const path = calledBy(program, argv).map(({ command }) => command);
+  const help = helpOn(program, path[0] && nameOf(path[0]));
+  const known = flagNames(program, path.slice(-1));
+  const aliases = Object.values({ ...program.options, ...path.at(-1)?.options }).flatMap(
+    ({ alias }) => alias ?? [],
+  );
+  const wanted = argv
+    .slice(0, argv.includes("--") ? argv.indexOf("--") : undefined)
+    .flatMap((word) => /^--([^=]+)$|^-([A-Za-z])$/.exec(word)?.slice(1).join("") ?? [])
+    .find((name) => ![...known, ...aliases].includes(name.replace(/^no-/, "")) && !known.includes(name));
+  if (wanted !== undefined) return explainUnknown(program, argv, { wanted, help });
+  const name = path.at(-1)?.usage.match(/(?<=<)\w+/g)?.[given];
+  return `${usageOf(program, path)}: ${name === undefined ? "an" : `the ${name}`} argument is missing; ${help}`;
 }
 
 /** The groups and the verb that the words name, outermost first. */

@@ -307,3 +307,26 @@ t.test("the help of kvadm and kvcli lists every verb under a task", async (t) =>
   t.match((await run(KVADM, "--help")).stdout, /\n\nRepair it:\n {2}kvadm refetch /);
   t.match((await run(KVADM, "dev", "--help")).stdout, /\n\nCommands:\n {2}kvadm dev /);
 });
+
+t.test("no argument of a verb, and no value of an option, is taken for a command", async (t) => {
+  for (const [line, expected] of [
+    ["put k help", "k help"],
+    ["put help help --ttl 5s", "help help"],
+    ["--timeout 1s PUT help v", "help v"],
+    ["--context PUT put k PUT", "k PUT PUT"],
+  ] as const) {
+    let words: unknown[] = [];
+    const program = programWith(({ args }) => {
+      words = ["key", "value", "context"].flatMap((name) => args.optionalText(name) ?? []);
+    });
+    await run(program, ...line.split(" "));
+    t.equal(words.join(" "), expected, line);
+  }
+  t.match(await run(KVADM, "dev", "help"), { status: 0, stdout: /kvadm dev up/ }, "a group takes no data");
+});
+
+t.test("an unknown option that swallows an argument is named", async (t) => {
+  t.match((await run(KVCLI, "lease", "revoke", "--foo", "7")).stderr, /unknown option --foo/);
+  t.match((await run(KVCLI, "lease", "show", "--foo", "7")).stderr, /unknown option --foo/);
+  t.match((await run(KVCLI, "--timeout", "1s", "get")).stderr, /the key argument is missing/);
+});

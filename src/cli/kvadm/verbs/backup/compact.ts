@@ -21,7 +21,7 @@ import { leaderOf, type Surveyed } from "../../../../monitor/survey.ts";
 import { showDuration } from "../../../../text/duration.ts";
 import type { NodeStatus } from "../../../../wire/status-messages.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { printResult, tableText } from "../../../shared/program/output.ts";
+import { print, printResult, tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { askNamedGroup } from "../../shards/group-option.ts";
@@ -136,10 +136,10 @@ async function forgetAll(run: Run, groups: readonly AskedGroup[], named: Past): 
       revision: "revision" in named ? existing(group, named.revision) : await revisionOf(group, named.ageMs),
     })),
   );
-  if ("ageMs" in named && limits.every(({ revision }) => revision === 0)) {
-    const message = "no retained change is known to be that old: name a shorter time, or a revision";
-    throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "not_so_old" });
-  }
+  if ("ageMs" in named && limits.every(({ revision }) => revision === 0))
+    print(run, {
+      note: "kvadm: no retained change is known to be that old, so there is nothing to discard\n",
+    });
   const isDry = run.args.flag("dry-run");
   const all = await Promise.all(limits.map(({ group, revision }) => forget(group, revision, isDry)));
   const isSeveral = all.length > 1;

@@ -1,4 +1,5 @@
 import { unreachable } from "../../../../base/assert.ts";
+import { KvdError } from "../../../../base/errors.ts";
 import { EXIT_CODES, type ExitCode } from "../../../../base/exit-codes.ts";
 import { GROUP_ZERO } from "../../../../base/ids.ts";
 import { ProgramError, usageError } from "../../../../base/program-error.ts";
@@ -54,7 +55,7 @@ async function failover(run: Run): Promise<ExitCode> {
       throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "only_member" });
     }
     if (to !== "") await warnOfDoubt(run, client, to);
-    return (group ?? client).operator.handOver(to);
+    return (group ?? client).operator.handOver(to).catch((error: unknown) => withOutage(run, client, error));
   });
   if (leads === undefined) return EXIT_CODES.done;
   printResult(run, { kind: "handed_over", json: { node: leads }, text: `${leads} leads\n` });
@@ -65,6 +66,17 @@ async function failover(run: Run): Promise<ExitCode> {
   if (to === "" || leads === to) return EXIT_CODES.done;
   const message = `${to} does not lead: it was behind or did not answer in time; try again`;
   throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "not_leader" });
+}
+
+/** A node knows only that it does not lead. The other members tell why nobody does. */
+async function withOutage(run: Run, client: Client, error: unknown): Promise<never> {
+  if (!(error instanceof KvdError) || !error.failure.retryable) throw error;
+  const outage = await askNamedGroup(run, client).then(
+    ({ members }) => outageOf(members),
+    () => undefined,
+  );
+  if (outage === undefined) throw error;
+  throw new KvdError({ ...error.failure, message: `${outage}; kvadm doctor names the way out` });
 }
 
 /** Throws if the node is certainly unreachable, and only warns if that is likely. */

@@ -102,9 +102,9 @@ t.test("history is forgotten up to a revision, and the log stays", async (t) => 
 });
 
 t.test("an age is turned into the last revision that is surely so old", async (t) => {
-  t.match(await kvadm("compact", "--history", "20h"), { status: 1, stderr: /known to be that old/ });
+  t.match(await kvadm("compact", "--history", "20h"), { status: 0, stderr: /known to be that old/ });
   const young = await kvadm("compact", "--history", "1ms", "--dry-run");
-  t.ok(young.status === 0 || /known to be that old/.test(young.stderr), young.stderr);
+  t.equal(young.status, 0, young.stderr);
   for (const wrong of ["soon", "-1", "1x", "3d"]) {
     t.match(await kvadm("compact", `--history=${wrong}`), { status: 2 });
   }
