@@ -240,5 +240,5 @@ function needsRoot(method: string, request: unknown): boolean {
 /** Whether etcd answers the request from the member's own state. */
 function isLocal(method: string, request: unknown): boolean {
   if (method === "Txn") return isSerializable(request as TxnRequest);
-  return LOCAL_METHODS.has(method) || (method === "Range" && (request as RangeRequest).serializable);
+  return LOCAL_METHODS.has(method) || (method.startsWith("Range") && (request as RangeRequest).serializable);
 }

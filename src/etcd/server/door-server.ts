@@ -3,19 +3,21 @@ import type { Address, Timer } from "../../base/seams.ts";
 import type { TlsPair } from "../../certificates/trust.ts";
 import { exposition } from "../../gateway/monitoring/exposition.ts";
 import { pause } from "../../io/system-timers.ts";
+import type { NodeStatus } from "../../wire/status-messages.ts";
 import { memberMetrics, RoundTrips } from "../metrics/member-metrics.ts";
 import type { Door, Service } from "../protocol/service.ts";
 import { kvService } from "../services/kv-service.ts";
 import { Callers, type CallersOptions } from "./callers.ts";
 import { Calls } from "./calls.ts";
 import { FirstRevision } from "./first-revision.ts";
-import type { HealthChecks } from "./health.ts";
+import type { HealthCheck } from "./health.ts";
 import type { ReportOptions } from "./json-gateway.ts";
 import { SILENT_MS } from "./limits.ts";
 import { Listener } from "./listener.ts";
-import { hasLeader, LocalNode, type NodeView } from "./local-node.ts";
+import { hasLeader, isFenced, isLearner, LocalNode, type NodeView } from "./local-node.ts";
 import { maintenanceService } from "./member-services.ts";
 import { openMetricsPort } from "./metrics-port.ts";
+import { doorProcessMetrics } from "./process-metrics.ts";
 import { openServices } from "./services.ts";
 
 /** How often the door looks at its node, and at the deadlines of its calls. */
@@ -61,7 +63,10 @@ export class DoorServer {
     const callers = new Callers(door, node, options);
     const services = openServices(door, node, callers, {
       KV: kvService(options.txnOperationsMax),
-      Maintenance: { ...maintenanceService(node, options.version), Snapshot: options.snapshot },
+      Maintenance: {
+        ...maintenanceService(node, options.version, () => this.#measuredStatus()),
+        Snapshot: options.snapshot,
+      },
     });
     const calls = new Calls({
       services,
@@ -74,7 +79,7 @@ export class DoorServer {
     });
     this.#reports = {
       version: options.version,
-      healthProblem: (checks) => this.#healthProblem(checks),
+      healthProblem: (check) => this.#healthProblem(check),
       metrics: () => this.#scrape(),
     };
     const needsCertificate = options.clientCert !== "optional";
@@ -141,7 +146,7 @@ export class DoorServer {
   }
 
   async #metrics(): Promise<Buffer> {
-    const status = await this.#door.client.status(this.#address, { timeoutMs: SILENT_MS });
+    const status = await this.#measuredStatus();
     const ofMember = memberMetrics({
       status,
       hasLeader: hasLeader(status),
@@ -149,15 +154,24 @@ export class DoorServer {
       version: this.#reports.version,
       roundTrips: this.#roundTrips,
     });
-    return Buffer.from(await exposition([...ofMember, ...this.#calls.counts.metrics]));
+    return Buffer.from(
+      await exposition([...ofMember, ...(await doorProcessMetrics()), ...this.#calls.counts.metrics]),
+    );
   }
 
-  async #healthProblem({ quorum, space }: HealthChecks): Promise<string | undefined> {
+  #measuredStatus(): Promise<NodeStatus> {
+    return this.#door.client.status(this.#address, { timeoutMs: SILENT_MS });
+  }
+
+  async #healthProblem(check: HealthCheck): Promise<string | undefined> {
     const { client } = this.#door;
     try {
       await client.ping(this.#address, { timeoutMs: PROBE_MS });
-      if (space && this.#node.view?.isFull) return "ALARM NOSPACE";
-      if (!quorum) return undefined;
+      const { view } = this.#node;
+      if (check === "space" && view?.isFull) return "ALARM NOSPACE";
+      if (check === "data_corruption" && view && isFenced(view.status)) return "alarm activated: CORRUPT";
+      if (check === "non_learner" && view && isLearner(view)) return "not supported for learner";
+      if (check !== "linearizable_read") return undefined;
       if (this.#node.isLeaderless) return "RAFT NO LEADER";
       await client.principals({ endpoint: this.#address, timeoutMs: PROBE_MS });
       if (!this.#firstRevision.isSpent) await this.#firstRevision.spend();

@@ -1,32 +1,67 @@
-/** What a request for the door's health tests, besides that the node answers. */
-export interface HealthChecks {
-  /** The node has a leader and serves a linearizable read. */
-  readonly quorum: boolean;
-  /** The node has space for writes. */
-  readonly space: boolean;
+/** What a probe can test, besides that the node answers. The names are etcd's, except for `space`. */
+export type HealthCheck =
+  | "serializable_read"
+  | "linearizable_read"
+  | "data_corruption"
+  | "non_learner"
+  | "space";
+
+/** Resolves to what is wrong, or to undefined. */
+export type HealthProblem = (check: HealthCheck) => Promise<string | undefined>;
+
+export interface ProbeAnswer {
+  readonly isHealthy: boolean;
+  readonly type: string;
+  readonly body: string;
 }
 
-/**
- * The checks that etcd 3.5 makes for this path; undefined if the path is not about health. A full store stays ready,
- * because it serves reads, and needs deletes to recover.
- */
-export function healthChecksOf(path: string, query: string): HealthChecks | undefined {
+/** A full store stays ready, because it serves reads, and needs deletes to recover. */
+const CHECKS = new Map<string, readonly HealthCheck[]>([
+  ["/livez", ["serializable_read"]],
+  ["/readyz", ["data_corruption", "serializable_read", "linearizable_read", "non_learner"]],
+]);
+
+/** Answers as etcd does. Undefined if the path is no probe. */
+export function probe(
+  path: string,
+  query: string,
+  problemOf: HealthProblem,
+): Promise<ProbeAnswer> | undefined {
   const parameters = new URLSearchParams(query);
   const excluded = parameters.getAll("exclude");
-  switch (path) {
-    case "/health":
-      return { quorum: parameters.get("serializable") !== "true", space: !excluded.includes("NOSPACE") };
-    case "/readyz":
-    case "/readyz/linearizable_read":
-      return {
-        quorum: parameters.get("serializable") !== "true" && !excluded.includes("linearizable_read"),
-        space: false,
-      };
-    case "/livez":
-    case "/livez/serializable_read":
-    case "/readyz/serializable_read":
-      return { quorum: false, space: false };
-    default:
-      return undefined;
+  if (parameters.get("serializable") === "true") excluded.push("linearizable_read");
+  if (path === "/health") return health(excluded, problemOf);
+  for (const [root, checks] of CHECKS) {
+    const wanted = checks.filter((check) =>
+      path === root ? !excluded.includes(check) : path === `${root}/${check}`,
+    );
+    if (path === root || wanted.length > 0) return listed(wanted, parameters.has("verbose"), problemOf);
   }
+  return undefined;
+}
+
+async function health(excluded: readonly string[], problemOf: HealthProblem): Promise<ProbeAnswer> {
+  const reason =
+    (excluded.includes("NOSPACE") ? undefined : await problemOf("space")) ??
+    (await problemOf(excluded.includes("linearizable_read") ? "serializable_read" : "linearizable_read"));
+  const isHealthy = reason === undefined;
+  return {
+    isHealthy,
+    type: "application/json",
+    body: JSON.stringify({ health: `${isHealthy}`, reason: reason ?? "" }),
+  };
+}
+
+async function listed(
+  checks: readonly HealthCheck[],
+  isVerbose: boolean,
+  problemOf: HealthProblem,
+): Promise<ProbeAnswer> {
+  const problems = await Promise.all(checks.map(problemOf));
+  const lines = checks
+    .map((check, at) => (problems[at] ? `[-]${check} failed: ${problems[at]}\n` : `[+]${check} ok\n`))
+    .join("");
+  const isHealthy = problems.every((problem) => problem === undefined);
+  const body = isHealthy ? `${isVerbose ? lines : ""}ok\n` : `${lines}\n`;
+  return { isHealthy, type: "text/plain; charset=utf-8", body };
 }

@@ -11,7 +11,7 @@ import type { Method } from "../protocol/schema.ts";
 import type { Peer } from "./callers.ts";
 import type { Calls } from "./calls.ts";
 import { type HttpExchange, type RequestReader, timeoutMsOf } from "./exchange.ts";
-import { type HealthChecks, healthChecksOf } from "./health.ts";
+import { type HealthProblem, probe } from "./health.ts";
 import { PARTS_MAX, SMALL_MESSAGE_BYTES_MAX } from "./limits.ts";
 import { unimplemented } from "./unimplemented.ts";
 
@@ -46,8 +46,7 @@ interface HttpResponse extends Writable {
 export interface ReportOptions {
   /** The version of etcd that the door reports. */
   readonly version: string;
-  /** Resolves to what is wrong, or to undefined. */
-  readonly healthProblem: (checks: HealthChecks) => Promise<string | undefined>;
+  readonly healthProblem: HealthProblem;
   /** Rejects if the node does not answer. */
   readonly metrics: () => Promise<Buffer>;
 }
@@ -79,7 +78,7 @@ export function serveJson(
 /** Serves the version, the metrics or a check of health. They show no keys, so they need no principal. */
 export function serveReport(request: HttpRequest, response: HttpResponse, options: ReportOptions): void {
   const [path = "", query = ""] = (request.url ?? "").split("?");
-  const checks = healthChecksOf(path, query);
+  const probed = probe(path, query, options.healthProblem);
   if (path === "/version")
     answer(response, 200, { etcdserver: options.version, etcdcluster: options.version.replace(/\d+$/, "0") });
   else if (path === "/metrics")
@@ -87,13 +86,10 @@ export function serveReport(request: HttpRequest, response: HttpResponse, option
       (text) => response.writeHead(200, { "Content-Type": EXPOSITION_TYPE }).end(text),
       () => refuse(response, new EtcdError("Unavailable", "kvd: the node does not answer its door")),
     );
-  else if (checks !== undefined)
-    void options.healthProblem(checks).then((reason) => {
-      answer(response, reason === undefined ? 200 : 503, {
-        health: `${reason === undefined}`,
-        reason: reason ?? "",
-      });
-    });
+  else if (probed !== undefined)
+    void probed.then(({ isHealthy, type, body }) =>
+      response.writeHead(isHealthy ? 200 : 503, { "Content-Type": type }).end(body),
+    );
   else {
     const paths = "/version, /metrics, /health, /livez and /readyz, and /v3 at etcd.listen";
     refuse(response, new EtcdError("NotFound", `kvd: the etcd door has only ${paths}`));

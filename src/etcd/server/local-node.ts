@@ -135,3 +135,12 @@ export class LocalNode {
 export function hasLeader({ role, serving, leader }: NodeStatus): boolean {
   return role === "leader" ? serving : leader !== undefined;
 }
+
+export function isLearner({ status, members }: NodeView): boolean {
+  return members.some((member) => member.id === status.id && member.isLearner);
+}
+
+/** Whether the node has found its state to be wrong. */
+export function isFenced({ alarms }: NodeStatus): boolean {
+  return alarms.some((text) => text.startsWith("fenced"));
+}

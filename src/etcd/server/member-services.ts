@@ -1,7 +1,8 @@
+import type { NodeStatus } from "../../wire/status-messages.ts";
 import { EtcdError, etcdError } from "../protocol/errors.ts";
 import type { Service } from "../protocol/service.ts";
 import { hashKeys } from "../services/hash.ts";
-import { hasLeader, type LocalNode, type NodeView } from "./local-node.ts";
+import { hasLeader, isLearner, type LocalNode, type NodeView } from "./local-node.ts";
 
 export function clusterService(node: LocalNode): Service<"Cluster"> {
   return {
@@ -25,10 +26,11 @@ export function clusterService(node: LocalNode): Service<"Cluster"> {
 export function maintenanceService(
   node: LocalNode,
   version: string,
+  measuredStatus: () => Promise<NodeStatus>,
 ): Omit<Service<"Maintenance">, "Snapshot"> {
   return {
     Status: async (_request, call) => {
-      const view = await node.look();
+      const [view, measured] = await Promise.all([node.look(), measuredStatus().catch(() => undefined)]);
       const { status, members } = view;
       const leader = hasLeader(status) ? members.find(({ name }) => name === status.leader?.name) : undefined;
       const header = call.header(status.revision);
@@ -41,7 +43,10 @@ export function maintenanceService(
         raftIndex: status.chosen,
         raftAppliedIndex: status.applied,
         raftTerm: header.raftTerm,
-        isLearner: members.find(({ id }) => id === status.id)?.isLearner,
+        isLearner: isLearner(view),
+        storageVersion: version.replace(/\d+$/, "0"),
+        dbSizeQuota: measured?.measures?.figures.get("disk_usable_bytes"),
+        downgradeInfo: { enabled: false },
         errors: [
           ...(leader === undefined ? [etcdError("noLeader").message] : []),
           ...alarmsOf(view).map(({ memberID, alarm }) => `memberID:${memberID} alarm:${alarm} `),

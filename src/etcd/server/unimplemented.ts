@@ -4,6 +4,11 @@ import { EtcdError } from "../protocol/errors.ts";
 const MEMBER_CHANGES = /Cluster\/Member|\/cluster\/member\//;
 
 export function unimplemented(path: string): EtcdError {
+  if (/\/downgrade$/i.test(path))
+    return new EtcdError(
+      "Unimplemented",
+      "kvd: there is no downgrade; etcd.version sets the version that the door reports",
+    );
   const text = MEMBER_CHANGES.test(path)
     ? "this is done with kvadm member"
     : `there is no method ${path.slice(0, 100)}`;

@@ -15,6 +15,7 @@ import { boundsOf, intervalOf, isOneKey } from "./intervals.ts";
 import { ListCounts } from "./list-counts.ts";
 import { checkAccess, checkPermitted } from "./permissions.ts";
 import { range } from "./range.ts";
+import { rangeParts } from "./range-stream.ts";
 import { checkKey, checkPut, checkTxn } from "./request-checks.ts";
 import { isSerializable, serializableTxn } from "./serializable-txn.ts";
 import { txn } from "./txn.ts";
@@ -26,6 +27,11 @@ export function kvService(txnOperationsMax: number): Service<"KV"> {
       checkKey(request);
       if (call.rights) checkAccess(call.rights, "read", request);
       return await range(request, call, lists);
+    },
+    async *RangeStream(request, call) {
+      checkKey(request);
+      if (call.rights) checkAccess(call.rights, "read", request);
+      for await (const rangeResponse of rangeParts(request, call, lists)) yield { rangeResponse };
     },
     Put: put,
     DeleteRange: deleteRange,

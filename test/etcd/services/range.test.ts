@@ -1,6 +1,8 @@
+import { Readable } from "node:stream";
 import t from "tap";
 import type { RequestOf } from "../../../src/etcd/protocol/grpc-client.ts";
 import { ListCounts } from "../../../src/etcd/services/list-counts.ts";
+import { rangeParts } from "../../../src/etcd/services/range-stream.ts";
 import { select } from "../../../src/etcd/services/selection.ts";
 import { ALL_KEYS, bytes, pairs, SimulatedDoor, sent } from "./simulated-door.ts";
 
@@ -113,4 +115,47 @@ t.test("a range beyond its bound is refused, and a sorted one holds only what it
   await t.rejects(select(request(0), view, call), { code: "ResourceExhausted", message: /at most 64 MiB/ });
   t.equal(pages, 64, "the rest is not read");
   await t.rejects(select(sent("RangeRequest", {}), view, call), /a range may return at most 256 MiB/);
+});
+
+t.test("the parts of a stream make up the reply to a range, and show one revision", async (t) => {
+  const door = await SimulatedDoor.with(t, "c=1", "a=4", "e=2", "b=5", "d=3");
+  const partsOf = (request: RequestOf<"KV.Range">) => {
+    const parts = rangeParts(
+      sent("RangeRequest", { ...ALL_KEYS, ...request }),
+      door.call(),
+      new ListCounts(),
+    );
+    return door.wait(
+      Readable.from(parts)
+        .map((part) => sent("RangeResponse", part))
+        .toArray(),
+    );
+  };
+  let between = async (): Promise<unknown> => undefined;
+  shortenPages(door, () => between());
+  const requests = [
+    {},
+    { limit: 4 },
+    { limit: 5, keysOnly: true },
+    { revision: 4, limit: 1 },
+    { countOnly: true },
+    { key: bytes("x") },
+  ];
+  for (const request of requests) {
+    const parts = await partsOf(request);
+    const merged = { ...parts.at(-1), kvs: parts.flatMap(({ kvs }) => kvs) };
+    t.same(merged, await door.ask("KV.Range", { ...ALL_KEYS, ...request }), JSON.stringify(request));
+  }
+  between = () => door.client.put("e", "later");
+  t.same(
+    (await partsOf({})).map(({ header, kvs }) => [header?.revision, ...pairs(kvs)]),
+    [
+      [undefined, "a=4", "b=5"],
+      [undefined, "c=1", "d=3"],
+      [6, "e=2"],
+    ],
+  );
+  await door.ask("KV.Compact", { revision: 5 });
+  await t.rejects(partsOf({ revision: 4 }), /compacted/);
+  await t.rejects(partsOf({ sortOrder: "DESCEND" }), { code: "Unimplemented" });
 });

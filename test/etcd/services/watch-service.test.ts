@@ -152,7 +152,7 @@ t.test("a watch starts in the past or in the future, but not below the floor", a
   for (const value of ["3", "4"]) await client.put("k", value);
   t.same((await watcher.drain()).events, {
     1: ["PUT k=4"],
-    2: ["PUT k=2 was 1", "PUT k=3 was 2", "PUT k=4 was 3"],
+    2: ["PUT k=2", "PUT k=3 was 2", "PUT k=4 was 3"],
   });
 });
 

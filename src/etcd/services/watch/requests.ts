@@ -23,6 +23,8 @@ export interface Creation extends Settings {
   readonly revision: number;
   /** The lowest revision at which the watch may start. It is 0 unless the request names one. */
   readonly oldest: number;
+  /** Compact has hidden the values from before this revision. It is 0 in the same case. */
+  readonly floor: number;
 }
 
 export type CheckedRequest =
@@ -68,7 +70,7 @@ async function askNode(settings: Settings, scope: Scope | undefined, call: DoorC
   if (isRefused && trial.failure.retryable) throw trial;
   const creation = { kind: "create", ...settings, scope: isRefused ? trial : scope } as const;
   if (trial !== undefined && !isRefused && settings.startRevision === 0)
-    return { ...creation, revision: trial.revision, oldest: 0 };
+    return { ...creation, revision: trial.revision, oldest: 0, floor: 0 };
   const { floor, compacted, revision } = await client.floor(local);
-  return { ...creation, revision, oldest: Math.max(floor, compacted + 1) };
+  return { ...creation, revision, floor, oldest: Math.max(floor, compacted + 1) };
 }

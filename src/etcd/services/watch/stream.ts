@@ -2,7 +2,7 @@ import { KvdError } from "../../../base/errors.ts";
 import type { Timer } from "../../../base/seams.ts";
 import { pause } from "../../../client/calls/pause.ts";
 import { type EtcdError, etcdError, toEtcdError } from "../../protocol/errors.ts";
-import type { Event, WatchCreateRequest, WatchResponse } from "../../protocol/messages.generated.ts";
+import type { Event, WatchResponse } from "../../protocol/messages.generated.ts";
 import type { Sparse } from "../../protocol/schema.ts";
 import type { Door, DoorCall } from "../../protocol/service.ts";
 import { keyValueOf } from "../key-value.ts";
@@ -33,7 +33,7 @@ type Response = Sparse<WatchResponse>;
 type Responses = AsyncGenerator<Response, void, undefined>;
 
 interface Watch
-  extends Pick<WatchCreateRequest, "filters" | "fragment" | "progressNotify" | "startRevision"> {
+  extends Pick<Creation, "floor" | "filters" | "fragment" | "progressNotify" | "startRevision"> {
   readonly id: bigint;
   readonly cursor: Cursor;
   /** The store's revision when the watch was created. */
@@ -118,7 +118,7 @@ export class WatchStream {
   }
 
   *#create(request: Creation): Generator<Response, void, undefined> {
-    const { scope, revision, oldest, filters, fragment, progressNotify, startRevision } = request;
+    const { scope, revision, oldest, floor, filters, fragment, progressNotify, startRevision } = request;
     const header = this.#header(revision);
     const refused = { header, watchId: NO_WATCH, created: true, canceled: true };
     if (scope === undefined) return yield { ...refused, cancelReason: "mvcc: watcher range is empty" };
@@ -134,6 +134,7 @@ export class WatchStream {
     const watch = {
       id,
       cursor,
+      floor,
       filters,
       fragment,
       progressNotify,
@@ -236,7 +237,7 @@ export class WatchStream {
         events = [];
         bytes = changeBytes(change, previous);
       }
-      events.push(eventOf(change, previous));
+      events.push(eventOf(change, previous && change.revision > watch.floor));
     }
     yield { header, watchId, events };
   }

@@ -1,0 +1,49 @@
+import { EtcdError } from "../protocol/errors.ts";
+import type { KeyValue, RangeRequest, RangeResponse } from "../protocol/messages.generated.ts";
+import type { Sparse } from "../protocol/schema.ts";
+import type { DoorCall } from "../protocol/service.ts";
+import { readable, revisionError } from "./floor.ts";
+import { intervalOf, isOneKey } from "./intervals.ts";
+import { keyValueOf } from "./key-value.ts";
+import type { ListCounts } from "./list-counts.ts";
+import { range } from "./range.ts";
+import { isFiltered, isInKeyOrder } from "./selection.ts";
+import { View } from "./view.ts";
+
+/**
+ * The reply to a Range in parts, which are all read at one revision. Only the last has the header, `more` and `count`.
+ * The door holds two pages of the store at most, whatever the size of the range.
+ */
+export async function* rangeParts(
+  request: RangeRequest,
+  call: DoorCall,
+  lists: ListCounts,
+): AsyncGenerator<Sparse<RangeResponse>> {
+  if (!isInKeyOrder(request)) {
+    const what = isFiltered(request) ? "revision filters" : "custom sort orders";
+    throw new EtcdError("Unimplemented", `RangeStream does not support ${what}`);
+  }
+  const interval = intervalOf(request);
+  if (interval === undefined || request.countOnly || isOneKey(request))
+    return yield await range(request, call, lists);
+  const { revision, keysOnly } = request;
+  const consistency = request.serializable ? call.serializable : "linearizable";
+  const revisions = revision > 0 ? await readable(call, consistency) : undefined;
+  const refusal = revisions && revisionError(revision, revisions);
+  if (refusal !== undefined) throw refusal;
+  const view = new View(call, [revisions ? { ...interval, revision } : interval], consistency);
+  const limit = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY;
+  let kvs: KeyValue[] = [];
+  let seen = 0;
+  // One key beyond the limit shows whether there are more.
+  for await (const items of view.pages(limit + 1, keysOnly)) {
+    const page = items.slice(0, limit - seen).map(({ key, record }) => keyValueOf(key, record));
+    seen += items.length;
+    if (page.length === 0) continue;
+    if (kvs.length > 0) yield { kvs };
+    kvs = page;
+  }
+  const more = seen > limit;
+  const count = more ? await view.count() : seen;
+  yield { header: call.header(revisions?.revision ?? view.revision), kvs, more, count };
+}
