@@ -33,6 +33,7 @@ const PROGRAMS = {
     "etcd-bad-days": ["test/etcd/bad-days/command.ts", "puts etcd and the door through the same outages"],
     "etcd-compare": ["test/etcd/compare/command.ts", "gives etcd and the door the same random requests"],
     "etcd-go-tests": ["test/etcd/go-tests/command.ts", "runs etcd's own Go tests against the door"],
+    "kube-storage-tests": ["test/etcd/kube-tests/command.ts", "runs Kubernetes' storage tests on the door"],
     paths: ["test/paths/command.ts", "measures kvd and TCP on networks that lose and delay packets"],
     hosts: ["test/hosts/command.ts", "operates the Debian package on several booted systems (as root)"],
     "etcd-move": ["test/migration/command.ts", "moves random and large stores from etcd to kvd and back"],
