@@ -249,7 +249,11 @@ export class ChangeDraw {
     const operation = clearOperation(intervalOf(interval), extent);
     return {
       operation,
-      ask: (client, options) => client.deleteRange({ ...interval, ...extent, ...options }),
+      async ask(client, options) {
+        const reply = await client.deleteRange({ ...interval, ...extent, ...options });
+        // The client reports a revision at which all keys are gone, but the checker needs that of the command.
+        return { ...reply, revision: Number(reply.before) + Math.sign(reply.count) };
+      },
     };
   }
 
