@@ -58,8 +58,8 @@ class RangeDelete {
 
   async run(): Promise<DeleteRangeReply> {
     const { expectedCount, stepKeys, fence } = this.#options;
-    // A retry with a request id must have the same content as an attempt by an earlier release.
-    const isOneStep = expectedCount !== undefined || (this.#isNamed && stepKeys === undefined);
+    // A caller may retry such a delete under its request id, so every attempt by any release needs the same content.
+    const isOneStep = expectedCount !== undefined || (this.#limit <= SLOT_KEYS_MAX && stepKeys === undefined);
     try {
       return (isOneStep ? undefined : await this.#clear()) ?? (await this.#inSteps());
     } catch (error) {

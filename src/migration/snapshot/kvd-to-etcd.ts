@@ -52,6 +52,10 @@ export async function etcdBuckets(
       "etcd's file has one series of revisions, and this cluster has shards in groups with their own; save kvd's own format with kvadm snapshot save";
     throw new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "sharded" });
   }
+  if (machine.clearings !== undefined) {
+    const message = "this snapshot was made in the middle of a large range delete; save it again in a minute";
+    throw new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "deleting" });
+  }
   const keys = new KeyBucket(machine, scratch, job.signal);
   const leases = new LeaseBucket(machine.timeMs);
   const principals = new Map<string, Principal | undefined>();

@@ -139,3 +139,14 @@ t.test("a delete is one command, and has succeeded even if the wait for its last
   t.strictSame(await run(() => Promise.reject(new Error("timed out"))), { ...reply, revision: 7 });
   t.same(kinds, ["clear-range", "clear-range"]);
 });
+
+t.test("a repeat under the request id of a failed delete has the content of the first attempt", async (t) => {
+  const sent: object[] = [];
+  const source = sourceOf(async (make) => {
+    sent.push(make());
+    return { revision: 1, count: 0, more: false };
+  }, {});
+  await deleteRange({ prefix: "a", limit: 10_000 }, source);
+  await deleteRange({ prefix: "a", limit: 10_000, requestId: REQUEST_ID }, source);
+  t.same(sent, [sent[1], { ...sent[0], kind: "delete-range" }]);
+});
