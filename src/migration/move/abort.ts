@@ -2,16 +2,12 @@ import { existsSync } from "node:fs";
 import { toHex } from "../../base/bytes.ts";
 import { KvdError } from "../../base/errors.ts";
 import type { Client } from "../../client/client.ts";
-import { SystemCrypto } from "../../io/system-crypto.ts";
 import { isBackupPrincipal } from "../../settings/backup-key.ts";
-import { readLogOffline } from "../../storage/offline/offline-log.ts";
-import { asAdmin, type Journal, type Move, type Origin, unsafe } from "./machine.ts";
+import { asAdmin, FIRST_SLOT, type Journal, type Move, type Origin, unsafe } from "./machine.ts";
 import { endpointOf, type PlannedMember } from "./plan-file.ts";
 import { startBackup, untilServing } from "./serving.ts";
 
 const ANSWER_MS = 3_000;
-/** The end of a restored log that has accepted nothing. */
-const FIRST_SLOT = 2;
 
 export type Aborted =
   | { readonly outcome: "nothing_begun" | "door_open" }
@@ -40,12 +36,9 @@ export async function abortMove(move: Move, force: boolean): Promise<Aborted> {
     lost = await asAdmin(plan, plan.members, (client) =>
       writesSince(move, client, journal.member, journal.origin),
     );
-    if (lost !== undefined && !force)
-      throw unsafe(
-        "would_lose_writes",
-        `${lost}: kvadm move back takes all writes to etcd; --force gives them up`,
-      );
-  }
+  } else if (await machine.hasAccepted()) lost = "this node was started by hand, so it may have writes that etcd's files lack";
+  if (lost !== undefined && !force)
+    throw unsafe("would_lose_writes", `${lost}: kvadm move back takes all writes to etcd; --force gives them up`);
   const kept = await machine.retire(journal);
   await machine.record(undefined);
   return { outcome: "given_up", kept, lost };
@@ -80,17 +73,10 @@ async function writesSince(
     return "users or roles have changed in kvd, which etcd's files lack";
   if (audit !== undefined && statuses.length > members.length / 2) return undefined;
   // Every member must accept the first entry before the cluster takes a write.
-  const ends = statuses.map(({ end }) => Number(end));
-  if (!statuses.some(({ name }) => name === own.name)) ends.push(await logEnd(move.machine.dataDirectory()));
-  if (ends.some((end) => end <= FIRST_SLOT)) return undefined;
+  const isOwnSilent = !statuses.some(({ name }) => name === own.name);
+  if (statuses.some(({ end }) => end <= FIRST_SLOT)) return undefined;
+  if (isOwnSilent && (await move.machine.hasAccepted()) === false) return undefined;
   return "kvd has served, and no majority answers, so it may have writes that etcd's files lack, unless this command has succeeded on another machine";
-}
-
-/** Infinite if the log cannot be read. */
-async function logEnd(directory: string): Promise<number> {
-  const log = await readLogOffline(directory, new SystemCrypto()).catch(() => undefined);
-  await log?.close();
-  return Number(log?.recovered.end ?? Number.POSITIVE_INFINITY);
 }
 
 async function reopen(move: Move, { open, member }: Extract<Journal, { open: unknown }>): Promise<Aborted> {

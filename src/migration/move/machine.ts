@@ -15,9 +15,14 @@ import { local, WholeFile } from "../../files/whole-file.ts";
 import { readYaml } from "../../files/yaml-file.ts";
 import { ADMIN_KEY_FILE } from "../../settings/cluster-secrets.ts";
 import { loadConfig } from "../../settings/config.ts";
+import { SystemCrypto } from "../../io/system-crypto.ts";
+import { readLogOffline } from "../../storage/offline/offline-log.ts";
 import { OFFER } from "./member-file.ts";
 import { endpointOf, PLANNED_MEMBER, type Plan, type PlannedMember } from "./plan-file.ts";
 import { execute, type Services } from "./services.ts";
+
+/** The end of a restored log that has accepted nothing. */
+export const FIRST_SLOT = 2;
 
 /** The file of etcd that a cluster has started from. */
 const ORIGIN = z.object({
@@ -39,7 +44,7 @@ const BEGUN = z.object({
   settingsBefore: z.string().nullable(),
 });
 const JOURNAL = z.discriminatedUnion("stage", [
-  /** The node's files are being made. It has never run. */
+  /** The node's files are being made. The move has not started it. */
   BEGUN.extend({ stage: z.literal("restoring") }),
   /** It may have run. `moved`: it serves, and has been verified. */
   BEGUN.extend({ stage: z.literal(["started", "moved"]), offer: OFFER, origin: ORIGIN }),
@@ -109,6 +114,13 @@ export class Machine {
   dataDirectory(): string {
     const named = readYaml(this.settingsText() ?? "").document.get("data_dir");
     return typeof named === "string" ? named : this.services.dataDirectory;
+  }
+
+  /** Whether the node's log has an entry. Undefined if it has no log that can be read. */
+  async hasAccepted(): Promise<boolean | undefined> {
+    const log = await readLogOffline(this.dataDirectory(), new SystemCrypto()).catch(() => undefined);
+    await log?.close();
+    return log && log.recovered.end > FIRST_SLOT;
   }
 
   /** The file of the way back. It exists until that has ended. */

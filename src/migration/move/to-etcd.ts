@@ -124,7 +124,7 @@ async function returningOf(
   begun: Journal | undefined,
 ): Promise<Returning> {
   const settings = machine.settingsText();
-  if (settings === null || begun?.stage === "restoring")
+  if (settings === null || (begun?.stage === "restoring" && !(await machine.hasAccepted())))
     throw unsafe(
       "not_moved",
       "kvd does not serve on this machine: to give up a half-done move, run kvadm move abort",

@@ -126,7 +126,7 @@ async function prepare(
   const { owner, settingsDirectory, backupKey } = machine.services;
   const node = readNodeFile(plan, member);
   const directory = machine.dataDirectory();
-  if (begun === undefined && namesIn(directory).length > 0)
+  if (begun === undefined ? namesIn(directory).length > 0 : await machine.hasAccepted())
     throw unsafe("not_empty", `kvd has run on this machine: stop it, and move '${directory}' away`);
   lockDatabase(member)?.();
   const neededBytes = SPACE_FACTOR * statSync(databasePath(member)).size;
