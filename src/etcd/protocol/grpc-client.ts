@@ -1,6 +1,11 @@
-import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from "node:http2";
+import {
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+  connect,
+  constants,
+  type SecureClientSessionOptions,
+} from "node:http2";
 import { unescape as percentDecoded } from "node:querystring";
-import type { ConnectionOptions } from "node:tls";
 import { assert } from "../../base/assert.ts";
 import { SystemTimers } from "../../io/system-timers.ts";
 import { decode, encodeFrame, type MessageName } from "./codec.ts";
@@ -42,6 +47,8 @@ export interface GrpcStream<Name extends MethodName> extends AsyncIterable<Respo
   cancel(): void;
 }
 
+export type GrpcTls = Pick<SecureClientSessionOptions, "ca" | "cert" | "key" | "createConnection">;
+
 const RESPONSE_BYTES_MAX = 2 ** 30;
 const WINDOW_BYTES = 4 * 2 ** 20;
 const BY_NAME = new Map(METHODS.map((method) => [`${method.service}.${method.name}`, method]));
@@ -49,13 +56,13 @@ const BY_NAME = new Map(METHODS.map((method) => [`${method.service}.${method.nam
 /** A client of one etcd server, or of one door. It connects again after a loss, but never repeats a call. */
 export class GrpcClient {
   readonly #url: string;
-  readonly #tls: Pick<ConnectionOptions, "ca" | "cert" | "key">;
+  readonly #tls: GrpcTls;
   /** New calls use the last one. The others end with their calls. */
   readonly #sessions = new Set<ClientHttp2Session>();
   #token: string | undefined;
 
   /** `url` is `http://HOST:PORT` or `https://HOST:PORT`. */
-  constructor(url: string, tls: Pick<ConnectionOptions, "ca" | "cert" | "key"> = {}) {
+  constructor(url: string, tls: GrpcTls = {}) {
     this.#url = url;
     this.#tls = tls;
   }

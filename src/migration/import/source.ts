@@ -1,3 +1,5 @@
+import { isIP } from "node:net";
+import { connect } from "node:tls";
 import { present } from "../../base/assert.ts";
 import { EXIT_CODES } from "../../base/exit-codes.ts";
 import type { Job } from "../../base/job.ts";
@@ -7,6 +9,7 @@ import { EtcdError, isEtcdError } from "../../etcd/protocol/errors.ts";
 import {
   GrpcClient,
   type GrpcOptions,
+  type GrpcTls,
   type MethodName,
   type RequestOf,
   type ResponseOf,
@@ -27,6 +30,8 @@ export interface EtcdAccess {
   readonly urls: readonly string[];
   /** PEM texts. */
   readonly tls: { readonly ca?: string; readonly cert?: string; readonly key?: string };
+  /** A certificate that is accepted whoever has signed it, as DER. */
+  readonly pinned?: Buffer | undefined;
   readonly user: { readonly name: string; readonly password: string } | undefined;
 }
 
@@ -39,8 +44,10 @@ export class EtcdSource {
   readonly #logins = new Map<GrpcClient, Promise<void>>();
   #current = 0;
 
-  constructor({ urls, tls, user }: EtcdAccess, options: GrpcOptions) {
-    this.#clients = urls.map((url) => new GrpcClient(url, tls));
+  constructor({ urls, tls, pinned, user }: EtcdAccess, options: GrpcOptions) {
+    this.#clients = urls.map(
+      (url) => new GrpcClient(url, pinned && url.startsWith("https:") ? pinning(tls, pinned) : tls),
+    );
     this.#user = user;
     this.#options = { ...options, responseBytesMax: PAGE_BYTES_MAX };
   }
@@ -146,6 +153,23 @@ export class EtcdSource {
       if (!isEtcdError(error, "authNotEnabled")) throw error;
     });
   }
+}
+
+/** OpenSSL ends no chain at a server's own certificate, so the check is made here, before HTTP/2 sends anything. */
+function pinning(tls: EtcdAccess["tls"], pinned: Buffer): GrpcTls {
+  return {
+    createConnection({ hostname, port }) {
+      const host = hostname.replace(/^\[(.*)\]$/, "$1");
+      const target = { host, port: Number(port || 443), ...(isIP(host) === 0 && { servername: host }) };
+      const socket = connect({ ...tls, ...target, ALPNProtocols: ["h2"], rejectUnauthorized: false });
+      return socket.once("secureConnect", () => {
+        if (socket.authorized || socket.getPeerX509Certificate()?.raw.equals(pinned)) return;
+        const error = new Error(`its certificate is not the configuration's (${socket.authorizationError})`);
+        // HTTP/2 aborts the process if the socket ends within this event. It sends its requests only in a later tick.
+        process.nextTick(() => socket.destroy(error));
+      });
+    },
+  };
 }
 
 function isUnanswered(error: unknown): boolean {

@@ -36,9 +36,13 @@ export async function abortMove(move: Move, force: boolean): Promise<Aborted> {
     lost = await asAdmin(plan, plan.members, (client) =>
       writesSince(move, client, journal.member, journal.origin),
     );
-  } else if (await machine.hasAccepted()) lost = "this node was started by hand, so it may have writes that etcd's files lack";
+  } else if (await machine.hasAccepted())
+    lost = "this node was started by hand, so it may have writes that etcd's files lack";
   if (lost !== undefined && !force)
-    throw unsafe("would_lose_writes", `${lost}: kvadm move back takes all writes to etcd; --force gives them up`);
+    throw unsafe(
+      "would_lose_writes",
+      `${lost}: kvadm move back takes all writes to etcd; --force gives them up`,
+    );
   const kept = await machine.retire(journal);
   await machine.record(undefined);
   return { outcome: "given_up", kept, lost };

@@ -6,7 +6,6 @@ import { toHex } from "../../base/bytes.ts";
 import { EXIT_CODES } from "../../base/exit-codes.ts";
 import type { Job } from "../../base/job.ts";
 import { ProgramError, usageError } from "../../base/program-error.ts";
-import { anchorOf } from "../../certificates/trust.ts";
 import { isLoopback } from "../../client/calls/links.ts";
 import { formatEndpoint } from "../../client/endpoint-text.ts";
 import type { Member } from "../../etcd/protocol/messages.generated.ts";
@@ -131,8 +130,13 @@ async function askEtcd(flags: EtcdFlags, { login, timeoutMs }: PlanRequest, job:
     .map((url) => url.trim().replace(/\/\/(?:0\.0\.0\.0|\[::\]):/, "//localhost:"))
     .filter((url) => addressOfUrl(url) !== undefined);
   const access = { ...login, urls: urls.length > 0 ? urls : [DEFAULT_CLIENT_URL] };
-  const tls = access.urls.some((url) => url.startsWith("https:")) ? await clientTls(flags, login.tls) : {};
-  const source = new EtcdSource({ ...access, tls }, { timeoutMs, signal: job.signal });
+  const own = access.urls.some((url) => url.startsWith("https:")) ? flags.get("cert-file") : undefined;
+  // The configuration need not name the authority of the member's own certificate.
+  const secure = own && {
+    tls: await clientTls(flags, login.tls),
+    pinned: certificatesIn(await readPem(own))[0]?.raw,
+  };
+  const source = new EtcdSource({ ...access, ...secure }, { timeoutMs, signal: job.signal });
   try {
     const cluster = await source.cluster();
     const file = await receiveEtcdFile(source.snapshot(job), tmpdir());
@@ -165,13 +169,10 @@ async function askEtcd(flags: EtcdFlags, { login, timeoutMs }: PlanRequest, job:
   }
 }
 
-/** Trusts the member's own certificate, and presents kubeadm's for health checks, or else one of the member's. */
+/** Presents kubeadm's certificate for health checks, or else one of the member's. */
 async function clientTls(flags: EtcdFlags, given: EtcdAccess["tls"]): Promise<EtcdAccess["tls"]> {
   const [cert, key, authority] = ["cert-file", "key-file", "trusted-ca-file"].map((name) => flags.get(name));
-  const trusted = await Promise.all(
-    [cert, authority].flatMap((path) => (path === undefined ? [] : readPem(path))),
-  );
-  const ca = given.ca ?? certificatesIn(trusted.join("\n")).map(anchorOf).join("");
+  const ca = given.ca ?? (authority === undefined ? "" : await readPem(authority));
   if (given.cert !== undefined || authority === undefined) return { ...given, ca };
   const beside = (name: string): string => join(dirname(cert ?? authority), `healthcheck-client.${name}`);
   const isSameAuthority = flags.get("peer-trusted-ca-file") === authority;
