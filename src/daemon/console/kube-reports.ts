@@ -42,7 +42,7 @@ async function pastFor(cluster: Cluster, identity: string | undefined): Promise<
     if (identity === undefined) throw new IdentityNeeded();
     return identitiesIn(identity, "the identity").catch(() => Promise.reject(new IdentityNeeded()));
   };
-  return pastOf(cluster, await findBackup(cluster, knownDirectories(process.env), ask));
+  return pastOf(cluster, await findBackup(cluster, knownDirectories(process.env), ask), Date.now());
 }
 
 /** The newest entries up to the request's end: of the history, or else of one day of the backup. */

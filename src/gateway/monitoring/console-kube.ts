@@ -80,7 +80,7 @@ function wholeIn({ query }: Input, name: string): number | undefined {
 }
 
 function timelineOf(input: Input): KubeRequest {
-  const [sinceMs = 0, last, untilMs = Date.now()] = ["since_ms", "last", "until_ms"].map((name) =>
+  const [sinceMs = 0, last, untilMs = input.now.getTime()] = ["since_ms", "last", "until_ms"].map((name) =>
     wholeIn(input, name),
   );
   const end = last === undefined ? undefined : { last, untilMs };

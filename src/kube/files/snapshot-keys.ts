@@ -1,4 +1,3 @@
-import { setImmediate } from "node:timers/promises";
 import type { Job } from "../../base/job.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { bytesOf } from "../../client/arguments/key-bytes.ts";
@@ -102,12 +101,14 @@ export class SnapshotKeys implements KeyReader {
     readonly signal: AbortSignal;
   }): AsyncGenerator<StoredKey> {
     const start = keyText(bytesOf(prefix));
+    // It shows no progress, but lets the process notice a signal.
+    const stage = new Stage({ signal, onProgress() {}, onNote() {} }, "scanned", this.#scratch.bytes);
     for (const block of this.#blocks.slice(this.#blockOf(start))) {
       for (const [key, span] of this.#entriesOf(block)) {
         if (key.startsWith(start)) yield { key: textBytes(key), record: this.#recordAt(span) };
         else if (key > start) return;
       }
-      await setImmediate(undefined, { signal });
+      await stage.advance(block.length);
     }
   }
 

@@ -48,20 +48,26 @@ export interface OldState {
 
 /** What a cluster knows of its past. */
 export interface Past {
-  /** The oldest revision of the history, and its time. */
+  /** The oldest revision of the history, and the time of Kubernetes' first write from there on. */
   readonly first: number;
   readonly firstMs: number;
   /** The backup, or why there is none. */
   readonly backup: Backup | string;
 }
 
-export async function pastOf({ client, root, signal }: Cluster, backup: Past["backup"]): Promise<Past> {
-  const first = await revisionAfter({ client, root, signal }, 0);
-  const page =
-    first === 0
-      ? undefined
-      : await client.changes({ prefix: root, from: first, signal }).catch(unlessCompacted);
-  return { first, firstMs: page?.changes[0]?.time?.getTime() ?? Date.now(), backup };
+export async function pastOf(cluster: Cluster, backup: Past["backup"], nowMs: number): Promise<Past> {
+  const { client, root, signal } = cluster;
+  const first = await revisionAfter(cluster, 0);
+  // A page is empty if it has passed only other keys.
+  for (let from = first; from > 0; ) {
+    const page = await client.changes({ prefix: root, from, signal }).catch(unlessCompacted);
+    if (page === undefined) break;
+    const [change] = page.changes;
+    if (change !== undefined) return { first, firstMs: change.time?.getTime() ?? 0, backup };
+    if (page.next <= from) break;
+    from = page.next;
+  }
+  return { first, firstMs: nowMs, backup };
 }
 
 /** Whether the history has every change from this time on. */
@@ -123,10 +129,7 @@ export async function visitWrites(cluster: Cluster, past: Past, window: Window, 
 }
 
 /** The first revision after a time, or else the oldest that the history has. 0 if the keys are sharded. */
-async function revisionAfter(
-  { client, root, signal }: Pick<Cluster, "client" | "root" | "signal">,
-  timeMs: number,
-): Promise<number> {
+async function revisionAfter({ client, root, signal }: Cluster, timeMs: number): Promise<number> {
   try {
     return (await client.revisionAt(new Date(Math.max(1, timeMs)), { prefix: root, signal })).revision + 1;
   } catch (error) {

@@ -15,8 +15,8 @@ export function pastFor(run: KubeRun): Promise<Past> {
     return identities;
   };
   return inRegistry(run, async (cluster) => {
-    if (path !== undefined) return pastOf(cluster, new DirectoryBackup(path, ask));
-    return pastOf(cluster, await findBackup(cluster, knownDirectories(run.terminal.environment), ask));
+    if (path !== undefined) return pastOf(cluster, new DirectoryBackup(path, ask), Date.now());
+    return pastOf(cluster, await findBackup(cluster, knownDirectories(run.terminal.environment), ask), Date.now());
   });
 }
 

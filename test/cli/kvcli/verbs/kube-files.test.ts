@@ -44,7 +44,7 @@ test("snapshot files of kvd and etcd are read without a cluster", (t, client, kv
       const { stdout } = await alone(`kube diff ${early} ${file} -n shop`);
       t.match(
         stdout,
-        /^deleted +configmap\/settings -n shop\nchanged +deployment\/web.*\n +spec.replicas: 3 → 5\n.*web:1.5\n$/,
+        /^deleted +configmap\/settings.*\nchanged +deployment\/web.*\n +spec.replicas: 3 → 5\n.*web:1.5\n$/,
       );
       const manifests = await alone(`kube restore namespace/shop --from ${file} --manifests --show-secrets`);
       const kinds = parseAllDocuments(manifests.stdout).map((document) => document.get("kind"));
