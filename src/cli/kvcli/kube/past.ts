@@ -16,7 +16,11 @@ export function pastFor(run: KubeRun): Promise<Past> {
   };
   return inRegistry(run, async (cluster) => {
     if (path !== undefined) return pastOf(cluster, new DirectoryBackup(path, ask), Date.now());
-    return pastOf(cluster, await findBackup(cluster, knownDirectories(run.terminal.environment), ask), Date.now());
+    return pastOf(
+      cluster,
+      await findBackup(cluster, knownDirectories(run.terminal.environment), ask),
+      Date.now(),
+    );
   });
 }
 
