@@ -48,7 +48,9 @@ export async function inheritanceOf(run: Run, client: Client, joiner: Joiner): P
   }
   const { ca, crl } = trustIn(text);
   const reported = [...(model.status?.measures?.settings ?? [])];
-  const obstacle = doorObstacle(joiner, others, theirs !== undefined && tls === undefined);
+  // The survey has the addresses at which this machine reaches the members, which may be loopback.
+  const { members } = (await client.operator.members()).membership;
+  const obstacle = doorObstacle(joiner, members, theirs !== undefined && tls === undefined);
   const settings = {
     ...Object.fromEntries(reported.filter(([name, value]) => COPIED.test(name) && value !== "none")),
     ...(obstacle === undefined && doorOf(model, joiner.address)),
@@ -65,10 +67,11 @@ export async function inheritanceOf(run: Run, client: Client, joiner: Joiner): P
 }
 
 function doorObstacle(
-  { address }: Joiner,
-  others: readonly Surveyed[],
+  { name, address }: Joiner,
+  members: readonly Joiner[],
   lacksCertificate: boolean,
 ): string | undefined {
+  const others = members.filter((member) => member.name !== name);
   if (others.some((other) => other.address.host === address.host || isLoopback(other.address)))
     return "they share a machine: set its etcd.listen";
   return lacksCertificate
