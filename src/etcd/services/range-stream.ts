@@ -10,6 +10,9 @@ import { range } from "./range.ts";
 import { isFiltered, isInKeyOrder } from "./selection.ts";
 import { View } from "./view.ts";
 
+/** Many clients take messages of 4 MiB at most. */
+const PART_BYTES = 2 ** 20;
+
 /**
  * The reply to a Range in parts, which are all read at one revision. Only the last has the header, `more` and `count`.
  * The door holds two pages of the store at most, whatever the size of the range.
@@ -36,7 +39,7 @@ export async function* rangeParts(
   let kvs: KeyValue[] = [];
   let seen = 0;
   // One key beyond the limit shows whether there are more.
-  for await (const items of view.pages(limit + 1, keysOnly)) {
+  for await (const items of view.pages(limit + 1, keysOnly, PART_BYTES)) {
     const page = items.slice(0, limit - seen).map(({ key, record }) => keyValueOf(key, record));
     seen += items.length;
     if (page.length === 0) continue;

@@ -27,11 +27,15 @@ export class View {
   }
 
   /** The first `limit` keys, ascending. */
-  async *pages(limit: number, keysOnly: boolean): AsyncGenerator<readonly RangeItem[]> {
+  async *pages(
+    limit: number,
+    keysOnly: boolean,
+    bytesMax = RANGE_PAGE_BYTES_MAX,
+  ): AsyncGenerator<readonly RangeItem[]> {
     let left = limit;
     for (const part of this.#parts) {
       for (let start: Uint8Array | undefined = part.start; start !== undefined && left > 0; ) {
-        const size = { limit: Math.min(left, RANGE_PAGE_KEYS_MAX), bytesMax: RANGE_PAGE_BYTES_MAX };
+        const size = { limit: Math.min(left, RANGE_PAGE_KEYS_MAX), bytesMax };
         const page = await this.#call.client.range({ ...this.#options(part), ...size, start, keysOnly });
         this.revision ||= page.revision;
         yield page.items;
