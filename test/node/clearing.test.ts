@@ -28,7 +28,9 @@ async function keysOf(client: Client, options: { readonly revision?: number } = 
 }
 
 t.test("no request sees a key of a delete under way, and keys that are written meanwhile stay", async (t) => {
-  const { client, ended, revision, reply } = await deleting();
+  const { client, ended, leader, revision, reply } = await deleting();
+  const reached = leader().status()?.revision ?? 0;
+  t.ok(reached + 10 < revision + KEYS / 2, "more than ten steps are left");
   const [put, got, keys] = await ended(
     Promise.all([
       client.put(keyAt(200), "new", { ifRevision: 0, ...PATIENT }),
@@ -37,7 +39,7 @@ t.test("no request sees a key of a delete under way, and keys that are written m
     ]),
   );
   t.match(put, { version: 1 });
-  t.ok(put.revision < revision + KEYS / 3, "the put did not wait for the delete");
+  t.ok(put.revision < reached + 10, "the put did not wait for the delete");
   t.equal(got.record, undefined);
   t.same(keys, [keyAt(200), "b"]);
   const deleted = await ended(reply);
