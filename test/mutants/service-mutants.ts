@@ -1,8 +1,9 @@
 import { Acceptor } from "../../src/paxos/acceptor.ts";
 import { PhaseOne } from "../../src/paxos/leader/phase-one.ts";
+import { PhaseTwo } from "../../src/paxos/leader/phase-two.ts";
 import { Log } from "../../src/paxos/log/log.ts";
 import { explorer, type Mutant, testFile } from "./mutant.ts";
-import { override } from "./override.ts";
+import { override, overrideGetter } from "./override.ts";
 
 const TRIAL = testFile("lab/overload/service-trial");
 const FAR_BEHIND = testFile("paxos/far-behind");
@@ -40,6 +41,13 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
           isReporting && slot > log.learned && !log.isInMemory(slot) ? undefined : read(slot),
       );
     },
+  },
+  {
+    name: "overruled-leader-goes-on",
+    breaks: "a leader announces a watermark above a proposal of its own that has lost",
+    invariants: [31],
+    detectors: [testFile("paxos/leader/phase-two")],
+    apply: () => overrideGetter(PhaseTwo.prototype, "isOverruled", () => false),
   },
   {
     name: "serves-after-one-window",

@@ -122,6 +122,10 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     return this._phaseTwo.next <= this._deps.log.learned && !this._handOver.isUnderWay;
   }
 
+  get isOverruled(): boolean {
+    return this._phaseTwo.isOverruled;
+  }
+
   get isHandingOver(): boolean {
     return this._handOver.isUnderWay;
   }

@@ -7,7 +7,7 @@ import type { Log } from "../log/log.ts";
 import type { Configuration } from "../membership/configuration.ts";
 import type { QuorumSystem, VoterSet } from "../membership/quorum.ts";
 import type { Outbox } from "../outbox.ts";
-import { NOOP, type Value } from "../value.ts";
+import { equalValues, NOOP, type Value } from "../value.ts";
 import type { RecoveredSlot } from "./phase-one.ts";
 
 /** After this time an Accept is sent again to the members that have not answered it. */
@@ -99,6 +99,20 @@ export class PhaseTwo {
   /** Whether the recovered values are chosen, and phase 1 has to go on above them. */
   get needsReports(): boolean {
     return !this._isWhole && this._open.size === 0 && this._recoveredIndex === this._recovered.length;
+  }
+
+  /**
+   * Whether a fetched value has taken the slot of a proposal, so that a later ballot exists. This ballot must announce no
+   * further watermark, or its followers would take that proposal for chosen (I31).
+   */
+  get isOverruled(): boolean {
+    const { log } = this._deps;
+    for (const [slot, { value }] of this._open) {
+      if (slot >= log.learned) break;
+      const chosen = log.entry(slot);
+      if (chosen === undefined || !equalValues(chosen.value, value)) return true;
+    }
+    return false;
   }
 
   /** Whether the others have not been told yet how far this leader has chosen. */

@@ -154,6 +154,8 @@ export class Proposer {
 
   /** Takes every step that is possible with the answers so far. Called at the end of each step. */
   settle(nowMs: number): void {
+    if (this.leadership?.isOverruled === true)
+      this.stepDown("a later leader got another value chosen", nowMs);
     this._followMembership(nowMs);
     if (this._state.kind === "preparing") this._tryToLead(this._state, nowMs);
     const { leadership } = this;

@@ -145,3 +145,23 @@ t.test("an idle leader announces chosen slots at once, a busy one with the next 
   const next = bench.step({ kind: "propose", bytes: batch("y").bytes });
   t.equal(messagesOf(next, "accept")[0]?.chosen, s(3));
 });
+
+t.test(
+  "a leader that fetches another value than its proposal steps down, and announces nothing",
+  async (t) => {
+    for (const [text, role] of [
+      ["mine", "leader"],
+      ["another", "follower"],
+    ] as const) {
+      const { bench } = serving();
+      bench.step({ kind: "propose", bytes: batch("mine").bytes });
+      const page = { from: s(2), values: [batch(text)], learned: s(3), firstKept: s(1) };
+      const steps = [bench.receive(3, { kind: "chosen", ...page }), ...bench.run(100)];
+      t.match(bench.replica.view(bench.nowMs), { role, chosen: 3 });
+      const isAnnounced = steps.some((effects) =>
+        messagesOf(effects, "heartbeat").some(({ chosen }) => chosen > 2),
+      );
+      t.equal(isAnnounced, role === "leader");
+    }
+  },
+);
