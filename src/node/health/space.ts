@@ -26,6 +26,8 @@ const FREEING_MS_MAX = 10_000;
 export const FREED_BYTES_MIN = 256 * 1024;
 /** Truncating the log may cost a snapshot, so the log must be at least this part of the quota. */
 const LARGE_LOG_PART = 1 / 16;
+/** Fetching a snapshot needs three times its size, so votes above a gap may take only this part of the free space. */
+const OVERSIZED_PART = 1 / 3;
 /** Below this part of the reserve no entry is accepted: the rest is for promises, truncation and flushes. */
 const EXHAUSTED_PART = 1 / 4;
 /** A node accepts entries again at this multiple of that part, so that it does not flap. */
@@ -185,7 +187,7 @@ export class Space {
     return this.#isLogCheap;
   }
 
-  /** Whether the log takes more of the disk than is still free. */
+  /** Whether the log takes so much of the disk that a snapshot might not fit if it grew further. */
   get isLogOversized(): boolean {
     return this.#isLogOversized;
   }
@@ -314,7 +316,7 @@ export class Space {
     this.#seen = { freeBytes, totalBytes, reserveBytes: reserve };
     this.#trail.note(freeBytes, this.#lookedMs);
     this.#isLow = freeBytes < reserve;
-    this.#isLogOversized = used.logBytes > freeBytes;
+    this.#isLogOversized = used.logBytes > OVERSIZED_PART * freeBytes;
     const floor = reserve * EXHAUSTED_PART;
     this.#isExhausted = freeBytes < (this.#isExhausted ? floor * CLEARANCE : floor);
   }

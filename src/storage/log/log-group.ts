@@ -106,6 +106,7 @@ export class LogGroup implements LogReader {
   read(slot: Slot): LogEntry | "damaged" | undefined {
     if (slot < this.#summary.firstKept) return undefined;
     if (this.#unreadable.has(slot)) return "damaged";
+    if (slot >= this.#summary.learned && !this.#held.has(slot)) return undefined;
     const { log, crypto, fatal } = this.#parts;
     let rows: EntryRow[];
     try {

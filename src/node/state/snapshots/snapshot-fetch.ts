@@ -185,7 +185,11 @@ export class SnapshotFetch {
     else if (offered === undefined || (offered.manifest?.watermark ?? this.#least) < this.#least)
       this.#askNext(nowMs);
     else if (this.#fits(offered)) this.#begin(from, offered, nowMs);
-    else this.#waitForRoom(nowMs);
+    else {
+      // The remains of another snapshot may be all that is in the way.
+      this.#context.snapshotStorage.receiving?.abandon();
+      this.#waitForRoom(nowMs);
+    }
   }
 
   onChunk(from: NodeId, chunk: Extract<SnapshotMessage, { kind: "chunk" }>, nowMs: number): void {
@@ -229,8 +233,16 @@ export class SnapshotFetch {
     return { name: offer.draftId ?? hash, manifest, chunks, bytes };
   }
 
-  #fits({ bytes }: Offered): boolean {
-    return this.#context.space.hasRoomFor(ROOM_FACTOR * bytes);
+  /** A snapshot that is received in part has got its room already. */
+  #fits({ name, manifest, bytes }: Offered): boolean {
+    const { space, snapshotStorage } = this.#context;
+    const { receiving } = snapshotStorage;
+    const isSame = (one?: Uint8Array, other?: Uint8Array) =>
+      one !== undefined && other !== undefined && equalBytes(one, other);
+    const isBegun =
+      receiving !== undefined &&
+      (isSame(this.#draftId, name) || isSame(receiving.manifest?.hash, manifest?.hash));
+    return isBegun || space.hasRoomFor(ROOM_FACTOR * bytes);
   }
 
   #begin(source: NodeId, offered: Offered, nowMs: number): void {

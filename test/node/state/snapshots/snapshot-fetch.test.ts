@@ -350,3 +350,22 @@ t.test("a path on which a chunk takes long is given ever more time, and late chu
   }
   t.equal(bench.snapshots.receiver?.nextMissing(0), 1, "from whichever of them");
 });
+
+t.test(
+  "a transfer that was interrupted goes on, although its own chunks have used up the room",
+  async (t) => {
+    const bench = new Bench();
+    const manifest = manifestAt(20);
+    bench.run(10);
+    bench.offer(N2, manifest);
+    bench.take();
+    bench.roomBytes = 0;
+    let asked: NodeId | undefined;
+    while (asked === undefined && bench.nowMs < 60_000) {
+      bench.run(10);
+      asked = bench.take().find(({ message }) => message.kind === "snapshot-ask")?.to;
+    }
+    bench.offer(asked ?? N2, manifest);
+    t.match(bench.take()[0]?.message, { kind: "chunk-ask" });
+  },
+);
