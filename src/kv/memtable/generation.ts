@@ -12,6 +12,15 @@ import type { MachineMeta, TombstoneRow } from "../state.ts";
 import { PackedChanges } from "./packed-changes.ts";
 import type { StateSlice } from "./slice.ts";
 
+/** A range passes over the deletes of smaller slots in no time. */
+const LARGE_SLOT_ROWS = 5_000;
+
+interface DeletedSpan {
+  low: string;
+  high: string;
+  count: number;
+}
+
 /** The memory of a slot without its rows, roughly. */
 const SLOT_BYTES = 300;
 
@@ -35,8 +44,8 @@ export class Generation {
   readonly #audit = new Map<number, Row>();
   readonly #side = new Map<number, Row>();
   readonly #tombstones = new Map<string, TombstoneRow>();
-  /** The lowest and the highest key with a tombstone row, as texts. */
-  #deleted: { low: string; high: string } | undefined;
+  /** For each slot that has deleted many keys: how many, and the lowest and the highest of them as texts. */
+  readonly #largeDeletes: DeletedSpan[] = [];
   #watermark: Slot;
   #meta: MachineMeta | undefined;
   #bytes = 0;
@@ -56,12 +65,12 @@ export class Generation {
     return this.#tombstones.size === 0 ? undefined : this.#tombstones.get(keyText(key));
   }
 
-  /** How many of these slots' deletes may lie in the interval. */
+  /** How many keys of these slots' large deletes may lie in the interval. */
   deletesIn({ start, end }: KeyInterval): number {
-    const span = this.#deleted;
-    const isMet =
-      span !== undefined && keyText(start) <= span.high && (end === undefined || span.low < keyText(end));
-    return isMet ? this.#tombstones.size : 0;
+    let sum = 0;
+    for (const { low, high, count } of this.#largeDeletes)
+      if (keyText(start) <= high && (end === undefined || low < keyText(end))) sum += count;
+    return sum;
   }
 
   /** The memory in use, roughly. */
@@ -92,10 +101,13 @@ export class Generation {
     this.#bytes += SLOT_BYTES;
     // Otherwise the first range would have to collect all keys of a huge slot in one go.
     if (effects.rows.length > SLICE_ROWS_MAX) this.changes.keepOrder();
+    const deleted = effects.rows.length > LARGE_SLOT_ROWS ? { low: "", high: "", count: 0 } : undefined;
     for (const row of effects.rows) {
       this.#addRow(row);
+      if (deleted !== undefined && row.table === "tombstones") widen(deleted, keyText(row.key));
       if (mustPause()) yield;
     }
+    if (deleted !== undefined) this.#largeDeletes.push(deleted);
   }
 
   slice(): StateSlice {
@@ -139,18 +151,10 @@ export class Generation {
         this.#bytes += row.body?.length ?? 0;
         return this.#set(row.table === "audit" ? this.#audit : this.#side, row.id, row);
       case "tombstones":
-        return this.#addTombstone(row);
+        return this.#set(this.#tombstones, keyText(row.key), { ...row, key: copyBytes(row.key) });
       default:
         unreachable(row);
     }
-  }
-
-  #addTombstone(row: TombstoneRow): void {
-    const text = keyText(row.key);
-    this.#set(this.#tombstones, text, { ...row, key: copyBytes(row.key) });
-    this.#deleted ??= { low: text, high: text };
-    if (text < this.#deleted.low) this.#deleted.low = text;
-    if (text > this.#deleted.high) this.#deleted.high = text;
   }
 
   #set<Id, Kept extends Row>(table: Map<Id, Kept>, id: Id, row: Kept): void {
@@ -178,4 +182,9 @@ function executedBytes({ records = [] }: ExecutedRow): number {
   for (const { outcome } of records)
     bytes += EXECUTED_BYTES + (outcome.kind === "result" ? resultBytes(outcome.result) : 0);
   return bytes;
+}
+
+function widen(span: DeletedSpan, key: string): void {
+  if (span.count++ === 0 || key < span.low) span.low = key;
+  if (key > span.high) span.high = key;
 }

@@ -54,6 +54,8 @@ export class MoveProgress {
   #source: MovePart | undefined;
   #target: MovePart | undefined;
   #page: CopyPage | undefined;
+  /** The source group has refused the release during a large range delete, so the copy has to go on first. */
+  #isReleaseRefused = false;
 
   constructor(move: Move) {
     this.move = move;
@@ -84,7 +86,7 @@ export class MoveProgress {
     if (target?.kind !== "copying") return step(move.to, "expect", move);
     if (!isSourceLost && source === undefined) return step(move.from, "offer", move);
     // The release makes requests wait, so it happens only once the copy has caught up.
-    if (!isSourceLost && source?.kind === "offered" && target.cursor.isCaughtUp)
+    if (!isSourceLost && source?.kind === "offered" && target.cursor.isCaughtUp && !this.#isReleaseRefused)
       return step(move.from, "release", move);
     if (page === undefined)
       return { kind: "read-page", group: move.from, epoch: move.epoch, cursor: target.cursor };
@@ -94,13 +96,15 @@ export class MoveProgress {
   /** A group has answered a step. False when it has not taken the step, and a repeat should wait a moment. */
   onPart(group: GroupId, part: MovePart): boolean {
     if (part.move.epoch !== this.move.epoch) return false;
+    this.#isReleaseRefused =
+      group === this.move.from && part.kind === "offered" && this.#source?.kind === "offered";
     if (group === this.move.from) this.#source = part;
     else this.#target = part;
     // The target group may be waiting for its clock to reach this page's time. So the same page is sent again: a new
     // one would carry a later time.
     const isAwaited = part.kind === "copying" && this.#page?.next.pages === part.cursor.pages + 1;
     if (!isAwaited) this.#page = undefined;
-    return !isAwaited;
+    return !isAwaited && !this.#isReleaseRefused;
   }
 
   onPage(page: CopyPage): void {

@@ -1,5 +1,6 @@
 import { assert } from "../../base/assert.ts";
 import { prefixEnd } from "../../base/bytes.ts";
+import { dooms } from "../clearings.ts";
 import { encodeExecuted } from "../exactly-once/executed-layout.ts";
 import { touchedKey } from "../history/change-record.ts";
 import type { KeyRecord } from "../key-record.ts";
@@ -24,7 +25,10 @@ const RESULT_BYTES = 256;
 /** The state of the source group. It must be at least as new as the state from which the earlier pages were made. */
 export interface SourceState {
   readonly reader: AppliedState;
-  readonly machine: Pick<Machine, "ownedShards" | "expiries" | "executed" | "revision" | "timeMs" | "wallMs">;
+  readonly machine: Pick<
+    Machine,
+    "ownedShards" | "clearings" | "expiries" | "executed" | "revision" | "timeMs" | "wallMs"
+  >;
 }
 
 /** Ends the copy from a lost group that has no survivor. The target group keeps the rows that it has got so far. */
@@ -146,9 +150,12 @@ export class PageMaker {
     return next;
   }
 
-  #add(key: Uint8Array, record: KeyRecord | undefined): void {
+  #add(key: Uint8Array, stored: KeyRecord | undefined): void {
+    const { clearings, expiries } = this.#source.machine;
     const text = keyText(key);
-    const expiry = this.#source.machine.expiries.of(text);
+    // A lost group never finishes its range deletes.
+    const isDoomed = stored !== undefined && clearings.some((one) => dooms(one, key, stored));
+    const [record, expiry] = isDoomed ? [] : [stored, expiries.of(text)];
     assert(expiry?.kind !== "lease", "a sharded key has no lease");
     this.#rows.set(text, { key, record, expiresMs: expiry?.expiresMs });
     this.#bytes += key.length + (record?.value.length ?? 0);

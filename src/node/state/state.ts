@@ -43,7 +43,13 @@ interface Loaded {
   readonly flusher: Flusher;
   readonly marks: SliceMarks;
   /** The slot that is applied in part. */
-  paused?: { readonly value: Value; readonly work: Pausable<readonly CommandOutcome[]> } | undefined;
+  paused?:
+    | {
+        readonly value: Value;
+        readonly work: Pausable<readonly CommandOutcome[]>;
+        readonly hadBegun: boolean;
+      }
+    | undefined;
 }
 
 /**
@@ -149,7 +155,7 @@ export class State {
 
   /** Whether the cluster has executed any command since it was founded, as far as this node can tell. */
   get hasBegun(): boolean {
-    return this.isLost || this.machine.hasBegun;
+    return this.isLost || (this.#loaded.paused?.hadBegun ?? this.machine.hasBegun);
   }
 
   /** Whether memory has room for the effects of more slots; a leader without it admits nothing. */
@@ -182,8 +188,9 @@ export class State {
   apply(value: Value, batch?: Batch, mustPause = NEVER): readonly CommandOutcome[] | undefined {
     const loaded = this.#loaded;
     const work = loaded.paused?.work ?? this.#applying(value, batch, mustPause);
+    const hadBegun = loaded.paused?.hadBegun ?? loaded.machine.hasBegun;
     const next = work.next();
-    loaded.paused = next.done === true ? undefined : { value, work };
+    loaded.paused = next.done === true ? undefined : { value, work, hadBegun };
     return next.value;
   }
 

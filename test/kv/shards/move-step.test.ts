@@ -192,6 +192,12 @@ t.test("a group releases no shards before its range deletes are finished", async
     result: { count: 3 },
   });
   t.equal(moving.step(home, { kind: "release", move }), "offered");
+  const salvaged = new PageMaker(home).salvage(move, firstCursor(move.prefix), 1_000);
+  t.same(
+    salvaged.rows.filter(({ record }) => record !== undefined),
+    [],
+    "a survivor passes no doomed key on",
+  );
   home.apply(batch(1));
   t.equal(home.machine.keyCount, 0);
   t.equal(moving.step(home, { kind: "release", move }), "released");
