@@ -1,10 +1,15 @@
-// The thread behind passwords.ts. It answers each job in turn.
+// The thread behind passwords.ts. It gets one job at a time.
+import { randomBytes } from "node:crypto";
 import { parentPort } from "node:worker_threads";
-import { compareSync, hashSync } from "bcryptjs";
+import { bcrypt, bcryptVerify } from "hash-wasm";
 import type { PasswordJob } from "./passwords.ts";
 
-parentPort?.on("message", (job: PasswordJob) =>
+const SALT_BYTES = 16;
+
+parentPort?.on("message", async (job: PasswordJob) =>
   parentPort?.postMessage(
-    "hash" in job ? compareSync(job.password, job.hash) : hashSync(job.password, job.cost),
+    await ("hash" in job
+      ? bcryptVerify(job)
+      : bcrypt({ password: job.password, costFactor: job.cost, salt: randomBytes(SALT_BYTES) })),
   ),
 );

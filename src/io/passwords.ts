@@ -1,10 +1,11 @@
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
+import { unescapedBytes } from "../base/escaped-text.ts";
 import { UNMATCHED_HASH } from "../base/verifier.ts";
 
 // bcrypt takes about a tenth of a second, so it runs in a thread, which starts at the first use.
 
-export type PasswordJob = { readonly password: string } & (
+export type PasswordJob = { readonly password: Uint8Array } & (
   | { readonly hash: string }
   | { readonly cost: number }
 );
@@ -19,17 +20,22 @@ let lastJob: Promise<unknown> = Promise.resolve();
 
 /** Why this password cannot be chosen. */
 export function passwordProblem(password: string): string | undefined {
-  if (Buffer.byteLength(password) <= PASSWORD_BYTES_MAX) return undefined;
+  if (unescapedBytes(password).length <= PASSWORD_BYTES_MAX) return undefined;
   return `a password may have ${PASSWORD_BYTES_MAX} bytes, because bcrypt ignores the rest`;
 }
 
+/** The password must not be empty, here and in `matchesPassword`. */
 export async function hashPassword(password: string): Promise<string> {
-  return String(await enqueue({ password, cost: COST }));
+  return String(await enqueue({ password: bytesOf(password), cost: COST }));
 }
 
 /** Without a hash the answer is false, and its time does not reveal why. */
 export async function matchesPassword(password: string, hash = UNMATCHED_HASH): Promise<boolean> {
-  return (await enqueue({ password, hash })) === true;
+  return (await enqueue({ password: bytesOf(password), hash })) === true;
+}
+
+function bytesOf(password: string): Uint8Array {
+  return unescapedBytes(password).slice(0, PASSWORD_BYTES_MAX);
 }
 
 function enqueue(job: PasswordJob): Promise<unknown> {

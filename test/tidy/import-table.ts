@@ -62,7 +62,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   io: {
     folders: ["base"],
     outside: [
-      "bcryptjs",
+      "hash-wasm",
       "node:events",
       "node:worker_threads",
       "node:stream",
