@@ -39,6 +39,14 @@ export async function permittedCalls(
   };
   const change: Ask = async (name, request, about) =>
     (await ask(name, request, about)) && grantLeases(root, leases).then(() => true);
+  // etcd ends a connection that it refuses, and each further call would cost a handshake.
+  const refusal = await client.call("Health.Check", {}, OPTIONS).then(() => "", String);
+  const isConnected = !/no answer from|needs a valid client certificate/.test(refusal);
+  answers.set("a connection", isConnected);
+  if (!isConnected) {
+    client.close();
+    return answers;
+  }
   if (identity.password !== undefined) {
     const login = client.authenticate(identity.name, identity.password, OPTIONS);
     // etcd's clients go on without a token if authentication is off.
