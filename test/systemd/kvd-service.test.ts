@@ -5,6 +5,7 @@ import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import t from "tap";
 import { manPages } from "../../src/cli/man-pages.ts";
+import { BACKUP_OPTIONS } from "../../src/migration/move/services.ts";
 
 const ROOT = resolve(dirname(fileURLToPath(import.meta.url)), "../../..");
 const UNITS = ["kvd.service", "kvd@.service"] as const;
@@ -75,6 +76,10 @@ t.test("the unit for one of several nodes is the unit for one, but for its name"
 t.test("the users and directories that the units need are described", async (t) => {
   t.match(textOf("kvd.sysusers"), /^u kvd - /m);
   t.match(textOf("kvd.tmpfiles"), /^d \/var\/lib\/kvd 0700 kvd kvd -$/m);
+});
+
+t.test("the first start and a move schedule the same backup", async (t) => {
+  t.match(readFileSync(join(ROOT, "scripts/deb/first-start"), "utf8"), `BACKUP_OPTIONS=${BACKUP_OPTIONS}'`);
 });
 
 t.test("the start waits for the node's own word, and the watchdog for its event loop", async (t) => {

@@ -196,7 +196,8 @@ async function restoreTogether(
       if (store.keys.revision < plan.etcd_revision)
         throw unsafe(
           "old_file",
-          `the newest file, that of ${from}, ends at revision ${store.keys.revision}, but etcd had ${plan.etcd_revision} when the plan was made: these are old copies of its directories`,
+          `the newest file, that of ${from}, ends at revision ${store.keys.revision}, but etcd had ${plan.etcd_revision} ` +
+            "when the plan was made: these are old copies of its directories",
         );
       await machine.record({ ...begun, stage: "restoring" });
       return { from, ...(await createNode(move, prepared, store)) };

@@ -148,42 +148,53 @@ const RULES: Readonly<Record<string, Rule>> = {
 
 /** The flags without a counterpart, by their reason. Many also exist with `experimental-` in front. */
 const NOT_NEEDED: Readonly<Record<string, string>> = {
-  "kvd asks etcd for the members": `initial-cluster initial-cluster-state initial-cluster-token discovery discovery-fallback
-    discovery-proxy discovery-srv discovery-srv-name discovery-cacert discovery-cert discovery-key discovery-config
-    discovery-dial-timeout discovery-endpoints discovery-insecure-skip-tls-verify discovery-insecure-transport
-    discovery-keepalive-time discovery-keepalive-timeout discovery-password discovery-request-timeout discovery-token
-    discovery-user strict-reconfig-check max-learners`,
-  "kvd's members have their own keys and port": `listen-peer-urls peer-auto-tls peer-cert-file peer-key-file
-    peer-client-cert-auth peer-client-cert-file peer-client-key-file peer-trusted-ca-file peer-crl-file peer-cert-allowed-cn
-    peer-cert-allowed-hostname peer-skip-client-san-verification client-cert-file client-key-file self-signed-cert-validity`,
-  "kvd times its elections itself": `heartbeat-interval initial-election-tick-advance pre-vote
-    raft-read-timeout raft-write-timeout`,
-  "it tunes etcd's storage": `snapshot-count snapshot-catchup-entries snapshot-catch-up-entries max-snapshots max-wals
-    backend-batch-interval backend-batch-limit backend-bbolt-freelist-type bootstrap-defrag-threshold-megabytes
-    compaction-batch-limit compaction-sleep-interval memory-mlock stop-grpc-service-on-defrag unsafe-no-fsync
-    txn-mode-write-with-shared-buffer downgrade-check-time feature-gates v2-deprecation`,
-  "kvd's members always compare their data": `initial-corrupt-check corrupt-check-time compact-hash-check-enabled
-    compact-hash-check-time`,
+  "kvd asks etcd for the members": `
+    initial-cluster initial-cluster-state initial-cluster-token discovery discovery-fallback
+    discovery-proxy discovery-srv discovery-srv-name discovery-cacert discovery-cert discovery-key
+    discovery-config discovery-dial-timeout discovery-endpoints discovery-insecure-skip-tls-verify
+    discovery-insecure-transport discovery-keepalive-time discovery-keepalive-timeout discovery-password
+    discovery-request-timeout discovery-token discovery-user strict-reconfig-check max-learners`,
+  "kvd's members have their own keys and port": `
+    listen-peer-urls peer-auto-tls peer-cert-file peer-key-file peer-client-cert-auth
+    peer-client-cert-file peer-client-key-file peer-trusted-ca-file peer-crl-file peer-cert-allowed-cn
+    peer-cert-allowed-hostname peer-skip-client-san-verification client-cert-file client-key-file
+    self-signed-cert-validity`,
+  "kvd times its elections itself": `
+    heartbeat-interval initial-election-tick-advance pre-vote raft-read-timeout raft-write-timeout`,
+  "it tunes etcd's storage": `
+    snapshot-count snapshot-catchup-entries snapshot-catch-up-entries max-snapshots max-wals
+    backend-batch-interval backend-batch-limit backend-bbolt-freelist-type
+    bootstrap-defrag-threshold-megabytes compaction-batch-limit compaction-sleep-interval memory-mlock
+    stop-grpc-service-on-defrag unsafe-no-fsync txn-mode-write-with-shared-buffer downgrade-check-time
+    feature-gates v2-deprecation`,
+  "kvd's members always compare their data": `
+    initial-corrupt-check corrupt-check-time compact-hash-check-enabled compact-hash-check-time`,
   "kvd always stores what is left of a lease": "enable-lease-checkpoint enable-lease-checkpoint-persist",
   "the door sends progress every 5 seconds": "watch-progress-notify-interval",
-  "the door has its own limits for connections": `max-concurrent-streams grpc-keepalive-min-time grpc-keepalive-interval
-    grpc-keepalive-timeout socket-reuse-address socket-reuse-port socket-options`,
+  "the door has its own limits for connections": `
+    max-concurrent-streams grpc-keepalive-min-time grpc-keepalive-interval grpc-keepalive-timeout
+    socket-reuse-address socket-reuse-port socket-options`,
   "the door always serves JSON, and refuses browsers": "enable-grpc-gateway host-whitelist",
   "passwords stay, and clients log in again": "auth-token auth-token-ttl bcrypt-cost",
-  "kvd has its own log, metrics and traces": `logger log-outputs log-output log-format log-package-levels debug
-    enable-log-rotation log-rotation-config-json metrics enable-pprof warning-apply-duration warning-unary-request-duration
-    enable-distributed-tracing distributed-tracing-address distributed-tracing-instance-id distributed-tracing-sampling-rate
-    distributed-tracing-service-name`,
+  "kvd has its own log, metrics and traces": `
+    logger log-outputs log-output log-format log-package-levels debug enable-log-rotation
+    log-rotation-config-json metrics enable-pprof warning-apply-duration warning-unary-request-duration
+    enable-distributed-tracing distributed-tracing-address distributed-tracing-instance-id
+    distributed-tracing-sampling-rate distributed-tracing-service-name`,
   "only a proxy uses it":
     "proxy-failure-wait proxy-refresh-interval proxy-dial-timeout proxy-write-timeout proxy-read-timeout",
-  "etcd ignores it, too": `cluster-active-size cluster-remove-delay cluster-sync-interval config force max-result-buffer
+  "etcd ignores it, too": `
+    cluster-active-size cluster-remove-delay cluster-sync-interval config force max-result-buffer
     max-retry-attempts peer-heartbeat-interval peer-election-timeout retry-interval snapshot v vv`,
 };
 
 const ALL_RULES = new Map<string, Rule>([
   ...Object.entries(RULES),
   ...Object.entries(NOT_NEEDED).flatMap(([note, names]) =>
-    names.split(/\s+/).map((name) => [name, () => notNeeded(note)] as const),
+    names
+      .trim()
+      .split(/\s+/)
+      .map((name) => [name, () => notNeeded(note)] as const),
   ),
 ]);
 

@@ -57,7 +57,7 @@ ETCD_UNSUPPORTED_ARCH=arm64\nETCDCTL_API=3\nDAEMON_ARGS="--client-cert-auth"\n`,
   "an environment file that names a config file": `ETCD_NAME=ignored\nETCD_CONFIG_FILE=${saved("etcd.yml", CONFIG)}\n`,
   "a unit": `[Service]\nEnvironment="ETCD_DATA_DIR=/srv/etcd data" ETCD_NAME=n0\nEnvironmentFile=-/nonexistent
 EnvironmentFile=${saved("etcd.env", `ETCD_LISTEN_CLIENT_URLS=${URLS}\n`)}\nExecStart=/usr/local/bin/etcd \\\n  --name n1 \\\n  -client-cert-auth\n`,
-  "a command line": `docker run --name etcd --net=host quay.io/coreos/etcd:v3.5.30 /usr/local/bin/etcd --name=n1 --client-cert-auth=true --data-dir="/srv/etcd data" --listen-client-urls ${URLS}`,
+  "a command line": `docker run --name etcd image /bin/etcd --name=n1 --client-cert-auth=true --data-dir="/srv/etcd data" --listen-client-urls ${URLS}`,
 };
 
 t.test("every form of a configuration gives the same flags, however it was saved", async (t) => {

@@ -21,9 +21,8 @@ export const PAIR_OPTIONS = {
   key: { type: "string", describe: "the private key of that certificate" },
 } as const;
 
-/** The members report these in the form of their settings. */
-const COPIED =
-  /^(?:history\.|disk\.quota$|tls\.allowed_hosts$|etcd\.(?:version|max_txn_ops|client_cert|trust_authority)$)/;
+/** The members report these in the form of their settings, unlike the addresses. */
+const COPIED = /^(?:history\.|disk\.quota$|tls\.allowed_hosts$|etcd\.(?!.*listen$))/;
 
 /** What a new member of an encrypted cluster needs to serve clients as the others do. */
 export interface Inheritance extends Pick<NodePlan, "tls" | "inherited"> {
