@@ -87,7 +87,7 @@ export function reachText(past: Past): string {
   const span =
     backup.next >= first
       ? `to ${time(backup.fromMs)}`
-      : `only from ${time(backup.untilMs)} to ${time(backup.fromMs)}`;
+      : `has only ${time(backup.fromMs)} to ${time(backup.untilMs)}`;
   return `${start} ${span}${earlier}`;
 }
 

@@ -123,7 +123,7 @@ test("the backup goes on where the history ends", (t, client, kvcli, kvadm) =>
     await client.put(`${root}configmaps/default/new`, object("new"));
     t.match(await kvcli("kube changes", near), {
       stdout: /scaled web from 3 to 5; 2 Pods created.*deleted +namespace\/shop.*created +configmap\/new/s,
-      stderr: /and the backup in \S+ (to|only)/,
+      stderr: /and the backup in \S+ (to|has only)/,
     });
     t.match(await kvcli(`kube restore deploy/web -n shop --at ${before}`, near), {
       status: 2,
