@@ -51,6 +51,7 @@ t.test(
       "disk.quota": "default",
       trace: "default",
       key_log: "default",
+      backup_key: "default",
       "recorder.memory": "default",
       "recorder.keys": "default",
       "history.age": "default",

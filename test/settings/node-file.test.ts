@@ -29,10 +29,10 @@ t.test("a file that was changed by hand, or cut short, is refused", async (t) =>
   t.throws(() => parseNodeFile(text.replace("genesis: ", "genesis: x"), crypto), /genesis: hexadecimal/);
   t.throws(() => parseNodeFile(text.replace(/membership: \w+/, "membership: '00'"), crypto), /membership/);
   t.throws(() => parseNodeFile(text.replace("format: 1", "format: 2"), crypto), /format 2 is not known/);
-  const future = text.replace("format: 1", "format: 4\nshards: 7");
+  const future = text.replace("format: 1", "format: 5\nshards: 7");
   t.throws(
     () => parseNodeFile(future, crypto),
-    /format 4 is not known.* a newer kvd wrote the file; install/,
+    /format 5 is not known.* a newer kvd wrote the file; install/,
   );
   t.throws(() => parseNodeFile(`${text}more: 1\n`, crypto), /more/);
   t.throws(() => parseNodeFile("", crypto));
