@@ -237,7 +237,6 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       },
       "src/kube/files/": {
         folders: ["base", "kv", "client", "storage", "migration"],
-        outside: ["node:timers/promises"],
       },
       "src/kube/past/": { folders: ["base", "kv", "client", "text"] },
     },
