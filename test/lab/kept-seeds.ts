@@ -21,27 +21,27 @@ const MEMBERS_MAX = 3;
 
 export const KEPT_SEEDS: readonly KeptSeed[] = [
   {
-    seed: 160,
+    seed: 17,
     run: "swarm",
     about: "bits flip in the log, and the power fails during a write",
     reaches: ["fault:flipped-bit", "fault:torn-rows"],
   },
   {
-    seed: 828,
+    seed: 238,
     run: "swarm",
     about: "large values meet a damaged entry and a blackout",
     reaches: ["fault:damage", "fault:blackout", "situation:large-value"],
     needs: ({ workload }) => workload.largeChance > 0,
   },
   {
-    seed: 105,
+    seed: 339,
     run: "swarm",
     about: "members change over real packets",
     reaches: ["fault:change-members", "situation:packets-joined"],
     needs: ({ transport, joiners }) => transport === "packets" && joiners > 0,
   },
   {
-    seed: 42,
+    seed: 54,
     run: "swarm",
     about: "an encrypted link reaches its greatest age while watches move to new ports",
     reaches: ["situation:link-aged-while-roaming"],
@@ -54,13 +54,13 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     reaches: ["situation:stray-write"],
   },
   {
-    seed: 8,
+    seed: 7,
     run: "shard-swarm",
     about: "shards move and a node stays away for long",
     reaches: ["move:adopted", "fault:absence"],
   },
   {
-    seed: 2006,
+    seed: 22,
     run: "shard-swarm",
     about: "shards move and a state is damaged",
     reaches: ["move:adopted", "fault:damage-state"],
