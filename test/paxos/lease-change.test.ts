@@ -92,7 +92,6 @@ t.test("a member that granted a lease answers its leader's repeated Prepare, pro
 
 t.test("a leader that an entry takes the vote from has no lease when it hands over", async (t) => {
   const leading = leasing();
-  leading.settleDisk(leading.step({ kind: "propose", bytes: batch("x").bytes }));
   leading.beat([2, 3], 2);
   t.equal(isLeased(leading), true);
   const chosen = leading.receive(3, {

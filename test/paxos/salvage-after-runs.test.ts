@@ -7,7 +7,7 @@ import { Cluster, type Node } from "./cluster.ts";
 import { membershipOf, SeededRandom } from "./fixtures.ts";
 
 const SEEDS = 60;
-const RUN_MS = 2500;
+const RUN_MS = 4000;
 
 /** A group that works under loss, crashes and elections until all of it is gone at once. */
 function lostGroup(random: SeededRandom): Cluster {

@@ -291,7 +291,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
 
   // Troubleshooting. The command waits for the truncation, and reports if it does not happen.
   "kvadm compact --keep 1": { kind: "runs", shows: /^(?!.*still keeps)/s },
-  "kvadm compact --history 10m": { kind: "runs", statuses: [1] },
+  "kvadm compact --history 10m": { kind: "runs" },
   "kvadm recover DIR ...": {
     kind: "seen",
     by: "test/cli/kvadm/verbs/repair/recover.test.ts",

@@ -110,8 +110,8 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     faults: [
       fault(
         "leader/leadership.js",
-        "this._phaseTwo.isSettled && this._heartbeats.isFresh(nowMs)",
-        "this._heartbeats.isFresh(nowMs)",
+        "this._phaseTwo.isSettled && this._followers.hasQuorum(this._deps.quorum, nowMs)",
+        "this._followers.hasQuorum(this._deps.quorum, nowMs)",
       ),
     ],
   },
@@ -325,9 +325,10 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     faults: [
       fault(
         "leader/phase-one.js",
-        "!this._quorum.isQuorum(this._complete) || !this.isOwnPromiseDurable",
+        "!this._quorum.isQuorum(this._promised) || !this.isOwnPromiseDurable",
         "!this.isOwnPromiseDurable",
       ),
+      fault("leader/phase-one.js", "this._quorum.isQuorum(this._complete) ?", "true ?"),
       fault(
         "leader/phase-one.js",
         "if (!this._quorum.isConclusive(this._definiteAt(slot, log)))\n            return undefined;",
@@ -359,8 +360,8 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
       ),
       fault(
         "leader/leadership.js",
-        "if (!this._deps.quorum.isVoter(from))\n            return;\n        this._heartbeats.onHeard(from, this._nowMs);\n        this._phaseTwo",
-        "if (this._deps.quorum.isVoter(from)) this._heartbeats.onHeard(from, this._nowMs);\n        this._phaseTwo",
+        "if (!this._deps.quorum.isVoter(from))\n            return;\n        this._phaseTwo",
+        "this._phaseTwo",
       ),
     ],
   },

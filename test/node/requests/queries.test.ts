@@ -20,6 +20,7 @@ function world() {
   const machine = {
     ownedShards: new OwnedShards(GROUP_ZERO, undefined),
     principals,
+    clearings: [],
     revision: 1,
     expiries: { size: 0 },
   };
