@@ -78,7 +78,7 @@ export function opensWhole(t: Test, release: Release): Promise<void> {
     await t.test("the snapshot and the export", async (t) => {
       const restored = await files.restore("snapshot.kvd", endpointOf(4));
       t.equal(withoutTtl((await restored(KVCLI, "export")).stdout), files.exported);
-      t.match(await restored(KVCLI, "del app/large"), { status: 0 });
+      t.match(await restored(KVCLI, "del app/item-3"), { status: 0 });
       t.match(await restored(KVCLI, `import -f ${files.path("export.jsonl")}`), { status: 0 });
       t.equal(withoutTtl((await restored(KVCLI, "export")).stdout), files.exported);
     });

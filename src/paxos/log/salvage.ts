@@ -100,17 +100,20 @@ export class Salvage {
     const learned = Math.max(from, ...this._logs.map(({ recovered }) => recovered.learned));
     const doubtful: Slot[] = [];
     let end = from;
+    // A log may have truncated a slot in which the others hold only a value that lost.
+    let unproven = last;
     let chosen = Math.min(learned, last);
     for (; end < last; end = offsetSlot(end, 1)) {
       const held = this.at(end);
       if (held.kind === "damaged" || held.kind === "absent") break;
       if (held.kind === "chosen") chosen = Math.max(chosen, end + 1);
       else if (held.isDoubtful) doubtful.push(end);
+      else if (end < learned) unproven = Math.min(unproven, end);
     }
     const beyond = this._heldFrom(end, last);
     return {
       end,
-      chosen: slot(Math.min(chosen, end)),
+      chosen: slot(Math.min(chosen, unproven, end)),
       stop: this._stopAt(end, last, beyond),
       beyond,
       chosenBeyond: Math.max(0, learned - end),

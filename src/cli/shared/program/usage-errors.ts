@@ -192,11 +192,10 @@ function allPaths(
   commands: readonly Command[],
   above: readonly Command[] = [],
 ): Map<string, readonly Command[]> {
-  return new Map(
-    commands.flatMap((command) => {
-      const path = [...above, command];
-      const names = [nameOf(command), ...(command.aliases ?? [])];
-      return [...names.map((name) => [name, path] as const), ...allPaths(command.commands ?? [], path)];
-    }),
+  const below = commands.flatMap((command) => [...allPaths(command.commands ?? [], [...above, command])]);
+  const own = commands.flatMap((command) =>
+    [nameOf(command), ...(command.aliases ?? [])].map((name) => [name, [...above, command]] as const),
   );
+  // The verbs of this level come first among equally near names, and win over deeper verbs of the same name.
+  return new Map([...own, ...below, ...own]);
 }
