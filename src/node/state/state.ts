@@ -32,6 +32,8 @@ export interface StateSources {
   readonly log: LogReader;
 }
 
+type Totals = Pick<Machine, "hasBegun" | "revision" | "keyCount">;
+
 /** A state on disk, and the parts in memory that depend on it. Installing a snapshot replaces all of them. */
 interface Loaded {
   readonly disk: StateStorage;
@@ -47,7 +49,7 @@ interface Loaded {
     | {
         readonly value: Value;
         readonly work: Pausable<readonly CommandOutcome[]>;
-        readonly hadBegun: boolean;
+        readonly before: Totals;
       }
     | undefined;
 }
@@ -81,6 +83,11 @@ export class State {
   /** Executes commands, and holds the state besides the keys: leases, principals, cluster time. */
   get machine(): Machine {
     return this.#loaded.machine;
+  }
+
+  /** As of the last applied slot, even while the machine is in the middle of the next one. */
+  get totals(): Totals {
+    return this.#loaded.paused?.before ?? this.machine;
   }
 
   /** The keys as of the last applied slot. */
@@ -155,7 +162,7 @@ export class State {
 
   /** Whether the cluster has executed any command since it was founded, as far as this node can tell. */
   get hasBegun(): boolean {
-    return this.isLost || (this.#loaded.paused?.hadBegun ?? this.machine.hasBegun);
+    return this.isLost || this.totals.hasBegun;
   }
 
   /** Whether memory has room for the effects of more slots; a leader without it admits nothing. */
@@ -188,9 +195,10 @@ export class State {
   apply(value: Value, batch?: Batch, mustPause = NEVER): readonly CommandOutcome[] | undefined {
     const loaded = this.#loaded;
     const work = loaded.paused?.work ?? this.#applying(value, batch, mustPause);
-    const hadBegun = loaded.paused?.hadBegun ?? loaded.machine.hasBegun;
+    const { hasBegun, revision, keyCount } = this.totals;
     const next = work.next();
-    loaded.paused = next.done === true ? undefined : { value, work, hadBegun };
+    loaded.paused =
+      next.done === true ? undefined : { value, work, before: { hasBegun, revision, keyCount } };
     return next.value;
   }
 

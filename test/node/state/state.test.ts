@@ -197,6 +197,7 @@ t.test("a slot that pauses is applied once, and gives the same state as one that
     pausing.onLearned(slot(2));
     pausing.flush(0, () => undefined);
     if (pausing.isFlushing) t.fail("a part of the slot was flushed");
+    if (pausing.totals.revision + pausing.totals.keyCount > 0) t.fail("the totals count a part of the slot");
   }
   t.ok(pauses > commands.length);
   t.strictSame(late, outcomes);
