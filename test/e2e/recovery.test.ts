@@ -189,7 +189,11 @@ t.test("after all three disks are lost, the backup brings the keys back", PATIEN
 
   // Since the last run the keys were put back, and few/ has moved between two of its changes.
   await admin.put("few/b", "after the move");
-  t.match(await follow(run), { status: 0, stdout: /^\S+ 10003 changes saved/ });
+  // The move has brought new groups, which takes a new full copy.
+  t.match(await follow(run), {
+    status: 0,
+    stdout: /^\S+ a full copy of 20002 keys.*\n\S+ 10003 changes saved/,
+  });
   const keyFile = await replaceNodes(async () => {
     t.match(await follow(ls), { status: 0, stdout: /can restore/ });
     t.match(await follow(verify), { status: 0, stdout: /restored with 20002 keys/ });
