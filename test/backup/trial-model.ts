@@ -89,7 +89,7 @@ export async function contentOf(source: SnapshotSource) {
         model.keyHours[keyText(row.key)] = hours(row.expiry.expiresMs);
       if (row.table === "leases" && row.lease)
         model.leaseHours[row.lease.wideLeaseId ?? row.id] = hours(row.lease.expiresMs);
-      if (row.table === "principals" && row.principal)
+      if (row.table === "principals" && row.principal && row.id !== "#revision")
         model.principals[row.id] = toHex(row.principal.verifier);
       if (row.table === "audit" && row.body) audit.push({ id: row.id, body: row.body });
     }

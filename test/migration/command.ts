@@ -14,9 +14,9 @@ const USAGE = `npm run check -- etcd-move [--trips 10] [--sites 12] [--seed 1] [
 
 Moves a store from the etcd on the PATH to kvd and back, with random changes in between, and compares its
 keys, leases, users and history after each move. It does the same with random sites, which have users, roles,
-certificates, passwords and leases: each identity must get the same yes or no for each kind of call, and a watch
-from each revision the same events. That needs openssl. Then it moves a large store, and measures the memory of
-kvadm and of the door. That needs Linux, and a disk with eight times the store's size.`;
+certificates, passwords and leases: each identity must get the same yes or no for each kind of call, and a
+watch from each revision the same events. That needs openssl. Then it moves a large store, and measures the
+memory of kvadm and of the door. That needs Linux, and a disk with eight times the store's size.`;
 
 const MIB = 2 ** 20;
 const MEMORY_MIB_MAX = 500;

@@ -1,5 +1,9 @@
 import { readdir, readFile } from "node:fs/promises";
 import { type Metric, scalar } from "../../gateway/monitoring/exposition.ts";
+import { SystemClock } from "../../io/system-clock.ts";
+
+/** The door loads this file as it starts. */
+const STARTED_SECONDS = new SystemClock().wallMs() / 1000;
 
 /** Prometheus' usual series of a process. They are the door's, since it holds the connections. Most need Linux. */
 export async function doorProcessMetrics(): Promise<readonly Metric[]> {
@@ -10,7 +14,7 @@ export async function doorProcessMetrics(): Promise<readonly Metric[]> {
   ]);
   const virtualKib = numberAfter("VmSize:", status);
   return [
-    scalar("process_start_time_seconds", "when the door started", Math.round(performance.timeOrigin) / 1000),
+    scalar("process_start_time_seconds", "when the door started", STARTED_SECONDS),
     scalar("process_open_fds", "open files and sockets of the door", files?.length),
     scalar("process_max_fds", "limit of open files and sockets", numberAfter("Max open files", limits)),
     scalar("process_virtual_memory_bytes", "address space of the door", virtualKib && virtualKib * 1024),

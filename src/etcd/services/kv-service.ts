@@ -20,6 +20,7 @@ import { checkKey, checkPut, checkTxn } from "./request-checks.ts";
 import { isSerializable, serializableTxn } from "./serializable-txn.ts";
 import { txn } from "./txn.ts";
 
+/** etcd's service KV. It refuses a transaction with more operations than this. */
 export function kvService(txnOperationsMax: number): Service<"KV"> {
   const lists = new ListCounts();
   return {

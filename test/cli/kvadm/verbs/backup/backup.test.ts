@@ -98,7 +98,7 @@ async function restored(line: string) {
       if (row.table === "expiries" && row.expiry?.kind === "ttl")
         hoursLeft[text(row.key)] = hours(row.expiry.expiresMs);
       if (row.table === "leases" && row.lease) hoursLeft[`lease ${row.id}`] = hours(row.lease.expiresMs);
-      if (row.table === "principals") principals.push(row.id);
+      if (row.table === "principals" && row.id !== "#revision") principals.push(row.id);
       if (row.table === "audit" && row.body) audit += text(row.body);
     }
   }
