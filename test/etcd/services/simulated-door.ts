@@ -8,6 +8,7 @@ import type { Sparse } from "../../../src/etcd/protocol/schema.ts";
 import type { DoorCall } from "../../../src/etcd/protocol/service.ts";
 import { kvService } from "../../../src/etcd/services/kv-service.ts";
 import { leaseService } from "../../../src/etcd/services/lease-service.ts";
+import { SystemClock } from "../../../src/io/system-clock.ts";
 import { threeNodes } from "../../client/world.ts";
 
 type Unary =
@@ -53,7 +54,7 @@ export class SimulatedDoor {
   heldBytes = 0;
   readonly leases = leaseService(this);
   readonly #methods: Record<string, unknown> = {
-    ...kvService(128),
+    ...kvService(128, new SystemClock()),
     ...this.leases,
   };
 
