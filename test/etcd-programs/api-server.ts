@@ -5,6 +5,7 @@ import { type IncomingMessage, request } from "node:http";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type Daemon, eventually, type Site } from "./site.ts";
 
 const TOKEN = "token-of-this-check";
@@ -82,7 +83,12 @@ export class ApiServer {
 
   /** A request that must succeed. */
   async ask(method: string, path: string, body?: object): Promise<KubeObject> {
-    const answer = await this.attempt(method, path, body);
+    let answer = await this.attempt(method, path, body);
+    // The server answers 429 while it fills the cache of a new definition.
+    for (let left = 30; answer.status === 429 && left > 0; left--) {
+      await sleep(1_000);
+      answer = await this.attempt(method, path, body);
+    }
     if (answer.status >= 200 && answer.status < 300) return JSON.parse(answer.body);
     throw new Error(`${method} ${path}: status ${answer.status}: ${answer.body}`);
   }

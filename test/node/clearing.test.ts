@@ -33,7 +33,7 @@ t.test("no request sees a key of a delete under way, and keys that are written m
   t.ok(reached + 10 < revision + KEYS / 2, "more than ten steps are left");
   const [put, got, keys] = await ended(
     Promise.all([
-      client.put(keyAt(200), "new", { ifRevision: 0, ...PATIENT }),
+      client.put(keyAt(290), "new", { ifRevision: 0, ...PATIENT }),
       client.get(keyAt(250), PATIENT),
       keysOf(client),
     ]),
@@ -41,10 +41,10 @@ t.test("no request sees a key of a delete under way, and keys that are written m
   t.match(put, { version: 1 });
   t.ok(put.revision < reached + 10, "the put did not wait for the delete");
   t.equal(got.record, undefined);
-  t.same(keys, [keyAt(200), "b"]);
+  t.same(keys, [keyAt(290), "b"]);
   const deleted = await ended(reply);
   t.match(deleted, { count: KEYS, before: revision });
-  t.same(await ended(keysOf(client, { revision: deleted.revision })), [keyAt(200), "b"]);
+  t.same(await ended(keysOf(client, { revision: deleted.revision })), [keyAt(290), "b"]);
 });
 
 t.test("the cluster finishes a delete although its caller and its leader have died", async (t) => {
