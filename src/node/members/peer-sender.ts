@@ -39,10 +39,11 @@ export class PeerSender {
     this.spare = new SpareFollowers(context.groupRoster, (to, encoded) => this.#post(to, encoded));
   }
 
-  /** The members that have a link to this node. */
+  /** The members that have a link to this node. The leader counts even if this node has not learned that it has joined. */
   get linked(): readonly NodeId[] {
-    const { groupRoster, peers } = this.#context;
-    return groupRoster.members.map(({ id }) => id).filter((id) => peers.linkTo(id) !== undefined);
+    const { groupRoster, peers, consensus } = this.#context;
+    const known = new Set([...groupRoster.members.map(({ id }) => id), consensus.view.leader]);
+    return [...known].filter((id) => peers.linkTo(id) !== undefined);
   }
 
   /** Sends one message to several members. */

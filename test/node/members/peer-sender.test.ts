@@ -21,6 +21,7 @@ t.test(
           withdraw: (link: LinkId, below: object) => sent.push(["withdraw", link, below]),
         },
         peers: { linkTo: (node: number) => (node === N2 ? (7 as LinkId) : undefined) },
+        consensus: { view: { leader: N2 } },
         time: { toldMs: 5 },
         groupRoster: new Roster({}, membershipOf(3)),
         homeRest: { onSent: () => false },
@@ -42,3 +43,16 @@ t.test(
     ]);
   },
 );
+
+t.test("a leader that joined while this node was away counts as linked", async (t) => {
+  const newcomer = nodeId(4);
+  const peerSender = new PeerSender(
+    fakeContext({
+      peers: { linkTo: (node: number) => (node === newcomer ? (7 as LinkId) : undefined) },
+      consensus: { view: { leader: newcomer } },
+      groupRoster: new Roster({}, membershipOf(3)),
+    }),
+    { toTell: () => undefined, isSetAside: false },
+  );
+  t.same(peerSender.linked, [newcomer]);
+});
