@@ -30,8 +30,8 @@ export class Revocations {
   }
 
   /**
-   * Whether a client's certificate is revoked, or an authority above it. etcd goes by the number alone. Each authority
-   * counts its own numbers, though, so only a list from its issuer revokes an authority.
+   * Whether a client's certificate, or an authority above it, is revoked. etcd compares only serial numbers. But two
+   * issuers may use the same serial number, so an authority counts as revoked only on a list from its own issuer.
    */
   hasAnyOf(chain: readonly X509Certificate[]): boolean {
     return chain.some((one, depth) => {

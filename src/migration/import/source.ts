@@ -30,7 +30,7 @@ export interface EtcdAccess {
   readonly urls: readonly string[];
   /** PEM texts. */
   readonly tls: { readonly ca?: string; readonly cert?: string; readonly key?: string };
-  /** A certificate that is accepted whoever has signed it, as DER. */
+  /** The client accepts this certificate (DER) without checking who signed it. */
   readonly pinned?: Buffer | undefined;
   readonly user: { readonly name: string; readonly password: string } | undefined;
 }

@@ -33,8 +33,8 @@ export class Election {
   /** Watches the leader. It is reset when this node promises a candidate, who then gets one time-out. */
   private readonly _detector: FailureDetector;
   /**
-   * When this process started; undefined once it has met a leader or a candidate. Until then it has nobody to be patient
-   * with, and waits only for the shortest time-out.
+   * When this process started; undefined once it has met a leader or a candidate. Until then it knows no leader
+   * that could merely be slow, so it waits only for the shortest time-out.
    */
   private _startedMs: number | undefined;
   private _waitMs = 0;

@@ -55,7 +55,7 @@ async function printTimeline(run: KubeRun, past: Past, sinceMs: number) {
       return { count, hidden, reach };
     });
   return printFrom(past).catch((error: unknown) => {
-    // A backup that nobody has asked for must not keep the history from view.
+    // If the user did not ask for a backup, a backup that cannot be read must not hide the history.
     const isAskedFor = run.args.has("from") || run.args.has("identity");
     if (!(error instanceof ProgramError) || !["usage", "damaged", "file"].includes(error.code) || isAskedFor)
       throw error;

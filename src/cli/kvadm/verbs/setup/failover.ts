@@ -68,7 +68,7 @@ async function failover(run: Run): Promise<ExitCode> {
   throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "not_leader" });
 }
 
-/** A node knows only that it does not lead. The other members tell why nobody does. */
+/** A node can report only that it does not lead, so this asks the other members why there is no leader. */
 async function withOutage(run: Run, client: Client, error: unknown): Promise<never> {
   if (!(error instanceof KvdError) || !error.failure.retryable) throw error;
   const outage = await askNamedGroup(run, client).then(
