@@ -94,6 +94,8 @@ class Kubernetes {
       spec,
     });
     await this.#served();
+    // Only a rotation writes this one, so it vouches for the key in between.
+    await this.edit("secrets", "witness", 0);
     for (const name of NAMES)
       for (const kind of ["secrets", "pools"] as const) await this.edit(kind, name, 0);
   }
@@ -181,11 +183,13 @@ class Kubernetes {
   }
 
   async #startWith(numbers: readonly number[]): Promise<void> {
+    // Every second key takes the name of the one before.
     const keys = numbers.map((number) => ({
-      name: `k${number}`,
+      name: `k${Math.ceil(number / 2)}`,
       secret: createHash("sha256").update(`${number}`).digest("base64"),
     }));
-    const resources = [{ resources: ["secrets"], providers: [{ aescbc: { keys } }] }];
+    const providers = keys.map((key) => ({ secretbox: { keys: [key] } }));
+    const resources = [{ resources: ["secrets"], providers }];
     this.site.write(
       "keys.json",
       JSON.stringify({

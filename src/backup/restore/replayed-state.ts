@@ -10,6 +10,7 @@ import { local } from "../../files/whole-file.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import { keyTagOf, passwordTagOf } from "../../kv/access/certified.ts";
 import { isPrincipalRow } from "../../kv/access/principals.ts";
+import { dooms } from "../../kv/clearings.ts";
 import { BRIEF_TTL_MS } from "../../kv/expiries.ts";
 import type { KeyInterval, KeyRecord } from "../../kv/key-record.ts";
 import { keyText, textBytes } from "../../kv/key-text.ts";
@@ -135,8 +136,9 @@ export class ReplayedState {
     return hash.digest("hex");
   }
 
-  /** Ascending. */
+  /** Ascending, without the keys of a range delete that was under way during the full copy. */
   *keys(): Generator<RangeItem> {
+    const { clearings = [] } = this.#base.machine;
     const expiries = this.#table("expiries");
     let next = expiries.next().value;
     for (const { key, record } of this.#table("keys")) {
@@ -145,7 +147,8 @@ export class ReplayedState {
       const ttl = expiry?.kind === "ttl" && {
         timeLeftMs: Math.max(TTL_MS_MIN, Math.ceil(expiry.expiresMs - this.#nowMs)),
       };
-      yield { key, record: present(record, "a stored row has a record"), ...ttl };
+      const item = { key, record: present(record, "a stored row has a record"), ...ttl };
+      if (!clearings.some((clearing) => dooms(clearing, key, item.record))) yield item;
     }
   }
 

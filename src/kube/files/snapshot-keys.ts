@@ -1,6 +1,7 @@
 import type { Job } from "../../base/job.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { bytesOf } from "../../client/arguments/key-bytes.ts";
+import { dooms } from "../../kv/clearings.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { keyText, textBytes } from "../../kv/key-text.ts";
 import { BoltReader, type ReadableFile } from "../../migration/bolt/bolt-reader.ts";
@@ -69,6 +70,7 @@ export class SnapshotKeys implements KeyReader {
     signal: AbortSignal,
   ): Promise<SnapshotKeys> {
     const index = new SortedIndex<Span>(scratch, signal);
+    const { clearings = [] } = source.manifest.machine;
     for await (const page of source.rows()) {
       signal.throwIfAborted();
       for (const stored of page) {
@@ -77,7 +79,7 @@ export class SnapshotKeys implements KeyReader {
         const { key, record } = row;
         await index.set(
           key,
-          record?.leaseId === 0
+          record?.leaseId === 0 && !clearings.some((clearing) => dooms(clearing, key, record))
             ? [await scratch.append(record.value), record.value.length, record.modRevision]
             : undefined,
         );

@@ -4,6 +4,9 @@ import { at, type Fields, isFields, listAt, type Tree, textAt } from "./tree.ts"
 /** These change along with other fields, and tell nothing more. */
 const BOOKKEEPING = ["managedFields", "generation", "resourceVersion"];
 const ECHOES = /^(kubectl\.kubernetes\.io\/last-applied-|deployment\.kubernetes\.io\/)/;
+/** In k3s, all parts have one name. */
+const SYSTEM_MANAGER =
+  /^(kube-(apiserver|controller-manager|scheduler)|cloud-controller-manager|kubelet|k3s|api-priority-and-fairness-.*)$/;
 
 /** Undefined stands for a field that is absent. */
 export interface FieldChange {
@@ -69,11 +72,9 @@ export function managerOf(
   return others.length === 0 ? manager : undefined;
 }
 
-/** Whether this field manager is a part of Kubernetes. In k3s, all parts have one name. */
+/** Whether this field manager is a part of Kubernetes. */
 export function isSystemManager(manager: string | undefined): boolean {
-  return /^(kube-(apiserver|controller-manager|scheduler)|cloud-controller-manager|kubelet|k3s)$/.test(
-    manager ?? "",
-  );
+  return SYSTEM_MANAGER.test(manager ?? "");
 }
 
 /** A restore writes an older state, whose managers have no part in that change. */

@@ -4,6 +4,7 @@ import { KINDS } from "./schema.generated.ts";
 export const REGISTRY = "/registry/";
 export const NAMESPACES = "namespaces";
 export const SERVICES = "services/specs";
+export const API_SERVICES = "apiregistration.k8s.io/apiservices";
 export const DEFINITIONS = "apiextensions.k8s.io/customresourcedefinitions";
 
 /** An object has the key `ROOT/FOLDER/[NAMESPACE/]NAME`. The folder of a custom resource is `GROUP/PLURAL`. */
@@ -22,7 +23,7 @@ export interface Kind {
 
 /** The kinds whose folder is not their plural. */
 const FOLDERS: Readonly<Record<string, string>> = {
-  apiservice: "apiregistration.k8s.io/apiservices",
+  apiservice: API_SERVICES,
   customresourcedefinition: DEFINITIONS,
   endpoints: "services/endpoints",
   ingress: "ingress",

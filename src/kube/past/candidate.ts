@@ -2,7 +2,7 @@ import { equalBytes } from "../../base/bytes.ts";
 import { fieldChanges, isNoise } from "../objects/field-changes.ts";
 import { isFixed } from "../objects/fixed-fields.ts";
 import { manifestOf } from "../objects/manifest.ts";
-import { isTransient, type ObjectName, SERVICES } from "../objects/names.ts";
+import { API_SERVICES, isTransient, type ObjectName, SERVICES } from "../objects/names.ts";
 import { firstFieldLines } from "../objects/object-text.ts";
 import { encryptionKeyOf, isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
 import { at, type Fields, listAt, textAt } from "../objects/tree.ts";
@@ -113,7 +113,10 @@ export function described(name: ObjectName, { before, after, time }: States, mod
   const fate = before === undefined ? "created" : after === undefined ? "deleted" : fateOf(old, now);
   const written =
     before && now && fate === "changed" && objectIn({ value: restoredValue(before.value, after?.value) });
-  const changes = written ? fieldChanges(now, written).filter((change) => !isNoise(change)) : [];
+  // An object that exists keeps its version, or else is in doubt.
+  const changes = (written ? fieldChanges(now, written) : []).filter(
+    (change) => !isNoise(change) && change.path[0] !== "apiVersion",
+  );
   const paths = changes.map(({ path }) => path);
   return {
     name,
@@ -172,6 +175,8 @@ function reasonToLeave(
 export function isRemade({ folder, name }: ObjectName, object: Fields | undefined): boolean {
   if (folder === "pods" || folder === "endpointslices") return hasController(object);
   if (folder === "configmaps") return name === "kube-root-ca.crt";
+  if (folder === API_SERVICES)
+    return at(object, "metadata", "labels", "kube-aggregator.kubernetes.io/automanaged") !== undefined;
   if (folder !== "services/endpoints") return isTransient(folder);
   const managers = listAt(object, "metadata", "managedFields").map((entry) => at(entry, "manager"));
   return managers.includes("kube-controller-manager");

@@ -71,11 +71,15 @@ export function changeOf(
   return { ...change, isRoutine: isByController(change, after) };
 }
 
+export function isPersonsTool(manager: string | undefined): boolean {
+  return /^(kubectl|helm)/.test(manager ?? "");
+}
+
 function isByController(
   { name, what, manager, fields }: Omit<ObjectChange, "isRoutine">,
   object: Fields,
 ): boolean {
-  if (/^(kubectl|helm)/.test(manager ?? "")) return false;
+  if (isPersonsTool(manager)) return false;
   if (isSystemManager(manager) || hasController(object) || isRemade(name, object)) return true;
   if (what === "changed") return fields.every(({ path }) => path[1] === "finalizers");
   // A new account has no field, and so no manager.

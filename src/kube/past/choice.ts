@@ -11,7 +11,7 @@ import {
 import { isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
 import { textAt } from "../objects/tree.ts";
 import { type Candidate, candidateOf, type Owned, ownedOf, type RestoreMode } from "./candidate.ts";
-import type { Doubts } from "./doubts.ts";
+import { Doubts } from "./doubts.ts";
 import { Ownership } from "./ownership.ts";
 import { nameOf, namespacedKinds, objectsOf, type Registry, recordOf } from "./registry.ts";
 import { releaseOfRecord, type Scope } from "./scope.ts";
@@ -42,8 +42,8 @@ export async function choose(
   registry: Registry,
   steps: AsyncIterable<RestoreStep>,
   wish: Wish,
-  doubts: Doubts,
 ): Promise<Choice> {
+  const doubts = new Doubts();
   const { all, meant } = await candidatesIn(registry, steps, wish, doubts);
   const ownership = new Ownership(all);
   const family = ownership.withDependants([

@@ -21,31 +21,19 @@ import { objectsOf, type Registry, recordOf } from "./registry.ts";
 /** These kinds have no generation and no status, so their old bytes are a proper update. */
 const PLAIN_DATA = ["secrets", "configmaps"];
 const BY_MANIFEST = "apply the output of --manifests instead";
-/** A key of a kind without objects needs a witness among the kinds that are encrypted most often. */
-const OFTEN_ENCRYPTED = [...PLAIN_DATA, NAMESPACES];
 
 /** Finds the doubts about the objects of one plan. */
 export class Doubts {
-  readonly #isForeign: boolean;
   /** The old state of each definition that differs. */
   readonly #oldDefinitions = new Map<string, Fields | undefined>();
-  /** For each encrypted object that was written since, whether it looks like the same content, encrypted again. */
-  readonly #rewritten = new Map<string, boolean>();
+  /** The paths of the encrypted objects that were written since. Their key may be a new one under the old name. */
+  readonly #rewritten = new Set<string>();
   #answers = new Map<string, Promise<unknown>>();
-
-  /** `isForeign`: the old state may come from another cluster, which may give other keys the same names. */
-  constructor(isForeign: boolean) {
-    this.#isForeign = isForeign;
-  }
 
   /** Takes every difference between then and now, also those of other namespaces. */
   note(name: ObjectName, { before, after }: Difference): void {
     if (name.folder === DEFINITIONS) this.#oldDefinitions.set(name.name, objectIn(before));
-    const key = after && encryptionKeyOf(after.value);
-    if (key === undefined) return;
-    const isAlike =
-      before?.value.length === after?.value.length && before && encryptionKeyOf(before.value) === key;
-    this.#rewritten.set(pathOf(name), isAlike === true);
+    if (after && encryptionKeyOf(after.value) !== undefined) this.#rewritten.add(pathOf(name));
   }
 
   /** Gives each object in doubt that reason. It reads the witnesses anew each time. */
@@ -80,35 +68,31 @@ export class Doubts {
     );
   }
 
-  async #ofKey(
-    { registry, plan }: Review,
-    { name, old: { encryptionKey: key } }: Candidate,
-  ): Promise<Doubt | undefined> {
-    const seen = { others: false, newer: false, renewed: false };
-    for (const folder of new Set([name.folder, ...(key === undefined ? [NAMESPACES] : OFTEN_ENCRYPTED)])) {
+  async #ofKey({ registry }: Review, { name, old }: Candidate): Promise<Doubt | undefined> {
+    const key = old.encryptionKey;
+    const keys = new Set<string | undefined>();
+    // For a kind without objects, ask one that hardly anybody encrypts without it.
+    for (const folder of [name.folder, name.folder === "secrets" ? "configmaps" : NAMESPACES]) {
       for await (const witness of objectsOf(registry, { folder })) {
-        const path = pathOf(witness.name);
-        const isAlike = this.#rewritten.get(path);
-        if (encryptionKeyOf(witness.record.value) !== key) seen.others = true;
-        else if (isAlike === undefined) return undefined;
-        else if (isAlike && !plan.has(path)) seen.renewed = true;
-        else seen.newer = true;
+        const own = encryptionKeyOf(witness.record.value);
+        if (own === key && !this.#rewritten.has(pathOf(witness.name))) return undefined;
+        keys.add(own);
       }
-      if (seen.others || seen.newer || seen.renewed) break;
+      if (keys.size > 0) break;
     }
     const doubt = (text: string): Doubt => ({ code: "unknown_key", text });
     if (key === undefined)
-      return seen.others
-        ? doubt(
+      return keys.size === 0
+        ? undefined
+        : doubt(
             `it is not encrypted, but all others are now; ${BY_MANIFEST}, or give the API server the provider identity and add --force`,
-          )
-        : undefined;
-    const remedy = "make sure that the API server's encryption configuration has that key, and add --force";
-    if (!seen.newer && !seen.renewed)
-      return doubt(`it is encrypted with ${key}, which no object of its kind uses now; ${remedy}`);
-    return seen.renewed || this.#isForeign
-      ? doubt(`it is encrypted with ${key}, and that name may stand for another key now; ${remedy}`)
-      : undefined;
+          );
+    const why = keys.has(key)
+      ? "and that name may stand for another key now, because all its objects are newer"
+      : "which no object of its kind uses now";
+    return doubt(
+      `it is encrypted with ${key}, ${why}; make sure that the API server's encryption configuration has that key, and add --force`,
+    );
   }
 
   /** Kubernetes removes only versions in alpha and beta. */

@@ -14,7 +14,6 @@ import { isTerminating, objectIn } from "../objects/stored-object.ts";
 import { restoredValue } from "../objects/update.ts";
 import type { Candidate } from "./candidate.ts";
 import { type Choice, choose, type Wish } from "./choice.ts";
-import { Doubts } from "./doubts.ts";
 import { markKeyOf } from "./mark.ts";
 import { HELD_BYTES_MAX, packed, roundsOf } from "./ownership.ts";
 import { type Cluster, keyOf, recordOf } from "./registry.ts";
@@ -24,10 +23,7 @@ import { warningsOf } from "./warnings.ts";
 
 const NAMED_OBJECTS_MAX = 10;
 
-export interface RestoreWish extends Wish, Pick<RestoreOptions, "from" | "seen"> {
-  /** Whether `from` may be a state of another cluster. */
-  readonly isForeign?: boolean;
-}
+export interface RestoreWish extends Wish, Pick<RestoreOptions, "from" | "seen"> {}
 
 /** What a restore does with its objects. */
 export interface Outcome {
@@ -59,7 +55,7 @@ export async function planObjects(cluster: Cluster, wish: RestoreWish): Promise<
       : "did not exist then; check its name and namespace, or";
     throw misuse(`${visible(fullLabelOf(target))} ${problem} name a time before its deletion with --at`);
   }
-  const choice = await choose(cluster, restore.steps(), wish, new Doubts(wish.isForeign ?? false));
+  const choice = await choose(cluster, restore.steps(), wish);
   if (scope.readsValues && !choice.hasFound) cluster.onNote(`nothing of ${scope.label} differs from then`);
   return planOf(cluster, wish, restore, choice);
 }
@@ -74,13 +70,7 @@ export async function planUndo(
   const scope = { ...scopeOfTargets([]), label: `the state before restore ${number}` };
   const wish = { ...how, scope, from: number, rollsBack: true };
   const restore = await restoreOf(cluster, wish, false);
-  const undone = { written, isForced: how.isForced ?? false };
-  return planOf(
-    cluster,
-    wish,
-    restore,
-    await chooseUndo(cluster, restore.steps(), undone, new Doubts(false)),
-  );
+  return planOf(cluster, wish, restore, await chooseUndo(cluster, restore.steps(), written, how.isForced));
 }
 
 function restoreOf(cluster: Cluster, { from, seen }: RestoreWish, keepNew: boolean): Promise<Restore> {

@@ -88,9 +88,10 @@ export function matches({ folder, namespace, name }: Partial<Selector>, found: O
 
 export async function selectorOf(registry: Registry, typed: Typed): Promise<Selector> {
   const { object, namespace } = typed;
-  if (object === undefined) return { folder: undefined, namespace, name: undefined };
-  const [, word, name] = /^([^/]+)(?:\/([^/]+))?$/.exec(object) ?? [];
-  if (word === undefined) throw misuse(`'${visible(object)}' is not KIND/NAME, such as deployment/web`);
+  if (object === undefined || object === "all") return { folder: undefined, namespace, name: undefined };
+  const [, word, name] = /^([^/,]+)(?:\/([^/]+))?$/.exec(object) ?? [];
+  if (word === undefined)
+    throw misuse(`'${visible(object)}' is not one KIND or KIND/NAME, such as deployment/web`);
   const { folder, isNamespaced } = await kindOf(registry, word.toLowerCase());
   return { folder, name, namespace: isNamespaced ? namespace : undefined };
 }

@@ -12,7 +12,7 @@ import {
   pathOf,
 } from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
-import { changeOf, type ObjectChange, type Telling } from "./changes.ts";
+import { changeOf, isPersonsTool, type ObjectChange, type Telling } from "./changes.ts";
 import { type Past, visitWrites, type Window, type Write } from "./history.ts";
 import { restoreMarkedBy } from "./mark.ts";
 import { type Cluster, matches, nameOf, type Selector } from "./registry.ts";
@@ -24,6 +24,9 @@ const OPEN_BYTES_MAX = 32 * 2 ** 20;
 const ENTRY_BYTES = 1024;
 /** The objects of one apply follow each other within this time. */
 const APPLY_MS = 2_000;
+/** A program that changes one object more often than this, without a pause of OPEN_MS, counts as a controller. */
+const REPEATS_MAX = 10;
+const REPEATERS_MAX = 10_000;
 const OTHERS_MAX = 1_000;
 const NAMED_OTHERS_MAX = 24;
 const NAMED_KINDS_MAX = 5;
@@ -93,6 +96,8 @@ class Folding {
   readonly #byUid = new Map<string, Entry>();
   /** By path, the entries of objects that are terminating. */
   readonly #deleting = new Map<string, Entry>();
+  /** By object and manager, least recent first. */
+  readonly #repeats = new Map<string, { readonly count: number; readonly lastMs: number }>();
   #newest: Entry | undefined;
   #bytes = 0;
 
@@ -114,7 +119,7 @@ class Folding {
     const cause = this.#causeOf(change);
     if (cause !== undefined) return this.#fold(change, cause);
     if (isNarrow) return;
-    if (change.isRoutine) this.hidden++;
+    if (change.isRoutine || this.#isRepeated(change)) this.hidden++;
     else if (this.#newest && continues(this.#newest, change)) {
       this.#newest.others.push(change);
       this.#link(change, this.#newest);
@@ -134,6 +139,18 @@ class Folding {
       if (this.#newest === entry) this.#newest = undefined;
       yield entry;
     }
+  }
+
+  /** An autoscaler or a network plug-in may write its notes into one object all day. */
+  #isRepeated({ name, what, manager, time }: TimedChange): boolean {
+    if (what !== "changed" || isPersonsTool(manager)) return false;
+    const [writer, lastMs] = [`${pathOf(name)} ${manager}`, Number(time)];
+    const before = this.#repeats.get(writer);
+    const count = before && lastMs - before.lastMs <= OPEN_MS ? before.count + 1 : 1;
+    const [oldest = ""] = this.#repeats.size === REPEATERS_MAX ? this.#repeats.keys() : [];
+    this.#repeats.delete(before ? writer : oldest);
+    this.#repeats.set(writer, { count, lastMs });
+    return count > REPEATS_MAX;
   }
 
   #begin(change: TimedChange, previous: Uint8Array | undefined): void {

@@ -6,7 +6,7 @@ import { DEFINITIONS, hasContents, homesOf, pathOf } from "../objects/names.ts";
 import { objectIn } from "../objects/stored-object.ts";
 import { type Candidate, described, hasController, isRemade } from "./candidate.ts";
 import { type Choice, leaveHomeless, refuseTooMany } from "./choice.ts";
-import type { Doubts } from "./doubts.ts";
+import { Doubts } from "./doubts.ts";
 import { markKeyOf } from "./mark.ts";
 import { Ownership } from "./ownership.ts";
 import { type Cluster, nameOf, type Registry } from "./registry.ts";
@@ -46,9 +46,10 @@ export async function writesOfRestore(
 export async function chooseUndo(
   cluster: Cluster,
   steps: AsyncIterable<RestoreStep>,
-  { written, isForced }: { readonly written: ReadonlyMap<string, number>; readonly isForced: boolean },
-  doubts: Doubts,
+  written: ReadonlyMap<string, number>,
+  isForced = false,
 ): Promise<Choice> {
+  const doubts = new Doubts();
   const chosen: Candidate[] = [];
   const newcomers: { readonly one: Candidate; readonly isKubernetes: boolean }[] = [];
   for await (const { action, difference } of steps) {

@@ -38,7 +38,11 @@ export async function warningsOf(
       "the volume is deleted or bound to another claim, so Kubernetes will mark the claim as Lost; restore the volume first, or delete the claim and make a new one",
     ),
     ...about(
-      returning(SERVICES).filter(({ addresses }) => addresses.some((one) => one.startsWith(NODE_PORT))),
+      puts.filter(
+        ({ fate, addresses, paths }) =>
+          addresses.some((one) => one.startsWith(NODE_PORT)) &&
+          (fate !== "changed" || paths.some((path) => path.at(-1) === "nodePort")),
+      ),
       "Kubernetes needs up to three minutes to reserve the node port again, and until then may give it to a new Service",
     ),
   ];

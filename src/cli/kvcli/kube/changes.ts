@@ -30,7 +30,7 @@ export function changes(run: Run): Promise<ExitCode> {
     const note =
       count === 0
         ? `no such changes since ${since.toISOString()}${hint}`
-        : `--all shows ${hidden} more changes by controllers`;
+        : `--all shows ${hidden} more ${hidden === 1 ? "change" : "changes"} by controllers`;
     if (count === 0 || hidden > 0) printForPeople(run, { note: `kvcli: ${note}\n` });
     tell(run, reachText(reach));
     return EXIT_CODES.done;

@@ -54,7 +54,7 @@ export function restore(run: Run): Promise<ExitCode> {
     return withKubernetes(run, (kube) =>
       carryOut(kube, (cluster) => {
         const from = () => file.client.scan({ prefix: file.root, signal: cluster.signal });
-        return planObjects(cluster, { ...modeOf(run), scope, from, isForeign: true });
+        return planObjects(cluster, { ...modeOf(run), scope, from });
       }),
     );
   });
@@ -100,12 +100,9 @@ async function restoreFromPast(run: KubeRun, at: Date | undefined): Promise<Exit
   let status: ExitCode = EXIT_CODES.done;
   for (const [scope, moment] of parts) {
     if (at === undefined) await tellDeletion(run, scope, moment, search);
-    const {
-      from,
-      atMs,
-      isForeign = false,
-      close,
-    } = await inRegistry(run, (cluster) => stateAt(cluster, search, moment));
+    const { from, atMs, isForeign, close } = await inRegistry(run, (cluster) =>
+      stateAt(cluster, search, moment),
+    );
     if (atMs === undefined) tellRevision(run, at, typeof from === "function" ? undefined : from);
     else
       tell(
@@ -113,7 +110,7 @@ async function restoreFromPast(run: KubeRun, at: Date | undefined): Promise<Exit
         `the objects come from the backup${isForeign ? " of another cluster" : ""}, as they were at ${new Date(atMs).toISOString()}`,
       );
     const own = await carryOut(run, (cluster) =>
-      planObjects(cluster, { ...modeOf(run), scope, from, isForeign }),
+      planObjects(cluster, { ...modeOf(run), scope, from }),
     ).finally(close);
     if (own !== EXIT_CODES.done) status = own;
   }

@@ -48,10 +48,11 @@ test("a value comes back only if another object shows that its key is in use", a
   const [lost, kept] = [`${root}secrets/default/lost`, `${root}secrets/default/kept`];
   for (const [old, then, now, refusal] of [
     [sealed("old"), sealed("old"), sealed("old"), undefined],
-    [sealed("old"), sealed("old"), sealed("old", "edited"), undefined],
     [kms("1"), kms("1"), kms("1"), undefined],
     [sealed("old"), sealed("old"), sealed("new"), /aescbc key old, which no object.*--force/],
     [sealed("old"), sealed("old"), sealed("old", "y"), /may stand for another key/],
+    // kubectl replace also rewrites the annotation of kubectl apply.
+    [sealed("old"), sealed("old"), sealed("old", "longer"), /may stand for another key/],
     [sealed("old"), sealed("old"), "k8s:enc:aesgcm:v1:old:x", /aescbc key old/],
     [sealed("old"), sealed("old"), object("kept"), /aescbc key old/],
     [sealed("old"), sealed("old"), undefined, /aescbc key old/],
@@ -78,6 +79,13 @@ test("a value comes back only if another object shows that its key is in use", a
   t.ok(await recordOf(client, "secrets/default/lost"));
   t.match(await kvcli(`${undo} -y`), { status: 0, stdout: /^delete secret\/lost/ });
   t.notOk(await recordOf(client, "secrets/default/lost"));
+});
+
+test("the key of the Secrets does not vouch for another kind", async (t, client, kvcli) => {
+  await client.put(`${root}secrets/default/kept`, sealed("k"));
+  await client.put(`${root}ingress/default/lost`, sealed("k"));
+  await client.delete(`${root}ingress/default/lost`);
+  t.match(await kvcli("kube restore ing/lost -y"), { status: 1, stdout: /no object of its kind/ });
 });
 
 test("a key that is retired while the plan waits is noticed", async (t, client) => {

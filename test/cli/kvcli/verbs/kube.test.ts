@@ -48,6 +48,26 @@ test("the verbs tell the story of a namespace in Kubernetes' words", async (t, c
   t.match((await kvcli(`diff --from ${then}`)).stderr, "kvcli kube restore");
 });
 
+test("the timeline leaves out Kubernetes' own objects, and a program's endless notes", async (t, client, kvcli) => {
+  const by = (manager: string, spec = 0) =>
+    object("x", [], spec, { managedFields: [{ manager, time: `${100 + spec}` }] });
+  const automatic = `${root}apiregistration.k8s.io/apiservices/v1.example.com`;
+  const labels = { "kube-aggregator.kubernetes.io/automanaged": "true" };
+  await client.put(automatic, object("a", [], 0, { labels }));
+  await client.delete(automatic);
+  await client.put(`${root}flowschemas/exempt`, by("api-priority-and-fairness-config-producer-v1"));
+  for (let spec = 0; spec <= 12; spec++)
+    await client.putAll([
+      [`${root}configmaps/default/notes`, by("cluster-autoscaler", spec)],
+      [`${root}configmaps/default/mine`, by("kubectl-edit", spec)],
+    ]);
+  const { stdout, stderr } = await kvcli("kube changes");
+  t.notMatch(stdout, /apiservice|flowschema/);
+  t.same([stdout.match(/changed.*notes/g)?.length, stdout.match(/changed.*mine/g)?.length], [10, 12]);
+  t.match(stderr, "--all shows 5 more changes");
+  t.equal((await kvcli("kube changes cm/notes")).stdout.match(/changed/g)?.length, 12);
+});
+
 test("a namespace comes back from before it was terminating", async (t, client, kvcli) => {
   await replay(client);
   t.match(await kvcli("kube restore deploy/web -n shop -y"), {
@@ -259,6 +279,8 @@ test("an object that was made anew, or deleted twice, can get its first content"
 });
 
 test("kubectl's other spellings work", async (t, client, kvcli) => {
+  t.match(await kvcli("kube get all"), { status: 0, stdout: "namespace/default" });
+  t.match(await kvcli("kube get deploy,svc"), { status: 2, stderr: "is not one KIND" });
   await replay(client);
   for (const words of ["deployments.v1.apps", "widgets.v1.example.com", "crds", "svc -A -n other"])
     t.match((await kvcli(`kube changes ${words}`)).stdout, "created", words);
