@@ -1,8 +1,12 @@
-import { constants, createReadStream, statSync } from "node:fs";
+import { constants, createReadStream, readFileSync, statSync } from "node:fs";
 import { appendFile } from "node:fs/promises";
+import { setImmediate } from "node:timers/promises";
 import { SYSTEM_FILES } from "../storage/directory/files.ts";
 import { KernelLock } from "../storage/directory/kernel-lock.ts";
 import type { Files } from "../storage/disk.ts";
+
+/** A week has thousands of files below this size, for which a stream costs more than the reading. */
+const SMALL_BYTES = 2 ** 20;
 
 /** The seam below a backup's directory: the storage's files, which may here be larger than the memory. */
 export interface BackupDisk extends Files {
@@ -17,7 +21,10 @@ export interface BackupDisk extends Files {
 export const SYSTEM_BACKUP_DISK: BackupDisk = {
   ...SYSTEM_FILES,
   size: (path) => statSync(path).size,
-  pieces: (path) => createReadStream(path),
+  async *pieces(path) {
+    if (statSync(path).size > SMALL_BYTES) yield* createReadStream(path);
+    else yield await setImmediate(readFileSync(path));
+  },
   append: (path, bytes) => appendFile(path, bytes, { flag: constants.O_WRONLY | constants.O_APPEND }),
   tryLock: (directory) => KernelLock.take(directory),
 };

@@ -17,7 +17,7 @@ import { QUIET_JOB as job, TrialDisk } from "./trial-disk.ts";
 t.test("a full copy from the middle of a range delete shows none of the deleted keys", async (t) => {
   const { cluster, client, ended, node, leader } = virtualCluster(3);
   const isDeleting = () => leader().groups.some(({ state }) => state.machine.clearings.length > 0);
-  await ended(client.putAll(Array.from({ length: 500 }, (_, index) => [`a/${index}`, "old"])));
+  await ended(client.putAll(Array.from({ length: 1_000 }, (_, index) => [`a/${index}`, "old"])));
   await cluster.runFor(2_000);
   client.deleteRange({ prefix: "a/", stepKeys: 1 }).catch(() => undefined);
   await cluster.runFor(1_000, isDeleting);

@@ -70,7 +70,8 @@ export async function timelineReport(cluster: Cluster, request: TimelineRequest)
   const rows: TimelineRow[] = [];
   for (const entry of (whole.length > 0 ? whole : entries).toReversed())
     rows.push(await rowOf(cluster, entry, past));
-  const hasOlder = typeof backup !== "string" && first > 1 && sinceMs > Math.max(wantedMs, backup.earliestMs);
+  const hasOlder =
+    typeof backup !== "string" && first > 1 && sinceMs > Math.max(wantedMs, Math.min(...backup.copiesMs));
   const next = cut
     ? { last: cut.revision - Number(whole.length === 0), untilMs: cut.time?.getTime() ?? firstMs }
     : hasOlder

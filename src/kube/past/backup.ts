@@ -60,7 +60,7 @@ export async function findBackup(
 export class DirectoryBackup implements Backup {
   readonly path: string;
   readonly fromMs: number;
-  readonly earliestMs: number;
+  readonly copiesMs: readonly number[];
   readonly untilMs: number;
   readonly next: number;
   readonly clusterId: string;
@@ -78,7 +78,7 @@ export class DirectoryBackup implements Backup {
     if (first === undefined || last === undefined)
       throw new BackupDamage(path, "has no full copy that can be read");
     this.fromMs = first.until_ms;
-    this.earliestMs = this.#stretches[0]?.[0]?.full.until_ms ?? first.until_ms;
+    this.copiesMs = this.#stretches.flat().map(({ full }) => full.until_ms);
     this.untilMs = last.until_ms;
     this.next = typeof last.to === "number" ? last.to : last.revision + 1;
     this.clusterId = last.cluster_id;

@@ -118,20 +118,23 @@ async function deletionsInBackup(
   const found = new Map<ObjectName, Deletion>();
   const livedAt = new Map<ObjectName, number>();
   const canSearch = typeof backup !== "string" && (first > 1 || skipsHistory);
-  if (canSearch && sought.length > 0)
-    await backup.visit(
-      cluster,
-      { sinceMs: 0, wants: (key) => targetAt(key) !== undefined },
-      async (writes) => {
-        for (const { key, revision, time, value, previous } of writes) {
-          const target = present(targetAt(key), "only targets are wanted");
-          refuseUnreadable(target, value ?? previous);
-          if (isAlive(value)) livedAt.set(target, revision);
-          else if (isAlive(previous))
-            found.set(target, { revision, timeMs: time?.getTime(), livedAt: livedAt.get(target) });
-        }
-      },
-    );
+  // Newest first and one full copy at a time, because most deletions that people look for are recent.
+  let untilMs = Number.POSITIVE_INFINITY;
+  for (const sinceMs of canSearch ? backup.copiesMs.toReversed() : []) {
+    const missing = new Set<ObjectName | undefined>(sought.filter((target) => !found.has(target)));
+    if (missing.size === 0 || typeof backup === "string") break;
+    const window = { sinceMs, untilMs, wants: (key: Uint8Array) => missing.has(targetAt(key)) };
+    await backup.visit(cluster, window, async (writes) => {
+      for (const { key, revision, time, value, previous } of writes) {
+        const target = present(targetAt(key), "only targets are wanted");
+        refuseUnreadable(target, value ?? previous);
+        if (isAlive(value)) livedAt.set(target, Math.max(revision, livedAt.get(target) ?? 0));
+        else if (isAlive(previous))
+          found.set(target, { revision, timeMs: time?.getTime(), livedAt: livedAt.get(target) });
+      }
+    });
+    untilMs = sinceMs - 1;
+  }
   for (const target of targets) {
     const isBack = (livedAt.get(target) ?? 0) > (found.get(target)?.revision ?? -1);
     // The deletion may have come after the backup's end.
@@ -143,7 +146,7 @@ async function deletionsInBackup(
     if (isLater && byPath.has(pathOf(target))) found.set(target, {});
     if (found.has(target)) continue;
     const advice = gone.has(target)
-      ? "check its name and namespace, or name a backup with --from"
+      ? `check its name and namespace, or name ${canSearch ? "a time with --at" : "a backup with --from"}`
       : "it exists, and --at TIME puts it back as it was then";
     throw misuse(`there is no deletion of ${visible(fullLabelOf(target))}: ${reachText(search)}; ${advice}`);
   }

@@ -26,8 +26,8 @@ export interface Backup {
   /** It has every moment between these times. */
   readonly fromMs: number;
   readonly untilMs: number;
-  /** Before `fromMs` it has only some moments, of which this is the first. */
-  readonly earliestMs: number;
+  /** The times of its full copies, oldest first. Before `fromMs` it has gaps. */
+  readonly copiesMs: readonly number[];
   /** The first revision that it lacks. */
   readonly next: number;
   /** Oldest first. Rejects with a ProgramError if a file is damaged, or cannot be decrypted. */
@@ -83,7 +83,8 @@ export function reachText(past: Past): string {
   if (first <= 1) return `${history}, when the cluster began`;
   if (typeof backup === "string") return `${history}, and ${backup}`;
   const start = `${history}, and the backup in ${backup.path}`;
-  const earlier = backup.earliestMs < backup.fromMs ? `, with gaps to ${time(backup.earliestMs)}` : "";
+  const earliestMs = Math.min(...backup.copiesMs);
+  const earlier = earliestMs < backup.fromMs ? `, with gaps to ${time(earliestMs)}` : "";
   const span =
     backup.next >= first
       ? `to ${time(backup.fromMs)}`

@@ -133,7 +133,7 @@ test("the backup goes on where the history ends", (t, client, kvcli, kvadm) =>
     await kvadm(`backup run --to ${backup}`, near);
     const before = await moment();
     await replay(client);
-    await kvadm(`backup run --to ${backup}`);
+    await kvadm(`backup run --to ${backup} --full-every 1ms`);
     await client.compact((await client.put("x", "")).revision);
     t.match((await kvcli("kube restore ns/shop -y")).stderr, /no deletion of namespace\/shop.*--from/);
     t.match(await kvcli(`kube restore ns/shop --dry-run --from ${backup}`), {
