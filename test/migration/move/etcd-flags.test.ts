@@ -69,13 +69,14 @@ t.test("every form of a configuration gives the same flags, however it was saved
 });
 
 t.test("a process gives its flags and variables, with paths from its directory", async (t) => {
-  const child = spawn("sh", ["-c", "read _", "--data-dir", "data"], {
+  const child = spawn("sh", ["-c", "echo; read _", "--data-dir", "data"], {
     argv0: "etcd",
     cwd: directory,
     env: { ETCD_NAME: "n1" },
   });
   t.teardown(() => child.kill());
-  await once(child, "spawn");
+  // At "spawn" the kernel may not show the command line yet.
+  await once(child.stdout, "data");
   t.ok(runningEtcds().includes(`${child.pid}`));
   t.match(Object.fromEntries(await readEtcdFlags(`${child.pid}`)), {
     name: "n1",
