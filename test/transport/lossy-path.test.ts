@@ -97,6 +97,24 @@ t.test("a snapshot is fast on a path with a round trip of 30 ms and 1 % loss", a
   t.ok(rate > 25_000, `${rate} KiB in the first second`);
 });
 
+t.test("a snapshot stays fast on that path when its packets are often held up for a moment", async (t) => {
+  const world = new LossyWorld(1);
+  world.faults = { loss: 0, duplicate: 0, delayMs: [15, 15] };
+  const pair = world.pair();
+  let arrivalMs = 0;
+  world.filter = (from) => {
+    const isChunk = from.port === pair.a.address.port;
+    const heldMs = world.nowMs % 300 < 80 ? 25 : 0;
+    // No packet overtakes one that is held up.
+    if (isChunk) arrivalMs = Math.max(arrivalMs + 1e-6, world.nowMs + 15 + heldMs);
+    const delayMs = isChunk ? arrivalMs - world.nowMs : 15;
+    world.faults = { loss: 0.01, duplicate: 0, delayMs: [delayMs, delayMs] };
+    return true;
+  };
+  const rate = transfer(world, pair, 1, 24);
+  t.ok(rate > 20_000, `${rate} KiB in the first second`);
+});
+
 t.test("a queue too short to show by round trips is found by what it lets through", async (t) => {
   const world = new LossyWorld(1);
   world.faults = { loss: 0, duplicate: 0, delayMs: [10, 10] };

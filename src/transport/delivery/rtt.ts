@@ -21,6 +21,12 @@ const PERIOD_MS = 2000;
 /** Round trips this far above the shortest mean queueing. Less is jitter, or a busy event loop. */
 const QUEUE_FACTOR = 1.25;
 const QUEUE_MS_MIN = 5;
+/**
+ * A queue delays every packet for this long, and for this many round trips. A busy host delays only some packets, and a
+ * smaller window would not help it. Source: RFC 8289, 4.2.
+ */
+const QUEUE_LASTS_MS = 100;
+const QUEUE_LASTS_ROUND_TRIPS = 8;
 
 /** After a late acknowledgement, a probe waits this many times as long as that did. */
 const LATE_FACTOR = 3;
@@ -37,6 +43,9 @@ export class RttEstimator {
   #presentMs = Number.POSITIVE_INFINITY;
   #formerMs = Number.POSITIVE_INFINITY;
   #periodEndMs = Number.NEGATIVE_INFINITY;
+  /** When the last round trip without queueing delay ended. */
+  #undelayedMs = 0;
+  #isQueueing = false;
   /** The longest recent wait for an acknowledgement that came after the time-out, and when that is forgotten. */
   #lateMs = 0;
   #lateUntilMs = 0;
@@ -58,9 +67,9 @@ export class RttEstimator {
     return Number.isFinite(this.#presentMs) ? Math.min(this.#presentMs, this.#formerMs) : 0;
   }
 
-  /** Whether round trips show queueing delay. */
+  /** Whether all recent round trips show queueing delay. */
   get isQueueing(): boolean {
-    return this.#smoothedMs > QUEUE_FACTOR * Math.min(this.#presentMs, this.#formerMs) + QUEUE_MS_MIN;
+    return this.#isQueueing;
   }
 
   /** `ackDelayMs` is what the peer says it waited; it is believed up to ACK_DELAY_MS_MAX. */
@@ -72,6 +81,9 @@ export class RttEstimator {
     const adjusted = roundTripMs - delay >= this.#smallestMs ? roundTripMs - delay : roundTripMs;
     this.#latestMs = adjusted;
     this.#notePeriod(adjusted, nowMs);
+    const { smallestMs } = this;
+    if (adjusted <= QUEUE_FACTOR * smallestMs + QUEUE_MS_MIN) this.#undelayedMs = nowMs;
+    this.#isQueueing = nowMs - this.#undelayedMs >= Math.max(QUEUE_LASTS_MS, QUEUE_LASTS_ROUND_TRIPS * smallestMs);
     if (isFirst) {
       this.#smoothedMs = adjusted;
       this.#variationMs = adjusted / 2;
