@@ -83,7 +83,8 @@ export class RttEstimator {
     this.#notePeriod(adjusted, nowMs);
     const { smallestMs } = this;
     if (adjusted <= QUEUE_FACTOR * smallestMs + QUEUE_MS_MIN) this.#undelayedMs = nowMs;
-    this.#isQueueing = nowMs - this.#undelayedMs >= Math.max(QUEUE_LASTS_MS, QUEUE_LASTS_ROUND_TRIPS * smallestMs);
+    this.#isQueueing =
+      nowMs - this.#undelayedMs >= Math.max(QUEUE_LASTS_MS, QUEUE_LASTS_ROUND_TRIPS * smallestMs);
     if (isFirst) {
       this.#smoothedMs = adjusted;
       this.#variationMs = adjusted / 2;

@@ -178,10 +178,11 @@ export class Reads {
 
   /** Whether a read of the present would see doomed keys, or would have to pass over a great many deleted ones. */
   #awaitsDelete(request: ReadRequest): boolean {
-    if (request.kind !== "get" && request.kind !== "range") return false;
-    if (request.revision !== undefined || request.atMs !== undefined) return false;
     const { state } = this.#context;
     const { clearings } = state.machine;
+    if (request.kind === "leases") return clearings.length > 0;
+    if (request.kind !== "get" && request.kind !== "range") return false;
+    if (request.revision !== undefined || request.atMs !== undefined) return false;
     if (request.kind === "range") {
       const intervals = request.alsoCounts === undefined ? [request] : [request, request.alsoCounts];
       if (intervals.some((one) => meetsClearing(clearings, one))) return true;

@@ -18,6 +18,7 @@ class Bench {
   applied = slot(10);
   revision = 7;
   isMidSlot = false;
+  clearings: readonly object[] = [];
   refusal: Failure | undefined;
   readonly view: { chosen: Slot; needed?: Slot } = { chosen: slot(10) };
   readonly told = new Map<number, Told>();
@@ -51,8 +52,10 @@ class Bench {
         get revision() {
           return bench.revision;
         },
-        expiries: { size: 0 },
-        clearings: [],
+        expiries: { size: 0, leasesFrom: () => [] },
+        get clearings() {
+          return bench.clearings;
+        },
       },
       get isMidSlot() {
         return bench.isMidSlot;
@@ -98,6 +101,18 @@ t.test("a linearizable read is answered when an index asked for after it is appl
   t.equal(bench.last, undefined);
   bench.apply(12, 7);
   t.strictSame(bench.last, { level: "linearizable" });
+});
+
+t.test("a read of leases waits for a large range delete, whose keys they may still hold", async (t) => {
+  const bench = new Bench();
+  bench.clearings = [{}];
+  const read = { kind: "leases", id: 1, timeoutMs: 5_000, from: 1, limit: 1, keysMax: 1 } as const;
+  bench.reads.begin({ link: 1 as LinkId, id: 1 }, { ...read, consistency: { level: "stale" } });
+  bench.apply(11, 8);
+  t.equal(bench.told.get(1), undefined);
+  bench.clearings = [];
+  bench.apply(12, 9);
+  t.strictSame(bench.told.get(1), { level: "stale" });
 });
 
 t.test("the gets that share an index are prefetched together", async (t) => {
