@@ -13,6 +13,7 @@ jobs:
       fail-fast: false
       matrix:
         command:
+          - sh -c '.ci/install-programs && npm test -- --all --no-skips'
           - bin/kvlab run --seeds 1..500
           - npm run check -- torture
           - npm run check -- rolling

@@ -16,9 +16,24 @@ const SLOW = new RegExp(
     "migration/round-trip",
     "bench/command",
     "hosts/",
+    "bench/(?:micro|open-loop)",
+    "client/calls/(?:backlog|quorum-reads)",
+    "lab/(?:overload|chi/examples|storage-trial)",
+    "node/(?:access/link-lifetimes|groups/(?:home-rest|lost-groups))",
   ].join("|"),
 );
-const isLong = (path) => LONG.test(path) || SLOW.test(path);
+/** The longest files. They search at random, or test the lab's tools and the package. CI runs them at night. */
+const NIGHTLY = new RegExp(
+  [
+    "cli/kvlab/verbs/(?:blame|explore|replay|run)",
+    "e2e/(?:chi-real|counters|debugger|idle-watcher|package|(?:sharded-)?torture)",
+    "etcd/compare/comparison",
+    "lab/(?:explore/(?:faults|search)|overload/trial|swarm-shards)",
+  ].join("|"),
+);
+const isLong = (path) => LONG.test(path) || SLOW.test(path) || NIGHTLY.test(path);
+/** The files of each flag. */
+const SELECTIONS = { "--all": () => true, "--long": isLong, "--merge": (path) => !NIGHTLY.test(path) };
 /** Tests of verbs that start daemons. */
 const VERBS = /^cli\/(?:kv(?:adm|cli)\/verbs|kvd)\//;
 /** Average seconds for a file on two cores, used until the file has run in this clone. */
@@ -41,8 +56,9 @@ export function chosenFiles(words) {
   const paths = existsSync(TESTS) ? readdirSync(TESTS, { recursive: true }) : [];
   const all = paths.filter((path) => path.endsWith(".test.js")).sort();
   if (words.length === 0) return all.filter((path) => !isLong(path));
-  const files = words.includes("--long") ? all.filter(isLong) : all;
-  const parts = words.filter((word) => word !== "--long" && word !== "--all");
+  const isFlag = (word) => Object.hasOwn(SELECTIONS, word);
+  const files = all.filter(SELECTIONS[words.find(isFlag) ?? "--all"]);
+  const parts = words.filter((word) => !isFlag(word));
   return parts.length === 0 ? files : files.filter((path) => parts.some((part) => path.includes(part)));
 }
 

@@ -23,7 +23,7 @@ function start(t: Test, files: Readonly<Record<string, string>>, ...words: strin
   for (const part of ["scripts", "package.json"])
     cpSync(join(REPOSITORY, part), join(cwd, part), { recursive: true });
   symlinkSync(join(REPOSITORY, "node_modules"), join(cwd, "node_modules"));
-  mkdirSync(join(cwd, "build/test"), { recursive: true });
+  mkdirSync(join(cwd, "build/test/lab"), { recursive: true });
   for (const [name, body] of Object.entries(files))
     writeFileSync(join(cwd, `build/test/${name}.test.js`), `import t from "tap";\n${body}`);
   const child = spawn(process.execPath, ["scripts/test.mjs", ...words], {
@@ -36,6 +36,11 @@ function start(t: Test, files: Readonly<Record<string, string>>, ...words: strin
 t.test("a word narrows what a flag selects", async (t) => {
   const { stdout } = await start(t, { wanted: "t.pass();", other: "t.fail();" }, "--all", "wanted").ended;
   t.match(stdout, /^1 passed, 0 failed/m);
+});
+
+t.test("--merge leaves the nightly files out, and keeps the other long ones", async (t) => {
+  const files = { "lab/swarm-shards": "t.fail();", "lab/swarm": "t.pass();" };
+  t.match((await start(t, files, "--merge").ended).stdout, /^1 passed, 0 failed/m);
 });
 
 t.test("a skipped test fails the run only with --no-skips", async (t) => {
