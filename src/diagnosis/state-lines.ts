@@ -1,4 +1,5 @@
 import { formatEndpoint } from "../client/endpoint-text.ts";
+import { shownPrincipals } from "../kv/state.ts";
 import { formatStateHash } from "../kv/state-hash.ts";
 import { formatBytes } from "../monitor/status-table.ts";
 import type { OfflineSnapshot, OfflineState } from "../storage/offline/offline-state.ts";
@@ -22,7 +23,7 @@ export function stateFields(state: OfflineState): Readonly<Record<string, unknow
     compacted: machine.compacted,
     leases: machine.leaseCount,
     keys_that_end: machine.expiryCount,
-    principals: machine.principalCount,
+    principals: shownPrincipals(machine),
     leader_lease_ms: machine.leaderLeaseMs,
     event_rows: counts.eventRows,
     tombstones: counts.tombstones,
@@ -40,7 +41,7 @@ export function stateLines(state: OfflineState): readonly TitledLine[] {
   const members = membership.members.map(({ name, role }) => `${name} ${role}`).join(", ");
   const holds =
     `${machine.keyCount} keys (${machine.expiryCount} of them expire), ${machine.leaseCount} leases, ` +
-    `${machine.principalCount} principals`;
+    `${shownPrincipals(machine)} principals`;
   return [
     [
       "state",

@@ -486,6 +486,7 @@ export class Machine {
       ...(this.#wallMs > 0 && { wall: { sinceMs: this.#sinceMs, lastMs: this.#wallMs } }),
       ...(authors && { authors }),
       ...(this.#mustSkip && { mustSkip: true }),
+      ...(this.#principals.used < this.#principals.size && { hasAuthRevision: true }),
       ...(this.#clearings.length > 0 && { clearings: this.#clearings }),
     };
     const sharding = this.ownedShards.encoded;

@@ -96,7 +96,10 @@ export interface MachineMeta {
   readonly leaseCount: number;
   /** The greatest id that was chosen for a lease; no id is chosen twice. */
   readonly lastLeaseId: number;
+  /** The rows of the principals' table. */
   readonly principalCount: number;
+  /** Set if one of these rows is etcd's `AuthRevision`. */
+  readonly hasAuthRevision?: true;
   /** The greatest revision whose changes are compacted; 0 when none are. */
   readonly compacted: number;
   /** The duration of the leader lease in ms; 0 when it is off. */
@@ -115,6 +118,11 @@ export interface MachineMeta {
   readonly mustSkip?: true;
   /** The range deletes that are not finished, the oldest first; absent without any. */
   readonly clearings?: readonly Clearing[];
+}
+
+/** The number of principals that an operator is told. */
+export function shownPrincipals({ principalCount, hasAuthRevision }: MachineMeta): number {
+  return principalCount - (hasAuthRevision ? 1 : 0);
 }
 
 /** The wall-clock times that the history covers, in ms since 1970. */

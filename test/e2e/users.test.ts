@@ -138,7 +138,7 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
     ];
     t.hasStrict(JSON.parse((await runProgram("kvadm", restore)).stdout), { lacking_principals: 0 });
     const { stdout } = await runProgram("kvadm", ["snapshot", "inspect", path("restored")]);
-    t.match(stdout, /principals +7\n/, "four users, two roles and the row of AuthRevision");
+    t.match(stdout, /principals +6\n/, "four users and two roles");
     await other.authenticate("nightly", readFileSync(keyFile, "utf8").trim());
     await t.resolves(other.call("Maintenance.Snapshot", {}));
     await t.rejects(other.call("KV.Put", put), DENIED);

@@ -85,7 +85,14 @@ t.test("whatever a slot does to the state shows in the hash, to the bit", async 
   hashes.add(of(0, { ...slotOf(), slot: slot(4) }));
   for (const name of Object.keys(FRESH_META) as Exclude<
     keyof MachineMeta,
-    "sharding" | "clusterVersion" | "floor" | "wall" | "authors" | "mustSkip" | "clearings"
+    | "sharding"
+    | "clusterVersion"
+    | "floor"
+    | "wall"
+    | "authors"
+    | "mustSkip"
+    | "hasAuthRevision"
+    | "clearings"
   >[]) {
     const changed = name === "stampBallot" ? ballot(1, nodeId(1)) : FRESH_META[name] + 1;
     hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, [name]: changed } }));

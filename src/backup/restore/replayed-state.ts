@@ -9,7 +9,7 @@ import { TTL_MS_MIN } from "../../base/limits.ts";
 import { local } from "../../files/whole-file.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import { keyTagOf, passwordTagOf } from "../../kv/access/certified.ts";
-import { isPrincipalRow } from "../../kv/access/principals.ts";
+import { isPrincipalRow, REVISION_ROW } from "../../kv/access/principals.ts";
 import { dooms } from "../../kv/clearings.ts";
 import { BRIEF_TTL_MS } from "../../kv/expiries.ts";
 import type { KeyInterval, KeyRecord } from "../../kv/key-record.ts";
@@ -167,7 +167,7 @@ export class ReplayedState {
       this.#replaying.job.onNote(
         `${full.folder} is from before the upgrade to 0.4.0: it lacks later principals and audit entries, and its leases are estimates`,
       );
-    const principalCount = this.#rows.count("principals");
+    const hasAuthRevision = [...this.#table("principals")].some(({ id }) => id === REVISION_ROW);
     const revision = Math.max(this.#base.machine.revision, newest.revision);
     const lastMs = Math.max(this.#base.machine.wall?.lastMs ?? 0, momentMsOf(plan));
     const machine = {
@@ -177,7 +177,8 @@ export class ReplayedState {
       timeMs: this.#nowMs,
       wall: { sinceMs: lastMs, lastMs },
       leaseCount: this.#rows.count("leases"),
-      principalCount,
+      principalCount: this.#rows.count("principals"),
+      ...(hasAuthRevision && { hasAuthRevision }),
       leaderLeaseMs: (changes.at(-1) ?? full).leader_lease_ms,
     };
     this.#replaying.job.onProgress(undefined, "making the snapshot");

@@ -9,7 +9,7 @@ import { extended, ownGrants, type Principal } from "./principal.ts";
 const RESERVED = "#";
 const ROLE_ROW = "#role ";
 const AUTH_ROW = "#auth";
-const REVISION_ROW = "#revision";
+export const REVISION_ROW = "#revision";
 const NOBODY: Principal = {
   role: "none",
   prefix: EMPTY_BYTES,

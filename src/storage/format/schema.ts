@@ -13,7 +13,7 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../base/layout.ts";
  * It added the URL of the etcd door to the record of a peer.
  * It added `mustSkip` to the mark, and the table `side`.
  * Version 21 added unfinished range deletes to the mark, the stored result of `clear-range`,
- * and the row `#revision` among the principals.
+ * and the row `#revision` among the principals, with a flag for it in the mark.
  * Older records are read as they are.
  */
 export const FORMAT_VERSION = 21;

@@ -10,6 +10,9 @@ import type { RowTable } from "./schema.ts";
 
 // The record of a state's mark, which says how far the state has applied the log. Decoders throw LayoutError.
 
+const MUST_SKIP = 1;
+const HAS_AUTH_REVISION = 2;
+
 /** How many rows each table of a state must have, for the tables that its mark counts. */
 export function rowCounts({ machine, counts }: StateMark): Readonly<Partial<Record<RowTable, number>>> {
   return {
@@ -48,7 +51,7 @@ export function writeStateMark(writer: FieldWriter, mark: StateMark): void {
     .safeInteger(mark.counts.eventRows)
     .safeInteger(mark.counts.tombstones);
   writeMembership(writer, mark.membership);
-  // A state with `mustSkip` or `clearings` also has `wall`, and one with `wall` has a cluster version.
+  // A state with flags or `clearings` also has `wall`, and one with `wall` has a cluster version.
   const {
     sharding,
     clusterVersion = CLUSTER_0_2,
@@ -56,13 +59,15 @@ export function writeStateMark(writer: FieldWriter, mark: StateMark): void {
     wall,
     authors = EMPTY_BYTES,
     mustSkip,
+    hasAuthRevision,
     clearings,
   } = mark.machine;
   if (sharding !== undefined || clusterVersion || floor) writer.bytes(sharding ?? EMPTY_BYTES);
   if (clusterVersion || floor) writer.u8(clusterVersion);
   if (floor || wall) writer.safeInteger(floor);
   if (wall) writer.safeInteger(wall.sinceMs).safeInteger(wall.lastMs).bytes(authors);
-  if (mustSkip || clearings) writer.u8(mustSkip ? 1 : 0);
+  const flags = (mustSkip ? MUST_SKIP : 0) | (hasAuthRevision && wall ? HAS_AUTH_REVISION : 0);
+  if (flags || clearings) writer.u8(flags);
   if (clearings) writer.bytes(encodeShape(CLEARINGS, clearings));
 }
 
@@ -99,7 +104,7 @@ export function readStateMark(reader: FieldReader): StateMark {
   const floor = reader.isAtEnd ? 0 : reader.safeInteger();
   const wall = reader.isAtEnd ? undefined : { sinceMs: reader.safeInteger(), lastMs: reader.safeInteger() };
   const authors = wall === undefined ? EMPTY_BYTES : copyBytes(reader.bytes());
-  const mustSkip = !reader.isAtEnd && reader.u8() === 1;
+  const flags = reader.isAtEnd ? 0 : reader.u8();
   const clearings = reader.isAtEnd ? undefined : decodeShape(CLEARINGS, copyBytes(reader.bytes()));
   if (typeof clearings === "string")
     throw new LayoutError(`the unfinished range deletes are malformed: ${clearings}`);
@@ -107,7 +112,8 @@ export function readStateMark(reader: FieldReader): StateMark {
     ...(clusterVersion > CLUSTER_0_2 && { clusterVersion }),
     ...(floor > 0 && { floor }),
     ...(wall && { wall }),
-    ...(mustSkip && { mustSkip }),
+    ...((flags & MUST_SKIP) !== 0 && { mustSkip: true as const }),
+    ...((flags & HAS_AUTH_REVISION) !== 0 && { hasAuthRevision: true as const }),
     ...(clearings && { clearings }),
     ...(authors.length > 0 && { authors }),
     ...(sharding.length > 0 && { sharding }),

@@ -145,6 +145,7 @@ export class Model {
       leaseCount: leases.size,
       lastLeaseId,
       principalCount: principals.size,
+      ...(principals.has("#revision") && { hasAuthRevision: true }),
       compacted,
       leaderLeaseMs,
       ...(this.#clusterVersion > CLUSTER_0_2 && { clusterVersion: this.#clusterVersion }),

@@ -1,11 +1,11 @@
-import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname } from "node:path";
 import { shardCommands } from "../../../../backup/snapshot/joined-snapshot.ts";
 import { toHex } from "../../../../base/bytes.ts";
 import { usageError } from "../../../../base/program-error.ts";
 import { formatEndpoint } from "../../../../client/endpoint-text.ts";
+import { nearestDirectory } from "../../../../io/disk-space.ts";
 import { SystemCrypto } from "../../../../io/system-crypto.ts";
+import { shownPrincipals } from "../../../../kv/state.ts";
 import type { EtcdStore } from "../../../../migration/snapshot/etcd-store.ts";
 import { stateFromEtcd } from "../../../../migration/snapshot/etcd-to-kvd.ts";
 import { formatBytes } from "../../../../monitor/status-table.ts";
@@ -128,6 +128,7 @@ async function restore(run: Run): Promise<Result> {
     throw usageError("--node-file: a node that joins a cluster gets its state from there");
   return reading(run, {
     doing: "restored",
+    // The system's temporary directory may be in memory, so a restore uses the disk that it writes to.
     directory: nearestDirectory(node.directory),
     kvd: (source) =>
       createNode(node, restoredState(source, genesis), source.manifest, shardCommands(source.manifest)),
@@ -184,11 +185,6 @@ async function createNode(
   return { kind: "snapshot_restore", json, text };
 }
 
-/** The system's temporary directory may be in memory, so a restore uses the disk that it writes to. */
-function nearestDirectory(path: string): string {
-  return existsSync(path) ? path : nearestDirectory(dirname(path));
-}
-
 /** What a verb does with a file of either format. */
 interface Reading {
   readonly doing: string;
@@ -225,7 +221,7 @@ function resultOf(kind: string, source: SnapshotSource, more: Readonly<Record<st
     cluster_time: new Date(machine.timeMs).toISOString(),
     keys: machine.keyCount,
     leases: machine.leaseCount,
-    principals: machine.principalCount,
+    principals: shownPrincipals(machine),
     chunks: manifest.chunks,
     bytes: manifest.bytes,
     hash: toHex(manifest.hash),
