@@ -175,3 +175,7 @@ security: auto
   # the author of its changes. A certificate from kvadm keeps the rights of its principal.
   # on or off; by default off. It needs a client_cert other than optional.
   # trust_authority: off
+
+  # Over JSON, the list of members needs no login, as before etcd 3.5.28. Patroni before 4.1.1 depends on that.
+  # on or off; by default on.
+  # open_member_list: on

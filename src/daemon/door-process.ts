@@ -50,6 +50,7 @@ async function open({ config, address, dataDirectory, hasKeys }: DoorSetup): Pro
       tls,
       clientCert: config.clientCert,
       trustsAuthority: config.trustsAuthority,
+      hasOpenMemberList: config.hasOpenMemberList,
       version: config.version,
       txnOperationsMax: config.txnOperationsMax,
       askNode,

@@ -38,6 +38,7 @@ function doorSettings(etcd: EtcdSetting): readonly (readonly [string, string])[]
     ["etcd.max_txn_ops", `${etcd.txnOperationsMax}`],
     ["etcd.client_cert", etcd.clientCert],
     ["etcd.trust_authority", etcd.trustsAuthority ? "on" : "off"],
+    ["etcd.open_member_list", etcd.hasOpenMemberList ? "on" : "off"],
   ];
 }
 

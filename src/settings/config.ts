@@ -186,6 +186,7 @@ const SETTINGS = {
   "etcd.metrics_listen": endpointOrOff().default("off"),
   "etcd.client_cert": choice(CLIENT_CERT_RULES).default("optional"),
   "etcd.trust_authority": onOrOff().default("off"),
+  "etcd.open_member_list": onOrOff().default("on"),
 } as const;
 
 type Key = keyof typeof SETTINGS;

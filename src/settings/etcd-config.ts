@@ -22,6 +22,8 @@ export interface EtcdSetting {
   readonly clientCert: (typeof CLIENT_CERT_RULES)[number];
   /** Whether every client certificate has all rights for as long as etcd's authentication is off. */
   readonly trustsAuthority: boolean;
+  /** Whether the list of members needs no login over JSON. */
+  readonly hasOpenMemberList: boolean;
 }
 
 export interface EtcdConfig extends EtcdSetting {
@@ -36,6 +38,7 @@ interface EtcdSettings {
   readonly "etcd.metrics_listen": string;
   readonly "etcd.client_cert": EtcdSetting["clientCert"];
   readonly "etcd.trust_authority": string;
+  readonly "etcd.open_member_list": string;
   readonly "etcd.advertise"?: string | undefined;
 }
 
@@ -56,6 +59,7 @@ export function etcdSetting(settings: EtcdSettings): EtcdSetting | undefined {
       metricsListen: addressOf(settings["etcd.metrics_listen"]),
       clientCert: settings["etcd.client_cert"],
       trustsAuthority: settings["etcd.trust_authority"] === "on",
+      hasOpenMemberList: settings["etcd.open_member_list"] === "on",
     }
   );
 }

@@ -35,8 +35,8 @@ await runCheck(
   async ({ trips, sites, seed, mebibytes, "value-bytes": valueBytes }) => {
     if (!isInstalled("etcd") || !isInstalled("etcdctl") || !isInstalled("openssl"))
       throw new CannotRunError("skipped: it needs etcd, etcdctl and openssl");
-    const [version = ""] = (await outputOf(["etcd", "--version"])).split("\n");
-    console.log(version);
+    const [version = ""] = /3\.\d+\.\d+/.exec(await outputOf(["etcd", "--version"])) ?? [];
+    console.log(`etcd ${version}`);
     return inScratchDirectory({ name: "etcd-move" }, async (directory) => {
       for (let site = 0; site < sites; site++) {
         const faults = await rightsTrip(mkdtempSync(join(directory, "site-")), seed + site, version);

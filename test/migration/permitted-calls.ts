@@ -1,3 +1,6 @@
+import { once } from "node:events";
+import { request } from "node:https";
+import { text } from "node:stream/consumers";
 import { EtcdError, isEtcdError } from "../../src/etcd/protocol/errors.ts";
 import { GrpcClient, type MethodName, type RequestOf } from "../../src/etcd/protocol/grpc-client.ts";
 import { RANGES } from "../etcd/compare/rights.ts";
@@ -47,6 +50,7 @@ export async function permittedCalls(
     client.close();
     return answers;
   }
+  for (const [call, isYes] of await permittedOverJson(identity, url)) answers.set(`JSON ${call}`, isYes);
   if (identity.password !== undefined) {
     const login = client.authenticate(identity.name, identity.password, OPTIONS);
     // etcd's clients go on without a token if authentication is off.
@@ -66,9 +70,11 @@ export async function permittedCalls(
     await ask("Lease.LeaseKeepAlive", { ID }, `of [${keys}]`);
     await ask("Lease.LeaseTimeToLive", { ID }, `of [${keys}]`);
     await ask("Lease.LeaseTimeToLive", { ID, keys: true }, `with the keys [${keys}]`);
-    for (const key of KEYS.slice(1, 4))
-      if (await ask("KV.Put", { key, lease: ID }, `${key} beside [${keys}]`))
-        await root.call("KV.Put", { key });
+    for (const key of KEYS.slice(1, 4)) {
+      const [requestPut, about] = [{ key, lease: ID }, `${key} beside [${keys}]`];
+      await ask("KV.Txn", { failure: [{ requestPut }] }, `that may put ${about}`);
+      if (await ask("KV.Put", requestPut, about)) await root.call("KV.Put", { key });
+    }
     await change("Lease.LeaseRevoke", { ID }, `of [${keys}]`);
   }
   if (await ask("Lease.LeaseGrant", { ID: OWN_LEASE, TTL: 9000 })) {
@@ -79,6 +85,33 @@ export async function permittedCalls(
   }
   await askForManagement(ask, identity.name);
   client.close();
+  return answers;
+}
+
+/** etcd's gateway for JSON has rules of its own for certificates. */
+async function permittedOverJson(
+  { name, password, tls }: Identity,
+  url: string,
+): Promise<Map<string, boolean>> {
+  const answers = new Map<string, boolean>();
+  const headers: Record<string, string> = {};
+  const ask = async (path: string, body: object, about = ""): Promise<string> => {
+    const { ca, cert, key } = tls ?? {};
+    const sent = request(`${url}/v3/${path}`, { ca, cert, key, method: "POST", headers });
+    const [response] = await once(sent.end(JSON.stringify(body)), "response");
+    answers.set(`${path} ${about}`.trim(), response.statusCode === 200);
+    return text(response);
+  };
+  await ask("cluster/member/list", {}, "before the login");
+  // JSON cannot carry a password that is not UTF-8.
+  const login =
+    password !== undefined && !/\p{Surrogate}/u.test(password)
+      ? await ask("auth/authenticate", { name, password })
+      : "";
+  const token = /"token":"([^"]+)"/.exec(login)?.[1];
+  if (token !== undefined) headers["authorization"] = token;
+  await ask("cluster/member/list", {});
+  for (const key of KEYS.slice(1, 4)) await ask("kv/range", { key: key.toString("base64") }, `${key}`);
   return answers;
 }
 

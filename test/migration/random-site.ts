@@ -5,6 +5,7 @@ import { isEtcdError } from "../../src/etcd/protocol/errors.ts";
 import type { GrpcClient } from "../../src/etcd/protocol/grpc-client.ts";
 import { certificatesIn } from "../../src/io/certificates.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { settingsOfVersion } from "../../src/migration/move/verdicts.ts";
 import { RANGES } from "../etcd/compare/rights.ts";
 import type { Security } from "./moving-store.ts";
 
@@ -35,7 +36,12 @@ export interface Site {
 }
 
 /** The seed chooses how the site checks its clients, so that six seeds in a row try every way. */
-export async function drawSite(dir: string, seed: number, random: SeededRandom): Promise<Site> {
+export async function drawSite(
+  dir: string,
+  seed: number,
+  random: SeededRandom,
+  version: string,
+): Promise<Site> {
   const rule = ["required", "unnamed", "optional"][seed % 3] as string;
   const isAuthEnabled = rule === "optional" || seed % 6 < 3 || seed % 12 >= 6;
   const issuer = new Issuer(dir);
@@ -48,6 +54,7 @@ export async function drawSite(dir: string, seed: number, random: SeededRandom):
   ]);
   for (const name of [...USERS, "root", "stranger"])
     shown.set(`CN=${name}`, { name, tls: await issuer.issue(`client${shown.size}`, name) });
+  shown.set("no common name", { name: "", tls: await issuer.issue("nameless", "") });
   shown.set("a revoked certificate", { name: "root", tls: await issuer.issue("lost", "root") });
   shown.set("another host's", {
     name: "root",
@@ -72,6 +79,8 @@ export async function drawSite(dir: string, seed: number, random: SeededRandom):
   etcdFlags.push("--bcrypt-cost=4", `--client-cert-auth=${rule === "required"}`);
   kvdFlags.push(`--tls-cert=${file}`, `--tls-key=${file}`, `--etcd-client-cert=${rule}`);
   kvdFlags.push(`--etcd-trust-authority=${rule !== "optional"}`);
+  for (const [setting, value] of Object.entries(settingsOfVersion(version)))
+    kvdFlags.push(`--${setting.replaceAll(/[._]/g, "-")}=${value}`);
   const title = [
     `certificates ${rule}`,
     `auth ${isAuthEnabled ? "on" : "off"}`,
@@ -164,7 +173,17 @@ class Issuer {
   async #request(file: string, name: string, options: readonly string[]): Promise<Buffer> {
     const path = this.path(`${file}.pem`);
     const key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", path];
-    await outputOf(["openssl", "req", "-x509", ...key, "-out", path, "-subj", `/CN=${name}`, ...options]);
+    await outputOf([
+      "openssl",
+      "req",
+      "-x509",
+      ...key,
+      "-out",
+      path,
+      "-subj",
+      name ? `/CN=${name}` : "/O=nameless",
+      ...options,
+    ]);
     return readFileSync(path);
   }
 }

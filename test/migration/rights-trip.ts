@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { outputOf } from "../../bench/systems/processes.ts";
 import { openClient } from "../../src/client/open.ts";
-import type { GrpcClient } from "../../src/etcd/protocol/grpc-client.ts";
+import { GrpcClient } from "../../src/etcd/protocol/grpc-client.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { WatchLog } from "../etcd/compare/watch-log.ts";
 import type { Faults } from "../long-check.ts";
@@ -26,11 +26,11 @@ interface Difference {
 
 /**
  * Moves a random site from etcd to kvd and back. Each identity must get the same yes or no for each call at all three
- * stops, and a watch from each revision the same events. `version` is the first line of `etcd --version`.
+ * stops, and a watch from each revision the same events. `version` is that of etcd.
  */
 export async function rightsTrip(dir: string, seed: number, version: string): Promise<Faults> {
   const random = new SeededRandom(seed);
-  const site = await drawSite(dir, seed, random);
+  const site = await drawSite(dir, seed, random, version);
   const trip = new Trip(await MovingStore.up(dir, site.security), site, random);
   const stop = (): void => void trip.store.down().then(() => process.exit(1));
   process.on("SIGINT", stop).on("SIGTERM", stop);
@@ -73,10 +73,10 @@ function listedReason(
   site: Site,
   version: string,
 ): string | undefined {
-  const [minor = 0, patch = 0] = /3\.(\d+)\.(\d+)/.exec(version)?.slice(1).map(Number) ?? [];
+  const [minor = 0, patch = 0] = version.split(".").slice(1).map(Number);
   const { name, password } = identity;
   const isUser = name === "root" || site.users.has(name);
-  // Some releases of etcd keep Status for root. Later ones have opened it to every user again.
+  // For a few releases, etcd kept Status for root. 3.5.32 and 3.7.0 give it to every user.
   if (isYes) return call === "Maintenance.Status" && isUser ? "Status for every user" : undefined;
   if (password === "") return "the empty password";
   if (site.isAuthEnabled && !isUser) return "a certificate that names no user";
@@ -117,9 +117,9 @@ class Trip {
     return [before, atKvd, await this.#answers()];
   }
 
-  async #root(): Promise<GrpcClient> {
-    if (this.#site.isAuthEnabled) await this.store.client.authenticate("root", ROOT_PASSWORD);
-    return this.store.client;
+  async #root(client = this.store.client): Promise<GrpcClient> {
+    if (this.#site.isAuthEnabled) await client.authenticate("root", ROOT_PASSWORD);
+    return client;
   }
 
   async #answers(): Promise<Answers> {
@@ -133,12 +133,12 @@ class Trip {
   /** Changes some keys, and compares the watches from all revisions before and after `move`. */
   async #move(where: string, move: () => Promise<void>, lastStep?: () => Promise<void>): Promise<void> {
     const compacted = await this.#change();
-    const before = await watchesOf(await this.#root());
+    const before = await this.#watches();
     await lastStep?.();
     const { header, authRevision } = await this.#status();
     const seen = header?.revision ?? 0;
     await move();
-    const after = await watchesOf(await this.#root());
+    const after = await this.#watches();
     const mark = after.at(-1)?.slice(1) ?? [];
     if (after.length <= seen) this.faults.push(`the revision fell below ${seen} ${where}`);
     if (authRevision && (await this.#status()).authRevision !== authRevision)
@@ -151,6 +151,29 @@ class Trip {
       if (!isRight) this.faults.push(`a watch from revision ${index + 1} differs ${where}`);
       this.watches++;
     }
+  }
+
+  /** Puts a mark, and returns what a watch from each revision reports up to it. The first is from revision 1. */
+  async #watches(): Promise<readonly (readonly object[])[]> {
+    const last = (await (await this.#root()).call("KV.Put", MARK)).header?.revision ?? 0;
+    const reports: object[][] = [];
+    // etcd serves the watches of the past every 100 ms, so they go in batches.
+    while (reports.length < last) {
+      // On Node 20, the door closes a connection after 1,000 cancelled calls.
+      const root = await this.#root(new GrpcClient(this.store.url, this.#site.security.tls));
+      const length = Math.min(WATCHES_AT_ONCE, last - reports.length);
+      const logs = Array.from(
+        { length },
+        (_, index) => new WatchLog(root, { ...ALL_KEYS, startRevision: reports.length + index + 1 }),
+      );
+      for (const log of logs) {
+        await log.reach(last);
+        reports.push(log.take());
+        log.close();
+      }
+      root.close();
+    }
+    return reports;
   }
 
   /** etcd 3.4 lacks this call. */
@@ -188,26 +211,6 @@ class Trip {
     await outputOf([...KVADM, "snapshot", "save", file, "--format=etcd", ...cluster]);
     await this.store.toEtcd();
   }
-}
-
-/** Puts a mark, and returns what a watch from each revision reports up to it. The first is from revision 1. */
-async function watchesOf(root: GrpcClient): Promise<readonly (readonly object[])[]> {
-  const last = (await root.call("KV.Put", MARK)).header?.revision ?? 0;
-  const reports: object[][] = [];
-  // etcd serves the watches of the past every 100 ms, so they go in batches.
-  while (reports.length < last) {
-    const length = Math.min(WATCHES_AT_ONCE, last - reports.length);
-    const logs = Array.from(
-      { length },
-      (_, index) => new WatchLog(root, { ...ALL_KEYS, startRevision: reports.length + index + 1 }),
-    );
-    for (const log of logs) {
-      await log.reach(last);
-      reports.push(log.take());
-      log.close();
-    }
-  }
-  return reports;
 }
 
 function isCancelled(report: readonly object[]): boolean {

@@ -76,6 +76,7 @@ t.test(
       "etcd.metrics_listen": "default",
       "etcd.client_cert": "default",
       "etcd.trust_authority": "default",
+      "etcd.open_member_list": "default",
     });
   },
 );

@@ -9,7 +9,7 @@ import { matchesPassword } from "../../io/passwords.ts";
 import { formatToken, parseToken, verifierOf } from "../../io/principal-token.ts";
 import { authorOf, keyTagIn } from "../../kv/access/certified.ts";
 import { isTrusted, type Rights, rightsOf, trustedRights } from "../../kv/access/rights.ts";
-import { EtcdError, etcdError, isEtcdError } from "../protocol/errors.ts";
+import { EtcdError, etcdError, invalid, isEtcdError } from "../protocol/errors.ts";
 import type { Door } from "../protocol/service.ts";
 import type { LocalNode, NodeView } from "./local-node.ts";
 import { loginOf, loginToken } from "./login-token.ts";
@@ -35,9 +35,10 @@ export interface CallersOptions {
   readonly address: Address;
   /** Whether the cluster is encrypted. */
   readonly hasKeys: boolean;
-  /** As the settings `etcd.client_cert` and `etcd.trust_authority`. */
+  /** As the settings `etcd.client_cert`, `etcd.trust_authority` and `etcd.open_member_list`. */
   readonly clientCert?: "optional" | "required" | "unnamed";
   readonly trustsAuthority?: boolean;
+  readonly hasOpenMemberList?: boolean;
 }
 
 export interface DoorCaller {
@@ -97,6 +98,19 @@ export class Callers {
 
   get canBeUnchecked(): boolean {
     return !this.isEncrypted || this.#options.trustsAuthority === true;
+  }
+
+  get hasOpenMemberList(): boolean {
+    return this.#options.hasOpenMemberList === true;
+  }
+
+  /** With `--client-cert-auth` and authentication, etcd serves no JSON to a certificate with a common name. */
+  checkForJson({ subject }: Peer): void {
+    const isNamed = typeof subject === "object" && subject.CN && !keyTagIn(subject);
+    if (isNamed && this.#options.clientCert === "required" && this.#node.table.isAuthEnabled)
+      throw invalid(
+        "over JSON, log in with a password and a certificate without a common name, as with etcd",
+      );
   }
 
   /** Whether a caller with these rights needs a principal now. */

@@ -128,8 +128,9 @@ export class Calls {
       const handler = this.#handlerOf(exchange);
       // Only the node knows whether a plain door asks for a login.
       if (node.view === undefined) await node.look();
-      // Patroni before 4.1.1 asks for the members before it authenticates, and uses JSON.
-      const isOpen = OPEN_METHODS.has(method.name) || (method.name === "MemberList" && exchange.isJson);
+      const isOpen =
+        OPEN_METHODS.has(method.name) ||
+        (method.name === "MemberList" && exchange.isJson && callers.hasOpenMemberList);
       const known = isOpen ? (callers.unchecked(peer) ?? callers.stranger) : callers.known(peer, token);
       if (known === callers.stranger) this.#addStranger(call);
       call.caller = known ?? (await callers.admit(peer, token, true));
@@ -139,6 +140,7 @@ export class Calls {
       const requests = method.streams === "both" ? call.requests(reader) : await call.request(reader);
       const isReport = STATUS_METHODS.has(method.name) && (callers.wasConfirmed || node.isLeaderless);
       if (known === undefined && !isReport) await this.#confirmCaller(call, requests);
+      if (exchange.isJson) callers.checkForJson(peer);
       if (method.streams === "none") call.end(await this.#answer(call, handler, requests));
       else await this.#stream(call, handler(requests, call) as AsyncIterable<Fields>);
     } catch (error) {

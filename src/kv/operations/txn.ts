@@ -1,8 +1,11 @@
-import { CLUSTER_0_2, CLUSTER_0_3, CLUSTER_0_4 } from "../../base/cluster-version.ts";
+import { CLUSTER_0_2, CLUSTER_0_3, CLUSTER_0_4, CLUSTER_0_5 } from "../../base/cluster-version.ts";
+import type { Failure } from "../../base/errors.ts";
 import { fence, field, flag, owner } from "../arguments/fields.ts";
 import type { Choice, Lifetime, StepAnswer, TxnStep } from "../arguments/operation-parts.ts";
 import { type Act, deletionActs } from "../audit/entry.ts";
+import type { Draft } from "../draft.ts";
 import { invalidTxnReason } from "./invalid-txn-reason.ts";
+import { usableLease } from "./lifetime.ts";
 import { operation } from "./operation.ts";
 import { runTxn } from "./txn-run.ts";
 import { changedByChoice, choiceAccess, comparesOf, readByChoice, stepsOf } from "./txn-steps.ts";
@@ -40,12 +43,23 @@ export const txn = operation({
   isAudited: (operation) => stepsOf(operation).some(({ kind }) => kind === "delete-range"),
   acts: (operation, result) => actsOf(operation, result, result.revision),
   *apply(operation, draft) {
-    const ran = yield* runTxn(operation, draft);
+    const ran = forbiddenLease(operation, draft) ?? (yield* runTxn(operation, draft));
     if ("code" in ran) return { kind: "failure", failure: ran };
     const { succeeded, answers } = ran;
     return { kind: "result", result: { kind: "txn", revision: draft.revision, succeeded, answers } };
   },
 });
+
+/** As in etcd, a user of etcd needs the right to each lease that a step names, even if that step does not run. */
+function forbiddenLease(choice: Choice & { readonly owner?: string }, draft: Draft): Failure | undefined {
+  const { owner } = choice;
+  if (owner === undefined || draft.clusterVersion < CLUSTER_0_5) return undefined;
+  for (const lifetime of stepsOf(choice).map(lifetimeOf)) {
+    const lease = lifetime?.kind === "lease" && usableLease(lifetime.leaseId, owner, draft);
+    if (lease && "code" in lease && lease.code === "forbidden") return lease;
+  }
+  return undefined;
+}
 
 /** The range deletes among the steps that ran. */
 function actsOf(

@@ -52,6 +52,8 @@ const BODY = z.strictObject({
   ignored_flags: z.array(z.string()),
   etcd_member_ids: z.array(z.string()),
   etcd_revision: z.number(),
+  /** Those that follow from etcd's version, and are the same for all members. */
+  settings: z.record(z.string(), z.coerce.string()),
   members: z.array(PLANNED_MEMBER).min(1),
 });
 export type PlanBody = Omit<z.infer<typeof BODY>, "format">;

@@ -31,7 +31,7 @@ import {
   peerAddress,
 } from "./plan-file.ts";
 import { readPem } from "./tls-setup.ts";
-import { addressOfUrl, DEFAULT_CLIENT_URL, type Verdict, verdictsOf } from "./verdicts.ts";
+import { addressOfUrl, DEFAULT_CLIENT_URL, settingsOfVersion, type Verdict, verdictsOf } from "./verdicts.ts";
 
 const KUBEADM_MANIFEST = "/etc/kubernetes/manifests/etcd.yaml";
 
@@ -263,6 +263,7 @@ function filesOf(
     secret: toHex(random.bytes(32)),
     etcd_member_ids: etcd.members.map(({ ID }) => idText(ID)),
     etcd_revision: etcd.revision,
+    settings: settingsOfVersion(etcd.version),
     ...known,
   });
   return new Map([...files, [PLAN_FILE, plan]]);

@@ -208,6 +208,13 @@ export function verdictsOf(given: EtcdFlags, ignored: readonly string[]): readon
   });
 }
 
+/** Since 3.5.28 and 3.6.9, etcd lists its members only after a login. */
+export function settingsOfVersion(version: string): Verdict["settings"] {
+  const [, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
+  const isOpen = minor < 5 || (minor === 5 && patch < 28) || (minor === 6 && patch < 9);
+  return isOpen ? {} : { "etcd.open_member_list": "off" };
+}
+
 function unknown(flag: string): Outcome {
   const nearest = nearestName(flag, [...ALL_RULES.keys()]);
   const hint = nearest === undefined ? "" : `; did you mean --${nearest}?`;

@@ -60,7 +60,14 @@ t.test(
     for (let index = 0; index <= 1_000; index++) put(7, `app/${index}`);
     t.same([7, 8].map(renew), ["result", "result"]);
     for (const leaseId of [7, 8]) {
+      const lifetime = { kind: "lease", leaseId } as const;
+      const otherwise = [
+        { kind: "put", key: text("app/x"), value: text(""), previous: false, lifetime },
+      ] as const;
+      const mayPut = () => ask({ kind: "txn", compares: [], steps: [], otherwise, owner: "ada" });
+      t.equal(mayPut(), "result");
       put(leaseId, `other/${leaseId}`);
+      t.equal(mayPut(), "forbidden not_applied", "although the put would not run");
       t.equal(renew(leaseId), "forbidden not_applied");
       t.equal(ask({ kind: "lease-revoke", leaseId, owner: "ada" }), "forbidden not_applied");
     }
