@@ -296,6 +296,38 @@ check "no door is left" not pgrep -u kvd
 check "the package is purged" env KVD_PURGE_DATA=yes dpkg -P kvd
 unset KVD_KEY_FILE
 
+step "a move from etcd, and back"
+etcd_client() {
+  etcdctl --endpoints https://127.0.0.1:2379 --cacert /etc/etcd/authority.crt --cert /etc/etcd/host.crt --key /etc/etcd/host.key "$@"
+}
+if [ -d /etc/etcd ]; then
+  useradd --system etcd && chown -R etcd /etc/etcd && chmod 700 /etc/etcd
+  printf '%s\n' '[Service]' Type=notify User=etcd StateDirectory=etcd EnvironmentFile=/etc/default/%p ExecStart=/usr/bin/etcd \
+    '[Install]' WantedBy=multi-user.target > /etc/systemd/system/etcd.service
+  printf 'ETCD_%s\n' DATA_DIR=/var/lib/etcd/default {LISTEN,ADVERTISE}_CLIENT_URLS=https://127.0.0.1:2379 CLIENT_CERT_AUTH=true \
+    CERT_FILE=/etc/etcd/host.crt KEY_FILE=/etc/etcd/host.key TRUSTED_CA_FILE=/etc/etcd/authority.crt > /etc/default/etcd
+  check "etcd starts" systemctl enable --now etcd
+  check "and takes a key" etcd_client put store etcd
+  check "the package installs" install_package ./kvd.deb
+  check "a plan is made from the unit" kvadm move plan /etc/systemd/system/etcd.service --out moved
+  check "the move refuses while etcd is enabled" not kvadm move run moved
+  systemctl disable --now etcd
+  check "the move ends well" kvadm move run moved
+  check "the door has the key" equal "$(etcd_client get store --print-value-only)" etcd
+  check "and takes another" etcd_client put store kvd
+  check "kvd starts with the machine" systemctl is-enabled kvd kvd-backup.timer
+  check "its backup follows" until_true 120 pgrep -u kvd -f 'backup run.* --follow .*--keep 7d'
+  check "and has a full copy" until_true 120 kvadm backup ls /var/backups/kvd
+  check "the way back ends well" kvadm move back moved
+  check "nothing of kvd runs" not pgrep -u kvd
+  check "etcd starts again" systemctl enable --now etcd
+  check "with what kvd has taken" equal "$(etcd_client get store --print-value-only)" kvd
+  systemctl disable --now etcd
+  check "the package is purged" env KVD_PURGE_DATA=yes dpkg -P kvd
+else
+  echo "SKIPPED: it needs etcd, etcdctl and openssl"
+fi
+
 step "a clone"
 [ -x /usr/bin/node ] || ln -s /opt/node/bin/node /usr/local/bin/node
 cd /opt/kvd || exit 2

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Boots a real systemd in a Debian root, installs the package there and does what an operator does: start, restart,
-# kill, upgrade, remove, purge. As root, by `npm run check -- systemd`; seven minutes on two busy cores, a minute more when the root is made.
+# kill, upgrade, remove, purge, move from etcd. As root, by `npm run check -- systemd`; seven minutes on two busy cores, a minute more when the root is made.
 #
 #   KVD_SYSTEMD_ROOTS  where the Debian roots are kept between runs; by default ~/.cache/kvd-systemd
 #   KVD_SYSTEMD_SUITE  trixie (the default, with its own Node) or bookworm (systemd 252; this machine's Node)
@@ -35,6 +35,21 @@ make_upgrade() {
   rm -rf "$2.tree"
 }
 
+# This machine's etcd, and a certificate for it, for the move.
+add_etcd() {
+  for program in etcd etcdctl etcdutl; do
+    if path=$(command -v $program); then cp "$path" "$ROOT/usr/bin/"; fi
+  done
+  mkdir "$ROOT/etc/etcd"
+  (
+    cd "$ROOT/etc/etcd"
+    issue() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes "$@" 2> /dev/null; }
+    issue -subj /CN=authority -keyout authority.key -out authority.crt
+    issue -subj /CN=host -keyout host.key -out host.crt -CA authority.crt -CAkey authority.key \
+      -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:127.0.0.1
+  )
+}
+
 [ "$(id -u)" = 0 ] || complain "root is needed to boot a system"
 for program in systemd-nspawn dpkg-deb; do
   command -v "$program" > /dev/null || complain "$program is missing: apt-get install systemd-container"
@@ -59,6 +74,7 @@ cp "$REPOSITORY/$package" "$ROOT/kvd-test/kvd.deb"
 cp "$REPOSITORY/docs/OPERATIONS.md" "$REPOSITORY/docs/ETCD.md" "$ROOT/kvd-test/"
 make_upgrade "$ROOT/kvd-test/kvd.deb" "$ROOT/kvd-test/kvd-upgrade.deb"
 make_clone "$ROOT/kvd-test/kvd.deb" "$ROOT/opt/kvd"
+if command -v etcd > /dev/null && command -v etcdctl > /dev/null && command -v openssl > /dev/null; then add_etcd; fi
 if [ "$SUITE" = bookworm ]; then
   mkdir -p "$ROOT/opt/node/bin"
   cp "$(command -v node)" "$ROOT/opt/node/bin/node"

@@ -87,8 +87,6 @@ async function reopen(move: Move, { open, member }: Extract<Journal, { open: unk
   const { machine } = move;
   const key = move.plan.is_encrypted ? { backup_key: machine.services.backupKey } : {};
   await machine.writeSettings(machine.settingsWith(open.settings, key));
-  // The way back may have revoked it.
-  await machine.write(machine.services.backupKey, null);
   await machine.services.restartNode();
   await asAdmin(move.plan, [member], (client) => untilServing(move, client));
   await startBackup(move, member);

@@ -1,4 +1,5 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { hostname } from "node:os";
 import { basename, dirname, isAbsolute, join, resolve } from "node:path";
 import { z } from "zod";
 import { EXIT_CODES } from "../../base/exit-codes.ts";
@@ -18,6 +19,13 @@ interface Start {
   /** Where a path of etcd's lies on this machine. */
   readonly hostPath: (path: string) => string;
 }
+
+/** Where systemd looks for a unit, in its order. */
+export const UNIT_FOLDERS = [
+  "/etc/systemd/system",
+  "/usr/lib/systemd/system",
+  "/lib/systemd/system",
+] as const;
 
 const CONFIGURATION = {
   name: "a configuration of etcd",
@@ -63,25 +71,60 @@ export function runningEtcds(): readonly string[] {
 
 /** `source` is a file or a process id. Rejects with a ProgramError that names it. */
 export async function readEtcdFlags(source: string): Promise<EtcdFlags> {
-  const isProcess = /^\d+$/.test(source) && !existsSync(source);
-  const flags = isProcess ? await flagsOfStart(processStart(source)) : await flagsOfFile(source);
-  if (flags.size === 0 && !isProcess) throw usageError(`'${source}' has no option of etcd: ${KINDS}`);
+  if (/^\d+$/.test(source) && !existsSync(source)) {
+    const start = processStart(source);
+    const flags = await flagsOfStart(start);
+    return new Map([["data-dir", start.hostPath(defaultDataDirectory(flags))], ...flags]);
+  }
+  const flags = await flagsOfFile(source);
+  if (flags.size === 0) throw usageError(`'${source}' has no option of etcd: ${KINDS}`);
   return flags;
 }
+
+/** Relative to the directory in which etcd starts. */
+export const defaultDataDirectory = (flags: EtcdFlags): string => `${flags.get("name") ?? "default"}.etcd`;
 
 async function flagsOfFile(path: string): Promise<EtcdFlags> {
   const text = await textOf(path);
   // etcd's own directory is unknown, so a relative path is looked for beside the file, too.
   const hostPath = (named: string): string =>
     existsSync(named) ? resolve(named) : resolve(dirname(path), named);
-  if (!/^\s*(?:\{|"?[\w-]+"?:(?:\s|$))/m.test(text))
-    return flagsOfStart({ ...(await linesStart(text, hostPath)), hostPath });
+  const isUnit = /^\[Service\]/m.test(text);
+  if (isUnit || !/^\s*(?:\{|"?[\w-]+"?:(?:\s|$))/m.test(text))
+    return flagsOfStart({
+      ...(await linesStart(isUnit ? await wholeUnit(path, text) : text, hostPath)),
+      hostPath,
+    });
   const content = yamlIn(path, text);
   return "kind" in content ? flagsOfStart(podStart(path, content)) : onHost(configFlags(content), hostPath);
 }
 
 async function textOf(path: string): Promise<string> {
   return (await readText(path, CONFIGURATION)).replaceAll(/\r\n?/g, "\n");
+}
+
+/** A unit with its drop-ins, and with systemd's specifiers replaced. */
+async function wholeUnit(path: string, text: string): Promise<string> {
+  const unit = path.endsWith(".service") ? basename(path) : "etcd.service";
+  // Of two drop-ins with one name, that in /etc counts.
+  const dropIns = new Map<string, string>();
+  for (const folder of [`${path}.d`, join(UNIT_FOLDERS[0], `${basename(path)}.d`)].filter(existsSync))
+    for (const name of readdirSync(folder)) if (name.endsWith(".conf")) dropIns.set(name, join(folder, name));
+  const parts = await Promise.all([...dropIns].sort().map(([, file]) => textOf(file)));
+  const N = basename(unit, ".service");
+  const [p = "", i = ""] = N.split("@");
+  const specifiers: Record<string, string> = {
+    H: hostname(),
+    l: hostname().replace(/\..*/, ""),
+    n: unit,
+    N,
+    p,
+    i,
+    "%": "%",
+  };
+  return [text, ...parts]
+    .join("\n")
+    .replaceAll(/%(.)/g, (whole, letter: string) => specifiers[letter] ?? whole);
 }
 
 function yamlIn(path: string, text: string): object {
@@ -161,7 +204,9 @@ async function linesStart(
   };
   let command = "etcd $DAEMON_ARGS $ETCD_OPTS";
   const lines = text.replaceAll(/^\s*[#;].*\n?/gm, "").replaceAll(/\\[ \t]*\n/g, "");
-  for (const line of lines.split("\n")) {
+  // systemd lets the files override a unit's own variables, wherever it names them.
+  const isFile = (line: string): number => Number(/^\s*EnvironmentFile\b/.test(line));
+  for (const line of lines.split("\n").sort((one, other) => isFile(one) - isFile(other))) {
     const [, name, value = ""] = /^\s*(?:export\s+)?(\w+)\s*=\s*(.*)$/.exec(line) ?? [];
     if (name === "Environment") wordsOf(value, variables).forEach(assign);
     else if (name === "EnvironmentFile") {

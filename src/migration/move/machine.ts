@@ -176,11 +176,6 @@ export class Machine {
   }
 }
 
-/** The path itself, or its lowest parent that exists. */
-export function nearestDirectory(path: string): string {
-  return existsSync(path) ? path : nearestDirectory(dirname(path));
-}
-
 /** For the names of directories that are set aside. */
 export function timeStamp(): string {
   return new Date().toISOString().replaceAll(/[-:]|\.\d+/g, "");

@@ -1,13 +1,18 @@
 import { existsSync } from "node:fs";
 import { isIP } from "node:net";
 import { basename, dirname, join, resolve } from "node:path";
-import { EXIT_CODES } from "../../base/exit-codes.ts";
-import { ProgramError } from "../../base/program-error.ts";
 import type { Address } from "../../base/seams.ts";
 import { isLoopback } from "../../client/calls/links.ts";
 import { formatEndpoint } from "../../client/endpoint-text.ts";
 import type { Member } from "../../etcd/protocol/messages.generated.ts";
-import { type EtcdFlags, readEtcdFlags } from "./etcd-flags.ts";
+import {
+  defaultDataDirectory,
+  type EtcdFlags,
+  readEtcdFlags,
+  runningEtcds,
+  UNIT_FOLDERS,
+} from "./etcd-flags.ts";
+import { type Move, unsafe } from "./machine.ts";
 import type { Plan, PlannedMember } from "./plan-file.ts";
 import { addressOfUrl, DEFAULT_CLIENT_URL, type Verdict, verdictsOf } from "./verdicts.ts";
 
@@ -15,11 +20,14 @@ import { addressOfUrl, DEFAULT_CLIENT_URL, type Verdict, verdictsOf } from "./ve
 const DEBIAN_DATA = "/var/lib/etcd/default";
 
 export type EtcdMember = Pick<Member, "name" | "peerURLs" | "clientURLs">;
+type Search = Pick<Move, "etcdConfig"> & {
+  readonly plan: Pick<Plan, "source" | "members" | "ignored_flags">;
+};
 type Setup = Pick<PlannedMember, "data_dir" | "wal_dir" | "settings">;
 
 /** What a member's flags mean for its machine. */
 export function setupOf(flags: EtcdFlags, verdicts: readonly Verdict[]): Setup {
-  const own = resolve(`${flags.get("name") ?? "default"}.etcd`);
+  const own = resolve(defaultDataDirectory(flags));
   const wal_dir = flags.get("wal-dir");
   return {
     data_dir: flags.get("data-dir") ?? (existsSync(own) ? own : DEBIAN_DATA),
@@ -60,30 +68,59 @@ export function renamed(path: string, from: string, to: string): string {
 }
 
 /**
- * Replaces what the plan has assumed of a member by this machine's own configuration: the one that is `named`, or else
- * the one at the plan's path. Rejects with a ProgramError if a flag there is blocking.
+ * Replaces what the plan says of a member by this machine's own configuration, which may differ from the one that the plan
+ * was made from, or have changed since. `blocking` describes the flags there that kvd cannot carry over. Rejects with a ProgramError.
  */
 export async function withOwnFlags(
-  plan: Plan,
+  move: Search,
   member: PlannedMember,
-  named: string | undefined,
-): Promise<PlannedMember> {
-  const { source = "" } = plan;
-  // A manifest has been moved up, out of the kubelet's sight.
-  const usual =
-    member.is_assumed && source !== "" ? [source, join(dirname(source), "..", basename(source))] : [];
-  const path = named ?? usual.find(existsSync);
-  if (path === undefined) return member;
-  const flags = await readEtcdFlags(path);
-  if (named === undefined && (flags.get("name") ?? member.etcd_name) !== member.etcd_name) return member;
-  const verdicts = verdictsOf(flags, plan.ignored_flags);
-  const lines = verdicts.flatMap(({ flag, verdict, note }) =>
-    verdict === "blocking" ? `${path}: --${flag}: ${note}` : [],
-  );
-  if (lines.length > 0) {
-    const advice = "nothing was changed; mend that, or name a copy without it with --etcd-config";
-    throw new ProgramError([...lines, advice].join("\n"), { exitCode: EXIT_CODES.refused, code: "blocked" });
-  }
+): Promise<{ readonly member: PlannedMember; readonly blocking: readonly string[] }> {
+  const { source, flags } = (await ownConfiguration(move, member)) ?? {};
+  if (flags === undefined) return { member, blocking: [] };
+  const verdicts = verdictsOf(flags, move.plan.ignored_flags);
   const { wal_dir: _, ...rest } = member;
-  return { ...rest, ...setupOf(flags, verdicts), is_assumed: false };
+  return {
+    member: { ...rest, ...setupOf(flags, verdicts), is_assumed: false },
+    blocking: verdicts.flatMap(({ flag, verdict, note }) =>
+      verdict === "blocking" ? `${source}: --${flag}: ${note}` : [],
+    ),
+  };
+}
+
+/** The one that is named, or else the member's: at the plan's path, of its running process, or in its unit. */
+async function ownConfiguration(
+  { plan, etcdConfig }: Search,
+  member: PlannedMember,
+): Promise<{ readonly source: string; readonly flags: EtcdFlags } | undefined> {
+  const ownerOf = (flags: EtcdFlags): PlannedMember | undefined => {
+    const urls = flags.get("initial-advertise-peer-urls")?.split(",") ?? [];
+    const all = [member, ...plan.members];
+    return (
+      all.find((one) => urls.includes(one.peer_url)) ?? all.find((one) => one.etcd_name === flags.get("name"))
+    );
+  };
+  if (etcdConfig !== undefined) {
+    const flags = await readEtcdFlags(etcdConfig);
+    const owner = ownerOf(flags) ?? member;
+    if (owner === member) return { source: etcdConfig, flags };
+    throw unsafe(
+      "foreign",
+      `'${etcdConfig}' is the configuration of ${owner.etcd_name}: name that of ${member.etcd_name}`,
+    );
+  }
+  // A manifest has been moved up, out of the kubelet's sight.
+  const paths = plan.source ? [plan.source, join(dirname(plan.source), "..", basename(plan.source))] : [];
+  for (const source of paths.filter(existsSync)) {
+    const flags = await readEtcdFlags(source);
+    const isNameless = !flags.has("name") && !flags.has("initial-advertise-peer-urls");
+    if (isNameless || ownerOf(flags) === member) return { source, flags };
+  }
+  const unit = UNIT_FOLDERS.map((folder) => join(folder, "etcd.service")).find(existsSync) ?? [];
+  for (const source of member.is_assumed ? runningEtcds().concat(unit) : []) {
+    // These may belong to someone else.
+    const flags = await readEtcdFlags(source).catch(() => undefined);
+    if (flags?.get("initial-advertise-peer-urls")?.split(",").includes(member.peer_url))
+      return { source, flags };
+  }
+  return undefined;
 }

@@ -10,14 +10,14 @@ import { ProgramError } from "../../base/program-error.ts";
 import type { Client } from "../../client/client.ts";
 import { formatEndpoint } from "../../client/endpoint-text.ts";
 import { local, WholeFile } from "../../files/whole-file.ts";
-import { isBackupPrincipal } from "../../settings/backup-key.ts";
+import { nearestDirectory } from "../../io/disk-space.ts";
 import { openEtcdFile, verifiedHash } from "../snapshot/etcd-file.ts";
 import { saveForEtcd } from "../snapshot/etcd-save.ts";
+import { NO_CHECKS, WOULD_ADMIT } from "../snapshot/kvd-to-etcd.ts";
 import {
   asAdmin,
   type Journal,
   type Move,
-  nearestDirectory,
   ownMember,
   setAside,
   timeStamp,
@@ -119,10 +119,8 @@ async function restorerOf(named: string | undefined): Promise<string> {
 }
 
 /** Asks the running cluster for its members, which may have changed since the plan. */
-async function returningOf(
-  { plan, machine, node, etcdConfig, job }: Move,
-  begun: Journal | undefined,
-): Promise<Returning> {
+async function returningOf(move: Move, begun: Journal | undefined): Promise<Returning> {
+  const { plan, machine, node, job } = move;
   const settings = machine.settingsText();
   if (settings === null || (begun?.stage === "restoring" && !(await machine.hasAccepted())))
     throw unsafe(
@@ -142,11 +140,19 @@ async function returningOf(
     return { members, revision };
   });
   const own = await ownMember(members, node ?? begun?.member.name).catch(() => ownMember(members, node));
-  const { data_dir, wal_dir, is_assumed } = begun?.member ?? own;
+  // The members know each other by these.
+  const { name, endpoint, etcd_name, peer_url } = own;
+  const { member } = await withOwnFlags(move, {
+    ...(begun?.member ?? own),
+    name,
+    endpoint,
+    etcd_name,
+    peer_url,
+  });
   return {
     stage: "closed",
     plan: plan.cluster_id,
-    member: await withOwnFlags(plan, { ...own, data_dir, wal_dir, is_assumed }, etcdConfig),
+    member,
     members,
     revision,
     settingsBefore: begun === undefined ? settings : begun.settingsBefore,
@@ -179,8 +185,6 @@ async function refuseLooser(
   { tries, force }: { readonly tries: boolean; readonly force: boolean },
 ): Promise<void> {
   const reasons: string[] = [];
-  const onNote = (note: string) =>
-    note.includes("would admit") ? reasons.push(note) : move.job.onNote(note);
   await asAdmin(move.plan, members, async (client) => {
     const { measures } = await client.status(endpointOf(member.endpoint));
     const checks = [
@@ -201,6 +205,11 @@ async function refuseLooser(
         reasons.push(
           `kvd has ${setting}, and etcd has no ${flag}: add it, and name that configuration with --etcd-config`,
         );
+    const isChecking = measures?.settings.get("etcd.trust_authority") === "off" && move.plan.is_encrypted;
+    const onNote = (note: string) =>
+      note.includes(WOULD_ADMIT) || (isChecking && note === NO_CHECKS)
+        ? reasons.push(note)
+        : move.job.onNote(note);
     const nowhere = {
       write: async () => undefined,
       finish: async () => undefined,
@@ -236,19 +245,12 @@ async function save(move: Move, meeting: Meeting, { members }: Returning, path: 
   const sink = await WholeFile.create(path, true);
   const saving = asAdmin(move.plan, members, async (client) => {
     await untilServing(move, client);
-    await revokeBackups(client);
     // The trial has shown the notes.
     return saveTo(sink, client, { ...move, job: { ...move.job, onNote: () => undefined } });
   });
   const { revision } = (await saving.finally(() => sink.abandon())).manifest.machine;
   meeting.tell({ fileRevision: revision }, path);
   return revision;
-}
-
-/** etcd would get them as users who may read everything. */
-async function revokeBackups(client: Client): Promise<void> {
-  for (const { id, role } of (await client.principals()).principals)
-    if (role === "backup" && isBackupPrincipal(id)) await client.revokePrincipal(id);
 }
 
 /** Returns the file's revision. */

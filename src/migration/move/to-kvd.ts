@@ -5,7 +5,7 @@ import { toHex } from "../../base/bytes.ts";
 import { EXIT_CODES } from "../../base/exit-codes.ts";
 import { ProgramError } from "../../base/program-error.ts";
 import { local } from "../../files/whole-file.ts";
-import { diskSpace } from "../../io/disk-space.ts";
+import { diskSpace, nearestDirectory } from "../../io/disk-space.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import { SystemRandom } from "../../io/system-random.ts";
 import { pause } from "../../io/system-timers.ts";
@@ -25,7 +25,6 @@ import {
   type Journal,
   type Move,
   namesIn,
-  nearestDirectory,
   type Origin,
   ownMember,
   timeStamp,
@@ -35,7 +34,7 @@ import {
 import { Meeting, meetingOf } from "./meeting.ts";
 import { databasePath, lockDatabase, newestOf, type Offer, offerOf } from "./member-file.ts";
 import { withOwnFlags } from "./member-setup.ts";
-import { type PlannedMember, readNodeFile } from "./plan-file.ts";
+import { endpointOf, type PlannedMember, readNodeFile } from "./plan-file.ts";
 import { digestOf, startBackup, verify } from "./serving.ts";
 import { type TlsSetup, tlsSetupOf } from "./tls-setup.ts";
 
@@ -98,8 +97,20 @@ export async function moveToKvd(move: Move, mode: "now" | "wait" | "dry-run"): P
   }
 }
 
-async function memberOf({ plan, node, etcdConfig }: Move): Promise<PlannedMember> {
-  return withOwnFlags(plan, await ownMember(plan.members, node), etcdConfig);
+async function memberOf(move: Move): Promise<PlannedMember> {
+  const { member, blocking } = await withOwnFlags(move, await ownMember(move.plan.members, move.node));
+  if (blocking.length > 0) {
+    const advice = "nothing was changed; mend that, or name a copy without it with --etcd-config";
+    throw new ProgramError([...blocking, advice].join("\n"), {
+      exitCode: EXIT_CODES.refused,
+      code: "blocked",
+    });
+  }
+  if (member.is_assumed)
+    move.job.onNote(
+      `no configuration of ${member.etcd_name} was found here, so it gets another member's checks of clients; if its own differ, name them with --etcd-config`,
+    );
+  return member;
 }
 
 function resumable({ plan, machine }: Move): Extract<Journal, { stage: "restoring" }> | Started | undefined {
@@ -140,6 +151,7 @@ async function prepare(
   const settings = machine.settingsWith(settingsBefore, {
     ...(plan.is_encrypted ? { security: "encrypted", backup_key: backupKey } : { security: "plain" }),
     ...(!isAlone && { "http.listen": "off" }),
+    ...plan.settings,
     ...tls.settings,
   });
   return { member, node, tls, settings, settingsBefore };
@@ -148,7 +160,7 @@ async function prepare(
 /** Members on one machine cannot all have the usual port for HTTP. */
 function sharesLoopback(one: PlannedMember, other: PlannedMember): boolean {
   const hostOf = ({ endpoint }: PlannedMember): string =>
-    endpoint.replace(/:\d+$/, "").replace(/^127\..*/, "127");
+    endpointOf(endpoint).host.replace(/^127\..*/, "127");
   return hostOf(one) === hostOf(other);
 }
 

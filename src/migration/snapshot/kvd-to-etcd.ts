@@ -14,6 +14,7 @@ import type { AuditRow } from "../../kv/audit/trail.ts";
 import { OwnedShards } from "../../kv/shards/owned-shards.ts";
 import type { Row } from "../../kv/slot-effects.ts";
 import type { ReplacedRow } from "../../kv/state.ts";
+import { isBackupPrincipal } from "../../settings/backup-key.ts";
 import { FOUNDER } from "../../settings/cluster-secrets.ts";
 import type { RowTable } from "../../storage/format/schema.ts";
 import { STREAM_START } from "../../storage/format/snapshot-chunks.ts";
@@ -26,6 +27,11 @@ import { COMPACTION_ROWS, revisionKey } from "./buckets.ts";
 import { KeyBucket } from "./key-bucket.ts";
 import { LeaseBucket } from "./lease-bucket.ts";
 import type { ScratchFile } from "./scratch-file.ts";
+
+/** The way back stops at notes with these words. */
+export const NO_CHECKS =
+  "etcd will not check the users' passwords and rights until you run etcdctl auth enable";
+export const WOULD_ADMIT = "etcd would admit any former one of";
 
 const TABLES: readonly RowTable[] = [
   "keys",
@@ -69,7 +75,10 @@ export async function etcdBuckets(
   job.onProgress(undefined, "the keys are being sorted");
   await keys.finish((key, leaseId) => leases.newLeaseOf(key, leaseId));
   const auth = authStoreOf(
-    [...principals].flatMap(([id, principal]) => (principal ? { id, principal } : [])),
+    // The nodes' own backups end with kvd. In etcd they would be users who may read everything.
+    [...principals].flatMap(([id, principal]) =>
+      principal && !isBackupPrincipal(id) ? { id, principal } : [],
+    ),
   );
   noteChangedAccess(auth, job);
   if ([...principals.values()].some((one) => one && !isKeyless(one.verifier)))
@@ -84,8 +93,7 @@ export async function etcdBuckets(
 }
 
 function noteChangedAccess({ isEnabled, users }: AuthStore, job: Job): void {
-  if (!isEnabled && users.length > 0)
-    job.onNote("etcd will not check the users' passwords and rights until you run etcdctl auth enable");
+  if (!isEnabled && users.length > 0) job.onNote(NO_CHECKS);
   // Every encrypted cluster has the founder, whose key is meant for kvadm.
   const names = users
     .filter((user) => user.passwordHash === "" && user.name !== FOUNDER)
@@ -107,12 +115,9 @@ function withdrawnIn({ id, body }: AuditRow): string | undefined {
 /** kvadm keeps no list of the certificates that it has issued, so it cannot write a revocation list. */
 function noteWithdrawn({ isEnabled, users }: AuthStore, withdrawn: ReadonlySet<string>, job: Job): void {
   const names = [...withdrawn].filter(
-    (id) => id !== "" && (!isEnabled || users.some(({ name }) => name === id)),
+    (id) => id !== "" && !isBackupPrincipal(id) && (!isEnabled || users.some(({ name }) => name === id)),
   );
-  const outcome =
-    names.length === 0
-      ? "the audit trail shows none"
-      : `etcd would admit any former one of ${names.join(", ")}`;
+  const outcome = names.length === 0 ? "the audit trail shows none" : `${WOULD_ADMIT} ${names.join(", ")}`;
   job.onNote(
     `etcd reads only a certificate's name, so it cannot tell one that kvadm key rotate or revoke has withdrawn: ${outcome}; ` +
       "list such certificates, and those of tls.crl, in etcd's --client-crl-file, or give etcd and its clients a new authority",

@@ -175,7 +175,7 @@ function siteLines({ etcd, members }: SiteReport): string {
     endpoint,
     settings["etcd.listen"] ?? "-",
     data_dir,
-    is_assumed ? "assumed, until its machine reads its own" : "read",
+    is_assumed ? "assumed; kvadm move run looks for its own" : "read",
   ]);
   return (
     `etcd ${version}: ${keys} keys, ${leases} leases and ${users.length} users at revision ${revision}, in ${formatBytes(bytes)}; ` +
@@ -252,7 +252,7 @@ async function abort(run: Run): Promise<Result> {
 }
 
 function abortText(aborted: Aborted): Text {
-  const next = "once this has succeeded on all machines, start etcd; its directory is as it was\n";
+  const next = "once this has succeeded on all machines, start etcd\n";
   if (aborted.outcome !== "given_up")
     return aborted.outcome === "door_open"
       ? "kvd serves etcd's clients here again\n"

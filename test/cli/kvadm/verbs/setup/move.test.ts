@@ -88,6 +88,7 @@ t.test("two members with passwords move to kvd and back", { skip, timeout: 900_0
   );
   for (const { stderr } of old) t.match(stderr, /old copies|stopped sending/);
   t.match(old.map(({ stderr }) => stderr).join(), /these are old copies/);
+  for (const member of MEMBERS) describe(member);
   copyFileSync(join(plan, "n0.node"), join(dir, "n0.node"));
   copyFileSync(join(plan, "n1.node"), join(plan, "n0.node"));
   t.match(await on(0, "run"), { status: 8, stderr: /n0.node' is of another node or another plan/ });
@@ -109,6 +110,7 @@ t.test("two members with passwords move to kvd and back", { skip, timeout: 900_0
     async () => (await runProgram("kvadm", ["backup", "ls", join(home(1), "backup")])).status === 0,
     WAIT_MS,
   );
+  t.notMatch((await on(0, "back", "--dry-run")).stderr, "kvd-backup");
   await onAll("back");
   await etcd.startAll();
   t.equal(await get(), "on kvd");
