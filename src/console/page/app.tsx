@@ -22,6 +22,8 @@ import { switchTheme } from "./theme.ts";
 import { useViewer } from "./viewer.ts";
 
 const POLL_MS = 500;
+/** The other views show only the health, and each poll makes the node ask all members. */
+const HEALTH_POLL_MS = 2_500;
 const SHORTCUTS: Readonly<Record<Place["view"], Readonly<Record<string, string>>>> = {
   cluster: { p: "plots", "← →": "move in time" },
   keys: { "/": "search", "↑ ↓ ← →": "move", r: "reload", n: "new", e: "edit", d: "delete" },
@@ -45,7 +47,8 @@ export function App(): VNode {
   const { api, node, version, root, signOut } = useViewer();
   const place = usePlace();
   const { view } = place;
-  const cluster = usePoll(() => api.cluster(), POLL_MS);
+  const periodMs = view === "cluster" ? POLL_MS : HEALTH_POLL_MS;
+  const cluster = usePoll(() => api.cluster(), periodMs, periodMs);
   const { value: report, problem } = cluster;
   const health = healthOf(cluster);
   const answeredAt = useMemo(() => timeOfDay(), [report]);

@@ -13,12 +13,13 @@ import type {
 import { fullLabelOf, labelOf } from "../../kube/objects/names.ts";
 import { firstFieldLines, visible } from "../../kube/objects/object-text.ts";
 import { findBackup } from "../../kube/past/backup.ts";
-import { candidateOf, reasonText } from "../../kube/past/candidate.ts";
+import { actionOf, candidateOf, reasonText } from "../../kube/past/candidate.ts";
 import { leaveHomeless } from "../../kube/past/choice.ts";
 import { stateAt } from "../../kube/past/deletion.ts";
 import { type Past, pastOf, reachText } from "../../kube/past/history.ts";
 import {
   applyObjects,
+  countsOf,
   firstOfEachKind,
   numberOf,
   type ObjectPlan,
@@ -136,23 +137,23 @@ export async function restoreReport(cluster: Cluster, request: RestoreRequest): 
 }
 
 async function reportOf(cluster: Cluster, plan: ObjectPlan, isApplied: boolean): Promise<ObjectPlanReport> {
-  const { puts, left, isIncomplete } = isApplied ? await applyObjects(cluster, plan) : plan;
-  const deleted = puts.filter(({ fate }) => fate === "created").length;
+  const outcome = isApplied ? await applyObjects(cluster, plan) : plan;
+  const { puts, left, isIncomplete } = outcome;
+  const { deleted, ...counts } = countsOf(outcome);
   const { from, seen } = plan.restore;
   return {
     from: from === undefined ? "" : formatRevisions(from),
     seen: formatRevisions(seen),
-    put: puts.length - deleted,
+    ...counts,
     ...(deleted > 0 && { delete: deleted }),
-    leave: left.length,
     steps: firstOfEachKind([
       ...left.filter(({ reason }) => typeof reason === "object"),
       ...puts,
       ...left.filter(({ reason }) => typeof reason === "string"),
-    ]).map(({ name, fate, reason, fields }) => ({
-      action: reason !== undefined ? "leave" : fate === "created" ? "delete" : "put",
-      name: visible(name.namespace === plan.wish.scope.namespace ? labelOf(name) : fullLabelOf(name)),
-      detail: reason === undefined ? ["", ...fields].join("\n") : reasonText(reason),
+    ]).map((one) => ({
+      action: actionOf(one),
+      name: visible((one.name.namespace === plan.wish.scope.namespace ? labelOf : fullLabelOf)(one.name)),
+      detail: one.reason === undefined ? ["", ...one.fields].join("\n") : reasonText(one.reason),
     })),
     warnings: plan.warnings,
     isIncomplete,

@@ -1,4 +1,4 @@
-import { isSecret, masked } from "./stored-object.ts";
+import { generationOf, isSecret, masked } from "./stored-object.ts";
 import { at, type Fields, isFields, listAt, type Tree, textAt } from "./tree.ts";
 
 /** These change along with other fields, and tell nothing more. */
@@ -79,10 +79,6 @@ export function isSystemManager(manager: string | undefined): boolean {
 
 /** A restore writes an older state, whose managers have no part in that change. */
 function isOlder(object: Fields, other: Fields | undefined): boolean {
-  const generationOf = (one?: Fields): number => {
-    const generation = at(one, "metadata", "generation");
-    return typeof generation === "number" ? generation : 0;
-  };
   const lastTimeOf = (one?: Fields): string =>
     listAt(one, "metadata", "managedFields")
       .map((entry) => textAt(entry, "time") ?? "")

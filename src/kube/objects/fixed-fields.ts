@@ -1,4 +1,4 @@
-import { DEFINITIONS, SERVICES } from "./names.ts";
+import { DEFINITIONS, isPlainData, SERVICES } from "./names.ts";
 import { at, type Fields, listAt, type Tree, textAt } from "./tree.ts";
 
 type Path = readonly string[];
@@ -31,8 +31,7 @@ const FIXED: Readonly<Record<string, string>> = {
 
 /** Whether the API server refuses to change this field of a built-in object. */
 export function isFixed(folder: string, current: Fields, path: Path): boolean {
-  if (["configmaps", "secrets"].includes(folder) && at(current, "immutable") === true)
-    return path[0] !== "metadata";
+  if (isPlainData(folder) && at(current, "immutable") === true) return path[0] !== "metadata";
   return (FIXED[folder]?.split(" ") ?? [])
     .map((field) => field.split("."))
     .some(

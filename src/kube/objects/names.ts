@@ -113,6 +113,11 @@ export function isTransient(folder: string): boolean {
   return ["events", "leases", "masterleases", "peerserverleases", "ranges", "ipaddresses"].includes(folder);
 }
 
+/** Whether the folder's objects are mere data, without a generation or a status. */
+export function isPlainData(folder: string): boolean {
+  return folder === "secrets" || folder === "configmaps";
+}
+
 /** Whether it is a namespace or a definition, whose deletion takes other objects with it. */
 export function hasContents({ folder }: ObjectName): boolean {
   return folder === NAMESPACES || folder === DEFINITIONS;

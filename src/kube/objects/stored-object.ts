@@ -64,6 +64,12 @@ export function uidOf(object: Fields | undefined): string | undefined {
   return textAt(object, "metadata", "uid");
 }
 
+/** 0 if its kind has none. */
+export function generationOf(object: Fields | undefined): number {
+  const generation = at(object, "metadata", "generation");
+  return typeof generation === "number" ? generation : 0;
+}
+
 /** Whether its deletion has begun. */
 export function isTerminating(object: Fields | undefined): boolean {
   return textAt(object, "metadata", "deletionTimestamp") !== undefined;

@@ -4,7 +4,7 @@ import { DEFINITION_KIND, storageVersionOf } from "./definition.ts";
 import { fieldChanges } from "./field-changes.ts";
 import { exactJson, jsonTextOf, parseExactly } from "./json-text.ts";
 import { type Edit, editedEnvelope, isEnvelope } from "./protobuf.ts";
-import { isTerminating, readStored, uidOf } from "./stored-object.ts";
+import { generationOf, isTerminating, readStored, uidOf } from "./stored-object.ts";
 import { at, type Fields, fieldsAt, listAt, textAt, textsAt, without } from "./tree.ts";
 
 /** A DaemonSet takes the Pods that carry this number for current. */
@@ -51,11 +51,6 @@ function update(was: Fields, is: Fields, current: Uint8Array): Edit {
       ? []
       : textsAt(is, "metadata", "finalizers").filter((name) => !finalizers.includes(name)),
   };
-}
-
-function generationOf(object: Fields): number {
-  const generation = at(object, "metadata", "generation");
-  return typeof generation === "number" ? generation : 0;
 }
 
 /** CBOR becomes JSON too, which every API server reads. */

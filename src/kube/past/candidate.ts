@@ -144,6 +144,10 @@ function storageOf(value: Uint8Array, object: Fields | undefined): Storage {
   };
 }
 
+export function actionOf({ fate, reason }: Candidate): "put" | "delete" | "leave" {
+  return reason !== undefined ? "leave" : fate === "created" ? "delete" : "put";
+}
+
 export function reasonText(reason: Reason): string {
   return typeof reason === "string" ? REASONS[reason] : reason.text;
 }

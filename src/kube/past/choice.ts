@@ -4,6 +4,7 @@ import {
   DEFINITIONS,
   definitionOf,
   hasContents,
+  isPlainData,
   NAMESPACES,
   type ObjectName,
   pathOf,
@@ -110,7 +111,7 @@ function possibleDependants(
   scope: Scope,
 ): readonly Candidate[] {
   const mayOwn = ({ name: { folder }, fate }: Candidate): boolean =>
-    fate === "deleted" && (scope.readsValues || !["secrets", "configmaps", NAMESPACES].includes(folder));
+    fate === "deleted" && (scope.readsValues || !(isPlainData(folder) || folder === NAMESPACES));
   const lastMs = new Map<string | undefined, number>();
   for (const { name, changedMs = Number.POSITIVE_INFINITY } of [...family].filter(mayOwn))
     lastMs.set(name.namespace, Math.max(lastMs.get(name.namespace) ?? 0, changedMs + COLLECTION_MS));

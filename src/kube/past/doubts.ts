@@ -1,12 +1,14 @@
 // One object that the API server cannot load makes every list of its kind fail, and a restarted server never gets ready.
 // kvd does not know that server's configuration. So it takes the objects that are stored now as witnesses: the server
-// reads them, and so it has their keys and their versions. An old value without a witness is in doubt.
+// reads them, and so it has their keys and their versions. An old value without a witness is in doubt. A value tells only
+// the name of its key, and a rotation may keep that name. So the witness of a key must be unchanged since then.
 import type { Difference } from "../../client/replies.ts";
 import { storageVersionOf, versionsOf } from "../objects/definition.ts";
 import { hasTransitionRule } from "../objects/fixed-fields.ts";
 import {
   DEFINITIONS,
   definitionOf,
+  isPlainData,
   NAMESPACES,
   type ObjectName,
   pathOf,
@@ -18,15 +20,13 @@ import { at, type Fields, textAt, textsAt } from "../objects/tree.ts";
 import type { Candidate, Doubt } from "./candidate.ts";
 import { objectsOf, type Registry, recordOf } from "./registry.ts";
 
-/** These kinds have no generation and no status, so their old bytes are a proper update. */
-const PLAIN_DATA = ["secrets", "configmaps"];
 const BY_MANIFEST = "apply the output of --manifests instead";
 
 /** Finds the doubts about the objects of one plan. */
 export class Doubts {
   /** The old state of each definition that differs. */
   readonly #oldDefinitions = new Map<string, Fields | undefined>();
-  /** The paths of the encrypted objects that were written since. Their key may be a new one under the old name. */
+  /** The paths of the encrypted objects that were written since. */
   readonly #rewritten = new Set<string>();
   #answers = new Map<string, Promise<unknown>>();
 
@@ -71,7 +71,7 @@ export class Doubts {
   async #ofKey({ registry }: Review, { name, old }: Candidate): Promise<Doubt | undefined> {
     const key = old.encryptionKey;
     const keys = new Set<string | undefined>();
-    // For a kind without objects, ask one that hardly anybody encrypts without it.
+    // A kind may have no objects. Whoever encrypts ConfigMaps encrypts Secrets too, and whoever encrypts namespaces, all.
     for (const folder of [name.folder, name.folder === "secrets" ? "configmaps" : NAMESPACES]) {
       for await (const witness of objectsOf(registry, { folder })) {
         const own = encryptionKeyOf(witness.record.value);
@@ -232,7 +232,7 @@ function ofUpdate({ name, old, current, fixedPath }: Candidate): Doubt | undefin
       code: "unknown_encoding",
       text: `kvd does not know where its kind has the status; ${BY_MANIFEST}`,
     };
-  if (PLAIN_DATA.includes(name.folder) || (old.apiVersion && current.apiVersion)) return undefined;
+  if (isPlainData(name.folder) || (old.apiVersion && current.apiVersion)) return undefined;
   return {
     code: "encrypted",
     text: "it is encrypted, so kvd cannot raise its generation or keep its status; delete the object and restore it then, or add --force",

@@ -23,7 +23,7 @@ import { warningsOf } from "./warnings.ts";
 
 const NAMED_OBJECTS_MAX = 10;
 
-export interface RestoreWish extends Wish, Pick<RestoreOptions, "from" | "seen"> {}
+export type RestoreWish = Wish & Pick<RestoreOptions, "from" | "seen">;
 
 /** What a restore does with its objects. */
 export interface Outcome {
@@ -116,6 +116,11 @@ export function outcomeOf(candidates: readonly Candidate[], { scope, asManifests
   };
   const lacksManifest = asManifests === true && puts.some(({ old }) => old.apiVersion === undefined);
   return { puts, left, isIncomplete: lacksManifest || left.some(isMissed) };
+}
+
+export function countsOf({ puts, left }: Outcome): Readonly<Record<"put" | "deleted" | "leave", number>> {
+  const deleted = puts.filter(({ fate }) => fate === "created").length;
+  return { put: puts.length - deleted, deleted, leave: left.length };
 }
 
 async function oldRecord(

@@ -1,6 +1,6 @@
 import { misuse } from "../../client/arguments/misuse.ts";
 import { labelTest } from "../objects/labels.ts";
-import { fullLabelOf, homesOf, namespaceOf, type ObjectName, pathOf } from "../objects/names.ts";
+import { fullLabelOf, homesOf, isPlainData, namespaceOf, type ObjectName, pathOf } from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
 import { type Fields, textAt } from "../objects/tree.ts";
 import { matches, type Registry, selectorOf } from "./registry.ts";
@@ -109,7 +109,5 @@ function releaseScope(release: string, namespace: string): Scope {
 
 /** The name of the release, if this object is one of Helm's records. */
 export function releaseOfRecord({ folder, name }: ObjectName): string | undefined {
-  return folder === "secrets" || folder === "configmaps"
-    ? /^sh\.helm\.release\.v1\.(.+)\.v\d+$/.exec(name)?.[1]
-    : undefined;
+  return isPlainData(folder) ? /^sh\.helm\.release\.v1\.(.+)\.v\d+$/.exec(name)?.[1] : undefined;
 }

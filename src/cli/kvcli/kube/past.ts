@@ -15,12 +15,11 @@ export function pastFor(run: KubeRun): Promise<Past> {
     return identities;
   };
   return inRegistry(run, async (cluster) => {
-    if (path !== undefined) return pastOf(cluster, new DirectoryBackup(path, ask), Date.now());
-    return pastOf(
-      cluster,
-      await findBackup(cluster, knownDirectories(run.terminal.environment), ask),
-      Date.now(),
-    );
+    const backup =
+      path === undefined
+        ? await findBackup(cluster, knownDirectories(run.terminal.environment), ask)
+        : new DirectoryBackup(path, ask);
+    return pastOf(cluster, backup, Date.now());
   });
 }
 

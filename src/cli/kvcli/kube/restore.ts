@@ -3,12 +3,13 @@ import { usageError } from "../../../base/program-error.ts";
 import { manifestsIn } from "../../../kube/files/file-objects.ts";
 import { fullLabelOf } from "../../../kube/objects/names.ts";
 import { visible } from "../../../kube/objects/object-text.ts";
-import { type Candidate, reasonText } from "../../../kube/past/candidate.ts";
+import { actionOf, type Candidate, reasonText } from "../../../kube/past/candidate.ts";
 import { deletionsOf, lastDeletion, type Moment, type Search, stateAt } from "../../../kube/past/deletion.ts";
 import { reachText } from "../../../kube/past/history.ts";
 import { documentsOf, type Manifests } from "../../../kube/past/manifests.ts";
 import {
   applyObjects,
+  countsOf,
   firstOfEachKind,
   numberOf,
   type ObjectPlan,
@@ -183,11 +184,6 @@ function statusOf({ isIncomplete }: Pick<Outcome, "isIncomplete">): ExitCode {
   return isIncomplete ? EXIT_CODES.negative : EXIT_CODES.done;
 }
 
-function countsOf({ puts, left }: Outcome) {
-  const deleted = puts.filter(({ fate }) => fate === "created").length;
-  return { put: puts.length - deleted, deleted, leave: left.length };
-}
-
 function undoLineOf(run: KubeRun, plan: ObjectPlan): string {
   const number = numberOf(plan);
   if (number === undefined)
@@ -242,8 +238,9 @@ function printManifests<Reader extends KeyReader>(
   });
 }
 
-function stepResult({ name, fate, reason, fields }: Candidate): Result {
-  const action = reason !== undefined ? "leave" : fate === "created" ? "delete" : "put";
+function stepResult(one: Candidate): Result {
+  const { name, fate, reason, fields } = one;
+  const action = actionOf(one);
   const head = `${action} ${visible(fullLabelOf(name))}  (${reason === undefined ? fate : reasonText(reason)})`;
   const why = reason && {
     reason: typeof reason === "string" ? reason : reason.code,
