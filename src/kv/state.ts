@@ -3,7 +3,7 @@ import { BALLOT_ZERO, type Ballot } from "../base/ids.ts";
 import type { Principal } from "./access/principal.ts";
 import type { Clearing } from "./clearings.ts";
 import type { ChangeRecord } from "./history/change-record.ts";
-import type { KeyHead, KeyRecord, ListedHead } from "./key-record.ts";
+import type { KeyHead, KeyInterval, KeyRecord, ListedHead } from "./key-record.ts";
 
 /** A lease: it ends at `expiresMs` of cluster time, and lasts `ttlMs` from each keep-alive. */
 export interface Lease {
@@ -182,8 +182,21 @@ export interface ChangeReader {
    */
   knownHeads?(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<ListedHead>;
   knownRecords?(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<KeyRecord>;
+  /** Counts the first keys of an interval on disk, without reading them. */
+  countStored?(interval: KeyInterval, keysMax: number): StoredCount | undefined;
   /** Rows of revision `from` and later, ascending. Those of `from` below `part` may be left out. Consume it within the turn. */
   eventRows(from: number, part?: number): Iterable<EventRow>;
+}
+
+export interface Counted {
+  readonly keys: number;
+  /** The first key that was not looked at; undefined at the end of the interval. */
+  readonly nextKey: Uint8Array | undefined;
+}
+
+/** A count as of the revision that the disk has reached. */
+export interface StoredCount extends Counted {
+  readonly revision: number;
 }
 
 /**

@@ -94,8 +94,13 @@ export interface Environment {
   get(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined;
   /** Like `get`, but the next read of any environment overwrites the memory. */
   peek(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined;
-  /** Rows in [start, end), ascending, each in new memory. Consume them within the turn. */
-  range(table: string, bounds: Partial<RangeBounds>, transaction?: ReadTransaction): Generator<Row>;
+  /** Rows in [start, end), ascending, each in new memory. Consume them within the turn. It passes over the first `offset`. */
+  range(
+    table: string,
+    bounds: Partial<RangeBounds>,
+    transaction?: ReadTransaction,
+    offset?: number,
+  ): Generator<Row>;
   /** The same for their keys. */
   keys(table: string, bounds: RangeBounds): Generator<Uint8Array>;
   /** The row of `key`, or else the one before the place at which the search for it ends. */

@@ -8,11 +8,13 @@ import type { Operation } from "../../src/kv/command.ts";
 import { EventHistory } from "../../src/kv/history/event-history.ts";
 import { PastCount } from "../../src/kv/history/past-count.ts";
 import { PastRange } from "../../src/kv/history/past-range.ts";
+import { RecentCount } from "../../src/kv/history/recent-count.ts";
 import { WorkBudget } from "../../src/kv/history/work-budget.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
 import { keyText } from "../../src/kv/key-text.ts";
 import { Machine } from "../../src/kv/machine.ts";
 import { Overlay } from "../../src/kv/memtable/overlay.ts";
+import type { Counted } from "../../src/kv/state.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { ROW_TABLES } from "../../src/storage/format/schema.ts";
 import { openChunk, RowJoiner } from "../../src/storage/format/snapshot-chunks.ts";
@@ -199,11 +201,16 @@ export class PastStore {
   }
 
   /** Counts in the smallest turns, and in several requests. */
-  countAt(revision: number): number {
+  countAt(revision: number, Count: typeof PastCount | typeof RecentCount = PastCount, workMax = 5): number {
     let keys = 0;
     for (let start: Uint8Array | undefined = EMPTY_BYTES; start !== undefined; ) {
-      const count: PastCount = new PastCount(this.#source(), { ...EVERY_KEY, start, revision, workMax: 5 });
-      let found = count.run(new WorkBudget(1));
+      const count: PastCount | RecentCount = new Count(this.#source(), {
+        ...EVERY_KEY,
+        start,
+        revision,
+        workMax,
+      });
+      let found: Counted | undefined = count.run(new WorkBudget(1));
       while (found === undefined) found = count.run(new WorkBudget(1));
       keys += found.keys;
       start = found.nextKey;
@@ -218,9 +225,10 @@ export class PastStore {
       const found = this.rangeAt(revision);
       const shown =
         found?.kind === "page" ? found.items.map(({ key, record }) => line(keyText(key), record)) : found;
+      const counts = [this.countAt(revision), this.countAt(revision, RecentCount, revision % 2 === 0 ? 2 : 50)];
       deepStrictEqual(
-        { revision, shown, count: this.countAt(revision) },
-        { revision, shown: right, count: right.length },
+        { revision, shown, counts },
+        { revision, shown: right, counts: counts.map(() => right.length) },
       );
     }
   }

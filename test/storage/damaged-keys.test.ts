@@ -51,7 +51,7 @@ function placesOf(file: string, text: string): number[] {
   return places;
 }
 
-/** The gets and ranges that give a wrong answer, and the number of those that end the process. */
+/** The gets, ranges and counts that give a wrong answer, and the number of those that end the process. */
 function misreads(state: PinnedState): { wrong: string[]; refused: number } {
   const found = { wrong: [] as string[], refused: 0 };
   const judge = (what: string, isRight: () => boolean): void => {
@@ -66,6 +66,11 @@ function misreads(state: PinnedState): { wrong: string[]; refused: number } {
     judge(`get ${name}`, () => state.head(bytesOf(name)) !== undefined);
     const range = () => [...state.range(bytesOf(name), bytesOf(`${NAMES[at + 1] ?? name}!`))];
     judge(`range from ${name}`, () => range().length === NAMES.slice(at, at + 2).length);
+    const interval = { start: bytesOf(name), end: bytesOf(NAMES[at + 5] ?? "z") };
+    for (const keysMax of at % 4 === 0 ? [3, 9] : []) {
+      const keys = NAMES.slice(at, at + Math.min(5, keysMax)).length;
+      judge(`count from ${name}`, () => state.countStored(interval, keysMax).keys === keys);
+    }
   }
   return found;
 }

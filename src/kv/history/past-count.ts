@@ -1,4 +1,5 @@
 import type { KeyInterval, ListedHead } from "../key-record.ts";
+import type { Counted } from "../state.ts";
 import { replacesRecord } from "./change-record.ts";
 import { type HeadLists, knownHeads } from "./known-keys.ts";
 import { NextChange } from "./next-change.ts";
@@ -12,12 +13,6 @@ export interface CountQuery extends KeyInterval {
   readonly workMax: number;
   /** Which keys of the range count; by default all. */
   readonly includes?: (key: Uint8Array) => boolean;
-}
-
-export interface Counted {
-  readonly keys: number;
-  /** The first key that was not looked at; undefined at the end of the interval. */
-  readonly nextKey: Uint8Array | undefined;
 }
 
 /**
@@ -45,8 +40,9 @@ export class PastCount {
     // A search that is under way must end here, or the next request would begin it again.
     if (this.#work >= this.query.workMax && this.#search === undefined)
       return { keys: this.#keys, nextKey: this.#start };
+    const { spent } = budget;
     const hasEnded = this.#walk(budget);
-    this.#work += budget.spent;
+    this.#work += budget.spent - spent;
     return hasEnded ? { keys: this.#keys, nextKey: undefined } : undefined;
   }
 

@@ -5,7 +5,7 @@ import { knownHeads, knownRecords } from "../history/known-keys.ts";
 import type { KeyHead, KeyInterval, KeyRecord, ListedHead } from "../key-record.ts";
 import { type MustPause, NEVER, type Pausable, runToEnd } from "../pausable.ts";
 import type { SlotEffects } from "../slot-effects.ts";
-import type { AppliedState, EventRow, KnownKeys, Scanner } from "../state.ts";
+import type { AppliedState, EventRow, KnownKeys, Scanner, StoredCount } from "../state.ts";
 import { Generation } from "./generation.ts";
 import { keyHash, NOWHERE } from "./key-index.ts";
 import type { PackedChanges } from "./packed-changes.ts";
@@ -68,6 +68,10 @@ export class Overlay implements AppliedState, Scanner {
       (sum, one) => sum + (one === this.#open ? 0 : one.deletesIn(interval)),
       0,
     );
+  }
+
+  countStored(interval: KeyInterval, keysMax: number): StoredCount | undefined {
+    return this.#base.countStored?.(interval, keysMax);
   }
 
   /** Applied and not yet flushed. */

@@ -57,8 +57,14 @@ export class SimulatedEnvironment implements Environment {
     return peeked.subarray(0, row.value.length);
   }
 
-  *range(table: string, bounds: Partial<RangeBounds>, transaction?: ReadTransaction): Generator<Row> {
-    for (const row of this.#within(table, bounds, transaction)) yield copyOf(row);
+  *range(
+    table: string,
+    bounds: Partial<RangeBounds>,
+    transaction?: ReadTransaction,
+    offset = 0,
+  ): Generator<Row> {
+    let passed = 0;
+    for (const row of this.#within(table, bounds, transaction)) if (passed++ >= offset) yield copyOf(row);
   }
 
   *keys(table: string, bounds: RangeBounds): Generator<Uint8Array> {

@@ -173,11 +173,16 @@ export class LmdbEnvironment implements Environment {
     readAhead(this.options.path, rows);
   }
 
-  *range(table: string, bounds: Partial<RangeBounds>, transaction?: ReadTransaction): Generator<Row> {
+  *range(
+    table: string,
+    bounds: Partial<RangeBounds>,
+    transaction?: ReadTransaction,
+    offset = 0,
+  ): Generator<Row> {
     // An older state that is only read lacks the added tables.
     if (ADDED_TABLES.has(table) && !this.#tables.has(table)) return;
     // With options that are made by spreading, a short range takes more than twice as long.
-    const options = { start: bounds.start, end: bounds.end, transaction } as lmdb.RangeOptions;
+    const options = { start: bounds.start, end: bounds.end, transaction, offset } as lmdb.RangeOptions;
     for (const row of this.#table(table).getRange(options)) yield this.#whole(table, row, transaction);
   }
 

@@ -5,10 +5,10 @@ import type { Crypto } from "../../base/seams.ts";
 import type { Principal } from "../../kv/access/principal.ts";
 import { decodeExecuted } from "../../kv/exactly-once/executed-layout.ts";
 import { decodeEvents } from "../../kv/history/event-layout.ts";
-import type { KeyHead, KeyRecord, ListedHead } from "../../kv/key-record.ts";
+import type { KeyHead, KeyInterval, KeyRecord, ListedHead } from "../../kv/key-record.ts";
 import { decodeCount, decodeExpiry, decodeLease, decodePrincipal } from "../../kv/row-bodies.ts";
 import type { ExecutedRecord } from "../../kv/slot-effects.ts";
-import type { AppliedState, EventRow, Expiry, Lease } from "../../kv/state.ts";
+import type { AppliedState, EventRow, Expiry, Lease, StoredCount } from "../../kv/state.ts";
 import { type Environment, PAGE_BYTES, type RangeBounds, type ReadTransaction, type Row } from "../disk.ts";
 import { isIntact, openRecord } from "../format/record.ts";
 import { isReference } from "../format/reference-rows.ts";
@@ -37,6 +37,8 @@ export const ALL_ROWS: RangeBounds = {
   start: groupKey(GROUP_ZERO),
   end: groupKey((GROUP_ZERO + 1) as GroupId),
 };
+
+const SHORT_RANGE_KEYS = 2_000;
 
 /** The environment of a state, and what verifies its records. */
 export interface StateFiles {
@@ -170,6 +172,24 @@ export class PinnedState implements AppliedState {
       yield [readUserKey(row.key), this.references.head(row.key, row.value)];
   }
 
+  /** Damage can only make the count begin or end at a wrong row, so this verifies the rows at both ends. */
+  countStored({ start, end }: KeyInterval, keysMax: number): StoredCount {
+    const bounds = this.#within(start, end);
+    const { revision } = this.#mark.machine;
+    const [first] = this.#rows("keys", bounds);
+    if (first === undefined) return { keys: 0, nextKey: undefined, revision };
+    this.#intact(first);
+    // LMDB passes over all rows of an offset, even beyond the end. Most ranges are spared that by a short look first.
+    const [far] = this.#rowsIn("keys", bounds, Math.min(keysMax, SHORT_RANGE_KEYS));
+    const [next] = far === undefined ? [] : this.#rowsIn("keys", bounds, keysMax);
+    if (next !== undefined) return { keys: keysMax, nextKey: readUserKey(this.#intact(next).key), revision };
+    const keys = this.#reading(() => this.#environment.count("keys", bounds, this.#snapshot));
+    const [last = first, following] = this.#rowsIn("keys", { start: bounds.start }, keys - 1);
+    this.#intact(last);
+    this.#expectOrder(following === undefined || compareBytes(this.#intact(following).key, bounds.end) >= 0);
+    return { keys, nextKey: undefined, revision };
+  }
+
   replaced(key: Uint8Array): readonly KeyRecord[] {
     const rowKey = userKey(GROUP_ZERO, key);
     const record = this.#read("replaced", rowKey);
@@ -247,7 +267,7 @@ export class PinnedState implements AppliedState {
     let last = this.#keyUpTo(table, start);
     // A row at or above `start` must be the first of the range.
     let isDue = last !== undefined && compareBytes(last, start) >= 0;
-    for (const row of this.#rowsFrom(table, start)) {
+    for (const row of this.#rowsIn(table, { start })) {
       const order = last === undefined ? -1 : compareBytes(last, row.key);
       this.#expectOrder((isDue ? order === 0 : order < 0) && compareBytes(start, row.key) <= 0);
       if (compareBytes(row.key, end) >= 0) return void this.#intact(row);
@@ -258,10 +278,10 @@ export class PinnedState implements AppliedState {
     this.#expectOrder(!isDue);
   }
 
-  *#rowsFrom(table: RowTable, start: Uint8Array): Generator<Row> {
+  *#rowsIn(table: RowTable, bounds: Partial<RangeBounds>, offset = 0): Generator<Row> {
     try {
       // An error of the caller's loop does not arrive here: it only closes the range.
-      yield* this.#environment.range(table, { start }, this.#snapshot);
+      yield* this.#environment.range(table, bounds, this.#snapshot, offset);
     } catch (error) {
       this.#damaged("it cannot be read", error);
     }
@@ -272,7 +292,7 @@ export class PinnedState implements AppliedState {
     if (isInGap(key, this.#gaps.get(table))) return undefined;
     const record = this.#reading(() => this.#environment.peek(table, key, this.#snapshot));
     if (record !== undefined) return record;
-    const [next] = this.#rowsFrom(table, key);
+    const [next] = this.#rowsIn(table, { start: key });
     const gap = { after: this.#keyUpTo(table, key), before: next && this.#intact(next).key };
     this.#expectOrder(isInGap(key, gap));
     this.#gaps.set(table, gap);

@@ -9,10 +9,11 @@ import {
 import { badRequest } from "../../../kv/arguments/invalid-reasons.ts";
 import type { EventReader } from "../../../kv/history/change-record.ts";
 import { PastChanges } from "../../../kv/history/past-changes.ts";
-import { PastCount } from "../../../kv/history/past-count.ts";
+import { type CountQuery, PastCount } from "../../../kv/history/past-count.ts";
 import { PastDifferences } from "../../../kv/history/past-differences.ts";
 import { PastRange } from "../../../kv/history/past-range.ts";
 import { PastRecord, type PastSource } from "../../../kv/history/past-record.ts";
+import { RecentCount } from "../../../kv/history/recent-count.ts";
 import type { UsageQuestion } from "../../../kv/history/usage.ts";
 import { UsageSum } from "../../../kv/history/usage-sum.ts";
 import type { WorkBudget } from "../../../kv/history/work-budget.ts";
@@ -37,7 +38,7 @@ export interface PastAnswer {
 
 /** The rows from which reads of the past are answered. */
 export interface PastAnswerSource extends PastSource<AppliedState> {
-  readonly machine: Pick<Machine, "floor" | "expiries">;
+  readonly machine: Pick<Machine, "floor" | "expiries" | "ownedShards">;
 }
 
 type GetRequest = Extract<ReadRequest, { kind: "get" }> & { readonly revision: number };
@@ -118,7 +119,7 @@ function listAnswer(request: ListRequest, source: PastAnswerSource): PastAnswer 
   const begin = (revision = events.revision) => ({
     revision,
     page: rangeAnswer({ ...request, revision }, source),
-    count: new PastCount(source, { ...request.alsoCounts, revision, workMax: COUNT_WORK_MAX }),
+    count: countOf(source, { ...request.alsoCounts, revision }),
   });
   let search = begin(request.revision);
   let page: ReplyBody | undefined;
@@ -174,15 +175,16 @@ function isCount(request: RangeRequest | CountRequest): request is CountRequest 
   return request.counts === true;
 }
 
+function countOf(source: PastAnswerSource, asked: Omit<CountQuery, "workMax">): PastCount | RecentCount {
+  const query = { ...asked, workMax: COUNT_WORK_MAX };
+  const hasShards = query.includes !== undefined || source.machine.ownedShards.encoded !== undefined;
+  return hasShards ? new PastCount(source, query) : new RecentCount(source, query);
+}
+
 function countAnswer(request: CountRequest, source: PastAnswerSource): PastAnswer {
   const { events } = source;
-  const begin = (): PastCount =>
-    new PastCount(source, {
-      ...request,
-      ...inScope(request),
-      revision: request.revision ?? events.revision,
-      workMax: COUNT_WORK_MAX,
-    });
+  const begin = () =>
+    countOf(source, { ...request, ...inScope(request), revision: request.revision ?? events.revision });
   let count = begin();
   return {
     run: (budget) => {

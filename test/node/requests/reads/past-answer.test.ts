@@ -1,4 +1,6 @@
 import t from "tap";
+import { GROUP_ZERO } from "../../../../src/base/ids.ts";
+import { OwnedShards } from "../../../../src/kv/shards/owned-shards.ts";
 import { present } from "../../../../src/base/assert.ts";
 import { Expiries } from "../../../../src/kv/expiries.ts";
 import { WorkBudget } from "../../../../src/kv/history/work-budget.ts";
@@ -24,7 +26,8 @@ function past() {
   ])
     events.change(...keys);
   events.compacted = 3;
-  const machine = { floor: 0, expiries: new Expiries({ leases: () => [], expiries: () => [] }) };
+  const expiries = new Expiries({ leases: () => [], expiries: () => [] });
+  const machine = { floor: 0, expiries, ownedShards: new OwnedShards(GROUP_ZERO, undefined) };
   return { events, state: stateOf(events), machine };
 }
 

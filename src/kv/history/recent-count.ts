@@ -1,0 +1,96 @@
+import { compareBytes } from "../../base/bytes.ts";
+import type { ChangeReader, Counted, StoredCount } from "../state.ts";
+import type { ChangeRecord } from "./change-record.ts";
+import type { HeadLists } from "./known-keys.ts";
+import { type CountQuery, PastCount } from "./past-count.ts";
+import type { PastSource } from "./past-record.ts";
+import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
+
+/** One request has the disk count this many times `workMax` keys. It does so in one step, of a few ms. */
+const STORED_KEYS_FACTOR = 2;
+/** The disk counts about this many keys in the time of one unit of work. */
+const STORED_KEYS_PER_WORK = 32;
+/** A revision is read in one step, so one that is more work than this ends the attempt. */
+const REVISION_WORK_MAX = 4_000;
+
+type Source = PastSource<HeadLists & Pick<ChangeReader, "countStored">>;
+
+/** A count on disk, and how far its correction has come. */
+interface Correction {
+  readonly stored: StoredCount;
+  /** The next revision to read, and the last one. */
+  next: number;
+  readonly last: number;
+  /** The keys that the revisions so far have created, less those that they have deleted. */
+  growth: number;
+  workLeft: number;
+}
+
+/**
+ * Counts the keys of an interval as of a revision, without a look at each key. The disk counts the keys as of its own
+ * revision, and the changes between the two revisions correct that number. If those changes are compacted, or are more
+ * work than the keys, `PastCount` walks the keys instead. A key that moves with its shard leaves no change, so this
+ * serves only a store without shards.
+ */
+export class RecentCount {
+  readonly query: CountQuery;
+  readonly #source: Source;
+  #method: Correction | PastCount | undefined;
+
+  constructor(source: Source, query: CountQuery) {
+    this.query = query;
+    this.#source = source;
+  }
+
+  /** Undefined when the budget ran out first. */
+  run(budget: WorkBudget): Counted | undefined {
+    this.#method ??= this.#begin(budget);
+    if (this.#method instanceof PastCount) return this.#method.run(budget);
+    const correction = this.#method;
+    const outcome = this.#correct(correction, budget);
+    if (outcome === "given-up") this.#method = new PastCount(this.#source, this.query);
+    if (outcome !== "done") return undefined;
+    const { keys, nextKey, revision } = correction.stored;
+    return { keys: keys + Math.sign(this.query.revision - revision) * correction.growth, nextKey };
+  }
+
+  #begin(budget: WorkBudget): Correction | PastCount {
+    const { revision, workMax } = this.query;
+    const stored = this.#source.state.countStored?.(this.query, STORED_KEYS_FACTOR * workMax);
+    budget.spend((stored?.keys ?? 0) / STORED_KEYS_PER_WORK);
+    if (stored === undefined || Math.abs(revision - stored.revision) > stored.keys)
+      return new PastCount(this.#source, this.query);
+    const [first, last] = [Math.min(revision, stored.revision), Math.max(revision, stored.revision)];
+    return { stored, next: first + 1, last, growth: 0, workLeft: stored.keys };
+  }
+
+  #correct(correction: Correction, budget: WorkBudget): "done" | "paused" | "given-up" {
+    const { events } = this.#source;
+    if (correction.next > correction.last) return "done";
+    if (correction.next <= events.compacted) return "given-up";
+    let revisionWork = 0;
+    for (const change of events.events(correction.next)) {
+      if (change.revision > correction.last) break;
+      if (change.revision > correction.next) {
+        correction.next = change.revision;
+        revisionWork = 0;
+        if (budget.isSpent) return "paused";
+      }
+      const work = 1 + (change.record?.value.length ?? 0) / BYTES_PER_WORK;
+      budget.spend(work);
+      revisionWork += work;
+      correction.workLeft -= work;
+      if (revisionWork > REVISION_WORK_MAX || correction.workLeft < 0) return "given-up";
+      if (this.#isCounted(change.key, correction.stored)) correction.growth += growthBy(change);
+    }
+    return "done";
+  }
+
+  #isCounted(key: Uint8Array, { nextKey: end = this.query.end }: StoredCount): boolean {
+    return compareBytes(this.query.start, key) <= 0 && (end === undefined || compareBytes(key, end) < 0);
+  }
+}
+
+function growthBy({ record, revision }: ChangeRecord): number {
+  return record === undefined ? -1 : Number(record.createRevision === revision);
+}
