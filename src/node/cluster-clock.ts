@@ -11,7 +11,16 @@ export type Stamp = Pick<Batch, "stampMs" | "wallMs" | "stampBallot">;
 /** The time of one group at this node. */
 export type GroupClock = Pick<
   ClusterClock,
-  "timeMs" | "toldMs" | "isLeading" | "hear" | "onApplied" | "lead" | "stopLeading" | "stamp" | "canStamp"
+  | "timeMs"
+  | "offeredMs"
+  | "toldMs"
+  | "isLeading"
+  | "hear"
+  | "onApplied"
+  | "lead"
+  | "stopLeading"
+  | "stamp"
+  | "canStamp"
 >;
 
 /** Cluster time at this node: by its own clock while it leads, and else by what it heard or applied last. */
@@ -36,6 +45,14 @@ export class ClusterClock {
     const nowMs = this.#clock.nowMs();
     const wallMs = this.#clock.wallMs();
     return this.#leading?.clock.stamp(nowMs, wallMs) ?? this.#heard.at(nowMs, wallMs);
+  }
+
+  /**
+   * The time from which clients compute deadlines. Until a leader has told the time, this node knows only that of its last
+   * run, and such deadlines would have passed. The wall clock may be too far ahead instead, but a client recovers from that.
+   */
+  get offeredMs(): number {
+    return this.#isInformed ? this.timeMs : Math.max(this.timeMs, Math.floor(this.#clock.wallMs()));
   }
 
   /**

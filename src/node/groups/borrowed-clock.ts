@@ -22,6 +22,10 @@ export class BorrowedClock implements GroupClock {
     return this.#home.timeMs;
   }
 
+  get offeredMs(): number {
+    return this.#home.offeredMs;
+  }
+
   get isLeading(): boolean {
     return this.#ballot !== undefined;
   }

@@ -45,7 +45,7 @@ export class Status {
       stateHash: state.hashes.last,
       revision: state.totals.revision,
       keys: state.totals.keyCount,
-      timeMs: time.timeMs,
+      timeMs: time.offeredMs,
       leaderLeaseMs: machine.leaderLeaseMs,
       leased: view.leaseUntilMs > consensus.clock.nowMs(),
       logBytes: storage.logBytes(),

@@ -84,7 +84,7 @@ export class Handshakes {
       kind: "welcome",
       clusterId: this.#context.identity.clusterId,
       node: this.#context.name,
-      timeMs: this.#home.time.timeMs,
+      timeMs: this.#home.time.offeredMs,
       leader: this.#home.head.leader,
       members: this.#context.roster.hints,
     });
