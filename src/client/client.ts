@@ -189,7 +189,14 @@ export class Client {
     });
     const { timers } = system;
     const token = (): Slot => dispatcher.token;
-    this.#leases = new Leases({ caller: this.#caller, token, rights: limits?.rights, clock, timers });
+    this.#leases = new Leases({
+      caller: this.#caller,
+      restoreListeners: dispatcher.restoreListeners,
+      token,
+      rights: limits?.rights,
+      clock,
+      timers,
+    });
     this.#past = {
       caller: this.#caller,
       dispatcher,

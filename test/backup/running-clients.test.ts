@@ -43,6 +43,8 @@ t.test("a client goes on with a restored cluster, and learns what it has lost", 
   const revokedLater = await cluster.ended(admin.lock("revoked-later", LONG));
   const restore = await saved(cluster);
   const lost = await cluster.ended(admin.lock("lost", LONG));
+  const { leaseId } = await cluster.ended(admin.grantLease(LONG));
+  const lostLease = await cluster.ended(admin.holdLease(leaseId));
   await cluster.ended(admin.shards.spread("s/", 1));
   await cluster.ended(admin.shards.settled());
   await cluster.ended(admin.put("s/1", "lost"));
@@ -63,6 +65,7 @@ t.test("a client goes on with a restored cluster, and learns what it has lost", 
   t.equal(await cluster.codeOf(admin.revokeLease(revokedLater.leaseId)), "done");
   await cluster.runFor(1_000);
   t.same([kept.isHeld, lost.isHeld, revokedLater.isHeld], [true, false, false]);
+  t.notOk(lostLease.isHeld);
 });
 
 t.test("a client refuses a cluster that has its key, but the data of another cluster", async (t) => {

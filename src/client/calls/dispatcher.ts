@@ -55,6 +55,8 @@ type Reach = Pick<ClientOptions, "onlyEndpoints" | "onlyUnsharded">;
 export class Dispatcher implements LinksHandler {
   readonly directory: Directory;
   readonly time = new ClusterTime();
+  /** Each is called when a restored cluster has replaced the one that this client has used. */
+  readonly restoreListeners = new Set<() => void>();
   readonly links: Links;
   readonly quorumReads: QuorumReads;
   readonly #system: ClientSystem;
@@ -185,6 +187,7 @@ export class Dispatcher implements LinksHandler {
     this.directory.forgetCluster();
     for (const call of this.#unsettledCalls())
       if (call.options.changes && call.isDoubtful) this.abandon(call, "the cluster was restored meanwhile");
+    for (const listener of this.restoreListeners) listener();
   }
 
   onLost(node: KnownNode): void {

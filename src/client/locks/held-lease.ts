@@ -33,7 +33,7 @@ export class HeldLease {
   readonly #lease: LeaseRenewal;
   readonly #lost = new AbortController();
   #reliableUntilMs: number;
-  #renewal: Timer;
+  #renewal: Timer | undefined;
   #deadline: Timer;
   #isStopped = false;
 
@@ -43,7 +43,7 @@ export class HeldLease {
     // The lease runs out while this machine is suspended, too.
     this.#lease = { ...lease, clock: new SuspensionClock(lease.clock) };
     this.#reliableUntilMs = sentMs + lease.ttlMs * RELIABLE_SHARE;
-    this.#renewal = this.#renewAfter(lease.ttlMs / KEEP_ALIVES_PER_TTL);
+    this.#renewAfter(lease.ttlMs / KEEP_ALIVES_PER_TTL);
     this.#deadline = this.#awaitDeadline();
   }
 
@@ -68,12 +68,18 @@ export class HeldLease {
   /** Stops the keep-alives and lets the lease expire. Idempotent. */
   stop(): void {
     this.#isStopped = true;
-    this.#renewal.cancel();
+    this.#renewal?.cancel();
     this.#deadline.cancel();
   }
 
-  #renewAfter(delayMs: number): Timer {
-    return this.#lease.timers.after(delayMs, () => this.#renew());
+  /** Asks the cluster without delay whether the lease still exists. */
+  renewNow(): void {
+    if (this.isHeld) this.#renewAfter(0);
+  }
+
+  #renewAfter(delayMs: number): void {
+    this.#renewal?.cancel();
+    this.#renewal = this.#lease.timers.after(delayMs, () => this.#renew());
   }
 
   #awaitDeadline(): Timer {
@@ -90,19 +96,19 @@ export class HeldLease {
         this.#reliableUntilMs = sentMs + ttlMs * RELIABLE_SHARE;
         this.#deadline.cancel();
         this.#deadline = this.#awaitDeadline();
-        this.#renewal = this.#renewAfter(Math.max(0, sentMs + ttlMs / KEEP_ALIVES_PER_TTL - clock.nowMs()));
+        this.#renewAfter(Math.max(0, sentMs + ttlMs / KEEP_ALIVES_PER_TTL - clock.nowMs()));
       },
       (error: unknown) => {
         if (!this.isHeld) return;
         if (error instanceof KvdError && error.failure.code === "lease_not_found") this.#lose(error);
-        else this.#renewal = this.#renewAfter(Math.min(ttlMs / RETRIES_PER_TTL, RETRY_MS_MAX));
+        else this.#renewAfter(Math.min(ttlMs / RETRIES_PER_TTL, RETRY_MS_MAX));
       },
     );
   }
 
   #lose(reason: KvdError): void {
     if (this.#isStopped || this.#lost.signal.aborted) return;
-    this.#renewal.cancel();
+    this.#renewal?.cancel();
     this.#deadline.cancel();
     this.#lost.abort(reason);
   }

@@ -16,6 +16,7 @@ import { HeldLease } from "./held-lease.ts";
 
 export interface LeaseSource {
   readonly caller: Caller;
+  readonly restoreListeners: Set<() => void>;
   /** The highest applied slot that this client has seen. */
   readonly token: () => Slot;
   /** Undefined for an unrestricted client. */
@@ -69,13 +70,20 @@ export class Leases {
     const { clock, timers } = this.#source;
     const held = new HeldLease({ leaseId, ttlMs, keepAlive, clock, timers }, sentMs);
     this.#held = [...this.#held.filter((other) => other.isHeld), held];
+    this.#source.restoreListeners.add(this.#onRestored);
     return held;
   }
+
+  /** A restored cluster lacks the leases that were granted after its backup. */
+  readonly #onRestored = (): void => {
+    for (const held of this.#held) held.renewNow();
+  };
 
   /** Stops all keep-alives. */
   stopAll(): void {
     for (const held of this.#held) held.stop();
     this.#held = [];
+    this.#source.restoreListeners.delete(this.#onRestored);
   }
 
   /** One page of all leases. Forbidden for a principal that may read only some keys. */
