@@ -88,7 +88,7 @@ function stalls({ name }: Answered, { figures }: NodeMeasures): readonly Finding
       severity: "advice",
       subject: name,
       evidence: `it recently stalled for ${delayMs.toFixed(0)} ms (load ${load.toFixed(1)}, ${processors} processors)`,
-      consequence: "after a stall of 300 ms the others may elect a new leader",
+      consequence: "after a stall as long as their election_timeout, the others may elect a new leader",
       remedy:
         "on its host: vmstat 1; add processors, reduce other load, and avoid swapping and VM suspension",
     },

@@ -245,7 +245,7 @@ export function outageOf(members: readonly Surveyed[]): string | undefined {
   const copy = members.find(({ status }) => status?.alarms.some((text) => text.startsWith("copied: ")));
   if (copy !== undefined)
     return `no leader: ${copy.name} runs from a copy and does not vote yet; see its alarm`;
-  return `no leader: ${answering}; a majority elects a leader within a second`;
+  return `no leader: ${answering}; a majority elects a leader once the election_timeout of each has passed`;
 }
 
 function roundOf(member: Surveyed): number {

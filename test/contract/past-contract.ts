@@ -225,7 +225,10 @@ export class PastStore {
       const found = this.rangeAt(revision);
       const shown =
         found?.kind === "page" ? found.items.map(({ key, record }) => line(keyText(key), record)) : found;
-      const counts = [this.countAt(revision), this.countAt(revision, RecentCount, revision % 2 === 0 ? 2 : 50)];
+      const counts = [
+        this.countAt(revision),
+        this.countAt(revision, RecentCount, revision % 2 === 0 ? 2 : 50),
+      ];
       deepStrictEqual(
         { revision, shown, counts },
         { revision, shown: right, counts: counts.map(() => right.length) },

@@ -206,7 +206,11 @@ function listed(disk: BackupDisk, path: string): readonly string[] {
   try {
     return disk.list(path);
   } catch (cause) {
-    const message = `cannot read '${path}': ${(cause as NodeJS.ErrnoException).code}; name a readable directory`;
+    const { code } = cause as NodeJS.ErrnoException;
+    const message =
+      code === "ENOTDIR"
+        ? `'${path}' is no directory; name the one that 'kvadm backup run' writes`
+        : `cannot read '${path}': ${code}; name a readable directory`;
     throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause });
   }
 }

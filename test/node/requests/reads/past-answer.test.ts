@@ -1,9 +1,9 @@
 import t from "tap";
-import { GROUP_ZERO } from "../../../../src/base/ids.ts";
-import { OwnedShards } from "../../../../src/kv/shards/owned-shards.ts";
 import { present } from "../../../../src/base/assert.ts";
+import { GROUP_ZERO } from "../../../../src/base/ids.ts";
 import { Expiries } from "../../../../src/kv/expiries.ts";
 import { WorkBudget } from "../../../../src/kv/history/work-budget.ts";
+import { OwnedShards } from "../../../../src/kv/shards/owned-shards.ts";
 import { isPast, type PastRequest, pastAnswer } from "../../../../src/node/requests/reads/past-answer.ts";
 import type { ReplyBody } from "../../../../src/wire/reply-messages.ts";
 import { TestState, text } from "../../../kv/test-state.ts";
