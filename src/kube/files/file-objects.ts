@@ -30,6 +30,7 @@ export async function* differencesOf(
     const [before, after] = [order <= 0 ? old : undefined, order >= 0 ? now : undefined];
     const [previous, value] = [before?.record.value, after?.record.value];
     const { name } = after ?? first;
+    newer.onProgress(undefined, `comparing ${visible(name.folder)}`);
     const isWanted = query.isAll || query.folder !== undefined || !isTransient(name.folder);
     const change =
       isWanted &&
