@@ -6,7 +6,7 @@ const BOOKKEEPING = ["managedFields", "generation", "resourceVersion"];
 const ECHOES = /^(kubectl\.kubernetes\.io\/last-applied-|deployment\.kubernetes\.io\/)/;
 /** In k3s, all parts have one name. */
 const SYSTEM_MANAGER =
-  /^(kube-(apiserver|controller-manager|scheduler)|cloud-controller-manager|kubelet|k3s|api-priority-and-fairness-.*)$/;
+  /^(kube-(apiserver|scheduler)|(kube|cloud)-controller-manager|kubelet|k3s|api-priority-and-fairness.*)$/;
 
 /** Undefined stands for a field that is absent. */
 export interface FieldChange {
