@@ -1,4 +1,5 @@
 import { unreachable } from "../../base/assert.ts";
+import { CLUSTER_0_5 } from "../../base/cluster-version.ts";
 import type { Failure } from "../../base/errors.ts";
 import type { Slot } from "../../base/ids.ts";
 import type { RequestId } from "../../client/arguments/request-id.ts";
@@ -42,6 +43,11 @@ export class Answers implements ClientListener {
     this.#model = model;
     this.#bounds = bounds;
     this.#changes = new Changes(model);
+  }
+
+  /** Whether the cluster takes a range delete as one command. That begins when a leader has met all members. */
+  get hasClearings(): boolean {
+    return (this.#model.metaAt(this.#model.watermark).clusterVersion ?? 0) >= CLUSTER_0_5;
   }
 
   /** Whether requests are bound to their principals. That begins when a leader has met all members. */

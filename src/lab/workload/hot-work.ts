@@ -129,14 +129,15 @@ export class HotWork {
   }
 
   #kind(): ChangeKind {
-    const { random, workload } = this.#program.context;
+    const { random, workload, listener } = this.#program.context;
     let at = random.fraction() * CHANGE_KINDS.reduce((sum, kind) => sum + workload.mix[kind], 0);
-    return (
-      CHANGE_KINDS.find((kind) => {
-        at -= workload.mix[kind];
+    const kind =
+      CHANGE_KINDS.find((one) => {
+        at -= workload.mix[one];
         return at < 0;
-      }) ?? "put"
-    );
+      }) ?? "put";
+    // Until the cluster takes this operation, the client sends another one, and the history would name the wrong one.
+    return kind === "clear-range" && !listener.hasClearings ? "delete-range" : kind;
   }
 }
 
