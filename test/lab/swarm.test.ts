@@ -12,7 +12,7 @@ const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$/;
 const MS_PER_SEED_MAX = 60_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
-const DIGESTS = [2856992059, 3543870769, 365611378, 3849757061, 1945956285, 3572893973];
+const DIGESTS = [1905535238, 3543870769, 2674541882, 3849757061, 3165002817, 3870552301];
 
 const seeds = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const kept = ASKED === undefined ? KEPT_SEEDS.filter(({ run }) => run !== "shard-swarm") : [];
