@@ -87,7 +87,7 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
   await t.test(
     "kvadm gives several prefixes and a password, and an update holds on an open link",
     async (t) => {
-      writeFileSync(path("password"), "chosen\n", { mode: 0o600 });
+      writeFileSync(path("password"), "chosen \r\n", { mode: 0o600 });
       const keyFile = path("shop.key");
       const create = "key create --id shop --prefix a/ --prefix b/ --read c/ --write d/".split(" ");
       t.match(await kvadm([...create, "--password-file", path("password"), "--out", keyFile]), {

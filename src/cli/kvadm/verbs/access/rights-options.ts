@@ -23,7 +23,10 @@ export const RIGHTS_OPTIONS = {
     array: true,
     describe: "allow writing, but not reading, keys with this prefix; may be repeated",
   },
-  "password-file": { type: "string", describe: "let etcd's clients log in with the password in this file" },
+  "password-file": {
+    type: "string",
+    describe: "let etcd's clients log in with the password in this file; spaces around it are dropped",
+  },
 } as const;
 
 const PREFIX_OPTIONS = ["prefix", "read", "write"];
@@ -79,16 +82,12 @@ export async function wantedPasswordHash(run: Run): Promise<string | undefined> 
   const password = readPassword(path);
   const problem = /^.+$/.test(password) ? passwordProblem(password) : "it must hold the password in one line";
   if (problem !== undefined) throw usageError(`cannot use '${path}': ${problem}`);
-  if (password !== password.trim())
-    print(run, {
-      note: `kvadm: the password in '${path}' begins or ends with a space or a tab, which is part of it\n`,
-    });
   return hashPassword(password);
 }
 
 function readPassword(path: string): string {
   try {
-    return readPrivateFile(path).replace(/\r?\n$/, "");
+    return readPrivateFile(path);
   } catch (error) {
     throw error instanceof PrivateFileError ? usageError(error.message) : error;
   }
