@@ -40,6 +40,7 @@ add_etcd() {
   for program in etcd etcdctl etcdutl; do
     if path=$(command -v $program); then cp "$path" "$ROOT/usr/bin/"; fi
   done
+  echo "127.0.0.1 localhost" >> "$ROOT/etc/hosts"
   mkdir "$ROOT/etc/etcd"
   (
     cd "$ROOT/etc/etcd"
