@@ -46,7 +46,7 @@ the PATH is skipped. --keep leaves the directories and logs of the parts that pa
   import      the same, and etcd-server (Debian)
   swap-kube   as import, and etcd-client (Debian); root
   move        the same
-  swap-pg     as patroni, and etcd-server, etcd-client, openssl (Debian). Patroni 3.0 cannot log in to etcd 3.5.30`;
+  swap-pg     as patroni, and etcd-server, etcd-client, openssl (Debian). etcd 3.5.28 and later need Patroni 4.1.1`;
 
 const SWAP_PROGRAMS = ["etcd", "etcdctl", "setpriv"];
 const PART_MINUTES_MAX = 30;

@@ -17,6 +17,7 @@ import { onAll, type PackagedHost } from "./packaged-host.ts";
 import { ADDRESSES, eventually, type Site } from "./site.ts";
 
 const COMMANDS_MAX = 10;
+const APART_MS = 2_000;
 const AS_ADMIN = "env KVD_KEY_FILE=prod/admin.key KVD_TIMEOUT=60s";
 
 /** An API server keeps running, unchanged, while kubeadm's etcd moves to kvd and back, with the commands of MOVING.md. */
@@ -70,17 +71,24 @@ async function moveToKvd(site: Site, all: readonly [KubeadmHost, ...KubeadmHost[
   };
   console.log(await typed(first.host, "kvadm move plan --out prod"));
   for (const { host } of others) await typed(first.host, `cp -a prod ${host.path("home")}`);
-  const startMs = performance.now();
+  let [signalledMs, stoppedMs] = [0, 0];
   const [told] = await onAll(all, async (one) => {
+    await sleep(all.indexOf(one) * APART_MS);
     await typed(one.host, STOP_ETCD);
-    return (await Promise.all([typed(one.host, "kvadm move run prod --wait"), one.endEtcd()]))[0];
+    signalledMs = performance.now();
+    const ending = one.endEtcd().then(() => (stoppedMs = performance.now()));
+    return (await Promise.all([typed(one.host, "kvadm move run prod --wait"), ending]))[0];
   });
-  const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
+  const [stopping, moving] = [stoppedMs - signalledMs, performance.now() - stoppedMs].map((ms) =>
+    (ms / 1000).toFixed(1),
+  );
   console.log(told);
   commands++;
   await untilAlike(first.host);
   assert.ok(commands <= COMMANDS_MAX);
-  site.say(`${commands} commands in all; ${seconds} s from the stop of etcd to the end of the verification`);
+  site.say(
+    `${commands} commands in all; the last etcd took ${stopping} s to stop, and the move ${moving} s more`,
+  );
 }
 
 async function replace(admin: KubeadmHost, old: KubeadmHost, { host }: KubeadmHost): Promise<void> {
