@@ -93,3 +93,8 @@ export async function local<T>(path: string, act: () => Promise<T>): Promise<T> 
     );
   }
 }
+
+/** The path itself, or its lowest parent that exists. */
+export function nearestDirectory(path: string): string {
+  return existsSync(path) ? path : nearestDirectory(dirname(path));
+}

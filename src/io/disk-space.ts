@@ -1,6 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { existsSync, readdirSync, statfsSync, statSync } from "node:fs";
-import { dirname } from "node:path";
+import { readdirSync, statfsSync, statSync } from "node:fs";
 import type { DiskSpace } from "../base/seams.ts";
 
 /**
@@ -41,9 +40,4 @@ export function blockBytesOf(directory: string): number {
 
 function sizeOf(file: string): number {
   return statSync(file, { throwIfNoEntry: false })?.size ?? 0;
-}
-
-/** The path itself, or its lowest parent that exists. */
-export function nearestDirectory(path: string): string {
-  return existsSync(path) ? path : nearestDirectory(dirname(path));
 }

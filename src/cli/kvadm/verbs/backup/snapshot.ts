@@ -3,7 +3,7 @@ import { shardCommands } from "../../../../backup/snapshot/joined-snapshot.ts";
 import { toHex } from "../../../../base/bytes.ts";
 import { usageError } from "../../../../base/program-error.ts";
 import { formatEndpoint } from "../../../../client/endpoint-text.ts";
-import { nearestDirectory } from "../../../../io/disk-space.ts";
+import { nearestDirectory } from "../../../../files/whole-file.ts";
 import { SystemCrypto } from "../../../../io/system-crypto.ts";
 import { shownPrincipals } from "../../../../kv/state.ts";
 import type { EtcdStore } from "../../../../migration/snapshot/etcd-store.ts";
