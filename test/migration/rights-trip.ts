@@ -76,6 +76,9 @@ function listedReason(
   const [minor = 0, patch = 0] = version.split(".").slice(1).map(Number);
   const { name, password } = identity;
   const isUser = name === "root" || site.users.has(name);
+  // With this flag etcd's gateway cannot connect to etcd itself, so all JSON fails there, whoever asks.
+  if (call.startsWith("JSON") && site.security.etcdFlags.some((flag) => flag.includes("allowed-hostname")))
+    return "JSON beside allowed hosts";
   // For a few releases, etcd kept Status for root. 3.5.32 and 3.7.0 give it to every user.
   if (isYes) return call === "Maintenance.Status" && isUser ? "Status for every user" : undefined;
   if (password === "") return "the empty password";
