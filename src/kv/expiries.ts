@@ -150,6 +150,12 @@ export class Expiries {
     return Array.from({ length: Math.min(limit, texts.size) }, () => textBytes(texts.pop() as string));
   }
 
+  /** Whether a lease holds a key that passes the test. */
+  holdsAny(id: number, test: (key: Uint8Array) => boolean): boolean {
+    for (const text of this.#leases.get(id)?.keys ?? []) if (test(textBytes(text))) return true;
+    return false;
+  }
+
   /** The lowest remaining key of an expiring lease. The caller removes it before asking for the next. */
   nextEnding(id: number): Uint8Array | undefined {
     const held = this.#leases.get(id);

@@ -218,7 +218,10 @@ export class Machine {
   }
 
   /** The leases and the expiries of keys after the last applied slot. */
-  get expiries(): Pick<Expiries, "of" | "lease" | "leasesFrom" | "keysHeld" | "keysOf" | "size"> {
+  get expiries(): Pick<
+    Expiries,
+    "of" | "lease" | "leasesFrom" | "holdsAny" | "keysHeld" | "keysOf" | "size"
+  > {
     return this.#expiries;
   }
 

@@ -185,7 +185,11 @@ function leasesAnswer(request: LeasesRead, source: ReadSource): ReplyBody {
     const held = keysLeft === 0 ? [] : expiries.keysOf(id, keysLeft);
     keysLeft -= held.length;
     // Other principals may have attached keys to the lease that this one may not see.
-    const keys = rights === undefined ? held : held.filter((key) => mayRead(rights, key));
+    const isHidden = (key: Uint8Array): boolean => rights !== undefined && !mayRead(rights, key);
+    const keys = held.filter((key) => !isHidden(key));
+    // The door refuses one of etcd's users if its page is short, so a hidden key beyond the page shortens it too.
+    if (rights?.role === "none" && keys.length === LEASES_PAGE_MAX && expiries.holdsAny(id, isHidden))
+      keys.pop();
     const timeLeftMs = timeLeft(lease.expiresMs, source);
     const item = { id, ttlMs, timeLeftMs, keyCount: expiries.keysHeld(id), keys, ...wideIdOf(lease) };
     leases.push(owner === undefined ? item : { ...item, owner });

@@ -1,5 +1,7 @@
 import t from "tap";
+import { LEASES_PAGE_MAX } from "../../../../src/base/limits.ts";
 import { keyTagOf } from "../../../../src/kv/access/certified.ts";
+import { prefixGrant } from "../../../../src/kv/access/grants.ts";
 import type { Operation } from "../../../../src/kv/command.ts";
 import { readAnswer } from "../../../../src/node/requests/reads/read-answer.ts";
 import { Bench } from "../../../kv/test-bench.ts";
@@ -42,6 +44,30 @@ t.test("reads return the remaining time of keys and leases", async (t) => {
   });
   t.match(page(8, 5, 0), { leases: [{ id: 9, keyCount: 0, keys: [] }], more: false });
   t.match(page(10, 5, 0), { leases: [], more: false });
+});
+
+t.test("a full page of a lease's keys is short if the reader may not see a later key", async (t) => {
+  const bench = new Bench();
+  const lifetime = { kind: "lease", leaseId: 7 } as const;
+  const names = [...Array.from({ length: LEASES_PAGE_MAX }, (_, at) => `a/${at}`), "b"];
+  const entries = names.map((name) => ({ key: text(name), value: text(""), lifetime }));
+  bench.one(1000, command({ kind: "lease-grant", leaseId: 7, ttlMs: 800 }, { sequence: 1 }));
+  bench.one(1000, command({ kind: "put-all", entries }, { sequence: 2 }));
+  const source = { state: bench.state, revision: 1, machine: bench.machine, time: { timeMs: 1000 } };
+  const shownUnder = (prefix: string) => {
+    const rights = {
+      id: "u",
+      role: "none",
+      prefix: text(""),
+      grants: [prefixGrant("read", text(prefix))],
+    } as const;
+    const answer = readAnswer(
+      { kind: "leases", from: 7, limit: 1, keysMax: LEASES_PAGE_MAX, rights, ...READ },
+      source,
+    );
+    return answer.kind === "leases" ? answer.leases[0]?.keys.length : undefined;
+  };
+  t.same(["", "a/"].map(shownUnder), [LEASES_PAGE_MAX, LEASES_PAGE_MAX - 1]);
 });
 
 t.test("the list of principals has no verifiers", async (t) => {
