@@ -22,18 +22,22 @@ const SLOW = new RegExp(
     "node/(?:access/link-lifetimes|groups/(?:home-rest|lost-groups))",
   ].join("|"),
 );
-/** The longest files. They search at random, or test the lab's tools and the package. CI runs them at night. */
-const NIGHTLY = new RegExp(
+const isLong = (path) => LONG.test(path) || SLOW.test(path);
+/** The long files that must pass before a merge: data, released versions, the move, and one path through each port. */
+const MERGE = new RegExp(
   [
-    "cli/kvlab/verbs/(?:blame|explore|replay|run)",
-    "e2e/(?:chi-real|counters|debugger|idle-watcher|package|(?:sharded-)?torture)",
-    "etcd/compare/comparison",
-    "lab/(?:explore/(?:faults|search)|overload/trial|swarm-shards)",
+    "^(?:compat|runbook|storage|migration)/",
+    "lab/(?:swarm\\.|overload/service-trial)",
+    "cli/kvadm/verbs/(?:backup/backup|setup/move)",
+    "e2e/(?:catch-up|consistency|durability|etcd-door|exactly-once|failover|http|killed-leader|users|watch)\\.",
   ].join("|"),
 );
-const isLong = (path) => LONG.test(path) || SLOW.test(path) || NIGHTLY.test(path);
 /** The files of each flag. */
-const SELECTIONS = { "--all": () => true, "--long": isLong, "--merge": (path) => !NIGHTLY.test(path) };
+const SELECTIONS = {
+  "--all": () => true,
+  "--long": isLong,
+  "--merge": (path) => !isLong(path) || MERGE.test(path),
+};
 /** Tests of verbs that start daemons. */
 const VERBS = /^cli\/(?:kv(?:adm|cli)\/verbs|kvd)\//;
 /** Average seconds for a file on two cores, used until the file has run in this clone. */

@@ -38,7 +38,7 @@ t.test("a word narrows what a flag selects", async (t) => {
   t.match(stdout, /^1 passed, 0 failed/m);
 });
 
-t.test("--merge leaves the nightly files out, and keeps the other long ones", async (t) => {
+t.test("--merge selects only some of the long files", async (t) => {
   const files = { "lab/swarm-shards": "t.fail();", "lab/swarm": "t.pass();" };
   t.match((await start(t, files, "--merge").ended).stdout, /^1 passed, 0 failed/m);
 });
