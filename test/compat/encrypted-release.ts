@@ -105,7 +105,9 @@ export function opensWhole(t: Test, release: Release): Promise<void> {
     await t.test("the backup goes on without a gap", async (t) => {
       const identity = readFileSync(files.path("secrets/backup.identity"), "utf8").replace(/^#.*/gm, "");
       const recipient = await identityToRecipient(identity.trim());
-      const run = await admin(KVADM, `backup run --to ${files.path("backup")} --encrypt-to ${recipient}`);
+      // The release's backup gets older every day, and its age must not be the reason for a full copy.
+      const flags = `--encrypt-to ${recipient} --full-every 3650d`;
+      const run = await admin(KVADM, `backup run --to ${files.path("backup")} ${flags}`);
       t.match(run, {
         status: 0,
         ...release.nextBackup,
