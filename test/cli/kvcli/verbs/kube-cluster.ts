@@ -1,4 +1,4 @@
-import t, { type Test } from "tap";
+import type { Test } from "tap";
 import type { Job } from "../../../../src/base/job.ts";
 import { KVADM } from "../../../../src/cli/kvadm.ts";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
@@ -29,27 +29,27 @@ export async function runWith(
   return { status, stdout: terminal.stdout, stderr: terminal.stderr };
 }
 
-/** A test with a cluster that has only the namespace `default`, and no history. */
-export function test(
-  title: string,
-  body: (t: Test, client: Client, kvcli: Program, kvadm: Program) => Promise<void>,
-) {
-  t.test(title, { timeout: 120_000 }, (t) =>
-    withSharedCluster(async (cluster, client) => {
-      const environment = {
-        KVD_ENDPOINTS: cluster.endpoints().join(","),
-        KVD_TIMEOUT: "30s",
-        KVD_BACKUP_DIR: "/nonexistent",
-      };
-      const [kvcli, kvadm] = [KVCLI, KVADM].map(
-        (program): Program =>
-          (line, more) =>
-            runWith(program, line, { ...environment, ...more }),
-      );
-      await client.compact((await client.put(`${root}namespaces/default`, object("default"))).revision);
-      await body(t, client, kvcli!, kvadm!);
-    }, 1),
-  );
+type Body = (t: Test, client: Client, kvcli: Program, kvadm: Program) => Promise<void>;
+
+/** Declares the tests of one file. Each has a cluster with only the namespace `default`, and no history. */
+export function testsOf(file: Pick<Test, "test">) {
+  return (title: string, body: Body): void =>
+    void file.test(title, { timeout: 120_000 }, (t) =>
+      withSharedCluster(async (cluster, client) => {
+        const environment = {
+          KVD_ENDPOINTS: cluster.endpoints().join(","),
+          KVD_TIMEOUT: "30s",
+          KVD_BACKUP_DIR: "/nonexistent",
+        };
+        const [kvcli, kvadm] = [KVCLI, KVADM].map(
+          (program): Program =>
+            (line, more) =>
+              runWith(program, line, { ...environment, ...more }),
+        );
+        await client.compact((await client.put(`${root}namespaces/default`, object("default"))).revision);
+        await body(t, client, kvcli!, kvadm!);
+      }, 1),
+    );
 }
 
 export function object(
@@ -70,8 +70,8 @@ export const storedAt = async (client: Client, path: string) => objectIn(await r
 
 /** A time between the writes before and after it. */
 export async function moment(): Promise<string> {
-  await pause(5);
-  const now = new Date().toISOString();
-  await pause(5);
-  return now;
+  const atMs = Date.now() + 5;
+  // On a busy machine a timer can fire before its delay has passed on this clock.
+  while (Date.now() < atMs + 5) await pause(5);
+  return new Date(atMs).toISOString();
 }

@@ -1,7 +1,10 @@
+import t from "tap";
 import type { Client } from "../../../../src/client/client.ts";
 import { applyObjects, planObjects } from "../../../../src/kube/past/object-restore.ts";
 import { scopeOf } from "../../../../src/kube/past/scope.ts";
-import { JOB, moment, object, recordOf, root, storedAt, test } from "./kube-cluster.ts";
+import { JOB, moment, object, recordOf, root, storedAt, testsOf } from "./kube-cluster.ts";
+
+const test = testsOf(t);
 
 const DEFINITION = `${root}apiextensions.k8s.io/customresourcedefinitions/pools.example.com`;
 const POOL = "example.com/pools/default/a";

@@ -1,11 +1,14 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
+import t from "tap";
 import { parseAllDocuments } from "yaml";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { withDirectory } from "../../../e2e/with-cluster.ts";
 import { RECORDING, replay } from "../../../kube/recorded.ts";
-import { object, recordOf, root, runWith, test } from "./kube-cluster.ts";
+import { object, recordOf, root, runWith, testsOf } from "./kube-cluster.ts";
+
+const test = testsOf(t);
 
 /** No environment names a cluster. */
 const alone = (line: string) => runWith(KVCLI, line);

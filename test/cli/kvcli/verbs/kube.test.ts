@@ -1,6 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateIdentity, identityToRecipient } from "age-encryption";
+import t from "tap";
 import { parseAllDocuments } from "yaml";
 import type { TimelineReport } from "../../../../src/console/reports.ts";
 import { timelineReport } from "../../../../src/daemon/console/kube-reports.ts";
@@ -9,7 +10,9 @@ import { applyObjects, planObjects } from "../../../../src/kube/past/object-rest
 import { scopeOf } from "../../../../src/kube/past/scope.ts";
 import { withDirectory } from "../../../e2e/with-cluster.ts";
 import { replay, valuesOf } from "../../../kube/recorded.ts";
-import { JOB, moment, object, recordOf, root, storedAt, test } from "./kube-cluster.ts";
+import { JOB, moment, object, recordOf, root, storedAt, testsOf } from "./kube-cluster.ts";
+
+const test = testsOf(t);
 
 test("the verbs tell the story of a namespace in Kubernetes' words", async (t, client, kvcli) => {
   const { revision } = await client.get("x");
