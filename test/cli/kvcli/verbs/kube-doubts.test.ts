@@ -209,8 +209,8 @@ test("a rollback leaves what no update could change", async (t, client, kvcli) =
     [
       "cj/x",
       "cronjobs/default/x",
-      withFields({ apiVersion: "batch/v1beta1" }),
-      withFields({ apiVersion: "batch/v1" }),
+      withFields({ apiVersion: "batch/v1beta1", spec: { suspend: true } }),
+      withFields({ apiVersion: "batch/v1", spec: { suspend: false } }),
       /stored as batch\/v1beta1/,
     ],
   ] as const) {
