@@ -71,7 +71,8 @@ export class Doubts {
   async #ofKey({ registry }: Review, { name, old }: Candidate): Promise<Doubt | undefined> {
     const key = old.encryptionKey;
     const keys = new Set<string | undefined>();
-    // A kind may have no objects. Whoever encrypts ConfigMaps encrypts Secrets too, and whoever encrypts namespaces, all.
+    // If this kind has no objects, another kind is the witness. A site that encrypts ConfigMaps also encrypts Secrets,
+    // and a site that encrypts namespaces encrypts every kind.
     for (const folder of [name.folder, name.folder === "secrets" ? "configmaps" : NAMESPACES]) {
       for await (const witness of objectsOf(registry, { folder })) {
         const own = encryptionKeyOf(witness.record.value);

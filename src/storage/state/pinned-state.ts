@@ -38,6 +38,7 @@ export const ALL_ROWS: RangeBounds = {
   end: groupKey((GROUP_ZERO + 1) as GroupId),
 };
 
+/** A count first checks whether its range ends within this many keys. */
 const SHORT_RANGE_KEYS = 2_000;
 
 /** The environment of a state, and what verifies its records. */
