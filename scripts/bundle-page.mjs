@@ -1,12 +1,13 @@
-// Bundles each src/NAME/page into build/programs/NAME, as one script and one style sheet.
+// Bundles each page into build/programs/NAME, as one script and one style sheet.
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { build } from "rolldown";
 
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 const PAGES = {
-  view: { packages: ["preact"], styles: ["page"] },
+  view: { source: "src/lab/debugger/page", packages: ["preact"], styles: ["page"] },
   console: {
+    source: "src/front/console/page",
     packages: ["preact", "cborg", "diff", "protobufjs", "long", "yaml"],
     styles: ["page", "cluster", "keys", "lists", "kube"],
   },
@@ -15,13 +16,13 @@ const PAGES = {
 const read = (path) => readFileSync(path, "utf8");
 const notice = (name) => `/* This page contains ${name}.\n\n${read(`node_modules/${name}/LICENSE`)}*/`;
 
-for (const [name, { packages, styles }] of Object.entries(PAGES)) {
-  const [source, target] = [`src/${name}/page`, `build/programs/${name}`];
+for (const [name, { source, packages, styles }] of Object.entries(PAGES)) {
+  const target = `build/programs/${name}`;
   await build({
     input: `${source}/main.tsx`,
-    tsconfig: "src/view/page/tsconfig.json",
+    tsconfig: "src/lab/debugger/page/tsconfig.json",
     output: { file: `${target}/page.js`, minify: true, postBanner: packages.map(notice).join("\n") },
   });
-  const sheets = ["src/view/page/theme.css", ...styles.map((style) => `${source}/${style}.css`)];
+  const sheets = ["src/front/console/page/theme.css", ...styles.map((style) => `${source}/${style}.css`)];
   writeFileSync(`${target}/page.css`, sheets.map(read).join("\n"));
 }

@@ -1,6 +1,6 @@
 // Bundles kvd, kvcli and kvadm with their dependencies into a few files in build/programs: loading a thousand files
 // one by one takes most of a second. The output is CommonJS, because Node 20 cannot cache the bytecode of ES modules
-// (see bin/code-cache.js). It has the same depth as build/src/cli, so paths relative to a module still hold.
+// (see bin/code-cache.js).
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, parse, relative } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -13,11 +13,11 @@ const ENTRIES = [
   "cli/kvd",
   "cli/kvcli",
   "cli/kvadm",
-  "daemon/state-worker",
-  "daemon/door-process",
-  "daemon/console/kube-process",
-  "io/password-worker",
-  "processes/held-guard",
+  "node/daemon/state-worker",
+  "node/daemon/door-process",
+  "node/daemon/console/kube-process",
+  "system/io/password-worker",
+  "system/processes/held-guard",
 ];
 /** A program started before this build may still load its old parts. `--package` keeps none of them. */
 const KEPT_MS = process.argv.includes("--package") ? 0 : 24 * 3600 * 1000;

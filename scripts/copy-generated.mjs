@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 const FRESH = ".build";
 const BUILD = "build";
-const GENERATED = ["src/wire/schema.generated.js", "src/wire/schema.generated.d.ts"];
+const GENERATED = ["src/core/wire/schema.generated.js", "src/core/wire/schema.generated.d.ts"];
 
 const files = (folder) =>
   existsSync(folder)

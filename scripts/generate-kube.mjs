@@ -1,4 +1,4 @@
-// Writes the names and numbers of Kubernetes' fields to src/kube/objects/schema.generated.ts. Run it for a new release of
+// Writes the names and numbers of Kubernetes' fields to src/tools/kube/objects/schema.generated.ts. Run it for a new release of
 // Kubernetes, and commit the result. The argument is the folder k8s.io of Debian's golang-k8s-api-dev and
 // golang-k8s-apimachinery-dev. The .proto files have the numbers and types, but only the Go files have the names in JSON.
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import protobuf from "protobufjs";
 
 const [sources = "/usr/share/gocode/src/k8s.io"] = process.argv.slice(2);
-const TARGET = new URL("../src/kube/objects/schema.generated.ts", import.meta.url);
+const TARGET = new URL("../src/tools/kube/objects/schema.generated.ts", import.meta.url);
 const NEVER_STORED = /^api\/(authentication|authorization|imagepolicy|extensions|apps\/v1beta)/;
 const GO_FIELD = /^\t(?:\w+\s+)?(\*?)\S+\s+`(.*)`/gm;
 

@@ -1,4 +1,4 @@
-// Makes src/wire/schema.generated.{js,d.ts} from src/wire/kvd.proto, unless they are newer than it.
+// Makes src/core/wire/schema.generated.{js,d.ts} from src/core/wire/kvd.proto, unless they are newer than it.
 // It also makes the messages of the etcd door.
 import { spawnSync } from "node:child_process";
 import { statSync } from "node:fs";
@@ -6,7 +6,7 @@ import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import "./generate-etcd.mjs";
 
-const wire = fileURLToPath(new URL("../src/wire/", import.meta.url));
+const wire = fileURLToPath(new URL("../src/core/wire/", import.meta.url));
 const schema = `${wire}kvd.proto`;
 const out = `${wire}schema.generated.js`;
 // Encode and decode only: kvd checks fields itself and never converts to plain objects or JSON.

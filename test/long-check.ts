@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { DevCluster, type DevOptions } from "../src/dev/cluster.ts";
+import { DevCluster, type DevOptions } from "../src/tools/dev/cluster.ts";
 
 const EXIT = { passed: 0, failed: 1, usage: 2, cannotRun: 3 } as const;
 const EXIT_TEXT = "Exit codes: 0 passed, 1 failed, 2 wrong usage, 3 this machine cannot run the check.";

@@ -1,4 +1,4 @@
-import { assert } from "../../src/base/assert.ts";
+import { assert } from "../../src/core/base/assert.ts";
 import type { Load } from "../load/load.ts";
 import { type Cost, rateOf, type Window } from "./window.ts";
 

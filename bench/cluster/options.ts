@@ -1,5 +1,5 @@
 import type { InferredOptionTypes } from "yargs";
-import { VALUE_BYTES_MAX } from "../../src/base/limits.ts";
+import { VALUE_BYTES_MAX } from "../../src/core/base/limits.ts";
 import { choices, positive, whole, wholes } from "../command-line.ts";
 import { KEYS_MAX } from "../load/keys.ts";
 import { DEFAULT_LOAD, DISTRIBUTIONS, keysFor, type Load, OPS } from "../load/load.ts";

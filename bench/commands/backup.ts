@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/core/base/assert.ts";
 import { type Figures, figuresOf, median } from "../cluster/cell.ts";
 import { LOAD_OPTIONS, loadsOf, SCHEDULE_OPTIONS, scheduleOf } from "../cluster/options.ts";
 import { usageOf } from "../cluster/process-usage.ts";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/core/base/assert.ts";
 import { mtuOf, NETWORK_OPTIONS } from "../cluster/options.ts";
 import { usageOf } from "../cluster/process-usage.ts";
 import { choices, commandLine, positive, runCommand, whole } from "../command-line.ts";

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { GROUPS_MAX } from "../../src/base/limits.ts";
+import { GROUPS_MAX } from "../../src/core/base/limits.ts";
 import { OUTSTANDING_MAX, SCHEDULE_OPTIONS, scheduleOf } from "../cluster/options.ts";
 import { activityOf, memoryOf } from "../cluster/process-usage.ts";
 import { measureRounds } from "../cluster/rounds.ts";

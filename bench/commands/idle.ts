@@ -3,7 +3,7 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { RESTING_HEARTBEAT_MS } from "../../src/node/groups/home-rest.ts";
+import { RESTING_HEARTBEAT_MS } from "../../src/node/runtime/groups/home-rest.ts";
 import { median } from "../cluster/cell.ts";
 import { ECHO_PROGRAM } from "../cluster/floor.ts";
 import { activityOf, memoryOf } from "../cluster/process-usage.ts";

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { VALUE_BYTES_MAX } from "../../src/base/limits.ts";
+import { VALUE_BYTES_MAX } from "../../src/core/base/limits.ts";
 import { type Cell, median, type Ratios, ratiosOf } from "../cluster/cell.ts";
 import { measureFloor } from "../cluster/floor.ts";
 import {

@@ -1,4 +1,4 @@
-import { TXN_KEYS_MAX, TXN_OPERATIONS_MAX } from "../../src/base/limits.ts";
+import { TXN_KEYS_MAX, TXN_OPERATIONS_MAX } from "../../src/core/base/limits.ts";
 import { median } from "../cluster/cell.ts";
 import { KILL, measureOutage } from "../cluster/outage.ts";
 import { choices, commandLine, PlanError, positive, runCommand, whole } from "../command-line.ts";

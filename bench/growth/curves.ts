@@ -1,5 +1,5 @@
-import { VALUE_BYTES_MAX } from "../../src/base/limits.ts";
-import type { Address } from "../../src/base/seams.ts";
+import { VALUE_BYTES_MAX } from "../../src/core/base/limits.ts";
+import type { Address } from "../../src/core/base/seams.ts";
 import type { Cell } from "../cluster/cell.ts";
 import { CONNECTIONS_MAX, NODES_MAX } from "../cluster/options.ts";
 import { memoryOf } from "../cluster/process-usage.ts";

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { IN_FLIGHT_SLOTS_MAX } from "../../src/base/limits.ts";
-import type { Address } from "../../src/base/seams.ts";
+import { IN_FLIGHT_SLOTS_MAX } from "../../src/core/base/limits.ts";
+import type { Address } from "../../src/core/base/seams.ts";
 import { type Figures, figuresOf } from "../cluster/cell.ts";
 import { memoryOf } from "../cluster/process-usage.ts";
 import { warmUp } from "../cluster/rounds.ts";

@@ -1,5 +1,5 @@
-import type { Address } from "../../src/base/seams.ts";
 import { openClient } from "../../src/client/open.ts";
+import type { Address } from "../../src/core/base/seams.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import type { Kvd } from "../systems/kvd.ts";
 

@@ -1,5 +1,5 @@
 import { build } from "hdr-histogram-js";
-import type { Clock } from "../../src/base/seams.ts";
+import type { Clock } from "../../src/core/base/seams.ts";
 import type { LoadResult, Timing } from "./load.ts";
 
 const LATENCY_US_MAX = 120_000_000;

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client, GetOptions, GetReply, Watch } from "../../src/client/open.ts";
-import { SystemClock } from "../../src/io/system-clock.ts";
+import { SystemClock } from "../../src/system/io/system-clock.ts";
 import { runClosedLoop } from "./closed-loop.ts";
 import { indexDraw, keyAt, prefixFor } from "./keys.ts";
 import type { Load, LoadResult, Timing } from "./load.ts";

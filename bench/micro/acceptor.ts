@@ -1,8 +1,8 @@
-import { ballot, nodeId, type Slot, slot } from "../../src/base/ids.ts";
-import { Acceptor } from "../../src/paxos/acceptor.ts";
-import { BallotCeiling } from "../../src/paxos/ballot-ceiling.ts";
-import { Log } from "../../src/paxos/log/log.ts";
-import { Outbox } from "../../src/paxos/outbox.ts";
+import { ballot, nodeId, type Slot, slot } from "../../src/core/base/ids.ts";
+import { Acceptor } from "../../src/core/paxos/acceptor.ts";
+import { BallotCeiling } from "../../src/core/paxos/ballot-ceiling.ts";
+import { Log } from "../../src/core/paxos/log/log.ts";
+import { Outbox } from "../../src/core/paxos/outbox.ts";
 import type { MicroCase, MicroSuite } from "./micro-case.ts";
 
 const LEADER = nodeId(1);

@@ -1,9 +1,9 @@
-import { BALLOT_ZERO, offsetSlot, type Slot, slot } from "../../src/base/ids.ts";
-import type { Batch, Command } from "../../src/kv/command.ts";
-import type { KeyRecord } from "../../src/kv/key-record.ts";
-import { Machine } from "../../src/kv/machine.ts";
-import { Overlay } from "../../src/kv/memtable/overlay.ts";
-import { type AppliedState, FRESH_META } from "../../src/kv/state.ts";
+import { BALLOT_ZERO, offsetSlot, type Slot, slot } from "../../src/core/base/ids.ts";
+import type { Batch, Command } from "../../src/core/kv/command.ts";
+import type { KeyRecord } from "../../src/core/kv/key-record.ts";
+import { Machine } from "../../src/core/kv/machine.ts";
+import { Overlay } from "../../src/core/kv/memtable/overlay.ts";
+import { type AppliedState, FRESH_META } from "../../src/core/kv/state.ts";
 import type { MicroCase, MicroSuite } from "./micro-case.ts";
 import { CRYPTO, fixedRandom } from "./seams.ts";
 

@@ -1,15 +1,15 @@
-import { BALLOT_ZERO, ballot, GROUP_ZERO, nodeId, slot } from "../../src/base/ids.ts";
-import type { Message } from "../../src/paxos/messages.ts";
-import { decodeReply, decodeRequest, encodeReply, encodeRequest } from "../../src/wire/client-codec.ts";
+import { BALLOT_ZERO, ballot, GROUP_ZERO, nodeId, slot } from "../../src/core/base/ids.ts";
+import type { Message } from "../../src/core/paxos/messages.ts";
+import { decodeReply, decodeRequest, encodeReply, encodeRequest } from "../../src/core/wire/client-codec.ts";
 import {
   decodeBatch,
   decodeCommand,
   encodeBatch,
   encodeCommand,
-} from "../../src/wire/commands/command-codec.ts";
-import { decodePeer, encodePeer } from "../../src/wire/members/peer-codec.ts";
-import type { Reply } from "../../src/wire/reply-messages.ts";
-import type { Request } from "../../src/wire/request-messages.ts";
+} from "../../src/core/wire/commands/command-codec.ts";
+import { decodePeer, encodePeer } from "../../src/core/wire/members/peer-codec.ts";
+import type { Reply } from "../../src/core/wire/reply-messages.ts";
+import type { Request } from "../../src/core/wire/request-messages.ts";
 import type { MicroCase, MicroSuite } from "./micro-case.ts";
 
 const REPEATS = 64;

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
-import type { Random } from "../../src/base/seams.ts";
-import { SystemCrypto } from "../../src/io/system-crypto.ts";
+import type { Random } from "../../src/core/base/seams.ts";
+import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 
 /** The real functions, as a node uses them. */
 export const CRYPTO = new SystemCrypto();

@@ -1,16 +1,16 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ballot, GROUP_ZERO, nodeId, offsetSlot, type Slot, slot } from "../../src/base/ids.ts";
-import type { Fatal } from "../../src/base/seams.ts";
-import { SystemTimers } from "../../src/io/system-timers.ts";
-import { NO_CHANGES } from "../../src/kv/memtable/packed-rows.ts";
-import type { Row } from "../../src/kv/slot-effects.ts";
-import { FRESH_META } from "../../src/kv/state.ts";
-import type { Write } from "../../src/paxos/effects.ts";
-import type { Value } from "../../src/paxos/value.ts";
-import { initDataDirectory, openDataDirectory } from "../../src/storage/data-directory.ts";
-import type { Storage } from "../../src/storage/storage.ts";
+import { ballot, GROUP_ZERO, nodeId, offsetSlot, type Slot, slot } from "../../src/core/base/ids.ts";
+import type { Fatal } from "../../src/core/base/seams.ts";
+import { NO_CHANGES } from "../../src/core/kv/memtable/packed-rows.ts";
+import type { Row } from "../../src/core/kv/slot-effects.ts";
+import { FRESH_META } from "../../src/core/kv/state.ts";
+import type { Write } from "../../src/core/paxos/effects.ts";
+import type { Value } from "../../src/core/paxos/value.ts";
+import { initDataDirectory, openDataDirectory } from "../../src/node/storage/data-directory.ts";
+import type { Storage } from "../../src/node/storage/storage.ts";
+import { SystemTimers } from "../../src/system/io/system-timers.ts";
 import type { AsyncCase, MicroSuite } from "./micro-case.ts";
 import { CRYPTO, fixedRandom } from "./seams.ts";
 

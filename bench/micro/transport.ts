@@ -1,8 +1,8 @@
-import { MESSAGE_BYTES_MAX } from "../../src/base/limits.ts";
-import type { Address } from "../../src/base/seams.ts";
-import { Endpoint } from "../../src/transport/endpoint.ts";
-import type { Credentials, Keyring } from "../../src/transport/handshake/keyring.ts";
-import type { LinkHandler, LinkId } from "../../src/transport/service.ts";
+import { MESSAGE_BYTES_MAX } from "../../src/core/base/limits.ts";
+import type { Address } from "../../src/core/base/seams.ts";
+import { Endpoint } from "../../src/core/transport/endpoint.ts";
+import type { Credentials, Keyring } from "../../src/core/transport/handshake/keyring.ts";
+import type { LinkHandler, LinkId } from "../../src/core/transport/service.ts";
 import type { MicroCase, MicroSuite } from "./micro-case.ts";
 import { CRYPTO, fixedRandom } from "./seams.ts";
 

@@ -12,7 +12,8 @@ export interface Sample {
   readonly frames: readonly string[];
 }
 
-const OWN_FRAME = /^\w+:[*~^+]?(.*?) ?(?:file:\/\/)?\/\S*\/build\/(?:src\/|(?=bench\/))(\S+)\.js:/;
+const OWN_FRAME =
+  /^\w+:[*~^+]?(.*?) ?(?:file:\/\/)?\/\S*\/build\/(?:src\/(?:core\/|system\/)?|(?=bench\/))(\S+)\.js:/;
 const COLLECTOR = /Scaveng|CollectGarbage|ConcurrentMarking|IncrementalMarking|MarkCompact|Sweep|Evacuat/;
 const COMPILER = /v8::internal::(?:compiler::|maglev::|baseline::|Compiler::|Deoptimizer)/;
 const DISK = /mdb_|sys_(?:fdatasync|fsync|msync|pwrite)|ext4_|xfs_/;
@@ -35,7 +36,8 @@ export function parseSamples(
 
 /**
  * Names the stage of a sample after the innermost source file on its stack. Libraries, system calls and the
- * helpers of src/base count for their caller. Each file of src/io is a stage, since each is another device.
+ * helpers of src/core/base count for their caller. Each file of src/system/io is a stage, since
+ * each is another device.
  */
 export function stageOf({ frames, isMainThread }: Sample, grain: Grain): string {
   const has = (pattern: RegExp): boolean => frames.some((frame) => pattern.test(frame));

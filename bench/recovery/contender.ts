@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { present } from "../../src/base/assert.ts";
-import type { Address } from "../../src/base/seams.ts";
-import { runToEnd } from "../../src/dev/programs.ts";
+import { present } from "../../src/core/base/assert.ts";
+import type { Address } from "../../src/core/base/seams.ts";
+import { runToEnd } from "../../src/tools/dev/programs.ts";
 import { DEFAULT_LOAD, type Load } from "../load/load.ts";
 import { REPOSITORY } from "../systems/checkout.ts";
 import { Cluster } from "../systems/cluster.ts";

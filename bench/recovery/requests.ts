@@ -4,7 +4,7 @@ import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
 import { buffer } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/core/base/assert.ts";
 import { DEFAULT_LOAD } from "../load/load.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import type { Kvd } from "../systems/kvd.ts";

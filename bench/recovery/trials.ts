@@ -1,13 +1,13 @@
-import type { Slot } from "../../src/base/ids.ts";
+import type { TxnDo } from "../../src/client/arguments/txn.ts";
+import type { Slot } from "../../src/core/base/ids.ts";
 import {
   LOG_PAGE_SLOTS_MAX,
   SLOT_KEYS_MAX,
   TXN_BYTES_MAX,
   TXN_OPERATIONS_MAX,
   VALUE_BYTES_MAX,
-} from "../../src/base/limits.ts";
-import type { Address } from "../../src/base/seams.ts";
-import type { TxnDo } from "../../src/client/arguments/txn.ts";
+} from "../../src/core/base/limits.ts";
+import type { Address } from "../../src/core/base/seams.ts";
 import type { Kvd } from "../systems/kvd.ts";
 
 export const TIMEOUT_MS = 60_000;

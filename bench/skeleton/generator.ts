@@ -1,7 +1,7 @@
 // The skeleton's load generator. systems/generator.ts describes its commands. Argument: the leader's port.
 
 import { createInterface } from "node:readline";
-import { SystemClock } from "../../src/io/system-clock.ts";
+import { SystemClock } from "../../src/system/io/system-clock.ts";
 import { runClosedLoop } from "../load/closed-loop.ts";
 import { DEFAULT_LOAD } from "../load/load.ts";
 import { batchOf, KEY_BYTES, KIND, openLink } from "./link.ts";

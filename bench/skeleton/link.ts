@@ -1,5 +1,5 @@
-import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import { openUdpNetwork } from "../../src/io/udp-network.ts";
+import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
+import { openUdpNetwork } from "../../src/system/io/udp-network.ts";
 
 const HOST = "127.0.0.1";
 const TAG_BYTES = 16;

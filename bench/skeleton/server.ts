@@ -1,12 +1,12 @@
 // One server of the skeleton. Arguments: its port, and for the leader that of its follower.
 
 import { mkdirSync, writeFileSync } from "node:fs";
-import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import { makeRecord, RECORD_TYPE, type RowOperation } from "../../src/storage/format/record.ts";
-import { SYSTEM_DISK } from "../../src/storage/lmdb/system-disk.ts";
-import { JournalFile } from "../../src/storage/log/journal-file.ts";
-import { commitSectors, FIRST_POSITION } from "../../src/storage/log/journal-layout.ts";
-import { SIZES } from "../../src/storage/sizes.ts";
+import { makeRecord, RECORD_TYPE, type RowOperation } from "../../src/node/storage/format/record.ts";
+import { SYSTEM_DISK } from "../../src/node/storage/lmdb/system-disk.ts";
+import { JournalFile } from "../../src/node/storage/log/journal-file.ts";
+import { commitSectors, FIRST_POSITION } from "../../src/node/storage/log/journal-layout.ts";
+import { SIZES } from "../../src/node/storage/sizes.ts";
+import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 import { DEFAULT_LOAD } from "../load/load.ts";
 import { batchOf, KIND, openLink } from "./link.ts";
 

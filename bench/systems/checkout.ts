@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
 import { outputOf, scratchDirectory } from "./processes.ts";
 
 /** The checkout that this bench was built in. */
@@ -32,4 +33,11 @@ export async function builtCheckout(name: string): Promise<string> {
   await outputOf(["npm", "run", "build"], { cwd });
   writeFileSync(stamp, "");
   return cwd;
+}
+
+/** A module of a built checkout; `path` is below its `src`. Releases before 0.5.0 lack the first folder of most paths. */
+export function moduleOf<Module>(checkout: string, path: string): Promise<Module> {
+  const today = join(checkout, "build/src", path);
+  const file = existsSync(today) ? today : join(checkout, "build/src", path.slice(path.indexOf("/")));
+  return import(pathToFileURL(file).href);
 }

@@ -1,4 +1,4 @@
-import { freePorts } from "../../src/dev/ports.ts";
+import { freePorts } from "../../src/tools/dev/ports.ts";
 import { Cluster } from "./cluster.ts";
 import { ETCD_GENERATOR } from "./etcd.ts";
 import type { Kvd } from "./kvd.ts";

@@ -2,7 +2,7 @@ import type { ChildProcess } from "node:child_process";
 import { closeSync, openSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { freePorts } from "../../src/dev/ports.ts";
+import { freePorts } from "../../src/tools/dev/ports.ts";
 import { endpointsAt } from "./network.ts";
 import { type CommandLine, endChild, isInstalled, outputOf, startChild } from "./processes.ts";
 

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/core/base/assert.ts";
 import { CACHE, REPOSITORY } from "./checkout.ts";
 import { Cluster, type System } from "./cluster.ts";
 import { EtcdCluster } from "./etcd-cluster.ts";

@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { Address } from "../../src/base/seams.ts";
 import { parseEndpoint } from "../../src/client/endpoint-text.ts";
 import type { Client } from "../../src/client/open.ts";
-import { freePorts } from "../../src/dev/ports.ts";
-import { CERTIFICATE_FILE } from "../../src/storage/format/schema.ts";
-import { CLIENT_LIBRARY, REPOSITORY } from "./checkout.ts";
+import type { Address } from "../../src/core/base/seams.ts";
+import { CERTIFICATE_FILE } from "../../src/node/storage/format/schema.ts";
+import { freePorts } from "../../src/tools/dev/ports.ts";
+import { CLIENT_LIBRARY, moduleOf, REPOSITORY } from "./checkout.ts";
 import { Cluster, type System } from "./cluster.ts";
 import { endpointsAt, hostOf } from "./network.ts";
 import { type CommandLine, scratchDirectory } from "./processes.ts";
@@ -59,9 +59,14 @@ export async function startKvd(options: KvdOptions = {}): Promise<Cluster<Kvd>> 
 /** Makes the nodes' directories, and starts nothing. */
 export async function prepareKvd(options: KvdOptions): Promise<Kvd> {
   const { name = "kvd", checkout = REPOSITORY, nodes = 3, isEncrypted = true, nodeFlags = [] } = options;
-  const urlOf = (path: string): string => pathToFileURL(join(checkout, path)).href;
-  const dev: typeof import("../../src/dev/cluster.ts") = await import(urlOf("build/src/dev/cluster.js"));
-  const { openClient }: typeof import("../../src/client/open.ts") = await import(urlOf(CLIENT_LIBRARY));
+  const dev = await moduleOf<typeof import("../../src/tools/dev/cluster.ts")>(
+    checkout,
+    "tools/dev/cluster.js",
+  );
+  const { openClient } = await moduleOf<typeof import("../../src/client/open.ts")>(
+    checkout,
+    "client/open.js",
+  );
   const directory = scratchDirectory();
   const names = Array.from({ length: nodes }, (_, index) => `n${index + 1}`);
   const endpoints = endpointsAt(await freePorts(nodes));
@@ -104,7 +109,7 @@ export async function prepareKvd(options: KvdOptions): Promise<Kvd> {
     generator: node(
       GENERATOR_HEAP,
       join(import.meta.dirname, "../load/kvd-generator.js"),
-      urlOf(CLIENT_LIBRARY),
+      pathToFileURL(join(checkout, CLIENT_LIBRARY)).href,
       JSON.stringify(access),
     ),
     isLeader: async (server) => {

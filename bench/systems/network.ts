@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { assert } from "../../src/base/assert.ts";
+import { assert } from "../../src/core/base/assert.ts";
 import { HostNetwork } from "./host-network.ts";
 import { type CommandLine, outputOf } from "./processes.ts";
 import { Relay, type Way } from "./relay.ts";

@@ -1,7 +1,7 @@
 import { access } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { freePorts } from "../../src/dev/ports.ts";
+import { freePorts } from "../../src/tools/dev/ports.ts";
 import { Cluster } from "./cluster.ts";
 import { type CommandLine, scratchDirectory } from "./processes.ts";
 

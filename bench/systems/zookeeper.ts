@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { freePorts } from "../../src/dev/ports.ts";
+import { freePorts } from "../../src/tools/dev/ports.ts";
 import { CACHE, REPOSITORY } from "./checkout.ts";
 import { Cluster } from "./cluster.ts";
 import { endpointsAt, hostOf } from "./network.ts";

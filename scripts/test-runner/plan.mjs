@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 export const TESTS = new URL("../../build/test/", import.meta.url);
 /** Clusters of real processes that are killed, filled and restarted, and searches over many seeds. */
 const LONG =
-  /^(?:compat|e2e|etcd\/compare|lab\/(?:explore|swarm)|cli\/kvlab\/verbs\/(?:blame|replay|run)|runbook)\b/;
+  /^(?:compat|e2e|front\/etcd\/compare|lab\/(?:explore|swarm)|cli\/kvlab\/verbs\/(?:blame|replay|run)|runbook)\b/;
 /** Slow files that count as long too, to keep `npm test` short. Unlike those above, they may share a process. */
 const SLOW = new RegExp(
   [
@@ -19,14 +19,14 @@ const SLOW = new RegExp(
     "bench/(?:micro|open-loop)",
     "client/calls/(?:backlog|quorum-reads)",
     "lab/(?:overload|chi/examples|storage-trial)",
-    "node/(?:access/link-lifetimes|groups/(?:home-rest|lost-groups))",
+    "node/runtime/(?:access/link-lifetimes|groups/(?:home-rest|lost-groups))",
   ].join("|"),
 );
 const isLong = (path) => LONG.test(path) || SLOW.test(path);
 /** The long files that must pass before a merge: data, released versions, the move, and one path through each port. */
 const MERGE = new RegExp(
   [
-    "^(?:compat|runbook|storage|migration)/",
+    "^(?:compat|runbook|node/storage|tools/migration)/",
     "lab/(?:swarm\\.|overload/service-trial)",
     "cli/kvadm/verbs/(?:backup/backup|setup/move)",
     "e2e/(?:catch-up|consistency|durability|etcd-door|exactly-once|failover|http|killed-leader|users|watch)\\.",
@@ -76,7 +76,7 @@ export const sharesClusters = (file) =>
 function jobNameOf(file) {
   if (sharesClusters(file)) return "shared clusters";
   if (LONG.test(file) || VERBS.test(file)) return file;
-  return file.startsWith("cli/kvlab/") ? "lab" : file.split("/")[0];
+  return file.startsWith("cli/kvlab/") ? "lab" : /^(?:(?:core|front|node|tools)\/)?[^/]*/.exec(file)[0];
 }
 
 /** The files of each job. The longest jobs go first, so that none is left at the end. */

@@ -1,5 +1,5 @@
-import { CLIENT_EXIT_TABLE } from "../base/exit-codes.ts";
-import { obeySignalsAsFirstProcess } from "../processes/signals.ts";
+import { CLIENT_EXIT_TABLE } from "../core/base/exit-codes.ts";
+import { obeySignalsAsFirstProcess } from "../system/processes/signals.ts";
 import { certCommand } from "./kvadm/verbs/access/cert.ts";
 import { contextCommand } from "./kvadm/verbs/access/context.ts";
 import { keyCommand } from "./kvadm/verbs/access/key.ts";

@@ -1,5 +1,5 @@
-import { CLIENT_EXIT_TABLE } from "../base/exit-codes.ts";
-import { obeySignalsAsFirstProcess } from "../processes/signals.ts";
+import { CLIENT_EXIT_TABLE } from "../core/base/exit-codes.ts";
+import { obeySignalsAsFirstProcess } from "../system/processes/signals.ts";
 import { delCommand } from "./kvcli/verbs/del.ts";
 import { diffCommand } from "./kvcli/verbs/diff.ts";
 import { duCommand } from "./kvcli/verbs/du.ts";

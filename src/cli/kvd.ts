@@ -1,6 +1,6 @@
-import { DAEMON_EXIT_TABLE, EXIT_CODES } from "../base/exit-codes.ts";
-import { usageError } from "../base/program-error.ts";
-import { obeySignalsAsFirstProcess } from "../processes/signals.ts";
+import { DAEMON_EXIT_TABLE, EXIT_CODES } from "../core/base/exit-codes.ts";
+import { usageError } from "../core/base/program-error.ts";
+import { obeySignalsAsFirstProcess } from "../system/processes/signals.ts";
 import { initCommand } from "./kvd/init.ts";
 import { moveCommand } from "./kvd/move.ts";
 import { nodeKeyCommand } from "./kvd/node-key.ts";

@@ -1,6 +1,6 @@
 import { setFlagsFromString } from "node:v8";
-import { LAB_EXIT_TABLE } from "../base/exit-codes.ts";
-import { obeySignalsAsFirstProcess } from "../processes/signals.ts";
+import { LAB_EXIT_TABLE } from "../core/base/exit-codes.ts";
+import { obeySignalsAsFirstProcess } from "../system/processes/signals.ts";
 import { labBlameCommand } from "./kvlab/verbs/blame.ts";
 import { labChiCommand } from "./kvlab/verbs/chi.ts";
 import { labExploreCommand } from "./kvlab/verbs/explore.ts";

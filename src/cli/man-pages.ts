@@ -1,5 +1,5 @@
 import type { Options } from "yargs";
-import { VERSION } from "../base/version.ts";
+import { VERSION } from "../core/base/version.ts";
 import { KVADM } from "./kvadm.ts";
 import { KVCLI } from "./kvcli.ts";
 import { KVD } from "./kvd.ts";

@@ -1,5 +1,5 @@
-import { withoutInvisibleEnds } from "../base/saved-text.ts";
-import type { Address } from "../base/seams.ts";
+import { withoutInvisibleEnds } from "../core/base/saved-text.ts";
+import type { Address } from "../core/base/seams.ts";
 
 const IPV4 = /^(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)(?:\.(?!$)|$)){4}$/;
 

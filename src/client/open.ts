@@ -1,17 +1,17 @@
-import { readKeyFile, readKeyFileAgain } from "../io/key-file.ts";
-import { environmentVariable, openSystem } from "../io/open-system.ts";
-import { keysOf, parseToken, type Token } from "../io/principal-token.ts";
-import { Endpoint } from "../transport/endpoint.ts";
-import type { Credentials } from "../transport/handshake/keyring.ts";
+import { Endpoint } from "../core/transport/endpoint.ts";
+import type { Credentials } from "../core/transport/handshake/keyring.ts";
+import { readKeyFile, readKeyFileAgain } from "../system/io/key-file.ts";
+import { environmentVariable, openSystem } from "../system/io/open-system.ts";
+import { keysOf, parseToken, type Token } from "../system/io/principal-token.ts";
 import { withAccess } from "./arguments/access.ts";
 import { misuse, refuseUnfit } from "./arguments/misuse.ts";
 import { CLIENT_NAMES } from "./arguments/option-names.ts";
 import { Client } from "./client.ts";
 import type { ClientOptions, OpenOptions } from "./options.ts";
 
-export type { Conflict, ErrorCode, Failure, Outcome } from "../base/errors.ts";
+export type { Conflict, ErrorCode, Failure, Outcome } from "../core/base/errors.ts";
 // biome-ignore lint/performance/noBarrelFile: the package has one entry, and callers need the error's class.
-export { KvdError } from "../base/errors.ts";
+export { KvdError } from "../core/base/errors.ts";
 export type { Modification } from "./arguments/operations.ts";
 export { parseRequestId } from "./arguments/request-id.ts";
 export type { TxnCompare, TxnDo, TxnRequest } from "./arguments/txn.ts";

@@ -1,10 +1,10 @@
-import type { Slot } from "../base/ids.ts";
-import type { Address, Timers } from "../base/seams.ts";
-import type { SidePage } from "../kv/side-log.ts";
-import type { MemberStep, MembersView } from "../wire/member-messages.ts";
-import type { HashAnswer, LogPage } from "../wire/reply-messages.ts";
-import type { ChangeKeysRequest, KeyChange, Request } from "../wire/request-messages.ts";
-import type { NodeStatus } from "../wire/status-messages.ts";
+import type { Slot } from "../core/base/ids.ts";
+import type { Address, Timers } from "../core/base/seams.ts";
+import type { SidePage } from "../core/kv/side-log.ts";
+import type { MemberStep, MembersView } from "../core/wire/member-messages.ts";
+import type { HashAnswer, LogPage } from "../core/wire/reply-messages.ts";
+import type { ChangeKeysRequest, KeyChange, Request } from "../core/wire/request-messages.ts";
+import type { NodeStatus } from "../core/wire/status-messages.ts";
 import { type Names, refuseUnfit, wholeNumber } from "./arguments/misuse.ts";
 import { REQUEST_NAMES } from "./arguments/option-names.ts";
 import type { Caller } from "./calls/caller.ts";

@@ -1,8 +1,8 @@
-import type { KvdError } from "../base/errors.ts";
-import type { Address } from "../base/seams.ts";
-import type { Role } from "../kv/access/principal.ts";
-import type { Usage } from "../kv/history/usage.ts";
-import type { RangeItem } from "../wire/reply-messages.ts";
+import type { KvdError } from "../core/base/errors.ts";
+import type { Address } from "../core/base/seams.ts";
+import type { Role } from "../core/kv/access/principal.ts";
+import type { Usage } from "../core/kv/history/usage.ts";
+import type { RangeItem } from "../core/wire/reply-messages.ts";
 import type { RequestId } from "./arguments/request-id.ts";
 
 /** Keys and values; text is encoded as UTF-8. */

@@ -1,9 +1,9 @@
-import type { StepAnswer } from "../kv/arguments/operation-parts.ts";
-import type { Result } from "../kv/command.ts";
-import type { Author } from "../kv/history/authors.ts";
-import type { Usage } from "../kv/history/usage.ts";
-import type { KeyRecord } from "../kv/key-record.ts";
-import type { LeaseItem, PrincipalItem, RangeItem } from "../wire/reply-messages.ts";
+import type { StepAnswer } from "../core/kv/arguments/operation-parts.ts";
+import type { Result } from "../core/kv/command.ts";
+import type { Author } from "../core/kv/history/authors.ts";
+import type { Usage } from "../core/kv/history/usage.ts";
+import type { KeyRecord } from "../core/kv/key-record.ts";
+import type { LeaseItem, PrincipalItem, RangeItem } from "../core/wire/reply-messages.ts";
 import type { ReadLevel, Revisions } from "./options.ts";
 
 /** How fresh an answer is. */

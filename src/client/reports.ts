@@ -1,6 +1,6 @@
-import { equalBytes, prefixEnd } from "../base/bytes.ts";
-import { failure, hasCode, KvdError } from "../base/errors.ts";
-import { AUDIT_PAGE_MAX, LOAD_ROWS_MAX } from "../base/limits.ts";
+import { equalBytes, prefixEnd } from "../core/base/bytes.ts";
+import { failure, hasCode, KvdError } from "../core/base/errors.ts";
+import { AUDIT_PAGE_MAX, LOAD_ROWS_MAX } from "../core/base/limits.ts";
 import {
   addTraffic,
   heavierFirst,
@@ -10,16 +10,16 @@ import {
   type LoadReport,
   NO_TRAFFIC,
   type Traffic,
-} from "../base/load-report.ts";
-import { decodeShape, type Shape } from "../base/shape.ts";
-import { AUDIT_KINDS, type AuditKind, type AuditEntry as StoredEntry } from "../kv/audit/entry.ts";
-import { AUDIT_ANSWER } from "../kv/audit/page.ts";
-import type { KeyInterval } from "../kv/key-record.ts";
-import { keyText, shownKey, textBytes } from "../kv/key-text.ts";
-import { SIDE_PAGE, type SidePage } from "../kv/side-log.ts";
-import { LOAD_REPORT } from "../wire/clients/report-codec.ts";
-import type { Reply } from "../wire/reply-messages.ts";
-import { LINEARIZABLE, type Request } from "../wire/request-messages.ts";
+} from "../core/base/load-report.ts";
+import { decodeShape, type Shape } from "../core/base/shape.ts";
+import { AUDIT_KINDS, type AuditKind, type AuditEntry as StoredEntry } from "../core/kv/audit/entry.ts";
+import { AUDIT_ANSWER } from "../core/kv/audit/page.ts";
+import type { KeyInterval } from "../core/kv/key-record.ts";
+import { keyText, shownKey, textBytes } from "../core/kv/key-text.ts";
+import { SIDE_PAGE, type SidePage } from "../core/kv/side-log.ts";
+import { LOAD_REPORT } from "../core/wire/clients/report-codec.ts";
+import type { Reply } from "../core/wire/reply-messages.ts";
+import { LINEARIZABLE, type Request } from "../core/wire/request-messages.ts";
 import { bytesOf } from "./arguments/key-bytes.ts";
 import { misuse, type Names, refuseUnfit } from "./arguments/misuse.ts";
 import { REQUEST_NAMES } from "./arguments/option-names.ts";

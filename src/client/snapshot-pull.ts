@@ -1,9 +1,9 @@
-import { failure, KvdError } from "../base/errors.ts";
-import type { Slot } from "../base/ids.ts";
-import { CHUNKS_ASKED_MAX } from "../base/limits.ts";
-import type { Address, Timers } from "../base/seams.ts";
-import type { OfferedSnapshot } from "../wire/reply-messages.ts";
-import type { Request } from "../wire/request-messages.ts";
+import { failure, KvdError } from "../core/base/errors.ts";
+import type { Slot } from "../core/base/ids.ts";
+import { CHUNKS_ASKED_MAX } from "../core/base/limits.ts";
+import type { Address, Timers } from "../core/base/seams.ts";
+import type { OfferedSnapshot } from "../core/wire/reply-messages.ts";
+import type { Request } from "../core/wire/request-messages.ts";
 import type { Caller } from "./calls/caller.ts";
 import { expectBody } from "./calls/exchange.ts";
 import type { RequestOptions } from "./options.ts";

@@ -1,4 +1,4 @@
-import { failure, KvdError } from "../base/errors.ts";
+import { failure, KvdError } from "../core/base/errors.ts";
 import type { Client } from "./client.ts";
 
 const SHOWN_BYTES = 60;

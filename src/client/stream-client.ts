@@ -1,7 +1,7 @@
-import type { Address, MessageStream, Network } from "../base/seams.ts";
-import { Endpoint } from "../transport/endpoint.ts";
-import { UNPROVEN } from "../transport/handshake/keyring.ts";
-import { StreamTransport } from "../transport/stream-transport.ts";
+import type { Address, MessageStream, Network } from "../core/base/seams.ts";
+import { Endpoint } from "../core/transport/endpoint.ts";
+import { UNPROVEN } from "../core/transport/handshake/keyring.ts";
+import { StreamTransport } from "../core/transport/stream-transport.ts";
 import type { ClientSystem } from "./calls/links.ts";
 import { Client } from "./client.ts";
 

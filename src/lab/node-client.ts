@@ -1,11 +1,11 @@
-import { KvdError } from "../base/errors.ts";
-import type { Address } from "../base/seams.ts";
 import { Dispatcher } from "../client/calls/dispatcher.ts";
 import type { ClientSystem } from "../client/calls/links.ts";
 import type { Target } from "../client/calls/target.ts";
-import type { KeyRecord } from "../kv/key-record.ts";
-import type { Reply } from "../wire/reply-messages.ts";
-import type { Request } from "../wire/request-messages.ts";
+import { KvdError } from "../core/base/errors.ts";
+import type { Address } from "../core/base/seams.ts";
+import type { KeyRecord } from "../core/kv/key-record.ts";
+import type { Reply } from "../core/wire/reply-messages.ts";
+import type { Request } from "../core/wire/request-messages.ts";
 
 export interface NodeCall {
   /** Builds the request for one attempt. */

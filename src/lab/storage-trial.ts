@@ -1,10 +1,10 @@
-import { GROUP_ZERO, nodeId } from "../base/ids.ts";
-import { keyText } from "../kv/key-text.ts";
-import { PAGE_BYTES } from "../storage/disk.ts";
-import { ROW_TABLES } from "../storage/format/schema.ts";
-import { ALL_ROWS, PinnedState } from "../storage/state/pinned-state.ts";
-import { asRolledBack } from "../storage/state/undo-rows.ts";
-import type { Storage } from "../storage/storage.ts";
+import { GROUP_ZERO, nodeId } from "../core/base/ids.ts";
+import { keyText } from "../core/kv/key-text.ts";
+import { PAGE_BYTES } from "../node/storage/disk.ts";
+import { ROW_TABLES } from "../node/storage/format/schema.ts";
+import { ALL_ROWS, PinnedState } from "../node/storage/state/pinned-state.ts";
+import { asRolledBack } from "../node/storage/state/undo-rows.ts";
+import type { Storage } from "../node/storage/storage.ts";
 import type { Volume } from "./disk/volume.ts";
 import { failureOfTrial } from "./founding-trial.ts";
 import { equalData } from "./oracles/equal-data.ts";

@@ -1,5 +1,5 @@
-import type { Crypto } from "../base/seams.ts";
-import type { LinkId, TransportFactory } from "../transport/service.ts";
+import type { Crypto } from "../core/base/seams.ts";
+import type { LinkId, TransportFactory } from "../core/transport/service.ts";
 import { watchedTransport } from "./world/watched-transport.ts";
 
 /**

@@ -4,18 +4,18 @@ import { SymbolTable } from "../../bench/profile/symbol-table.ts";
 
 const SAMPLES = parseSamples(`
    7/7
-\t    7f01 JS:*compare file:///kvd/build/src/base/bytes.js:3:1
-\t    7f02 JS:^apply file:///kvd/build/src/kv/machine.js:9:1
-\t    7f03 JS:~step file:///kvd/build/src/node/node.js:5:1
+\t    7f01 JS:*compare file:///kvd/build/src/core/base/bytes.js:3:1
+\t    7f02 JS:^apply file:///kvd/build/src/core/kv/machine.js:9:1
+\t    7f03 JS:~step file:///kvd/build/src/node/runtime/node.js:5:1
 
    7/7
 \tffffffff81000000 __x64_sys_sendmsg
 \t    7f04 JS:*send node:dgram:576:33
-\t    7f05 JS:* file:///kvd/build/src/io/udp-network.js:2:1
+\t    7f05 JS:* file:///kvd/build/src/system/io/udp-network.js:2:1
 
    7/7
 \t    1f06 v8::internal::Heap::CollectGarbage
-\t    7f02 JS:^apply file:///kvd/build/src/kv/machine.js:9:1
+\t    7f02 JS:^apply file:///kvd/build/src/core/kv/machine.js:9:1
 
    7/9
 \tffffffff81000001 __x64_sys_fdatasync

@@ -1,13 +1,13 @@
-import { BALLOT_ZERO, GROUP_ZERO, nodeId, offsetSlot, type Slot, slot } from "../../src/base/ids.ts";
-import { Replay } from "../../src/node/state/replay.ts";
-import { ChainDigest } from "../../src/paxos/log/digest.ts";
-import type { Membership } from "../../src/paxos/membership/membership.ts";
-import type { Value } from "../../src/paxos/value.ts";
-import { initDataDirectory, openDataDirectory } from "../../src/storage/data-directory.ts";
-import type { FoundingIdentity } from "../../src/storage/format/identity-record.ts";
-import type { Storage } from "../../src/storage/storage.ts";
-import { encodeBatch, encodeCommand } from "../../src/wire/commands/command-codec.ts";
-import { MEMBERSHIP_CODEC } from "../../src/wire/members/membership-codec.ts";
+import { BALLOT_ZERO, GROUP_ZERO, nodeId, offsetSlot, type Slot, slot } from "../../src/core/base/ids.ts";
+import { ChainDigest } from "../../src/core/paxos/log/digest.ts";
+import type { Membership } from "../../src/core/paxos/membership/membership.ts";
+import type { Value } from "../../src/core/paxos/value.ts";
+import { encodeBatch, encodeCommand } from "../../src/core/wire/commands/command-codec.ts";
+import { MEMBERSHIP_CODEC } from "../../src/core/wire/members/membership-codec.ts";
+import { Replay } from "../../src/node/runtime/state/replay.ts";
+import { initDataDirectory, openDataDirectory } from "../../src/node/storage/data-directory.ts";
+import type { FoundingIdentity } from "../../src/node/storage/format/identity-record.ts";
+import type { Storage } from "../../src/node/storage/storage.ts";
 import { bal, bytesOf, crypto, deps, promise, truncate, write } from "../contract/storage-fixture.ts";
 
 /** The base of the batches' cluster time, in ms. Each batch adds an offset for its slot. */

@@ -1,6 +1,6 @@
 import type { Program } from "../../src/cli/shared/program/program.ts";
 import { runProgram } from "../../src/cli/shared/program/program.ts";
-import type { DevCluster } from "../../src/dev/cluster.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { FakeTerminal } from "./fake-terminal.ts";
 
 /** Runs a program in this process against a cluster, and returns its status and output. `timeout` is KVD_TIMEOUT. */

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { KvdError } from "../../src/base/errors.ts";
 import {
   CHANGE_NAMES,
   CLIENT_NAMES,
@@ -13,6 +12,7 @@ import {
 } from "../../src/client/arguments/option-names.ts";
 import { parseRequestId } from "../../src/client/arguments/request-id.ts";
 import type { Client } from "../../src/client/client.ts";
+import { KvdError } from "../../src/core/base/errors.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 import { threeNodes } from "./world.ts";
 

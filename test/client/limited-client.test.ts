@@ -1,9 +1,9 @@
 import t from "tap";
-import { KvdError } from "../../src/base/errors.ts";
 import type { Client } from "../../src/client/client.ts";
-import type { Rights } from "../../src/kv/access/rights.ts";
-import { forbiddenChange, forbiddenRequest } from "../../src/wire/request-rights.ts";
-import { text } from "../kv/test-state.ts";
+import { KvdError } from "../../src/core/base/errors.ts";
+import type { Rights } from "../../src/core/kv/access/rights.ts";
+import { forbiddenChange, forbiddenRequest } from "../../src/core/wire/request-rights.ts";
+import { text } from "../core/kv/test-state.ts";
 import { threeNodes } from "./world.ts";
 
 const WEB: Rights = { id: "web", role: "read-write", prefix: text("app/") };

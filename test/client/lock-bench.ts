@@ -1,8 +1,8 @@
-import { toHex } from "../../src/base/bytes.ts";
-import { failure, KvdError } from "../../src/base/errors.ts";
 import { contenderOf } from "../../src/client/locks/contenders.ts";
 import { HeldLease } from "../../src/client/locks/held-lease.ts";
 import { type LockRequests, Locks } from "../../src/client/locks/locks.ts";
+import { toHex } from "../../src/core/base/bytes.ts";
+import { failure, KvdError } from "../../src/core/base/errors.ts";
 
 interface Stored {
   readonly key: Uint8Array;

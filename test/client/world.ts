@@ -1,9 +1,11 @@
 import { hash } from "node:crypto";
-import { present } from "../../src/base/assert.ts";
-import { copyBytes } from "../../src/base/bytes.ts";
-import { CLUSTER_LATEST } from "../../src/base/cluster-version.ts";
-import type { Failure } from "../../src/base/errors.ts";
-import { GROUP_ZERO, NOBODY, type NodeId, nodeId, type Slot } from "../../src/base/ids.ts";
+import { Client } from "../../src/client/client.ts";
+import type { ClientOptions } from "../../src/client/options.ts";
+import { present } from "../../src/core/base/assert.ts";
+import { copyBytes } from "../../src/core/base/bytes.ts";
+import { CLUSTER_LATEST } from "../../src/core/base/cluster-version.ts";
+import type { Failure } from "../../src/core/base/errors.ts";
+import { GROUP_ZERO, NOBODY, type NodeId, nodeId, type Slot } from "../../src/core/base/ids.ts";
 import type {
   Address,
   Clock,
@@ -13,31 +15,29 @@ import type {
   Network,
   Random,
   Timers,
-} from "../../src/base/seams.ts";
-import { Client } from "../../src/client/client.ts";
-import type { ClientOptions } from "../../src/client/options.ts";
-import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import type { Command } from "../../src/kv/command.ts";
-import { encodeBindings } from "../../src/kv/exactly-once/bindings.ts";
-import { EventHistory } from "../../src/kv/history/event-history.ts";
-import { WorkBudget } from "../../src/kv/history/work-budget.ts";
-import { Machine } from "../../src/kv/machine.ts";
-import { OwnedShards } from "../../src/kv/shards/owned-shards.ts";
-import type { Origin } from "../../src/node/replies.ts";
-import { isPast, pastAnswer } from "../../src/node/requests/reads/past-answer.ts";
-import { readAnswer } from "../../src/node/requests/reads/read-answer.ts";
-import type { ReadRequest } from "../../src/node/requests/reads/waiting-reads.ts";
-import { Watches } from "../../src/node/requests/watches/watches.ts";
-import { Endpoint } from "../../src/transport/endpoint.ts";
-import type { LinkId } from "../../src/transport/service.ts";
-import { decodeRequest, encodeReply } from "../../src/wire/client-codec.ts";
-import { decodeCommand } from "../../src/wire/commands/command-codec.ts";
-import { encodeHelloReply } from "../../src/wire/members/hello-codec.ts";
-import type { OfferedSnapshot, Reply, ReplyBody } from "../../src/wire/reply-messages.ts";
-import type { Request } from "../../src/wire/request-messages.ts";
-import type { LeaderHint, NodeStatus } from "../../src/wire/status-messages.ts";
-import { batch, TestState, testCrypto } from "../kv/test-state.ts";
-import { fakeContext } from "../node/fake-context.ts";
+} from "../../src/core/base/seams.ts";
+import type { Command } from "../../src/core/kv/command.ts";
+import { encodeBindings } from "../../src/core/kv/exactly-once/bindings.ts";
+import { EventHistory } from "../../src/core/kv/history/event-history.ts";
+import { WorkBudget } from "../../src/core/kv/history/work-budget.ts";
+import { Machine } from "../../src/core/kv/machine.ts";
+import { OwnedShards } from "../../src/core/kv/shards/owned-shards.ts";
+import { Endpoint } from "../../src/core/transport/endpoint.ts";
+import type { LinkId } from "../../src/core/transport/service.ts";
+import { decodeRequest, encodeReply } from "../../src/core/wire/client-codec.ts";
+import { decodeCommand } from "../../src/core/wire/commands/command-codec.ts";
+import { encodeHelloReply } from "../../src/core/wire/members/hello-codec.ts";
+import type { OfferedSnapshot, Reply, ReplyBody } from "../../src/core/wire/reply-messages.ts";
+import type { Request } from "../../src/core/wire/request-messages.ts";
+import type { LeaderHint, NodeStatus } from "../../src/core/wire/status-messages.ts";
+import type { Origin } from "../../src/node/runtime/replies.ts";
+import { isPast, pastAnswer } from "../../src/node/runtime/requests/reads/past-answer.ts";
+import { readAnswer } from "../../src/node/runtime/requests/reads/read-answer.ts";
+import type { ReadRequest } from "../../src/node/runtime/requests/reads/waiting-reads.ts";
+import { Watches } from "../../src/node/runtime/requests/watches/watches.ts";
+import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
+import { batch, TestState, testCrypto } from "../core/kv/test-state.ts";
+import { fakeContext } from "../node/runtime/fake-context.ts";
 
 const DELAY_MS = 1;
 

@@ -1,13 +1,13 @@
 import { readFileSync } from "node:fs";
 import { identityToRecipient } from "age-encryption";
 import type { Test } from "tap";
-import { CLUSTER_LATEST } from "../../src/base/cluster-version.ts";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVCLI } from "../../src/cli/kvcli.ts";
 import type { Client } from "../../src/client/client.ts";
 import { formatEndpoint } from "../../src/client/endpoint-text.ts";
 import { openClient } from "../../src/client/open.ts";
-import { runToEnd } from "../../src/dev/programs.ts";
+import { CLUSTER_LATEST } from "../../src/core/base/cluster-version.ts";
+import { runToEnd } from "../../src/tools/dev/programs.ts";
 import { until } from "../until.ts";
 import { at, withoutTtl, withReleasedFiles } from "./released-files.ts";
 

@@ -4,7 +4,7 @@ import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { formatEndpoint } from "../../src/client/endpoint-text.ts";
 import { openClient } from "../../src/client/open.ts";
-import { startDaemon } from "../../src/dev/programs.ts";
+import { startDaemon } from "../../src/tools/dev/programs.ts";
 import { runAt } from "../cli/run-at.ts";
 import { withDirectory } from "../e2e/with-cluster.ts";
 

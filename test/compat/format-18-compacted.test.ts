@@ -1,16 +1,16 @@
 import { execFileSync } from "node:child_process";
 import { dirname, join } from "node:path";
 import t from "tap";
-import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
-import { EventHistory } from "../../src/kv/history/event-history.ts";
-import { PastRecord } from "../../src/kv/history/past-record.ts";
-import { WorkBudget } from "../../src/kv/history/work-budget.ts";
-import { Machine } from "../../src/kv/machine.ts";
-import { Overlay } from "../../src/kv/memtable/overlay.ts";
-import { openDataDirectory } from "../../src/storage/data-directory.ts";
+import { GROUP_ZERO, slot } from "../../src/core/base/ids.ts";
+import { EventHistory } from "../../src/core/kv/history/event-history.ts";
+import { PastRecord } from "../../src/core/kv/history/past-record.ts";
+import { WorkBudget } from "../../src/core/kv/history/work-budget.ts";
+import { Machine } from "../../src/core/kv/machine.ts";
+import { Overlay } from "../../src/core/kv/memtable/overlay.ts";
+import { openDataDirectory } from "../../src/node/storage/data-directory.ts";
 import { crypto, deps, flush } from "../contract/storage-fixture.ts";
-import { batch, command, put, text } from "../kv/test-state.ts";
-import { scratch } from "../storage/scratch.ts";
+import { batch, command, put, text } from "../core/kv/test-state.ts";
+import { scratch } from "../node/storage/scratch.ts";
 
 /**
  * A member's directory as 0.2.0 left it. Revisions 1 to 3 wrote "overwritten", "deleted" and "untouched", and are

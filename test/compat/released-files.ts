@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import type { Program } from "../../src/cli/shared/program/program.ts";
-import { startDaemon } from "../../src/dev/programs.ts";
+import { startDaemon } from "../../src/tools/dev/programs.ts";
 import { runAt } from "../cli/run-at.ts";
 import { withDirectory } from "../e2e/with-cluster.ts";
 

@@ -7,7 +7,7 @@ import { KVLAB } from "../../src/cli/kvlab.ts";
 import { type Command, nameOf } from "../../src/cli/shared/program/command.ts";
 import { completionCommand } from "../../src/cli/shared/words/completion-verb.ts";
 import * as library from "../../src/client/open.ts";
-import { openApiDocument } from "../../src/gateway/openapi.ts";
+import { openApiDocument } from "../../src/front/gateway/openapi.ts";
 
 /** A line for each verb, option, route, parameter and name of the library that 0.4.0 had. Lines are never removed. */
 const RELEASED = readFileSync("test/compat/surface-0.4.0.txt", "utf8").trimEnd().split("\n");

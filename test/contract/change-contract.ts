@@ -1,9 +1,9 @@
 import type { Test } from "tap";
-import { GROUP_ZERO } from "../../src/base/ids.ts";
-import type { ChangeRecord } from "../../src/kv/history/change-record.ts";
-import type { Row } from "../../src/kv/slot-effects.ts";
-import { FRESH_META } from "../../src/kv/state.ts";
-import type { StateStorage, Storage } from "../../src/storage/storage.ts";
+import { GROUP_ZERO } from "../../src/core/base/ids.ts";
+import type { ChangeRecord } from "../../src/core/kv/history/change-record.ts";
+import type { Row } from "../../src/core/kv/slot-effects.ts";
+import { FRESH_META } from "../../src/core/kv/state.ts";
+import type { StateStorage, Storage } from "../../src/node/storage/storage.ts";
 import {
   bytesOf,
   comparable,

@@ -1,13 +1,13 @@
 import type { Test } from "tap";
-import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
-import type { ChangeRecord } from "../../src/kv/history/change-record.ts";
-import type { Row } from "../../src/kv/slot-effects.ts";
-import type { MachineMeta } from "../../src/kv/state.ts";
-import { FRESH_META } from "../../src/kv/state.ts";
+import { GROUP_ZERO, slot } from "../../src/core/base/ids.ts";
+import type { ChangeRecord } from "../../src/core/kv/history/change-record.ts";
+import type { Row } from "../../src/core/kv/slot-effects.ts";
+import type { MachineMeta } from "../../src/core/kv/state.ts";
+import { FRESH_META } from "../../src/core/kv/state.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "../../src/storage/snapshot.ts";
-import { AbsentState } from "../../src/storage/state/absent-state.ts";
-import type { Slice, StateStorage, Storage } from "../../src/storage/storage.ts";
+import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "../../src/node/storage/snapshot.ts";
+import { AbsentState } from "../../src/node/storage/state/absent-state.ts";
+import type { Slice, StateStorage, Storage } from "../../src/node/storage/storage.ts";
 import {
   acceptedOf,
   bal,

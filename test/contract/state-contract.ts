@@ -1,12 +1,12 @@
 import type { Test } from "tap";
-import type { Conflict } from "../../src/base/errors.ts";
-import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
-import type { Principal } from "../../src/kv/access/principal.ts";
-import type { Result } from "../../src/kv/command.ts";
-import type { KeyRecord } from "../../src/kv/key-record.ts";
-import type { ExecutedRecord, Row } from "../../src/kv/slot-effects.ts";
-import { type Expiry, FRESH_META, type Lease, type MachineMeta } from "../../src/kv/state.ts";
-import type { Storage } from "../../src/storage/storage.ts";
+import type { Conflict } from "../../src/core/base/errors.ts";
+import { GROUP_ZERO, slot } from "../../src/core/base/ids.ts";
+import type { Principal } from "../../src/core/kv/access/principal.ts";
+import type { Result } from "../../src/core/kv/command.ts";
+import type { KeyRecord } from "../../src/core/kv/key-record.ts";
+import type { ExecutedRecord, Row } from "../../src/core/kv/slot-effects.ts";
+import { type Expiry, FRESH_META, type Lease, type MachineMeta } from "../../src/core/kv/state.ts";
+import type { Storage } from "../../src/node/storage/storage.ts";
 import {
   bytesOf,
   comparable,

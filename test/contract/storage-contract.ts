@@ -1,9 +1,9 @@
 import type { Test } from "tap";
-import { GROUP_ZERO, type GroupId, nodeId, type Slot, slot } from "../../src/base/ids.ts";
-import { FRESH_META } from "../../src/kv/state.ts";
-import type { LogEntry } from "../../src/paxos/log/log-reader.ts";
-import { without } from "../../src/paxos/membership/membership-step.ts";
-import type { Storage } from "../../src/storage/storage.ts";
+import { GROUP_ZERO, type GroupId, nodeId, type Slot, slot } from "../../src/core/base/ids.ts";
+import { FRESH_META } from "../../src/core/kv/state.ts";
+import type { LogEntry } from "../../src/core/paxos/log/log-reader.ts";
+import { without } from "../../src/core/paxos/membership/membership-step.ts";
+import type { Storage } from "../../src/node/storage/storage.ts";
 import { changeContract } from "./change-contract.ts";
 import { stateContract } from "./state-contract.ts";
 import {

@@ -1,15 +1,15 @@
-import { type Ballot, ballot, GROUP_ZERO, nodeId, type Slot, slot } from "../../src/base/ids.ts";
-import type { Fatal, Timers } from "../../src/base/seams.ts";
-import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import type { KeyRecord } from "../../src/kv/key-record.ts";
-import { NO_CHANGES } from "../../src/kv/memtable/packed-rows.ts";
-import type { Row } from "../../src/kv/slot-effects.ts";
-import { FRESH_META } from "../../src/kv/state.ts";
-import type { Write } from "../../src/paxos/effects.ts";
-import type { LogEntry } from "../../src/paxos/log/log-reader.ts";
-import type { ValueKind } from "../../src/paxos/value.ts";
-import type { FoundingIdentity } from "../../src/storage/format/identity-record.ts";
-import type { LogWrite, Slice, StateStorage, Storage } from "../../src/storage/storage.ts";
+import { type Ballot, ballot, GROUP_ZERO, nodeId, type Slot, slot } from "../../src/core/base/ids.ts";
+import type { Fatal, Timers } from "../../src/core/base/seams.ts";
+import type { KeyRecord } from "../../src/core/kv/key-record.ts";
+import { NO_CHANGES } from "../../src/core/kv/memtable/packed-rows.ts";
+import type { Row } from "../../src/core/kv/slot-effects.ts";
+import { FRESH_META } from "../../src/core/kv/state.ts";
+import type { Write } from "../../src/core/paxos/effects.ts";
+import type { LogEntry } from "../../src/core/paxos/log/log-reader.ts";
+import type { ValueKind } from "../../src/core/paxos/value.ts";
+import type { FoundingIdentity } from "../../src/node/storage/format/identity-record.ts";
+import type { LogWrite, Slice, StateStorage, Storage } from "../../src/node/storage/storage.ts";
+import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 
 export const crypto = new SystemCrypto();
 

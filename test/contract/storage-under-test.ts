@@ -1,6 +1,6 @@
 import type { Test } from "tap";
-import type { GroupId, Slot } from "../../src/base/ids.ts";
-import type { Storage } from "../../src/storage/storage.ts";
+import type { GroupId, Slot } from "../../src/core/base/ids.ts";
+import type { Storage } from "../../src/node/storage/storage.ts";
 
 /** One kind of storage under test: a directory that can be opened again and again. */
 export interface StorageUnderTest {

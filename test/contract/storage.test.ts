@@ -2,20 +2,20 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { equalBytes } from "../../src/base/bytes.ts";
+import { equalBytes } from "../../src/core/base/bytes.ts";
 import { Volume } from "../../src/lab/disk/volume.ts";
-import { initDataDirectory, openDataDirectory } from "../../src/storage/data-directory.ts";
+import { initDataDirectory, openDataDirectory } from "../../src/node/storage/data-directory.ts";
 import {
   entryKey,
   LOG_TABLES,
   SNAPSHOT_TABLES,
   STATE_TABLES,
   userKey,
-} from "../../src/storage/format/schema.ts";
-import { chunkKey } from "../../src/storage/format/snapshot-chunks.ts";
-import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
-import type { Storage } from "../../src/storage/storage.ts";
-import { IN_MEMORY, initialisedInMemory } from "../storage/memory-disk.ts";
+} from "../../src/node/storage/format/schema.ts";
+import { chunkKey } from "../../src/node/storage/format/snapshot-chunks.ts";
+import { LmdbEnvironment } from "../../src/node/storage/lmdb/lmdb-environment.ts";
+import type { Storage } from "../../src/node/storage/storage.ts";
+import { IN_MEMORY, initialisedInMemory } from "../node/storage/memory-disk.ts";
 import { pastContract } from "./past-contract.ts";
 import { snapshotContract } from "./snapshot-contract.ts";
 import { storageContract } from "./storage-contract.ts";

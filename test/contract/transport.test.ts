@@ -1,7 +1,7 @@
 import t from "tap";
+import { Endpoint } from "../../src/core/transport/endpoint.ts";
 import { WholeMessageTransport } from "../../src/lab/world/whole-message-transport.ts";
-import { Endpoint } from "../../src/transport/endpoint.ts";
-import { encrypted, MEMBER, PRINCIPAL } from "../transport/encrypted-endpoint.ts";
+import { encrypted, MEMBER, PRINCIPAL } from "../core/transport/encrypted-endpoint.ts";
 import { transportContract } from "./transport-contract.ts";
 
 t.test("endpoint", async (t) => {

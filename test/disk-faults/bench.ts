@@ -1,13 +1,13 @@
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { slot } from "../../src/base/ids.ts";
-import type { Address } from "../../src/base/seams.ts";
 import { parseEndpoint } from "../../src/client/endpoint-text.ts";
 import { type Client, openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
+import { slot } from "../../src/core/base/ids.ts";
+import type { Address } from "../../src/core/base/seams.ts";
+import type { NodeStatus } from "../../src/core/wire/status-messages.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import type { NodeStatus } from "../../src/wire/status-messages.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
 import { Daemon, type DaemonOptions, type Ending } from "./daemon.ts";
 import { Deviation } from "./fault.ts";

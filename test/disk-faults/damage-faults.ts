@@ -3,8 +3,8 @@ import { existsSync, readdirSync, readFileSync, statSync, truncateSync, writeFil
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { runToEnd } from "../../src/dev/programs.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { runToEnd } from "../../src/tools/dev/programs.ts";
 import { type Bench, lastLine } from "./bench.ts";
 import { Deviation, type Fault } from "./fault.ts";
 import { type FlippedBit, flip } from "./flipped-bit.ts";

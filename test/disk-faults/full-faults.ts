@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { closeSync, mkdirSync, openSync, rmSync, statfsSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { KvdError } from "../../src/base/errors.ts";
+import { KvdError } from "../../src/core/base/errors.ts";
 import { type Bench, lastLine } from "./bench.ts";
 import { Deviation, type Fault } from "./fault.ts";
 

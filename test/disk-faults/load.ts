@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { KvdError } from "../../src/base/errors.ts";
 import type { Client } from "../../src/client/open.ts";
+import { KvdError } from "../../src/core/base/errors.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 
 const WRITERS = 3;

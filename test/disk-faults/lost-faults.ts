@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { freePorts } from "../../src/dev/ports.ts";
-import { runToEnd } from "../../src/dev/programs.ts";
+import { freePorts } from "../../src/tools/dev/ports.ts";
+import { runToEnd } from "../../src/tools/dev/programs.ts";
 import type { Bench } from "./bench.ts";
 import { Daemon } from "./daemon.ts";
 import { Deviation, type Fault } from "./fault.ts";

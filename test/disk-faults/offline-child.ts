@@ -1,7 +1,7 @@
-import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
-import { openDataDirectory } from "../../src/storage/data-directory.ts";
-import { DataDirectoryError } from "../../src/storage/directory/data-directory-error.ts";
-import type { Storage } from "../../src/storage/storage.ts";
+import { GROUP_ZERO, slot } from "../../src/core/base/ids.ts";
+import { openDataDirectory } from "../../src/node/storage/data-directory.ts";
+import { DataDirectoryError } from "../../src/node/storage/directory/data-directory-error.ts";
+import type { Storage } from "../../src/node/storage/storage.ts";
 import { comparable, deps, FatalError } from "../contract/storage-fixture.ts";
 
 /**

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import koffi from "koffi";
 import { type Client, openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { CannotRunError, type Faults, inScratchDirectory, runCheck, whole } from "../long-check.ts";
 import { until } from "../until.ts";
 

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { KvdError } from "../../src/base/errors.ts";
-import type { Address } from "../../src/base/seams.ts";
+import { KvdError } from "../../src/core/base/errors.ts";
+import type { Address } from "../../src/core/base/seams.ts";
+import type { Consistency, Request } from "../../src/core/wire/request-messages.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import type { Consistency, Request } from "../../src/wire/request-messages.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
 import type { Load } from "./load.ts";
 

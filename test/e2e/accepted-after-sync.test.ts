@@ -4,7 +4,7 @@ import { constants, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/core/base/assert.ts";
 import { servingLeader } from "../torture/failover.ts";
 import { peerMessages } from "./peer-messages.ts";
 import { parseTrace, STRACE_ARGUMENTS, type TracedCall } from "./syscall-trace.ts";

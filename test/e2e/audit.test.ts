@@ -4,9 +4,9 @@ import { request as secureRequest } from "node:https";
 import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { runProgram } from "../../src/cli/shared/program/program.ts";
-import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.ts";
+import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
 import { FakeTerminal } from "../cli/fake-terminal.ts";
-import { ownDoors } from "../etcd/shared-door.ts";
+import { ownDoors } from "../front/etcd/shared-door.ts";
 import { until } from "../until.ts";
 
 const { cluster, etcd, client } = await ownDoors(t, { nodes: 2, isEncrypted: true });

@@ -1,6 +1,6 @@
 import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { runAt } from "../cli/run-at.ts";
 import { withCluster } from "./with-cluster.ts";
 

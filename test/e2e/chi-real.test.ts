@@ -2,8 +2,8 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
+import { timelineIn } from "../lab/debugger/executions.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
-import { timelineIn } from "../view/executions.ts";
 import { runProgram } from "./programs.ts";
 
 /** Waits are as short as real nodes allow, and a refused request is not repeated. */

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/core/base/assert.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 
 /** A child whose lines on stdout are waited for, one after another. */

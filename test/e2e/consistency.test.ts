@@ -1,11 +1,11 @@
 import t from "tap";
-import { present } from "../../src/base/assert.ts";
-import type { KvdError } from "../../src/base/errors.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
 import type { ReadOptions } from "../../src/client/options.ts";
 import type { GetReply } from "../../src/client/replies.ts";
-import type { DevCluster } from "../../src/dev/cluster.ts";
+import { present } from "../../src/core/base/assert.ts";
+import type { KvdError } from "../../src/core/base/errors.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { servingLeader } from "../torture/failover.ts";
 import { runProgram } from "./programs.ts";
 import { withCluster } from "./with-cluster.ts";

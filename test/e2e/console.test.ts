@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
 import { openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
-import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.ts";
-import type { Role } from "../../src/kv/access/principal.ts";
-import { replay } from "../kube/recorded.ts";
+import type { Role } from "../../src/core/kv/access/principal.ts";
+import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { replay } from "../tools/kube/recorded.ts";
 import { CHROMIUM, NO_CHROMIUM, openBrowser } from "./browser.ts";
 
 const MARKUP = "<img src=x onerror=alert(1)>";

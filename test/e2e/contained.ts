@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { freePorts } from "../../src/dev/ports.ts";
+import { freePorts } from "../../src/tools/dev/ports.ts";
 import { InnerProgram } from "../hosts/inner-program.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 import { runProgram } from "./programs.ts";

@@ -1,10 +1,10 @@
 import { cpSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { present } from "../../src/base/assert.ts";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { parseEndpoint } from "../../src/client/endpoint-text.ts";
-import type { DevNode } from "../../src/dev/cluster.ts";
+import { present } from "../../src/core/base/assert.ts";
+import type { DevNode } from "../../src/tools/dev/cluster.ts";
 import { runAt } from "../cli/run-at.ts";
 import { until } from "../until.ts";
 import { withCluster } from "./with-cluster.ts";

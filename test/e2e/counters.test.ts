@@ -1,16 +1,16 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import t from "tap";
-import { present } from "../../src/base/assert.ts";
-import { KvdError } from "../../src/base/errors.ts";
-import type { Address } from "../../src/base/seams.ts";
 import { formatRequestId, parseRequestId } from "../../src/client/arguments/request-id.ts";
 import type { Client } from "../../src/client/client.ts";
 import { parseEndpoint } from "../../src/client/endpoint-text.ts";
 import { openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
-import { UdpRelay } from "../../src/dev/udp-relay.ts";
+import { present } from "../../src/core/base/assert.ts";
+import { KvdError } from "../../src/core/base/errors.ts";
+import type { Address } from "../../src/core/base/seams.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { UdpRelay } from "../../src/tools/dev/udp-relay.ts";
 import { runProgram } from "./programs.ts";
 import { withDirectory } from "./with-cluster.ts";
 

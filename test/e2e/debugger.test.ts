@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import t from "tap";
 import { pageHtml } from "../../src/cli/kvlab/page-file.ts";
-import { HOSTILE_KEY, incident, linesOf, timelineOf } from "../view/executions.ts";
+import { HOSTILE_KEY, incident, linesOf, timelineOf } from "../lab/debugger/executions.ts";
 import { CHROMIUM, NO_CHROMIUM, openBrowser } from "./browser.ts";
 
 const MOMENTS = 100_000;

@@ -1,6 +1,6 @@
 import t from "tap";
-import { GrpcClient } from "../../src/etcd/protocol/grpc-client.ts";
-import { ownDoors } from "../etcd/shared-door.ts";
+import { GrpcClient } from "../../src/front/etcd/protocol/grpc-client.ts";
+import { ownDoors } from "../front/etcd/shared-door.ts";
 import { until } from "../until.ts";
 
 async function listedUrls(url = ""): Promise<readonly string[]> {

@@ -1,7 +1,7 @@
 import t from "tap";
-import type { DevCluster } from "../../src/dev/cluster.ts";
-import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import { readLogOffline } from "../../src/storage/offline/offline-log.ts";
+import { readLogOffline } from "../../src/node/storage/offline/offline-log.ts";
+import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { withCluster } from "./with-cluster.ts";
 
 const ROUNDS = 5;

@@ -3,11 +3,11 @@ import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { childrenOf } from "../../bench/cluster/process-usage.ts";
-import { KEY_BYTES_MAX, SLOT_KEYS_MAX } from "../../src/base/limits.ts";
 import { bytesOf } from "../../src/client/arguments/key-bytes.ts";
-import { GrpcClient } from "../../src/etcd/protocol/grpc-client.ts";
-import { eventTexts, textOf, under, Watcher } from "../etcd/services/watcher.ts";
-import { ownDoors } from "../etcd/shared-door.ts";
+import { KEY_BYTES_MAX, SLOT_KEYS_MAX } from "../../src/core/base/limits.ts";
+import { GrpcClient } from "../../src/front/etcd/protocol/grpc-client.ts";
+import { eventTexts, textOf, under, Watcher } from "../front/etcd/services/watcher.ts";
+import { ownDoors } from "../front/etcd/shared-door.ts";
 import { until } from "../until.ts";
 import { runProgram } from "./programs.ts";
 

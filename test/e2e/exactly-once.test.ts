@@ -1,10 +1,10 @@
 import { randomBytes } from "node:crypto";
 import t from "tap";
-import { present } from "../../src/base/assert.ts";
-import { KvdError } from "../../src/base/errors.ts";
-import { VALUE_BYTES_MAX } from "../../src/base/limits.ts";
 import type { RequestId } from "../../src/client/arguments/request-id.ts";
-import type { Operation } from "../../src/kv/command.ts";
+import { present } from "../../src/core/base/assert.ts";
+import { KvdError } from "../../src/core/base/errors.ts";
+import { VALUE_BYTES_MAX } from "../../src/core/base/limits.ts";
+import type { Operation } from "../../src/core/kv/command.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
 import { withCluster } from "./with-cluster.ts";
 

@@ -1,10 +1,10 @@
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { slot } from "../../src/base/ids.ts";
 import { openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
-import { runToEnd } from "../../src/dev/programs.ts";
+import { slot } from "../../src/core/base/ids.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { runToEnd } from "../../src/tools/dev/programs.ts";
 import { until } from "../until.ts";
 import { withDirectory } from "./with-cluster.ts";
 

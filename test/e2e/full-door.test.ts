@@ -1,6 +1,6 @@
 import t from "tap";
-import type { GrpcClient } from "../../src/etcd/protocol/grpc-client.ts";
-import { ownDoors } from "../etcd/shared-door.ts";
+import type { GrpcClient } from "../../src/front/etcd/protocol/grpc-client.ts";
+import { ownDoors } from "../front/etcd/shared-door.ts";
 import { until } from "../until.ts";
 
 const VALUE = new Uint8Array(256 * 1024);

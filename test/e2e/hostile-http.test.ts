@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import t from "tap";
-import type { DevCluster } from "../../src/dev/cluster.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { holdIdleConnections } from "../torture/idle-connections.ts";
 import { sendRaw } from "./raw-http.ts";
 import { withCluster } from "./with-cluster.ts";

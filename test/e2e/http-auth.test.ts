@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
-import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.ts";
-import { TEST_CERT, TEST_KEY } from "../gateway/certificate.ts";
+import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { TEST_CERT, TEST_KEY } from "../front/gateway/certificate.ts";
 import { withDirectory } from "./with-cluster.ts";
 
 /** Every node applies a change of the principals within this time. */

@@ -1,6 +1,6 @@
 import { execFile, spawnSync } from "node:child_process";
 import t from "tap";
-import type { DevCluster } from "../../src/dev/cluster.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { withCluster } from "./with-cluster.ts";
 
 const HAS_CURL = spawnSync("curl", ["--version"]).status === 0;

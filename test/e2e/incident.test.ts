@@ -3,9 +3,9 @@ import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVLAB } from "../../src/cli/kvlab.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { runAt } from "../cli/run-at.ts";
-import { chainOf, timelineIn } from "../view/executions.ts";
+import { chainOf, timelineIn } from "../lab/debugger/executions.ts";
 import { withCluster, withDirectory } from "./with-cluster.ts";
 
 t.test("an incident of real nodes is captured, explained, replayed and checked", async (t) => {

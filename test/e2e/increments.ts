@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "../../src/client/client.ts";
-import { Counter } from "../../src/dev/counter.ts";
+import { Counter } from "../../src/tools/dev/counter.ts";
 
 const WRITERS = 4;
 /** The pause between two increments of one writer leaves the processor to nodes that are starting. */

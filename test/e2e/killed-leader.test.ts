@@ -1,5 +1,5 @@
 import t from "tap";
-import { DevCluster } from "../../src/dev/cluster.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { servingLeader } from "../torture/failover.ts";
 import { withClient, withDirectory } from "./with-cluster.ts";
 

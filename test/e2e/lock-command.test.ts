@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
-import { KvdError } from "../../src/base/errors.ts";
 import type { Client } from "../../src/client/client.ts";
 import type { LockReply } from "../../src/client/replies.ts";
+import { KvdError } from "../../src/core/base/errors.ts";
 import { ChildLines } from "./child-lines.ts";
 import { withSharedCluster } from "./shared-cluster.ts";
 

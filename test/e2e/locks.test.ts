@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
-import { KvdError } from "../../src/base/errors.ts";
 import type { Client } from "../../src/client/client.ts";
 import type { Lock } from "../../src/client/locks/lock.ts";
 import { openClient } from "../../src/client/open.ts";
+import { KvdError } from "../../src/core/base/errors.ts";
 import { servingLeader } from "../torture/failover.ts";
 import { ChildLines } from "./child-lines.ts";
 import { withCluster } from "./with-cluster.ts";

@@ -1,12 +1,12 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { present } from "../../src/base/assert.ts";
-import { slot } from "../../src/base/ids.ts";
-import type { Address } from "../../src/base/seams.ts";
 import { type Client, openClient } from "../../src/client/open.ts";
-import { DevCluster, type DevNode } from "../../src/dev/cluster.ts";
-import type { NodeStatus } from "../../src/wire/status-messages.ts";
+import { present } from "../../src/core/base/assert.ts";
+import { slot } from "../../src/core/base/ids.ts";
+import type { Address } from "../../src/core/base/seams.ts";
+import type { NodeStatus } from "../../src/core/wire/status-messages.ts";
+import { DevCluster, type DevNode } from "../../src/tools/dev/cluster.ts";
 import { servingLeader } from "../torture/failover.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
 import { until } from "../until.ts";

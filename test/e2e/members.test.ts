@@ -3,7 +3,7 @@ import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { type Client, openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { runAt } from "../cli/run-at.ts";
 import { servingLeader } from "../torture/failover.ts";
 import { until } from "../until.ts";

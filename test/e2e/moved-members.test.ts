@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import t from "tap";
-import { present } from "../../src/base/assert.ts";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
-import { freePorts } from "../../src/dev/ports.ts";
-import { readState, writeState } from "../../src/dev/state-file.ts";
+import { present } from "../../src/core/base/assert.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { freePorts } from "../../src/tools/dev/ports.ts";
+import { readState, writeState } from "../../src/tools/dev/state-file.ts";
 import { runAt } from "../cli/run-at.ts";
 import { until } from "../until.ts";
 import { runProgram } from "./programs.ts";

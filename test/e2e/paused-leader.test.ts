@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
-import { present } from "../../src/base/assert.ts";
 import { openClient } from "../../src/client/open.ts";
+import { present } from "../../src/core/base/assert.ts";
 import { servingLeader } from "../torture/failover.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
 import { withCluster } from "./with-cluster.ts";

@@ -1,11 +1,11 @@
-import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import type { Message } from "../../src/paxos/messages.ts";
-import { AckBlock } from "../../src/transport/packets/ack-ranges.ts";
-import { FRAME_TYPE, frameEnd, WHOLE_OFFSET } from "../../src/transport/packets/frame.ts";
-import { PACKET_OFFSET, PACKET_TYPE } from "../../src/transport/packets/packet.ts";
-import { ChecksumProtection } from "../../src/transport/packets/protection.ts";
-import { decodePeer } from "../../src/wire/members/peer-codec.ts";
-import { payloadKind } from "../../src/wire/payload.ts";
+import type { Message } from "../../src/core/paxos/messages.ts";
+import { AckBlock } from "../../src/core/transport/packets/ack-ranges.ts";
+import { FRAME_TYPE, frameEnd, WHOLE_OFFSET } from "../../src/core/transport/packets/frame.ts";
+import { PACKET_OFFSET, PACKET_TYPE } from "../../src/core/transport/packets/packet.ts";
+import { ChecksumProtection } from "../../src/core/transport/packets/protection.ts";
+import { decodePeer } from "../../src/core/wire/members/peer-codec.ts";
+import { payloadKind } from "../../src/core/wire/payload.ts";
+import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 
 const protection = new ChecksumProtection(new SystemCrypto());
 

@@ -5,7 +5,7 @@ import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { runProgram } from "../../src/cli/shared/program/program.ts";
 import { type Client, openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { FakeTerminal } from "../cli/fake-terminal.ts";
 import { until } from "../until.ts";
 import { withDirectory } from "./with-cluster.ts";

@@ -1,9 +1,9 @@
 import t, { type Test } from "tap";
-import { present } from "../../src/base/assert.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient, parseRequestId } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
-import { formatToken, newToken, type Token, verifierOf } from "../../src/io/principal-token.ts";
+import { present } from "../../src/core/base/assert.ts";
+import { formatToken, newToken, type Token, verifierOf } from "../../src/system/io/principal-token.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { runProgram } from "./programs.ts";
 import { withDirectory } from "./with-cluster.ts";
 

@@ -1,13 +1,13 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { present } from "../../src/base/assert.ts";
-import { KvdError } from "../../src/base/errors.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
-import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.ts";
-import { markFenced } from "../../src/storage/directory/directory-contents.ts";
+import { present } from "../../src/core/base/assert.ts";
+import { KvdError } from "../../src/core/base/errors.ts";
+import { markFenced } from "../../src/node/storage/directory/directory-contents.ts";
+import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { until } from "../until.ts";
 import { runProgram } from "./programs.ts";
 import { withDirectory } from "./with-cluster.ts";

@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { KvdError } from "../../src/base/errors.ts";
 import type { Client } from "../../src/client/client.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
+import { KvdError } from "../../src/core/base/errors.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { withClient } from "./with-cluster.ts";
 
 /** A test may use a shared cluster, but not stop or reconfigure it. */

@@ -1,6 +1,6 @@
 import t from "tap";
-import { KvdError } from "../../src/base/errors.ts";
-import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/base/limits.ts";
+import { KvdError } from "../../src/core/base/errors.ts";
+import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/core/base/limits.ts";
 import { withCluster } from "./with-cluster.ts";
 
 const KIB = 1024;

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { type Client, openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { statusOf } from "../endurance/replicas.ts";
 import { servingLeader } from "../torture/failover.ts";
 import { until } from "../until.ts";

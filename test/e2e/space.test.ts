@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import t from "tap";
-import { present } from "../../src/base/assert.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
+import { present } from "../../src/core/base/assert.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { until } from "../until.ts";
 import { withDirectory } from "./with-cluster.ts";
 

@@ -3,12 +3,12 @@ import { once } from "node:events";
 import { cpSync, mkdirSync, openSync, rmSync, truncateSync, writeFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { present } from "../../src/base/assert.ts";
-import { FieldWriter } from "../../src/base/layout.ts";
-import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import { makeRecord, RECORD_TYPE } from "../../src/storage/format/record.ts";
-import { FORMAT_KEY, LOG_TABLES } from "../../src/storage/format/schema.ts";
-import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
+import { present } from "../../src/core/base/assert.ts";
+import { FieldWriter } from "../../src/core/base/layout.ts";
+import { makeRecord, RECORD_TYPE } from "../../src/node/storage/format/record.ts";
+import { FORMAT_KEY, LOG_TABLES } from "../../src/node/storage/format/schema.ts";
+import { LmdbEnvironment } from "../../src/node/storage/lmdb/lmdb-environment.ts";
+import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 import { runProgram } from "./programs.ts";
 import { withCluster, withDirectory } from "./with-cluster.ts";
 

@@ -1,4 +1,4 @@
-import { SECTOR_BYTES } from "../../src/storage/log/journal-layout.ts";
+import { SECTOR_BYTES } from "../../src/node/storage/log/journal-layout.ts";
 
 /** A system call of a node that concerns its socket or its log. */
 export type TracedCall =

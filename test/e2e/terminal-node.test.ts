@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import t from "tap";
-import { freePorts } from "../../src/dev/ports.ts";
+import { freePorts } from "../../src/tools/dev/ports.ts";
 import { runProgram } from "./programs.ts";
 import { noPseudoTerminalReason, PseudoTerminal } from "./pseudo-terminal.ts";
 import { withDirectory } from "./with-cluster.ts";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import t from "tap";
-import { DevCluster } from "../../src/dev/cluster.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { Torture } from "../torture/torture.ts";
 import { withDirectory } from "./with-cluster.ts";
 

@@ -4,8 +4,8 @@ import t from "tap";
 import { KVLAB } from "../../src/cli/kvlab.ts";
 import { runProgram } from "../../src/cli/shared/program/program.ts";
 import { openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
-import { parseTraceLine } from "../../src/recorder/trace-line.ts";
+import { parseTraceLine } from "../../src/node/recorder/trace-line.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { FakeTerminal } from "../cli/fake-terminal.ts";
 import { withDirectory } from "./with-cluster.ts";
 

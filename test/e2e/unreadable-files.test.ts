@@ -2,12 +2,12 @@ import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "nod
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import t from "tap";
-import { present } from "../../src/base/assert.ts";
 import { openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
-import { unfinished } from "../../src/storage/directory/text-files.ts";
-import { SECRETS_FILE } from "../../src/storage/format/schema.ts";
-import { TEST_CERT, TEST_KEY } from "../gateway/certificate.ts";
+import { present } from "../../src/core/base/assert.ts";
+import { unfinished } from "../../src/node/storage/directory/text-files.ts";
+import { SECRETS_FILE } from "../../src/node/storage/format/schema.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { TEST_CERT, TEST_KEY } from "../front/gateway/certificate.ts";
 import { withDirectory } from "./with-cluster.ts";
 
 t.test("a node keeps serving when files that it does not store data in fail", (t) =>

@@ -5,7 +5,7 @@ import { openClient } from "../../src/client/open.ts";
 import type { WatchOptions } from "../../src/client/options.ts";
 import type { KeyChange, WatchEvent } from "../../src/client/replies.ts";
 import type { Watch } from "../../src/client/watches/watch.ts";
-import type { DevCluster } from "../../src/dev/cluster.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { withCluster } from "./with-cluster.ts";
 
 const KEYS = ["w/a", "w/b", "w/c", "x/a"];

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
 
 /** A fresh cluster of real processes in a temporary directory, and a client of it; both gone afterwards. */
 export async function withCluster(

@@ -1,8 +1,8 @@
 import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
-import { VERSION } from "../../src/base/version.ts";
-import type { DevCluster } from "../../src/dev/cluster.ts";
+import { moduleOf } from "../../bench/systems/checkout.ts";
+import { VERSION } from "../../src/core/base/version.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 
 const REPOSITORY = join(import.meta.dirname, "..", "..", "..");
 const PROGRAMS = join("build", "programs", "cli");
@@ -24,11 +24,9 @@ export function copyBuild(directory: string, version: string): void {
  * The cluster in `nodes`, opened through a copy of the build, so that it starts the programs of that copy.
  */
 export async function clusterOf(copy: string, nodes: string): Promise<DevCluster> {
-  const copied = await moduleOf<typeof import("../../src/dev/cluster.ts")>(copy, "dev/cluster.js");
+  const copied = await moduleOf<typeof import("../../src/tools/dev/cluster.ts")>(
+    copy,
+    "tools/dev/cluster.js",
+  );
   return copied.DevCluster.open({ dir: nodes });
-}
-
-/** A module of another build; `path` is below its `src`. */
-export function moduleOf<Module>(checkout: string, path: string): Promise<Module> {
-  return import(pathToFileURL(join(checkout, "build", "src", path)).href);
 }

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Address } from "../../src/base/seams.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
+import type { Address } from "../../src/core/base/seams.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { Ledger } from "./ledger.ts";
 import type { LoadCommand, LoadEnd, LoadMessage } from "./load-report.ts";

@@ -1,4 +1,4 @@
-import { KvdError } from "../../src/base/errors.ts";
+import { KvdError } from "../../src/core/base/errors.ts";
 import { type LoadReport, NOTHING_SLOW, type Slowest } from "./load-report.ts";
 
 const FAILURES_MAX = 100;

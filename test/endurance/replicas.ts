@@ -1,11 +1,11 @@
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { slot } from "../../src/base/ids.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
-import type { DevCluster } from "../../src/dev/cluster.ts";
-import type { RangeItem } from "../../src/wire/reply-messages.ts";
-import type { NodeStatus } from "../../src/wire/status-messages.ts";
+import { slot } from "../../src/core/base/ids.ts";
+import type { RangeItem } from "../../src/core/wire/reply-messages.ts";
+import type { NodeStatus } from "../../src/core/wire/status-messages.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { runProgram } from "../e2e/programs.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
 

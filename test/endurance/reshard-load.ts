@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "../../src/client/client.ts";
-import type { KeyRecord } from "../../src/kv/key-record.ts";
-import { keyText } from "../../src/kv/key-text.ts";
+import type { KeyRecord } from "../../src/core/kv/key-record.ts";
+import { keyText } from "../../src/core/kv/key-text.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { Ledger } from "./ledger.ts";
 import { Recorder } from "./recorder.ts";

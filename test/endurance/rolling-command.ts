@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { cpus } from "node:os";
 import { join } from "node:path";
-import { DevCluster } from "../../src/dev/cluster.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { type Faults, inScratchDirectory, runCheck, TEXT, whole } from "../long-check.ts";
 import { clusterOf, copyBuild } from "./copies.ts";
 import { Load } from "./load.ts";

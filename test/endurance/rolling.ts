@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { openClient } from "../../src/client/open.ts";
-import type { DevCluster } from "../../src/dev/cluster.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { servingLeader } from "../torture/failover.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
 import type { Load } from "./load.ts";

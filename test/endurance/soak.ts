@@ -1,6 +1,6 @@
 import { appendFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { DevCluster } from "../../src/dev/cluster.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { type Course, coursesOf } from "./flatness.ts";
 import { Load } from "./load.ts";
 import { type LoadEnd, quantile } from "./load-report.ts";

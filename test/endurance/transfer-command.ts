@@ -1,7 +1,7 @@
 import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { DevCluster } from "../../src/dev/cluster.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { type Faults, onScratchCluster, runCheck, whole } from "../long-check.ts";
 import { Load } from "./load.ts";
 import { differenceOfReplicas, statusOf } from "./replicas.ts";

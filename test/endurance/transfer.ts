@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { present } from "../../src/base/assert.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
-import type { DevCluster } from "../../src/dev/cluster.ts";
+import { present } from "../../src/core/base/assert.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { servingLeader } from "../torture/failover.ts";
 import { until } from "../until.ts";
 import type { Load } from "./load.ts";

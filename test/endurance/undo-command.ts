@@ -6,12 +6,12 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { Client } from "../../src/client/client.ts";
-import type { DevCluster } from "../../src/dev/cluster.ts";
-import { boltSnapshot, type NewRow, newRow } from "../../src/migration/bolt/bolt-writer.ts";
-import { encodeRow, revisionKey } from "../../src/migration/snapshot/buckets.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { boltSnapshot, type NewRow, newRow } from "../../src/tools/migration/bolt/bolt-writer.ts";
+import { encodeRow, revisionKey } from "../../src/tools/migration/snapshot/buckets.ts";
 import { withCluster, withDirectory } from "../e2e/with-cluster.ts";
-import { replay, valuesOf } from "../kube/recorded.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
+import { replay, valuesOf } from "../tools/kube/recorded.ts";
 
 /** Times `kvcli du`, `kvcli diff` and `kvcli restore` on one node with many keys, and fails unless all keys come back. */
 

@@ -2,6 +2,9 @@ import { randomBytes, randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { moduleOf } from "../../bench/systems/checkout.ts";
+import type { Client } from "../../src/client/client.ts";
+import { type KvdError, openClient, parseRequestId } from "../../src/client/open.ts";
 import {
   CLUSTER_0_2,
   CLUSTER_0_3,
@@ -10,12 +13,9 @@ import {
   CLUSTER_VERSIONS,
   type ClusterVersion,
   releaseOf,
-} from "../../src/base/cluster-version.ts";
-import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/base/limits.ts";
-import type { Client } from "../../src/client/client.ts";
-import { type KvdError, openClient, parseRequestId } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
-import { moduleOf } from "./copies.ts";
+} from "../../src/core/base/cluster-version.ts";
+import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/core/base/limits.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { faultOfCheck } from "./replicas.ts";
 
 const SHARDED = "counts/";
@@ -161,11 +161,14 @@ async function newFormFaults(client: Client, oldest: ClusterVersion): Promise<re
  * versions repeat their writes. Returns the faults.
  */
 export async function upgradeFrom(from: string, dir: string, rate: number): Promise<readonly string[]> {
-  const oldDev = await moduleOf<typeof import("../../src/dev/cluster.ts")>(from, "dev/cluster.js");
-  const oldLibrary = await moduleOf<typeof import("../../src/client/open.ts")>(from, "client/open.js");
-  const oldTokens = await moduleOf<typeof import("../../src/io/principal-token.ts")>(
+  const oldDev = await moduleOf<typeof import("../../src/tools/dev/cluster.ts")>(
     from,
-    "io/principal-token.js",
+    "tools/dev/cluster.js",
+  );
+  const oldLibrary = await moduleOf<typeof import("../../src/client/open.ts")>(from, "client/open.js");
+  const oldTokens = await moduleOf<typeof import("../../src/system/io/principal-token.ts")>(
+    from,
+    "system/io/principal-token.js",
   );
   const release: unknown = JSON.parse(readFileSync(join(from, "package.json"), "utf8")).version;
   const oldVersion = CLUSTER_VERSIONS.find((version) => releaseOf(version) === release) ?? CLUSTER_0_2;

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { KvdError } from "../../src/base/errors.ts";
-import type { Address } from "../../src/base/seams.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
+import { KvdError } from "../../src/core/base/errors.ts";
+import type { Address } from "../../src/core/base/seams.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import type { Found, Ledger } from "./ledger.ts";
 import type { Recorder } from "./recorder.ts";

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { HostNetwork, IS_ROOT, noHostNetworkReason } from "../../bench/systems/host-network.ts";
-import { SOURCES } from "../etcd/go-tests/suites.ts";
+import { SOURCES } from "../front/etcd/go-tests/suites.ts";
 import {
   CannotRunError,
   type Faults,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { outputOf } from "../../bench/systems/processes.ts";
-import { ETCD, GO_ENV } from "../etcd/go-tests/suites.ts";
+import { ETCD, GO_ENV } from "../front/etcd/go-tests/suites.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 import { PYTHON } from "./etcd3gw.ts";
 import { AUTHORITY, KvdCluster } from "./kvd-cluster.ts";

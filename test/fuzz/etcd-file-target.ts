@@ -1,7 +1,12 @@
-import { newRow } from "../../src/migration/bolt/bolt-writer.ts";
-import { decodeRow, encodeRow, readRevisionKey, revisionKey } from "../../src/migration/snapshot/buckets.ts";
-import { SnapshotFileError } from "../../src/storage/snapshots/snapshot-file.ts";
-import { readerOf, snapshotOf } from "../migration/bolt/bolt-files.ts";
+import { SnapshotFileError } from "../../src/node/storage/snapshots/snapshot-file.ts";
+import { newRow } from "../../src/tools/migration/bolt/bolt-writer.ts";
+import {
+  decodeRow,
+  encodeRow,
+  readRevisionKey,
+  revisionKey,
+} from "../../src/tools/migration/snapshot/buckets.ts";
+import { readerOf, snapshotOf } from "../tools/migration/bolt/bolt-files.ts";
 
 /** Most of a page is values and zeros, so an input holds only the start of each page. */
 const HEAD_BYTES = 96;

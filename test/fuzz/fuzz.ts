@@ -1,5 +1,5 @@
-import { toHex } from "../../src/base/bytes.ts";
-import { mutated, seeded } from "../wire/hostile-bytes.ts";
+import { toHex } from "../../src/core/base/bytes.ts";
+import { mutated, seeded } from "../core/wire/hostile-bytes.ts";
 import type { Target } from "./targets.ts";
 
 export interface FuzzResult {

@@ -1,25 +1,30 @@
 import fc from "fast-check";
-import type { GroupId } from "../../src/base/ids.ts";
-import { TAG_BYTES } from "../../src/base/seams.ts";
-import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import { readGreeting } from "../../src/transport/handshake/handshake.ts";
-import { AckBlock } from "../../src/transport/packets/ack-ranges.ts";
-import { inspectFrames } from "../../src/transport/packets/frame.ts";
-import { PACKET_OFFSET, PACKET_TYPE, receiverOf, writeHeader } from "../../src/transport/packets/packet.ts";
-import { ChecksumProtection } from "../../src/transport/packets/protection.ts";
-import { decodeReply, decodeRequest, encodeReply, encodeRequest } from "../../src/wire/client-codec.ts";
+import type { GroupId } from "../../src/core/base/ids.ts";
+import { TAG_BYTES } from "../../src/core/base/seams.ts";
+import { readGreeting } from "../../src/core/transport/handshake/handshake.ts";
+import { AckBlock } from "../../src/core/transport/packets/ack-ranges.ts";
+import { inspectFrames } from "../../src/core/transport/packets/frame.ts";
+import {
+  PACKET_OFFSET,
+  PACKET_TYPE,
+  receiverOf,
+  writeHeader,
+} from "../../src/core/transport/packets/packet.ts";
+import { ChecksumProtection } from "../../src/core/transport/packets/protection.ts";
+import { decodeReply, decodeRequest, encodeReply, encodeRequest } from "../../src/core/wire/client-codec.ts";
 import {
   decodeHello,
   decodeHelloReply,
   encodeHello,
   encodeHelloReply,
-} from "../../src/wire/members/hello-codec.ts";
-import { decodePeer, encodePeer } from "../../src/wire/members/peer-codec.ts";
-import { encrypted, PRINCIPAL } from "../transport/encrypted-endpoint.ts";
-import { LossyWorld, numbered } from "../transport/lossy-world.ts";
-import { reply, request } from "../wire/arbitraries.ts";
-import { hello, helloReply } from "../wire/hello-arbitraries.ts";
-import { message } from "../wire/message-arbitraries.ts";
+} from "../../src/core/wire/members/hello-codec.ts";
+import { decodePeer, encodePeer } from "../../src/core/wire/members/peer-codec.ts";
+import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
+import { encrypted, PRINCIPAL } from "../core/transport/encrypted-endpoint.ts";
+import { LossyWorld, numbered } from "../core/transport/lossy-world.ts";
+import { reply, request } from "../core/wire/arbitraries.ts";
+import { hello, helloReply } from "../core/wire/hello-arbitraries.ts";
+import { message } from "../core/wire/message-arbitraries.ts";
 import { ETCD_FILE_TARGET } from "./etcd-file-target.ts";
 
 /** A reader of untrusted bytes. It may refuse them, but must not throw or retain them. */

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { type HostNetwork, IS_ROOT } from "../../bench/systems/host-network.ts";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/core/base/assert.ts";
 import { onlyChildOf } from "./only-child.ts";
 
 /** Why no frame can be captured here; false when they can. */

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { HostNetwork, noHostNetworkReason } from "../../bench/systems/host-network.ts";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/core/base/assert.ts";
 import { withDirectory } from "../e2e/with-cluster.ts";
 import { until } from "../until.ts";
 import { BareHost } from "./bare-host.ts";

@@ -4,7 +4,7 @@ import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from "nod
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { HostNetwork } from "../../bench/systems/host-network.ts";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/core/base/assert.ts";
 import { type Ended, endOf } from "../e2e/programs.ts";
 import { until } from "../until.ts";
 import { onlyChildOf } from "./only-child.ts";

@@ -2,7 +2,7 @@ import { copyFileSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { HostNetwork } from "../../bench/systems/host-network.ts";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/core/base/assert.ts";
 import { until } from "../until.ts";
 import { Capture } from "./capture.ts";
 import { Machine } from "./machine.ts";

@@ -1,5 +1,5 @@
 import t from "tap";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/core/base/assert.ts";
 import { SmallWorld } from "./world/small-world.ts";
 
 const HOUR_MS = 3_600_000;

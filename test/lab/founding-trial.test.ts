@@ -1,6 +1,6 @@
 import t from "tap";
-import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import { FoundingTrial } from "../../src/lab/founding-trial.ts";
+import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 
 /** `SEEDS=from..to`, both included. */
 const { SEEDS = "1..40" } = process.env;

@@ -1,6 +1,6 @@
 import t from "tap";
 import { JOURNAL_FAULTS } from "../../src/lab/world/disk-damage.ts";
-import { STORAGE_PATHS } from "../../src/storage/sizes.ts";
+import { STORAGE_PATHS } from "../../src/node/storage/sizes.ts";
 import { runStorageTrial } from "./swarm-run.ts";
 
 /** `SEEDS=from..to`, both included. */

@@ -1,9 +1,9 @@
-import { settledPromises } from "../../src/io/settled-promises.ts";
-import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import { simulateShards } from "../../src/lab/shards/simulation.ts";
 import { type SimulationResult, simulate } from "../../src/lab/simulation.ts";
 import { StorageTrial } from "../../src/lab/storage-trial.ts";
 import { FULL_RUN, type RunSize } from "../../src/lab/world/swarm-plan.ts";
+import { settledPromises } from "../../src/system/io/settled-promises.ts";
+import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 
 /** A shorter run than that of `kvlab run --shards`, and the same until its faults end. */
 export function runShardSeed(seed: number): Promise<SimulationResult> {

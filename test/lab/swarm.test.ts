@@ -1,5 +1,5 @@
 import t from "tap";
-import { STORAGE_PATHS } from "../../src/storage/sizes.ts";
+import { STORAGE_PATHS } from "../../src/node/storage/sizes.ts";
 import { ADVICE, KEPT_SEEDS, missedBy } from "./kept-seeds.ts";
 import { RUNS, runSeed } from "./swarm-run.ts";
 

@@ -2,9 +2,9 @@ import t from "tap";
 import { Client } from "../../src/client/client.ts";
 import type { WatchOptions } from "../../src/client/options.ts";
 import type { KeyChange } from "../../src/client/replies.ts";
-import { SystemCrypto } from "../../src/io/system-crypto.ts";
+import { Endpoint } from "../../src/core/transport/endpoint.ts";
 import { Host } from "../../src/lab/world/host.ts";
-import { Endpoint } from "../../src/transport/endpoint.ts";
+import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 import { SmallWorld } from "./world/small-world.ts";
 
 /** The swarm's own programs watch only prefixes. */

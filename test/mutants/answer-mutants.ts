@@ -1,13 +1,13 @@
-import { slot } from "../../src/base/ids.ts";
 import * as call from "../../src/client/calls/call.ts";
 import { Round } from "../../src/client/calls/quorum-reads.ts";
-import * as bindings from "../../src/kv/exactly-once/bindings.ts";
-import { PastRecord } from "../../src/kv/history/past-record.ts";
-import { Replies } from "../../src/node/replies.ts";
-import { Queries } from "../../src/node/requests/queries.ts";
-import { Reads } from "../../src/node/requests/reads/reads.ts";
-import { Staleness } from "../../src/node/requests/reads/staleness.ts";
-import { WatchPage } from "../../src/node/requests/watches/watch-page.ts";
+import { slot } from "../../src/core/base/ids.ts";
+import * as bindings from "../../src/core/kv/exactly-once/bindings.ts";
+import { PastRecord } from "../../src/core/kv/history/past-record.ts";
+import { Replies } from "../../src/node/runtime/replies.ts";
+import { Queries } from "../../src/node/runtime/requests/queries.ts";
+import { Reads } from "../../src/node/runtime/requests/reads/reads.ts";
+import { Staleness } from "../../src/node/runtime/requests/reads/staleness.ts";
+import { WatchPage } from "../../src/node/runtime/requests/watches/watch-page.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override } from "./override.ts";
 
@@ -17,7 +17,7 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
     name: "follower-reads-too-early",
     breaks: "a node answers a linearizable read before it has applied up to the index",
     invariants: [21],
-    detectors: [SWARM, testFile("node/requests/reads/reads")],
+    detectors: [SWARM, testFile("node/runtime/requests/reads/reads")],
     apply() {
       override(Reads.prototype, "onOutcome", (onOutcome) => (id, index) => onOutcome(id, index && slot(1)));
     },
@@ -36,7 +36,7 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
     breaks: "a read of the past shows a forgotten record as absent",
     invariants: [22],
     // A node lacks such a record only after a snapshot for 0.2.0, or when its disk had no room for the copy.
-    detectors: [testFile("storage/state/replaced-records")],
+    detectors: [testFile("node/storage/state/replaced-records")],
     apply() {
       override(PastRecord.prototype, "run", (run) => (budget) => {
         const found = run(budget);
@@ -124,7 +124,7 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
     name: "watch-skips-at-install",
     breaks: "a waiting watch skips the first change that a snapshot has brought",
     invariants: [42],
-    detectors: [testFile("node/state/snapshots/snapshots")],
+    detectors: [testFile("node/runtime/state/snapshots/snapshots")],
     apply() {
       const isInstalling = during(Queries.prototype, "onInstalled");
       override(

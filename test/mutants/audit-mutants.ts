@@ -1,8 +1,8 @@
-import { AuditTrail } from "../../src/kv/audit/trail.ts";
+import { AuditTrail } from "../../src/core/kv/audit/trail.ts";
 import { type Mutant, testFile } from "./mutant.ts";
 import { override } from "./override.ts";
 
-const TRAIL = { invariants: [], detectors: [testFile("kv/audit/trail")] };
+const TRAIL = { invariants: [], detectors: [testFile("core/kv/audit/trail")] };
 
 /** The promises of the audit trail. */
 export const AUDIT_MUTANTS: readonly Mutant[] = [
@@ -22,7 +22,7 @@ export const AUDIT_MUTANTS: readonly Mutant[] = [
     name: "audit-forgets-source",
     breaks: "an entry does not name the address from which its request came",
     invariants: [],
-    detectors: [testFile("node/requests/audit-notes")],
+    detectors: [testFile("node/runtime/requests/audit-notes")],
     apply() {
       override(AuditTrail.prototype, "add", (add) => (note) => add({ ...note, source: "" }));
     },

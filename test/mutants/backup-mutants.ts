@@ -1,15 +1,15 @@
-import { BackupDirectory } from "../../src/backup/format/backup-directory.ts";
-import * as records from "../../src/backup/format/backup-record.ts";
-import * as plans from "../../src/backup/restore/restore-plan.ts";
-import * as sideFeed from "../../src/backup/run/side-feed.ts";
-import * as thinning from "../../src/backup/run/thinning.ts";
-import * as machine from "../../src/kv/machine.ts";
-import * as advance from "../../src/kv/operations/advance-revision.ts";
-import * as sideLog from "../../src/kv/side-log.ts";
+import * as machine from "../../src/core/kv/machine.ts";
+import * as advance from "../../src/core/kv/operations/advance-revision.ts";
+import * as sideLog from "../../src/core/kv/side-log.ts";
+import { BackupDirectory } from "../../src/tools/backup/format/backup-directory.ts";
+import * as records from "../../src/tools/backup/format/backup-record.ts";
+import * as plans from "../../src/tools/backup/restore/restore-plan.ts";
+import * as sideFeed from "../../src/tools/backup/run/side-feed.ts";
+import * as thinning from "../../src/tools/backup/run/thinning.ts";
 import { type Mutant, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 
-const BY_TRIAL = { invariants: [], detectors: [testFile("backup/trial")] };
+const BY_TRIAL = { invariants: [], detectors: [testFile("tools/backup/trial")] };
 
 /** The rules of backups and restores. */
 export const BACKUP_MUTANTS: readonly Mutant[] = [
@@ -79,7 +79,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     name: "backup-forgets-its-rule",
     breaks: "a directory remembers what it keeps: a run without --keep applies the default",
     invariants: [],
-    detectors: [testFile("backup/run/thinning")],
+    detectors: [testFile("tools/backup/run/thinning")],
     apply() {
       override(thinning, "keepRuleOf", (ruleOf) => (_, named) => ruleOf(undefined, named));
     },
@@ -96,7 +96,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     name: "restore-reads-before-skip",
     breaks: "revisions never fall: a restored node answers reads before its first batch",
     invariants: [],
-    detectors: [testFile("backup/restored-cluster")],
+    detectors: [testFile("tools/backup/restored-cluster")],
     apply() {
       overrideGetter(machine.Machine.prototype, "mustSkip", () => false);
     },

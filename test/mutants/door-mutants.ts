@@ -1,16 +1,16 @@
 import { Client } from "../../src/client/client.ts";
-import { LocalNode } from "../../src/etcd/server/local-node.ts";
-import * as outages from "../../src/etcd/services/outages.ts";
-import { Feed } from "../../src/etcd/services/watch/feed.ts";
-import { Feeds } from "../../src/etcd/services/watch/feeds.ts";
-import { RecentChanges } from "../../src/etcd/services/watch/recent-changes.ts";
-import { EtcdUpkeep } from "../../src/node/requests/writes/etcd-upkeep.ts";
+import { LocalNode } from "../../src/front/etcd/server/local-node.ts";
+import * as outages from "../../src/front/etcd/services/outages.ts";
+import { Feed } from "../../src/front/etcd/services/watch/feed.ts";
+import { Feeds } from "../../src/front/etcd/services/watch/feeds.ts";
+import { RecentChanges } from "../../src/front/etcd/services/watch/recent-changes.ts";
+import { EtcdUpkeep } from "../../src/node/runtime/requests/writes/etcd-upkeep.ts";
 import { type Mutant, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 
-const STREAM = { invariants: [], detectors: [testFile("etcd/services/watch/stream")] };
-const SERVER = { invariants: [], detectors: [testFile("etcd/server/listener")] };
-const UPKEEP = { invariants: [], detectors: [testFile("node/requests/writes/etcd-upkeep")] };
+const STREAM = { invariants: [], detectors: [testFile("front/etcd/services/watch/stream")] };
+const SERVER = { invariants: [], detectors: [testFile("front/etcd/server/listener")] };
+const UPKEEP = { invariants: [], detectors: [testFile("node/runtime/requests/writes/etcd-upkeep")] };
 
 /** The promises of the etcd door to watches and leases. */
 export const DOOR_MUTANTS: readonly Mutant[] = [

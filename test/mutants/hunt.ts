@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { unreachable } from "../../src/base/assert.ts";
+import { unreachable } from "../../src/core/base/assert.ts";
 import { type Finding, findingOf, findingOfTest } from "./finding.ts";
 import { CONTROL, type Detector } from "./mutant.ts";
 

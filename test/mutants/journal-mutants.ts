@@ -1,15 +1,15 @@
-import * as layout from "../../src/base/layout.ts";
-import type { Crypto } from "../../src/base/seams.ts";
+import * as layout from "../../src/core/base/layout.ts";
+import type { Crypto } from "../../src/core/base/seams.ts";
 import { SimulatedDisk } from "../../src/lab/disk/simulated-disk.ts";
 import { SimulatedEnvironment } from "../../src/lab/disk/simulated-environment.ts";
 import * as swarmPlan from "../../src/lab/world/swarm-plan.ts";
-import * as record from "../../src/storage/format/record.ts";
-import { LOG_DIRECTORY } from "../../src/storage/format/schema.ts";
-import { JOURNAL_FILE, JournalFile } from "../../src/storage/log/journal-file.ts";
-import * as journalLayout from "../../src/storage/log/journal-layout.ts";
-import * as journalRecovery from "../../src/storage/log/journal-recovery.ts";
-import { JournaledLog } from "../../src/storage/log/journaled-log.ts";
-import { RecentRows } from "../../src/storage/log/recent-rows.ts";
+import * as record from "../../src/node/storage/format/record.ts";
+import { LOG_DIRECTORY } from "../../src/node/storage/format/schema.ts";
+import { JOURNAL_FILE, JournalFile } from "../../src/node/storage/log/journal-file.ts";
+import * as journalLayout from "../../src/node/storage/log/journal-layout.ts";
+import * as journalRecovery from "../../src/node/storage/log/journal-recovery.ts";
+import { JournaledLog } from "../../src/node/storage/log/journaled-log.ts";
+import { RecentRows } from "../../src/node/storage/log/recent-rows.ts";
 import { type Mutant, STORAGE_TRIAL, SWARM, testFile } from "./mutant.ts";
 import { during, override } from "./override.ts";
 
@@ -260,7 +260,7 @@ export const JOURNAL_MUTANTS: readonly Mutant[] = [
     name: "old-and-new-rows-joined",
     breaks: "a direct commit replaces an entry whose recent rows readers still see",
     invariants: [],
-    detectors: [STORAGE_TRIAL, testFile("storage/log/journaled-log")],
+    detectors: [STORAGE_TRIAL, testFile("node/storage/log/journaled-log")],
     apply() {
       override(RecentRows.prototype, "has", () => () => false);
     },
@@ -269,7 +269,7 @@ export const JOURNAL_MUTANTS: readonly Mutant[] = [
     name: "missing-journal-accepted",
     breaks: "a start takes a missing journal for an empty one",
     invariants: [8],
-    detectors: [STORAGE_TRIAL, testFile("storage/log/journal-recovery")],
+    detectors: [STORAGE_TRIAL, testFile("node/storage/log/journal-recovery")],
     apply() {
       override(journalRecovery, "recoverJournal", (recover) => (...given) => {
         const found = recover(...given);
@@ -281,7 +281,7 @@ export const JOURNAL_MUTANTS: readonly Mutant[] = [
     name: "journal-of-another-start-accepted",
     breaks: "every start uses the same salt",
     invariants: [8],
-    detectors: [STORAGE_TRIAL, testFile("storage/log/journal-recovery")],
+    detectors: [STORAGE_TRIAL, testFile("node/storage/log/journal-recovery")],
     apply() {
       override(
         journalRecovery,
@@ -294,7 +294,7 @@ export const JOURNAL_MUTANTS: readonly Mutant[] = [
     name: "older-record-accepted",
     breaks: "a record of the journal need not have the checksum that its commit lists",
     invariants: [8],
-    detectors: [STORAGE_TRIAL, testFile("storage/log/journal-layout")],
+    detectors: [STORAGE_TRIAL, testFile("node/storage/log/journal-layout")],
     apply() {
       const isReading = during(journalLayout, "decodeJournal");
       override(layout, "putU32", (put) => (...given) => {

@@ -1,14 +1,14 @@
-import { BALLOT_ZERO, nodeOf } from "../../src/base/ids.ts";
-import { IN_FLIGHT_SLOTS_MAX } from "../../src/base/limits.ts";
-import { Election } from "../../src/paxos/leader/election.ts";
-import { FailureDetector } from "../../src/paxos/leader/failure-detector.ts";
-import { HandOver, TakeOver } from "../../src/paxos/leader/hand-over.ts";
-import { Heartbeats } from "../../src/paxos/leader/heartbeats.ts";
-import { Leadership } from "../../src/paxos/leader/leadership.ts";
-import * as lease from "../../src/paxos/leader/lease.ts";
-import { PhaseTwo } from "../../src/paxos/leader/phase-two.ts";
-import { SlowDisk } from "../../src/paxos/leader/slow-disk.ts";
-import { Replica } from "../../src/paxos/replica.ts";
+import { BALLOT_ZERO, nodeOf } from "../../src/core/base/ids.ts";
+import { IN_FLIGHT_SLOTS_MAX } from "../../src/core/base/limits.ts";
+import { Election } from "../../src/core/paxos/leader/election.ts";
+import { FailureDetector } from "../../src/core/paxos/leader/failure-detector.ts";
+import { HandOver, TakeOver } from "../../src/core/paxos/leader/hand-over.ts";
+import { Heartbeats } from "../../src/core/paxos/leader/heartbeats.ts";
+import { Leadership } from "../../src/core/paxos/leader/leadership.ts";
+import * as lease from "../../src/core/paxos/leader/lease.ts";
+import { PhaseTwo } from "../../src/core/paxos/leader/phase-two.ts";
+import { SlowDisk } from "../../src/core/paxos/leader/slow-disk.ts";
+import { Replica } from "../../src/core/paxos/replica.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, overrideGetter, silence } from "./override.ts";
 
@@ -18,7 +18,7 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     name: "leader-lease-too-long",
     breaks: "a leader relies on its lease for five seconds too long",
     invariants: [26],
-    detectors: [SWARM, testFile("paxos/leader/lease")],
+    detectors: [SWARM, testFile("core/paxos/leader/lease")],
     apply() {
       override(lease, "reliedOnMs", (reliedOnMs) => (leaseMs) => reliedOnMs(leaseMs) + 5000);
     },
@@ -27,7 +27,7 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     name: "grant-not-kept",
     breaks: "an acceptor promises another ballot while a lease that it has granted forbids it",
     invariants: [27],
-    detectors: [SWARM, testFile("paxos/leader/lease")],
+    detectors: [SWARM, testFile("core/paxos/leader/lease")],
     apply() {
       override(lease.LeaseGrants.prototype, "allows", () => () => true);
     },
@@ -36,7 +36,7 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     name: "refusal-ends-grant",
     breaks: "an acceptor takes a refusal of the leader's port for the end of the lease that it has granted",
     invariants: [27],
-    detectors: [SWARM, testFile("paxos/leader/failure-detector")],
+    detectors: [SWARM, testFile("core/paxos/leader/failure-detector")],
     apply() {
       const refused = new WeakSet<Replica>();
       let isWaived = false;
@@ -59,7 +59,7 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     name: "pre-vote-on-hearsay",
     breaks: "a voter grants a pre-vote although it trusts the leader",
     invariants: [],
-    detectors: [testFile("paxos/leader/failure-detector")],
+    detectors: [testFile("core/paxos/leader/failure-detector")],
     apply() {
       override(Election.prototype, "objectsTo", () => () => false);
     },
@@ -68,7 +68,7 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     name: "silence-is-proof",
     breaks: "an overdue heartbeat counts as a refusal",
     invariants: [],
-    detectors: [testFile("paxos/leader/failure-detector")],
+    detectors: [testFile("core/paxos/leader/failure-detector")],
     apply() {
       override(Election.prototype, "takeProbe", (takeProbe, election) => (nowMs) => {
         if (takeProbe(nowMs)) election.onLeaderRefused(nowMs);
@@ -80,7 +80,7 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     name: "leader-not-probed",
     breaks: "a follower sends nothing that a dead leader's port could refuse",
     invariants: [],
-    detectors: [testFile("paxos/leader/failure-detector")],
+    detectors: [testFile("core/paxos/leader/failure-detector")],
     apply() {
       override(FailureDetector.prototype, "takeProbe", () => () => false);
     },
@@ -121,7 +121,7 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     name: "window-exceeded",
     breaks: "a leader proposes one slot more than may be in flight",
     invariants: [40],
-    detectors: [testFile("paxos/leader/phase-two")],
+    detectors: [testFile("core/paxos/leader/phase-two")],
     apply() {
       silence("I40");
       override(
@@ -175,7 +175,7 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     name: "leadership-goes-round",
     breaks: "a leader hands over for its slow disk right after it took over",
     invariants: [],
-    detectors: [SWARM, testFile("paxos/leader/slow-disk")],
+    detectors: [SWARM, testFile("core/paxos/leader/slow-disk")],
     apply() {
       override(SlowDisk.prototype, "onHandOver", () => () => {});
     },

@@ -1,15 +1,15 @@
 import { createDecipheriv } from "node:crypto";
-import { NodeAead } from "../../src/io/ciphers.ts";
-import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import * as rights from "../../src/kv/access/rights.ts";
-import { PeerDisks } from "../../src/node/members/peer-disks.ts";
-import { Roster } from "../../src/node/members/roster.ts";
-import { Inbox } from "../../src/transport/delivery/inbox.ts";
-import { Outbox } from "../../src/transport/delivery/outbox.ts";
-import { SentPackets } from "../../src/transport/delivery/retransmit.ts";
-import { SlidingWindow } from "../../src/transport/delivery/sliding-window.ts";
-import { Link } from "../../src/transport/link.ts";
-import * as requestRights from "../../src/wire/request-rights.ts";
+import * as rights from "../../src/core/kv/access/rights.ts";
+import { Inbox } from "../../src/core/transport/delivery/inbox.ts";
+import { Outbox } from "../../src/core/transport/delivery/outbox.ts";
+import { SentPackets } from "../../src/core/transport/delivery/retransmit.ts";
+import { SlidingWindow } from "../../src/core/transport/delivery/sliding-window.ts";
+import { Link } from "../../src/core/transport/link.ts";
+import * as requestRights from "../../src/core/wire/request-rights.ts";
+import { PeerDisks } from "../../src/node/runtime/members/peer-disks.ts";
+import { Roster } from "../../src/node/runtime/members/roster.ts";
+import { NodeAead } from "../../src/system/io/ciphers.ts";
+import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, silence } from "./override.ts";
 
@@ -37,7 +37,7 @@ export const LINK_MUTANTS: readonly Mutant[] = [
     name: "queue-unbounded",
     breaks: "a link never reports that its queue is full",
     invariants: [39],
-    detectors: [testFile("transport/delivery/outbox")],
+    detectors: [testFile("core/transport/delivery/outbox")],
     apply() {
       override(
         Outbox.prototype,
@@ -66,7 +66,7 @@ export const LINK_MUTANTS: readonly Mutant[] = [
     name: "nonce-reused",
     breaks: "all packets under one key have the same nonce",
     invariants: [37],
-    detectors: [testFile("transport/packets/cipher-protection")],
+    detectors: [testFile("core/transport/packets/cipher-protection")],
     apply() {
       const nonce = new Uint8Array(12);
       override(SystemCrypto.prototype, "aead", (make) => (cipher, key) => {
@@ -82,7 +82,7 @@ export const LINK_MUTANTS: readonly Mutant[] = [
     name: "unproven-address-flooded",
     breaks: "an address that has not answered gets more bytes than it sent",
     invariants: [41],
-    detectors: [testFile("transport/roaming")],
+    detectors: [testFile("core/transport/roaming")],
     apply() {
       override(SentPackets.prototype, "skip", () => () => undefined);
     },
@@ -91,7 +91,7 @@ export const LINK_MUTANTS: readonly Mutant[] = [
     name: "moved-link-stalls",
     breaks: "a link that has followed its client acknowledges its packets, but delivers nothing any more",
     invariants: [42],
-    detectors: [SWARM, testFile("transport/roaming")],
+    detectors: [SWARM, testFile("core/transport/roaming")],
     apply() {
       override(Link.prototype, "moveTo", (_, link) => (address) => {
         link.peer.address = address;
@@ -123,7 +123,7 @@ export const LINK_MUTANTS: readonly Mutant[] = [
     name: "removed-member-let-in",
     breaks: "the handshake of a removed member succeeds",
     invariants: [],
-    detectors: [testFile("node/members/peer-links")],
+    detectors: [testFile("node/runtime/members/peer-links")],
     apply() {
       const isJudging = during(PeerDisks.prototype, "judge");
       override(Roster.prototype, "isRemoved", (isRemoved) => (node) => !isJudging() && isRemoved(node));
@@ -133,7 +133,7 @@ export const LINK_MUTANTS: readonly Mutant[] = [
     name: "right-not-checked",
     breaks: "the router lets every principal do everything",
     invariants: [],
-    detectors: [testFile("node/requests/router")],
+    detectors: [testFile("node/runtime/requests/router")],
     apply() {
       override(requestRights, "forbiddenRequest", () => () => undefined);
       override(requestRights, "forbiddenChange", () => () => undefined);
@@ -143,7 +143,7 @@ export const LINK_MUTANTS: readonly Mutant[] = [
     name: "prefix-not-checked",
     breaks: "a principal with a prefix may access all keys",
     invariants: [],
-    detectors: [testFile("kv/access/rights"), testFile("node/requests/router")],
+    detectors: [testFile("core/kv/access/rights"), testFile("node/runtime/requests/router")],
     apply() {
       override(
         rights,

@@ -1,16 +1,16 @@
-import { BALLOT_ZERO, slot } from "../../src/base/ids.ts";
-import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import { Overlay } from "../../src/kv/memtable/overlay.ts";
-import { PhaseOne } from "../../src/paxos/leader/phase-one.ts";
-import { CatchUp } from "../../src/paxos/log/catch-up.ts";
-import { Learner } from "../../src/paxos/log/learner.ts";
-import { Log } from "../../src/paxos/log/log.ts";
-import { PageWindow } from "../../src/paxos/log/page-window.ts";
-import { Truncation } from "../../src/paxos/log/truncation.ts";
-import { Outbox } from "../../src/paxos/outbox.ts";
-import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
-import { JournalFile } from "../../src/storage/log/journal-file.ts";
-import { LogSummary } from "../../src/storage/log/log-summary.ts";
+import { BALLOT_ZERO, slot } from "../../src/core/base/ids.ts";
+import { Overlay } from "../../src/core/kv/memtable/overlay.ts";
+import { PhaseOne } from "../../src/core/paxos/leader/phase-one.ts";
+import { CatchUp } from "../../src/core/paxos/log/catch-up.ts";
+import { Learner } from "../../src/core/paxos/log/learner.ts";
+import { Log } from "../../src/core/paxos/log/log.ts";
+import { PageWindow } from "../../src/core/paxos/log/page-window.ts";
+import { Truncation } from "../../src/core/paxos/log/truncation.ts";
+import { Outbox } from "../../src/core/paxos/outbox.ts";
+import { LmdbStorage } from "../../src/node/storage/lmdb-storage.ts";
+import { JournalFile } from "../../src/node/storage/log/journal-file.ts";
+import { LogSummary } from "../../src/node/storage/log/log-summary.ts";
+import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, silence } from "./override.ts";
 
@@ -111,7 +111,7 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     name: "cheap-log-truncated",
     breaks: "the log is cut to its tail although replaying it is cheaper than a snapshot",
     invariants: [],
-    detectors: [testFile("paxos/log/truncation")],
+    detectors: [testFile("core/paxos/log/truncation")],
     apply() {
       override(Truncation.prototype, "keep", (keep) => (kept) => keep({ ...kept, isCheap: false }));
     },
@@ -120,7 +120,7 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     name: "lost-page-awaited",
     breaks: "a member waits for ever for a page of its window",
     invariants: [],
-    detectors: [testFile("paxos/log/catch-up")],
+    detectors: [testFile("core/paxos/log/catch-up")],
     apply() {
       override(PageWindow.prototype, "isLate", () => () => false);
     },
@@ -170,7 +170,7 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     name: "checksum-not-checked",
     breaks: "every record passes its checksum",
     invariants: [44],
-    detectors: [testFile("storage/bit-flips")],
+    detectors: [testFile("node/storage/bit-flips")],
     apply() {
       override(SystemCrypto.prototype, "crc32", () => () => 0);
     },
@@ -179,7 +179,7 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     name: "journal-done-before-write",
     breaks: "a commit is done as soon as its write to the journal is queued",
     invariants: [],
-    detectors: [testFile("storage/log/journal-recovery")],
+    detectors: [testFile("node/storage/log/journal-recovery")],
     apply() {
       override(JournalFile.prototype, "write", (write) => (position, operations, done) => {
         setTimeout(() => write(position, operations, () => undefined), 1000);

@@ -1,14 +1,14 @@
-import { PeerDisks } from "../../src/node/members/peer-disks.ts";
-import { Followers } from "../../src/paxos/leader/followers.ts";
-import { MembershipChange } from "../../src/paxos/leader/membership-change.ts";
-import { PhaseTwo } from "../../src/paxos/leader/phase-two.ts";
-import { Configuration } from "../../src/paxos/membership/configuration.ts";
-import * as founding from "../../src/paxos/membership/founding.ts";
-import * as membershipStep from "../../src/paxos/membership/membership-step.ts";
-import type { QuorumSystem } from "../../src/paxos/membership/quorum.ts";
-import { RECORD_TYPE } from "../../src/storage/format/record.ts";
-import * as journalRecovery from "../../src/storage/log/journal-recovery.ts";
-import * as logDirectory from "../../src/storage/log/log-directory.ts";
+import { Followers } from "../../src/core/paxos/leader/followers.ts";
+import { MembershipChange } from "../../src/core/paxos/leader/membership-change.ts";
+import { PhaseTwo } from "../../src/core/paxos/leader/phase-two.ts";
+import { Configuration } from "../../src/core/paxos/membership/configuration.ts";
+import * as founding from "../../src/core/paxos/membership/founding.ts";
+import * as membershipStep from "../../src/core/paxos/membership/membership-step.ts";
+import type { QuorumSystem } from "../../src/core/paxos/membership/quorum.ts";
+import { PeerDisks } from "../../src/node/runtime/members/peer-disks.ts";
+import { RECORD_TYPE } from "../../src/node/storage/format/record.ts";
+import * as journalRecovery from "../../src/node/storage/log/journal-recovery.ts";
+import * as logDirectory from "../../src/node/storage/log/log-directory.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, overrideGetter, silence } from "./override.ts";
 
@@ -85,7 +85,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     name: "node-id-given-again",
     breaks: "a new member does not use up its id",
     invariants: [35],
-    detectors: [testFile("paxos/membership/membership-step")],
+    detectors: [testFile("core/paxos/membership/membership-step")],
     apply() {
       override(membershipStep, "withLearner", (add) => (current, ...rest) => ({
         ...add(current, ...rest),
@@ -107,7 +107,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     name: "forgetful-disk-admitted",
     breaks: "members let in a disk that was wiped, or an old copy of one",
     invariants: [],
-    detectors: [SWARM, testFile("node/members/peer-links")],
+    detectors: [SWARM, testFile("node/runtime/members/peer-links")],
     apply() {
       override(
         PeerDisks.prototype,

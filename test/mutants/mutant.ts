@@ -1,4 +1,4 @@
-import { unreachable } from "../../src/base/assert.ts";
+import { unreachable } from "../../src/core/base/assert.ts";
 
 /** A way to notice a mutant. */
 export type Detector =

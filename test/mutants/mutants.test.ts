@@ -17,7 +17,7 @@ t.test("every mutant finds what it overrides", async (t) => {
 });
 
 t.test("a mutant takes effect in the process of its detector", async (t) => {
-  t.equal((await hunt("prefix-not-checked", testFile("kv/access/rights"))).finding?.kind, "rule");
+  t.equal((await hunt("prefix-not-checked", testFile("core/kv/access/rights"))).finding?.kind, "rule");
   t.equal((await hunt("promise-not-written", explorer("crash"))).finding?.kind, "rule");
 });
 

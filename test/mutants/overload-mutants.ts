@@ -1,18 +1,18 @@
-import * as cost from "../../src/admission/cost.ts";
-import { FairQueue } from "../../src/admission/fair-queue.ts";
-import { Share } from "../../src/admission/share.ts";
-import { Window } from "../../src/admission/window.ts";
 import { Links } from "../../src/client/calls/links.ts";
-import { LateAccepts } from "../../src/node/members/late-accepts.ts";
-import { Entrance } from "../../src/node/requests/entrance.ts";
-import { Reads } from "../../src/node/requests/reads/reads.ts";
-import { WaitNotices } from "../../src/node/requests/wait-notices.ts";
-import { SlowDisk } from "../../src/paxos/leader/slow-disk.ts";
+import * as cost from "../../src/core/admission/cost.ts";
+import { FairQueue } from "../../src/core/admission/fair-queue.ts";
+import { Share } from "../../src/core/admission/share.ts";
+import { Window } from "../../src/core/admission/window.ts";
+import { SlowDisk } from "../../src/core/paxos/leader/slow-disk.ts";
+import { LateAccepts } from "../../src/node/runtime/members/late-accepts.ts";
+import { Entrance } from "../../src/node/runtime/requests/entrance.ts";
+import { Reads } from "../../src/node/runtime/requests/reads/reads.ts";
+import { WaitNotices } from "../../src/node/runtime/requests/wait-notices.ts";
 import { type Mutant, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 
 const TRIAL = testFile("lab/overload/trial");
-const QUEUE = testFile("admission/fair-queue");
+const QUEUE = testFile("core/admission/fair-queue");
 
 const RULES: readonly Omit<Mutant, "invariants">[] = [
   {
@@ -77,7 +77,7 @@ const RULES: readonly Omit<Mutant, "invariants">[] = [
   {
     name: "late-follower-must-fetch",
     breaks: "a leader withdraws each Accept as soon as its slot is chosen",
-    detectors: [testFile("node/members/late-accepts")],
+    detectors: [testFile("node/runtime/members/late-accepts")],
     apply: () => override(LateAccepts.prototype, "firstInGrace", () => () => undefined),
   },
   {
@@ -95,7 +95,7 @@ const RULES: readonly Omit<Mutant, "invariants">[] = [
   {
     name: "one-slow-write-moves-the-leader",
     breaks: "a leader hands over at its first slow write",
-    detectors: [testFile("paxos/leader/slow-disk")],
+    detectors: [testFile("core/paxos/leader/slow-disk")],
     apply: () => overrideGetter(SlowDisk.prototype, "hasLasted", () => true),
   },
 ];

@@ -1,4 +1,4 @@
-import * as assertions from "../../src/base/assert.ts";
+import * as assertions from "../../src/core/base/assert.ts";
 
 type Callable = (...args: never[]) => unknown;
 

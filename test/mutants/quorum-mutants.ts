@@ -1,11 +1,11 @@
-import { CommitQueue } from "../../src/node/commit-queue.ts";
-import { Acceptor } from "../../src/paxos/acceptor.ts";
-import { Leadership } from "../../src/paxos/leader/leadership.ts";
-import { PhaseOne } from "../../src/paxos/leader/phase-one.ts";
-import { PhaseTwo } from "../../src/paxos/leader/phase-two.ts";
-import { QuorumSystem } from "../../src/paxos/membership/quorum.ts";
-import { Outbox } from "../../src/paxos/outbox.ts";
-import { NOOP } from "../../src/paxos/value.ts";
+import { Acceptor } from "../../src/core/paxos/acceptor.ts";
+import { Leadership } from "../../src/core/paxos/leader/leadership.ts";
+import { PhaseOne } from "../../src/core/paxos/leader/phase-one.ts";
+import { PhaseTwo } from "../../src/core/paxos/leader/phase-two.ts";
+import { QuorumSystem } from "../../src/core/paxos/membership/quorum.ts";
+import { Outbox } from "../../src/core/paxos/outbox.ts";
+import { NOOP } from "../../src/core/paxos/value.ts";
+import { CommitQueue } from "../../src/node/runtime/commit-queue.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, silence } from "./override.ts";
 
@@ -135,7 +135,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     name: "statement-not-held",
     breaks: "a message without a write of its own leaves before the earlier write that it reports",
     invariants: [8],
-    detectors: [SWARM, testFile("node/commit-queue")],
+    detectors: [SWARM, testFile("node/runtime/commit-queue")],
     apply() {
       override(
         CommitQueue.prototype,

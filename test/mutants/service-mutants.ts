@@ -1,12 +1,12 @@
-import { Acceptor } from "../../src/paxos/acceptor.ts";
-import { PhaseOne } from "../../src/paxos/leader/phase-one.ts";
-import { PhaseTwo } from "../../src/paxos/leader/phase-two.ts";
-import { Log } from "../../src/paxos/log/log.ts";
+import { Acceptor } from "../../src/core/paxos/acceptor.ts";
+import { PhaseOne } from "../../src/core/paxos/leader/phase-one.ts";
+import { PhaseTwo } from "../../src/core/paxos/leader/phase-two.ts";
+import { Log } from "../../src/core/paxos/log/log.ts";
 import { explorer, type Mutant, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 
 const TRIAL = testFile("lab/overload/service-trial");
-const FAR_BEHIND = testFile("paxos/far-behind");
+const FAR_BEHIND = testFile("core/paxos/far-behind");
 
 /** The rules by which a member votes however far behind it is. */
 export const SERVICE_MUTANTS: readonly Mutant[] = [
@@ -46,7 +46,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     name: "overruled-leader-goes-on",
     breaks: "a leader announces a watermark above a proposal of its own that has lost",
     invariants: [31],
-    detectors: [testFile("paxos/leader/phase-two")],
+    detectors: [testFile("core/paxos/leader/phase-two")],
     apply: () => overrideGetter(PhaseTwo.prototype, "isOverruled", () => false),
   },
   {

@@ -1,25 +1,25 @@
 import { randomBytes } from "node:crypto";
-import { present } from "../../src/base/assert.ts";
 import { Directory } from "../../src/client/calls/directory.ts";
 import { executorOf } from "../../src/client/calls/target.ts";
 import { Writer } from "../../src/client/calls/writer.ts";
-import { Draft } from "../../src/kv/draft.ts";
-import { ExactlyOnce } from "../../src/kv/exactly-once/exactly-once.ts";
-import * as event from "../../src/kv/history/change-record.ts";
-import * as execution from "../../src/kv/operations/execute.ts";
-import * as location from "../../src/kv/shards/location.ts";
-import { EMPTY_MAP } from "../../src/kv/shards/map.ts";
-import * as mapChange from "../../src/kv/shards/map-change.ts";
-import { type MoveStep, MoveSteps } from "../../src/kv/shards/move-step.ts";
-import { type MovePart, OwnedShards } from "../../src/kv/shards/owned-shards.ts";
-import { PageMaker } from "../../src/kv/shards/page-maker.ts";
-import * as plans from "../../src/kv/shards/plans.ts";
-import * as walk from "../../src/kv/shards/walk.ts";
-import * as refusals from "../../src/kv/shards/write-refusal.ts";
-import { ClusterClock } from "../../src/node/cluster-clock.ts";
-import { Group } from "../../src/node/group.ts";
-import { Groups } from "../../src/node/groups/groups.ts";
-import * as shardReads from "../../src/node/requests/reads/shard-reads.ts";
+import { present } from "../../src/core/base/assert.ts";
+import { Draft } from "../../src/core/kv/draft.ts";
+import { ExactlyOnce } from "../../src/core/kv/exactly-once/exactly-once.ts";
+import * as event from "../../src/core/kv/history/change-record.ts";
+import * as execution from "../../src/core/kv/operations/execute.ts";
+import * as location from "../../src/core/kv/shards/location.ts";
+import { EMPTY_MAP } from "../../src/core/kv/shards/map.ts";
+import * as mapChange from "../../src/core/kv/shards/map-change.ts";
+import { type MoveStep, MoveSteps } from "../../src/core/kv/shards/move-step.ts";
+import { type MovePart, OwnedShards } from "../../src/core/kv/shards/owned-shards.ts";
+import { PageMaker } from "../../src/core/kv/shards/page-maker.ts";
+import * as plans from "../../src/core/kv/shards/plans.ts";
+import * as walk from "../../src/core/kv/shards/walk.ts";
+import * as refusals from "../../src/core/kv/shards/write-refusal.ts";
+import { ClusterClock } from "../../src/node/runtime/cluster-clock.ts";
+import { Group } from "../../src/node/runtime/group.ts";
+import { Groups } from "../../src/node/runtime/groups/groups.ts";
+import * as shardReads from "../../src/node/runtime/requests/reads/shard-reads.ts";
 import { explorer, type Mutant, SHARD_SWARM, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 
@@ -85,7 +85,7 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
   {
     name: "lost-group-not-fenced",
     breaks: "the shards of a lost group are served elsewhere while its members may still serve them",
-    detectors: [testFile("node/groups/lost-groups")],
+    detectors: [testFile("node/runtime/groups/lost-groups")],
     apply: () => override(Groups.prototype, "isFenced", () => () => true),
   },
   {
@@ -238,13 +238,13 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
   {
     name: "shards-without-home",
     breaks: "a node serves shards however old its copy of the principals is",
-    detectors: [testFile("node/groups/groups")],
+    detectors: [testFile("node/runtime/groups/groups")],
     apply: () => overrideGetter(ClusterClock.prototype, "isCurrent", () => true),
   },
   {
     name: "leaders-not-spread",
     breaks: "a leader never hands a group over for balance",
-    detectors: [testFile("node/groups/groups")],
+    detectors: [testFile("node/runtime/groups/groups")],
     apply: () => override(Group.prototype, "handOver", () => () => undefined),
   },
   {
@@ -261,7 +261,7 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
   {
     name: "shards-dealt-anew",
     breaks: "a spread ignores where the shards are",
-    detectors: [testFile("kv/shards/plans")],
+    detectors: [testFile("core/kv/shards/plans")],
     apply: () =>
       override(
         plans,
@@ -273,7 +273,7 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
   {
     name: "tags-mixed",
     breaks: "a request may take keys of several tags",
-    detectors: [testFile("kv/shards/shard")],
+    detectors: [testFile("core/kv/shards/shard")],
     apply: () =>
       override(
         location,

@@ -1,19 +1,19 @@
-import { RESULT_GRACE_MS } from "../../src/base/limits.ts";
-import * as clearings from "../../src/kv/clearings.ts";
-import { ClusterTimeEstimate } from "../../src/kv/cluster-time.ts";
-import { Draft } from "../../src/kv/draft.ts";
-import { ExactlyOnce } from "../../src/kv/exactly-once/exactly-once.ts";
-import { Expiries } from "../../src/kv/expiries.ts";
-import * as revisionAt from "../../src/kv/history/revision-at.ts";
-import { WorkBudget } from "../../src/kv/history/work-budget.ts";
-import { Machine } from "../../src/kv/machine.ts";
-import { Generation } from "../../src/kv/memtable/generation.ts";
-import * as clearRange from "../../src/kv/operations/clear-range.ts";
-import * as condition from "../../src/kv/operations/condition.ts";
-import { Compaction } from "../../src/node/requests/writes/compaction.ts";
-import { State } from "../../src/node/state/state.ts";
-import { PinnedState } from "../../src/storage/state/pinned-state.ts";
-import { ReplacedRecords } from "../../src/storage/state/replaced-records.ts";
+import { RESULT_GRACE_MS } from "../../src/core/base/limits.ts";
+import * as clearings from "../../src/core/kv/clearings.ts";
+import { ClusterTimeEstimate } from "../../src/core/kv/cluster-time.ts";
+import { Draft } from "../../src/core/kv/draft.ts";
+import { ExactlyOnce } from "../../src/core/kv/exactly-once/exactly-once.ts";
+import { Expiries } from "../../src/core/kv/expiries.ts";
+import * as revisionAt from "../../src/core/kv/history/revision-at.ts";
+import { WorkBudget } from "../../src/core/kv/history/work-budget.ts";
+import { Machine } from "../../src/core/kv/machine.ts";
+import { Generation } from "../../src/core/kv/memtable/generation.ts";
+import * as clearRange from "../../src/core/kv/operations/clear-range.ts";
+import * as condition from "../../src/core/kv/operations/condition.ts";
+import { Compaction } from "../../src/node/runtime/requests/writes/compaction.ts";
+import { State } from "../../src/node/runtime/state/state.ts";
+import { PinnedState } from "../../src/node/storage/state/pinned-state.ts";
+import { ReplacedRecords } from "../../src/node/storage/state/replaced-records.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 
@@ -106,7 +106,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     name: "clearing-takes-newer-keys",
     breaks: "the later steps of a range delete also remove keys that were written after it",
     invariants: [22],
-    detectors: [testFile("node/clearing"), SWARM],
+    detectors: [testFile("node/runtime/clearing"), SWARM],
     apply() {
       override(clearings, "dooms", (dooms) => (one, key) => dooms(one, key, { modRevision: 0 }));
     },
@@ -115,7 +115,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     name: "doomed-keys-are-read",
     breaks: "a range shows the keys that a range delete has yet to remove",
     invariants: [22],
-    detectors: [testFile("node/clearing"), SWARM],
+    detectors: [testFile("node/runtime/clearing"), SWARM],
     apply() {
       override(clearings, "meetsClearing", () => () => false);
     },
@@ -124,7 +124,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     name: "doomed-key-is-overwritten",
     breaks: "a write finds the old record of a key that a range delete has yet to remove",
     invariants: [22],
-    detectors: [testFile("node/clearing"), SWARM],
+    detectors: [testFile("node/runtime/clearing"), SWARM],
     apply() {
       override(clearRange, "removeNamed", () => function* () {});
     },
@@ -133,7 +133,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     name: "read-in-mid-slot",
     breaks: "a node does not know that a slot is applied in part",
     invariants: [14],
-    detectors: [testFile("node/state/state")],
+    detectors: [testFile("node/runtime/state/state")],
     apply() {
       overrideGetter(State.prototype, "isMidSlot", () => false);
     },
@@ -198,7 +198,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     name: "turn-unbounded",
     breaks: "a read of the past does all of its work in one turn",
     invariants: [43],
-    detectors: [testFile("kv/history/past-range")],
+    detectors: [testFile("core/kv/history/past-range")],
     apply() {
       overrideGetter(WorkBudget.prototype, "isSpent", () => false);
     },

@@ -1,20 +1,20 @@
-import * as bytes from "../../src/base/bytes.ts";
-import * as keyTexts from "../../src/kv/key-text.ts";
+import * as bytes from "../../src/core/base/bytes.ts";
+import * as keyTexts from "../../src/core/kv/key-text.ts";
 import { SimulatedEnvironment } from "../../src/lab/disk/simulated-environment.ts";
-import { Space } from "../../src/node/health/space.ts";
-import type { Environment } from "../../src/storage/disk.ts";
-import * as record from "../../src/storage/format/record.ts";
-import { RowJoiner } from "../../src/storage/format/snapshot-chunks.ts";
-import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
-import { LmdbSnapshots } from "../../src/storage/lmdb-snapshots.ts";
-import * as snapshotWriter from "../../src/storage/snapshots/snapshot-writer.ts";
-import * as builtRows from "../../src/storage/state/built-rows.ts";
-import { ChangeSearch } from "../../src/storage/state/change-search.ts";
-import { PieceWriter } from "../../src/storage/state/piece-writer.ts";
-import { PinnedState } from "../../src/storage/state/pinned-state.ts";
-import { SlicePieces } from "../../src/storage/state/slice-pieces.ts";
-import * as undoRows from "../../src/storage/state/undo-rows.ts";
-import * as valueReferences from "../../src/storage/state/value-references.ts";
+import { Space } from "../../src/node/runtime/health/space.ts";
+import type { Environment } from "../../src/node/storage/disk.ts";
+import * as record from "../../src/node/storage/format/record.ts";
+import { RowJoiner } from "../../src/node/storage/format/snapshot-chunks.ts";
+import { LmdbEnvironment } from "../../src/node/storage/lmdb/lmdb-environment.ts";
+import { LmdbSnapshots } from "../../src/node/storage/lmdb-snapshots.ts";
+import * as snapshotWriter from "../../src/node/storage/snapshots/snapshot-writer.ts";
+import * as builtRows from "../../src/node/storage/state/built-rows.ts";
+import { ChangeSearch } from "../../src/node/storage/state/change-search.ts";
+import { PieceWriter } from "../../src/node/storage/state/piece-writer.ts";
+import { PinnedState } from "../../src/node/storage/state/pinned-state.ts";
+import { SlicePieces } from "../../src/node/storage/state/slice-pieces.ts";
+import * as undoRows from "../../src/node/storage/state/undo-rows.ts";
+import * as valueReferences from "../../src/node/storage/state/value-references.ts";
 import { type Mutant, STORAGE_TRIAL, SWARM, testFile } from "./mutant.ts";
 import { during, override, overrideGetter } from "./override.ts";
 
@@ -92,7 +92,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "undo-rows-oldest-first",
     breaks: "a row that two pieces wrote is restored to what the first one wrote",
     invariants: [18],
-    detectors: [STORAGE_TRIAL, testFile("storage/state/undo-rows")],
+    detectors: [STORAGE_TRIAL, testFile("node/storage/state/undo-rows")],
     apply() {
       // A generator runs after its call has returned.
       override(
@@ -122,7 +122,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "damaged-undo-rows-ignored",
     breaks: "a start takes undo rows that it cannot read for none",
     invariants: [18],
-    detectors: [STORAGE_TRIAL, testFile("storage/state/undo-rows")],
+    detectors: [STORAGE_TRIAL, testFile("node/storage/state/undo-rows")],
     apply() {
       trustUndoRows();
       override(
@@ -143,7 +143,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "deferred-rows-dropped",
     breaks: "the last piece leaves out the large rows that waited for it",
     invariants: [18],
-    detectors: [STORAGE_TRIAL, testFile("storage/state/undo-rows")],
+    detectors: [STORAGE_TRIAL, testFile("node/storage/state/undo-rows")],
     apply() {
       overrideLastPiece((_deferred, own) => own);
     },
@@ -153,7 +153,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     breaks: "a row that waited for the last piece overwrites what that piece writes to it",
     invariants: [18],
     // No slice writes a large row twice, so the lab reaches neither this rule nor the next.
-    detectors: [testFile("storage/state/undo-rows")],
+    detectors: [testFile("node/storage/state/undo-rows")],
     apply() {
       overrideLastPiece((deferred, own) => [...own, ...deferred]);
     },
@@ -162,7 +162,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "deferred-row-overtaken",
     breaks: "a piece writes a row although an earlier write to it waits for the last piece",
     invariants: [18],
-    detectors: [testFile("storage/state/undo-rows")],
+    detectors: [testFile("node/storage/state/undo-rows")],
     apply() {
       // The writer then does not recognise a row that it has deferred.
       const isWriting = during(PieceWriter.prototype, "write");
@@ -174,7 +174,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "half-slice-read-offline",
     breaks: "an offline reader ignores the undo rows",
     invariants: [18],
-    detectors: [STORAGE_TRIAL, testFile("storage/state/undo-rows")],
+    detectors: [STORAGE_TRIAL, testFile("node/storage/state/undo-rows")],
     apply() {
       override(undoRows, "asRolledBack", () => (environment) => environment);
     },
@@ -245,7 +245,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "reference-to-another-value",
     breaks: "a state that is built from a snapshot refers to any change with the key's revision",
     invariants: [18],
-    detectors: [STORAGE_TRIAL, testFile("storage/state/change-search")],
+    detectors: [STORAGE_TRIAL, testFile("node/storage/state/change-search")],
     apply() {
       const isSearching = during(ChangeSearch.prototype, "referenceFor");
       override(bytes, "equalBytes", (isEqual) => (one, other) => isSearching() || isEqual(one, other));
@@ -256,7 +256,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "built-reference-dangles",
     breaks: "a state that is being built drops a change to which a key refers",
     invariants: [18],
-    detectors: [testFile("storage/state/built-rows")],
+    detectors: [testFile("node/storage/state/built-rows")],
     apply() {
       override(builtRows, "rescuedKeys", () => () => []);
     },
@@ -287,7 +287,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "stray-write-unnoticed",
     breaks: "nobody checks where a damaged key has sent the rows of a slice",
     invariants: [44],
-    detectors: [STORAGE_TRIAL, testFile("storage/state/stray-writes")],
+    detectors: [STORAGE_TRIAL, testFile("node/storage/state/stray-writes")],
     apply() {
       override(PinnedState.prototype, "verifyWrites", () => () => undefined);
     },

@@ -1,12 +1,12 @@
 import { constants } from "node:crypto";
-import * as rehearsal from "../../src/certificates/rehearsal.ts";
-import { Trust } from "../../src/certificates/trust.ts";
-import { TlsIdentities } from "../../src/gateway/access/tls-identities.ts";
-import * as certificates from "../../src/io/certificates.ts";
+import { TlsIdentities } from "../../src/front/gateway/access/tls-identities.ts";
+import * as rehearsal from "../../src/system/certificates/rehearsal.ts";
+import { Trust } from "../../src/system/certificates/trust.ts";
+import * as certificates from "../../src/system/io/certificates.ts";
 import { type Mutant, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 
-const HTTPS = testFile("gateway/access/tls-identities");
+const HTTPS = testFile("front/gateway/access/tls-identities");
 
 /** The rules of who gets in by a certificate. The lab has no TLS. */
 export const TLS_MUTANTS: readonly Mutant[] = [
@@ -14,7 +14,7 @@ export const TLS_MUTANTS: readonly Mutant[] = [
     name: "tls-renegotiated",
     breaks: "a client may renegotiate",
     invariants: [],
-    detectors: [testFile("etcd/server/listener")],
+    detectors: [testFile("front/etcd/server/listener")],
     apply() {
       overrideGetter(Trust.prototype, "serverOptions", (options) => ({
         ...options,
@@ -71,7 +71,7 @@ export const TLS_MUTANTS: readonly Mutant[] = [
     name: "tls-unverified-issue",
     breaks: "kvadm saves a certificate that TLS refuses",
     invariants: [],
-    detectors: [testFile("certificates/authority")],
+    detectors: [testFile("system/certificates/authority")],
     apply() {
       override(rehearsal, "refusalOf", () => async () => undefined);
     },

@@ -1,4 +1,4 @@
-import { payloadKind } from "../../src/wire/payload.ts";
+import { payloadKind } from "../../src/core/wire/payload.ts";
 
 /** Longer than any offer, shorter than any chunk but the last. */
 const CHUNK_BYTES_MIN = 65_536;

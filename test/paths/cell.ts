@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Way } from "../../bench/systems/relay.ts";
-import type { Address } from "../../src/base/seams.ts";
+import type { Address } from "../../src/core/base/seams.ts";
 import { until } from "../until.ts";
 import type { Rate } from "./closed-loop.ts";
 import { PathNetwork } from "./network.ts";

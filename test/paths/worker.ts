@@ -1,6 +1,6 @@
-import type { Address } from "../../src/base/seams.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
+import type { Address } from "../../src/core/base/seams.ts";
 import { ClosedLoop, type Rate, type Span } from "./closed-loop.ts";
 import { MemoryNode } from "./memory-node.ts";
 import { sendBulk, TcpCaller, TcpServer } from "./tcp.ts";

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { parse } from "yaml";
-import { unreachable } from "../../src/base/assert.ts";
+import { unreachable } from "../../src/core/base/assert.ts";
 import { withDirectory } from "../e2e/with-cluster.ts";
 import { REPOSITORY, sourceFiles } from "../tidy/source-files.ts";
 import { until } from "../until.ts";
@@ -121,9 +121,9 @@ t.test("an alarm of the table is one that a node can raise", async (t) => {
   const alarms = firstColumn.flatMap((cell) => [...cell.matchAll(/`([^`]+)`/g)].map(([, text = ""]) => text));
   t.ok(alarms.length >= 8, "the alarms were found");
   const sources = [
-    ...sourceFiles("src/node", [".ts"]),
-    ...sourceFiles("src/recorder", [".ts"]),
-    ...sourceFiles("src/paxos", [".ts"]),
+    ...sourceFiles("src/node/runtime", [".ts"]),
+    ...sourceFiles("src/node/recorder", [".ts"]),
+    ...sourceFiles("src/core/paxos", [".ts"]),
   ];
   const raised = sources.map(({ text }) => text).join("\n");
   for (const part of alarms.flatMap((alarm) => alarm.split("…")).map((piece) => piece.trim()))

@@ -249,9 +249,9 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm refetch ...": { kind: "runs", statuses: [2], shows: /not fenced/ },
   "kvadm failover --force --to n2": { kind: "runs", statuses: [0, 1], shows: /leads/ },
   // These verbs only call code that the named files test.
-  "kvadm dev up": { kind: "seen", by: "test/dev/cluster.test.ts", as: "DevCluster.up" },
+  "kvadm dev up": { kind: "seen", by: "test/tools/dev/cluster.test.ts", as: "DevCluster.up" },
   "kvadm dev chaos": { kind: "seen", by: "test/e2e/chaos.test.ts", as: '"dev", "chaos"' },
-  "kvadm dev kill n1": { kind: "seen", by: "test/dev/cluster.test.ts", as: ".kill(" },
+  "kvadm dev kill n1": { kind: "seen", by: "test/tools/dev/cluster.test.ts", as: ".kill(" },
   "systemctl restart kvd": { kind: "acted", by: restartSecond },
 
   // Members.

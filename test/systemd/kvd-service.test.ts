@@ -5,7 +5,7 @@ import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import t from "tap";
 import { manPages } from "../../src/cli/man-pages.ts";
-import { BACKUP_OPTIONS } from "../../src/migration/move/services.ts";
+import { BACKUP_OPTIONS } from "../../src/tools/migration/move/services.ts";
 
 const ROOT = resolve(dirname(fileURLToPath(import.meta.url)), "../../..");
 const UNITS = ["kvd.service", "kvd@.service"] as const;

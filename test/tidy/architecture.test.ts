@@ -16,7 +16,7 @@ t.test("no file imports itself in a circle", async (t) => {
 });
 
 t.test("a folder of src/ without a row in the table is a breach", async (t) => {
-  t.equal(importBreaches(file("src/magic/wand.ts", 'import "../base/ids.ts";')).length, 1);
+  t.equal(importBreaches(file("src/magic/wand.ts", 'import "../core/base/ids.ts";')).length, 1);
   t.equal(importBreaches(file("src/loose.ts", 'import { slot } from "./base/ids.ts";')).length, 1);
 });
 
@@ -44,26 +44,26 @@ t.test("the scan sees every way to name a module", async (t) => {
 });
 
 const PLANTED: readonly (readonly [path: string, statement: string])[] = [
-  ["src/base/ids.ts", 'import { ballot } from "../paxos/ballot.ts";'],
-  ["src/paxos/acceptor.ts", 'import type { Row } from "../kv/state.ts";'],
-  ["src/paxos/acceptor.ts", 'import { readFileSync } from "node:fs";'],
-  ["src/kv/machine.ts", 'export { open } from "lmdb";'],
-  ["src/transport/link.ts", 'import type {\n  Message,\n} from "../paxos/messages.ts";'],
-  ["src/wire/codec.ts", 'import { open } from "lmdb";'],
-  ["src/storage/lmdb/lmdb-environment.ts", 'import protobuf from "protobufjs";'],
-  ["src/storage/lmdb-log.ts", 'import { node } from "../node/node.ts";'],
-  ["src/storage/lmdb-storage.ts", 'import { open } from "lmdb";'],
-  ["src/storage/state/group-state.ts", 'import { readFileSync } from "node:fs";'],
-  ["src/io/udp-network.ts", 'import { frame } from "../transport/frame.ts";'],
-  ["src/node/node.ts", 'import { openLmdb } from "../storage/lmdb-storage.ts";'],
-  ["src/node/node.ts", 'import { createSocket } from "node:dgram";'],
-  ["src/client/client.ts", 'import { openUdp } from "../io/udp-network.ts";'],
-  ["src/client/open.ts", 'import { put } from "../node/put.ts";'],
-  ["src/dev/cluster.ts", 'import { openNode } from "../node/node.ts";'],
+  ["src/core/base/ids.ts", 'import { ballot } from "../paxos/ballot.ts";'],
+  ["src/core/paxos/acceptor.ts", 'import type { Row } from "../kv/state.ts";'],
+  ["src/core/paxos/acceptor.ts", 'import { readFileSync } from "node:fs";'],
+  ["src/core/kv/machine.ts", 'export { open } from "lmdb";'],
+  ["src/core/transport/link.ts", 'import type {\n  Message,\n} from "../paxos/messages.ts";'],
+  ["src/core/wire/codec.ts", 'import { open } from "lmdb";'],
+  ["src/node/storage/lmdb/lmdb-environment.ts", 'import protobuf from "protobufjs";'],
+  ["src/node/storage/lmdb-log.ts", 'import { node } from "../runtime/node.ts";'],
+  ["src/node/storage/lmdb-storage.ts", 'import { open } from "lmdb";'],
+  ["src/node/storage/state/group-state.ts", 'import { readFileSync } from "node:fs";'],
+  ["src/system/io/udp-network.ts", 'import { frame } from "../../core/transport/frame.ts";'],
+  ["src/node/runtime/node.ts", 'import { openLmdb } from "../storage/lmdb-storage.ts";'],
+  ["src/node/runtime/node.ts", 'import { createSocket } from "node:dgram";'],
+  ["src/client/client.ts", 'import { openUdp } from "../system/io/udp-network.ts";'],
+  ["src/client/open.ts", 'import { put } from "../node/runtime/put.ts";'],
+  ["src/tools/dev/cluster.ts", 'import { openNode } from "../../node/runtime/node.ts";'],
   ["src/cli/kvcli.ts", 'import { open } from "lmdb";'],
-  ["src/storage/format/record.ts", 'import { journal } from "../log/journal-file.ts";'],
-  ["src/storage/cache/pages.ts", 'import { record } from "../format/record.ts";'],
-  ["src/daemon/journal.ts", 'import { start } from "../cli/kvd/start.ts";'],
+  ["src/node/storage/format/record.ts", 'import { journal } from "../log/journal-file.ts";'],
+  ["src/node/storage/cache/pages.ts", 'import { record } from "../format/record.ts";'],
+  ["src/node/daemon/journal.ts", 'import { start } from "../../cli/kvd/start.ts";'],
   ["src/cli/kvcli.ts", 'import { helper } from "../helper.ts";'],
   ["src/cli/kvd/start.ts", 'import { simulate } from "../../lab/simulation.ts";'],
 ];
@@ -75,11 +75,11 @@ for (const [path, statement] of PLANTED) {
 }
 
 const ALLOWED: readonly (readonly [path: string, statement: string])[] = [
-  ["src/paxos/acceptor.ts", 'import { assert } from "../base/assert.ts";'],
-  ["src/wire/codec.ts", 'import protobuf from "protobufjs/minimal.js";'],
-  ["src/storage/lmdb/lmdb-environment.ts", 'import { open } from "lmdb";'],
-  ["src/node/node.ts", 'import type { Storage } from "../storage/storage.ts";'],
-  ["src/client/open.ts", 'import { openUdp } from "../io/udp-network.ts";'],
+  ["src/core/paxos/acceptor.ts", 'import { assert } from "../base/assert.ts";'],
+  ["src/core/wire/codec.ts", 'import protobuf from "protobufjs/minimal.js";'],
+  ["src/node/storage/lmdb/lmdb-environment.ts", 'import { open } from "lmdb";'],
+  ["src/node/runtime/node.ts", 'import type { Storage } from "../storage/storage.ts";'],
+  ["src/client/open.ts", 'import { openUdp } from "../system/io/udp-network.ts";'],
   ["src/cli/kvcli.ts", 'import yargs from "yargs/yargs";'],
   ["src/cli/kvcli.ts", 'import { open } from "../client/open.ts";'],
 ];
@@ -92,12 +92,15 @@ for (const [path, statement] of ALLOWED) {
 
 t.test("a planted circle is found, through type-only imports too", async (t) => {
   const files = [
-    file("src/kv/a.ts", 'import { b } from "./b.ts";'),
-    file("src/kv/b.ts", 'import type { C } from "../paxos/c.ts";'),
-    file("src/paxos/c.ts", 'export { a } from "../kv/a.ts";'),
-    file("src/kv/d.ts", 'import { a } from "./a.ts";'),
+    file("src/core/kv/a.ts", 'import { b } from "./b.ts";'),
+    file("src/core/kv/b.ts", 'import type { C } from "../paxos/c.ts";'),
+    file("src/core/paxos/c.ts", 'export { a } from "../kv/a.ts";'),
+    file("src/core/kv/d.ts", 'import { a } from "./a.ts";'),
   ];
-  t.equal(importCycle(files), "src/kv/a.ts -> src/kv/b.ts -> src/paxos/c.ts -> src/kv/a.ts");
+  t.equal(
+    importCycle(files),
+    "src/core/kv/a.ts -> src/core/kv/b.ts -> src/core/paxos/c.ts -> src/core/kv/a.ts",
+  );
   t.equal(importCycle(files.slice(0, 2)), undefined);
 });
 

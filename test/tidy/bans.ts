@@ -1,4 +1,4 @@
-import type { SourceFile } from "./source-files.ts";
+import { partOf, type SourceFile } from "./source-files.ts";
 import { lineAt, visibleText } from "./source-text.ts";
 
 export interface Ban {
@@ -71,7 +71,7 @@ export const BANS: readonly Ban[] = [
     name: "a private getter",
     pattern: /\bget\s+#/g,
     instead: "make it a method: V8 calls such a getter through its runtime, even in optimised code",
-    bannedIn: [...PURE, "wire", "storage", "node", "recorder", "client"],
+    bannedIn: [...PURE, "wire", "storage", "runtime", "recorder", "client"],
   },
   {
     name: "a #private member",
@@ -94,7 +94,7 @@ const appliesTo = (ban: Ban, folder: string): boolean =>
 
 /** One line per banned name that the file's code uses; strings and comments do not count. */
 export function banBreaches(file: SourceFile): readonly string[] {
-  const folder = file.path.split("/")[1] ?? "";
+  const folder = partOf(file.path).part ?? "";
   const code = visibleText(file.text, "code");
   const breaches: string[] = [];
   for (const ban of BANS.filter((candidate) => appliesTo(candidate, folder))) {

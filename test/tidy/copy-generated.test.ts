@@ -11,7 +11,7 @@ t.test(
       mkdirSync(dirname(join(root, path)), { recursive: true });
       writeFileSync(join(root, path), text);
     };
-    for (const generated of ["js", "d.ts"]) write(`src/wire/schema.generated.${generated}`, "");
+    for (const generated of ["js", "d.ts"]) write(`src/core/wire/schema.generated.${generated}`, "");
     write("src/node.ts", "");
     write(".build/src/node.js", "new");
     write(".build/src/gone.js", "gone");

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import t from "tap";
-import { REPOSITORY, type SourceFile, sourceFiles } from "./source-files.ts";
+import { GROUPS, REPOSITORY, type SourceFile, sourceFiles } from "./source-files.ts";
 
 const DOCUMENTS: readonly SourceFile[] = [
   ...["docs", "src", "test", "bench", "examples"].flatMap((folder) => sourceFiles(folder, [".md"])),
@@ -18,11 +18,13 @@ const NAMED_FOLDER = /`((?:src|test|bench)\/[\w./-]*\/)`/g;
 /** The target of a relative link. */
 const LINKED_PATH = /\]\(([\w./-]+)[#)]/g;
 
+const STARTS = [".", "src", ...GROUPS.map((group) => `src/${group}`)];
+
 const exists = (...parts: string[]): boolean => existsSync(join(REPOSITORY, ...parts));
 
 /**
- * Paths that the document names and the repository does not have. A name may start at the root, at src/ or at the
- * document's folder. A link must start at the document's folder.
+ * Paths that the document names and the repository does not have. A name may start at the root, at src/, at a
+ * group of src/ or at the document's folder. A link must start at the document's folder.
  */
 function missingPaths({ path, text }: SourceFile): readonly string[] {
   const folder = dirname(path);
@@ -30,28 +32,28 @@ function missingPaths({ path, text }: SourceFile): readonly string[] {
   const names = [...matches(NAMED_FILE), ...matches(NAMED_FOLDER)];
   const links = matches(LINKED_PATH).map((link) => join(folder, link));
   return [
-    ...names.filter((name) => ![".", "src", folder].some((start) => exists(start, name))),
+    ...names.filter((name) => ![...STARTS, folder].some((start) => exists(start, name))),
     ...links.filter((link) => !exists(link)),
   ].map((named) => `${path} names ${named}`);
 }
 
 t.test("every file that a document names exists", async (t) => {
   const paths = DOCUMENTS.map(({ path }) => path);
-  for (const path of ["docs/internals/PROTOCOL.md", "src/paxos/README.md", "bench/README.md"])
+  for (const path of ["docs/internals/PROTOCOL.md", "src/core/paxos/README.md", "bench/README.md"])
     t.ok(paths.includes(path), `${path} is checked`);
   t.strictSame(DOCUMENTS.flatMap(missingPaths), []);
 });
 
 t.test("a name that leads nowhere is found", async (t) => {
-  const text = "See `paxos/acceptor.ts`, `src/paxos/acceptor.ts` and `paxos/absent.ts`.";
+  const text = "See `paxos/acceptor.ts`, `src/core/paxos/acceptor.ts` and `paxos/absent.ts`.";
   t.strictSame(missingPaths({ path: "docs/X.md", text }), ["docs/X.md names paxos/absent.ts"]);
 });
 
 t.test("a README may name the files of its own folder", async (t) => {
-  const text = "See `acceptor.ts`, `log/log.ts`, `machine.ts`, `src/kv/` and `src/absent/`.";
-  t.strictSame(missingPaths({ path: "src/paxos/README.md", text }), [
-    "src/paxos/README.md names machine.ts",
-    "src/paxos/README.md names src/absent/",
+  const text = "See `acceptor.ts`, `log/log.ts`, `machine.ts`, `src/core/kv/` and `src/absent/`.";
+  t.strictSame(missingPaths({ path: "src/core/paxos/README.md", text }), [
+    "src/core/paxos/README.md names machine.ts",
+    "src/core/paxos/README.md names src/absent/",
   ]);
 });
 

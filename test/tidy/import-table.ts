@@ -1,13 +1,13 @@
 import { posix } from "node:path";
 import { importsOf } from "./imports.ts";
-import type { SourceFile } from "./source-files.ts";
+import { partOf, type SourceFile } from "./source-files.ts";
 
-/** The imports that one folder of src/ may have. Its own folder is always allowed. */
+/** The imports that one part of src/ may have. Its own files are always allowed. */
 interface Row {
-  /** Other folders of src/, whole. */
+  /** Other parts, whole. */
   readonly folders: readonly string[];
   /** Its sub-folders, lowest first. Each may import those before it, and the files at the top of the folder. */
-  readonly rooms?: readonly string[];
+  readonly layers?: readonly string[];
   /** Single files or sub-folders of other folders. */
   readonly files?: readonly string[];
   /** Packages and `node:` modules; a trailing `*` matches any suffix. */
@@ -16,15 +16,15 @@ interface Row {
   readonly exceptions?: Readonly<Record<string, Pick<Row, "folders" | "outside">>>;
 }
 
-/** Every folder needs a row, so a new part of kvd must declare its dependencies here. */
+/** Every part needs a row, so a new part of kvd must declare its dependencies here. */
 export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   base: { folders: [] },
   paxos: {
-    rooms: ["membership", "log", "leader"],
+    layers: ["membership", "log", "leader"],
     folders: ["base"],
   },
   kv: {
-    rooms: [
+    layers: [
       "access",
       "arguments",
       "audit",
@@ -38,25 +38,25 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     folders: ["base"],
   },
   transport: {
-    rooms: ["packets", "delivery", "path", "handshake"],
+    layers: ["packets", "delivery", "path", "handshake"],
     folders: ["base"],
   },
   wire: {
-    rooms: ["members", "clients", "fast-path", "commands"],
+    layers: ["members", "clients", "fast-path", "commands"],
     folders: ["base", "paxos", "kv", "transport"],
     outside: ["protobufjs", "protobufjs/*"],
   },
   admission: { folders: ["base", "kv", "transport", "wire"] },
   storage: {
-    rooms: ["format", "directory", "lmdb", "log", "snapshots", "state", "offline"],
+    layers: ["format", "directory", "lmdb", "log", "snapshots", "state", "offline"],
     folders: ["base", "paxos", "kv", "wire"],
-    files: ["src/io/kernel/file-lock.ts"],
+    files: ["src/system/io/kernel/file-lock.ts"],
     outside: ["node:path"],
     // The real side of the seam in `storage/disk.ts`.
     exceptions: {
-      "src/storage/directory/": { folders: [], outside: ["node:fs", "node:fs/promises", "node:net"] },
-      "src/storage/lmdb/lmdb-environment.ts": { folders: [], outside: ["lmdb"] },
-      "src/storage/lmdb/": { folders: [], outside: ["node:fs"] },
+      "src/node/storage/directory/": { folders: [], outside: ["node:fs", "node:fs/promises", "node:net"] },
+      "src/node/storage/lmdb/lmdb-environment.ts": { folders: [], outside: ["lmdb"] },
+      "src/node/storage/lmdb/": { folders: [], outside: ["node:fs"] },
     },
   },
   io: {
@@ -78,34 +78,34 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node:perf_hooks",
     ],
     exceptions: {
-      "src/io/kernel/": { folders: [], outside: ["koffi", "node:os", "node:util"] },
-      "src/io/disk-space.ts": { folders: [], outside: ["node:fs", "node:child_process"] },
-      "src/io/private-file.ts": { folders: [], outside: ["node:fs"] },
-      "src/io/system-timers.ts": { folders: [], outside: ["node:fs"] },
-      "src/io/udp-network.ts": { folders: [], outside: ["node:events", "node:os"] },
-      "src/io/unfragmented-bytes.ts": { folders: [], outside: ["node:fs"] },
+      "src/system/io/kernel/": { folders: [], outside: ["koffi", "node:os", "node:util"] },
+      "src/system/io/disk-space.ts": { folders: [], outside: ["node:fs", "node:child_process"] },
+      "src/system/io/private-file.ts": { folders: [], outside: ["node:fs"] },
+      "src/system/io/system-timers.ts": { folders: [], outside: ["node:fs"] },
+      "src/system/io/udp-network.ts": { folders: [], outside: ["node:events", "node:os"] },
+      "src/system/io/unfragmented-bytes.ts": { folders: [], outside: ["node:fs"] },
     },
   },
-  node: {
+  runtime: {
     folders: ["base", "paxos", "kv", "transport", "wire", "admission"],
-    files: ["src/storage/storage.ts", "src/storage/snapshot.ts"],
+    files: ["src/node/storage/storage.ts", "src/node/storage/snapshot.ts"],
   },
   recorder: {
-    folders: ["base", "paxos", "kv", "transport", "wire", "node"],
-    files: ["src/storage/storage.ts"],
+    folders: ["base", "paxos", "kv", "transport", "wire", "runtime"],
+    files: ["src/node/storage/storage.ts"],
   },
   client: {
-    rooms: ["arguments", "calls", "ranges", "watches", "locks", "past"],
+    layers: ["arguments", "calls", "ranges", "watches", "locks", "past"],
     folders: ["base", "kv", "transport", "wire", "admission"],
     exceptions: { "src/client/open.ts": { folders: ["io"] } },
   },
   certificates: { folders: ["base", "kv", "io"], outside: ["@peculiar/*", "node:*"] },
   gateway: {
-    rooms: ["http", "access", "monitoring", "simple", "v1"],
+    layers: ["http", "access", "monitoring", "simple", "v1"],
     folders: ["base", "certificates", "kv", "client"],
     // The format of a token, and the keys derived from it; the types of the console's answers.
-    files: ["src/io/principal-token.ts", "src/console/reports.ts"],
-    exceptions: { "src/gateway/monitoring/console-kube.ts": { folders: ["kube"] } },
+    files: ["src/system/io/principal-token.ts", "src/front/console/reports.ts"],
+    exceptions: { "src/front/gateway/monitoring/console-kube.ts": { folders: ["kube"] } },
     outside: [
       "fastify",
       "node:crypto",
@@ -123,31 +123,33 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     ],
   },
   etcd: {
-    rooms: ["protocol", "services", "metrics", "server"],
+    layers: ["protocol", "services", "metrics", "server"],
     folders: ["base", "kv", "client"],
     // The types of the client's replies, and the writer of protobuf.
-    files: ["src/wire/reply-messages.ts", "src/wire/status-messages.ts", "src/wire/gathering-writer.ts"],
+    files: [
+      "src/core/wire/reply-messages.ts",
+      "src/core/wire/status-messages.ts",
+      "src/core/wire/gathering-writer.ts",
+    ],
     exceptions: {
-      "src/etcd/protocol/": { folders: ["io"], outside: ["protobufjs/*", "node:*"] },
-      "src/etcd/services/": { folders: [], outside: ["node:crypto", "node:stream"] },
-      "src/etcd/metrics/": { folders: ["gateway"], outside: [] },
+      "src/front/etcd/protocol/": { folders: ["io"], outside: ["protobufjs/*", "node:*"] },
+      "src/front/etcd/services/": { folders: [], outside: ["node:crypto", "node:stream"] },
+      "src/front/etcd/metrics/": { folders: ["gateway"], outside: [] },
       // The door authenticates callers as the gateway does.
-      "src/etcd/server/": { folders: ["io", "certificates", "gateway"], outside: ["node:*"] },
+      "src/front/etcd/server/": { folders: ["io", "certificates", "gateway"], outside: ["node:*"] },
     },
   },
   lab: {
-    folders: ["base", "paxos", "kv", "transport", "wire", "storage", "node", "recorder", "client", "view"],
+    folders: ["base", "paxos", "kv", "transport", "wire", "storage", "runtime", "recorder", "client"],
+    files: ["src/front/console/page/size.ts"],
+    exceptions: { "src/lab/debugger/page/": { folders: [], outside: ["preact", "preact/hooks"] } },
   },
   // Runs in a browser.
-  view: {
-    folders: ["base"],
-    exceptions: { "src/view/page/": { folders: [], outside: ["preact", "preact/hooks"] } },
-  },
   console: {
     folders: ["base"],
-    files: ["src/view/page/size.ts", "src/kube/objects/"],
+    files: ["src/tools/kube/objects/"],
     outside: ["diff"],
-    exceptions: { "src/console/page/": { folders: [], outside: ["preact", "preact/hooks"] } },
+    exceptions: { "src/front/console/page/": { folders: [], outside: ["preact", "preact/hooks"] } },
   },
   dev: {
     folders: ["base", "client", "io"],
@@ -161,8 +163,12 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node:dgram",
     ],
   },
-  text: { folders: ["base"], files: ["src/client/endpoint-text.ts", "src/kv/shards/"], outside: ["node:*"] },
-  files: { folders: ["base"], files: ["src/recorder/capture.ts"], outside: ["yaml", "zod", "node:*"] },
+  text: {
+    folders: ["base"],
+    files: ["src/client/endpoint-text.ts", "src/core/kv/shards/"],
+    outside: ["node:*"],
+  },
+  files: { folders: ["base"], files: ["src/node/recorder/capture.ts"], outside: ["yaml", "zod", "node:*"] },
   settings: {
     folders: [
       "base",
@@ -172,7 +178,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "wire",
       "storage",
       "io",
-      "node",
+      "runtime",
       "recorder",
       "client",
       "text",
@@ -184,10 +190,10 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     folders: ["base", "kv", "client", "text", "files"],
     outside: ["papaparse", "zod", "node:crypto"],
   },
-  processes: { folders: ["base", "io"], files: ["src/dev/process-identity.ts"], outside: ["node:*"] },
+  processes: { folders: ["base", "io"], files: ["src/tools/dev/process-identity.ts"], outside: ["node:*"] },
   monitor: { folders: ["base", "paxos", "kv", "wire", "io", "client", "text"] },
   backup: {
-    rooms: ["snapshot", "format", "restore", "run", "recovery"],
+    layers: ["snapshot", "format", "restore", "run", "recovery"],
     folders: [
       "base",
       "paxos",
@@ -201,11 +207,11 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "settings",
       "monitor",
     ],
-    files: ["src/node/members/roster.ts", "src/node/state/replay.ts"],
+    files: ["src/node/runtime/members/roster.ts", "src/node/runtime/state/replay.ts"],
     outside: ["age-encryption", "zod", "node:*"],
   },
   migration: {
-    rooms: ["bolt", "snapshot", "import", "move"],
+    layers: ["bolt", "snapshot", "import", "move"],
     folders: [
       "base",
       "paxos",
@@ -226,19 +232,19 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     outside: ["yauzl", "protobufjs/minimal.js", "yaml", "zod", "node:*"],
   },
   kube: {
-    rooms: ["objects", "past", "files"],
+    layers: ["objects", "past", "files"],
     // The console's page runs `objects/` in a browser.
     folders: [],
     outside: ["cborg", "protobufjs/minimal.js", "yaml"],
     exceptions: {
-      "src/kube/past/backup.ts": {
+      "src/tools/kube/past/backup.ts": {
         folders: ["base", "kv", "client", "io", "files", "storage", "backup", "migration"],
         outside: ["node:os"],
       },
-      "src/kube/files/": {
+      "src/tools/kube/files/": {
         folders: ["base", "kv", "client", "storage", "migration"],
       },
-      "src/kube/past/": { folders: ["base", "kv", "client", "text"] },
+      "src/tools/kube/past/": { folders: ["base", "kv", "client", "text"] },
     },
   },
   daemon: {
@@ -250,7 +256,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "wire",
       "storage",
       "io",
-      "node",
+      "runtime",
       "recorder",
       "client",
       "certificates",
@@ -263,10 +269,10 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "migration",
       "processes",
     ],
-    files: ["src/console/reports.ts"],
+    files: ["src/front/console/reports.ts"],
     outside: ["pino", "yaml", "zod", "node:*"],
     // These run in a process of their own, so the node knows nothing of Kubernetes.
-    exceptions: { "src/daemon/console/kube-": { folders: ["kube", "backup"] } },
+    exceptions: { "src/node/daemon/console/kube-": { folders: ["kube", "backup"] } },
   },
   diagnosis: {
     folders: [
@@ -282,11 +288,11 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "files",
       "monitor",
     ],
-    files: ["src/daemon/fault-file.ts", "src/gateway/monitoring/node-metrics.ts"],
+    files: ["src/node/daemon/fault-file.ts", "src/front/gateway/monitoring/node-metrics.ts"],
     outside: ["node:*"],
   },
   cli: {
-    rooms: ["shared", "kvcli", "kvadm", "kvd", "kvlab"],
+    layers: ["shared", "kvcli", "kvadm", "kvd", "kvlab"],
     folders: [
       "base",
       "paxos",
@@ -295,7 +301,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "wire",
       "storage",
       "io",
-      "node",
+      "runtime",
       "client",
       "recorder",
       "dev",
@@ -313,11 +319,11 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "processes",
       "diagnosis",
     ],
-    files: ["src/console/reports.ts", "src/console/difference.ts"],
+    files: ["src/front/console/reports.ts", "src/front/console/difference.ts"],
     outside: ["yargs", "yargs/*", "yaml", "zod", "node:*"],
     // The daemon and its tools must work without the lab.
     exceptions: {
-      "src/cli/kvlab/": { folders: ["lab", "view"] },
+      "src/cli/kvlab/": { folders: ["lab"] },
       "src/cli/kvd/": { folders: ["daemon"] },
       "src/cli/kvadm/": { folders: ["daemon"] },
     },
@@ -327,23 +333,21 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
 const matches = (pattern: string, specifier: string): boolean =>
   pattern.endsWith("*") ? specifier.startsWith(pattern.slice(0, -1)) : specifier === pattern;
 
-const folderOf = (path: string): string | undefined => /^src\/([^/]+)\//.exec(path)?.[1];
-
 /** The file that a relative specifier names, from the repository's root. */
 export function resolveImport(from: string, specifier: string): string {
   return posix.normalize(posix.join(posix.dirname(from), specifier));
 }
 
-function roomBreach({ rooms }: Row, path: string, target: string): string | undefined {
-  const [from, to] = [path, target].map((file) => /^src\/[^/]+\/([^/]+)\//.exec(file)?.[1]);
-  if (rooms === undefined || from === undefined || to === undefined) return undefined;
-  const unlisted = [from, to].find((room) => !rooms.includes(room));
+function layerBreach({ layers }: Row, path: string, target: string): string | undefined {
+  const [from, to] = [path, target].map((file) => partOf(file).layer);
+  if (layers === undefined || from === undefined || to === undefined) return undefined;
+  const unlisted = [from, to].find((layer) => !layers.includes(layer));
   if (unlisted !== undefined) return `${unlisted}/ has no place in the order of its folder`;
-  return rooms.indexOf(to) <= rooms.indexOf(from) ? undefined : `${from}/ lies below ${to}/`;
+  return layers.indexOf(to) <= layers.indexOf(from) ? undefined : `${from}/ lies below ${to}/`;
 }
 
 function breachReason(path: string, specifier: string): string | undefined {
-  const folder = folderOf(path);
+  const folder = partOf(path).part;
   const row = folder === undefined ? undefined : IMPORT_TABLE[folder];
   if (row === undefined) return `${folder ?? "src/"} has no row in the import table`;
   const exception = Object.entries(row.exceptions ?? {}).find(([start]) => path.startsWith(start))?.[1];
@@ -352,9 +356,9 @@ function breachReason(path: string, specifier: string): string | undefined {
     return allowed.some((pattern) => matches(pattern, specifier)) ? undefined : `${folder} may not name it`;
   }
   const target = resolveImport(path, specifier);
-  const targetFolder = folderOf(target);
+  const targetFolder = partOf(target).part;
   if (targetFolder === undefined) return "it lies outside src/";
-  if (targetFolder === folder) return roomBreach(row, path, target);
+  if (targetFolder === folder) return layerBreach(row, path, target);
   if (row.files?.some((start) => target.startsWith(start)) === true) return undefined;
   const folders = [...row.folders, ...(exception?.folders ?? [])];
   return folders.includes(targetFolder) ? undefined : `${folder} may not import ${targetFolder}`;

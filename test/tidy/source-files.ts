@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 export const REPOSITORY = resolve(dirname(fileURLToPath(import.meta.url)), "../../..");
 
 export interface SourceFile {
-  /** From the repository's root, with forward slashes: `src/paxos/acceptor.ts`. */
+  /** From the repository's root, with forward slashes: `src/core/paxos/acceptor.ts`. */
   readonly path: string;
   readonly text: string;
 }
@@ -21,4 +21,14 @@ export function sourceFiles(folder: string, endings: readonly string[]): readonl
     .filter((path) => !path.includes(".generated."))
     .sort()
     .map((path) => ({ path: relative(REPOSITORY, path), text: readFileSync(path, "utf8") }));
+}
+
+/** These folders of src/ only group the parts in them. */
+export const GROUPS = ["core", "system", "node", "front", "tools"];
+const PART = new RegExp(`^src/(?:(?:${GROUPS.join("|")})/)?([^/]+)/(?:([^/]+)/)?`);
+
+/** The part of src/ that has this file, such as `paxos` or `client`, and the part's sub-folder. */
+export function partOf(path: string): { readonly part?: string; readonly layer?: string } {
+  const [, part, layer] = PART.exec(path) ?? [];
+  return { ...(part && { part }), ...(layer && { layer }) };
 }

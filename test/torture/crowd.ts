@@ -1,5 +1,5 @@
 import { type Client, openClient } from "../../src/client/open.ts";
-import type { DevCluster } from "../../src/dev/cluster.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 
 const PUTS_EACH = 20;
 const TIMEOUT_MS = 60_000;

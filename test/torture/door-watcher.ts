@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { EtcdError } from "../../src/etcd/protocol/errors.ts";
-import { GrpcClient } from "../../src/etcd/protocol/grpc-client.ts";
-import type { Event, WatchResponse } from "../../src/etcd/protocol/messages.generated.ts";
-import { keyText } from "../../src/kv/key-text.ts";
+import { keyText } from "../../src/core/kv/key-text.ts";
+import { EtcdError } from "../../src/front/etcd/protocol/errors.ts";
+import { GrpcClient } from "../../src/front/etcd/protocol/grpc-client.ts";
+import type { Event, WatchResponse } from "../../src/front/etcd/protocol/messages.generated.ts";
 import type { History, Operation, Violation } from "../../src/lab/oracles/history/history.ts";
 import { decodeTagged } from "../../src/lab/workload/stored-value.ts";
 

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { bytesOf } from "../../src/client/arguments/key-bytes.ts";
-import { EtcdError, isEtcdError } from "../../src/etcd/protocol/errors.ts";
-import type { GrpcClient } from "../../src/etcd/protocol/grpc-client.ts";
-import type { KeyValue } from "../../src/etcd/protocol/messages.generated.ts";
+import { EtcdError, isEtcdError } from "../../src/front/etcd/protocol/errors.ts";
+import type { GrpcClient } from "../../src/front/etcd/protocol/grpc-client.ts";
+import type { KeyValue } from "../../src/front/etcd/protocol/messages.generated.ts";
 import type { Action, Outcome } from "../../src/lab/oracles/history/history.ts";
 import { decodeTagged, encodeTagged } from "../../src/lab/workload/stored-value.ts";
 import type { WorkerDeps } from "./worker.ts";

@@ -1,20 +1,20 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { slot } from "../../src/base/ids.ts";
-import { MESSAGE_BYTES_MAX, TICK_MS } from "../../src/base/limits.ts";
-import type { Address } from "../../src/base/seams.ts";
 import { isLoopback } from "../../src/client/calls/links.ts";
-import { SystemClock } from "../../src/io/system-clock.ts";
-import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import { SystemRandom } from "../../src/io/system-random.ts";
-import { openUdpNetwork } from "../../src/io/udp-network.ts";
+import { slot } from "../../src/core/base/ids.ts";
+import { MESSAGE_BYTES_MAX, TICK_MS } from "../../src/core/base/limits.ts";
+import type { Address } from "../../src/core/base/seams.ts";
+import { Endpoint } from "../../src/core/transport/endpoint.ts";
+import type { LinkId } from "../../src/core/transport/service.ts";
+import { encodeRequest } from "../../src/core/wire/client-codec.ts";
+import { encodeCommand } from "../../src/core/wire/commands/command-codec.ts";
+import { encodeHello } from "../../src/core/wire/members/hello-codec.ts";
+import type { Request } from "../../src/core/wire/request-messages.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import { Endpoint } from "../../src/transport/endpoint.ts";
-import type { LinkId } from "../../src/transport/service.ts";
-import { encodeRequest } from "../../src/wire/client-codec.ts";
-import { encodeCommand } from "../../src/wire/commands/command-codec.ts";
-import { encodeHello } from "../../src/wire/members/hello-codec.ts";
-import type { Request } from "../../src/wire/request-messages.ts";
+import { SystemClock } from "../../src/system/io/system-clock.ts";
+import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
+import { SystemRandom } from "../../src/system/io/system-random.ts";
+import { openUdpNetwork } from "../../src/system/io/udp-network.ts";
 
 const PAYLOAD_TYPE_MAX = 128;
 /** How many messages are sent per turn. More would only wait in the link's queue. */

@@ -1,6 +1,6 @@
 import { openClient } from "../../src/client/open.ts";
-import type { DevCluster } from "../../src/dev/cluster.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import {
   type Faults,
   FLAG,

@@ -1,17 +1,17 @@
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Address, TAG_BYTES } from "../../src/base/seams.ts";
-import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { type Address, TAG_BYTES } from "../../src/core/base/seams.ts";
 import {
   numberOf,
   PACKET_OFFSET,
   PACKET_TYPE,
   receiverOf,
   writeHeader,
-} from "../../src/transport/packets/packet.ts";
-import { ChecksumProtection } from "../../src/transport/packets/protection.ts";
+} from "../../src/core/transport/packets/packet.ts";
+import { ChecksumProtection } from "../../src/core/transport/packets/protection.ts";
+import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 
 /** Kinds of hostile datagrams, in equal shares. */
 export const HOSTILE_KINDS = ["random", "truncated", "replayed", "mutated", "sealed", "forged"] as const;

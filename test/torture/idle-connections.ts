@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
-import type { DevCluster } from "../../src/dev/cluster.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 
 /** Descriptors that this process needs for itself. */
 const DESCRIPTORS_KEPT = 64;

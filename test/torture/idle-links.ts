@@ -1,18 +1,18 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { present } from "../../src/base/assert.ts";
-import { EMPTY_BYTES } from "../../src/base/bytes.ts";
-import { MESSAGE_BYTES_MAX } from "../../src/base/limits.ts";
-import type { Address } from "../../src/base/seams.ts";
 import { IDLE_TIMEOUT_MS, isLoopback } from "../../src/client/calls/links.ts";
 import { openClient } from "../../src/client/open.ts";
-import type { DevCluster } from "../../src/dev/cluster.ts";
-import { readKeyFile } from "../../src/io/key-file.ts";
-import { openSystem } from "../../src/io/open-system.ts";
-import { keysOf } from "../../src/io/principal-token.ts";
-import { Endpoint } from "../../src/transport/endpoint.ts";
-import type { Credentials } from "../../src/transport/handshake/keyring.ts";
-import { encodeRequest } from "../../src/wire/client-codec.ts";
-import { encodeHello } from "../../src/wire/members/hello-codec.ts";
+import { present } from "../../src/core/base/assert.ts";
+import { EMPTY_BYTES } from "../../src/core/base/bytes.ts";
+import { MESSAGE_BYTES_MAX } from "../../src/core/base/limits.ts";
+import type { Address } from "../../src/core/base/seams.ts";
+import { Endpoint } from "../../src/core/transport/endpoint.ts";
+import type { Credentials } from "../../src/core/transport/handshake/keyring.ts";
+import { encodeRequest } from "../../src/core/wire/client-codec.ts";
+import { encodeHello } from "../../src/core/wire/members/hello-codec.ts";
+import { readKeyFile } from "../../src/system/io/key-file.ts";
+import { openSystem } from "../../src/system/io/open-system.ts";
+import { keysOf } from "../../src/system/io/principal-token.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { until } from "../until.ts";
 
 /** The links of one socket. They are opened at the same time. */

@@ -1,19 +1,19 @@
-import { GROUP_ZERO, type Slot } from "../../src/base/ids.ts";
-import type { Address } from "../../src/base/seams.ts";
 import type { RequestId } from "../../src/client/arguments/request-id.ts";
 import type { Target } from "../../src/client/calls/target.ts";
-import { SystemClock } from "../../src/io/system-clock.ts";
-import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import { SystemRandom } from "../../src/io/system-random.ts";
-import { SystemTimers } from "../../src/io/system-timers.ts";
-import { openUdpNetwork } from "../../src/io/udp-network.ts";
-import type { Operation } from "../../src/kv/command.ts";
-import { ownerOf } from "../../src/kv/shards/map.ts";
+import { GROUP_ZERO, type Slot } from "../../src/core/base/ids.ts";
+import type { Address } from "../../src/core/base/seams.ts";
+import type { Operation } from "../../src/core/kv/command.ts";
+import { ownerOf } from "../../src/core/kv/shards/map.ts";
+import { Endpoint } from "../../src/core/transport/endpoint.ts";
+import { encodeCommand } from "../../src/core/wire/commands/command-codec.ts";
+import type { RangeItem, Reply } from "../../src/core/wire/reply-messages.ts";
+import type { Consistency, Request } from "../../src/core/wire/request-messages.ts";
 import { linearizableGet, NodeClient, type NodeRead } from "../../src/lab/node-client.ts";
-import { Endpoint } from "../../src/transport/endpoint.ts";
-import { encodeCommand } from "../../src/wire/commands/command-codec.ts";
-import type { RangeItem, Reply } from "../../src/wire/reply-messages.ts";
-import type { Consistency, Request } from "../../src/wire/request-messages.ts";
+import { SystemClock } from "../../src/system/io/system-clock.ts";
+import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
+import { SystemRandom } from "../../src/system/io/system-random.ts";
+import { SystemTimers } from "../../src/system/io/system-timers.ts";
+import { openUdpNetwork } from "../../src/system/io/udp-network.ts";
 
 const PAGE_BYTES = 1024 * 1024;
 

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "../../src/client/client.ts";
-import { keyText } from "../../src/kv/key-text.ts";
-import { isInUse } from "../../src/kv/shards/map.ts";
+import { keyText } from "../../src/core/kv/key-text.ts";
+import { isInUse } from "../../src/core/kv/shards/map.ts";
+import type { NodeStatus } from "../../src/core/wire/status-messages.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import type { NodeStatus } from "../../src/wire/status-messages.ts";
 
 /** The keys of the workloads are `c1/...` and `store/{1}/...`. */
 const PREFIXES = ["c", "store/"] as const;

@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Slot } from "../../src/base/ids.ts";
-import type { Address } from "../../src/base/seams.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
-import type { DevCluster } from "../../src/dev/cluster.ts";
+import type { Slot } from "../../src/core/base/ids.ts";
+import type { Address } from "../../src/core/base/seams.ts";
+import type { NodeStatus } from "../../src/core/wire/status-messages.ts";
 import {
   History,
   historyLines,
@@ -14,7 +14,7 @@ import {
 import { checkKey } from "../../src/lab/oracles/history/key-checker.ts";
 import { decodeTagged } from "../../src/lab/workload/stored-value.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import type { NodeStatus } from "../../src/wire/status-messages.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { faultOfCheck } from "../endurance/replicas.ts";
 import { type DoorCounts, DoorWatcher, doorCounts } from "./door-watcher.ts";
 import { unexplainedKeys } from "./exported-history.ts";

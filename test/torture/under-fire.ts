@@ -1,11 +1,11 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { present } from "../../src/base/assert.ts";
-import { slot } from "../../src/base/ids.ts";
-import type { Address } from "../../src/base/seams.ts";
 import { openClient } from "../../src/client/open.ts";
-import type { DevCluster } from "../../src/dev/cluster.ts";
+import { present } from "../../src/core/base/assert.ts";
+import { slot } from "../../src/core/base/ids.ts";
+import type { Address } from "../../src/core/base/seams.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { quantile } from "../endurance/load-report.ts";
 import { servingLeader } from "./failover.ts";
 import { sendGarbled } from "./garbled-client.ts";

@@ -1,7 +1,7 @@
-import type { Address } from "../../src/base/seams.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
-import { GrpcClient } from "../../src/etcd/protocol/grpc-client.ts";
+import type { Address } from "../../src/core/base/seams.ts";
+import { GrpcClient } from "../../src/front/etcd/protocol/grpc-client.ts";
 import type { History } from "../../src/lab/oracles/history/history.ts";
 import { KeyRing } from "../../src/lab/workload/key-ring.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";

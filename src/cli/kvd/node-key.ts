@@ -1,9 +1,9 @@
 import { writeFile } from "node:fs/promises";
-import { toHex } from "../../base/bytes.ts";
-import { EXIT_CODES } from "../../base/exit-codes.ts";
-import { ProgramError } from "../../base/program-error.ts";
-import { SystemRandom } from "../../io/system-random.ts";
-import { newKeyPair } from "../../settings/cluster-secrets.ts";
+import { toHex } from "../../core/base/bytes.ts";
+import { EXIT_CODES } from "../../core/base/exit-codes.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
+import { newKeyPair } from "../../node/settings/cluster-secrets.ts";
+import { SystemRandom } from "../../system/io/system-random.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import type { Result } from "../shared/program/result.ts";
 

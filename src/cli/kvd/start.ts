@@ -1,5 +1,5 @@
-import type { ExitCode } from "../../base/exit-codes.ts";
-import { runNode } from "../../daemon/run-node.ts";
+import type { ExitCode } from "../../core/base/exit-codes.ts";
+import { runNode } from "../../node/daemon/run-node.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import { configOf, SETTING_OPTIONS } from "../shared/settings/config-options.ts";
 import { initMissing } from "./init.ts";

@@ -1,11 +1,11 @@
 import { existsSync } from "node:fs";
-import { AssertionError } from "../../base/assert.ts";
-import { EXIT_CODES } from "../../base/exit-codes.ts";
-import { ProgramError, usageError } from "../../base/program-error.ts";
-import { VERSION } from "../../base/version.ts";
-import { readCapture } from "../../files/capture-file.ts";
+import { AssertionError } from "../../core/base/assert.ts";
+import { EXIT_CODES } from "../../core/base/exit-codes.ts";
+import { ProgramError, usageError } from "../../core/base/program-error.ts";
+import { VERSION } from "../../core/base/version.ts";
 import { type Replay, replay, replayableRecords } from "../../lab/capture/replay.ts";
-import { type Capture, captureTime, type Part } from "../../recorder/capture.ts";
+import { type Capture, captureTime, type Part } from "../../node/recorder/capture.ts";
+import { readCapture } from "../../system/files/capture-file.ts";
 import { beginMs } from "../shared/capture/coverage.ts";
 import { groupOf, withGroup } from "../shared/capture/group-option.ts";
 import type { Run } from "../shared/program/command.ts";

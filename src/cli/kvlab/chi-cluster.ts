@@ -1,15 +1,9 @@
 import { mkdtemp, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { present, unreachable } from "../../base/assert.ts";
-import type { Address } from "../../base/seams.ts";
-import { DevCluster } from "../../dev/cluster.ts";
-import { UdpRelay } from "../../dev/udp-relay.ts";
-import { SystemClock } from "../../io/system-clock.ts";
-import { SystemCrypto } from "../../io/system-crypto.ts";
-import { SystemRandom } from "../../io/system-random.ts";
-import { pause, SystemTimers } from "../../io/system-timers.ts";
-import { openUdpNetwork } from "../../io/udp-network.ts";
+import { present, unreachable } from "../../core/base/assert.ts";
+import type { Address } from "../../core/base/seams.ts";
+import { Endpoint } from "../../core/transport/endpoint.ts";
 import { type Answer, type ChiWorld, HAND_OVER_MS, TIMEOUT_MS } from "../../lab/chi/chi-world.ts";
 import { leaderAmong } from "../../lab/chi/leader-among.ts";
 import { NodeCaller } from "../../lab/chi/node-caller.ts";
@@ -21,8 +15,14 @@ import {
   encodeTraceLine,
   type HeaderLine,
   TRACE_VERSION,
-} from "../../recorder/trace-line.ts";
-import { Endpoint } from "../../transport/endpoint.ts";
+} from "../../node/recorder/trace-line.ts";
+import { SystemClock } from "../../system/io/system-clock.ts";
+import { SystemCrypto } from "../../system/io/system-crypto.ts";
+import { SystemRandom } from "../../system/io/system-random.ts";
+import { pause, SystemTimers } from "../../system/io/system-timers.ts";
+import { openUdpNetwork } from "../../system/io/udp-network.ts";
+import { DevCluster } from "../../tools/dev/cluster.ts";
+import { UdpRelay } from "../../tools/dev/udp-relay.ts";
 import { WRITER } from "./lab-recorder.ts";
 
 /** A running node reports its status within this time, even on a busy machine. */

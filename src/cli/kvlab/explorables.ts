@@ -1,4 +1,4 @@
-import { SystemCrypto } from "../../io/system-crypto.ts";
+import type { Execution } from "../../lab/debugger/execution.ts";
 import type { Bounds, Searched, Slices } from "../../lab/explore/breadth-first.ts";
 import type { OpenCore } from "../../lab/explore/core.ts";
 import { replayObserved } from "../../lab/explore/observed-replay.ts";
@@ -13,7 +13,7 @@ import { type BrokenPath, searchModel } from "../../lab/model/search.ts";
 import { storyExecution, storyText } from "../../lab/model/story.ts";
 import { MoveModel } from "../../lab/shards/explore/move-model.ts";
 import { MOVE_SCENARIOS } from "../../lab/shards/explore/scenarios.ts";
-import type { Execution } from "../../view/execution.ts";
+import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import type { Json } from "../shared/program/result.ts";
 import { labRecorder } from "./lab-recorder.ts";
 import type { PageFile } from "./page-file.ts";

@@ -1,4 +1,4 @@
-import { formatTable } from "../../text/table.ts";
+import { formatTable } from "../../system/text/table.ts";
 import type { Run } from "../shared/program/command.ts";
 import type { Json, Result } from "../shared/program/result.ts";
 import type { Explorable, Exploration } from "./explorables.ts";

@@ -1,5 +1,5 @@
-import { sourceRevision } from "../../diagnosis/source-revision.ts";
 import type { Fault } from "../../lab/world/swarm-plan.ts";
+import { sourceRevision } from "../../tools/diagnosis/source-revision.ts";
 import { ALL_FAULTS } from "./options.ts";
 import type { SeedOutcome } from "./seed.ts";
 

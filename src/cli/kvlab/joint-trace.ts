@@ -1,11 +1,11 @@
-import { EXIT_CODES, type ExitCode } from "../../base/exit-codes.ts";
-import { usageError } from "../../base/program-error.ts";
-import { isCaptureOrBundle, readCapture } from "../../files/capture-file.ts";
-import { SystemCrypto } from "../../io/system-crypto.ts";
+import { EXIT_CODES, type ExitCode } from "../../core/base/exit-codes.ts";
+import { usageError } from "../../core/base/program-error.ts";
 import { protocolLines, requestLines } from "../../lab/capture/part-lines.ts";
-import type { Capture } from "../../recorder/capture.ts";
-import { type HeaderLine, TRACE_VERSION } from "../../recorder/trace-line.ts";
-import { printable } from "../../text/key-text.ts";
+import type { Capture } from "../../node/recorder/capture.ts";
+import { type HeaderLine, TRACE_VERSION } from "../../node/recorder/trace-line.ts";
+import { isCaptureOrBundle, readCapture } from "../../system/files/capture-file.ts";
+import { SystemCrypto } from "../../system/io/system-crypto.ts";
+import { printable } from "../../system/text/key-text.ts";
 import { beginMs } from "../shared/capture/coverage.ts";
 import { groupOf, withGroup } from "../shared/capture/group-option.ts";
 import type { Run } from "../shared/program/command.ts";

@@ -1,7 +1,7 @@
-import { VERSION } from "../../base/version.ts";
-import { SystemCrypto } from "../../io/system-crypto.ts";
+import { VERSION } from "../../core/base/version.ts";
 import { type RecorderOptions, recorderOf } from "../../lab/report/recorder.ts";
 import type { SimulationObserver } from "../../lab/simulation.ts";
+import { SystemCrypto } from "../../system/io/system-crypto.ts";
 
 /** The name of this program in the header of a trace. */
 export const WRITER = `kvlab ${VERSION}`;

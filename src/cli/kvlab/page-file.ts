@@ -5,10 +5,10 @@ import { dirname } from "node:path";
 import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 import type { Options } from "yargs";
-import { usageError } from "../../base/program-error.ts";
-import { local, WholeFile } from "../../files/whole-file.ts";
+import { usageError } from "../../core/base/program-error.ts";
+import type { Execution } from "../../lab/debugger/execution.ts";
 import { Recording } from "../../lab/view/recording.ts";
-import type { Execution } from "../../view/execution.ts";
+import { local, WholeFile } from "../../system/files/whole-file.ts";
 import type { Run } from "../shared/program/command.ts";
 import { formatOf } from "../shared/program/output.ts";
 

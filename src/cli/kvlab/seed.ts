@@ -1,8 +1,8 @@
-import { settledPromises } from "../../io/settled-promises.ts";
-import { SystemCrypto } from "../../io/system-crypto.ts";
 import { simulateShards } from "../../lab/shards/simulation.ts";
 import { type Branch, type SimulationObserver, simulate } from "../../lab/simulation.ts";
 import { type Fault, FULL_RUN } from "../../lab/world/swarm-plan.ts";
+import { settledPromises } from "../../system/io/settled-promises.ts";
+import { SystemCrypto } from "../../system/io/system-crypto.ts";
 
 /** A seed takes seconds. After this much real time it counts as hanging. */
 export const SEED_MS_MAX = 10 * 60_000;

@@ -1,6 +1,6 @@
 import type { CoverageGroup } from "../../lab/report/coverage.ts";
 import type { Tally } from "../../lab/report/tally.ts";
-import { formatTable } from "../../text/table.ts";
+import { formatTable } from "../../system/text/table.ts";
 
 /** The totals of a run that took `realMs`. */
 export function summaryText(tally: Tally, realMs: number): string {

@@ -1,10 +1,10 @@
 import type { ReadStream } from "node:fs";
 import { open } from "node:fs/promises";
-import { EXIT_CODES } from "../../base/exit-codes.ts";
-import { ProgramError } from "../../base/program-error.ts";
-import { type ByteLine, byteLines } from "../../files/byte-lines.ts";
+import { EXIT_CODES } from "../../core/base/exit-codes.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
 import { withLeaseLeft } from "../../lab/report/lease-left.ts";
-import { type HeaderLine, parseTraceLine, type TraceLine } from "../../recorder/trace-line.ts";
+import { type HeaderLine, parseTraceLine, type TraceLine } from "../../node/recorder/trace-line.ts";
+import { type ByteLine, byteLines } from "../../system/files/byte-lines.ts";
 
 const LINE_BYTES_MAX = 64 * 1024 * 1024;
 

@@ -1,5 +1,5 @@
 import type { Options } from "yargs";
-import { usageError } from "../../base/program-error.ts";
+import { usageError } from "../../core/base/program-error.ts";
 import type { Run } from "../shared/program/command.ts";
 
 const WIDTH_MIN = 40;

@@ -1,6 +1,6 @@
 import { Worker } from "node:worker_threads";
-import type { Timer } from "../../base/seams.ts";
-import { SystemTimers } from "../../io/system-timers.ts";
+import type { Timer } from "../../core/base/seams.ts";
+import { SystemTimers } from "../../system/io/system-timers.ts";
 
 interface Job<Task, Answer> {
   readonly task: Task;

@@ -1,4 +1,4 @@
-import type { Address } from "../../base/seams.ts";
+import type { Address } from "../../core/base/seams.ts";
 import { invalidAddressReason, parseEndpoint } from "../endpoint-text.ts";
 import type { ClientOptions, OpenOptions } from "../options.ts";
 import { listOf, misuse, shown } from "./misuse.ts";

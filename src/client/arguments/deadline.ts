@@ -1,5 +1,5 @@
-import { failure, KvdError } from "../../base/errors.ts";
-import type { Clock, Timer, Timers } from "../../base/seams.ts";
+import { failure, KvdError } from "../../core/base/errors.ts";
+import type { Clock, Timer, Timers } from "../../core/base/seams.ts";
 import type { Requester, RequestOptions } from "../options.ts";
 
 /** A timeout and an abort signal that span several requests. */

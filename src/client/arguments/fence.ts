@@ -1,5 +1,5 @@
-import type { Fenced } from "../../kv/arguments/operation-parts.ts";
-import type { Operation } from "../../kv/command.ts";
+import type { Fenced } from "../../core/kv/arguments/operation-parts.ts";
+import type { Operation } from "../../core/kv/command.ts";
 import type { FencedOptions } from "../options.ts";
 import { bytesOf } from "./key-bytes.ts";
 import { misuse, objectOf, wholeNumber } from "./misuse.ts";

@@ -1,7 +1,7 @@
-import type { Slot } from "../../base/ids.ts";
-import type { Reply } from "../../wire/reply-messages.ts";
-import type { Consistency } from "../../wire/request-messages.ts";
-import { LINEARIZABLE } from "../../wire/request-messages.ts";
+import type { Slot } from "../../core/base/ids.ts";
+import type { Reply } from "../../core/wire/reply-messages.ts";
+import type { Consistency } from "../../core/wire/request-messages.ts";
+import { LINEARIZABLE } from "../../core/wire/request-messages.ts";
 import type { ReadOptions } from "../options.ts";
 import type { Answered, FreshAnswer } from "../replies.ts";
 import { misuse, type Rule, refuseUnfit, wholeNumber } from "./misuse.ts";

@@ -1,6 +1,6 @@
-import { concatBytes, copyBytes, EMPTY_BYTES, prefixEnd } from "../../base/bytes.ts";
-import { failure, KvdError } from "../../base/errors.ts";
-import type { KeyInterval } from "../../kv/key-record.ts";
+import { concatBytes, copyBytes, EMPTY_BYTES, prefixEnd } from "../../core/base/bytes.ts";
+import { failure, KvdError } from "../../core/base/errors.ts";
+import type { KeyInterval } from "../../core/kv/key-record.ts";
 import type { Bytes, IntervalOptions } from "../options.ts";
 
 const encoder = new TextEncoder();

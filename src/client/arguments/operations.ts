@@ -1,5 +1,5 @@
-import type { Change, Condition, Lifetime } from "../../kv/arguments/operation-parts.ts";
-import type { OperationOf } from "../../kv/command.ts";
+import type { Change, Condition, Lifetime } from "../../core/kv/arguments/operation-parts.ts";
+import type { OperationOf } from "../../core/kv/command.ts";
 import type { Bytes, LifetimeOptions, ModifyOptions, PutOptions, WriteOptions } from "../options.ts";
 import { bytesOf } from "./key-bytes.ts";
 import { misuse, type Names, objectOf, refuseUnfit, shown, wholeNumber } from "./misuse.ts";

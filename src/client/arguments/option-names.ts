@@ -1,4 +1,4 @@
-import { declarationOf, type Operation } from "../../kv/command.ts";
+import { declarationOf, type Operation } from "../../core/kv/command.ts";
 import type {
   CampaignOptions,
   ChangeOptions,

@@ -1,4 +1,4 @@
-import { WALL_MS_MAX } from "../../kv/history/event-layout.ts";
+import { WALL_MS_MAX } from "../../core/kv/history/event-layout.ts";
 import { misuse, shown } from "./misuse.ts";
 
 /** The option `at` in ms since 1970, ready to be spread into a request. It excludes the options named in `others`. */

@@ -1,4 +1,4 @@
-import { fromHex, toHex } from "../../base/bytes.ts";
+import { fromHex, toHex } from "../../core/base/bytes.ts";
 
 /** Identifies a change. All attempts with the same id are executed at most once in total. */
 export interface RequestId {

@@ -1,4 +1,4 @@
-import { assert } from "../../base/assert.ts";
+import { assert } from "../../core/base/assert.ts";
 import type { Bytes, FencedOptions, ModifyOptions } from "../options.ts";
 import type { ModifyReply, TxnReply } from "../replies.ts";
 import { refuseUnfit } from "./misuse.ts";

@@ -1,13 +1,19 @@
-import { assert } from "../../base/assert.ts";
-import { prefixEnd } from "../../base/bytes.ts";
-import { KvdError } from "../../base/errors.ts";
-import { TXN_DEPTH_MAX } from "../../base/limits.ts";
-import { invalidWideIdReason } from "../../kv/arguments/invalid-reasons.ts";
-import type { Choice, Compare, RecordTest, Relation, TxnStep } from "../../kv/arguments/operation-parts.ts";
-import type { OperationOf } from "../../kv/command.ts";
-import type { KeyInterval } from "../../kv/key-record.ts";
-import { type LeaseIds, wideIdOf } from "../../kv/lease-id.ts";
-import { NESTED_TOO_DEEPLY } from "../../kv/operations/invalid-txn-reason.ts";
+import { assert } from "../../core/base/assert.ts";
+import { prefixEnd } from "../../core/base/bytes.ts";
+import { KvdError } from "../../core/base/errors.ts";
+import { TXN_DEPTH_MAX } from "../../core/base/limits.ts";
+import { invalidWideIdReason } from "../../core/kv/arguments/invalid-reasons.ts";
+import type {
+  Choice,
+  Compare,
+  RecordTest,
+  Relation,
+  TxnStep,
+} from "../../core/kv/arguments/operation-parts.ts";
+import type { OperationOf } from "../../core/kv/command.ts";
+import type { KeyInterval } from "../../core/kv/key-record.ts";
+import { type LeaseIds, wideIdOf } from "../../core/kv/lease-id.ts";
+import { NESTED_TOO_DEEPLY } from "../../core/kv/operations/invalid-txn-reason.ts";
 import type { Bytes, IntervalOptions, LifetimeOptions } from "../options.ts";
 import { bytesOf, intervalOf } from "./key-bytes.ts";
 import { listOf, misuse, type Names, objectOf, refuseUnfit, shown, wholeNumber } from "./misuse.ts";

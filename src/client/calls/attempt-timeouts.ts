@@ -1,4 +1,4 @@
-import { GROUP_ZERO } from "../../base/ids.ts";
+import { GROUP_ZERO } from "../../core/base/ids.ts";
 import type { Call, CallPhase } from "./call.ts";
 import type { Directory, KnownNode } from "./directory.ts";
 import type { Links } from "./links.ts";

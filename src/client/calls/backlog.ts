@@ -1,10 +1,10 @@
-import { costOf, isUrgent, proxiedCostOf } from "../../admission/cost.ts";
-import { FairQueue, type JobHandler } from "../../admission/fair-queue.ts";
-import { FIRST } from "../../admission/share.ts";
-import type { Failure } from "../../base/errors.ts";
-import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
-import type { Clock } from "../../base/seams.ts";
-import type { Request } from "../../wire/request-messages.ts";
+import { costOf, isUrgent, proxiedCostOf } from "../../core/admission/cost.ts";
+import { FairQueue, type JobHandler } from "../../core/admission/fair-queue.ts";
+import { FIRST } from "../../core/admission/share.ts";
+import type { Failure } from "../../core/base/errors.ts";
+import { GROUP_ZERO, type GroupId } from "../../core/base/ids.ts";
+import type { Clock } from "../../core/base/seams.ts";
+import type { Request } from "../../core/wire/request-messages.ts";
 import type { Requester } from "../options.ts";
 import type { Attempt, Call } from "./call.ts";
 

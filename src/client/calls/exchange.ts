@@ -1,8 +1,8 @@
-import { type Failure, failure, KvdError } from "../../base/errors.ts";
-import { isAudited, type Operation, type Result } from "../../kv/command.ts";
-import type { Reply, ReplyBody } from "../../wire/reply-messages.ts";
-import type { Request } from "../../wire/request-messages.ts";
-import { LINEARIZABLE, STALE } from "../../wire/request-messages.ts";
+import { type Failure, failure, KvdError } from "../../core/base/errors.ts";
+import { isAudited, type Operation, type Result } from "../../core/kv/command.ts";
+import type { Reply, ReplyBody } from "../../core/wire/reply-messages.ts";
+import type { Request } from "../../core/wire/request-messages.ts";
+import { LINEARIZABLE, STALE } from "../../core/wire/request-messages.ts";
 import type { Requester, RequestOptions } from "../options.ts";
 import type { Answered } from "../replies.ts";
 import { type Call, type CallOptions, verdictOnRepeat } from "./call.ts";

@@ -1,12 +1,12 @@
-import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
-import { ELECTION_TIMEOUT_MS, MESSAGE_BYTES_MAX } from "../../base/limits.ts";
-import type { Address, Clock, Crypto, Lookup, Network, Random, Timers } from "../../base/seams.ts";
-import { RTT_INITIAL_MS } from "../../transport/delivery/rtt.ts";
-import { type Silence, silenceText } from "../../transport/echo.ts";
-import { HINT, hintText, isOfOtherCluster } from "../../transport/handshake/hint.ts";
-import type { Credentials } from "../../transport/handshake/keyring.ts";
-import { HostNames } from "../../transport/host-names.ts";
-import { DATAGRAM_BYTES_SAFE } from "../../transport/packets/packet.ts";
+import { EMPTY_BYTES, equalBytes } from "../../core/base/bytes.ts";
+import { ELECTION_TIMEOUT_MS, MESSAGE_BYTES_MAX } from "../../core/base/limits.ts";
+import type { Address, Clock, Crypto, Lookup, Network, Random, Timers } from "../../core/base/seams.ts";
+import { RTT_INITIAL_MS } from "../../core/transport/delivery/rtt.ts";
+import { type Silence, silenceText } from "../../core/transport/echo.ts";
+import { HINT, hintText, isOfOtherCluster } from "../../core/transport/handshake/hint.ts";
+import type { Credentials } from "../../core/transport/handshake/keyring.ts";
+import { HostNames } from "../../core/transport/host-names.ts";
+import { DATAGRAM_BYTES_SAFE } from "../../core/transport/packets/packet.ts";
 import type {
   Admission,
   DownReason,
@@ -14,11 +14,11 @@ import type {
   LinkId,
   TransportFactory,
   TransportService,
-} from "../../transport/service.ts";
-import { isStreamLink } from "../../transport/stream-transport.ts";
-import { decodeReply, encodeRequest } from "../../wire/client-codec.ts";
-import { decodeHelloReply, encodeHello } from "../../wire/members/hello-codec.ts";
-import type { AnswerOf, Reply } from "../../wire/reply-messages.ts";
+} from "../../core/transport/service.ts";
+import { isStreamLink } from "../../core/transport/stream-transport.ts";
+import { decodeReply, encodeRequest } from "../../core/wire/client-codec.ts";
+import { decodeHelloReply, encodeHello } from "../../core/wire/members/hello-codec.ts";
+import type { AnswerOf, Reply } from "../../core/wire/reply-messages.ts";
 import type { ClusterTime } from "./cluster-time.ts";
 import type { Directory, KnownNode } from "./directory.ts";
 import { OwnCluster, type Welcome } from "./own-cluster.ts";

@@ -1,6 +1,6 @@
-import { EMPTY_BYTES, equalBytes, toHex } from "../../base/bytes.ts";
-import { shareLineage } from "../../base/lineage.ts";
-import type { HelloReply } from "../../wire/members/hello-messages.ts";
+import { EMPTY_BYTES, equalBytes, toHex } from "../../core/base/bytes.ts";
+import { shareLineage } from "../../core/base/lineage.ts";
+import type { HelloReply } from "../../core/wire/members/hello-messages.ts";
 import type { KnownNode } from "./directory.ts";
 
 export type Welcome = Extract<HelloReply, { kind: "welcome" }>;

@@ -1,6 +1,6 @@
-import type { Slot } from "../../base/ids.ts";
-import type { Clock } from "../../base/seams.ts";
-import type { ReadVote } from "../../wire/reply-messages.ts";
+import type { Slot } from "../../core/base/ids.ts";
+import type { Clock } from "../../core/base/seams.ts";
+import type { ReadVote } from "../../core/wire/reply-messages.ts";
 import type { CallOptions } from "./call.ts";
 import type { Directory } from "./directory.ts";
 import type { Target } from "./target.ts";

@@ -1,12 +1,12 @@
-import { compareBytes, prefixEnd } from "../../base/bytes.ts";
-import type { GroupId } from "../../base/ids.ts";
-import { GROUP_ZERO } from "../../base/ids.ts";
-import type { KeyInterval } from "../../kv/key-record.ts";
-import { locate } from "../../kv/shards/location.ts";
-import type { ShardMap } from "../../kv/shards/map.ts";
-import { ALL_HOME, shardsByGroup } from "../../kv/shards/map.ts";
-import type { Scope } from "../../kv/shards/shard.ts";
-import { ALL_SHARDS, entryFor, shardBit } from "../../kv/shards/shard.ts";
+import { compareBytes, prefixEnd } from "../../core/base/bytes.ts";
+import type { GroupId } from "../../core/base/ids.ts";
+import { GROUP_ZERO } from "../../core/base/ids.ts";
+import type { KeyInterval } from "../../core/kv/key-record.ts";
+import { locate } from "../../core/kv/shards/location.ts";
+import type { ShardMap } from "../../core/kv/shards/map.ts";
+import { ALL_HOME, shardsByGroup } from "../../core/kv/shards/map.ts";
+import type { Scope } from "../../core/kv/shards/shard.ts";
+import { ALL_SHARDS, entryFor, shardBit } from "../../core/kv/shards/shard.ts";
 
 /** How long a request that was answered `moved` waits before it is repeated, with the map that was fetched meanwhile. */
 export const MOVED_RETRY_MS = 25;

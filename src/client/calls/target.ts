@@ -1,13 +1,13 @@
-import type { GroupId } from "../../base/ids.ts";
-import { GROUP_ZERO } from "../../base/ids.ts";
-import type { Address } from "../../base/seams.ts";
-import type { Operation } from "../../kv/command.ts";
-import { keysOfOperation } from "../../kv/command.ts";
-import { locateTogether } from "../../kv/shards/location.ts";
-import type { ShardMap } from "../../kv/shards/map.ts";
-import { ownerOf } from "../../kv/shards/map.ts";
-import type { Scope } from "../../kv/shards/shard.ts";
-import { entryFor } from "../../kv/shards/shard.ts";
+import type { GroupId } from "../../core/base/ids.ts";
+import { GROUP_ZERO } from "../../core/base/ids.ts";
+import type { Address } from "../../core/base/seams.ts";
+import type { Operation } from "../../core/kv/command.ts";
+import { keysOfOperation } from "../../core/kv/command.ts";
+import { locateTogether } from "../../core/kv/shards/location.ts";
+import type { ShardMap } from "../../core/kv/shards/map.ts";
+import { ownerOf } from "../../core/kv/shards/map.ts";
+import type { Scope } from "../../core/kv/shards/shard.ts";
+import { entryFor } from "../../core/kv/shards/shard.ts";
 import { misuse } from "../arguments/misuse.ts";
 import { invalidAddressReason } from "../endpoint-text.ts";
 

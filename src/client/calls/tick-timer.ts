@@ -1,5 +1,5 @@
-import { TICK_MS } from "../../base/limits.ts";
-import type { Clock, Timer, Timers } from "../../base/seams.ts";
+import { TICK_MS } from "../../core/base/limits.ts";
+import type { Clock, Timer, Timers } from "../../core/base/seams.ts";
 
 /** A timer this late has waited behind other work of the process. */
 const LATE_MS = 2 * TICK_MS;

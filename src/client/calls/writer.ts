@@ -1,9 +1,9 @@
-import type { Failure, Outcome } from "../../base/errors.ts";
-import type { Clock } from "../../base/seams.ts";
-import type { Operation } from "../../kv/command.ts";
-import { changedByChoice } from "../../kv/operations/txn-steps.ts";
-import { encodeCommand } from "../../wire/commands/command-codec.ts";
-import type { Request } from "../../wire/request-messages.ts";
+import type { Failure, Outcome } from "../../core/base/errors.ts";
+import type { Clock } from "../../core/base/seams.ts";
+import type { Operation } from "../../core/kv/command.ts";
+import { changedByChoice } from "../../core/kv/operations/txn-steps.ts";
+import { encodeCommand } from "../../core/wire/commands/command-codec.ts";
+import type { Request } from "../../core/wire/request-messages.ts";
 import type { RequestId } from "../arguments/request-id.ts";
 import { formatRequestId } from "../arguments/request-id.ts";
 import type { ChangeOptions, ChosenIdentity } from "../options.ts";

@@ -1,6 +1,6 @@
-import { failure, KvdError } from "../../base/errors.ts";
-import { DEFAULT_TIMEOUT_MS } from "../../base/limits.ts";
-import type { Clock, Timers } from "../../base/seams.ts";
+import { failure, KvdError } from "../../core/base/errors.ts";
+import { DEFAULT_TIMEOUT_MS } from "../../core/base/limits.ts";
+import type { Clock, Timers } from "../../core/base/seams.ts";
 import { Deadline } from "../arguments/deadline.ts";
 import { bytesOf } from "../arguments/key-bytes.ts";
 import type { ClaimOptions, RequestOptions } from "../options.ts";

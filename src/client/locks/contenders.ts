@@ -1,6 +1,6 @@
-import { concatBytes } from "../../base/bytes.ts";
-import type { KeyInterval } from "../../kv/key-record.ts";
-import type { RangeItem } from "../../wire/reply-messages.ts";
+import { concatBytes } from "../../core/base/bytes.ts";
+import type { KeyInterval } from "../../core/kv/key-record.ts";
+import type { RangeItem } from "../../core/wire/reply-messages.ts";
 import { bytesOf } from "../arguments/key-bytes.ts";
 import { misuse } from "../arguments/misuse.ts";
 import type { Bytes } from "../options.ts";

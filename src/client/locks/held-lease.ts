@@ -1,6 +1,6 @@
-import { failure, KvdError } from "../../base/errors.ts";
-import type { Clock, Timer, Timers } from "../../base/seams.ts";
-import { SuspensionClock } from "../../base/suspension-clock.ts";
+import { failure, KvdError } from "../../core/base/errors.ts";
+import type { Clock, Timer, Timers } from "../../core/base/seams.ts";
+import { SuspensionClock } from "../../core/base/suspension-clock.ts";
 
 /**
  * The share of its TTL for which a lease is trusted after a keep-alive was sent. Cluster time runs at most 1

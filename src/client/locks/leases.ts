@@ -1,10 +1,10 @@
-import { failure, KvdError } from "../../base/errors.ts";
-import type { Slot } from "../../base/ids.ts";
-import { LEASES_PAGE_MAX } from "../../base/limits.ts";
-import type { Clock, Timers } from "../../base/seams.ts";
-import { leaseOwner, mayRead, type Rights } from "../../kv/access/rights.ts";
-import { wideIdOf } from "../../kv/lease-id.ts";
-import type { Request } from "../../wire/request-messages.ts";
+import { failure, KvdError } from "../../core/base/errors.ts";
+import type { Slot } from "../../core/base/ids.ts";
+import { LEASES_PAGE_MAX } from "../../core/base/limits.ts";
+import type { Clock, Timers } from "../../core/base/seams.ts";
+import { leaseOwner, mayRead, type Rights } from "../../core/kv/access/rights.ts";
+import { wideIdOf } from "../../core/kv/lease-id.ts";
+import type { Request } from "../../core/wire/request-messages.ts";
 import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts";
 import { refuseUnfit, wholeNumber } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";

@@ -1,5 +1,5 @@
-import { KvdError } from "../../base/errors.ts";
-import type { Timers } from "../../base/seams.ts";
+import { KvdError } from "../../core/base/errors.ts";
+import type { Timers } from "../../core/base/seams.ts";
 import type { Deadline } from "../arguments/deadline.ts";
 import type { ReadOptions } from "../options.ts";
 import { type Contender, inOrder } from "./contenders.ts";

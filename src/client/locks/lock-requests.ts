@@ -1,5 +1,5 @@
-import { hasCode, KvdError } from "../../base/errors.ts";
-import type { Clock, Timers } from "../../base/seams.ts";
+import { hasCode, KvdError } from "../../core/base/errors.ts";
+import type { Clock, Timers } from "../../core/base/seams.ts";
 import type {
   Bytes,
   ChangeOptions,

@@ -1,4 +1,4 @@
-import { failure, KvdError } from "../../base/errors.ts";
+import { failure, KvdError } from "../../core/base/errors.ts";
 import type { Bytes, Fence } from "../options.ts";
 import type { HeldLease } from "./held-lease.ts";
 

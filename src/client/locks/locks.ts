@@ -1,5 +1,5 @@
-import { KvdError } from "../../base/errors.ts";
-import type { Clock } from "../../base/seams.ts";
+import { KvdError } from "../../core/base/errors.ts";
+import type { Clock } from "../../core/base/seams.ts";
 import { Deadline } from "../arguments/deadline.ts";
 import { bytesOf } from "../arguments/key-bytes.ts";
 import { wholeNumber } from "../arguments/misuse.ts";

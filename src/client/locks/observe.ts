@@ -1,5 +1,5 @@
-import { equalBytes, toHex } from "../../base/bytes.ts";
-import { KvdError } from "../../base/errors.ts";
+import { equalBytes, toHex } from "../../core/base/bytes.ts";
+import { KvdError } from "../../core/base/errors.ts";
 import type { ObserveOptions, WatchOptions } from "../options.ts";
 import type { Holder, WatchEvent } from "../replies.ts";
 import { type Contender, contenderInterval, contenderOf, inOrder } from "./contenders.ts";

@@ -1,4 +1,4 @@
-import { GROUP_ZERO } from "../../base/ids.ts";
+import { GROUP_ZERO } from "../../core/base/ids.ts";
 import { misuse, shown } from "../arguments/misuse.ts";
 
 /** The text of more spans might not fit into a command line. */

@@ -1,8 +1,8 @@
-import { failure, hasCode, KvdError } from "../../base/errors.ts";
-import type { GroupId } from "../../base/ids.ts";
-import { momentOf } from "../../base/moment.ts";
-import type { KeyInterval } from "../../kv/key-record.ts";
-import { LINEARIZABLE, type Request } from "../../wire/request-messages.ts";
+import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
+import type { GroupId } from "../../core/base/ids.ts";
+import { momentOf } from "../../core/base/moment.ts";
+import type { KeyInterval } from "../../core/kv/key-record.ts";
+import { LINEARIZABLE, type Request } from "../../core/wire/request-messages.ts";
 import { misuse, objectOf, wholeNumber } from "../arguments/misuse.ts";
 import { wallMsOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";

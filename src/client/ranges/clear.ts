@@ -1,7 +1,7 @@
-import { hasCode, KvdError } from "../../base/errors.ts";
-import { TXN_KEYS_MAX } from "../../base/limits.ts";
-import type { OperationOf } from "../../kv/command.ts";
-import type { KeyInterval } from "../../kv/key-record.ts";
+import { hasCode, KvdError } from "../../core/base/errors.ts";
+import { TXN_KEYS_MAX } from "../../core/base/limits.ts";
+import type { OperationOf } from "../../core/kv/command.ts";
+import type { KeyInterval } from "../../core/kv/key-record.ts";
 
 /** The command that deletes a range of any size, or its first `limit` keys. */
 export function clearOperation(

@@ -1,9 +1,9 @@
-import { hasCode } from "../../base/errors.ts";
-import { GROUP_ZERO } from "../../base/ids.ts";
-import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../base/limits.ts";
-import type { KeyInterval } from "../../kv/key-record.ts";
-import { locate } from "../../kv/shards/location.ts";
-import type { Request } from "../../wire/request-messages.ts";
+import { hasCode } from "../../core/base/errors.ts";
+import { GROUP_ZERO } from "../../core/base/ids.ts";
+import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../core/base/limits.ts";
+import type { KeyInterval } from "../../core/kv/key-record.ts";
+import { locate } from "../../core/kv/shards/location.ts";
+import type { Request } from "../../core/wire/request-messages.ts";
 import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts";
 import { intervalOf, keyAfter } from "../arguments/key-bytes.ts";
 import { revisionOf } from "../arguments/misuse.ts";

@@ -1,7 +1,7 @@
-import { hasCode, KvdError } from "../../base/errors.ts";
-import { SLOT_KEYS_MAX, TXN_KEYS_MAX } from "../../base/limits.ts";
-import type { Extent } from "../../kv/arguments/operation-parts.ts";
-import type { KeyInterval } from "../../kv/key-record.ts";
+import { hasCode, KvdError } from "../../core/base/errors.ts";
+import { SLOT_KEYS_MAX, TXN_KEYS_MAX } from "../../core/base/limits.ts";
+import type { Extent } from "../../core/kv/arguments/operation-parts.ts";
+import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { fenced } from "../arguments/fence.ts";
 import { intervalOf } from "../arguments/key-bytes.ts";
 import { misuse, refuseUnfit, wholeNumber } from "../arguments/misuse.ts";

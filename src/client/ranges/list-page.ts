@@ -1,8 +1,8 @@
-import { failure, KvdError } from "../../base/errors.ts";
-import { RANGE_PAGE_BYTES_MAX } from "../../base/limits.ts";
-import type { KeyInterval } from "../../kv/key-record.ts";
-import type { RangeItem } from "../../wire/reply-messages.ts";
-import type { Request } from "../../wire/request-messages.ts";
+import { failure, KvdError } from "../../core/base/errors.ts";
+import { RANGE_PAGE_BYTES_MAX } from "../../core/base/limits.ts";
+import type { KeyInterval } from "../../core/kv/key-record.ts";
+import type { RangeItem } from "../../core/wire/reply-messages.ts";
+import type { Request } from "../../core/wire/request-messages.ts";
 import { consistencyOf, readTarget } from "../arguments/freshness.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import { expectBody } from "../calls/exchange.ts";

@@ -1,5 +1,5 @@
-import { addUsage, NO_USAGE, type Usage } from "../../kv/history/usage.ts";
-import { keyText, textBytes } from "../../kv/key-text.ts";
+import { addUsage, NO_USAGE, type Usage } from "../../core/kv/history/usage.ts";
+import { keyText, textBytes } from "../../core/kv/key-text.ts";
 import type { UsageEntry } from "../replies.ts";
 
 interface Branch {

@@ -1,8 +1,8 @@
-import { present } from "../../base/assert.ts";
-import { failure, hasCode, KvdError } from "../../base/errors.ts";
-import { USAGE_DEPTH_MAX, USAGE_LIMIT_MAX } from "../../base/limits.ts";
-import type { Folding, UsageCursor } from "../../kv/history/usage.ts";
-import type { Request } from "../../wire/request-messages.ts";
+import { present } from "../../core/base/assert.ts";
+import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
+import { USAGE_DEPTH_MAX, USAGE_LIMIT_MAX } from "../../core/base/limits.ts";
+import type { Folding, UsageCursor } from "../../core/kv/history/usage.ts";
+import type { Request } from "../../core/wire/request-messages.ts";
 import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts";
 import { bytesOf, intervalOf } from "../arguments/key-bytes.ts";
 import { misuse, wholeNumber } from "../arguments/misuse.ts";

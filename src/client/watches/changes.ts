@@ -1,7 +1,7 @@
-import { failure, hasCode, KvdError } from "../../base/errors.ts";
-import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX, WATCH_WAIT_MS_MAX } from "../../base/limits.ts";
-import { invalidRangeReason } from "../../kv/arguments/invalid-reasons.ts";
-import { LINEARIZABLE } from "../../wire/request-messages.ts";
+import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
+import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX, WATCH_WAIT_MS_MAX } from "../../core/base/limits.ts";
+import { invalidRangeReason } from "../../core/kv/arguments/invalid-reasons.ts";
+import { LINEARIZABLE } from "../../core/wire/request-messages.ts";
 import { intervalOf } from "../arguments/key-bytes.ts";
 import { positiveRevision, refuseUnfit, wholeNumber } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";

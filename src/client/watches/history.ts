@@ -1,6 +1,6 @@
-import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../base/limits.ts";
-import type { EventItem } from "../../wire/reply-messages.ts";
-import type { Consistency, Request } from "../../wire/request-messages.ts";
+import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
+import type { EventItem } from "../../core/wire/reply-messages.ts";
+import type { Consistency, Request } from "../../core/wire/request-messages.ts";
 import { wholeNumber } from "../arguments/misuse.ts";
 import { atOf } from "../arguments/past.ts";
 import type { HistoryOptions, RequestOptions } from "../options.ts";

@@ -1,8 +1,8 @@
-import { failure, hasCode, KvdError } from "../../base/errors.ts";
-import type { GroupId } from "../../base/ids.ts";
-import { locate } from "../../kv/shards/location.ts";
-import { ownerOf, type ShardMap } from "../../kv/shards/map.ts";
-import { LINEARIZABLE, type Request } from "../../wire/request-messages.ts";
+import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
+import type { GroupId } from "../../core/base/ids.ts";
+import { locate } from "../../core/kv/shards/location.ts";
+import { ownerOf, type ShardMap } from "../../core/kv/shards/map.ts";
+import { LINEARIZABLE, type Request } from "../../core/wire/request-messages.ts";
 import { refuseUnfit } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import { wallMsOf } from "../arguments/past.ts";

@@ -1,11 +1,11 @@
-import { compareBytes, EMPTY_BYTES, equalBytes, fromHex, toHex } from "../../base/bytes.ts";
-import type { KvdError } from "../../base/errors.ts";
-import { PREFIX_BYTES_MAX } from "../../base/limits.ts";
-import { isWithin } from "../../kv/access/key-access.ts";
-import { invalidRangeReason } from "../../kv/arguments/invalid-reasons.ts";
-import type { KeyInterval } from "../../kv/key-record.ts";
-import type { ShardSet } from "../../kv/shards/shard.ts";
-import { ALL_SHARDS, SHARD_COUNT, shardBit, shardsIn } from "../../kv/shards/shard.ts";
+import { compareBytes, EMPTY_BYTES, equalBytes, fromHex, toHex } from "../../core/base/bytes.ts";
+import type { KvdError } from "../../core/base/errors.ts";
+import { PREFIX_BYTES_MAX } from "../../core/base/limits.ts";
+import { isWithin } from "../../core/kv/access/key-access.ts";
+import { invalidRangeReason } from "../../core/kv/arguments/invalid-reasons.ts";
+import type { KeyInterval } from "../../core/kv/key-record.ts";
+import type { ShardSet } from "../../core/kv/shards/shard.ts";
+import { ALL_SHARDS, SHARD_COUNT, shardBit, shardsIn } from "../../core/kv/shards/shard.ts";
 import { misuse } from "../arguments/misuse.ts";
 import type { Mark, WatchPosition } from "./watch-position.ts";
 

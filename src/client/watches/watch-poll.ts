@@ -1,9 +1,9 @@
-import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../base/limits.ts";
-import type { Timers } from "../../base/seams.ts";
-import type { KeyInterval } from "../../kv/key-record.ts";
-import type { ShardMap } from "../../kv/shards/map.ts";
-import type { EventItem, ReplyBody } from "../../wire/reply-messages.ts";
-import type { Consistency, Request, Routing, WatchRequest } from "../../wire/request-messages.ts";
+import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
+import type { Timers } from "../../core/base/seams.ts";
+import type { KeyInterval } from "../../core/kv/key-record.ts";
+import type { ShardMap } from "../../core/kv/shards/map.ts";
+import type { EventItem, ReplyBody } from "../../core/wire/reply-messages.ts";
+import type { Consistency, Request, Routing, WatchRequest } from "../../core/wire/request-messages.ts";
 import type { WatchOptions } from "../options.ts";
 import type { KeyChange, WatchEvent } from "../replies.ts";
 import type { WatchPosition } from "./watch-position.ts";

@@ -1,9 +1,9 @@
-import { compareBytes, equalBytes, toHex } from "../../base/bytes.ts";
-import { keyText } from "../../kv/key-text.ts";
-import { locate } from "../../kv/shards/location.ts";
-import type { ShardMap } from "../../kv/shards/map.ts";
-import type { ShardSet } from "../../kv/shards/shard.ts";
-import { ALL_SHARDS, isInScope } from "../../kv/shards/shard.ts";
+import { compareBytes, equalBytes, toHex } from "../../core/base/bytes.ts";
+import { keyText } from "../../core/kv/key-text.ts";
+import { locate } from "../../core/kv/shards/location.ts";
+import type { ShardMap } from "../../core/kv/shards/map.ts";
+import type { ShardSet } from "../../core/kv/shards/shard.ts";
+import { ALL_SHARDS, isInScope } from "../../core/kv/shards/shard.ts";
 import type { Section, Share } from "../calls/sections.ts";
 import { sectionsOf, sharesOf } from "../calls/sections.ts";
 

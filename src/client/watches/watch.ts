@@ -1,5 +1,5 @@
-import { type Failure, hasCode, KvdError } from "../../base/errors.ts";
-import { keyText, textBytes } from "../../kv/key-text.ts";
+import { type Failure, hasCode, KvdError } from "../../core/base/errors.ts";
+import { keyText, textBytes } from "../../core/kv/key-text.ts";
 import { pause } from "../calls/pause.ts";
 import type { WatchEvent } from "../replies.ts";
 import { SpreadWatch } from "./spread-watch.ts";

@@ -1,7 +1,7 @@
-import { type Failure, failure, KvdError } from "../../base/errors.ts";
-import type { Slot } from "../../base/ids.ts";
-import { invalidKeyReason, invalidRangeReason } from "../../kv/arguments/invalid-reasons.ts";
-import type { KeyInterval } from "../../kv/key-record.ts";
+import { type Failure, failure, KvdError } from "../../core/base/errors.ts";
+import type { Slot } from "../../core/base/ids.ts";
+import { invalidKeyReason, invalidRangeReason } from "../../core/kv/arguments/invalid-reasons.ts";
+import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { consistencyOf } from "../arguments/freshness.ts";
 import { bytesOf, intervalOf, keyAfter } from "../arguments/key-bytes.ts";
 import { misuse, positiveRevision } from "../arguments/misuse.ts";

@@ -1,9 +1,9 @@
-import { GROUP_ZERO } from "../../base/ids.ts";
-import type { Crypto } from "../../base/seams.ts";
-import { answerText, requestText } from "../../recorder/call-text.ts";
-import { type Capture, captureTime, disclosed, type Part, recordsOf } from "../../recorder/capture.ts";
-import { StepTrace } from "../../recorder/step-trace.ts";
-import type { EventLine, JsonObject, StepLine } from "../../recorder/trace-line.ts";
+import { GROUP_ZERO } from "../../core/base/ids.ts";
+import type { Crypto } from "../../core/base/seams.ts";
+import { answerText, requestText } from "../../node/recorder/call-text.ts";
+import { type Capture, captureTime, disclosed, type Part, recordsOf } from "../../node/recorder/capture.ts";
+import { StepTrace } from "../../node/recorder/step-trace.ts";
+import type { EventLine, JsonObject, StepLine } from "../../node/recorder/trace-line.ts";
 import { withLeaseLeft } from "../report/lease-left.ts";
 
 /** All clients share a lane, because each run of a program is a new one. */

@@ -1,14 +1,14 @@
-import { assert } from "../../base/assert.ts";
-import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { BALLOT_ZERO, nodeId, slot } from "../../base/ids.ts";
-import type { RecoveredLog } from "../../paxos/log/log-reader.ts";
-import type { Member } from "../../paxos/membership/membership.ts";
-import { Replica } from "../../paxos/replica.ts";
-import type { StandIn } from "../../recorder/block-reader.ts";
-import { type Part, recordsOf } from "../../recorder/capture.ts";
-import { type Checkpoint, isComposite, restore } from "../../recorder/checkpoint.ts";
-import type { FailedStepRecord, ProtocolRecord, StepRecord } from "../../recorder/records.ts";
-import { MEMBERSHIP_CODEC } from "../../wire/members/membership-codec.ts";
+import { assert } from "../../core/base/assert.ts";
+import { EMPTY_BYTES } from "../../core/base/bytes.ts";
+import { BALLOT_ZERO, nodeId, slot } from "../../core/base/ids.ts";
+import type { RecoveredLog } from "../../core/paxos/log/log-reader.ts";
+import type { Member } from "../../core/paxos/membership/membership.ts";
+import { Replica } from "../../core/paxos/replica.ts";
+import { MEMBERSHIP_CODEC } from "../../core/wire/members/membership-codec.ts";
+import type { StandIn } from "../../node/recorder/block-reader.ts";
+import { type Part, recordsOf } from "../../node/recorder/capture.ts";
+import { type Checkpoint, isComposite, restore } from "../../node/recorder/checkpoint.ts";
+import type { FailedStepRecord, ProtocolRecord, StepRecord } from "../../node/recorder/records.ts";
 import { equalData } from "../oracles/equal-data.ts";
 
 /** The first value in which a replayed step differs from the recorded one. */

@@ -1,4 +1,4 @@
-import type { ErrorCode, Outcome } from "../../base/errors.ts";
+import type { ErrorCode, Outcome } from "../../core/base/errors.ts";
 import type { NodeAction, Question } from "./script.ts";
 
 /** How long a node may take to answer. After that the request fails. */

@@ -1,4 +1,4 @@
-import { unreachable } from "../../base/assert.ts";
+import { unreachable } from "../../core/base/assert.ts";
 import type { Answer } from "./chi-world.ts";
 import type { Command, Content, Expectation } from "./script.ts";
 

@@ -1,8 +1,8 @@
-import { present, unreachable } from "../../base/assert.ts";
-import { nodeId } from "../../base/ids.ts";
-import type { Address } from "../../base/seams.ts";
-import type { Membership } from "../../paxos/membership/membership.ts";
-import { Endpoint } from "../../transport/endpoint.ts";
+import { present, unreachable } from "../../core/base/assert.ts";
+import { nodeId } from "../../core/base/ids.ts";
+import type { Address } from "../../core/base/seams.ts";
+import type { Membership } from "../../core/paxos/membership/membership.ts";
+import { Endpoint } from "../../core/transport/endpoint.ts";
 import { ProtocolOracle } from "../oracles/protocol/protocol-oracle.ts";
 import { SlotOracle } from "../oracles/protocol/slot-oracle.ts";
 import { Violation } from "../oracles/violation.ts";

@@ -1,4 +1,4 @@
-import type { NodeStatus } from "../../wire/status-messages.ts";
+import type { NodeStatus } from "../../core/wire/status-messages.ts";
 
 /** The name of the serving leader. If several nodes claim to lead, the highest ballot wins. */
 export function leaderAmong(statuses: readonly (NodeStatus | undefined)[]): string | undefined {

@@ -1,4 +1,4 @@
-import { assert, unreachable } from "../../base/assert.ts";
+import { assert, unreachable } from "../../core/base/assert.ts";
 import type { Answer, ChiWorld } from "./chi-world.ts";
 import { answerText, contentText, expectationText } from "./command-text.ts";
 import { isSame, Ledger } from "./ledger.ts";

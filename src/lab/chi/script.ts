@@ -1,4 +1,4 @@
-import type { ErrorCode } from "../../base/errors.ts";
+import type { ErrorCode } from "../../core/base/errors.ts";
 
 /** A request for data, sent to one node. Keys and values are text, encoded as UTF-8. */
 export type Question =

@@ -1,9 +1,9 @@
-import { present } from "../../base/assert.ts";
-import { compareBytes, equalBytes } from "../../base/bytes.ts";
-import { newCopy } from "../../base/new-bytes.ts";
-import type { Random } from "../../base/seams.ts";
-import { PAGE_BYTES, type ReadTransaction, type RowCheck, type TableBytes } from "../../storage/disk.ts";
-import type { RowOperation } from "../../storage/format/record.ts";
+import { present } from "../../core/base/assert.ts";
+import { compareBytes, equalBytes } from "../../core/base/bytes.ts";
+import { newCopy } from "../../core/base/new-bytes.ts";
+import type { Random } from "../../core/base/seams.ts";
+import { PAGE_BYTES, type ReadTransaction, type RowCheck, type TableBytes } from "../../node/storage/disk.ts";
+import type { RowOperation } from "../../node/storage/format/record.ts";
 
 /** A longer row gets pages of its own. */
 const SMALL_ROW_BYTES_MAX = PAGE_BYTES / 2;

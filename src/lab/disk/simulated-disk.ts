@@ -1,6 +1,6 @@
-import { concatBytes, EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
-import { newCopy } from "../../base/new-bytes.ts";
-import { DataDirectoryError } from "../../storage/directory/data-directory-error.ts";
+import { concatBytes, EMPTY_BYTES, equalBytes } from "../../core/base/bytes.ts";
+import { newCopy } from "../../core/base/new-bytes.ts";
+import { DataDirectoryError } from "../../node/storage/directory/data-directory-error.ts";
 import {
   type Disk,
   type Environment,
@@ -9,9 +9,9 @@ import {
   PAGE_BYTES,
   type RowCheck,
   type SectorFile,
-} from "../../storage/disk.ts";
-import { DATA_FILE } from "../../storage/format/schema.ts";
-import type { Sizes } from "../../storage/sizes.ts";
+} from "../../node/storage/disk.ts";
+import { DATA_FILE } from "../../node/storage/format/schema.ts";
+import type { Sizes } from "../../node/storage/sizes.ts";
 import { EnvironmentFile, indexOf } from "./environment-file.ts";
 import { SimulatedEnvironment } from "./simulated-environment.ts";
 import { Directory, PlainFile, type Volume } from "./volume.ts";

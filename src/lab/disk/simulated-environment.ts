@@ -1,6 +1,6 @@
-import { assert, present } from "../../base/assert.ts";
-import { compareBytes, equalBytes } from "../../base/bytes.ts";
-import { newCopy } from "../../base/new-bytes.ts";
+import { assert, present } from "../../core/base/assert.ts";
+import { compareBytes, equalBytes } from "../../core/base/bytes.ts";
+import { newCopy } from "../../core/base/new-bytes.ts";
 import {
   type Environment,
   type EnvironmentOptions,
@@ -9,8 +9,8 @@ import {
   type ReadTransaction,
   type Row,
   type TableBytes,
-} from "../../storage/disk.ts";
-import type { RowOperation } from "../../storage/format/record.ts";
+} from "../../node/storage/disk.ts";
+import type { RowOperation } from "../../node/storage/format/record.ts";
 import { type EnvironmentFile, indexOf, Version } from "./environment-file.ts";
 
 /** What `peek` returns lies here, as it lies in one buffer of lmdb's. */

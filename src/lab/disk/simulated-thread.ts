@@ -1,6 +1,6 @@
-import type { Disk } from "../../storage/disk.ts";
-import type { OpenStateThread, StateThread } from "../../storage/state/lazy-thread.ts";
-import { type JobFiles, STATE_JOBS } from "../../storage/state/state-jobs.ts";
+import type { Disk } from "../../node/storage/disk.ts";
+import type { OpenStateThread, StateThread } from "../../node/storage/state/lazy-thread.ts";
+import { type JobFiles, STATE_JOBS } from "../../node/storage/state/state-jobs.ts";
 
 /** The state's thread of one process. Each job is one step, between two waits for the disk. */
 export function simulatedThread(

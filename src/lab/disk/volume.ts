@@ -1,5 +1,5 @@
-import type { Random } from "../../base/seams.ts";
-import { SECTOR_BYTES } from "../../storage/log/journal-layout.ts";
+import type { Random } from "../../core/base/seams.ts";
+import { SECTOR_BYTES } from "../../node/storage/log/journal-layout.ts";
 import { EnvironmentFile, flipBit } from "./environment-file.ts";
 
 export const VOLUME_BYTES = 2 ** 40;

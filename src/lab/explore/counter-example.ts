@@ -1,4 +1,4 @@
-import { assert, present } from "../../base/assert.ts";
+import { assert, present } from "../../core/base/assert.ts";
 import type { BrokenRule } from "./broken-rule.ts";
 import type { Group, GroupMoves } from "./group-moves.ts";
 import type { Move } from "./member-table.ts";

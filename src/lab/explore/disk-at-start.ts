@@ -1,5 +1,5 @@
-import { BALLOT_ZERO, type NodeId, nodeOf } from "../../base/ids.ts";
-import type { Write } from "../../paxos/effects.ts";
+import { BALLOT_ZERO, type NodeId, nodeOf } from "../../core/base/ids.ts";
+import type { Write } from "../../core/paxos/effects.ts";
 import { LogImage } from "../oracles/log-image.ts";
 import type { Fact } from "./fact.ts";
 import type { Scenario } from "./scenario.ts";

@@ -1,6 +1,6 @@
-import { present } from "../../base/assert.ts";
-import type { Ballot, Slot } from "../../base/ids.ts";
-import type { Value } from "../../paxos/value.ts";
+import { present } from "../../core/base/assert.ts";
+import type { Ballot, Slot } from "../../core/base/ids.ts";
+import type { Value } from "../../core/paxos/value.ts";
 import { getOrSet } from "../maps.ts";
 import { describeGraph } from "./object-graph.ts";
 

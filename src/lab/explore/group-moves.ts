@@ -1,4 +1,4 @@
-import { type Slot, slot } from "../../base/ids.ts";
+import { type Slot, slot } from "../../core/base/ids.ts";
 import type { MemberTable, Move } from "./member-table.ts";
 import type { Sent } from "./message-table.ts";
 import type { Scenario } from "./scenario.ts";

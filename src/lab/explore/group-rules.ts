@@ -1,6 +1,6 @@
-import { type Ballot, formatBallot, type NodeId, nodeId, nodeOf, type Slot } from "../../base/ids.ts";
-import type { Membership } from "../../paxos/membership/membership.ts";
-import { equalValues, type Value } from "../../paxos/value.ts";
+import { type Ballot, formatBallot, type NodeId, nodeId, nodeOf, type Slot } from "../../core/base/ids.ts";
+import type { Membership } from "../../core/paxos/membership/membership.ts";
+import { equalValues, type Value } from "../../core/paxos/value.ts";
 import { getOrSet } from "../maps.ts";
 import { GoverningHistory } from "../oracles/protocol/governing-history.ts";
 import { demandRule } from "./broken-rule.ts";

@@ -5,11 +5,11 @@ import {
   type NodeId,
   offsetSlot,
   type Slot,
-} from "../../base/ids.ts";
-import type { Effects, Input, ReplicaView } from "../../paxos/effects.ts";
-import type { LogEntry } from "../../paxos/log/log-reader.ts";
-import type { Message } from "../../paxos/messages.ts";
-import { equalValues } from "../../paxos/value.ts";
+} from "../../core/base/ids.ts";
+import type { Effects, Input, ReplicaView } from "../../core/paxos/effects.ts";
+import type { LogEntry } from "../../core/paxos/log/log-reader.ts";
+import type { Message } from "../../core/paxos/messages.ts";
+import { equalValues } from "../../core/paxos/value.ts";
 import type { LogImage } from "../oracles/log-image.ts";
 import { HigherPromiseCheck } from "../oracles/protocol/higher-promise.ts";
 import { demandRule } from "./broken-rule.ts";

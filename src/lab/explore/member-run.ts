@@ -1,4 +1,4 @@
-import { present, unreachable } from "../../base/assert.ts";
+import { present, unreachable } from "../../core/base/assert.ts";
 import {
   BALLOT_ZERO,
   formatBallot,
@@ -7,17 +7,17 @@ import {
   nodeOf,
   type Slot,
   slot,
-} from "../../base/ids.ts";
-import { ELECTION_TIMEOUT_MS_MIN } from "../../base/limits.ts";
-import type { Crypto, Random } from "../../base/seams.ts";
-import type { StepObserver } from "../../node/step.ts";
-import type { Effects, Envelope, Input, Write } from "../../paxos/effects.ts";
-import type { RecoveredLog } from "../../paxos/log/log-reader.ts";
-import type { Membership } from "../../paxos/membership/membership.ts";
-import type { Message, PreVoteMessage, PromiseMessage } from "../../paxos/messages.ts";
-import type { Replica } from "../../paxos/replica.ts";
-import { recoveredLog } from "../../storage/log/log-group.ts";
-import { MEMBERSHIP_CODEC } from "../../wire/members/membership-codec.ts";
+} from "../../core/base/ids.ts";
+import { ELECTION_TIMEOUT_MS_MIN } from "../../core/base/limits.ts";
+import type { Crypto, Random } from "../../core/base/seams.ts";
+import type { Effects, Envelope, Input, Write } from "../../core/paxos/effects.ts";
+import type { RecoveredLog } from "../../core/paxos/log/log-reader.ts";
+import type { Membership } from "../../core/paxos/membership/membership.ts";
+import type { Message, PreVoteMessage, PromiseMessage } from "../../core/paxos/messages.ts";
+import type { Replica } from "../../core/paxos/replica.ts";
+import { MEMBERSHIP_CODEC } from "../../core/wire/members/membership-codec.ts";
+import type { StepObserver } from "../../node/runtime/step.ts";
+import { recoveredLog } from "../../node/storage/log/log-group.ts";
 import type { LogImage } from "../oracles/log-image.ts";
 import { votersOf } from "../oracles/protocol/governing-history.ts";
 import { ascending } from "../oracles/state-rows.ts";

@@ -1,5 +1,5 @@
-import { assert, present } from "../../base/assert.ts";
-import { type NodeId, nodeId, type Slot, slot } from "../../base/ids.ts";
+import { assert, present } from "../../core/base/assert.ts";
+import { type NodeId, nodeId, type Slot, slot } from "../../core/base/ids.ts";
 import { getOrSet } from "../maps.ts";
 import { type BrokenRule, brokenRuleOf } from "./broken-rule.ts";
 import { digest128 } from "./digest.ts";

@@ -1,6 +1,6 @@
-import { present } from "../../base/assert.ts";
-import type { NodeId } from "../../base/ids.ts";
-import type { Message } from "../../paxos/messages.ts";
+import { present } from "../../core/base/assert.ts";
+import type { NodeId } from "../../core/base/ids.ts";
+import type { Message } from "../../core/paxos/messages.ts";
 import { getOrSet } from "../maps.ts";
 import { describeGraph } from "./object-graph.ts";
 

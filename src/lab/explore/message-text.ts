@@ -1,8 +1,8 @@
-import { unreachable } from "../../base/assert.ts";
-import { formatBallot } from "../../base/ids.ts";
-import type { Write } from "../../paxos/effects.ts";
-import type { Message, SlotReport } from "../../paxos/messages.ts";
-import type { Value } from "../../paxos/value.ts";
+import { unreachable } from "../../core/base/assert.ts";
+import { formatBallot } from "../../core/base/ids.ts";
+import type { Write } from "../../core/paxos/effects.ts";
+import type { Message, SlotReport } from "../../core/paxos/messages.ts";
+import type { Value } from "../../core/paxos/value.ts";
 
 /** A value as people read it. */
 export function valueText(value: Value): string {

@@ -1,4 +1,4 @@
-import { AssertionError, assert } from "../../base/assert.ts";
+import { AssertionError, assert } from "../../core/base/assert.ts";
 
 /** Classes that were found to have no private fields. */
 const transparent = new WeakSet<object>();

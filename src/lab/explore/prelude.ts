@@ -1,4 +1,4 @@
-import { assert } from "../../base/assert.ts";
+import { assert } from "../../core/base/assert.ts";
 import { BrokenRule } from "./broken-rule.ts";
 import type { Walk } from "./counter-example.ts";
 import type { GroupMoves } from "./group-moves.ts";

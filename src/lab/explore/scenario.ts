@@ -1,8 +1,8 @@
-import { unreachable } from "../../base/assert.ts";
-import { type Ballot, type NodeId, nodeId, type Slot } from "../../base/ids.ts";
-import type { Membership } from "../../paxos/membership/membership.ts";
-import { without, withVote } from "../../paxos/membership/membership-step.ts";
-import type { Message } from "../../paxos/messages.ts";
+import { unreachable } from "../../core/base/assert.ts";
+import { type Ballot, type NodeId, nodeId, type Slot } from "../../core/base/ids.ts";
+import type { Membership } from "../../core/paxos/membership/membership.ts";
+import { without, withVote } from "../../core/paxos/membership/membership-step.ts";
+import type { Message } from "../../core/paxos/messages.ts";
 
 /** A member's disk at the beginning, as earlier ballots have left it. */
 export interface DiskAtStart {

@@ -1,4 +1,4 @@
-import { type Ballot, ballot, nodeId, slot } from "../../base/ids.ts";
+import { type Ballot, ballot, nodeId, slot } from "../../core/base/ids.ts";
 import type { DiskAtStart, PreludeStep, Scenario } from "./scenario.ts";
 
 const at = (round: number, node: number): Ballot => ballot(round, nodeId(node));

@@ -1,5 +1,5 @@
-import { nodeId } from "../../base/ids.ts";
-import type { Membership } from "../../paxos/membership/membership.ts";
+import { nodeId } from "../../core/base/ids.ts";
+import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { type Bounds, breadthFirst, type Searched, type Slices, searchToEnd } from "./breadth-first.ts";
 import type { BrokenRule } from "./broken-rule.ts";
 import { ruleBrokenBy } from "./broken-rule.ts";

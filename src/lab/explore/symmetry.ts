@@ -1,5 +1,5 @@
-import { assert, present } from "../../base/assert.ts";
-import { type NodeId, nodeId } from "../../base/ids.ts";
+import { assert, present } from "../../core/base/assert.ts";
+import { type NodeId, nodeId } from "../../core/base/ids.ts";
 import type { Group } from "./group-moves.ts";
 import type { MemberTable } from "./member-table.ts";
 import type { MessageTable } from "./message-table.ts";

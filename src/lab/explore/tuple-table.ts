@@ -1,4 +1,4 @@
-import { assert } from "../../base/assert.ts";
+import { assert } from "../../core/base/assert.ts";
 import { hashIntegers } from "./digest.ts";
 
 const ROWS_AT_FIRST = 1024;

@@ -1,4 +1,4 @@
-import { present } from "../../base/assert.ts";
+import { present } from "../../core/base/assert.ts";
 import type { AnyMessage, Process, Send } from "./lesson.ts";
 
 /** A message on its way to `process`. */

@@ -1,4 +1,4 @@
-import type { Cause, Execution, Lane, Moment } from "../../view/execution.ts";
+import type { Cause, Execution, Lane, Moment } from "../debugger/execution.ts";
 import type { BrokenRule } from "../explore/broken-rule.ts";
 import { stepColumns } from "../explore/step-columns.ts";
 

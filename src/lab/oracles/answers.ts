@@ -1,15 +1,21 @@
-import { unreachable } from "../../base/assert.ts";
-import { CLUSTER_0_5 } from "../../base/cluster-version.ts";
-import type { Failure } from "../../base/errors.ts";
-import type { Slot } from "../../base/ids.ts";
 import type { RequestId } from "../../client/arguments/request-id.ts";
-import { isPrincipalRow } from "../../kv/access/principals.ts";
-import type { Batch, Command } from "../../kv/command.ts";
-import type { KeyRecord } from "../../kv/key-record.ts";
-import { keyText } from "../../kv/key-text.ts";
-import { decodeCommand } from "../../wire/commands/command-codec.ts";
-import type { LeaseItem, PrincipalItem, RangeItem, Reply, ReplyBody } from "../../wire/reply-messages.ts";
-import type { Consistency, ReadLevel, Request } from "../../wire/request-messages.ts";
+import { unreachable } from "../../core/base/assert.ts";
+import { CLUSTER_0_5 } from "../../core/base/cluster-version.ts";
+import type { Failure } from "../../core/base/errors.ts";
+import type { Slot } from "../../core/base/ids.ts";
+import { isPrincipalRow } from "../../core/kv/access/principals.ts";
+import type { Batch, Command } from "../../core/kv/command.ts";
+import type { KeyRecord } from "../../core/kv/key-record.ts";
+import { keyText } from "../../core/kv/key-text.ts";
+import { decodeCommand } from "../../core/wire/commands/command-codec.ts";
+import type {
+  LeaseItem,
+  PrincipalItem,
+  RangeItem,
+  Reply,
+  ReplyBody,
+} from "../../core/wire/reply-messages.ts";
+import type { Consistency, ReadLevel, Request } from "../../core/wire/request-messages.ts";
 import { Changes } from "./changes.ts";
 import type { Asked, ClientListener } from "./client-tap.ts";
 import { equalData } from "./equal-data.ts";

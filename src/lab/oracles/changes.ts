@@ -1,10 +1,10 @@
-import { equalBytes, toHex } from "../../base/bytes.ts";
-import type { ErrorCode, Failure } from "../../base/errors.ts";
-import { type Slot, slot } from "../../base/ids.ts";
 import type { RequestId } from "../../client/arguments/request-id.ts";
-import type { Batch, Command, Result } from "../../kv/command.ts";
-import { keyText } from "../../kv/key-text.ts";
-import type { Reply } from "../../wire/reply-messages.ts";
+import { equalBytes, toHex } from "../../core/base/bytes.ts";
+import type { ErrorCode, Failure } from "../../core/base/errors.ts";
+import { type Slot, slot } from "../../core/base/ids.ts";
+import type { Batch, Command, Result } from "../../core/kv/command.ts";
+import { keyText } from "../../core/kv/key-text.ts";
+import type { Reply } from "../../core/wire/reply-messages.ts";
 import { getOrSet } from "../maps.ts";
 import { checkCompaction } from "./compaction.ts";
 import { equalData } from "./equal-data.ts";

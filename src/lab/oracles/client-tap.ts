@@ -1,7 +1,7 @@
-import type { LinkId, TransportFactory } from "../../transport/service.ts";
-import { decodeReply, decodeRequest } from "../../wire/client-codec.ts";
-import type { Reply } from "../../wire/reply-messages.ts";
-import type { Request } from "../../wire/request-messages.ts";
+import type { LinkId, TransportFactory } from "../../core/transport/service.ts";
+import { decodeReply, decodeRequest } from "../../core/wire/client-codec.ts";
+import type { Reply } from "../../core/wire/reply-messages.ts";
+import type { Request } from "../../core/wire/request-messages.ts";
 import { watchedTransport } from "../world/watched-transport.ts";
 import type { ClockReadings } from "./stale-bounds.ts";
 

@@ -1,8 +1,8 @@
-import { GROUP_ZERO, type NodeId, type Slot } from "../../base/ids.ts";
-import type { Step } from "../../node/step.ts";
-import type { Value } from "../../paxos/value.ts";
-import { decodeBatch } from "../../wire/commands/command-codec.ts";
-import type { NodeStatus } from "../../wire/status-messages.ts";
+import { GROUP_ZERO, type NodeId, type Slot } from "../../core/base/ids.ts";
+import type { Value } from "../../core/paxos/value.ts";
+import { decodeBatch } from "../../core/wire/commands/command-codec.ts";
+import type { NodeStatus } from "../../core/wire/status-messages.ts";
+import type { Step } from "../../node/runtime/step.ts";
 import { Answers } from "./answers.ts";
 import { ClusterTimeOracle } from "./cluster-time.ts";
 import { ComparisonCache } from "./comparison-cache.ts";

@@ -1,4 +1,4 @@
-import type { HistoryWindow } from "../../node/requests/writes/compaction.ts";
+import type { HistoryWindow } from "../../node/runtime/requests/writes/compaction.ts";
 import type { Model } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 

@@ -1,5 +1,5 @@
-import type { Address, Crypto } from "../../base/seams.ts";
-import type { LinkId, TransportFactory, TransportService } from "../../transport/service.ts";
+import type { Address, Crypto } from "../../core/base/seams.ts";
+import type { LinkId, TransportFactory, TransportService } from "../../core/transport/service.ts";
 import { getOrSet } from "../maps.ts";
 import { addressText } from "../world/simulated-network.ts";
 import { watchedTransport } from "../world/watched-transport.ts";

@@ -1,8 +1,8 @@
-import { present } from "../../base/assert.ts";
-import { GROUP_ZERO, type GroupId, type NodeId, slot } from "../../base/ids.ts";
-import { equalValues } from "../../paxos/value.ts";
-import type { FoundingIdentity } from "../../storage/format/identity-record.ts";
-import type { LogWrite, Storage } from "../../storage/storage.ts";
+import { present } from "../../core/base/assert.ts";
+import { GROUP_ZERO, type GroupId, type NodeId, slot } from "../../core/base/ids.ts";
+import { equalValues } from "../../core/paxos/value.ts";
+import type { FoundingIdentity } from "../../node/storage/format/identity-record.ts";
+import type { LogWrite, Storage } from "../../node/storage/storage.ts";
 import { LogImage } from "./log-image.ts";
 import { demand } from "./violation.ts";
 

@@ -1,4 +1,4 @@
-import type { Batch } from "../../kv/command.ts";
+import type { Batch } from "../../core/kv/command.ts";
 import { SLEW_MAX } from "./cluster-time.ts";
 import { executionKey } from "./reference/model.ts";
 import { demand } from "./violation.ts";

@@ -1,4 +1,4 @@
-import { equalBytes } from "../../base/bytes.ts";
+import { equalBytes } from "../../core/base/bytes.ts";
 
 /** Whether two values are structurally equal. A field that is undefined counts as missing. */
 export function equalData(left: unknown, right: unknown): boolean {

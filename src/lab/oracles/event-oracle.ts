@@ -1,4 +1,4 @@
-import { keyText } from "../../kv/key-text.ts";
+import { keyText } from "../../core/kv/key-text.ts";
 import { equalRecords, type Model } from "./reference/model.ts";
 import type { StateRows } from "./state-rows.ts";
 import { demand } from "./violation.ts";

@@ -1,7 +1,7 @@
-import type { Slot } from "../../base/ids.ts";
-import type { Write } from "../../paxos/effects.ts";
-import type { LogEntry } from "../../paxos/log/log-reader.ts";
-import { LogSummary } from "../../storage/log/log-summary.ts";
+import type { Slot } from "../../core/base/ids.ts";
+import type { Write } from "../../core/paxos/effects.ts";
+import type { LogEntry } from "../../core/paxos/log/log-reader.ts";
+import { LogSummary } from "../../node/storage/log/log-summary.ts";
 
 /** What one group's log must hold after the writes that were applied to it. */
 export class LogImage {

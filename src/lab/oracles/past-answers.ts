@@ -1,7 +1,7 @@
-import type { Failure } from "../../base/errors.ts";
-import { keyText } from "../../kv/key-text.ts";
-import type { EventItem, Reply } from "../../wire/reply-messages.ts";
-import type { Request } from "../../wire/request-messages.ts";
+import type { Failure } from "../../core/base/errors.ts";
+import { keyText } from "../../core/kv/key-text.ts";
+import type { EventItem, Reply } from "../../core/wire/reply-messages.ts";
+import type { Request } from "../../core/wire/request-messages.ts";
 import { equalRecords, isSignedLike, type Model } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 

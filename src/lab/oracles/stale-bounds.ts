@@ -1,4 +1,4 @@
-import { firstAtLeast } from "../../base/lists.ts";
+import { firstAtLeast } from "../../core/base/lists.ts";
 
 /** Clocks are doubles, so a time this close to a bound may lie on either side of it. */
 const ROUNDING_MS = 0.001;

@@ -1,8 +1,8 @@
-import { unreachable } from "../../base/assert.ts";
-import { toHex } from "../../base/bytes.ts";
-import { RESULT_BYTES_MAX } from "../../base/limits.ts";
-import { keyText } from "../../kv/key-text.ts";
-import type { ExecutedRecord } from "../../kv/slot-effects.ts";
+import { unreachable } from "../../core/base/assert.ts";
+import { toHex } from "../../core/base/bytes.ts";
+import { RESULT_BYTES_MAX } from "../../core/base/limits.ts";
+import { keyText } from "../../core/kv/key-text.ts";
+import type { ExecutedRecord } from "../../core/kv/slot-effects.ts";
 import type { ComparisonCache } from "./comparison-cache.ts";
 import { equalData } from "./equal-data.ts";
 import { type Execution, equalRecords, type Model } from "./reference/model.ts";

@@ -1,12 +1,12 @@
-import { unreachable } from "../../base/assert.ts";
-import { compareBytes, EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
-import { type Slot, slot } from "../../base/ids.ts";
-import { firstAtLeast } from "../../base/lists.ts";
-import type { Principal } from "../../kv/access/principal.ts";
-import { firstEventRow } from "../../kv/history/event-rows.ts";
-import type { KeyRecord } from "../../kv/key-record.ts";
-import { keyText, textBytes } from "../../kv/key-text.ts";
-import type { ExecutedRecord, Row } from "../../kv/slot-effects.ts";
+import { unreachable } from "../../core/base/assert.ts";
+import { compareBytes, EMPTY_BYTES, equalBytes } from "../../core/base/bytes.ts";
+import { type Slot, slot } from "../../core/base/ids.ts";
+import { firstAtLeast } from "../../core/base/lists.ts";
+import type { Principal } from "../../core/kv/access/principal.ts";
+import { firstEventRow } from "../../core/kv/history/event-rows.ts";
+import type { KeyRecord } from "../../core/kv/key-record.ts";
+import { keyText, textBytes } from "../../core/kv/key-text.ts";
+import type { ExecutedRecord, Row } from "../../core/kv/slot-effects.ts";
 import {
   type AppliedState,
   type EventRow,
@@ -14,8 +14,8 @@ import {
   FRESH_META,
   type Lease,
   type MachineMeta,
-} from "../../kv/state.ts";
-import type { StateStorage } from "../../storage/storage.ts";
+} from "../../core/kv/state.ts";
+import type { StateStorage } from "../../node/storage/storage.ts";
 
 /** The rows of one group's state as plain objects: for an oracle to compare, or for a state machine to run on. */
 export class StateRows implements AppliedState {

@@ -1,6 +1,6 @@
-import type { StepAnswer } from "../../kv/arguments/operation-parts.ts";
-import type { Result } from "../../kv/command.ts";
-import type { KeyRecord } from "../../kv/key-record.ts";
+import type { StepAnswer } from "../../core/kv/arguments/operation-parts.ts";
+import type { Result } from "../../core/kv/command.ts";
+import type { KeyRecord } from "../../core/kv/key-record.ts";
 
 /** Bytes that a record in the answer of a transaction counts besides its value. */
 const RECORD_BYTES = 48;

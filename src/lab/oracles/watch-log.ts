@@ -1,6 +1,6 @@
-import type { Failure } from "../../base/errors.ts";
 import type { WatchEvent } from "../../client/replies.ts";
-import { keyText } from "../../kv/key-text.ts";
+import type { Failure } from "../../core/base/errors.ts";
+import { keyText } from "../../core/kv/key-text.ts";
 import { equalRecords, isSignedLike, type LoggedChange, type Model } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 

@@ -1,8 +1,8 @@
-import { type Failure, KvdError } from "../../base/errors.ts";
 import { Client } from "../../client/client.ts";
-import { Endpoint } from "../../transport/endpoint.ts";
-import type { TransportFactory } from "../../transport/service.ts";
-import { payloadKind } from "../../wire/payload.ts";
+import { type Failure, KvdError } from "../../core/base/errors.ts";
+import { Endpoint } from "../../core/transport/endpoint.ts";
+import type { TransportFactory } from "../../core/transport/service.ts";
+import { payloadKind } from "../../core/wire/payload.ts";
 import { Trace } from "../trace.ts";
 import { credentialsOf, keysOfNodes } from "../world/encrypted-transport.ts";
 import { clientHost, type Host } from "../world/host.ts";

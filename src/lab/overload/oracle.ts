@@ -1,9 +1,9 @@
-import { toHex } from "../../base/bytes.ts";
-import type { Failure } from "../../base/errors.ts";
-import type { Command } from "../../kv/command.ts";
-import type { Step } from "../../node/step.ts";
-import { decodeReply, decodeRequest } from "../../wire/client-codec.ts";
-import { decodeBatch, decodeCommand } from "../../wire/commands/command-codec.ts";
+import { toHex } from "../../core/base/bytes.ts";
+import type { Failure } from "../../core/base/errors.ts";
+import type { Command } from "../../core/kv/command.ts";
+import { decodeReply, decodeRequest } from "../../core/wire/client-codec.ts";
+import { decodeBatch, decodeCommand } from "../../core/wire/commands/command-codec.ts";
+import type { Step } from "../../node/runtime/step.ts";
 import { demand } from "../oracles/violation.ts";
 import type { TransportWatcher } from "../world/watched-transport.ts";
 

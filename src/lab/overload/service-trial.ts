@@ -1,7 +1,7 @@
-import { present } from "../../base/assert.ts";
 import type { Client } from "../../client/client.ts";
-import { keyText } from "../../kv/key-text.ts";
-import { payloadKind } from "../../wire/payload.ts";
+import { present } from "../../core/base/assert.ts";
+import { keyText } from "../../core/kv/key-text.ts";
+import { payloadKind } from "../../core/wire/payload.ts";
 import { failureOfTrial } from "../founding-trial.ts";
 import { ServiceOracle } from "../oracles/service.ts";
 import { demand } from "../oracles/violation.ts";

@@ -1,7 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import type { RequestOptions } from "../../client/options.ts";
-import type { TransportFactory } from "../../transport/service.ts";
-import { decodeReply, encodeReply } from "../../wire/client-codec.ts";
+import type { TransportFactory } from "../../core/transport/service.ts";
+import { decodeReply, encodeReply } from "../../core/wire/client-codec.ts";
 import { failureOfTrial } from "../founding-trial.ts";
 import { credentialsOf, FOUNDER } from "../world/encrypted-transport.ts";
 import type { Member } from "../world/member.ts";

@@ -1,5 +1,5 @@
-import { OPERATION_KINDS, type Operation } from "../../kv/command.ts";
-import { STORAGE_PATHS } from "../../storage/sizes.ts";
+import { OPERATION_KINDS, type Operation } from "../../core/kv/command.ts";
+import { STORAGE_PATHS } from "../../node/storage/sizes.ts";
 import { EXECUTED_REFUSALS } from "../oracles/changes.ts";
 import { ORDERS } from "../shards/random-operator.ts";
 import { REQUESTS } from "../shards/requests.ts";

@@ -1,4 +1,4 @@
-import type { EventLine, JsonObject } from "../../recorder/trace-line.ts";
+import type { EventLine, JsonObject } from "../../node/recorder/trace-line.ts";
 
 /** Events that a node logs although its steps show the same. */
 export const TOLD_BY_STEPS: ReadonlySet<string> = new Set(

@@ -1,4 +1,4 @@
-import type { StepLine } from "../../recorder/trace-line.ts";
+import type { StepLine } from "../../node/recorder/trace-line.ts";
 
 /**
  * Adds `view.leaseLeftMs` to the step of a leader with a lease. `leaseUntilMs` refers to the node's own clock,

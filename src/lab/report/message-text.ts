@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../recorder/trace-line.ts";
+import type { JsonObject } from "../../node/recorder/trace-line.ts";
 import { fieldText, items, part } from "./record-fields.ts";
 import { valueText } from "./value-text.ts";
 

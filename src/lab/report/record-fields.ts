@@ -1,4 +1,4 @@
-import type { Json, JsonObject } from "../../recorder/trace-line.ts";
+import type { Json, JsonObject } from "../../node/recorder/trace-line.ts";
 
 /** A field as short text; a question mark when it is absent or not a scalar. */
 export function fieldText(record: JsonObject, field: string): string {

@@ -1,13 +1,18 @@
-import type { Crypto } from "../../base/seams.ts";
-import type { Step } from "../../node/step.ts";
-import { commandFields, commandsIn, printableKey } from "../../recorder/command-fields.ts";
-import { StepTrace } from "../../recorder/step-trace.ts";
-import { type JsonObject, type StepLine, TRACE_VERSION, type TraceLine } from "../../recorder/trace-line.ts";
-import { decodeReply, decodeRequest } from "../../wire/client-codec.ts";
-import { decodeCommand } from "../../wire/commands/command-codec.ts";
-import { payloadKind } from "../../wire/payload.ts";
-import type { Reply } from "../../wire/reply-messages.ts";
-import type { Request } from "../../wire/request-messages.ts";
+import type { Crypto } from "../../core/base/seams.ts";
+import { decodeReply, decodeRequest } from "../../core/wire/client-codec.ts";
+import { decodeCommand } from "../../core/wire/commands/command-codec.ts";
+import { payloadKind } from "../../core/wire/payload.ts";
+import type { Reply } from "../../core/wire/reply-messages.ts";
+import type { Request } from "../../core/wire/request-messages.ts";
+import { commandFields, commandsIn, printableKey } from "../../node/recorder/command-fields.ts";
+import { StepTrace } from "../../node/recorder/step-trace.ts";
+import {
+  type JsonObject,
+  type StepLine,
+  TRACE_VERSION,
+  type TraceLine,
+} from "../../node/recorder/trace-line.ts";
+import type { Step } from "../../node/runtime/step.ts";
 import type { SimulationObserver } from "../simulation.ts";
 import type { TraceEvent } from "../trace.ts";
 import { payloadName } from "../world/payload-names.ts";

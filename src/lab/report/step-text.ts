@@ -1,4 +1,4 @@
-import type { JsonObject, StepLine } from "../../recorder/trace-line.ts";
+import type { JsonObject, StepLine } from "../../node/recorder/trace-line.ts";
 import { messageText, slotsText } from "./message-text.ts";
 import { fieldText, items, part, texts } from "./record-fields.ts";
 import { valueText } from "./value-text.ts";

@@ -1,5 +1,5 @@
-import { unreachable } from "../../base/assert.ts";
-import type { EventLine, StepLine, TraceLine } from "../../recorder/trace-line.ts";
+import { unreachable } from "../../core/base/assert.ts";
+import type { EventLine, StepLine, TraceLine } from "../../node/recorder/trace-line.ts";
 import { eventText, LIFE_EVENTS, PAYLOAD_EVENTS, TOLD_BY_STEPS } from "./event-text.ts";
 import { isChatter, StepText } from "./step-text.ts";
 import { type Layout, layoutOf } from "./transcript-layout.ts";

@@ -1,6 +1,6 @@
-import type { Operation } from "../../kv/command.ts";
-import { commandsIn, printableKey } from "../../recorder/command-fields.ts";
-import type { JsonObject } from "../../recorder/trace-line.ts";
+import type { Operation } from "../../core/kv/command.ts";
+import { commandsIn, printableKey } from "../../node/recorder/command-fields.ts";
+import type { JsonObject } from "../../node/recorder/trace-line.ts";
 import { contentOf, fieldText, part } from "./record-fields.ts";
 
 const COMMANDS_SHOWN_MAX = 2;

@@ -1,4 +1,4 @@
-import type { TraceLine } from "../../recorder/trace-line.ts";
+import type { TraceLine } from "../../node/recorder/trace-line.ts";
 
 /** Bounds the memory. A longer transcript would be too long to read. */
 const LINES_MAX = 200_000;

@@ -1,10 +1,10 @@
-import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
 import type { ClientSystem } from "../../client/calls/links.ts";
-import type { MovePart } from "../../kv/shards/owned-shards.ts";
-import type { Step } from "../../node/step.ts";
-import type { Membership } from "../../paxos/membership/membership.ts";
-import { memberOf } from "../../paxos/membership/membership-step.ts";
-import type { TransportFactory } from "../../transport/service.ts";
+import { GROUP_ZERO, type GroupId } from "../../core/base/ids.ts";
+import type { MovePart } from "../../core/kv/shards/owned-shards.ts";
+import type { Membership } from "../../core/paxos/membership/membership.ts";
+import { memberOf } from "../../core/paxos/membership/membership-step.ts";
+import type { TransportFactory } from "../../core/transport/service.ts";
+import type { Step } from "../../node/runtime/step.ts";
 import { getOrSet } from "../maps.ts";
 import { demand } from "../oracles/violation.ts";
 import { type SwarmWorldOptions, transportOf } from "../swarm/world.ts";

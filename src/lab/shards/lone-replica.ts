@@ -1,8 +1,8 @@
-import { type GroupId, slot } from "../../base/ids.ts";
-import type { Crypto } from "../../base/seams.ts";
-import type { Batch } from "../../kv/command.ts";
-import { type AppliedSlot, Machine } from "../../kv/machine.ts";
-import type { AppliedState } from "../../kv/state.ts";
+import { type GroupId, slot } from "../../core/base/ids.ts";
+import type { Crypto } from "../../core/base/seams.ts";
+import type { Batch } from "../../core/kv/command.ts";
+import { type AppliedSlot, Machine } from "../../core/kv/machine.ts";
+import type { AppliedState } from "../../core/kv/state.ts";
 import { StateRows } from "../oracles/state-rows.ts";
 
 /** The state machine of one group, without a node around it. The rows of each slot are stored at once. */

@@ -1,10 +1,10 @@
-import type { GroupId, NodeId } from "../../base/ids.ts";
-import { GROUP_ZERO } from "../../base/ids.ts";
-import { keyText } from "../../kv/key-text.ts";
-import type { ShardedPrefix, ShardGroup, ShardMap } from "../../kv/shards/map.ts";
-import { ALL_HOME, hasSwitched, misplacedCount, shardsByGroup } from "../../kv/shards/map.ts";
-import type { OwnedShards } from "../../kv/shards/owned-shards.ts";
-import { entryFor, SHARD_COUNT, shardsIn } from "../../kv/shards/shard.ts";
+import type { GroupId, NodeId } from "../../core/base/ids.ts";
+import { GROUP_ZERO } from "../../core/base/ids.ts";
+import { keyText } from "../../core/kv/key-text.ts";
+import type { ShardedPrefix, ShardGroup, ShardMap } from "../../core/kv/shards/map.ts";
+import { ALL_HOME, hasSwitched, misplacedCount, shardsByGroup } from "../../core/kv/shards/map.ts";
+import type { OwnedShards } from "../../core/kv/shards/owned-shards.ts";
+import { entryFor, SHARD_COUNT, shardsIn } from "../../core/kv/shards/shard.ts";
 import { demand } from "../oracles/violation.ts";
 
 /** The rules for maps, owners and leaders. Each throws a Violation. */

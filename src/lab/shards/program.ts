@@ -1,9 +1,9 @@
-import { present } from "../../base/assert.ts";
-import { hasCode } from "../../base/errors.ts";
-import { GROUP_ZERO } from "../../base/ids.ts";
 import type { ClientSystem } from "../../client/calls/links.ts";
 import { Client } from "../../client/client.ts";
-import { decodeCommand } from "../../wire/commands/command-codec.ts";
+import { present } from "../../core/base/assert.ts";
+import { hasCode } from "../../core/base/errors.ts";
+import { GROUP_ZERO } from "../../core/base/ids.ts";
+import { decodeCommand } from "../../core/wire/commands/command-codec.ts";
 import { tapped } from "../oracles/client-tap.ts";
 import type { History } from "../oracles/history/history.ts";
 import { demand } from "../oracles/violation.ts";

@@ -1,11 +1,11 @@
-import { GROUP_ZERO, type NodeId } from "../../base/ids.ts";
 import type { Client } from "../../client/client.ts";
-import { textBytes } from "../../kv/key-text.ts";
-import { ALL_HOME } from "../../kv/shards/map.ts";
-import type { MapChange } from "../../kv/shards/map-change.ts";
-import { GROUP_SIZE, removalPlan, replacementPlan } from "../../kv/shards/plans.ts";
-import { entryFor, shardOf } from "../../kv/shards/shard.ts";
-import type { ShardView } from "../../wire/clients/shard-codec.ts";
+import { GROUP_ZERO, type NodeId } from "../../core/base/ids.ts";
+import { textBytes } from "../../core/kv/key-text.ts";
+import { ALL_HOME } from "../../core/kv/shards/map.ts";
+import type { MapChange } from "../../core/kv/shards/map-change.ts";
+import { GROUP_SIZE, removalPlan, replacementPlan } from "../../core/kv/shards/plans.ts";
+import { entryFor, shardOf } from "../../core/kv/shards/shard.ts";
+import type { ShardView } from "../../core/wire/clients/shard-codec.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import type { ShardedCluster } from "./cluster.ts";
 import { checkSpread } from "./map-rules.ts";

@@ -1,9 +1,9 @@
-import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { GROUP_ZERO, type GroupId, type NodeId } from "../../base/ids.ts";
 import type { Client } from "../../client/client.ts";
-import { keyText } from "../../kv/key-text.ts";
-import { misplacedCount } from "../../kv/shards/map.ts";
-import { placementPlan } from "../../kv/shards/placement.ts";
+import { EMPTY_BYTES } from "../../core/base/bytes.ts";
+import { GROUP_ZERO, type GroupId, type NodeId } from "../../core/base/ids.ts";
+import { keyText } from "../../core/kv/key-text.ts";
+import { misplacedCount } from "../../core/kv/shards/map.ts";
+import { placementPlan } from "../../core/kv/shards/placement.ts";
 import { demand } from "../oracles/violation.ts";
 import type { ShardedCluster } from "./cluster.ts";
 import { areLeadersEven } from "./map-rules.ts";

@@ -1,10 +1,10 @@
-import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { KeyChange } from "../../client/replies.ts";
-import type { Operation } from "../../kv/command.ts";
-import type { KeyRecord } from "../../kv/key-record.ts";
-import { keyText, textBytes } from "../../kv/key-text.ts";
-import type { SourceState } from "../../kv/shards/page-maker.ts";
-import { isInScope, type Scope } from "../../kv/shards/shard.ts";
+import { EMPTY_BYTES } from "../../core/base/bytes.ts";
+import type { Operation } from "../../core/kv/command.ts";
+import type { KeyRecord } from "../../core/kv/key-record.ts";
+import { keyText, textBytes } from "../../core/kv/key-text.ts";
+import type { SourceState } from "../../core/kv/shards/page-maker.ts";
+import { isInScope, type Scope } from "../../core/kv/shards/shard.ts";
 import { equalData } from "../oracles/equal-data.ts";
 import { perform } from "../oracles/reference/reference-operations.ts";
 import type { ReferenceOutcome } from "../oracles/reference/reference-refusal.ts";

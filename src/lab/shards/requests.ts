@@ -1,6 +1,6 @@
 import type { Client } from "../../client/client.ts";
-import type { KeyRecord } from "../../kv/key-record.ts";
-import { keyText } from "../../kv/key-text.ts";
+import type { KeyRecord } from "../../core/kv/key-record.ts";
+import { keyText } from "../../core/kv/key-text.ts";
 import { equalData } from "../oracles/equal-data.ts";
 import type { Action, History, OpenOperation, Outcome } from "../oracles/history/history.ts";
 import { demand } from "../oracles/violation.ts";

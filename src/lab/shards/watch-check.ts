@@ -1,5 +1,5 @@
 import type { WatchEvent } from "../../client/replies.ts";
-import { keyText } from "../../kv/key-text.ts";
+import { keyText } from "../../core/kv/key-text.ts";
 import { equalData } from "../oracles/equal-data.ts";
 import { demand } from "../oracles/violation.ts";
 import { isSignedLike, type Reference, type Version } from "./reference.ts";

@@ -1,8 +1,8 @@
-import type { GroupId } from "../../base/ids.ts";
-import { textBytes } from "../../kv/key-text.ts";
-import type { MovePart } from "../../kv/shards/owned-shards.ts";
-import { PAGE_ROWS_MAX } from "../../kv/shards/page.ts";
-import { isInScope } from "../../kv/shards/shard.ts";
+import type { GroupId } from "../../core/base/ids.ts";
+import { textBytes } from "../../core/kv/key-text.ts";
+import type { MovePart } from "../../core/kv/shards/owned-shards.ts";
+import { PAGE_ROWS_MAX } from "../../core/kv/shards/page.ts";
+import { isInScope } from "../../core/kv/shards/shard.ts";
 import { History } from "../oracles/history/history.ts";
 import type { SwarmWorldOptions } from "../swarm/world.ts";
 import { Nemesis } from "../world/nemesis.ts";

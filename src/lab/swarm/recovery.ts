@@ -1,4 +1,4 @@
-import type { Slot } from "../../base/ids.ts";
+import type { Slot } from "../../core/base/ids.ts";
 import { getOrSet } from "../maps.ts";
 import { SLEW_MAX } from "../oracles/cluster-time.ts";
 import { demand } from "../oracles/violation.ts";

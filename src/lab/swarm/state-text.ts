@@ -1,4 +1,4 @@
-import { toHex } from "../../base/bytes.ts";
+import { toHex } from "../../core/base/bytes.ts";
 import { ascending, type StateRows } from "../oracles/state-rows.ts";
 
 /** A state on disk as text. Equal states give equal texts. */

@@ -1,10 +1,10 @@
-import { present } from "../../base/assert.ts";
-import type { NodeRecorder } from "../../node/node-recorder.ts";
-import type { Step } from "../../node/step.ts";
-import type { Membership } from "../../paxos/membership/membership.ts";
-import type { Identity } from "../../storage/storage.ts";
-import { Endpoint } from "../../transport/endpoint.ts";
-import type { TransportFactory } from "../../transport/service.ts";
+import { present } from "../../core/base/assert.ts";
+import type { Membership } from "../../core/paxos/membership/membership.ts";
+import { Endpoint } from "../../core/transport/endpoint.ts";
+import type { TransportFactory } from "../../core/transport/service.ts";
+import type { NodeRecorder } from "../../node/runtime/node-recorder.ts";
+import type { Step } from "../../node/runtime/step.ts";
+import type { Identity } from "../../node/storage/storage.ts";
 import { ClusterOracle } from "../oracles/cluster-oracle.ts";
 import { Deliveries } from "../oracles/deliveries.ts";
 import { CallLog } from "../oracles/history/call-log.ts";

@@ -1,4 +1,4 @@
-import { append } from "../../base/lists.ts";
+import { append } from "../../core/base/lists.ts";
 import { isChatter } from "../report/step-text.ts";
 import type { Entry } from "./entries.ts";
 

@@ -1,6 +1,6 @@
-import { append } from "../../base/lists.ts";
-import type { EventLine, JsonObject, StepLine } from "../../recorder/trace-line.ts";
-import type { Cause } from "../../view/execution.ts";
+import { append } from "../../core/base/lists.ts";
+import type { EventLine, JsonObject, StepLine } from "../../node/recorder/trace-line.ts";
+import type { Cause } from "../debugger/execution.ts";
 import { getOrSet } from "../maps.ts";
 import { fieldText, items, part, texts } from "../report/record-fields.ts";
 import type { Departure, Entry, NameOf } from "./entries.ts";

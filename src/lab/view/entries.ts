@@ -1,4 +1,4 @@
-import type { EventLine, JsonObject, StepLine } from "../../recorder/trace-line.ts";
+import type { EventLine, JsonObject, StepLine } from "../../node/recorder/trace-line.ts";
 import { eventFields, LIFE_EVENTS, PAYLOAD_EVENTS } from "../report/event-text.ts";
 import { messageText } from "../report/message-text.ts";
 import { fieldNumber, fieldText, items, part, texts } from "../report/record-fields.ts";

@@ -1,5 +1,5 @@
-import type { EventLine } from "../../recorder/trace-line.ts";
-import type { NodeState } from "../../view/execution.ts";
+import type { EventLine } from "../../node/recorder/trace-line.ts";
+import type { NodeState } from "../debugger/execution.ts";
 import type { Entry } from "./entries.ts";
 
 const STATUSES = new Map<string, NodeState["status"]>([

@@ -1,7 +1,7 @@
-import { present } from "../../base/assert.ts";
-import { append } from "../../base/lists.ts";
-import type { EventLine, JsonObject, StepLine } from "../../recorder/trace-line.ts";
-import type { Arrow, Execution, Lane, Mark, Moment } from "../../view/execution.ts";
+import { present } from "../../core/base/assert.ts";
+import { append } from "../../core/base/lists.ts";
+import type { EventLine, JsonObject, StepLine } from "../../node/recorder/trace-line.ts";
+import type { Arrow, Execution, Lane, Mark, Moment } from "../debugger/execution.ts";
 import { eventText, LIFE_EVENTS } from "../report/event-text.ts";
 import { messageText } from "../report/message-text.ts";
 import { fieldText, part, texts } from "../report/record-fields.ts";

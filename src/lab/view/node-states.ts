@@ -1,5 +1,5 @@
-import type { StepLine } from "../../recorder/trace-line.ts";
-import type { NodeState, ReplicaState } from "../../view/execution.ts";
+import type { StepLine } from "../../node/recorder/trace-line.ts";
+import type { NodeState, ReplicaState } from "../debugger/execution.ts";
 import { fieldNumber, fieldText } from "../report/record-fields.ts";
 import type { Entry, NameOf } from "./entries.ts";
 import { statusAfter } from "./faults.ts";

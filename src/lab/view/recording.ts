@@ -1,5 +1,5 @@
-import type { EventLine, HeaderLine, StepLine, TraceLine } from "../../recorder/trace-line.ts";
-import type { Execution, Lane } from "../../view/execution.ts";
+import type { EventLine, HeaderLine, StepLine, TraceLine } from "../../node/recorder/trace-line.ts";
+import type { Execution, Lane } from "../debugger/execution.ts";
 import { TOLD_BY_STEPS } from "../report/event-text.ts";
 import { fieldText } from "../report/record-fields.ts";
 import { aligned } from "./aligned.ts";

@@ -1,6 +1,6 @@
-import { commandFields, commandsIn } from "../../recorder/command-fields.ts";
-import type { JsonObject, StepLine } from "../../recorder/trace-line.ts";
-import type { Moment } from "../../view/execution.ts";
+import { commandFields, commandsIn } from "../../node/recorder/command-fields.ts";
+import type { JsonObject, StepLine } from "../../node/recorder/trace-line.ts";
+import type { Moment } from "../debugger/execution.ts";
 import { contentOf, fieldNumber, fieldText, items, part, texts } from "../report/record-fields.ts";
 import type { Entry } from "./entries.ts";
 

@@ -1,4 +1,4 @@
-import type { Address } from "../../base/seams.ts";
+import type { Address } from "../../core/base/seams.ts";
 import type { MachineWatches } from "../oracles/watch-log.ts";
 import type { Host } from "../world/host.ts";
 import { clientHost } from "../world/host.ts";

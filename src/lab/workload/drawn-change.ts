@@ -1,4 +1,3 @@
-import { VERIFIER_BYTES } from "../../base/limits.ts";
 import { bytesOf, intervalOf } from "../../client/arguments/key-bytes.ts";
 import {
   deleteOperation,
@@ -17,11 +16,12 @@ import {
 import type { Client } from "../../client/client.ts";
 import type { ChangeOptions, LifetimeOptions, WriteOptions } from "../../client/options.ts";
 import { clearOperation } from "../../client/ranges/clear.ts";
-import type { AccessChange } from "../../kv/access/access-change.ts";
-import { prefixGrant } from "../../kv/access/grants.ts";
-import { ACCESSES } from "../../kv/access/key-access.ts";
-import { ROLES, ROLES_BEFORE_0_4 } from "../../kv/access/principal.ts";
-import type { Operation, Result } from "../../kv/command.ts";
+import { VERIFIER_BYTES } from "../../core/base/limits.ts";
+import type { AccessChange } from "../../core/kv/access/access-change.ts";
+import { prefixGrant } from "../../core/kv/access/grants.ts";
+import { ACCESSES } from "../../core/kv/access/key-access.ts";
+import { ROLES, ROLES_BEFORE_0_4 } from "../../core/kv/access/principal.ts";
+import type { Operation, Result } from "../../core/kv/command.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import type { HotKeys } from "./hot-keys.ts";
 

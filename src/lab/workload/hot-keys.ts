@@ -1,4 +1,4 @@
-import type { Operation, Result } from "../../kv/command.ts";
+import type { Operation, Result } from "../../core/kv/command.ts";
 
 /** Few keys, so that requests conflict; all under one prefix, so that ranges hold several of them. */
 const KEY_COUNT = 6;

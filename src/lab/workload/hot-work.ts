@@ -1,6 +1,6 @@
-import { KvdError } from "../../base/errors.ts";
 import { bytesOf, intervalOf } from "../../client/arguments/key-bytes.ts";
-import type { Operation } from "../../kv/command.ts";
+import { KvdError } from "../../core/base/errors.ts";
+import type { Operation } from "../../core/kv/command.ts";
 import type { StoreAnswer, StoreOperation } from "../oracles/history/call-log.ts";
 import { CHANGE_KINDS, ChangeDraw, type ChangeKind, type DrawnChange, resultOf } from "./drawn-change.ts";
 import type { Program } from "./program.ts";

@@ -1,10 +1,10 @@
-import { KvdError } from "../../base/errors.ts";
-import type { Address, Crypto } from "../../base/seams.ts";
 import { parseRequestId, type RequestId } from "../../client/arguments/request-id.ts";
 import type { ClientSystem } from "../../client/calls/links.ts";
 import { Client } from "../../client/client.ts";
-import type { TransportFactory } from "../../transport/service.ts";
-import { decodeCommand } from "../../wire/commands/command-codec.ts";
+import { KvdError } from "../../core/base/errors.ts";
+import type { Address, Crypto } from "../../core/base/seams.ts";
+import type { TransportFactory } from "../../core/transport/service.ts";
+import { decodeCommand } from "../../core/wire/commands/command-codec.ts";
 import type { Answers } from "../oracles/answers.ts";
 import { tapped } from "../oracles/client-tap.ts";
 import type { CallLog } from "../oracles/history/call-log.ts";

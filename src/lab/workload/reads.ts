@@ -1,5 +1,5 @@
 import { GETS_MIN } from "../../client/calls/quorum-reads.ts";
-import type { KeyRecord } from "../../kv/key-record.ts";
+import type { KeyRecord } from "../../core/kv/key-record.ts";
 import { readAtNode } from "../node-client.ts";
 import type { SeenRecord } from "../oracles/history/history.ts";
 import { PastReads } from "./past-reads.ts";

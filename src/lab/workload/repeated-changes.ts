@@ -1,8 +1,8 @@
-import { GROUP_ZERO } from "../../base/ids.ts";
-import type { Address } from "../../base/seams.ts";
 import type { ClientSystem } from "../../client/calls/links.ts";
-import type { Reply } from "../../wire/reply-messages.ts";
-import type { Request } from "../../wire/request-messages.ts";
+import { GROUP_ZERO } from "../../core/base/ids.ts";
+import type { Address } from "../../core/base/seams.ts";
+import type { Reply } from "../../core/wire/reply-messages.ts";
+import type { Request } from "../../core/wire/request-messages.ts";
 import { type NodeCall, NodeClient } from "../node-client.ts";
 import type { Asked, ClientListener } from "../oracles/client-tap.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";

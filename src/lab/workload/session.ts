@@ -1,5 +1,5 @@
-import type { Address } from "../../base/seams.ts";
 import { bytesOf } from "../../client/arguments/key-bytes.ts";
+import type { Address } from "../../core/base/seams.ts";
 import { readAtNode } from "../node-client.ts";
 import { credentialsOf, FOUNDER } from "../world/encrypted-transport.ts";
 import { BorrowedIds, GUESTS } from "./borrowed-ids.ts";

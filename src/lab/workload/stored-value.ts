@@ -1,4 +1,4 @@
-import { VALUE_BYTES_MAX } from "../../base/limits.ts";
+import { VALUE_BYTES_MAX } from "../../core/base/limits.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();

@@ -1,5 +1,5 @@
-import { KvdError } from "../../base/errors.ts";
 import type { Watch } from "../../client/watches/watch.ts";
+import { KvdError } from "../../core/base/errors.ts";
 import type { WatchTrack } from "../oracles/watch-log.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import type { Program } from "./program.ts";

@@ -1,4 +1,4 @@
-import type { LogWrite } from "../../storage/storage.ts";
+import type { LogWrite } from "../../node/storage/storage.ts";
 
 /**
  * The parts that a commit may hold. `slice` is a flush of the state;

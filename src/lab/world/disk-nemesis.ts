@@ -1,6 +1,6 @@
-import { unreachable } from "../../base/assert.ts";
-import { GROUP_ZERO, slot } from "../../base/ids.ts";
-import type { Crypto } from "../../base/seams.ts";
+import { unreachable } from "../../core/base/assert.ts";
+import { GROUP_ZERO, slot } from "../../core/base/ids.ts";
+import type { Crypto } from "../../core/base/seams.ts";
 import { damageEntry, damageLog, damageState } from "./disk-damage.ts";
 import type { Member } from "./member.ts";
 import type { DiskCopy } from "./member-disk.ts";

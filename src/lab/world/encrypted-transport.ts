@@ -1,10 +1,10 @@
-import { nodeId } from "../../base/ids.ts";
-import { type Crypto, KEY_BYTES } from "../../base/seams.ts";
-import { verifierOfKey } from "../../base/verifier.ts";
-import type { NodeKeys } from "../../node/access/node-keys.ts";
-import { Endpoint } from "../../transport/endpoint.ts";
-import type { Credentials } from "../../transport/handshake/keyring.ts";
-import type { TransportFactory } from "../../transport/service.ts";
+import { nodeId } from "../../core/base/ids.ts";
+import { type Crypto, KEY_BYTES } from "../../core/base/seams.ts";
+import { verifierOfKey } from "../../core/base/verifier.ts";
+import { Endpoint } from "../../core/transport/endpoint.ts";
+import type { Credentials } from "../../core/transport/handshake/keyring.ts";
+import type { TransportFactory } from "../../core/transport/service.ts";
+import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
 
 /** So short that both ends of a link change their keys all the time, also while packets are lost or late. */
 const KEY_LIFETIME = { packets: 200, ms: 3000 };

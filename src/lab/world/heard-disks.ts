@@ -1,5 +1,5 @@
-import type { NodeId } from "../../base/ids.ts";
-import type { Step } from "../../node/step.ts";
+import type { NodeId } from "../../core/base/ids.ts";
+import type { Step } from "../../node/runtime/step.ts";
 import type { LogImage } from "../oracles/log-image.ts";
 
 /** Messages that a member sends only once its promise of their ballot is on disk. */

@@ -1,22 +1,26 @@
-import { AssertionError } from "../../base/assert.ts";
-import { copyBytes, EMPTY_BYTES } from "../../base/bytes.ts";
-import { type NodeId, nodeId } from "../../base/ids.ts";
-import type { Address, Crypto, Network } from "../../base/seams.ts";
 import { isLoopback } from "../../client/calls/links.ts";
-import type { NodeKeys } from "../../node/access/node-keys.ts";
-import { KvdNode } from "../../node/node.ts";
-import type { NodeOptions } from "../../node/node-deps.ts";
-import type { NodeRecorder } from "../../node/node-recorder.ts";
-import { SNAPSHOT_PERIOD } from "../../node/state/snapshots/snapshot-maker.ts";
-import type { Step } from "../../node/step.ts";
-import { LOG_TAIL } from "../../paxos/log/log-tail.ts";
-import type { ChangeRefusal } from "../../paxos/membership/change-refusal.ts";
-import type { MemberRole, Membership, Member as PaxosMember } from "../../paxos/membership/membership.ts";
-import { memberOf } from "../../paxos/membership/membership-step.ts";
-import type { Sizes } from "../../storage/sizes.ts";
-import type { Identity, Storage } from "../../storage/storage.ts";
-import type { TransportFactory } from "../../transport/service.ts";
-import type { NodeStatus } from "../../wire/status-messages.ts";
+import { AssertionError } from "../../core/base/assert.ts";
+import { copyBytes, EMPTY_BYTES } from "../../core/base/bytes.ts";
+import { type NodeId, nodeId } from "../../core/base/ids.ts";
+import type { Address, Crypto, Network } from "../../core/base/seams.ts";
+import { LOG_TAIL } from "../../core/paxos/log/log-tail.ts";
+import type { ChangeRefusal } from "../../core/paxos/membership/change-refusal.ts";
+import type {
+  MemberRole,
+  Membership,
+  Member as PaxosMember,
+} from "../../core/paxos/membership/membership.ts";
+import { memberOf } from "../../core/paxos/membership/membership-step.ts";
+import type { TransportFactory } from "../../core/transport/service.ts";
+import type { NodeStatus } from "../../core/wire/status-messages.ts";
+import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
+import { KvdNode } from "../../node/runtime/node.ts";
+import type { NodeOptions } from "../../node/runtime/node-deps.ts";
+import type { NodeRecorder } from "../../node/runtime/node-recorder.ts";
+import { SNAPSHOT_PERIOD } from "../../node/runtime/state/snapshots/snapshot-maker.ts";
+import type { Step } from "../../node/runtime/step.ts";
+import type { Sizes } from "../../node/storage/sizes.ts";
+import type { Identity, Storage } from "../../node/storage/storage.ts";
 import { LAB_WINDOW } from "../oracles/compaction.ts";
 import type { DiskRecord } from "../oracles/disk-record.ts";
 import type { SlotOracle } from "../oracles/protocol/slot-oracle.ts";

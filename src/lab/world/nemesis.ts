@@ -1,8 +1,8 @@
-import { present } from "../../base/assert.ts";
-import { copyBytes, EMPTY_BYTES } from "../../base/bytes.ts";
-import type { Timer } from "../../base/seams.ts";
-import type { Membership } from "../../paxos/membership/membership.ts";
-import { withLearner, without, withVote } from "../../paxos/membership/membership-step.ts";
+import { present } from "../../core/base/assert.ts";
+import { copyBytes, EMPTY_BYTES } from "../../core/base/bytes.ts";
+import type { Timer } from "../../core/base/seams.ts";
+import type { Membership } from "../../core/paxos/membership/membership.ts";
+import { withLearner, without, withVote } from "../../core/paxos/membership/membership-step.ts";
 import { CRASH_POINTS, type CrashPoint } from "./crash-points.ts";
 import { DiskNemesis, type FaultContext } from "./disk-nemesis.ts";
 import type { Host } from "./host.ts";

@@ -1,6 +1,6 @@
-import { unreachable } from "../../base/assert.ts";
-import { HEARTBEAT_MS, LEASE_MS_MAX } from "../../base/limits.ts";
-import type { Timer } from "../../base/seams.ts";
+import { unreachable } from "../../core/base/assert.ts";
+import { HEARTBEAT_MS, LEASE_MS_MAX } from "../../core/base/limits.ts";
+import type { Timer } from "../../core/base/seams.ts";
 import type { WorldContext } from "./simulated-network.ts";
 import type { NetworkFault } from "./swarm-plan.ts";
 

@@ -1,8 +1,8 @@
-import { GROUP_ZERO, type Slot } from "../../base/ids.ts";
-import type { Write } from "../../paxos/effects.ts";
-import type { LogEntry } from "../../paxos/log/log-reader.ts";
-import type { SnapshotReceiver } from "../../storage/snapshot.ts";
-import type { StateStorage, Storage } from "../../storage/storage.ts";
+import { GROUP_ZERO, type Slot } from "../../core/base/ids.ts";
+import type { Write } from "../../core/paxos/effects.ts";
+import type { LogEntry } from "../../core/paxos/log/log-reader.ts";
+import type { SnapshotReceiver } from "../../node/storage/snapshot.ts";
+import type { StateStorage, Storage } from "../../node/storage/storage.ts";
 import type { DiskRecord } from "../oracles/disk-record.ts";
 import type { Learning } from "../oracles/protocol/slot-oracle.ts";
 import { demand } from "../oracles/violation.ts";

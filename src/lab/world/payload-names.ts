@@ -1,5 +1,5 @@
-import { decodePeer } from "../../wire/members/peer-codec.ts";
-import { MESSAGE_TYPE, payloadKind } from "../../wire/payload.ts";
+import { decodePeer } from "../../core/wire/members/peer-codec.ts";
+import { MESSAGE_TYPE, payloadKind } from "../../core/wire/payload.ts";
 
 const PREFIX = {
   peer: "message:",

@@ -1,5 +1,5 @@
-import { assert } from "../../base/assert.ts";
-import type { Crypto, Timer } from "../../base/seams.ts";
+import { assert } from "../../core/base/assert.ts";
+import type { Crypto, Timer } from "../../core/base/seams.ts";
 
 /** What any run in virtual time needs from outside. */
 export interface SeededRun {

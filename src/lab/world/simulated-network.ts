@@ -1,9 +1,9 @@
-import { concatBytes } from "../../base/bytes.ts";
-import { newBytes } from "../../base/new-bytes.ts";
-import type { Address, DatagramHandler, Network } from "../../base/seams.ts";
-import { JOINED_PACKET_BYTES_MAX } from "../../transport/packets/joined-packets.ts";
-import { DATAGRAM_BYTES_MAX } from "../../transport/packets/packet.ts";
-import { chargeOf } from "../../transport/path/path.ts";
+import { concatBytes } from "../../core/base/bytes.ts";
+import { newBytes } from "../../core/base/new-bytes.ts";
+import type { Address, DatagramHandler, Network } from "../../core/base/seams.ts";
+import { JOINED_PACKET_BYTES_MAX } from "../../core/transport/packets/joined-packets.ts";
+import { DATAGRAM_BYTES_MAX } from "../../core/transport/packets/packet.ts";
+import { chargeOf } from "../../core/transport/path/path.ts";
 import type { Trace } from "../trace.ts";
 import type { Host } from "./host.ts";
 import type { Scheduler } from "./scheduler.ts";

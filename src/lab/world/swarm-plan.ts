@@ -1,6 +1,6 @@
-import { ELECTION_TIMEOUT_MS, ELECTION_TIMEOUT_MS_MIN } from "../../base/limits.ts";
-import type { NodeOptions } from "../../node/node-deps.ts";
-import { SIZES, type Sizes } from "../../storage/sizes.ts";
+import { ELECTION_TIMEOUT_MS, ELECTION_TIMEOUT_MS_MIN } from "../../core/base/limits.ts";
+import type { NodeOptions } from "../../node/runtime/node-deps.ts";
+import { SIZES, type Sizes } from "../../node/storage/sizes.ts";
 import { CHANGE_KINDS, COMMONNESS } from "../workload/drawn-change.ts";
 import type { Workload } from "../workload/workload.ts";
 import type { DiskPace } from "./member-disk.ts";

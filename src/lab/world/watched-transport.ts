@@ -1,5 +1,5 @@
-import type { Address } from "../../base/seams.ts";
-import type { Credentials, Remote } from "../../transport/handshake/keyring.ts";
+import type { Address } from "../../core/base/seams.ts";
+import type { Credentials, Remote } from "../../core/transport/handshake/keyring.ts";
 import type {
   EndpointOptions,
   EndpointServices,
@@ -9,7 +9,7 @@ import type {
   TransportService,
   Urgency,
   Withdrawable,
-} from "../../transport/service.ts";
+} from "../../core/transport/service.ts";
 
 export interface TransportWatcher {
   /** A payload is about to be handed to the process. */

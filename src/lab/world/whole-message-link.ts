@@ -1,6 +1,6 @@
-import { EMPTY_BYTES } from "../../base/bytes.ts";
-import type { Address } from "../../base/seams.ts";
-import type { DownReason, LinkId, LinkStats, Withdrawable } from "../../transport/service.ts";
+import { EMPTY_BYTES } from "../../core/base/bytes.ts";
+import type { Address } from "../../core/base/seams.ts";
+import type { DownReason, LinkId, LinkStats, Withdrawable } from "../../core/transport/service.ts";
 import {
   ACKS_PER_PACKET_MAX,
   encodePacket,

@@ -1,5 +1,5 @@
-import { newBytes } from "../../base/new-bytes.ts";
-import { readU32, writeU32 } from "../../transport/packets/octets.ts";
+import { newBytes } from "../../core/base/new-bytes.ts";
+import { readU32, writeU32 } from "../../core/transport/packets/octets.ts";
 
 /** The kinds of datagram of the whole-message transport, as in their first byte. */
 export const PACKET_KIND = {

@@ -1,12 +1,12 @@
-import { unreachable } from "../../base/assert.ts";
-import { EMPTY_BYTES } from "../../base/bytes.ts";
-import type { Address } from "../../base/seams.ts";
-import { Drops } from "../../transport/drops.ts";
-import { Attempt } from "../../transport/handshake/attempt.ts";
-import { HANDSHAKE_TIMEOUT_MS } from "../../transport/handshake/handshake.ts";
-import { type Remote, UNPROVEN } from "../../transport/handshake/keyring.ts";
-import { readU32 } from "../../transport/packets/octets.ts";
-import { Pauses } from "../../transport/pauses.ts";
+import { unreachable } from "../../core/base/assert.ts";
+import { EMPTY_BYTES } from "../../core/base/bytes.ts";
+import type { Address } from "../../core/base/seams.ts";
+import { Drops } from "../../core/transport/drops.ts";
+import { Attempt } from "../../core/transport/handshake/attempt.ts";
+import { HANDSHAKE_TIMEOUT_MS } from "../../core/transport/handshake/handshake.ts";
+import { type Remote, UNPROVEN } from "../../core/transport/handshake/keyring.ts";
+import { readU32 } from "../../core/transport/packets/octets.ts";
+import { Pauses } from "../../core/transport/pauses.ts";
 import type {
   DownReason,
   EndpointOptions,
@@ -16,7 +16,7 @@ import type {
   LinkStats,
   TransportService,
   Withdrawable,
-} from "../../transport/service.ts";
+} from "../../core/transport/service.ts";
 import {
   WholeMessageLink,
   type WholeMessageLinkContext,

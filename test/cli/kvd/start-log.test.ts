@@ -4,12 +4,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { GROUP_ZERO, slot } from "../../../src/base/ids.ts";
 import { KVD } from "../../../src/cli/kvd.ts";
 import { runProgram } from "../../../src/cli/shared/program/program.ts";
-import { freePorts } from "../../../src/dev/ports.ts";
-import { entryKey, LOG_TABLES } from "../../../src/storage/format/schema.ts";
-import { LmdbEnvironment } from "../../../src/storage/lmdb/lmdb-environment.ts";
+import { GROUP_ZERO, slot } from "../../../src/core/base/ids.ts";
+import { entryKey, LOG_TABLES } from "../../../src/node/storage/format/schema.ts";
+import { LmdbEnvironment } from "../../../src/node/storage/lmdb/lmdb-environment.ts";
+import { freePorts } from "../../../src/tools/dev/ports.ts";
 import { FakeTerminal } from "../fake-terminal.ts";
 import { makeLeft, puts } from "../left-directory.ts";
 

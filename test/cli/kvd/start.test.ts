@@ -13,11 +13,11 @@ import { startCommand } from "../../../src/cli/kvd/start.ts";
 import { KVD as KVD_PROGRAM } from "../../../src/cli/kvd.ts";
 import { runProgram } from "../../../src/cli/shared/program/program.ts";
 import { openClient } from "../../../src/client/open.ts";
-import { freePorts } from "../../../src/dev/ports.ts";
-import { SystemCrypto } from "../../../src/io/system-crypto.ts";
-import { SystemRandom } from "../../../src/io/system-random.ts";
-import { newClusterSecrets } from "../../../src/settings/cluster-secrets.ts";
-import { listenAsManager, NEEDS_LINUX } from "../../io/kernel/service-manager.ts";
+import { newClusterSecrets } from "../../../src/node/settings/cluster-secrets.ts";
+import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import { SystemRandom } from "../../../src/system/io/system-random.ts";
+import { freePorts } from "../../../src/tools/dev/ports.ts";
+import { listenAsManager, NEEDS_LINUX } from "../../system/io/kernel/service-manager.ts";
 import { FakeTerminal } from "../fake-terminal.ts";
 
 const KVD = join(import.meta.dirname, "../../../../bin/kvd");

@@ -1,6 +1,6 @@
 import t from "tap";
-import { type Failure, KvdError } from "../../../src/base/errors.ts";
 import type { Client } from "../../../src/client/client.ts";
+import { type Failure, KvdError } from "../../../src/core/base/errors.ts";
 import { threeNodes, type World } from "../world.ts";
 
 /** A client, the fence of a hand-made lock, and the outcomes of its requests. */

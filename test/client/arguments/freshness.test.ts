@@ -1,8 +1,8 @@
 import t from "tap";
-import { KvdError } from "../../../src/base/errors.ts";
-import { slot } from "../../../src/base/ids.ts";
 import { consistencyOf, readTarget } from "../../../src/client/arguments/freshness.ts";
 import type { ReadOptions } from "../../../src/client/options.ts";
+import { KvdError } from "../../../src/core/base/errors.ts";
+import { slot } from "../../../src/core/base/ids.ts";
 import { threeNodes } from "../world.ts";
 
 const TOKEN = slot(5);

@@ -1,5 +1,4 @@
 import t from "tap";
-import { KvdError } from "../../../src/base/errors.ts";
 import type { Modification } from "../../../src/client/arguments/operations.ts";
 import {
   deleteOperation,
@@ -7,6 +6,7 @@ import {
   putAllOperation,
   putOperation,
 } from "../../../src/client/arguments/operations.ts";
+import { KvdError } from "../../../src/core/base/errors.ts";
 
 const text = (words: string): Uint8Array => new TextEncoder().encode(words);
 

@@ -1,7 +1,7 @@
 import t from "tap";
-import { KvdError } from "../../../src/base/errors.ts";
 import type { Client } from "../../../src/client/client.ts";
 import { openClient } from "../../../src/client/open.ts";
+import { KvdError } from "../../../src/core/base/errors.ts";
 import { threeNodes } from "../world.ts";
 
 /** The client as it is for a program that no compiler has seen. */

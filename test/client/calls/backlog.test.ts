@@ -1,6 +1,6 @@
 import t from "tap";
-import { SLOT_KEYS_MAX } from "../../../src/base/limits.ts";
-import { virtualCluster } from "../../node/virtual-cluster.ts";
+import { SLOT_KEYS_MAX } from "../../../src/core/base/limits.ts";
+import { virtualCluster } from "../../node/runtime/virtual-cluster.ts";
 
 const newRequester = () => ({ sender: "web", connection: "only", isOver: false });
 

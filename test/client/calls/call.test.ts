@@ -1,6 +1,6 @@
 import t from "tap";
-import { failure } from "../../../src/base/errors.ts";
 import { newCall, timeUp, verdict } from "../../../src/client/calls/call.ts";
+import { failure } from "../../../src/core/base/errors.ts";
 
 function call(changes: boolean, isDoubtful: boolean) {
   const made = newCall({

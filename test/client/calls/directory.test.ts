@@ -1,6 +1,6 @@
 import t from "tap";
 import { Directory } from "../../../src/client/calls/directory.ts";
-import type { LinkId } from "../../../src/transport/service.ts";
+import type { LinkId } from "../../../src/core/transport/service.ts";
 
 const A = { host: "127.0.0.1", port: 1 };
 const B = { host: "127.0.0.1", port: 2 };

@@ -1,5 +1,5 @@
 import t from "tap";
-import { failure } from "../../../src/base/errors.ts";
+import { failure } from "../../../src/core/base/errors.ts";
 import { threeNodes } from "../world.ts";
 
 t.test("a client that is only for unsharded keys refuses the others, and does not follow them", async (t) => {

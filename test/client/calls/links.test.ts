@@ -1,6 +1,6 @@
 import t from "tap";
 import { isLoopback, Links } from "../../../src/client/calls/links.ts";
-import { PACKET_OFFSET, PACKET_TYPE } from "../../../src/transport/packets/packet.ts";
+import { PACKET_OFFSET, PACKET_TYPE } from "../../../src/core/transport/packets/packet.ts";
 import { FakeNode, threeNodes, World } from "../world.ts";
 
 t.test("loopback is 127.0.0.0/8 and ::1, nothing else", async (t) => {

@@ -1,8 +1,8 @@
 import t from "tap";
-import { inLineage } from "../../../src/base/lineage.ts";
 import { Directory } from "../../../src/client/calls/directory.ts";
 import { OwnCluster } from "../../../src/client/calls/own-cluster.ts";
-import type { LinkId } from "../../../src/transport/service.ts";
+import { inLineage } from "../../../src/core/base/lineage.ts";
+import type { LinkId } from "../../../src/core/transport/service.ts";
 
 const LOST = new Uint8Array(32).fill(1);
 const RESTORED = inLineage(new Uint8Array(32), LOST);

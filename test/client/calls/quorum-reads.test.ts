@@ -1,6 +1,4 @@
 import t from "tap";
-import { present } from "../../../src/base/assert.ts";
-import { slot } from "../../../src/base/ids.ts";
 import type { CallOptions } from "../../../src/client/calls/call.ts";
 import { Directory } from "../../../src/client/calls/directory.ts";
 import {
@@ -12,12 +10,14 @@ import {
 } from "../../../src/client/calls/quorum-reads.ts";
 import { Client } from "../../../src/client/client.ts";
 import type { ClientOptions } from "../../../src/client/options.ts";
+import { present } from "../../../src/core/base/assert.ts";
+import { slot } from "../../../src/core/base/ids.ts";
+import type { ReadVote, Reply } from "../../../src/core/wire/reply-messages.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { CALM } from "../../../src/lab/world/simulated-network.ts";
-import { PLACE_MS, READERS_MAX } from "../../../src/node/requests/reads/read-votes.ts";
-import type { ReadVote, Reply } from "../../../src/wire/reply-messages.ts";
+import { PLACE_MS, READERS_MAX } from "../../../src/node/runtime/requests/reads/read-votes.ts";
 import { bal } from "../../contract/storage-fixture.ts";
-import { virtualCluster } from "../../node/virtual-cluster.ts";
+import { virtualCluster } from "../../node/runtime/virtual-cluster.ts";
 
 // All times are virtual. Every datagram takes HOP_MS, so the time of a get tells its round trips.
 const HOP_MS = 10;

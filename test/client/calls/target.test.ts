@@ -1,6 +1,6 @@
 import t from "tap";
-import type { Address } from "../../../src/base/seams.ts";
 import { nodeAt } from "../../../src/client/calls/target.ts";
+import type { Address } from "../../../src/core/base/seams.ts";
 
 t.test("a node is asked for by its address, and by nothing else", async (t) => {
   const address = { host: "n1", port: 7400 };

@@ -1,8 +1,8 @@
 import t from "tap";
-import { failure } from "../../../src/base/errors.ts";
 import { ClusterTime } from "../../../src/client/calls/cluster-time.ts";
 import { Writer } from "../../../src/client/calls/writer.ts";
-import { decodeCommand } from "../../../src/wire/commands/command-codec.ts";
+import { failure } from "../../../src/core/base/errors.ts";
+import { decodeCommand } from "../../../src/core/wire/commands/command-codec.ts";
 
 const KEY = new Uint8Array([1]);
 const CLIENT = new Uint8Array(16).fill(5);

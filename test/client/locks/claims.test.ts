@@ -1,10 +1,10 @@
 import t from "tap";
-import { failure, KvdError } from "../../../src/base/errors.ts";
 import { claimPlace } from "../../../src/client/locks/claims.ts";
 import { lockName } from "../../../src/client/locks/contenders.ts";
 import { LockQueue } from "../../../src/client/locks/lock-queue.ts";
 import type { ClaimOptions } from "../../../src/client/options.ts";
 import type { Claim } from "../../../src/client/replies.ts";
+import { failure, KvdError } from "../../../src/core/base/errors.ts";
 import { LockBench } from "../lock-bench.ts";
 
 const [FIRST, SECOND] = [100, 101];

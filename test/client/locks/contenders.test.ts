@@ -1,5 +1,4 @@
 import t from "tap";
-import { compareBytes } from "../../../src/base/bytes.ts";
 import {
   contenderInterval,
   contenderKey,
@@ -7,7 +6,8 @@ import {
   inOrder,
   lockName,
 } from "../../../src/client/locks/contenders.ts";
-import type { RangeItem } from "../../../src/wire/reply-messages.ts";
+import { compareBytes } from "../../../src/core/base/bytes.ts";
+import type { RangeItem } from "../../../src/core/wire/reply-messages.ts";
 
 const NAME = lockName("job");
 

@@ -1,6 +1,6 @@
 import t from "tap";
-import { failure, KvdError } from "../../../src/base/errors.ts";
 import { HeldLease } from "../../../src/client/locks/held-lease.ts";
+import { failure, KvdError } from "../../../src/core/base/errors.ts";
 
 /** A lease, timers that run when told, and answers that are given when told. */
 function world(ttlMs = 300) {

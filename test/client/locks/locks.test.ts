@@ -1,7 +1,7 @@
 import t from "tap";
-import { toHex } from "../../../src/base/bytes.ts";
-import { failure, KvdError } from "../../../src/base/errors.ts";
 import type { Lock } from "../../../src/client/locks/lock.ts";
+import { toHex } from "../../../src/core/base/bytes.ts";
+import { failure, KvdError } from "../../../src/core/base/errors.ts";
 import { LockBench } from "../lock-bench.ts";
 
 const HERE = new KvdError(failure("no_leader", "not_applied", "nobody leads"));

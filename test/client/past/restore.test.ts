@@ -1,9 +1,9 @@
 import t, { type Test } from "tap";
-import type { KvdError } from "../../../src/base/errors.ts";
 import type { Client } from "../../../src/client/client.ts";
 import type { RestoreOptions } from "../../../src/client/options.ts";
 import type { RestoreStep } from "../../../src/client/replies.ts";
-import { keyText } from "../../../src/kv/key-text.ts";
+import type { KvdError } from "../../../src/core/base/errors.ts";
+import { keyText } from "../../../src/core/kv/key-text.ts";
 import { withSharedCluster } from "../../e2e/shared-cluster.ts";
 import { until } from "../../until.ts";
 

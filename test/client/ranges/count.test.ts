@@ -1,6 +1,6 @@
 import t from "tap";
-import type { ReplyBody } from "../../../src/wire/reply-messages.ts";
-import { text } from "../../kv/test-state.ts";
+import type { ReplyBody } from "../../../src/core/wire/reply-messages.ts";
+import { text } from "../../core/kv/test-state.ts";
 import { threeNodes } from "../world.ts";
 
 /** A client whose nodes answer its ranges with these bodies, in order. */

@@ -1,8 +1,8 @@
 import t from "tap";
 import { UsageTree } from "../../../src/client/ranges/usage-tree.ts";
 import type { UsageEntry } from "../../../src/client/replies.ts";
-import { NO_USAGE } from "../../../src/kv/history/usage.ts";
-import { text } from "../../kv/test-state.ts";
+import { NO_USAGE } from "../../../src/core/kv/history/usage.ts";
+import { text } from "../../core/kv/test-state.ts";
 import { threeNodes } from "../world.ts";
 
 /** One line for each entry: its name, keys, bytes, old values and their bytes. */

@@ -1,6 +1,6 @@
 import t from "tap";
 import { walkHistory } from "../../../src/client/watches/history.ts";
-import { text } from "../../kv/test-state.ts";
+import { text } from "../../core/kv/test-state.ts";
 
 /** A key that was changed at revisions 1 to 9, and deleted at the even ones; pages of two. */
 async function walk(options: { readonly limit?: number; readonly before?: number }) {

@@ -1,8 +1,6 @@
 import { deepStrictEqual } from "node:assert";
 import fc from "fast-check";
 import t from "tap";
-import type { GroupId } from "../../../src/base/ids.ts";
-import { GROUP_ZERO } from "../../../src/base/ids.ts";
 import { sectionsOf } from "../../../src/client/calls/sections.ts";
 import { formatCursor, parseCursor } from "../../../src/client/watches/watch-cursor.ts";
 import type { WatchPosition } from "../../../src/client/watches/watch-position.ts";
@@ -12,10 +10,12 @@ import {
   nextRevisionOf,
   placedMarks,
 } from "../../../src/client/watches/watch-position.ts";
-import type { ShardMap } from "../../../src/kv/shards/map.ts";
-import { EMPTY_MAP } from "../../../src/kv/shards/map.ts";
-import { ALL_SHARDS, isInScope, shardBit } from "../../../src/kv/shards/shard.ts";
-import { text } from "../../kv/test-state.ts";
+import type { GroupId } from "../../../src/core/base/ids.ts";
+import { GROUP_ZERO } from "../../../src/core/base/ids.ts";
+import type { ShardMap } from "../../../src/core/kv/shards/map.ts";
+import { EMPTY_MAP } from "../../../src/core/kv/shards/map.ts";
+import { ALL_SHARDS, isInScope, shardBit } from "../../../src/core/kv/shards/shard.ts";
+import { text } from "../../core/kv/test-state.ts";
 
 const prefix = text("u/");
 const EVERYTHING = { start: text(""), end: undefined };

@@ -1,11 +1,11 @@
 import { getEventListeners } from "node:events";
 import t from "tap";
-import { compacted, failure, KvdError } from "../../../src/base/errors.ts";
 import { Watch } from "../../../src/client/watches/watch.ts";
 import type { Poll, WatchPage, WatchPlan } from "../../../src/client/watches/watch-poll.ts";
-import { EMPTY_MAP } from "../../../src/kv/shards/map.ts";
-import type { WatchRequest } from "../../../src/wire/request-messages.ts";
-import { text } from "../../kv/test-state.ts";
+import { compacted, failure, KvdError } from "../../../src/core/base/errors.ts";
+import { EMPTY_MAP } from "../../../src/core/kv/shards/map.ts";
+import type { WatchRequest } from "../../../src/core/wire/request-messages.ts";
+import { text } from "../../core/kv/test-state.ts";
 
 interface Asked {
   readonly request: WatchRequest;

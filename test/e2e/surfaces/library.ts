@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
-import { KvdError } from "../../../src/base/errors.ts";
 import type { Modification } from "../../../src/client/arguments/operations.ts";
 import type { TxnCompare, TxnDo } from "../../../src/client/arguments/txn.ts";
 import type { Client } from "../../../src/client/client.ts";
 import type { KeyChange, TxnAnswer } from "../../../src/client/replies.ts";
-import type { KeyRecord } from "../../../src/kv/key-record.ts";
+import { KvdError } from "../../../src/core/base/errors.ts";
+import type { KeyRecord } from "../../../src/core/kv/key-record.ts";
 import {
   type Ask,
   type Compared,

@@ -1,8 +1,8 @@
-import { settledPromises } from "../../../src/io/settled-promises.ts";
-import { SystemCrypto } from "../../../src/io/system-crypto.ts";
 import { simulate } from "../../../src/lab/simulation.ts";
-import type { Capture } from "../../../src/recorder/capture.ts";
-import { Recorder } from "../../../src/recorder/recorder.ts";
+import type { Capture } from "../../../src/node/recorder/capture.ts";
+import { Recorder } from "../../../src/node/recorder/recorder.ts";
+import { settledPromises } from "../../../src/system/io/settled-promises.ts";
+import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 
 /** Runs a seed with a recorder in every process. Requests are timed by the world's clock, so without error. */
 export async function recordedRun(seed: number, faultsForMs: number): Promise<Capture> {

@@ -1,8 +1,8 @@
 import t from "tap";
-import { ballot, nodeId } from "../../../src/base/ids.ts";
-import { checkHistory } from "../../../src/diagnosis/history-check.ts";
+import { ballot, nodeId } from "../../../src/core/base/ids.ts";
+import { BallotCeiling } from "../../../src/core/paxos/ballot-ceiling.ts";
 import { replay, replayableRecords } from "../../../src/lab/capture/replay.ts";
-import { BallotCeiling } from "../../../src/paxos/ballot-ceiling.ts";
+import { checkHistory } from "../../../src/tools/diagnosis/history-check.ts";
 import { recordedRun } from "./recorded-run.ts";
 
 const captures = [await recordedRun(1, 3000), await recordedRun(5, 3000)];

@@ -1,6 +1,6 @@
 import t from "tap";
+import type { NodeStatus } from "../../../src/core/wire/status-messages.ts";
 import { leaderAmong } from "../../../src/lab/chi/leader-among.ts";
-import type { NodeStatus } from "../../../src/wire/status-messages.ts";
 
 function status(name: string, ballot: string, serving: boolean): NodeStatus {
   return { name, ballot, serving } as NodeStatus;

@@ -1,8 +1,8 @@
-import { SystemCrypto } from "../../../src/io/system-crypto.ts";
 import { LabWorld } from "../../../src/lab/chi/lab-world.ts";
 import { parseScript } from "../../../src/lab/chi/parser.ts";
 import { runScript } from "../../../src/lab/chi/runner.ts";
 import { type Step, stepText } from "../../../src/lab/chi/step.ts";
+import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 
 export interface LabRun {
   readonly steps: readonly Step[];

@@ -1,10 +1,10 @@
 import t from "tap";
-import { present } from "../../../src/base/assert.ts";
+import { present } from "../../../src/core/base/assert.ts";
 import { Volume } from "../../../src/lab/disk/volume.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
-import type { Disk } from "../../../src/storage/disk.ts";
-import type { RowOperation } from "../../../src/storage/format/record.ts";
-import { memoryDisk } from "../../storage/memory-disk.ts";
+import type { Disk } from "../../../src/node/storage/disk.ts";
+import type { RowOperation } from "../../../src/node/storage/format/record.ts";
+import { memoryDisk } from "../../node/storage/memory-disk.ts";
 
 const row = (number: number, bytes = 1): RowOperation => ({
   table: "a",

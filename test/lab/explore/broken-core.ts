@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import type { OpenCore } from "../../../src/lab/explore/core.ts";
 
-const BUILD = fileURLToPath(new URL("../../../src/", import.meta.url));
+const BUILD = fileURLToPath(new URL("../../../src/core/", import.meta.url));
 
 /** A piece of a compiled protocol file, and its replacement. */
 export interface Fault {

@@ -1,9 +1,9 @@
 import t from "tap";
-import { slot } from "../../../src/base/ids.ts";
+import { slot } from "../../../src/core/base/ids.ts";
 import { brokenRuleOf } from "../../../src/lab/explore/broken-rule.ts";
 import type { Fact } from "../../../src/lab/explore/fact.ts";
 import { checkGroup } from "../../../src/lab/explore/group-rules.ts";
-import { b, batch, membershipOf } from "../../paxos/fixtures.ts";
+import { b, batch, membershipOf } from "../../core/paxos/fixtures.ts";
 
 const LOW = b(1, 1);
 const HIGH = b(2, 2);

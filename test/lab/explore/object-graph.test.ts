@@ -1,9 +1,9 @@
 import t from "tap";
-import { nodeId } from "../../../src/base/ids.ts";
+import { nodeId } from "../../../src/core/base/ids.ts";
+import { Replica } from "../../../src/core/paxos/replica.ts";
+import { MEMBERSHIP_CODEC } from "../../../src/core/wire/members/membership-codec.ts";
 import { describeGraph } from "../../../src/lab/explore/object-graph.ts";
-import { Replica } from "../../../src/paxos/replica.ts";
-import { MEMBERSHIP_CODEC } from "../../../src/wire/members/membership-codec.ts";
-import { crypto, FRESH_LOG } from "../../paxos/fixtures.ts";
+import { crypto, FRESH_LOG } from "../../core/paxos/fixtures.ts";
 
 const random = { below: () => 0, bytes: (count: number) => new Uint8Array(count) };
 const deps = { random, crypto, log: { read: () => undefined }, codec: MEMBERSHIP_CODEC };

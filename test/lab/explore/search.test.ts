@@ -1,8 +1,8 @@
 import t from "tap";
+import { Replica } from "../../../src/core/paxos/replica.ts";
 import { SCENARIOS, withTimers } from "../../../src/lab/explore/scenarios.ts";
 import { Symmetry } from "../../../src/lab/explore/symmetry.ts";
 import { TupleTable } from "../../../src/lab/explore/tuple-table.ts";
-import { Replica } from "../../../src/paxos/replica.ts";
 import { countsOf, ONE_CANDIDATE, searchOf } from "./tiny.ts";
 
 const core = { Replica };

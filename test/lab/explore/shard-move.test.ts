@@ -1,9 +1,9 @@
 import t from "tap";
-import { SystemCrypto } from "../../../src/io/system-crypto.ts";
 import { searchToEnd } from "../../../src/lab/explore/breadth-first.ts";
 import { searchModel } from "../../../src/lab/model/search.ts";
 import { MoveModel } from "../../../src/lab/shards/explore/move-model.ts";
 import { MOVE_SCENARIOS } from "../../../src/lab/shards/explore/scenarios.ts";
+import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 
 for (const scenario of MOVE_SCENARIOS) {
   t.test(`${scenario.name}: its first states break no rule`, async (t) => {

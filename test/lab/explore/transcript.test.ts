@@ -1,9 +1,9 @@
 import t from "tap";
+import { Replica } from "../../../src/core/paxos/replica.ts";
 import type { SearchStep } from "../../../src/lab/explore/counter-example.ts";
 import { SCENARIOS } from "../../../src/lab/explore/scenarios.ts";
 import type { Search } from "../../../src/lab/explore/search.ts";
 import { transcript } from "../../../src/lab/explore/transcript.ts";
-import { Replica } from "../../../src/paxos/replica.ts";
 import { brokenCore } from "./broken-core.ts";
 import { ONE_CANDIDATE, searchOf } from "./tiny.ts";
 

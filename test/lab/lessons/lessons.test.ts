@@ -1,4 +1,6 @@
 import t from "tap";
+import { stateTable } from "../../../src/lab/debugger/state-table.ts";
+import { Timeline } from "../../../src/lab/debugger/timeline.ts";
 import { searchToEnd } from "../../../src/lab/explore/breadth-first.ts";
 import type { Lesson } from "../../../src/lab/lessons/lesson.ts";
 import { lessonModel } from "../../../src/lab/lessons/lesson-model.ts";
@@ -9,8 +11,6 @@ import { PING_PONG, PING_PONG_FLAWED } from "../../../src/lab/lessons/ping-pong.
 import { PRIMARY_BACKUP } from "../../../src/lab/lessons/primary-backup.ts";
 import { searchModel } from "../../../src/lab/model/search.ts";
 import { storyExecution } from "../../../src/lab/model/story.ts";
-import { stateTable } from "../../../src/view/state-table.ts";
-import { Timeline } from "../../../src/view/timeline.ts";
 
 function verdictOf(lesson: Lesson): string {
   const { end, depth } = searchToEnd(searchModel(lessonModel(lesson), { statesMax: 100_000, depthMax: 100 }));

@@ -1,5 +1,5 @@
 import t from "tap";
-import { assert } from "../../../src/base/assert.ts";
+import { assert } from "../../../src/core/base/assert.ts";
 import { type Bounds, searchToEnd } from "../../../src/lab/explore/breadth-first.ts";
 import { demandRule } from "../../../src/lab/explore/broken-rule.ts";
 import type { Model } from "../../../src/lab/model/model.ts";

@@ -1,13 +1,13 @@
 import t from "tap";
-import { type ErrorCode, failure, type Outcome } from "../../../src/base/errors.ts";
-import { slot } from "../../../src/base/ids.ts";
-import type { KeyRecord } from "../../../src/kv/key-record.ts";
+import { type ErrorCode, failure, type Outcome } from "../../../src/core/base/errors.ts";
+import { slot } from "../../../src/core/base/ids.ts";
+import type { KeyRecord } from "../../../src/core/kv/key-record.ts";
+import type { Freshness, Reply, ReplyBody } from "../../../src/core/wire/reply-messages.ts";
+import type { Request } from "../../../src/core/wire/request-messages.ts";
 import { Answers } from "../../../src/lab/oracles/answers.ts";
 import type { Asked } from "../../../src/lab/oracles/client-tap.ts";
 import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { StaleBounds } from "../../../src/lab/oracles/stale-bounds.ts";
-import type { Freshness, Reply, ReplyBody } from "../../../src/wire/reply-messages.ts";
-import type { Request } from "../../../src/wire/request-messages.ts";
 import { apply, command, commandBytes, type RequestShape } from "./commands.ts";
 
 const encoder = new TextEncoder();

@@ -1,7 +1,7 @@
-import { BALLOT_ZERO, slot } from "../../../src/base/ids.ts";
-import type { Batch, Command } from "../../../src/kv/command.ts";
+import { BALLOT_ZERO, slot } from "../../../src/core/base/ids.ts";
+import type { Batch, Command } from "../../../src/core/kv/command.ts";
+import { decodeCommand, encodeCommand } from "../../../src/core/wire/commands/command-codec.ts";
 import type { Model } from "../../../src/lab/oracles/reference/model.ts";
-import { decodeCommand, encodeCommand } from "../../../src/wire/commands/command-codec.ts";
 
 const encoder = new TextEncoder();
 

@@ -1,5 +1,5 @@
 import t from "tap";
-import { present } from "../../../src/base/assert.ts";
+import { present } from "../../../src/core/base/assert.ts";
 import { ComparisonCache } from "../../../src/lab/oracles/comparison-cache.ts";
 import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { apply } from "./commands.ts";

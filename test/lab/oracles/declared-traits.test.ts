@@ -1,5 +1,5 @@
 import t from "tap";
-import { declarationOf } from "../../../src/kv/command.ts";
+import { declarationOf } from "../../../src/core/kv/command.ts";
 import { keysMaxOf, perform } from "../../../src/lab/oracles/reference/reference-operations.ts";
 import { ReferenceStore } from "../../../src/lab/oracles/reference/reference-store.ts";
 import { CHANGE_KINDS, ChangeDraw } from "../../../src/lab/workload/drawn-change.ts";

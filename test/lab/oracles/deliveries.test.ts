@@ -1,14 +1,14 @@
 import t from "tap";
-import type { Address } from "../../../src/base/seams.ts";
-import { SystemCrypto } from "../../../src/io/system-crypto.ts";
-import { Deliveries } from "../../../src/lab/oracles/deliveries.ts";
+import type { Address } from "../../../src/core/base/seams.ts";
 import type {
   EndpointServices,
   LinkHandler,
   LinkId,
   TransportFactory,
   TransportService,
-} from "../../../src/transport/service.ts";
+} from "../../../src/core/transport/service.ts";
+import { Deliveries } from "../../../src/lab/oracles/deliveries.ts";
+import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 
 const A: Address = { host: "10.0.0.1", port: 7400 };
 const B: Address = { host: "10.0.0.2", port: 7401 };

@@ -1,6 +1,6 @@
 import t from "tap";
-import { BALLOT_ZERO } from "../../../src/base/ids.ts";
-import type { Batch } from "../../../src/kv/command.ts";
+import { BALLOT_ZERO } from "../../../src/core/base/ids.ts";
+import type { Batch } from "../../../src/core/kv/command.ts";
 import { EarlyExpiryOracle } from "../../../src/lab/oracles/early-expiry.ts";
 
 /** Slots as [cluster time, true time of the proposal]. */

@@ -1,7 +1,7 @@
 import t from "tap";
-import { slot } from "../../../src/base/ids.ts";
-import type { ChangeRecord } from "../../../src/kv/history/change-record.ts";
-import type { Row } from "../../../src/kv/slot-effects.ts";
+import { slot } from "../../../src/core/base/ids.ts";
+import type { ChangeRecord } from "../../../src/core/kv/history/change-record.ts";
+import type { Row } from "../../../src/core/kv/slot-effects.ts";
 import { checkEvents } from "../../../src/lab/oracles/event-oracle.ts";
 import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { StateRows } from "../../../src/lab/oracles/state-rows.ts";

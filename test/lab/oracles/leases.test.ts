@@ -1,9 +1,9 @@
 import t from "tap";
-import { BALLOT_ZERO, type Ballot } from "../../../src/base/ids.ts";
+import { BALLOT_ZERO, type Ballot } from "../../../src/core/base/ids.ts";
+import { NO_EFFECTS } from "../../../src/core/paxos/outbox.ts";
 import { Leases } from "../../../src/lab/oracles/leases.ts";
-import type { Step } from "../../../src/node/step.ts";
-import { NO_EFFECTS } from "../../../src/paxos/outbox.ts";
-import { b } from "../../paxos/fixtures.ts";
+import type { Step } from "../../../src/node/runtime/step.ts";
+import { b } from "../../core/paxos/fixtures.ts";
 
 const RATES = [0.5, 1, 1];
 

@@ -1,11 +1,11 @@
 import t from "tap";
-import { compacted, type Failure, failure } from "../../../src/base/errors.ts";
-import { slot } from "../../../src/base/ids.ts";
+import { compacted, type Failure, failure } from "../../../src/core/base/errors.ts";
+import { slot } from "../../../src/core/base/ids.ts";
+import type { EventItem, Reply } from "../../../src/core/wire/reply-messages.ts";
+import type { Request } from "../../../src/core/wire/request-messages.ts";
 import { checkHistory, checkPastRefusal } from "../../../src/lab/oracles/past-answers.ts";
 import { Model } from "../../../src/lab/oracles/reference/model.ts";
-import type { EventItem, Reply } from "../../../src/wire/reply-messages.ts";
-import type { Request } from "../../../src/wire/request-messages.ts";
-import { batch, command, del, put, text } from "../../kv/test-state.ts";
+import { batch, command, del, put, text } from "../../core/kv/test-state.ts";
 
 const LINEARIZABLE = { level: "linearizable" } as const;
 const ASKED = { id: 1, timeoutMs: 1, consistency: LINEARIZABLE } as const;

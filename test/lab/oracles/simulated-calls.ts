@@ -1,8 +1,8 @@
-import { slot } from "../../../src/base/ids.ts";
 import { bytesOf } from "../../../src/client/arguments/key-bytes.ts";
-import type { Entry } from "../../../src/kv/arguments/operation-parts.ts";
-import type { Operation } from "../../../src/kv/command.ts";
-import { keyText } from "../../../src/kv/key-text.ts";
+import { slot } from "../../../src/core/base/ids.ts";
+import type { Entry } from "../../../src/core/kv/arguments/operation-parts.ts";
+import type { Operation } from "../../../src/core/kv/command.ts";
+import { keyText } from "../../../src/core/kv/key-text.ts";
 import {
   CallLog,
   type StoreAnswer,

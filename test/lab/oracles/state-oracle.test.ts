@@ -1,7 +1,7 @@
 import t from "tap";
-import { slot } from "../../../src/base/ids.ts";
-import { keyText } from "../../../src/kv/key-text.ts";
-import type { ExecutedRecord, Row } from "../../../src/kv/slot-effects.ts";
+import { slot } from "../../../src/core/base/ids.ts";
+import { keyText } from "../../../src/core/kv/key-text.ts";
+import type { ExecutedRecord, Row } from "../../../src/core/kv/slot-effects.ts";
 import { ComparisonCache } from "../../../src/lab/oracles/comparison-cache.ts";
 import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { checkState } from "../../../src/lab/oracles/state-oracle.ts";

@@ -1,5 +1,5 @@
 import t from "tap";
-import { AssertionError } from "../../../src/base/assert.ts";
+import { AssertionError } from "../../../src/core/base/assert.ts";
 import { Violation, violatedBy } from "../../../src/lab/oracles/violation.ts";
 
 t.test("a broken invariant is named by its number, whatever the slot it was broken at", async (t) => {

@@ -1,7 +1,7 @@
 import t from "tap";
-import { failure } from "../../../src/base/errors.ts";
 import { bytesOf } from "../../../src/client/arguments/key-bytes.ts";
 import type { WatchEvent } from "../../../src/client/replies.ts";
+import { failure } from "../../../src/core/base/errors.ts";
 import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { MachineWatches, type WatchTrack } from "../../../src/lab/oracles/watch-log.ts";
 import { apply } from "./commands.ts";

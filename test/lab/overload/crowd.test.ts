@@ -1,13 +1,13 @@
 import t from "tap";
-import { present } from "../../../src/base/assert.ts";
-import { settledPromises } from "../../../src/io/settled-promises.ts";
-import { SystemCrypto } from "../../../src/io/system-crypto.ts";
+import { present } from "../../../src/core/base/assert.ts";
+import { isPrincipalsHello } from "../../../src/core/transport/handshake/sealed-handshake.ts";
+import type { TransportFactory } from "../../../src/core/transport/service.ts";
+import { decodeRequest } from "../../../src/core/wire/client-codec.ts";
 import { openEndpoint, SlowCluster } from "../../../src/lab/overload/cluster.ts";
 import { FOUNDER } from "../../../src/lab/world/encrypted-transport.ts";
 import { watchedTransport } from "../../../src/lab/world/watched-transport.ts";
-import { isPrincipalsHello } from "../../../src/transport/handshake/sealed-handshake.ts";
-import type { TransportFactory } from "../../../src/transport/service.ts";
-import { decodeRequest } from "../../../src/wire/client-codec.ts";
+import { settledPromises } from "../../../src/system/io/settled-promises.ts";
+import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 
 const VALUE = new Uint8Array(12_000);
 

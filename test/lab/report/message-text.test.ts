@@ -1,15 +1,15 @@
 import { ok } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { GROUP_ZERO, nodeId } from "../../../src/base/ids.ts";
-import { SystemCrypto } from "../../../src/io/system-crypto.ts";
+import { GROUP_ZERO, nodeId } from "../../../src/core/base/ids.ts";
+import type { Message } from "../../../src/core/paxos/messages.ts";
 import { messageText, slotsText } from "../../../src/lab/report/message-text.ts";
 import { part } from "../../../src/lab/report/record-fields.ts";
-import type { Message } from "../../../src/paxos/messages.ts";
-import { recordStep } from "../../../src/recorder/step-record.ts";
-import type { Json, JsonObject } from "../../../src/recorder/trace-line.ts";
-import { step } from "../../recorder/steps.ts";
-import { message } from "../../wire/message-arbitraries.ts";
+import { recordStep } from "../../../src/node/recorder/step-record.ts";
+import type { Json, JsonObject } from "../../../src/node/recorder/trace-line.ts";
+import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import { message } from "../../core/wire/message-arbitraries.ts";
+import { step } from "../../node/recorder/steps.ts";
 
 const OPTIONS = { node: "n1", crypto: new SystemCrypto() };
 const [STEP] = fc.sample(step, { numRuns: 1, seed: 1 });

@@ -1,6 +1,6 @@
 import t from "tap";
 import { Transcript } from "../../../src/lab/report/transcript.ts";
-import type { JsonObject, StepLine, TraceLine } from "../../../src/recorder/trace-line.ts";
+import type { JsonObject, StepLine, TraceLine } from "../../../src/node/recorder/trace-line.ts";
 
 const VIEW = {
   role: "follower",

@@ -1,8 +1,8 @@
 import t from "tap";
-import { BALLOT_ZERO } from "../../../src/base/ids.ts";
-import type { Operation } from "../../../src/kv/command.ts";
+import { BALLOT_ZERO } from "../../../src/core/base/ids.ts";
+import type { Operation } from "../../../src/core/kv/command.ts";
+import { encodeBatch, encodeCommand } from "../../../src/core/wire/commands/command-codec.ts";
 import { valueText } from "../../../src/lab/report/value-text.ts";
-import { encodeBatch, encodeCommand } from "../../../src/wire/commands/command-codec.ts";
 
 const encoder = new TextEncoder();
 

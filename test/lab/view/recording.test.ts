@@ -1,14 +1,14 @@
 import t from "tap";
 import { labRecorder } from "../../../src/cli/kvlab/lab-recorder.ts";
-import { settledPromises } from "../../../src/io/settled-promises.ts";
-import { SystemCrypto } from "../../../src/io/system-crypto.ts";
+import type { Timeline } from "../../../src/lab/debugger/timeline.ts";
 import { replayObserved } from "../../../src/lab/explore/observed-replay.ts";
 import { SCENARIOS } from "../../../src/lab/explore/scenarios.ts";
 import { simulate } from "../../../src/lab/simulation.ts";
 import { Recording } from "../../../src/lab/view/recording.ts";
-import type { JsonObject, TraceLine } from "../../../src/recorder/trace-line.ts";
-import type { Timeline } from "../../../src/view/timeline.ts";
-import { chainOf, incident, linesOf, rootOf, timelineOf } from "../../view/executions.ts";
+import type { JsonObject, TraceLine } from "../../../src/node/recorder/trace-line.ts";
+import { settledPromises } from "../../../src/system/io/settled-promises.ts";
+import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import { chainOf, incident, linesOf, rootOf, timelineOf } from "../debugger/executions.ts";
 import { brokenCore } from "../explore/broken-core.ts";
 import { searchOf } from "../explore/tiny.ts";
 

@@ -1,5 +1,5 @@
 import t from "tap";
-import { nodeId, slot } from "../../../src/base/ids.ts";
+import { nodeId, slot } from "../../../src/core/base/ids.ts";
 import { CRASH_POINTS, KILLED, PASSED, partsOf } from "../../../src/lab/world/crash-points.ts";
 import { entryWrite, group, learned, pattern, promise, truncate } from "../../contract/storage-fixture.ts";
 import { SmallWorld } from "./small-world.ts";

@@ -1,5 +1,5 @@
 import t from "tap";
-import { GROUP_ZERO } from "../../../src/base/ids.ts";
+import { GROUP_ZERO } from "../../../src/core/base/ids.ts";
 import { DiskNemesis } from "../../../src/lab/world/disk-nemesis.ts";
 import type { Member } from "../../../src/lab/world/member.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";

@@ -1,6 +1,6 @@
 import t from "tap";
-import { GROUP_ZERO, slot } from "../../../src/base/ids.ts";
-import { STORAGE_HANG_MS } from "../../../src/base/limits.ts";
+import { GROUP_ZERO, slot } from "../../../src/core/base/ids.ts";
+import { STORAGE_HANG_MS } from "../../../src/core/base/limits.ts";
 import { damageEntry, damageState } from "../../../src/lab/world/disk-damage.ts";
 import { SmallWorld } from "./small-world.ts";
 

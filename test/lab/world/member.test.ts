@@ -1,7 +1,7 @@
 import t from "tap";
-import { present } from "../../../src/base/assert.ts";
-import { GROUP_ZERO } from "../../../src/base/ids.ts";
-import { withLearner, withVote } from "../../../src/paxos/membership/membership-step.ts";
+import { present } from "../../../src/core/base/assert.ts";
+import { GROUP_ZERO } from "../../../src/core/base/ids.ts";
+import { withLearner, withVote } from "../../../src/core/paxos/membership/membership-step.ts";
 import { SmallWorld } from "./small-world.ts";
 
 t.test("an armed point kills exactly there, the n-th time", async (t) => {

@@ -1,5 +1,4 @@
 import t from "tap";
-import { SystemCrypto } from "../../../src/io/system-crypto.ts";
 import { Trace } from "../../../src/lab/trace.ts";
 import { Host } from "../../../src/lab/world/host.ts";
 import { NetworkNemesis } from "../../../src/lab/world/network-nemesis.ts";
@@ -7,6 +6,7 @@ import { Scheduler } from "../../../src/lab/world/scheduler.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../../../src/lab/world/simulated-network.ts";
 import { NETWORK_FAULTS, type NetworkFault } from "../../../src/lab/world/swarm-plan.ts";
+import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 
 const NAMES = ["n1", "n2", "n3", "c1"];
 const DISTURBED_MS = 5000;

@@ -1,8 +1,8 @@
 import t from "tap";
-import { ballot, GROUP_ZERO, nodeId } from "../../../src/base/ids.ts";
+import { ballot, GROUP_ZERO, nodeId } from "../../../src/core/base/ids.ts";
+import { encodeRequest } from "../../../src/core/wire/client-codec.ts";
+import { encodePeer } from "../../../src/core/wire/members/peer-codec.ts";
 import { isOfAcceptor, PAYLOAD_NAMES, payloadName } from "../../../src/lab/world/payload-names.ts";
-import { encodeRequest } from "../../../src/wire/client-codec.ts";
-import { encodePeer } from "../../../src/wire/members/peer-codec.ts";
 
 const b = ballot(3, nodeId(1));
 

@@ -1,11 +1,11 @@
 import t from "tap";
-import type { Address, Network } from "../../../src/base/seams.ts";
-import { SystemCrypto } from "../../../src/io/system-crypto.ts";
+import type { Address, Network } from "../../../src/core/base/seams.ts";
 import { Trace } from "../../../src/lab/trace.ts";
 import { Host } from "../../../src/lab/world/host.ts";
 import { Scheduler } from "../../../src/lab/world/scheduler.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { CALM, type NetworkConditions, SimulatedNetwork } from "../../../src/lab/world/simulated-network.ts";
+import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 
 const A: Address = { host: "10.0.0.1", port: 1 };
 const B: Address = { host: "10.0.0.2", port: 2 };

@@ -1,4 +1,4 @@
-import { SystemCrypto } from "../../../src/io/system-crypto.ts";
+import { Endpoint } from "../../../src/core/transport/endpoint.ts";
 import type { DiskRecord } from "../../../src/lab/oracles/disk-record.ts";
 import { SlotOracle } from "../../../src/lab/oracles/protocol/slot-oracle.ts";
 import { Trace, type TraceEvent } from "../../../src/lab/trace.ts";
@@ -6,7 +6,7 @@ import { genesisOf, Member, withJoiners } from "../../../src/lab/world/member.ts
 import { Scheduler } from "../../../src/lab/world/scheduler.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../../../src/lab/world/simulated-network.ts";
-import { Endpoint } from "../../../src/transport/endpoint.ts";
+import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 
 const settle = (): Promise<void> =>
   new Promise((resolve) => {

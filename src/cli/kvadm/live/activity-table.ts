@@ -1,6 +1,6 @@
-import type { Activity, NodeActivity } from "../../../monitor/activity.ts";
-import { formatBytes } from "../../../monitor/status-table.ts";
-import { showDuration } from "../../../text/duration.ts";
+import { showDuration } from "../../../system/text/duration.ts";
+import type { Activity, NodeActivity } from "../../../tools/monitor/activity.ts";
+import { formatBytes } from "../../../tools/monitor/status-table.ts";
 
 interface Column {
   readonly title: string;

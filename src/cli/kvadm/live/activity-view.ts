@@ -1,8 +1,8 @@
-import { type Activity, activityOf } from "../../../monitor/activity.ts";
-import type { GroupSurvey } from "../../../monitor/group-survey.ts";
-import { type GroupRates, groupRates, groupTable } from "../../../monitor/group-table.ts";
-import type { Surveyed } from "../../../monitor/survey.ts";
-import { showDuration } from "../../../text/duration.ts";
+import { showDuration } from "../../../system/text/duration.ts";
+import { type Activity, activityOf } from "../../../tools/monitor/activity.ts";
+import type { GroupSurvey } from "../../../tools/monitor/group-survey.ts";
+import { type GroupRates, groupRates, groupTable } from "../../../tools/monitor/group-table.ts";
+import type { Surveyed } from "../../../tools/monitor/survey.ts";
 import { activityText, COLUMN_HELP, SORT_TITLES } from "./activity-table.ts";
 import type { LiveSubject } from "./live-view.ts";
 

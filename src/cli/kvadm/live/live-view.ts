@@ -1,9 +1,9 @@
-import { KvdError } from "../../../base/errors.ts";
-import type { ExitCode } from "../../../base/exit-codes.ts";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { SystemTimers } from "../../../io/system-timers.ts";
-import type { Suspension } from "../../../processes/signals.ts";
-import { EndSignals, onSignals, onSuspend } from "../../../processes/signals.ts";
+import { KvdError } from "../../../core/base/errors.ts";
+import type { ExitCode } from "../../../core/base/exit-codes.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { SystemTimers } from "../../../system/io/system-timers.ts";
+import type { Suspension } from "../../../system/processes/signals.ts";
+import { EndSignals, onSignals, onSuspend } from "../../../system/processes/signals.ts";
 import type { Terminal } from "../../shared/terminal/terminal.ts";
 import { ENTER_SCREEN, LEAVE_SCREEN, repainted } from "./screen.ts";
 

@@ -1,9 +1,9 @@
-import { present } from "../../../base/assert.ts";
-import { LOAD_GROUPINGS, type Traffic } from "../../../base/load-report.ts";
 import type { ClusterLoad, LoadOptions } from "../../../client/reports.ts";
-import { formatBytes } from "../../../monitor/status-table.ts";
-import { showKey } from "../../../text/key-text.ts";
-import { formatTable, withShortCells } from "../../../text/table.ts";
+import { present } from "../../../core/base/assert.ts";
+import { LOAD_GROUPINGS, type Traffic } from "../../../core/base/load-report.ts";
+import { showKey } from "../../../system/text/key-text.ts";
+import { formatTable, withShortCells } from "../../../system/text/table.ts";
+import { formatBytes } from "../../../tools/monitor/status-table.ts";
 import type { LiveSubject } from "./live-view.ts";
 
 /** The view of `kvadm top --by`: who makes the load of the cluster. */

@@ -1,10 +1,10 @@
-import { KvdError } from "../../../base/errors.ts";
 import type { Client } from "../../../client/client.ts";
 import type { Operator } from "../../../client/operator.ts";
-import { groupsInUse, surveyGroups } from "../../../monitor/group-survey.ts";
-import { surveyMembers } from "../../../monitor/survey.ts";
-import type { Membership } from "../../../paxos/membership/membership.ts";
-import type { MemberStep, MembersView } from "../../../wire/member-messages.ts";
+import { KvdError } from "../../../core/base/errors.ts";
+import type { Membership } from "../../../core/paxos/membership/membership.ts";
+import type { MemberStep, MembersView } from "../../../core/wire/member-messages.ts";
+import { groupsInUse, surveyGroups } from "../../../tools/monitor/group-survey.ts";
+import { surveyMembers } from "../../../tools/monitor/survey.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { timeoutOf } from "../../shared/session/session.ts";

@@ -1,14 +1,14 @@
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import type { MemberRole } from "../../../core/paxos/membership/membership.ts";
+import type { MembersView } from "../../../core/wire/member-messages.ts";
+import { formatTable } from "../../../system/text/table.ts";
 import {
   absenceOf,
   bestInformed,
   compareNames,
   leaderNameOf,
   type Surveyed,
-} from "../../../monitor/survey.ts";
-import type { MemberRole } from "../../../paxos/membership/membership.ts";
-import { formatTable } from "../../../text/table.ts";
-import type { MembersView } from "../../../wire/member-messages.ts";
+} from "../../../tools/monitor/survey.ts";
 
 /** One member as a list shows it. */
 export interface MemberRow {

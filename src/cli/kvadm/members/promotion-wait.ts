@@ -1,10 +1,10 @@
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { ProgramError } from "../../../base/program-error.ts";
 import type { Client } from "../../../client/client.ts";
-import { pause } from "../../../io/system-timers.ts";
-import { surveyMembers } from "../../../monitor/survey.ts";
-import type { Member } from "../../../paxos/membership/membership.ts";
-import type { MembersView } from "../../../wire/member-messages.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import type { Member } from "../../../core/paxos/membership/membership.ts";
+import type { MembersView } from "../../../core/wire/member-messages.ts";
+import { pause } from "../../../system/io/system-timers.ts";
+import { surveyMembers } from "../../../tools/monitor/survey.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { namedTimeoutOf } from "../../shared/session/session.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";

@@ -1,7 +1,7 @@
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { ProgramError, usageError } from "../../../base/program-error.ts";
-import { yesOrNo } from "../../../base/yes-no.ts";
-import type { MembersView } from "../../../wire/member-messages.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { yesOrNo } from "../../../core/base/yes-no.ts";
+import type { MembersView } from "../../../core/wire/member-messages.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { memberOfView } from "./promotion-wait.ts";
 

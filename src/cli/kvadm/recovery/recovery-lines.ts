@@ -1,16 +1,16 @@
-import type { Recovery } from "../../../backup/recovery/best-path.ts";
-import type { RecoveredGroups } from "../../../backup/recovery/recovered-groups.ts";
-import type { LastWrite } from "../../../backup/recovery/recovery-plan.ts";
-import { isAmong } from "../../../backup/recovery/recovery-plan.ts";
-import type { StoppedNode } from "../../../backup/recovery/stopped-nodes.ts";
-import { toHex } from "../../../base/bytes.ts";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
-import type { TitledLine } from "../../../diagnosis/state-lines.ts";
-import type { Scope } from "../../../kv/shards/shard.ts";
-import { groupName } from "../../../monitor/group-survey.ts";
-import { memberOf } from "../../../paxos/membership/membership-step.ts";
-import { jsonBytes } from "../../../text/key-text.ts";
-import { showScope, showShards } from "../../../text/shard-text.ts";
+import { toHex } from "../../../core/base/bytes.ts";
+import type { Scope } from "../../../core/kv/shards/shard.ts";
+import { memberOf } from "../../../core/paxos/membership/membership-step.ts";
+import { jsonBytes } from "../../../system/text/key-text.ts";
+import { showScope, showShards } from "../../../system/text/shard-text.ts";
+import type { Recovery } from "../../../tools/backup/recovery/best-path.ts";
+import type { RecoveredGroups } from "../../../tools/backup/recovery/recovered-groups.ts";
+import type { LastWrite } from "../../../tools/backup/recovery/recovery-plan.ts";
+import { isAmong } from "../../../tools/backup/recovery/recovery-plan.ts";
+import type { StoppedNode } from "../../../tools/backup/recovery/stopped-nodes.ts";
+import type { TitledLine } from "../../../tools/diagnosis/state-lines.ts";
+import { groupName } from "../../../tools/monitor/group-survey.ts";
 import type { Json } from "../../shared/program/result.ts";
 
 /** Describes a recovery as JSON. */

@@ -2,10 +2,10 @@ import { existsSync } from "node:fs";
 import { isIP, isIPv6 } from "node:net";
 import { dirname, join } from "node:path";
 import { domainToASCII } from "node:url";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { ProgramError, usageError } from "../../../base/program-error.ts";
-import { AUTHORITY_KEY_FILE, AUTHORITY_VALID_MS, Authority } from "../../../certificates/authority.ts";
-import { parseDuration } from "../../../text/duration.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { AUTHORITY_KEY_FILE, AUTHORITY_VALID_MS, Authority } from "../../../system/certificates/authority.ts";
+import { parseDuration } from "../../../system/text/duration.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
 

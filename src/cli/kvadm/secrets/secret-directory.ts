@@ -1,8 +1,8 @@
 import { mkdir, open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { ProgramError } from "../../../base/program-error.ts";
-import { makeDirectories } from "../../../dev/make-directories.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import { makeDirectories } from "../../../tools/dev/make-directories.ts";
 
 /**
  * Writes secret files (mode 0600) into a new or empty directory (mode 0700), atomically and durably. Rejects with a

@@ -1,9 +1,9 @@
-import { present } from "../../../base/assert.ts";
-import { GROUP_ZERO, type GroupId } from "../../../base/ids.ts";
 import type { Client } from "../../../client/client.ts";
-import { type AskedGroup, askGroup, groupSurvey } from "../../../monitor/group-survey.ts";
-import { surveyMembers } from "../../../monitor/survey.ts";
-import { knownGroup, parseGroup } from "../../../text/shard-text.ts";
+import { present } from "../../../core/base/assert.ts";
+import { GROUP_ZERO, type GroupId } from "../../../core/base/ids.ts";
+import { knownGroup, parseGroup } from "../../../system/text/shard-text.ts";
+import { type AskedGroup, askGroup, groupSurvey } from "../../../tools/monitor/group-survey.ts";
+import { surveyMembers } from "../../../tools/monitor/survey.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
 

@@ -1,10 +1,10 @@
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { GROUP_ZERO } from "../../../base/ids.ts";
-import { ProgramError } from "../../../base/program-error.ts";
-import type { ShardMap } from "../../../kv/shards/map.ts";
-import { groupName, groupSurvey, lostMajorityAdvice } from "../../../monitor/group-survey.ts";
-import type { Surveyed } from "../../../monitor/survey.ts";
-import type { ShardView } from "../../../wire/clients/shard-codec.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import type { ShardMap } from "../../../core/kv/shards/map.ts";
+import type { ShardView } from "../../../core/wire/clients/shard-codec.ts";
+import { groupName, groupSurvey, lostMajorityAdvice } from "../../../tools/monitor/group-survey.ts";
+import type { Surveyed } from "../../../tools/monitor/survey.ts";
 import { dueMoves, showMove } from "./moves.ts";
 
 /** An older node would exit when it finds a change of the map in its log. */

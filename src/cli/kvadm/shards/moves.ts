@@ -1,8 +1,7 @@
-import { KvdError } from "../../../base/errors.ts";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { ProgramError } from "../../../base/program-error.ts";
 import type { Client } from "../../../client/client.ts";
-import { pause } from "../../../io/system-timers.ts";
+import { KvdError } from "../../../core/base/errors.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
 import {
   hasSwitched,
   isLost,
@@ -10,17 +9,18 @@ import {
   misplacedCount,
   type ShardMap,
   shardsByGroup,
-} from "../../../kv/shards/map.ts";
-import { shardsIn } from "../../../kv/shards/shard.ts";
+} from "../../../core/kv/shards/map.ts";
+import { shardsIn } from "../../../core/kv/shards/shard.ts";
+import { pause } from "../../../system/io/system-timers.ts";
+import { jsonBytes } from "../../../system/text/key-text.ts";
+import { showScope, showShards } from "../../../system/text/shard-text.ts";
 import {
   type GroupSurvey,
   groupName,
   groupSurvey,
   lostMajorityAdvice,
-} from "../../../monitor/group-survey.ts";
-import { surveyMembers } from "../../../monitor/survey.ts";
-import { jsonBytes } from "../../../text/key-text.ts";
-import { showScope, showShards } from "../../../text/shard-text.ts";
+} from "../../../tools/monitor/group-survey.ts";
+import { surveyMembers } from "../../../tools/monitor/survey.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
 import type { Json } from "../../shared/program/result.ts";

@@ -1,9 +1,9 @@
 import type { ChangeAuthor, KeyChange, WatchEvent } from "../../../client/replies.ts";
-import type { KeyRecord } from "../../../kv/key-record.ts";
-import { textBytes } from "../../../kv/key-text.ts";
-import { jsonBytes, showKey } from "../../../text/key-text.ts";
-import { shortened } from "../../../text/shortened.ts";
-import { columnsOf } from "../../../text/table.ts";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
+import { textBytes } from "../../../core/kv/key-text.ts";
+import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
+import { shortened } from "../../../system/text/shortened.ts";
+import { columnsOf } from "../../../system/text/table.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { jsonRecord } from "./record-text.ts";

@@ -1,7 +1,7 @@
-import { usageError } from "../../../base/program-error.ts";
 import type { GetReply } from "../../../client/replies.ts";
-import type { Relation } from "../../../kv/arguments/operation-parts.ts";
-import { related } from "../../../kv/operations/compare.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import type { Relation } from "../../../core/kv/arguments/operation-parts.ts";
+import { related } from "../../../core/kv/operations/compare.ts";
 
 const RELATIONS: readonly Relation[] = ["!=", "=", "<", ">"];
 

@@ -1,10 +1,4 @@
 import type { Options } from "yargs";
-import { EMPTY_BYTES, prefixEnd } from "../../../base/bytes.ts";
-import { choiceOf } from "../../../base/choice.ts";
-import { KvdError } from "../../../base/errors.ts";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../base/limits.ts";
-import { usageError } from "../../../base/program-error.ts";
 import { keyAfter } from "../../../client/arguments/key-bytes.ts";
 import { parseRequestId } from "../../../client/arguments/request-id.ts";
 import type {
@@ -17,12 +11,18 @@ import type {
   WriteOptions,
 } from "../../../client/options.ts";
 import type { FreshAnswer } from "../../../client/replies.ts";
-import { type InputKind, readBytes, readInput } from "../../../files/text-file.ts";
-import { invalidKeyReason } from "../../../kv/arguments/invalid-reasons.ts";
-import { type LeaseIds, parseLeaseId } from "../../../kv/lease-id.ts";
-import { parseDuration } from "../../../text/duration.ts";
-import { refuseReplaced } from "../../../text/key-text.ts";
-import { bytesOfWord } from "../../../text/word-bytes.ts";
+import { EMPTY_BYTES, prefixEnd } from "../../../core/base/bytes.ts";
+import { choiceOf } from "../../../core/base/choice.ts";
+import { KvdError } from "../../../core/base/errors.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import { invalidKeyReason } from "../../../core/kv/arguments/invalid-reasons.ts";
+import { type LeaseIds, parseLeaseId } from "../../../core/kv/lease-id.ts";
+import { type InputKind, readBytes, readInput } from "../../../system/files/text-file.ts";
+import { parseDuration } from "../../../system/text/duration.ts";
+import { refuseReplaced } from "../../../system/text/key-text.ts";
+import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
 import type { Json } from "../../shared/program/result.ts";
 import { keyBoundOf } from "../../shared/syntax/key-options.ts";

@@ -1,5 +1,5 @@
-import type { Warn } from "../../../import/foreign-fields.ts";
-import { printable } from "../../../text/key-text.ts";
+import { printable } from "../../../system/text/key-text.ts";
+import type { Warn } from "../../../tools/import/foreign-fields.ts";
 import type { Run } from "../../shared/program/command.ts";
 
 const WARNINGS_MAX = 20;

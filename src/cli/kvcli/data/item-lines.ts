@@ -1,6 +1,6 @@
 import type { FreshAnswer, RangePage } from "../../../client/replies.ts";
-import { columnsOf, withShortCells } from "../../../text/table.ts";
-import type { RangeItem } from "../../../wire/reply-messages.ts";
+import type { RangeItem } from "../../../core/wire/reply-messages.ts";
+import { columnsOf, withShortCells } from "../../../system/text/table.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { jsonLine, namedFormat, print } from "../../shared/program/output.ts";
 import type { Json } from "../../shared/program/result.ts";

@@ -1,6 +1,6 @@
-import type { KeyRecord } from "../../../kv/key-record.ts";
-import { jsonBytes, showKey } from "../../../text/key-text.ts";
-import { columnsOf, withShortCells } from "../../../text/table.ts";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
+import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
+import { columnsOf, withShortCells } from "../../../system/text/table.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { namedFormat, tableText } from "../../shared/program/output.ts";
 import type { Json, Text } from "../../shared/program/result.ts";

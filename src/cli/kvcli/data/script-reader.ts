@@ -1,5 +1,5 @@
-import { type LeaseIds, parseLeaseId } from "../../../kv/lease-id.ts";
-import { bytesOfWord } from "../../../text/word-bytes.ts";
+import { type LeaseIds, parseLeaseId } from "../../../core/kv/lease-id.ts";
+import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import { jsonEnd } from "../../shared/words/words.ts";
 
 const ESCAPES: Readonly<Record<string, number>> = { n: 10, r: 13, t: 9, "\\": 92, '"': 34 };

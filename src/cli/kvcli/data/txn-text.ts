@@ -1,11 +1,11 @@
-import { durationMs } from "../../../base/duration.ts";
-import { TTL_MS_MAX, TTL_MS_MIN, TXN_DEPTH_MAX } from "../../../base/limits.ts";
-import { usageError } from "../../../base/program-error.ts";
 import type { TxnCompare, TxnDo, TxnRequest, TxnTest } from "../../../client/arguments/txn.ts";
 import type { IntervalOptions, LifetimeOptions } from "../../../client/options.ts";
-import { parseDecimal } from "../../../kv/arguments/decimal.ts";
-import type { Relation } from "../../../kv/arguments/operation-parts.ts";
-import { textOf } from "../../../text/word-bytes.ts";
+import { durationMs } from "../../../core/base/duration.ts";
+import { TTL_MS_MAX, TTL_MS_MIN, TXN_DEPTH_MAX } from "../../../core/base/limits.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import { parseDecimal } from "../../../core/kv/arguments/decimal.ts";
+import type { Relation } from "../../../core/kv/arguments/operation-parts.ts";
+import { textOf } from "../../../system/text/word-bytes.ts";
 import { ScriptReader } from "./script-reader.ts";
 
 const HOUR_MS = 3_600_000;

@@ -1,6 +1,6 @@
-import { fullLabelOf } from "../../../kube/objects/names.ts";
-import { fieldLine, pathText, visible } from "../../../kube/objects/object-text.ts";
-import type { ObjectChange, Telling } from "../../../kube/past/changes.ts";
+import { fullLabelOf } from "../../../tools/kube/objects/names.ts";
+import { fieldLine, pathText, visible } from "../../../tools/kube/objects/object-text.ts";
+import type { ObjectChange, Telling } from "../../../tools/kube/past/changes.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { Json } from "../../shared/program/result.ts";
 import { showingOf } from "./decoded.ts";

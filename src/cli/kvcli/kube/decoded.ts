@@ -1,8 +1,13 @@
 import type { KeyChange } from "../../../client/replies.ts";
-import { changeLines, type Showing, shownObject, storedText } from "../../../kube/objects/object-text.ts";
-import { readStored } from "../../../kube/objects/stored-object.ts";
-import type { KeyRecord } from "../../../kv/key-record.ts";
-import { showKey } from "../../../text/key-text.ts";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
+import { showKey } from "../../../system/text/key-text.ts";
+import {
+  changeLines,
+  type Showing,
+  shownObject,
+  storedText,
+} from "../../../tools/kube/objects/object-text.ts";
+import { readStored } from "../../../tools/kube/objects/stored-object.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { changeFields, changeResult, changeWords } from "../data/change-lines.ts";

@@ -1,10 +1,10 @@
-import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
-import { notFound, usageError } from "../../../base/program-error.ts";
-import { fullLabelOf, isTransient } from "../../../kube/objects/names.ts";
-import { shownObject, storedText, visible } from "../../../kube/objects/object-text.ts";
-import { objectIn, readStored } from "../../../kube/objects/stored-object.ts";
-import { type KeyReader, objectsOf, selectorOf } from "../../../kube/past/registry.ts";
-import { labelTestOf } from "../../../kube/past/scope.ts";
+import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
+import { notFound, usageError } from "../../../core/base/program-error.ts";
+import { fullLabelOf, isTransient } from "../../../tools/kube/objects/names.ts";
+import { shownObject, storedText, visible } from "../../../tools/kube/objects/object-text.ts";
+import { objectIn, readStored } from "../../../tools/kube/objects/stored-object.ts";
+import { type KeyReader, objectsOf, selectorOf } from "../../../tools/kube/past/registry.ts";
+import { labelTestOf } from "../../../tools/kube/past/scope.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { printResult } from "../../shared/program/output.ts";
 import { showingOf } from "./decoded.ts";

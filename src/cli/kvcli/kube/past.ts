@@ -1,9 +1,9 @@
-import { identitiesIn } from "../../../backup/format/encryption.ts";
-import { knownDirectories } from "../../../backup/known-directories.ts";
-import { usageError } from "../../../base/program-error.ts";
-import { HAND_WRITTEN_BYTES_MAX, readTextOrInput } from "../../../files/text-file.ts";
-import { type AskIdentities, DirectoryBackup, findBackup } from "../../../kube/past/backup.ts";
-import { type Past, pastOf } from "../../../kube/past/history.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import { HAND_WRITTEN_BYTES_MAX, readTextOrInput } from "../../../system/files/text-file.ts";
+import { identitiesIn } from "../../../tools/backup/format/encryption.ts";
+import { knownDirectories } from "../../../tools/backup/known-directories.ts";
+import { type AskIdentities, DirectoryBackup, findBackup } from "../../../tools/kube/past/backup.ts";
+import { type Past, pastOf } from "../../../tools/kube/past/history.ts";
 import { inRegistry, type KubeRun } from "./registry-job.ts";
 
 /** The history, with the backup of `--from` or else that of this machine. */

@@ -1,9 +1,9 @@
 import { statSync } from "node:fs";
-import { notFound } from "../../../base/program-error.ts";
 import type { Client } from "../../../client/client.ts";
-import { labelOf, type ObjectName, REGISTRY } from "../../../kube/objects/names.ts";
-import { visible } from "../../../kube/objects/object-text.ts";
-import type { KeyReader, Registry, Typed } from "../../../kube/past/registry.ts";
+import { notFound } from "../../../core/base/program-error.ts";
+import { labelOf, type ObjectName, REGISTRY } from "../../../tools/kube/objects/names.ts";
+import { visible } from "../../../tools/kube/objects/object-text.ts";
+import type { KeyReader, Registry, Typed } from "../../../tools/kube/past/registry.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { runJob } from "../../shared/program/job.ts";
 import { print } from "../../shared/program/output.ts";

@@ -1,12 +1,18 @@
-import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
-import { usageError } from "../../../base/program-error.ts";
-import { manifestsIn } from "../../../kube/files/file-objects.ts";
-import { fullLabelOf } from "../../../kube/objects/names.ts";
-import { visible } from "../../../kube/objects/object-text.ts";
-import { actionOf, type Candidate, reasonText } from "../../../kube/past/candidate.ts";
-import { deletionsOf, lastDeletion, type Moment, type Search, stateAt } from "../../../kube/past/deletion.ts";
-import { reachText } from "../../../kube/past/history.ts";
-import { documentsOf, type Manifests } from "../../../kube/past/manifests.ts";
+import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import { manifestsIn } from "../../../tools/kube/files/file-objects.ts";
+import { fullLabelOf } from "../../../tools/kube/objects/names.ts";
+import { visible } from "../../../tools/kube/objects/object-text.ts";
+import { actionOf, type Candidate, reasonText } from "../../../tools/kube/past/candidate.ts";
+import {
+  deletionsOf,
+  lastDeletion,
+  type Moment,
+  type Search,
+  stateAt,
+} from "../../../tools/kube/past/deletion.ts";
+import { reachText } from "../../../tools/kube/past/history.ts";
+import { documentsOf, type Manifests } from "../../../tools/kube/past/manifests.ts";
 import {
   applyObjects,
   countsOf,
@@ -18,9 +24,9 @@ import {
   planObjects,
   planUndo,
   type RestoreWish,
-} from "../../../kube/past/object-restore.ts";
-import type { Cluster, KeyReader, Registry } from "../../../kube/past/registry.ts";
-import { type Scope, scopeOf } from "../../../kube/past/scope.ts";
+} from "../../../tools/kube/past/object-restore.ts";
+import type { Cluster, KeyReader, Registry } from "../../../tools/kube/past/registry.ts";
+import { type Scope, scopeOf } from "../../../tools/kube/past/scope.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { print, printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";

@@ -1,7 +1,7 @@
 import { tmpdir } from "node:os";
-import { SystemCrypto } from "../../../io/system-crypto.ts";
-import { SnapshotKeys } from "../../../kube/files/snapshot-keys.ts";
-import { ScratchFile } from "../../../migration/snapshot/scratch-file.ts";
+import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import { SnapshotKeys } from "../../../tools/kube/files/snapshot-keys.ts";
+import { ScratchFile } from "../../../tools/migration/snapshot/scratch-file.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { runJob } from "../../shared/program/job.ts";
 import { readSnapshotFile } from "../../shared/syntax/snapshot-input.ts";

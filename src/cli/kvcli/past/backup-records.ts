@@ -1,8 +1,8 @@
-import { momentMsOf } from "../../../backup/restore/restore-plan.ts";
-import { isOtherCluster, withoutCountedLease } from "../../../backup/run/other-cluster.ts";
 import type { Client } from "../../../client/client.ts";
 import type { KeysOptions, RecordSource } from "../../../client/options.ts";
 import { watchedInterval } from "../../../client/watches/watches.ts";
+import { momentMsOf } from "../../../tools/backup/restore/restore-plan.ts";
+import { isOtherCluster, withoutCountedLease } from "../../../tools/backup/run/other-cluster.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { runJob } from "../../shared/program/job.ts";
 import { print } from "../../shared/program/output.ts";

@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import type { Difference } from "../../../client/replies.ts";
-import { difference } from "../../../console/difference.ts";
-import type { KeyRecord } from "../../../kv/key-record.ts";
-import { jsonBytes, showKey } from "../../../text/key-text.ts";
-import { shortened } from "../../../text/shortened.ts";
-import { textOf } from "../../../text/word-bytes.ts";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
+import { difference } from "../../../front/console/difference.ts";
+import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
+import { shortened } from "../../../system/text/shortened.ts";
+import { textOf } from "../../../system/text/word-bytes.ts";
 import type { Json } from "../../shared/program/result.ts";
 import { stampFields, stampWords } from "../data/change-lines.ts";
 

@@ -1,4 +1,4 @@
-import { showKey } from "../../../text/key-text.ts";
+import { showKey } from "../../../system/text/key-text.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";

@@ -1,11 +1,11 @@
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { ProgramError } from "../../../base/program-error.ts";
-import { yesOrNo } from "../../../base/yes-no.ts";
 import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import type { KeysOptions, PastPoint } from "../../../client/options.ts";
 import type { Restore } from "../../../client/past/restore.ts";
 import { formatRevisions } from "../../../client/past/revisions.ts";
-import { showKey } from "../../../text/key-text.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import { yesOrNo } from "../../../core/base/yes-no.ts";
+import { showKey } from "../../../system/text/key-text.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { quoteWord } from "../../shared/program/error-report.ts";
 import type { Json } from "../../shared/program/result.ts";

@@ -1,8 +1,8 @@
 import { createInterface, type Interface, type Key } from "node:readline";
-import { choiceOf } from "../../../base/choice.ts";
-import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
-import { usageError } from "../../../base/program-error.ts";
-import { yesOrNo } from "../../../base/yes-no.ts";
+import { choiceOf } from "../../../core/base/choice.ts";
+import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import { yesOrNo } from "../../../core/base/yes-no.ts";
 import { Arguments } from "../../shared/program/command.ts";
 import { reportError } from "../../shared/program/error-report.ts";
 import type { Program } from "../../shared/program/program.ts";

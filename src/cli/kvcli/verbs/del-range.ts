@@ -1,11 +1,11 @@
 import type { Options } from "yargs";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { SLOT_KEYS_MAX } from "../../../base/limits.ts";
-import { ProgramError, usageError } from "../../../base/program-error.ts";
-import { yesOrNo } from "../../../base/yes-no.ts";
 import type { Client } from "../../../client/client.ts";
 import type { DeleteRangeOptions, IntervalOptions, Revisions } from "../../../client/options.ts";
-import { jsonBytes, showKey } from "../../../text/key-text.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { yesOrNo } from "../../../core/base/yes-no.ts";
+import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";

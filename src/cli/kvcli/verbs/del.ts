@@ -1,10 +1,10 @@
-import { KvdError } from "../../../base/errors.ts";
-import { EXIT_CODES, exitCodeOf } from "../../../base/exit-codes.ts";
-import { ProgramError, READ_AGAIN, usageError } from "../../../base/program-error.ts";
 import type { Client } from "../../../client/client.ts";
 import type { WriteOptions } from "../../../client/options.ts";
 import type { DeleteReply } from "../../../client/replies.ts";
-import { jsonBytes, showKey } from "../../../text/key-text.ts";
+import { KvdError } from "../../../core/base/errors.ts";
+import { EXIT_CODES, exitCodeOf } from "../../../core/base/exit-codes.ts";
+import { ProgramError, READ_AGAIN, usageError } from "../../../core/base/program-error.ts";
+import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";

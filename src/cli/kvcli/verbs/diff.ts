@@ -1,11 +1,11 @@
-import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
-import { MOMENT_FORMS } from "../../../base/moment.ts";
-import { usageError } from "../../../base/program-error.ts";
 import type { Diff } from "../../../client/past/diff.ts";
 import { formatRevisions } from "../../../client/past/revisions.ts";
 import type { Difference } from "../../../client/replies.ts";
-import type { KeyRecord } from "../../../kv/key-record.ts";
-import { textOf } from "../../../text/word-bytes.ts";
+import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
+import { MOMENT_FORMS } from "../../../core/base/moment.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
+import { textOf } from "../../../system/text/word-bytes.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { printForPeople, printResult, tableText } from "../../shared/program/output.ts";
 import type { Result, Text } from "../../shared/program/result.ts";

@@ -1,9 +1,9 @@
-import { USAGE_DEPTH_MAX, USAGE_LIMIT_MAX } from "../../../base/limits.ts";
-import { usageError } from "../../../base/program-error.ts";
 import type { UsageEntry } from "../../../client/replies.ts";
-import { addUsage, NO_USAGE, type Usage } from "../../../kv/history/usage.ts";
-import { formatBytes } from "../../../monitor/status-table.ts";
-import { jsonBytes, showKey } from "../../../text/key-text.ts";
+import { USAGE_DEPTH_MAX, USAGE_LIMIT_MAX } from "../../../core/base/limits.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import { addUsage, NO_USAGE, type Usage } from "../../../core/kv/history/usage.ts";
+import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
+import { formatBytes } from "../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";

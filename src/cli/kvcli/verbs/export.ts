@@ -1,7 +1,7 @@
-import type { ExitCode } from "../../../base/exit-codes.ts";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { lineOfEntry } from "../../../import/entry.ts";
-import type { RangeItem } from "../../../wire/reply-messages.ts";
+import type { ExitCode } from "../../../core/base/exit-codes.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import type { RangeItem } from "../../../core/wire/reply-messages.ts";
+import { lineOfEntry } from "../../../tools/import/entry.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";

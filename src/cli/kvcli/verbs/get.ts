@@ -1,8 +1,8 @@
-import { EMPTY_BYTES } from "../../../base/bytes.ts";
-import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
-import { notFound, usageError } from "../../../base/program-error.ts";
 import type { GetReply } from "../../../client/replies.ts";
-import { jsonBytes, showKey } from "../../../text/key-text.ts";
+import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
+import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
+import { notFound, usageError } from "../../../core/base/program-error.ts";
+import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { jsonLine } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";

@@ -1,11 +1,11 @@
-import { KvdError } from "../../../base/errors.ts";
-import type { ExitCode } from "../../../base/exit-codes.ts";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { ProgramError } from "../../../base/program-error.ts";
 import type { Client } from "../../../client/client.ts";
 import type { Lock } from "../../../client/locks/lock.ts";
-import { runHeld } from "../../../processes/held-command.ts";
-import { EndSignals } from "../../../processes/signals.ts";
+import { KvdError } from "../../../core/base/errors.ts";
+import type { ExitCode } from "../../../core/base/exit-codes.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import { runHeld } from "../../../system/processes/held-command.ts";
+import { EndSignals } from "../../../system/processes/signals.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { withClient } from "../../shared/session/session.ts";
 

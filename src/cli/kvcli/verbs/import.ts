@@ -1,12 +1,12 @@
 import type { Options } from "yargs";
-import { usageError } from "../../../base/program-error.ts";
-import { filePieces } from "../../../files/text-file.ts";
-import type { Entry } from "../../../import/entry.ts";
-import { IMPORT_FORMATS, type ImportFormat } from "../../../import/format.ts";
-import type { ImportMode, Tally } from "../../../import/importer.ts";
-import { Importer, refuseInvalid } from "../../../import/importer.ts";
-import { jsonBytes, showKey } from "../../../text/key-text.ts";
-import { shortened } from "../../../text/shortened.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import { filePieces } from "../../../system/files/text-file.ts";
+import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
+import { shortened } from "../../../system/text/shortened.ts";
+import type { Entry } from "../../../tools/import/entry.ts";
+import { IMPORT_FORMATS, type ImportFormat } from "../../../tools/import/format.ts";
+import type { ImportMode, Tally } from "../../../tools/import/importer.ts";
+import { Importer, refuseInvalid } from "../../../tools/import/importer.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
@@ -57,7 +57,7 @@ async function importKeys(run: Run): Promise<Result> {
   const isQuiet = run.args.flag("quiet");
   const progress = new ProgressLine(run.terminal, () => performance.now());
   const first: Entry[] = [];
-  const { entriesIn } = await import("../../../import/entries.ts");
+  const { entriesIn } = await import("../../../tools/import/entries.ts");
   const warn = warningsOf(run);
   const { entries, format } = await entriesIn(piecesOf(run), warn, formatOption(run));
   // A document is already in memory, so check all its entries before writing any.

@@ -1,9 +1,9 @@
-import { notFound } from "../../../base/program-error.ts";
 import type { FreshAnswer } from "../../../client/replies.ts";
-import { etcdLeaseId, showEtcdLeaseId } from "../../../kv/lease-id.ts";
-import { showDuration } from "../../../text/duration.ts";
-import { jsonBytes, showKey } from "../../../text/key-text.ts";
-import type { LeaseItem } from "../../../wire/reply-messages.ts";
+import { notFound } from "../../../core/base/program-error.ts";
+import { etcdLeaseId, showEtcdLeaseId } from "../../../core/kv/lease-id.ts";
+import type { LeaseItem } from "../../../core/wire/reply-messages.ts";
+import { showDuration } from "../../../system/text/duration.ts";
+import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { tableText } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";

@@ -1,11 +1,11 @@
-import { EMPTY_BYTES } from "../../../base/bytes.ts";
-import { usageError } from "../../../base/program-error.ts";
 import type { Modification } from "../../../client/arguments/operations.ts";
 import { withStoredValue } from "../../../client/stored-value.ts";
-import { textIn } from "../../../files/text-file.ts";
-import { parseDecimal } from "../../../kv/arguments/decimal.ts";
-import { jsonBytes, showKey } from "../../../text/key-text.ts";
-import { textOf } from "../../../text/word-bytes.ts";
+import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import { parseDecimal } from "../../../core/kv/arguments/decimal.ts";
+import { textIn } from "../../../system/files/text-file.ts";
+import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
+import { textOf } from "../../../system/text/word-bytes.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { formatOf } from "../../shared/program/output.ts";
 import type { OutputFormat, Result } from "../../shared/program/result.ts";

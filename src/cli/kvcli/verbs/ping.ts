@@ -1,6 +1,6 @@
-import { present } from "../../../base/assert.ts";
 import type { Client } from "../../../client/client.ts";
-import { formatTable } from "../../../text/table.ts";
+import { present } from "../../../core/base/assert.ts";
+import { formatTable } from "../../../system/text/table.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";

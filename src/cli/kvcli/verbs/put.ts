@@ -1,10 +1,10 @@
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { SLOT_KEYS_MAX, TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../../base/limits.ts";
-import { ProgramError, usageError } from "../../../base/program-error.ts";
-import { filePieces } from "../../../files/text-file.ts";
-import type { Entry } from "../../../import/entry.ts";
-import { FOREIGN_LEASE } from "../../../import/foreign-fields.ts";
-import { jsonBytes, showKey } from "../../../text/key-text.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { SLOT_KEYS_MAX, TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../../core/base/limits.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { filePieces } from "../../../system/files/text-file.ts";
+import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
+import type { Entry } from "../../../tools/import/entry.ts";
+import { FOREIGN_LEASE } from "../../../tools/import/foreign-fields.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
@@ -135,7 +135,7 @@ async function entriesOf(run: Run): Promise<readonly Entry[]> {
 
 async function entriesOfFile(run: Run, file: string): Promise<readonly Entry[]> {
   const found: Entry[] = [];
-  const { entriesIn } = await import("../../../import/entries.ts");
+  const { entriesIn } = await import("../../../tools/import/entries.ts");
   const { entries } = await entriesIn(
     file === "-" ? run.terminal.input() : filePieces(file),
     warningsOf(run),

@@ -1,9 +1,9 @@
 import type { Options } from "yargs";
-import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
-import { usageError } from "../../../base/program-error.ts";
 import type { IntervalOptions } from "../../../client/options.ts";
-import { jsonBytes, showKey } from "../../../text/key-text.ts";
-import type { RangeItem } from "../../../wire/reply-messages.ts";
+import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import type { RangeItem } from "../../../core/wire/reply-messages.ts";
+import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";

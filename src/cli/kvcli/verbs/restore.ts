@@ -1,11 +1,11 @@
-import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
-import { usageError } from "../../../base/program-error.ts";
 import type { Client } from "../../../client/client.ts";
 import type { KeysOptions, PastPoint, RestoreOptions } from "../../../client/options.ts";
 import type { Restore } from "../../../client/past/restore.ts";
 import { formatRevisions, parseRevisions } from "../../../client/past/revisions.ts";
 import type { LeaveReason, RestoreStep } from "../../../client/replies.ts";
-import { showKey } from "../../../text/key-text.ts";
+import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import { showKey } from "../../../system/text/key-text.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { print, printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";

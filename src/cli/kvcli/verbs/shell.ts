@@ -1,9 +1,9 @@
 import type { Options } from "yargs";
-import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
-import { usageError } from "../../../base/program-error.ts";
-import { type ByteLine, byteLines, lineText } from "../../../files/byte-lines.ts";
-import { filePieces } from "../../../files/text-file.ts";
-import { printable } from "../../../text/key-text.ts";
+import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import { type ByteLine, byteLines, lineText } from "../../../system/files/byte-lines.ts";
+import { filePieces } from "../../../system/files/text-file.ts";
+import { printable } from "../../../system/text/key-text.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { Program } from "../../shared/program/program.ts";
 import { SharedClients } from "../../shared/session/shared-clients.ts";

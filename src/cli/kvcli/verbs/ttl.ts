@@ -1,6 +1,6 @@
-import { notFound } from "../../../base/program-error.ts";
-import { showDuration } from "../../../text/duration.ts";
-import { jsonBytes, showKey } from "../../../text/key-text.ts";
+import { notFound } from "../../../core/base/program-error.ts";
+import { showDuration } from "../../../system/text/duration.ts";
+import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";

@@ -1,6 +1,6 @@
 import { type BlameOptions, blame, type Sample } from "../../../lab/blame.ts";
-import { untilInterrupted } from "../../../processes/signals.ts";
-import type { TraceLine } from "../../../recorder/trace-line.ts";
+import type { TraceLine } from "../../../node/recorder/trace-line.ts";
+import { untilInterrupted } from "../../../system/processes/signals.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { namedFormat } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";

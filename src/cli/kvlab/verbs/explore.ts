@@ -1,8 +1,8 @@
-import type { ExitCode } from "../../../base/exit-codes.ts";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import type { ExitCode } from "../../../core/base/exit-codes.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { Replica } from "../../../core/paxos/replica.ts";
 import type { Progress, Slices } from "../../../lab/explore/breadth-first.ts";
-import { Replica } from "../../../paxos/replica.ts";
-import { untilInterrupted } from "../../../processes/signals.ts";
+import { untilInterrupted } from "../../../system/processes/signals.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { printForPeople, printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";

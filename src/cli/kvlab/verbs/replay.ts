@@ -1,13 +1,13 @@
 import { closeSync, openSync, writeSync } from "node:fs";
-import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
-import { usageError } from "../../../base/program-error.ts";
+import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
+import { usageError } from "../../../core/base/program-error.ts";
 import type { Lesson } from "../../../lab/lessons/lesson.ts";
 import { storyOf } from "../../../lab/lessons/lesson-story.ts";
 import { storyExecution, storyText } from "../../../lab/model/story.ts";
 import { Transcript, type TranscriptOptions } from "../../../lab/report/transcript.ts";
 import { WindowLines } from "../../../lab/report/window.ts";
-import { onSignals } from "../../../processes/signals.ts";
-import { encodeTraceLine, type TraceLine } from "../../../recorder/trace-line.ts";
+import { encodeTraceLine, type TraceLine } from "../../../node/recorder/trace-line.ts";
+import { onSignals } from "../../../system/processes/signals.ts";
 import { GROUP_OPTION, groupOf } from "../../shared/capture/group-option.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { formatOf, printResult } from "../../shared/program/output.ts";

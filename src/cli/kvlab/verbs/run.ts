@@ -1,7 +1,7 @@
-import type { ExitCode } from "../../../base/exit-codes.ts";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
+import type { ExitCode } from "../../../core/base/exit-codes.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { type CoverageGroup, coverageOf, eventsOf } from "../../../lab/report/coverage.ts";
-import { untilInterrupted } from "../../../processes/signals.ts";
+import { untilInterrupted } from "../../../system/processes/signals.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { namedFormat, printForPeople, printResult } from "../../shared/program/output.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";

@@ -1,4 +1,4 @@
-import type { ExitCode } from "../../../base/exit-codes.ts";
+import type { ExitCode } from "../../../core/base/exit-codes.ts";
 import { Transcript } from "../../../lab/report/transcript.ts";
 import { GROUP_OPTION } from "../../shared/capture/group-option.ts";
 import type { Command, Run } from "../../shared/program/command.ts";

@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import { usageError } from "../../../base/program-error.ts";
+import { usageError } from "../../../core/base/program-error.ts";
 import { GROUP_OPTION } from "../../shared/capture/group-option.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";

@@ -1,5 +1,5 @@
-import { type Capture, captureTime, type Part, recordsOf } from "../../../recorder/capture.ts";
-import type { TapeName } from "../../../recorder/records.ts";
+import { type Capture, captureTime, type Part, recordsOf } from "../../../node/recorder/capture.ts";
+import type { TapeName } from "../../../node/recorder/records.ts";
 
 /** When the first node's recording begins: time 0 in the debugger. */
 export function beginMs(capture: Capture): number {

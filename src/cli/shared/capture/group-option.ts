@@ -1,6 +1,6 @@
 import type { Options } from "yargs";
-import { usageError } from "../../../base/program-error.ts";
-import type { Capture } from "../../../recorder/capture.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import type { Capture } from "../../../node/recorder/capture.ts";
 import type { Run } from "../program/command.ts";
 
 export const GROUP_OPTION: Readonly<Record<string, Options>> = {

@@ -1,7 +1,7 @@
 import type { Options, PositionalOptions } from "yargs";
-import type { ExitCode } from "../../../base/exit-codes.ts";
-import { usageError } from "../../../base/program-error.ts";
-import { checkedPath } from "../../../text/path-text.ts";
+import type { ExitCode } from "../../../core/base/exit-codes.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import { checkedPath } from "../../../system/text/path-text.ts";
 import type { SharedClients } from "../session/shared-clients.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { Result } from "./result.ts";

@@ -1,8 +1,8 @@
-import { KvdError } from "../../../base/errors.ts";
-import { EXIT_CODES, type ExitCode, exitCodeOf } from "../../../base/exit-codes.ts";
-import { ProgramError, READ_AGAIN } from "../../../base/program-error.ts";
-import { printable } from "../../../text/key-text.ts";
-import { bytesOfWord } from "../../../text/word-bytes.ts";
+import { KvdError } from "../../../core/base/errors.ts";
+import { EXIT_CODES, type ExitCode, exitCodeOf } from "../../../core/base/exit-codes.ts";
+import { ProgramError, READ_AGAIN } from "../../../core/base/program-error.ts";
+import { printable } from "../../../system/text/key-text.ts";
+import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { quoteBytes } from "../words/words.ts";
 import type { CommandTree } from "./command.ts";

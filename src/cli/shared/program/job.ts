@@ -1,6 +1,6 @@
-import type { Job } from "../../../base/job.ts";
-import { ProgramError } from "../../../base/program-error.ts";
-import { EndSignals } from "../../../processes/signals.ts";
+import type { Job } from "../../../core/base/job.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import { EndSignals } from "../../../system/processes/signals.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { Run } from "./command.ts";
 import { print } from "./output.ts";

@@ -1,6 +1,6 @@
-import { choiceOf } from "../../../base/choice.ts";
-import { usageError } from "../../../base/program-error.ts";
-import { columnsOf, formatTable } from "../../../text/table.ts";
+import { choiceOf } from "../../../core/base/choice.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import { columnsOf, formatTable } from "../../../system/text/table.ts";
 import { wrapped } from "../terminal/physical-lines.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { Run } from "./command.ts";

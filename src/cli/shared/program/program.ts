@@ -1,8 +1,8 @@
 import type { Argv, Options } from "yargs";
-import { choiceOf } from "../../../base/choice.ts";
-import { EXIT_CODES, type ExitCode } from "../../../base/exit-codes.ts";
-import { ProgramError, usageError } from "../../../base/program-error.ts";
-import { VERSION } from "../../../base/version.ts";
+import { choiceOf } from "../../../core/base/choice.ts";
+import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { VERSION } from "../../../core/base/version.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { completionCommand } from "../words/completion-verb.ts";
 import {

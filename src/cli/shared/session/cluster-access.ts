@@ -1,6 +1,6 @@
-import { readKeyFile } from "../../../io/key-file.ts";
-import { formatToken } from "../../../io/principal-token.ts";
-import { isRegularFile } from "../../../io/private-file.ts";
+import { readKeyFile } from "../../../system/io/key-file.ts";
+import { formatToken } from "../../../system/io/principal-token.ts";
+import { isRegularFile } from "../../../system/io/private-file.ts";
 import type { Run } from "../program/command.ts";
 import type { Context } from "../settings/context-file.ts";
 import { contextNamed, readContexts } from "../settings/contexts.ts";

@@ -1,12 +1,12 @@
 import type { Options } from "yargs";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { ProgramError } from "../../../base/program-error.ts";
-import { HAND_WRITTEN_BYTES_MAX, readText } from "../../../files/text-file.ts";
-import type { LoadedConfig } from "../../../settings/config.ts";
-import { flagOf, loadConfig, SETTING_KEYS, variableOf } from "../../../settings/config.ts";
-import { readInherited } from "../../../settings/inherited.ts";
-import { mayHaveCertificate } from "../../../settings/tls-config.ts";
-import { checkedPath } from "../../../text/path-text.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import type { LoadedConfig } from "../../../node/settings/config.ts";
+import { flagOf, loadConfig, SETTING_KEYS, variableOf } from "../../../node/settings/config.ts";
+import { readInherited } from "../../../node/settings/inherited.ts";
+import { mayHaveCertificate } from "../../../node/settings/tls-config.ts";
+import { HAND_WRITTEN_BYTES_MAX, readText } from "../../../system/files/text-file.ts";
+import { checkedPath } from "../../../system/text/path-text.ts";
 import type { Run } from "../program/command.ts";
 
 /** `--config` and a flag for every setting. */

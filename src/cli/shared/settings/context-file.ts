@@ -1,6 +1,6 @@
 import { stringify } from "yaml";
 import { z } from "zod";
-import { parseYaml } from "../../../files/yaml-file.ts";
+import { parseYaml } from "../../../system/files/yaml-file.ts";
 
 /** A named set of endpoints and a key file. */
 export interface Context {

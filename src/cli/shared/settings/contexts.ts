@@ -1,9 +1,9 @@
 import { dirname, join } from "node:path";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { ProgramError, usageError } from "../../../base/program-error.ts";
-import { makeDirectories } from "../../../dev/make-directories.ts";
-import { HAND_WRITTEN_BYTES_MAX, readBytes, textIn } from "../../../files/text-file.ts";
-import { WholeFile } from "../../../files/whole-file.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { HAND_WRITTEN_BYTES_MAX, readBytes, textIn } from "../../../system/files/text-file.ts";
+import { WholeFile } from "../../../system/files/whole-file.ts";
+import { makeDirectories } from "../../../tools/dev/make-directories.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { Context, Contexts } from "./context-file.ts";
 

@@ -1,26 +1,31 @@
 import type { Options } from "yargs";
-import { equalBytes } from "../../../base/bytes.ts";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { ProgramError, usageError } from "../../../base/program-error.ts";
-import type { Crypto } from "../../../base/seams.ts";
 import { DEFAULT_PORT, formatEndpoint, parseEndpoint } from "../../../client/endpoint-text.ts";
+import { equalBytes } from "../../../core/base/bytes.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import type { Crypto } from "../../../core/base/seams.ts";
+import type { NodeKeys } from "../../../node/runtime/access/node-keys.ts";
+import type { ClusterPlan } from "../../../node/settings/cluster-file.ts";
+import { parseClusterFile, planCluster } from "../../../node/settings/cluster-file.ts";
+import { type NodePlan, parseNodeFile, plannedMember } from "../../../node/settings/node-file.ts";
+import { keyOf } from "../../../node/settings/node-keys-text.ts";
+import type { FoundingIdentity } from "../../../node/storage/format/identity-record.ts";
 import {
   HAND_WRITTEN_BYTES_MAX,
   type InputKind,
   readText,
   readTextOrInput,
-} from "../../../files/text-file.ts";
-import { publicSecret, readPrivateFile, readSavedText, type SavedText } from "../../../io/private-file.ts";
-import { SystemCrypto } from "../../../io/system-crypto.ts";
-import { SystemRandom } from "../../../io/system-random.ts";
-import type { NodeKeys } from "../../../node/access/node-keys.ts";
-import type { ClusterPlan } from "../../../settings/cluster-file.ts";
-import { parseClusterFile, planCluster } from "../../../settings/cluster-file.ts";
-import { type NodePlan, parseNodeFile, plannedMember } from "../../../settings/node-file.ts";
-import { keyOf } from "../../../settings/node-keys-text.ts";
-import type { FoundingIdentity } from "../../../storage/format/identity-record.ts";
-import { listenAddress } from "../../../text/listen-address.ts";
-import { checkedPath } from "../../../text/path-text.ts";
+} from "../../../system/files/text-file.ts";
+import {
+  publicSecret,
+  readPrivateFile,
+  readSavedText,
+  type SavedText,
+} from "../../../system/io/private-file.ts";
+import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import { SystemRandom } from "../../../system/io/system-random.ts";
+import { listenAddress } from "../../../system/text/listen-address.ts";
+import { checkedPath } from "../../../system/text/path-text.ts";
 import type { Run } from "../program/command.ts";
 import { configOf } from "./config-options.ts";
 

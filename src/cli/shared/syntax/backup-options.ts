@@ -1,13 +1,13 @@
 import type { Options } from "yargs";
-import { BackupDirectory } from "../../../backup/format/backup-directory.ts";
-import { identitiesIn } from "../../../backup/format/encryption.ts";
-import type { Reading } from "../../../backup/format/file-content.ts";
-import { ReplayedState } from "../../../backup/restore/replayed-state.ts";
-import { planRestore, type RestorePlan } from "../../../backup/restore/restore-plan.ts";
-import type { Job } from "../../../base/job.ts";
-import { withScratch } from "../../../files/scratch.ts";
-import { HAND_WRITTEN_BYTES_MAX, readTextOrInput } from "../../../files/text-file.ts";
-import type { KeyInterval } from "../../../kv/key-record.ts";
+import type { Job } from "../../../core/base/job.ts";
+import type { KeyInterval } from "../../../core/kv/key-record.ts";
+import { withScratch } from "../../../system/files/scratch.ts";
+import { HAND_WRITTEN_BYTES_MAX, readTextOrInput } from "../../../system/files/text-file.ts";
+import { BackupDirectory } from "../../../tools/backup/format/backup-directory.ts";
+import { identitiesIn } from "../../../tools/backup/format/encryption.ts";
+import type { Reading } from "../../../tools/backup/format/file-content.ts";
+import { ReplayedState } from "../../../tools/backup/restore/replayed-state.ts";
+import { planRestore, type RestorePlan } from "../../../tools/backup/restore/restore-plan.ts";
 import type { Run } from "../program/command.ts";
 import { momentOption } from "./moment-option.ts";
 

@@ -1,5 +1,5 @@
 import type { Options } from "yargs";
-import { KEY_ENCODINGS, type KeyEncoding, parseKey } from "../../../text/key-text.ts";
+import { KEY_ENCODINGS, type KeyEncoding, parseKey } from "../../../system/text/key-text.ts";
 import type { Arguments } from "../program/command.ts";
 
 export const KEY_OPTIONS: Readonly<Record<string, Options>> = {

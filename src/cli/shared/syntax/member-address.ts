@@ -1,10 +1,10 @@
 import { lookup } from "node:dns/promises";
 import { isIP, isIPv6 } from "node:net";
-import { usageError } from "../../../base/program-error.ts";
-import type { Address } from "../../../base/seams.ts";
 import { isLoopback } from "../../../client/calls/links.ts";
 import { formatEndpoint, parseEndpoint } from "../../../client/endpoint-text.ts";
-import { withoutLocalhost } from "../../../text/listen-address.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import type { Address } from "../../../core/base/seams.ts";
+import { withoutLocalhost } from "../../../system/text/listen-address.ts";
 import type { Run } from "../program/command.ts";
 
 interface Placed {

@@ -1,6 +1,6 @@
 import type { Options } from "yargs";
-import { MOMENT_FORMS, momentOf } from "../../../base/moment.ts";
-import { usageError } from "../../../base/program-error.ts";
+import { MOMENT_FORMS, momentOf } from "../../../core/base/moment.ts";
+import { usageError } from "../../../core/base/program-error.ts";
 import type { Arguments } from "../program/command.ts";
 
 export const AT_OPTION: Readonly<Record<string, Options>> = {

@@ -1,5 +1,5 @@
-import { usageError } from "../../../base/program-error.ts";
-import type { Member, Membership } from "../../../paxos/membership/membership.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import type { Member, Membership } from "../../../core/paxos/membership/membership.ts";
 
 /** Finds a member by name. Throws a usage error that lists all names if there is none. */
 export function memberNamed({ members }: Membership, name: string): Member {

@@ -1,15 +1,15 @@
 import { statSync } from "node:fs";
-import type { ExitCode } from "../../../base/exit-codes.ts";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { ProgramError } from "../../../base/program-error.ts";
-import { filePieces } from "../../../files/text-file.ts";
-import { SystemCrypto } from "../../../io/system-crypto.ts";
-import { isBolt } from "../../../migration/bolt/bolt-layout.ts";
-import { type EtcdFile, openEtcdFile, receiveEtcdFile } from "../../../migration/snapshot/etcd-file.ts";
-import { gunzipped, packingOf, unzipped } from "../../../migration/snapshot/unpacking.ts";
-import type { SnapshotFileCode } from "../../../storage/snapshots/snapshot-file.ts";
-import { SnapshotFileError } from "../../../storage/snapshots/snapshot-file.ts";
-import { openSnapshotSource, type SnapshotSource } from "../../../storage/snapshots/snapshot-source.ts";
+import type { ExitCode } from "../../../core/base/exit-codes.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import type { SnapshotFileCode } from "../../../node/storage/snapshots/snapshot-file.ts";
+import { SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
+import { openSnapshotSource, type SnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
+import { filePieces } from "../../../system/files/text-file.ts";
+import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import { isBolt } from "../../../tools/migration/bolt/bolt-layout.ts";
+import { type EtcdFile, openEtcdFile, receiveEtcdFile } from "../../../tools/migration/snapshot/etcd-file.ts";
+import { gunzipped, packingOf, unzipped } from "../../../tools/migration/snapshot/unpacking.ts";
 import type { Run } from "../program/command.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 

@@ -1,6 +1,6 @@
 import { fstatSync, statSync, writeSync } from "node:fs";
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { ProgramError, usageError } from "../../../base/program-error.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 
 const STDIN = 0;
 let isTaken = false;

@@ -1,4 +1,4 @@
-import { usageError } from "../../../base/program-error.ts";
+import { usageError } from "../../../core/base/program-error.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 
 /** Fits any value in any output format. Longer output is not captured. */

@@ -1,5 +1,5 @@
 import type { Options } from "yargs";
-import { bytesOfWord } from "../../../text/word-bytes.ts";
+import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import type { Command, CommandTree } from "../program/command.ts";
 import { nameOf } from "../program/command.ts";
 import type { Known } from "../program/completion.ts";

@@ -1,5 +1,5 @@
-import { EXIT_CODES } from "../../../base/exit-codes.ts";
-import { bytesOfWord } from "../../../text/word-bytes.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import type { Command, CommandTree, Run } from "../program/command.ts";
 import { Arguments } from "../program/command.ts";
 import { completionScript, SHELLS } from "../program/completion.ts";

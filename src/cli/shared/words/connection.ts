@@ -1,5 +1,5 @@
 import type { Client } from "../../../client/client.ts";
-import { hasPrefix } from "../../../kv/shards/shard.ts";
+import { hasPrefix } from "../../../core/kv/shards/shard.ts";
 import type { Run } from "../program/command.ts";
 import { ownPrefix, withClient } from "../session/session.ts";
 import type { WordSource } from "./completer.ts";

@@ -1,5 +1,5 @@
-import { usageError } from "../../../base/program-error.ts";
-import { bytesOfWord, wordOfByte, wordOfBytes } from "../../../text/word-bytes.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import { bytesOfWord, wordOfByte, wordOfBytes } from "../../../system/text/word-bytes.ts";
 
 /** One word of a line, with its position and quoting. */
 export interface Token {

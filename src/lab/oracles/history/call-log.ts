@@ -1,7 +1,7 @@
-import type { Conflict } from "../../../base/errors.ts";
-import type { StepAnswer } from "../../../kv/arguments/operation-parts.ts";
-import type { Operation, Result } from "../../../kv/command.ts";
-import type { KeyRecord } from "../../../kv/key-record.ts";
+import type { Conflict } from "../../../core/base/errors.ts";
+import type { StepAnswer } from "../../../core/kv/arguments/operation-parts.ts";
+import type { Operation, Result } from "../../../core/kv/command.ts";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import type { Ended } from "../reference/model.ts";
 import { demand } from "../violation.ts";
 

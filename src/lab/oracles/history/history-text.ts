@@ -1,4 +1,4 @@
-import { unreachable } from "../../../base/assert.ts";
+import { unreachable } from "../../../core/base/assert.ts";
 import { historyLines, type Operation, type RangeRead, type SeenRecord } from "./history.ts";
 import type { KeyState } from "./key-state.ts";
 import type { MinimalHistory } from "./minimise.ts";

@@ -1,4 +1,4 @@
-import { append } from "../../../base/lists.ts";
+import { append } from "../../../core/base/lists.ts";
 
 /** A client's request. The tag stands for a put's value; no other put of the history has the same. */
 export type Action =

@@ -1,4 +1,4 @@
-import { keyText } from "../../../kv/key-text.ts";
+import { keyText } from "../../../core/kv/key-text.ts";
 import { Violation } from "../violation.ts";
 import type { StoreCall } from "./call-log.ts";
 import type { History, Operation } from "./history.ts";

@@ -1,4 +1,4 @@
-import { equalBytes } from "../../../base/bytes.ts";
+import { equalBytes } from "../../../core/base/bytes.ts";
 import { ReferenceStore } from "../reference/reference-store.ts";
 
 /**

@@ -1,5 +1,5 @@
-import { type Ballot, formatBallot, type NodeId, type Slot, slot } from "../../../base/ids.ts";
-import { equalValues, type Value } from "../../../paxos/value.ts";
+import { type Ballot, formatBallot, type NodeId, type Slot, slot } from "../../../core/base/ids.ts";
+import { equalValues, type Value } from "../../../core/paxos/value.ts";
 import { getOrSet } from "../../maps.ts";
 import { demand } from "../violation.ts";
 

@@ -1,7 +1,7 @@
-import type { NodeId, Slot } from "../../../base/ids.ts";
-import type { Member, Membership } from "../../../paxos/membership/membership.ts";
-import type { Value } from "../../../paxos/value.ts";
-import { MEMBERSHIP_CODEC } from "../../../wire/members/membership-codec.ts";
+import type { NodeId, Slot } from "../../../core/base/ids.ts";
+import type { Member, Membership } from "../../../core/paxos/membership/membership.ts";
+import type { Value } from "../../../core/paxos/value.ts";
+import { MEMBERSHIP_CODEC } from "../../../core/wire/members/membership-codec.ts";
 
 interface Period {
   readonly since: number;

@@ -1,6 +1,6 @@
-import type { Ballot, NodeId } from "../../../base/ids.ts";
-import type { Effects, Input, ReplicaView } from "../../../paxos/effects.ts";
-import { NO_EFFECTS } from "../../../paxos/outbox.ts";
+import type { Ballot, NodeId } from "../../../core/base/ids.ts";
+import type { Effects, Input, ReplicaView } from "../../../core/paxos/effects.ts";
+import { NO_EFFECTS } from "../../../core/paxos/outbox.ts";
 
 interface Challenge {
   readonly ballot: Ballot;

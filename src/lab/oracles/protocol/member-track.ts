@@ -1,8 +1,8 @@
-import { BALLOT_ZERO, type Ballot, GROUP_ZERO, type NodeId, type Slot } from "../../../base/ids.ts";
-import type { Step } from "../../../node/step.ts";
-import type { Write } from "../../../paxos/effects.ts";
-import type { LogEntry } from "../../../paxos/log/log-reader.ts";
-import { NO_EFFECTS } from "../../../paxos/outbox.ts";
+import { BALLOT_ZERO, type Ballot, GROUP_ZERO, type NodeId, type Slot } from "../../../core/base/ids.ts";
+import type { Write } from "../../../core/paxos/effects.ts";
+import type { LogEntry } from "../../../core/paxos/log/log-reader.ts";
+import { NO_EFFECTS } from "../../../core/paxos/outbox.ts";
+import type { Step } from "../../../node/runtime/step.ts";
 import type { DiskRecord } from "../disk-record.ts";
 import { demand } from "../violation.ts";
 import { Grants } from "./grants.ts";

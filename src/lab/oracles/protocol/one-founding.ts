@@ -1,5 +1,5 @@
-import type { Slot } from "../../../base/ids.ts";
-import { equalValues, type Value } from "../../../paxos/value.ts";
+import type { Slot } from "../../../core/base/ids.ts";
+import { equalValues, type Value } from "../../../core/paxos/value.ts";
 import { getOrSet } from "../../maps.ts";
 import { demand } from "../violation.ts";
 import type { Learning } from "./slot-oracle.ts";

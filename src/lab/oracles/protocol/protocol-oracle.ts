@@ -7,13 +7,13 @@ import {
   nodeOf,
   type Slot,
   slot,
-} from "../../../base/ids.ts";
-import type { Step } from "../../../node/step.ts";
-import type { ChosenEntry, Write } from "../../../paxos/effects.ts";
-import type { LogEntry } from "../../../paxos/log/log-reader.ts";
-import type { Membership } from "../../../paxos/membership/membership.ts";
-import type { Message } from "../../../paxos/messages.ts";
-import { equalValues, type Value } from "../../../paxos/value.ts";
+} from "../../../core/base/ids.ts";
+import type { ChosenEntry, Write } from "../../../core/paxos/effects.ts";
+import type { LogEntry } from "../../../core/paxos/log/log-reader.ts";
+import type { Membership } from "../../../core/paxos/membership/membership.ts";
+import type { Message } from "../../../core/paxos/messages.ts";
+import { equalValues, type Value } from "../../../core/paxos/value.ts";
+import type { Step } from "../../../node/runtime/step.ts";
 import type { DiskRecord } from "../disk-record.ts";
 import type { LogImage } from "../log-image.ts";
 import { demand } from "../violation.ts";

@@ -1,10 +1,10 @@
-import { present } from "../../../base/assert.ts";
-import { GROUP_ZERO, type Slot, slot } from "../../../base/ids.ts";
-import type { Crypto } from "../../../base/seams.ts";
-import { ChainDigest } from "../../../paxos/log/digest.ts";
-import type { LogEntry } from "../../../paxos/log/log-reader.ts";
-import { equalValues, type Value } from "../../../paxos/value.ts";
-import type { NodeStatus } from "../../../wire/status-messages.ts";
+import { present } from "../../../core/base/assert.ts";
+import { GROUP_ZERO, type Slot, slot } from "../../../core/base/ids.ts";
+import type { Crypto } from "../../../core/base/seams.ts";
+import { ChainDigest } from "../../../core/paxos/log/digest.ts";
+import type { LogEntry } from "../../../core/paxos/log/log-reader.ts";
+import { equalValues, type Value } from "../../../core/paxos/value.ts";
+import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import { getOrSet } from "../../maps.ts";
 import type { DiskRecord } from "../disk-record.ts";
 import { demand } from "../violation.ts";

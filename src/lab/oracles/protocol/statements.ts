@@ -1,4 +1,4 @@
-import { BALLOT_ZERO, type Ballot, formatBallot, type Slot } from "../../../base/ids.ts";
+import { BALLOT_ZERO, type Ballot, formatBallot, type Slot } from "../../../core/base/ids.ts";
 import type { LogImage } from "../log-image.ts";
 import { demand } from "../violation.ts";
 

@@ -1,7 +1,7 @@
-import { BALLOT_ZERO, formatBallot, nodeOf, offsetSlot, type Slot } from "../../../base/ids.ts";
-import { IN_FLIGHT_SLOTS_MAX } from "../../../base/limits.ts";
-import type { Step } from "../../../node/step.ts";
-import type { AcceptMessage, Message } from "../../../paxos/messages.ts";
+import { BALLOT_ZERO, formatBallot, nodeOf, offsetSlot, type Slot } from "../../../core/base/ids.ts";
+import { IN_FLIGHT_SLOTS_MAX } from "../../../core/base/limits.ts";
+import type { AcceptMessage, Message } from "../../../core/paxos/messages.ts";
+import type { Step } from "../../../node/runtime/step.ts";
 import { demand } from "../violation.ts";
 import type { MemberTrack } from "./member-track.ts";
 

@@ -1,19 +1,25 @@
-import { equalBytes } from "../../../base/bytes.ts";
+import { equalBytes } from "../../../core/base/bytes.ts";
 import {
   CLUSTER_0_2,
   CLUSTER_0_3,
   type ClusterVersion,
   laterVersion,
-} from "../../../base/cluster-version.ts";
-import type { Ballot, Slot } from "../../../base/ids.ts";
-import { RESULT_GRACE_MS } from "../../../base/limits.ts";
-import type { Principal } from "../../../kv/access/principal.ts";
-import { type Batch, CLIENT_BYTES, type Command } from "../../../kv/command.ts";
-import { decodeBindings } from "../../../kv/exactly-once/bindings.ts";
-import type { Author } from "../../../kv/history/authors.ts";
-import type { KeyRecord } from "../../../kv/key-record.ts";
-import { keyText } from "../../../kv/key-text.ts";
-import { type Expiry, FRESH_META, type Lease, type MachineMeta, type WallSpan } from "../../../kv/state.ts";
+} from "../../../core/base/cluster-version.ts";
+import type { Ballot, Slot } from "../../../core/base/ids.ts";
+import { RESULT_GRACE_MS } from "../../../core/base/limits.ts";
+import type { Principal } from "../../../core/kv/access/principal.ts";
+import { type Batch, CLIENT_BYTES, type Command } from "../../../core/kv/command.ts";
+import { decodeBindings } from "../../../core/kv/exactly-once/bindings.ts";
+import type { Author } from "../../../core/kv/history/authors.ts";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
+import { keyText } from "../../../core/kv/key-text.ts";
+import {
+  type Expiry,
+  FRESH_META,
+  type Lease,
+  type MachineMeta,
+  type WallSpan,
+} from "../../../core/kv/state.ts";
 import { getOrSet } from "../../maps.ts";
 import { equalData } from "../equal-data.ts";
 import { demand } from "../violation.ts";

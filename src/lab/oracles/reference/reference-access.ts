@@ -1,11 +1,11 @@
-import { unreachable } from "../../../base/assert.ts";
-import { compareBytes, EMPTY_BYTES, prefixEnd } from "../../../base/bytes.ts";
-import { CLUSTER_0_5 } from "../../../base/cluster-version.ts";
-import { KEYLESS_VERIFIER } from "../../../base/verifier.ts";
-import type { AccessChange } from "../../../kv/access/access-change.ts";
-import type { Principal } from "../../../kv/access/principal.ts";
-import type { Operation } from "../../../kv/command.ts";
-import type { KeyInterval } from "../../../kv/key-record.ts";
+import { unreachable } from "../../../core/base/assert.ts";
+import { compareBytes, EMPTY_BYTES, prefixEnd } from "../../../core/base/bytes.ts";
+import { CLUSTER_0_5 } from "../../../core/base/cluster-version.ts";
+import { KEYLESS_VERIFIER } from "../../../core/base/verifier.ts";
+import type { AccessChange } from "../../../core/kv/access/access-change.ts";
+import type { Principal } from "../../../core/kv/access/principal.ts";
+import type { Operation } from "../../../core/kv/command.ts";
+import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import { Refused } from "./reference-refusal.ts";
 import type { ReferenceStore } from "./reference-store.ts";
 

@@ -1,13 +1,13 @@
-import { unreachable } from "../../../base/assert.ts";
-import { concatBytes, EMPTY_BYTES, equalBytes } from "../../../base/bytes.ts";
-import { CLUSTER_0_3, type ClusterVersion } from "../../../base/cluster-version.ts";
-import { VALUE_BYTES_MAX, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../../../base/limits.ts";
-import { mergeJson } from "../../../kv/arguments/json-merge.ts";
-import { jsonTokens } from "../../../kv/arguments/json-tokens.ts";
-import type { Change } from "../../../kv/arguments/operation-parts.ts";
-import type { KeyRecord } from "../../../kv/key-record.ts";
-import { keyText, textBytes } from "../../../kv/key-text.ts";
-import { NEVER, runToEnd } from "../../../kv/pausable.ts";
+import { unreachable } from "../../../core/base/assert.ts";
+import { concatBytes, EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
+import { CLUSTER_0_3, type ClusterVersion } from "../../../core/base/cluster-version.ts";
+import { VALUE_BYTES_MAX, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../../../core/base/limits.ts";
+import { mergeJson } from "../../../core/kv/arguments/json-merge.ts";
+import { jsonTokens } from "../../../core/kv/arguments/json-tokens.ts";
+import type { Change } from "../../../core/kv/arguments/operation-parts.ts";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
+import { keyText, textBytes } from "../../../core/kv/key-text.ts";
+import { NEVER, runToEnd } from "../../../core/kv/pausable.ts";
 import { conflictWith, Refused } from "./reference-refusal.ts";
 
 const NUMBER = /^(?:0|-?[1-9][0-9]{0,18})$/;

@@ -1,8 +1,8 @@
-import { SLOT_KEYS_MAX } from "../../../base/limits.ts";
-import { CLEARINGS_MAX, type Clearing } from "../../../kv/clearings.ts";
-import { keysOfOperation, type Operation, type OperationOf, type Result } from "../../../kv/command.ts";
-import type { KeyInterval } from "../../../kv/key-record.ts";
-import { keyText, textBytes } from "../../../kv/key-text.ts";
+import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
+import { CLEARINGS_MAX, type Clearing } from "../../../core/kv/clearings.ts";
+import { keysOfOperation, type Operation, type OperationOf, type Result } from "../../../core/kv/command.ts";
+import type { KeyInterval } from "../../../core/kv/key-record.ts";
+import { keyText, textBytes } from "../../../core/kv/key-text.ts";
 import { ReferenceStore } from "./reference-store.ts";
 
 /** Removes the keys of a range that fit one step, and leaves the others to a clearing without an author. */

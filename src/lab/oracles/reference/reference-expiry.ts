@@ -1,4 +1,4 @@
-import { CLUSTER_0_5 } from "../../../base/cluster-version.ts";
+import { CLUSTER_0_5 } from "../../../core/base/cluster-version.ts";
 import { ReferenceStore } from "./reference-store.ts";
 
 type Due =

@@ -1,7 +1,7 @@
-import { AssertionError, unreachable } from "../../../base/assert.ts";
-import { compareBytes, EMPTY_BYTES, equalBytes } from "../../../base/bytes.ts";
-import { CLUSTER_0_3 } from "../../../base/cluster-version.ts";
-import { SLOT_KEYS_MAX } from "../../../base/limits.ts";
+import { AssertionError, unreachable } from "../../../core/base/assert.ts";
+import { compareBytes, EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
+import { CLUSTER_0_3 } from "../../../core/base/cluster-version.ts";
+import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import type {
   Choice,
   Compare,
@@ -11,11 +11,11 @@ import type {
   Relation,
   StepAnswer,
   TxnStep,
-} from "../../../kv/arguments/operation-parts.ts";
-import type { Batch, Operation, OperationOf, Result } from "../../../kv/command.ts";
-import type { KeyInterval, KeyRecord } from "../../../kv/key-record.ts";
-import { keyText, textBytes } from "../../../kv/key-text.ts";
-import type { Expiry, Lease } from "../../../kv/state.ts";
+} from "../../../core/kv/arguments/operation-parts.ts";
+import type { Batch, Operation, OperationOf, Result } from "../../../core/kv/command.ts";
+import type { KeyInterval, KeyRecord } from "../../../core/kv/key-record.ts";
+import { keyText, textBytes } from "../../../core/kv/key-text.ts";
+import type { Expiry, Lease } from "../../../core/kv/state.ts";
 import { changeAccess, countingAccess } from "./reference-access.ts";
 import { changedValue } from "./reference-change.ts";
 import { clearRange } from "./reference-clearing.ts";

@@ -1,6 +1,6 @@
-import type { Conflict, ErrorCode } from "../../../base/errors.ts";
-import type { Result } from "../../../kv/command.ts";
-import type { KeyRecord } from "../../../kv/key-record.ts";
+import type { Conflict, ErrorCode } from "../../../core/base/errors.ts";
+import type { Result } from "../../../core/kv/command.ts";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
 
 /** The expected outcome of an operation, without the text of its message. */
 export type ReferenceOutcome =

@@ -1,9 +1,9 @@
-import { CLUSTER_0_2, type ClusterVersion } from "../../../base/cluster-version.ts";
-import type { Principal } from "../../../kv/access/principal.ts";
-import type { Clearing } from "../../../kv/clearings.ts";
-import type { KeyInterval, KeyRecord } from "../../../kv/key-record.ts";
-import { keyText } from "../../../kv/key-text.ts";
-import type { Expiry, Lease } from "../../../kv/state.ts";
+import { CLUSTER_0_2, type ClusterVersion } from "../../../core/base/cluster-version.ts";
+import type { Principal } from "../../../core/kv/access/principal.ts";
+import type { Clearing } from "../../../core/kv/clearings.ts";
+import type { KeyInterval, KeyRecord } from "../../../core/kv/key-record.ts";
+import { keyText } from "../../../core/kv/key-text.ts";
+import type { Expiry, Lease } from "../../../core/kv/state.ts";
 
 /** A map that shares its content with its copies until one of them is changed. */
 class Shared<Key, Value> {

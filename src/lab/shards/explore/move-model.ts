@@ -1,8 +1,8 @@
-import { present } from "../../../base/assert.ts";
-import type { GroupId } from "../../../base/ids.ts";
-import type { Crypto } from "../../../base/seams.ts";
-import type { Command } from "../../../kv/command.ts";
-import type { CommandOutcome } from "../../../kv/outcome.ts";
+import { present } from "../../../core/base/assert.ts";
+import type { GroupId } from "../../../core/base/ids.ts";
+import type { Crypto } from "../../../core/base/seams.ts";
+import type { Command } from "../../../core/kv/command.ts";
+import type { CommandOutcome } from "../../../core/kv/outcome.ts";
 import { demandRule, ruleBrokenBy } from "../../explore/broken-rule.ts";
 import type { ModelScenario } from "../../model/model.ts";
 import type { Story, StoryStep, Variables } from "../../model/story.ts";

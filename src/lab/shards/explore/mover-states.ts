@@ -1,12 +1,12 @@
-import { toHex } from "../../../base/bytes.ts";
-import { encodeShape } from "../../../base/shape.ts";
-import type { Command } from "../../../kv/command.ts";
-import type { Move } from "../../../kv/shards/map.ts";
-import { type Errand, MoveProgress, type MoveStage } from "../../../kv/shards/move-progress.ts";
-import { MOVE_STEP, type MoveStep } from "../../../kv/shards/move-step.ts";
-import { MOVE_PART } from "../../../kv/shards/owned-shards.ts";
-import { PageMaker } from "../../../kv/shards/page-maker.ts";
-import { encodedCommand } from "../../../node/requests/writes/encoded-command.ts";
+import { toHex } from "../../../core/base/bytes.ts";
+import { encodeShape } from "../../../core/base/shape.ts";
+import type { Command } from "../../../core/kv/command.ts";
+import type { Move } from "../../../core/kv/shards/map.ts";
+import { type Errand, MoveProgress, type MoveStage } from "../../../core/kv/shards/move-progress.ts";
+import { MOVE_STEP, type MoveStep } from "../../../core/kv/shards/move-step.ts";
+import { MOVE_PART } from "../../../core/kv/shards/owned-shards.ts";
+import { PageMaker } from "../../../core/kv/shards/page-maker.ts";
+import { encodedCommand } from "../../../node/runtime/requests/writes/encoded-command.ts";
 import { getOrSet } from "../../maps.ts";
 import type { GroupState } from "./group-states.ts";
 

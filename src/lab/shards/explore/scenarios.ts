@@ -1,13 +1,13 @@
-import type { GroupId } from "../../../base/ids.ts";
-import { RESULT_GRACE_MS } from "../../../base/limits.ts";
 import { modifyOperation } from "../../../client/arguments/operations.ts";
-import type { Command, Operation } from "../../../kv/command.ts";
-import { encodeExecuted } from "../../../kv/exactly-once/executed-layout.ts";
-import { textBytes } from "../../../kv/key-text.ts";
-import type { Move } from "../../../kv/shards/map.ts";
-import { firstCursor } from "../../../kv/shards/page.ts";
-import { shardBit, shardOf } from "../../../kv/shards/shard.ts";
-import { encodedCommand } from "../../../node/requests/writes/encoded-command.ts";
+import type { GroupId } from "../../../core/base/ids.ts";
+import { RESULT_GRACE_MS } from "../../../core/base/limits.ts";
+import type { Command, Operation } from "../../../core/kv/command.ts";
+import { encodeExecuted } from "../../../core/kv/exactly-once/executed-layout.ts";
+import { textBytes } from "../../../core/kv/key-text.ts";
+import type { Move } from "../../../core/kv/shards/map.ts";
+import { firstCursor } from "../../../core/kv/shards/page.ts";
+import { shardBit, shardOf } from "../../../core/kv/shards/shard.ts";
+import { encodedCommand } from "../../../node/runtime/requests/writes/encoded-command.ts";
 import { stepCommand } from "./mover-states.ts";
 
 /** The bounds of one search of a move. */

@@ -1,6 +1,6 @@
 import t from "tap";
 import { activityText, COLUMN_HELP, SORT_TITLES } from "../../../../src/cli/kvadm/live/activity-table.ts";
-import type { Activity, NodeActivity, Rates } from "../../../../src/monitor/activity.ts";
+import type { Activity, NodeActivity, Rates } from "../../../../src/tools/monitor/activity.ts";
 
 const NO_TIMES = { p50Ms: undefined, p99Ms: undefined };
 const RATES: Rates = {

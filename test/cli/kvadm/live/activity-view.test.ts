@@ -1,8 +1,8 @@
 import t from "tap";
 import { ActivityView } from "../../../../src/cli/kvadm/live/activity-view.ts";
 import { jsonActivity } from "../../../../src/cli/kvadm/verbs/state/top.ts";
-import type { NodeStatus } from "../../../../src/wire/status-messages.ts";
-import { surveyed } from "../../../monitor/surveyed.ts";
+import type { NodeStatus } from "../../../../src/core/wire/status-messages.ts";
+import { surveyed } from "../../../tools/monitor/surveyed.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];
 

@@ -1,6 +1,6 @@
 import t from "tap";
-import { failure, KvdError } from "../../../../src/base/errors.ts";
 import { canShowLive, type LiveSubject, showLive } from "../../../../src/cli/kvadm/live/live-view.ts";
+import { failure, KvdError } from "../../../../src/core/base/errors.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 import { shownScreen } from "../../shown-screen.ts";
 

@@ -1,9 +1,9 @@
 import t from "tap";
 import { knownMembers, memberLines, memberRows } from "../../../../src/cli/kvadm/members/member-table.ts";
-import type { Surveyed } from "../../../../src/monitor/survey.ts";
-import { withLearner } from "../../../../src/paxos/membership/membership-step.ts";
-import type { NodeStatus } from "../../../../src/wire/status-messages.ts";
-import { joining, membershipOf } from "../../../paxos/fixtures.ts";
+import { withLearner } from "../../../../src/core/paxos/membership/membership-step.ts";
+import type { NodeStatus } from "../../../../src/core/wire/status-messages.ts";
+import type { Surveyed } from "../../../../src/tools/monitor/survey.ts";
+import { joining, membershipOf } from "../../../core/paxos/fixtures.ts";
 
 const VIEW = {
   clusterId: new Uint8Array(32),

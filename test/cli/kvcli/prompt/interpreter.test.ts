@@ -6,7 +6,7 @@ import type { Program } from "../../../../src/cli/shared/program/program.ts";
 import { SharedClients } from "../../../../src/cli/shared/session/shared-clients.ts";
 import { firstWords } from "../../../../src/cli/shared/words/built-in-words.ts";
 import { CapturedTerminal } from "../../../../src/cli/shared/words/captured-terminal.ts";
-import { byteLines } from "../../../../src/files/byte-lines.ts";
+import { byteLines } from "../../../../src/system/files/byte-lines.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 
 /** A program whose verbs need no cluster. */

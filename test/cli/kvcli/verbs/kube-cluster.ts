@@ -1,11 +1,11 @@
 import type { Test } from "tap";
-import type { Job } from "../../../../src/base/job.ts";
 import { KVADM } from "../../../../src/cli/kvadm.ts";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import type { Client } from "../../../../src/client/client.ts";
-import { pause } from "../../../../src/io/system-timers.ts";
-import { objectIn } from "../../../../src/kube/objects/stored-object.ts";
+import type { Job } from "../../../../src/core/base/job.ts";
+import { pause } from "../../../../src/system/io/system-timers.ts";
+import { objectIn } from "../../../../src/tools/kube/objects/stored-object.ts";
 import { withSharedCluster } from "../../../e2e/shared-cluster.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 

@@ -5,7 +5,7 @@ import t from "tap";
 import { parseAllDocuments } from "yaml";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { withDirectory } from "../../../e2e/with-cluster.ts";
-import { RECORDING, replay } from "../../../kube/recorded.ts";
+import { RECORDING, replay } from "../../../tools/kube/recorded.ts";
 import { object, recordOf, root, runWith, testsOf } from "./kube-cluster.ts";
 
 const test = testsOf(t);

@@ -5,7 +5,7 @@ import t from "tap";
 import { leaseCommand } from "../../../../src/cli/kvcli/verbs/lease.ts";
 import { touchCommand, ttlCommand } from "../../../../src/cli/kvcli/verbs/ttl.ts";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
-import { DevCluster } from "../../../../src/dev/cluster.ts";
+import { DevCluster } from "../../../../src/tools/dev/cluster.ts";
 import { runAt } from "../../run-at.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-lease-test-"));

@@ -1,9 +1,9 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import t from "tap";
-import { present } from "../../../../src/base/assert.ts";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
-import { pause } from "../../../../src/io/system-timers.ts";
+import { present } from "../../../../src/core/base/assert.ts";
+import { pause } from "../../../../src/system/io/system-timers.ts";
 import { sharedCluster } from "../../../e2e/shared-cluster.ts";
 import { withClient } from "../../../e2e/with-cluster.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";

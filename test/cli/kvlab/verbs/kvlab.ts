@@ -2,9 +2,9 @@ import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { KVLAB } from "../../../../src/cli/kvlab.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
-import type { Execution, Moment } from "../../../../src/view/execution.ts";
-import { placeOf } from "../../../../src/view/place.ts";
-import { Timeline } from "../../../../src/view/timeline.ts";
+import type { Execution, Moment } from "../../../../src/lab/debugger/execution.ts";
+import { placeOf } from "../../../../src/lab/debugger/place.ts";
+import { Timeline } from "../../../../src/lab/debugger/timeline.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 
 /** A seed with one member and one client, which costs a third of the usual. */

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { parseTraceLine } from "../../../../src/recorder/trace-line.ts";
+import { parseTraceLine } from "../../../../src/node/recorder/trace-line.ts";
 import { REPOSITORY } from "../../../tidy/source-files.ts";
 import { kvlab, SMALL_SEED } from "./kvlab.ts";
 

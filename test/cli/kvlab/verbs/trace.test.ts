@@ -4,7 +4,11 @@ import { join } from "node:path";
 import t from "tap";
 import { KVLAB } from "../../../../src/cli/kvlab.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
-import { encodeTraceLine, type JsonObject, type TraceLine } from "../../../../src/recorder/trace-line.ts";
+import {
+  encodeTraceLine,
+  type JsonObject,
+  type TraceLine,
+} from "../../../../src/node/recorder/trace-line.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvlab-trace-test-"));

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { incident, timelineIn } from "../../../view/executions.ts";
+import { incident, timelineIn } from "../../../lab/debugger/executions.ts";
 import { kvlab, SMALL_SEED } from "./kvlab.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvlab-view-test-"));

@@ -1,5 +1,4 @@
 import t from "tap";
-import { failure, KvdError } from "../../../../src/base/errors.ts";
 import { KVADM } from "../../../../src/cli/kvadm.ts";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { KVD } from "../../../../src/cli/kvd.ts";
@@ -7,6 +6,7 @@ import { KVLAB } from "../../../../src/cli/kvlab.ts";
 import type { Run } from "../../../../src/cli/shared/program/command.ts";
 import type { Program } from "../../../../src/cli/shared/program/program.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
+import { failure, KvdError } from "../../../../src/core/base/errors.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 
 async function run(program: Program, ...argv: string[]) {

@@ -6,7 +6,7 @@ import { KVADM } from "../../../../src/cli/kvadm.ts";
 import { KVD } from "../../../../src/cli/kvd.ts";
 import { type Program, runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { NODE_OPTIONS } from "../../../../src/cli/shared/settings/new-node.ts";
-import { parseNodeKeys } from "../../../../src/settings/node-keys-text.ts";
+import { parseNodeKeys } from "../../../../src/node/settings/node-keys-text.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-new-node-"));

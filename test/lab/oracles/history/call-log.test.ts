@@ -1,5 +1,5 @@
 import t from "tap";
-import { slot } from "../../../../src/base/ids.ts";
+import { slot } from "../../../../src/core/base/ids.ts";
 import { CallLog } from "../../../../src/lab/oracles/history/call-log.ts";
 
 const GET = { kind: "get", key: new Uint8Array([1]) } as const;

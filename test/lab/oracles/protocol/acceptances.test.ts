@@ -1,7 +1,7 @@
 import t from "tap";
-import { ballot, type NodeId, nodeId, slot } from "../../../../src/base/ids.ts";
+import { ballot, type NodeId, nodeId, slot } from "../../../../src/core/base/ids.ts";
+import { NOOP, type Value } from "../../../../src/core/paxos/value.ts";
 import { Acceptances, memberBit } from "../../../../src/lab/oracles/protocol/acceptances.ts";
-import { NOOP, type Value } from "../../../../src/paxos/value.ts";
 
 const [N1, N2, N3] = [nodeId(1), nodeId(2), nodeId(3)];
 const S = slot(7);

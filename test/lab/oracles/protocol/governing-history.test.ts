@@ -1,15 +1,15 @@
 import t from "tap";
-import { slot } from "../../../../src/base/ids.ts";
-import { GoverningHistory } from "../../../../src/lab/oracles/protocol/governing-history.ts";
-import { withDisks } from "../../../../src/paxos/membership/founding.ts";
-import type { Membership } from "../../../../src/paxos/membership/membership.ts";
+import { slot } from "../../../../src/core/base/ids.ts";
+import { withDisks } from "../../../../src/core/paxos/membership/founding.ts";
+import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
 import {
   withAddress,
   withLearner,
   without,
   withVote,
-} from "../../../../src/paxos/membership/membership-step.ts";
-import { batch, entryFor, joining, membershipOf, n, unfounded } from "../../../paxos/fixtures.ts";
+} from "../../../../src/core/paxos/membership/membership-step.ts";
+import { GoverningHistory } from "../../../../src/lab/oracles/protocol/governing-history.ts";
+import { batch, entryFor, joining, membershipOf, n, unfounded } from "../../../core/paxos/fixtures.ts";
 
 const GROWN = withLearner(membershipOf(3), joining(4));
 

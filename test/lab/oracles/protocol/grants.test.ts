@@ -1,10 +1,10 @@
 import t from "tap";
-import { BALLOT_ZERO } from "../../../../src/base/ids.ts";
+import { BALLOT_ZERO } from "../../../../src/core/base/ids.ts";
+import type { Message } from "../../../../src/core/paxos/messages.ts";
+import { NO_EFFECTS } from "../../../../src/core/paxos/outbox.ts";
 import { Grants } from "../../../../src/lab/oracles/protocol/grants.ts";
-import type { Step } from "../../../../src/node/step.ts";
-import type { Message } from "../../../../src/paxos/messages.ts";
-import { NO_EFFECTS } from "../../../../src/paxos/outbox.ts";
-import { b, n, s } from "../../../paxos/fixtures.ts";
+import type { Step } from "../../../../src/node/runtime/step.ts";
+import { b, n, s } from "../../../core/paxos/fixtures.ts";
 
 const progress = { learned: s(1), stateDurable: s(1), writeAgeMs: 0, epoch: 1 };
 const beat: Message = {

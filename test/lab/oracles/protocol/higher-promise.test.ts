@@ -1,9 +1,9 @@
 import t from "tap";
-import { BALLOT_ZERO, ballot, type NodeId, nodeId, slot } from "../../../../src/base/ids.ts";
+import { BALLOT_ZERO, ballot, type NodeId, nodeId, slot } from "../../../../src/core/base/ids.ts";
+import type { Input, ReplicaView } from "../../../../src/core/paxos/effects.ts";
+import type { Message } from "../../../../src/core/paxos/messages.ts";
+import { NO_EFFECTS } from "../../../../src/core/paxos/outbox.ts";
 import { HigherPromiseCheck } from "../../../../src/lab/oracles/protocol/higher-promise.ts";
-import type { Input, ReplicaView } from "../../../../src/paxos/effects.ts";
-import type { Message } from "../../../../src/paxos/messages.ts";
-import { NO_EFFECTS } from "../../../../src/paxos/outbox.ts";
 
 const [N1, N2, N3] = [nodeId(1), nodeId(2), nodeId(3)];
 const [B1, B2, B3] = [ballot(1, N1), ballot(2, N2), ballot(3, N1)];

@@ -8,14 +8,14 @@ import {
   nodeId,
   type Slot,
   slot,
-} from "../../../../src/base/ids.ts";
+} from "../../../../src/core/base/ids.ts";
+import type { Effects, Input, ReplicaView, Write } from "../../../../src/core/paxos/effects.ts";
+import type { Message } from "../../../../src/core/paxos/messages.ts";
+import { NO_EFFECTS } from "../../../../src/core/paxos/outbox.ts";
+import { NOOP, type Value } from "../../../../src/core/paxos/value.ts";
 import { DiskRecord } from "../../../../src/lab/oracles/disk-record.ts";
 import { ProtocolOracle } from "../../../../src/lab/oracles/protocol/protocol-oracle.ts";
-import type { Effects, Input, ReplicaView, Write } from "../../../../src/paxos/effects.ts";
-import type { Message } from "../../../../src/paxos/messages.ts";
-import { NO_EFFECTS } from "../../../../src/paxos/outbox.ts";
-import { NOOP, type Value } from "../../../../src/paxos/value.ts";
-import { membershipOf } from "../../../paxos/fixtures.ts";
+import { membershipOf } from "../../../core/paxos/fixtures.ts";
 
 const [N1, N2, N3] = [nodeId(1), nodeId(2), nodeId(3)];
 const [B1, B2, B3] = [ballot(1, N1), ballot(2, N2), ballot(3, N2)];

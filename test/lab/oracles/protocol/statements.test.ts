@@ -1,9 +1,9 @@
 import t from "tap";
-import { type Ballot, ballot, nodeId, type Slot, slot } from "../../../../src/base/ids.ts";
+import { type Ballot, ballot, nodeId, type Slot, slot } from "../../../../src/core/base/ids.ts";
+import type { Write } from "../../../../src/core/paxos/effects.ts";
+import { NOOP } from "../../../../src/core/paxos/value.ts";
 import { LogImage } from "../../../../src/lab/oracles/log-image.ts";
 import { Statements } from "../../../../src/lab/oracles/protocol/statements.ts";
-import type { Write } from "../../../../src/paxos/effects.ts";
-import { NOOP } from "../../../../src/paxos/value.ts";
 
 const B1 = ballot(1, nodeId(1));
 const B2 = ballot(2, nodeId(2));

@@ -1,6 +1,6 @@
 import t from "tap";
-import { slot } from "../../../../src/base/ids.ts";
-import { FRESH_META } from "../../../../src/kv/state.ts";
+import { slot } from "../../../../src/core/base/ids.ts";
+import { FRESH_META } from "../../../../src/core/kv/state.ts";
 import { executionKey, Model } from "../../../../src/lab/oracles/reference/model.ts";
 import { apply } from "../commands.ts";
 

@@ -1,14 +1,20 @@
 import type { X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { KvdError } from "../../../../base/errors.ts";
-import { EXIT_CODES } from "../../../../base/exit-codes.ts";
-import { ProgramError, usageError } from "../../../../base/program-error.ts";
-import { AUTHORITY_CERT_FILE, Authority } from "../../../../certificates/authority.ts";
 import type { Client } from "../../../../client/client.ts";
-import { WholeFile } from "../../../../files/whole-file.ts";
-import { certificatesIn, expiryDayOf, expiryMsOf, hostsOf, isSignedBy } from "../../../../io/certificates.ts";
-import type { Member } from "../../../../paxos/membership/membership.ts";
+import { KvdError } from "../../../../core/base/errors.ts";
+import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import type { Member } from "../../../../core/paxos/membership/membership.ts";
+import { AUTHORITY_CERT_FILE, Authority } from "../../../../system/certificates/authority.ts";
+import { WholeFile } from "../../../../system/files/whole-file.ts";
+import {
+  certificatesIn,
+  expiryDayOf,
+  expiryMsOf,
+  hostsOf,
+  isSignedBy,
+} from "../../../../system/io/certificates.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";

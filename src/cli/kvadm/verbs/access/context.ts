@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
-import { usageError } from "../../../../base/program-error.ts";
-import { readKeyFile } from "../../../../io/key-file.ts";
-import { formatTable } from "../../../../text/table.ts";
+import { usageError } from "../../../../core/base/program-error.ts";
+import { readKeyFile } from "../../../../system/io/key-file.ts";
+import { formatTable } from "../../../../system/text/table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { endpointsOf } from "../../../shared/session/session.ts";

@@ -1,7 +1,7 @@
-import { BackupDirectory } from "../../../../backup/format/backup-directory.ts";
-import { contentsOf, showSpan } from "../../../../backup/restore/contents.ts";
-import { authorName, talliesOf } from "../../../../backup/restore/tallies.ts";
-import { printable } from "../../../../text/key-text.ts";
+import { printable } from "../../../../system/text/key-text.ts";
+import { BackupDirectory } from "../../../../tools/backup/format/backup-directory.ts";
+import { contentsOf, showSpan } from "../../../../tools/backup/restore/contents.ts";
+import { authorName, talliesOf } from "../../../../tools/backup/restore/tallies.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import { tableText } from "../../../shared/program/output.ts";

@@ -1,24 +1,24 @@
 import { statSync } from "node:fs";
-import { SYSTEM_BACKUP_DISK } from "../../../../backup/disk.ts";
-import { refuseInvalidRecipients } from "../../../../backup/format/encryption.ts";
-import { rememberDirectory } from "../../../../backup/known-directories.ts";
-import { BackupWriter } from "../../../../backup/run/backup-writer.ts";
+import { KvdError } from "../../../../core/base/errors.ts";
+import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import { sizeBytes } from "../../../../core/base/size.ts";
+import { diskSpace } from "../../../../system/io/disk-space.ts";
+import { SystemClock } from "../../../../system/io/system-clock.ts";
+import { pause } from "../../../../system/io/system-timers.ts";
+import { parseDuration } from "../../../../system/text/duration.ts";
+import { SYSTEM_BACKUP_DISK } from "../../../../tools/backup/disk.ts";
+import { refuseInvalidRecipients } from "../../../../tools/backup/format/encryption.ts";
+import { rememberDirectory } from "../../../../tools/backup/known-directories.ts";
+import { BackupWriter } from "../../../../tools/backup/run/backup-writer.ts";
 import {
   type BackupContext,
   type BackupSettings,
   type Round,
   Rounds,
-} from "../../../../backup/run/rounds.ts";
-import { shrinkTo } from "../../../../backup/run/size-limit.ts";
-import { KvdError } from "../../../../base/errors.ts";
-import { EXIT_CODES } from "../../../../base/exit-codes.ts";
-import { ProgramError, usageError } from "../../../../base/program-error.ts";
-import { sizeBytes } from "../../../../base/size.ts";
-import { diskSpace } from "../../../../io/disk-space.ts";
-import { SystemClock } from "../../../../io/system-clock.ts";
-import { pause } from "../../../../io/system-timers.ts";
-import { formatBytes } from "../../../../monitor/status-table.ts";
-import { parseDuration } from "../../../../text/duration.ts";
+} from "../../../../tools/backup/run/rounds.ts";
+import { shrinkTo } from "../../../../tools/backup/run/size-limit.ts";
+import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import { print, printResult } from "../../../shared/program/output.ts";

@@ -1,25 +1,25 @@
-import type { ExitCode } from "../../../../base/exit-codes.ts";
-import { EXIT_CODES } from "../../../../base/exit-codes.ts";
-import { GROUP_ZERO } from "../../../../base/ids.ts";
-import { MOMENT_FORMS, momentOf } from "../../../../base/moment.ts";
-import { ProgramError, usageError } from "../../../../base/program-error.ts";
-import type { Address } from "../../../../base/seams.ts";
 import type { Client } from "../../../../client/client.ts";
 import type { Operator } from "../../../../client/operator.ts";
-import { pause } from "../../../../io/system-timers.ts";
-import { timeAheadMs } from "../../../../monitor/cluster-findings.ts";
-import { answeredOf } from "../../../../monitor/findings.ts";
+import type { ExitCode } from "../../../../core/base/exit-codes.ts";
+import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
+import { GROUP_ZERO } from "../../../../core/base/ids.ts";
+import { MOMENT_FORMS, momentOf } from "../../../../core/base/moment.ts";
+import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import type { Address } from "../../../../core/base/seams.ts";
+import type { NodeStatus } from "../../../../core/wire/status-messages.ts";
+import { pause } from "../../../../system/io/system-timers.ts";
+import { showDuration } from "../../../../system/text/duration.ts";
+import { timeAheadMs } from "../../../../tools/monitor/cluster-findings.ts";
+import { answeredOf } from "../../../../tools/monitor/findings.ts";
 import {
   type AskedGroup,
   askGroup,
   groupName,
   groupsInUse,
   surveyGroups,
-} from "../../../../monitor/group-survey.ts";
-import { formatBytes } from "../../../../monitor/status-table.ts";
-import { leaderOf, type Surveyed } from "../../../../monitor/survey.ts";
-import { showDuration } from "../../../../text/duration.ts";
-import type { NodeStatus } from "../../../../wire/status-messages.ts";
+} from "../../../../tools/monitor/group-survey.ts";
+import { formatBytes } from "../../../../tools/monitor/status-table.ts";
+import { leaderOf, type Surveyed } from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { print, printResult, tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";

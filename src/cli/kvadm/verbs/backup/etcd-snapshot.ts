@@ -1,8 +1,8 @@
-import type { EtcdFile } from "../../../../migration/snapshot/etcd-file.ts";
-import { type EtcdStore, readEtcdStore } from "../../../../migration/snapshot/etcd-store.ts";
-import { ScratchFile } from "../../../../migration/snapshot/scratch-file.ts";
-import { formatBytes } from "../../../../monitor/status-table.ts";
-import { titledText } from "../../../../text/table.ts";
+import { titledText } from "../../../../system/text/table.ts";
+import type { EtcdFile } from "../../../../tools/migration/snapshot/etcd-file.ts";
+import { type EtcdStore, readEtcdStore } from "../../../../tools/migration/snapshot/etcd-store.ts";
+import { ScratchFile } from "../../../../tools/migration/snapshot/scratch-file.ts";
+import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Run } from "../../../shared/program/command.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import type { Result } from "../../../shared/program/result.ts";

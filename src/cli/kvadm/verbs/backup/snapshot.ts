@@ -1,26 +1,26 @@
 import { tmpdir } from "node:os";
-import { shardCommands } from "../../../../backup/snapshot/joined-snapshot.ts";
-import { toHex } from "../../../../base/bytes.ts";
-import { usageError } from "../../../../base/program-error.ts";
 import { formatEndpoint } from "../../../../client/endpoint-text.ts";
-import { nearestDirectory } from "../../../../files/whole-file.ts";
-import { SystemCrypto } from "../../../../io/system-crypto.ts";
-import { shownPrincipals } from "../../../../kv/state.ts";
-import type { EtcdStore } from "../../../../migration/snapshot/etcd-store.ts";
-import { stateFromEtcd } from "../../../../migration/snapshot/etcd-to-kvd.ts";
-import { formatBytes } from "../../../../monitor/status-table.ts";
-import { formatNodeKeys } from "../../../../settings/node-keys-text.ts";
-import { initDataDirectory } from "../../../../storage/data-directory.ts";
-import { dataDirectoryProblem } from "../../../../storage/directory/data-directory-problem.ts";
-import type { SnapshotSource } from "../../../../storage/snapshots/snapshot-source.ts";
+import { toHex } from "../../../../core/base/bytes.ts";
+import { usageError } from "../../../../core/base/program-error.ts";
+import { shownPrincipals } from "../../../../core/kv/state.ts";
+import { formatNodeKeys } from "../../../../node/settings/node-keys-text.ts";
+import { initDataDirectory } from "../../../../node/storage/data-directory.ts";
+import { dataDirectoryProblem } from "../../../../node/storage/directory/data-directory-problem.ts";
+import type { SnapshotSource } from "../../../../node/storage/snapshots/snapshot-source.ts";
 import {
   type FoundingState,
   refusePartial,
   restoredClusterId,
   restoredState,
   type SnapshotOrigin,
-} from "../../../../storage/state/founding-state.ts";
-import { titledText } from "../../../../text/table.ts";
+} from "../../../../node/storage/state/founding-state.ts";
+import { nearestDirectory } from "../../../../system/files/whole-file.ts";
+import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
+import { titledText } from "../../../../system/text/table.ts";
+import { shardCommands } from "../../../../tools/backup/snapshot/joined-snapshot.ts";
+import type { EtcdStore } from "../../../../tools/migration/snapshot/etcd-store.ts";
+import { stateFromEtcd } from "../../../../tools/migration/snapshot/etcd-to-kvd.ts";
+import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { print } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";

@@ -1,9 +1,9 @@
-import { AUDIT_ENTRIES_MAX } from "../../../../base/limits.ts";
 import type { Client } from "../../../../client/client.ts";
 import type { AuditEntry, AuditOptions, AuditPage } from "../../../../client/reports.ts";
-import { auditEntryJson, auditJson } from "../../../../gateway/v1/report-routes.ts";
-import { AUDIT_KINDS } from "../../../../kv/audit/entry.ts";
-import { printable } from "../../../../text/key-text.ts";
+import { AUDIT_ENTRIES_MAX } from "../../../../core/base/limits.ts";
+import { AUDIT_KINDS } from "../../../../core/kv/audit/entry.ts";
+import { auditEntryJson, auditJson } from "../../../../front/gateway/v1/report-routes.ts";
+import { printable } from "../../../../system/text/key-text.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Result, Text } from "../../../shared/program/result.ts";

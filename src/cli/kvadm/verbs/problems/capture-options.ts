@@ -1,8 +1,8 @@
 import type { Options } from "yargs";
-import { gatherCapture } from "../../../../diagnosis/gather-capture.ts";
-import { surveyMembers } from "../../../../monitor/survey.ts";
-import type { Capture } from "../../../../recorder/capture.ts";
-import { parseDuration } from "../../../../text/duration.ts";
+import type { Capture } from "../../../../node/recorder/capture.ts";
+import { parseDuration } from "../../../../system/text/duration.ts";
+import { gatherCapture } from "../../../../tools/diagnosis/gather-capture.ts";
+import { surveyMembers } from "../../../../tools/monitor/survey.ts";
 import type { Run } from "../../../shared/program/command.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 

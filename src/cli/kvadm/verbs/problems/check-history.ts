@@ -1,12 +1,16 @@
-import { EXIT_CODES } from "../../../../base/exit-codes.ts";
-import { usageError } from "../../../../base/program-error.ts";
-import { checkHistory, type HistoryVerdict, type RecordedCall } from "../../../../diagnosis/history-check.ts";
-import type { Contradiction } from "../../../../diagnosis/key-history.ts";
-import { readCapture } from "../../../../files/capture-file.ts";
-import { answerText, requestText } from "../../../../recorder/call-text.ts";
-import type { Capture } from "../../../../recorder/capture.ts";
-import { showDuration } from "../../../../text/duration.ts";
-import { formatTable } from "../../../../text/table.ts";
+import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
+import { usageError } from "../../../../core/base/program-error.ts";
+import { answerText, requestText } from "../../../../node/recorder/call-text.ts";
+import type { Capture } from "../../../../node/recorder/capture.ts";
+import { readCapture } from "../../../../system/files/capture-file.ts";
+import { showDuration } from "../../../../system/text/duration.ts";
+import { formatTable } from "../../../../system/text/table.ts";
+import {
+  checkHistory,
+  type HistoryVerdict,
+  type RecordedCall,
+} from "../../../../tools/diagnosis/history-check.ts";
+import type { Contradiction } from "../../../../tools/diagnosis/key-history.ts";
 import { coveredMs, missingNotes } from "../../../shared/capture/coverage.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";

@@ -1,10 +1,12 @@
-import { KvdError } from "../../../../base/errors.ts";
-import { EXIT_CODES } from "../../../../base/exit-codes.ts";
-import { GROUP_ZERO, type GroupId, type Slot, slot } from "../../../../base/ids.ts";
 import type { Operator } from "../../../../client/operator.ts";
-import { type Comparison, compareStates } from "../../../../diagnosis/state-comparison.ts";
-import { pause } from "../../../../io/system-timers.ts";
-import { formatStateHash } from "../../../../kv/state-hash.ts";
+import { KvdError } from "../../../../core/base/errors.ts";
+import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
+import { GROUP_ZERO, type GroupId, type Slot, slot } from "../../../../core/base/ids.ts";
+import { formatStateHash } from "../../../../core/kv/state-hash.ts";
+import type { HashAnswer } from "../../../../core/wire/reply-messages.ts";
+import { pause } from "../../../../system/io/system-timers.ts";
+import { formatTable } from "../../../../system/text/table.ts";
+import { type Comparison, compareStates } from "../../../../tools/diagnosis/state-comparison.ts";
 import {
   type AskedGroup,
   askGroup,
@@ -13,10 +15,8 @@ import {
   groupsInUse,
   isSharded,
   surveyGroups,
-} from "../../../../monitor/group-survey.ts";
-import { type Surveyed, surveyMembers } from "../../../../monitor/survey.ts";
-import { formatTable } from "../../../../text/table.ts";
-import type { HashAnswer } from "../../../../wire/reply-messages.ts";
+} from "../../../../tools/monitor/group-survey.ts";
+import { type Surveyed, surveyMembers } from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { print } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";

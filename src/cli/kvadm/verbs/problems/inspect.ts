@@ -1,37 +1,41 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { toHex } from "../../../../base/bytes.ts";
-import { EXIT_CODES } from "../../../../base/exit-codes.ts";
-import { formatBallot } from "../../../../base/ids.ts";
-import { usageError } from "../../../../base/program-error.ts";
 import { formatEndpoint } from "../../../../client/endpoint-text.ts";
+import { toHex } from "../../../../core/base/bytes.ts";
+import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
+import { formatBallot } from "../../../../core/base/ids.ts";
+import { usageError } from "../../../../core/base/program-error.ts";
+import type { Command as LoggedCommand, Operation } from "../../../../core/kv/command.ts";
+import type { LogEntry } from "../../../../core/paxos/log/log-reader.ts";
+import type { Membership } from "../../../../core/paxos/membership/membership.ts";
+import { memberOf } from "../../../../core/paxos/membership/membership-step.ts";
+import { decodeBatch } from "../../../../core/wire/commands/command-codec.ts";
+import { ownMember } from "../../../../node/runtime/members/roster.ts";
+import { dataDirectoryProblem } from "../../../../node/storage/directory/data-directory-problem.ts";
+import { refuseSameProcessId } from "../../../../node/storage/directory/directory-lock.ts";
+import { groupPath } from "../../../../node/storage/group-directory.ts";
+import {
+  type GroupLog,
+  type OfflineLog,
+  readLogOffline,
+} from "../../../../node/storage/offline/offline-log.ts";
+import {
+  type OfflineSnapshot,
+  type OfflineState,
+  readSnapshotsOffline,
+  readStateOffline,
+} from "../../../../node/storage/offline/offline-state.ts";
+import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
+import { titledText } from "../../../../system/text/table.ts";
 import {
   snapshotFields,
   snapshotLine,
   stateFields,
   stateLines,
   type TitledLine,
-} from "../../../../diagnosis/state-lines.ts";
-import { SystemCrypto } from "../../../../io/system-crypto.ts";
-import type { Command as LoggedCommand, Operation } from "../../../../kv/command.ts";
-import { groupName } from "../../../../monitor/group-survey.ts";
-import { formatBytes } from "../../../../monitor/status-table.ts";
-import { ownMember } from "../../../../node/members/roster.ts";
-import type { LogEntry } from "../../../../paxos/log/log-reader.ts";
-import type { Membership } from "../../../../paxos/membership/membership.ts";
-import { memberOf } from "../../../../paxos/membership/membership-step.ts";
-import { dataDirectoryProblem } from "../../../../storage/directory/data-directory-problem.ts";
-import { refuseSameProcessId } from "../../../../storage/directory/directory-lock.ts";
-import { groupPath } from "../../../../storage/group-directory.ts";
-import { type GroupLog, type OfflineLog, readLogOffline } from "../../../../storage/offline/offline-log.ts";
-import {
-  type OfflineSnapshot,
-  type OfflineState,
-  readSnapshotsOffline,
-  readStateOffline,
-} from "../../../../storage/offline/offline-state.ts";
-import { titledText } from "../../../../text/table.ts";
-import { decodeBatch } from "../../../../wire/commands/command-codec.ts";
+} from "../../../../tools/diagnosis/state-lines.ts";
+import { groupName } from "../../../../tools/monitor/group-survey.ts";
+import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";

@@ -1,10 +1,10 @@
-import { EXIT_CODES } from "../../../../base/exit-codes.ts";
-import { formatBallot, type Slot, slot } from "../../../../base/ids.ts";
-import { ProgramError, usageError } from "../../../../base/program-error.ts";
 import type { Operator } from "../../../../client/operator.ts";
-import { leaderOf, memberNamed, type Surveyed } from "../../../../monitor/survey.ts";
-import { formatTable } from "../../../../text/table.ts";
-import type { LogPage, SlotItem } from "../../../../wire/reply-messages.ts";
+import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
+import { formatBallot, type Slot, slot } from "../../../../core/base/ids.ts";
+import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import type { LogPage, SlotItem } from "../../../../core/wire/reply-messages.ts";
+import { formatTable } from "../../../../system/text/table.ts";
+import { leaderOf, memberNamed, type Surveyed } from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";

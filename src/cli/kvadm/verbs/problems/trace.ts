@@ -1,10 +1,10 @@
-import { usageError } from "../../../../base/program-error.ts";
-import { encodeCapture } from "../../../../files/capture-file.ts";
-import { refuseExisting, WholeFile } from "../../../../files/whole-file.ts";
-import { formatBytes } from "../../../../monitor/status-table.ts";
-import type { Capture } from "../../../../recorder/capture.ts";
-import { showDuration } from "../../../../text/duration.ts";
-import { formatTable } from "../../../../text/table.ts";
+import { usageError } from "../../../../core/base/program-error.ts";
+import type { Capture } from "../../../../node/recorder/capture.ts";
+import { encodeCapture } from "../../../../system/files/capture-file.ts";
+import { refuseExisting, WholeFile } from "../../../../system/files/whole-file.ts";
+import { showDuration } from "../../../../system/text/duration.ts";
+import { formatTable } from "../../../../system/text/table.ts";
+import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import { coveredMs, missingNotes } from "../../../shared/capture/coverage.ts";
 import { groupOf, withGroup } from "../../../shared/capture/group-option.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";

@@ -1,3 +1,14 @@
+import { toHex } from "../../../../core/base/bytes.ts";
+import type { ExitCode } from "../../../../core/base/exit-codes.ts";
+import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
+import type { Job } from "../../../../core/base/job.ts";
+import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import type { SnapshotManifest } from "../../../../node/storage/snapshot.ts";
+import { withScratch } from "../../../../system/files/scratch.ts";
+import { refuseExisting, WholeFile } from "../../../../system/files/whole-file.ts";
+import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
+import { showScope } from "../../../../system/text/shard-text.ts";
+import { titledText } from "../../../../system/text/table.ts";
 import {
   contradictionOf,
   nothingLeft,
@@ -5,27 +16,16 @@ import {
   type Recovery,
   recoveryOf,
   writeBestPath,
-} from "../../../../backup/recovery/best-path.ts";
+} from "../../../../tools/backup/recovery/best-path.ts";
 import {
   haveMajorities,
   type RecoveredGroups,
   recoverGroups,
-} from "../../../../backup/recovery/recovered-groups.ts";
-import { hasMap, planRecovery, type RecoveryPlan } from "../../../../backup/recovery/recovery-plan.ts";
-import { openStoppedNodes, type StoppedNode } from "../../../../backup/recovery/stopped-nodes.ts";
-import { writeJoined } from "../../../../backup/snapshot/joined-snapshot.ts";
-import { toHex } from "../../../../base/bytes.ts";
-import type { ExitCode } from "../../../../base/exit-codes.ts";
-import { EXIT_CODES } from "../../../../base/exit-codes.ts";
-import type { Job } from "../../../../base/job.ts";
-import { ProgramError, usageError } from "../../../../base/program-error.ts";
-import { withScratch } from "../../../../files/scratch.ts";
-import { refuseExisting, WholeFile } from "../../../../files/whole-file.ts";
-import { SystemCrypto } from "../../../../io/system-crypto.ts";
-import { formatBytes } from "../../../../monitor/status-table.ts";
-import type { SnapshotManifest } from "../../../../storage/snapshot.ts";
-import { showScope } from "../../../../text/shard-text.ts";
-import { titledText } from "../../../../text/table.ts";
+} from "../../../../tools/backup/recovery/recovered-groups.ts";
+import { hasMap, planRecovery, type RecoveryPlan } from "../../../../tools/backup/recovery/recovery-plan.ts";
+import { openStoppedNodes, type StoppedNode } from "../../../../tools/backup/recovery/stopped-nodes.ts";
+import { writeJoined } from "../../../../tools/backup/snapshot/joined-snapshot.ts";
+import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import { printResult } from "../../../shared/program/output.ts";

@@ -1,8 +1,8 @@
-import { EXIT_CODES } from "../../../../base/exit-codes.ts";
-import { ProgramError } from "../../../../base/program-error.ts";
-import { pause } from "../../../../io/system-timers.ts";
-import { disagreements } from "../../../../monitor/findings.ts";
-import { memberNamed } from "../../../../monitor/survey.ts";
+import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
+import { ProgramError } from "../../../../core/base/program-error.ts";
+import { pause } from "../../../../system/io/system-timers.ts";
+import { disagreements } from "../../../../tools/monitor/findings.ts";
+import { memberNamed } from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";

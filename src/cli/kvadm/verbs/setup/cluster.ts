@@ -1,29 +1,33 @@
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { toHex } from "../../../../base/bytes.ts";
-import { EXIT_CODES } from "../../../../base/exit-codes.ts";
-import { ProgramError, usageError } from "../../../../base/program-error.ts";
-import type { Address } from "../../../../base/seams.ts";
-import { AUTHORITY_CERT_FILE, Authority } from "../../../../certificates/authority.ts";
 import type { Client } from "../../../../client/client.ts";
 import { DEFAULT_PORT, formatEndpoint } from "../../../../client/endpoint-text.ts";
-import { parseToken, type Token, verifierOf } from "../../../../io/principal-token.ts";
-import { readPrivateFile } from "../../../../io/private-file.ts";
-import { SystemCrypto } from "../../../../io/system-crypto.ts";
-import { SystemRandom } from "../../../../io/system-random.ts";
-import { keyTagOf } from "../../../../kv/access/certified.ts";
-import { formatClusterFile, type NamedEndpoint, planCluster } from "../../../../settings/cluster-file.ts";
+import { toHex } from "../../../../core/base/bytes.ts";
+import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import type { Address } from "../../../../core/base/seams.ts";
+import { keyTagOf } from "../../../../core/kv/access/certified.ts";
+import {
+  formatClusterFile,
+  type NamedEndpoint,
+  planCluster,
+} from "../../../../node/settings/cluster-file.ts";
 import {
   ADMIN_KEY_FILE,
   addedClusterSecrets,
   type ClusterSecrets,
   newClusterSecrets,
   nodeFileName,
-} from "../../../../settings/cluster-secrets.ts";
-import { formatNodeFile, plannedMember } from "../../../../settings/node-file.ts";
-import { keyOf } from "../../../../settings/node-keys-text.ts";
-import { withoutLocalhost } from "../../../../text/listen-address.ts";
+} from "../../../../node/settings/cluster-secrets.ts";
+import { formatNodeFile, plannedMember } from "../../../../node/settings/node-file.ts";
+import { keyOf } from "../../../../node/settings/node-keys-text.ts";
+import { AUTHORITY_CERT_FILE, Authority } from "../../../../system/certificates/authority.ts";
+import { parseToken, type Token, verifierOf } from "../../../../system/io/principal-token.ts";
+import { readPrivateFile } from "../../../../system/io/private-file.ts";
+import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
+import { SystemRandom } from "../../../../system/io/system-random.ts";
+import { withoutLocalhost } from "../../../../system/text/listen-address.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";

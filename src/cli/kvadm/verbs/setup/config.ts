@@ -1,10 +1,15 @@
-import { durationMs } from "../../../../base/duration.ts";
-import { EXIT_CODES } from "../../../../base/exit-codes.ts";
-import { AUDIT_ENTRIES_MAX, AUDIT_ENTRIES_MIN, LEASE_MS_MAX, LEASE_MS_MIN } from "../../../../base/limits.ts";
-import { ProgramError, usageError } from "../../../../base/program-error.ts";
-import { yesOrNo } from "../../../../base/yes-no.ts";
-import { leaderOf, surveyMembers, whyNoLeader } from "../../../../monitor/survey.ts";
-import { showDuration } from "../../../../text/duration.ts";
+import { durationMs } from "../../../../core/base/duration.ts";
+import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
+import {
+  AUDIT_ENTRIES_MAX,
+  AUDIT_ENTRIES_MIN,
+  LEASE_MS_MAX,
+  LEASE_MS_MIN,
+} from "../../../../core/base/limits.ts";
+import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import { yesOrNo } from "../../../../core/base/yes-no.ts";
+import { showDuration } from "../../../../system/text/duration.ts";
+import { leaderOf, surveyMembers, whyNoLeader } from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";

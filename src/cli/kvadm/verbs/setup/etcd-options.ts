@@ -1,9 +1,9 @@
 import { X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
-import { EXIT_CODES } from "../../../../base/exit-codes.ts";
-import { ProgramError, usageError } from "../../../../base/program-error.ts";
-import { HAND_WRITTEN_BYTES_MAX, readText } from "../../../../files/text-file.ts";
-import type { EtcdAccess } from "../../../../migration/import/source.ts";
+import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import { HAND_WRITTEN_BYTES_MAX, readText } from "../../../../system/files/text-file.ts";
+import type { EtcdAccess } from "../../../../tools/migration/import/source.ts";
 import type { Run } from "../../../shared/program/command.ts";
 
 const ETCD_PORT = 2379;

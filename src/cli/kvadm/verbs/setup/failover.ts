@@ -1,10 +1,11 @@
-import { unreachable } from "../../../../base/assert.ts";
-import { KvdError } from "../../../../base/errors.ts";
-import { EXIT_CODES, type ExitCode } from "../../../../base/exit-codes.ts";
-import { GROUP_ZERO } from "../../../../base/ids.ts";
-import { ProgramError, usageError } from "../../../../base/program-error.ts";
 import type { Client } from "../../../../client/client.ts";
 import type { Operator } from "../../../../client/operator.ts";
+import { unreachable } from "../../../../core/base/assert.ts";
+import { KvdError } from "../../../../core/base/errors.ts";
+import { EXIT_CODES, type ExitCode } from "../../../../core/base/exit-codes.ts";
+import { GROUP_ZERO } from "../../../../core/base/ids.ts";
+import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import type { NodeStatus } from "../../../../core/wire/status-messages.ts";
 import {
   leaderOf,
   NODE_TIMEOUT_MS,
@@ -12,8 +13,7 @@ import {
   type Surveyed,
   surveyAgain,
   votersOf,
-} from "../../../../monitor/survey.ts";
-import type { NodeStatus } from "../../../../wire/status-messages.ts";
+} from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";

@@ -1,10 +1,10 @@
-import { GROUP_ZERO, type GroupId, type NodeId } from "../../../../base/ids.ts";
-import { usageError } from "../../../../base/program-error.ts";
-import { groupOf } from "../../../../kv/shards/map.ts";
-import { leastLoaded, removalPlan, replacementPlan } from "../../../../kv/shards/plans.ts";
-import { nodeName } from "../../../../monitor/group-survey.ts";
-import { memberNamed } from "../../../../monitor/survey.ts";
-import { knownGroup, parseGroup } from "../../../../text/shard-text.ts";
+import { GROUP_ZERO, type GroupId, type NodeId } from "../../../../core/base/ids.ts";
+import { usageError } from "../../../../core/base/program-error.ts";
+import { groupOf } from "../../../../core/kv/shards/map.ts";
+import { leastLoaded, removalPlan, replacementPlan } from "../../../../core/kv/shards/plans.ts";
+import { knownGroup, parseGroup } from "../../../../system/text/shard-text.ts";
+import { nodeName } from "../../../../tools/monitor/group-survey.ts";
+import { memberNamed } from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";

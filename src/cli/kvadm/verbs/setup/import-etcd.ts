@@ -1,6 +1,6 @@
-import { EXIT_CODES } from "../../../../base/exit-codes.ts";
-import type { Imported } from "../../../../migration/import/import.ts";
-import { formatBytes } from "../../../../monitor/status-table.ts";
+import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
+import type { Imported } from "../../../../tools/migration/import/import.ts";
+import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import type { Result } from "../../../shared/program/result.ts";
@@ -39,8 +39,8 @@ async function importEtcd(given: Run): Promise<Result> {
   const isDryRun = run.args.flag("dry-run");
   // Other verbs should not pay for loading HTTP/2 and TLS.
   const { etcdAccessOf } = await import("./etcd-options.ts");
-  const { EtcdSource } = await import("../../../../migration/import/source.ts");
-  const { importAll } = await import("../../../../migration/import/import.ts");
+  const { EtcdSource } = await import("../../../../tools/migration/import/source.ts");
+  const { importAll } = await import("../../../../tools/migration/import/import.ts");
   const access = await etcdAccessOf(run);
   const imported = await withClient(run, async (client) => {
     // A wrong address should not take the long timeout.

@@ -1,13 +1,13 @@
 import { join } from "node:path";
-import { EXIT_CODES } from "../../../../base/exit-codes.ts";
 import { DEFAULT_PORT } from "../../../../client/endpoint-text.ts";
-import type { Aborted } from "../../../../migration/move/abort.ts";
-import type { Move } from "../../../../migration/move/machine.ts";
-import type { SiteReport } from "../../../../migration/move/plan.ts";
-import type { Plan } from "../../../../migration/move/plan-file.ts";
-import { formatBytes } from "../../../../monitor/status-table.ts";
-import { shortened } from "../../../../text/shortened.ts";
-import { formatTable } from "../../../../text/table.ts";
+import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
+import { shortened } from "../../../../system/text/shortened.ts";
+import { formatTable } from "../../../../system/text/table.ts";
+import type { Aborted } from "../../../../tools/migration/move/abort.ts";
+import type { Move } from "../../../../tools/migration/move/machine.ts";
+import type { SiteReport } from "../../../../tools/migration/move/plan.ts";
+import type { Plan } from "../../../../tools/migration/move/plan-file.ts";
+import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import type { Result, Text } from "../../../shared/program/result.ts";
@@ -111,7 +111,7 @@ export const moveCommand: Command = {
 async function plan(run: Run): Promise<Result> {
   const { args } = run;
   const { etcdLoginOf } = await import("./etcd-options.ts");
-  const { planMove } = await import("../../../../migration/move/plan.ts");
+  const { planMove } = await import("../../../../tools/migration/move/plan.ts");
   const request = {
     sources: args.texts("configurations"),
     login: await etcdLoginOf(run),
@@ -207,9 +207,11 @@ async function onMachine<Value>(
   work: (move: Move) => Promise<Value>,
 ): Promise<readonly [Value, Plan]> {
   const { args } = run;
-  const { readPlan } = await import("../../../../migration/move/plan-file.ts");
-  const { Machine } = await import("../../../../migration/move/machine.ts");
-  const { directoryServices, packagedServices } = await import("../../../../migration/move/services.ts");
+  const { readPlan } = await import("../../../../tools/migration/move/plan-file.ts");
+  const { Machine } = await import("../../../../tools/migration/move/machine.ts");
+  const { directoryServices, packagedServices } = await import(
+    "../../../../tools/migration/move/services.ts"
+  );
   const directory = args.optionalPath("dir");
   const move = {
     plan: await readPlan(args.text("plan")),
@@ -223,7 +225,7 @@ async function onMachine<Value>(
 }
 
 async function toKvd(run: Run): Promise<Result> {
-  const { moveToKvd } = await import("../../../../migration/move/to-kvd.ts");
+  const { moveToKvd } = await import("../../../../tools/migration/move/to-kvd.ts");
   const mode = (["dry-run", "wait"] as const).find((flag) => run.args.flag(flag)) ?? "now";
   const [{ member, origin, backup }, plan] = await onMachine(run, async (move) => ({
     ...(await moveToKvd(move, mode)),
@@ -246,7 +248,7 @@ async function toKvd(run: Run): Promise<Result> {
 }
 
 async function abort(run: Run): Promise<Result> {
-  const { abortMove } = await import("../../../../migration/move/abort.ts");
+  const { abortMove } = await import("../../../../tools/migration/move/abort.ts");
   const [aborted] = await onMachine(run, (move) => abortMove(move, run.args.flag("force")));
   return { kind: "move_abort", json: { ...aborted }, text: abortText(aborted) };
 }
@@ -266,7 +268,7 @@ function abortText(aborted: Aborted): Text {
 }
 
 async function toEtcd(run: Run): Promise<Result> {
-  const { moveToEtcd } = await import("../../../../migration/move/to-etcd.ts");
+  const { moveToEtcd } = await import("../../../../tools/migration/move/to-etcd.ts");
   const options = {
     tool: run.args.optionalPath("etcdutl"),
     isDryRun: run.args.flag("dry-run"),

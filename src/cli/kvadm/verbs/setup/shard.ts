@@ -1,6 +1,5 @@
-import { GROUPS_MAX } from "../../../../base/limits.ts";
-import { usageError } from "../../../../base/program-error.ts";
-import { pause } from "../../../../io/system-timers.ts";
+import { GROUPS_MAX } from "../../../../core/base/limits.ts";
+import { usageError } from "../../../../core/base/program-error.ts";
 import {
   groupOf,
   isInUse,
@@ -8,16 +7,17 @@ import {
   type ShardedPrefix,
   type ShardMap,
   shardsByGroup,
-} from "../../../../kv/shards/map.ts";
-import { type MapChange, reassigned } from "../../../../kv/shards/map-change.ts";
-import { GROUP_SIZE, spreadPlan, targetGroups } from "../../../../kv/shards/plans.ts";
-import { entryFor, hasPrefix, type ShardSet, shardBit, shardOf } from "../../../../kv/shards/shard.ts";
-import { groupCell, groupSurvey, isSharded } from "../../../../monitor/group-survey.ts";
-import { groupRates, groupTable, jsonGroups } from "../../../../monitor/group-table.ts";
-import { surveyAgain, surveyMembers } from "../../../../monitor/survey.ts";
-import { jsonBytes, showKey } from "../../../../text/key-text.ts";
-import { knownGroup, parseGroup, parseShards, showShards } from "../../../../text/shard-text.ts";
-import { columnsOf } from "../../../../text/table.ts";
+} from "../../../../core/kv/shards/map.ts";
+import { type MapChange, reassigned } from "../../../../core/kv/shards/map-change.ts";
+import { GROUP_SIZE, spreadPlan, targetGroups } from "../../../../core/kv/shards/plans.ts";
+import { entryFor, hasPrefix, type ShardSet, shardBit, shardOf } from "../../../../core/kv/shards/shard.ts";
+import { pause } from "../../../../system/io/system-timers.ts";
+import { jsonBytes, showKey } from "../../../../system/text/key-text.ts";
+import { knownGroup, parseGroup, parseShards, showShards } from "../../../../system/text/shard-text.ts";
+import { columnsOf } from "../../../../system/text/table.ts";
+import { groupCell, groupSurvey, isSharded } from "../../../../tools/monitor/group-survey.ts";
+import { groupRates, groupTable, jsonGroups } from "../../../../tools/monitor/group-table.ts";
+import { surveyAgain, surveyMembers } from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";

@@ -1,14 +1,15 @@
-import { toHex } from "../../../../base/bytes.ts";
-import { EXIT_CODES, type ExitCode } from "../../../../base/exit-codes.ts";
-import { GROUP_ZERO } from "../../../../base/ids.ts";
-import { ProgramError } from "../../../../base/program-error.ts";
 import type { Client } from "../../../../client/client.ts";
-import { pause } from "../../../../io/system-timers.ts";
-import { disagreements, lacksOldData } from "../../../../monitor/findings.ts";
-import { type GroupSurvey, groupsInUse, surveyGroups } from "../../../../monitor/group-survey.ts";
-import { groupTable, jsonGroups } from "../../../../monitor/group-table.ts";
-import { jsonMember } from "../../../../monitor/member-json.ts";
-import { doorOf, statusTable } from "../../../../monitor/status-table.ts";
+import { toHex } from "../../../../core/base/bytes.ts";
+import { EXIT_CODES, type ExitCode } from "../../../../core/base/exit-codes.ts";
+import { GROUP_ZERO } from "../../../../core/base/ids.ts";
+import { ProgramError } from "../../../../core/base/program-error.ts";
+import { pause } from "../../../../system/io/system-timers.ts";
+import { columnsOf } from "../../../../system/text/table.ts";
+import { disagreements, lacksOldData } from "../../../../tools/monitor/findings.ts";
+import { type GroupSurvey, groupsInUse, surveyGroups } from "../../../../tools/monitor/group-survey.ts";
+import { groupTable, jsonGroups } from "../../../../tools/monitor/group-table.ts";
+import { jsonMember } from "../../../../tools/monitor/member-json.ts";
+import { doorOf, statusTable } from "../../../../tools/monitor/status-table.ts";
 import {
   bestInformed,
   leaderNameOf,
@@ -18,8 +19,7 @@ import {
   type Surveyed,
   surveyMembers,
   whyNoLeader,
-} from "../../../../monitor/survey.ts";
-import { columnsOf } from "../../../../text/table.ts";
+} from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { formatOf, printResult } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";

@@ -7,7 +7,7 @@ import { Arguments } from "../../../../../src/cli/shared/program/command.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { accessOf, tokenOf } from "../../../../../src/cli/shared/session/cluster-access.ts";
 import { contextsPath, readContexts } from "../../../../../src/cli/shared/settings/contexts.ts";
-import { formatToken, newToken } from "../../../../../src/io/principal-token.ts";
+import { formatToken, newToken } from "../../../../../src/system/io/principal-token.ts";
 import { FakeTerminal } from "../../../fake-terminal.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-contexts-"));

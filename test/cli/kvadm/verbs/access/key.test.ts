@@ -5,8 +5,8 @@ import t from "tap";
 import { keyCommand } from "../../../../../src/cli/kvadm/verbs/access/key.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
-import { DevCluster } from "../../../../../src/dev/cluster.ts";
-import { parseToken } from "../../../../../src/io/principal-token.ts";
+import { parseToken } from "../../../../../src/system/io/principal-token.ts";
+import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { FakeTerminal } from "../../../fake-terminal.ts";
 import { runAt } from "../../../run-at.ts";
 

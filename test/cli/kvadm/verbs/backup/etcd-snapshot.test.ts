@@ -3,13 +3,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { crc32, deflateRawSync, gzipSync } from "node:zlib";
 import t from "tap";
-import { KEY_BYTES_MAX } from "../../../../../src/base/limits.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
-import { newRow } from "../../../../../src/migration/bolt/bolt-writer.ts";
-import { authBuckets } from "../../../../../src/migration/snapshot/auth-buckets.ts";
-import { encodeRow, revisionKey } from "../../../../../src/migration/snapshot/buckets.ts";
-import { snapshotOf } from "../../../../migration/bolt/bolt-files.ts";
+import { KEY_BYTES_MAX } from "../../../../../src/core/base/limits.ts";
+import { newRow } from "../../../../../src/tools/migration/bolt/bolt-writer.ts";
+import { authBuckets } from "../../../../../src/tools/migration/snapshot/auth-buckets.ts";
+import { encodeRow, revisionKey } from "../../../../../src/tools/migration/snapshot/buckets.ts";
+import { snapshotOf } from "../../../../tools/migration/bolt/bolt-files.ts";
 import { FakeTerminal } from "../../../fake-terminal.ts";
 
 const LONG = "k".repeat(KEY_BYTES_MAX + 1);

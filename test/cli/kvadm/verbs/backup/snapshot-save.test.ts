@@ -3,13 +3,13 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, wr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { present } from "../../../../../src/base/assert.ts";
-import { GROUP_ZERO } from "../../../../../src/base/ids.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { openClient } from "../../../../../src/client/open.ts";
-import { DevCluster } from "../../../../../src/dev/cluster.ts";
-import { openDataDirectory } from "../../../../../src/storage/data-directory.ts";
+import { present } from "../../../../../src/core/base/assert.ts";
+import { GROUP_ZERO } from "../../../../../src/core/base/ids.ts";
+import { openDataDirectory } from "../../../../../src/node/storage/data-directory.ts";
+import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { deps } from "../../../../contract/storage-fixture.ts";
 import { REPOSITORY } from "../../../../tidy/source-files.ts";
 import { FakeTerminal } from "../../../fake-terminal.ts";

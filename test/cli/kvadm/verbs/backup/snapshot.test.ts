@@ -2,16 +2,16 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { GROUP_ZERO } from "../../../../../src/base/ids.ts";
-import { ADVANCED_REVISION_MAX } from "../../../../../src/base/limits.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { openClient } from "../../../../../src/client/open.ts";
-import { DevCluster } from "../../../../../src/dev/cluster.ts";
-import { SystemCrypto } from "../../../../../src/io/system-crypto.ts";
-import { openDataDirectory } from "../../../../../src/storage/data-directory.ts";
-import type { SnapshotManifest } from "../../../../../src/storage/snapshot.ts";
-import { SnapshotFileWriter } from "../../../../../src/storage/snapshots/snapshot-file.ts";
+import { GROUP_ZERO } from "../../../../../src/core/base/ids.ts";
+import { ADVANCED_REVISION_MAX } from "../../../../../src/core/base/limits.ts";
+import { openDataDirectory } from "../../../../../src/node/storage/data-directory.ts";
+import type { SnapshotManifest } from "../../../../../src/node/storage/snapshot.ts";
+import { SnapshotFileWriter } from "../../../../../src/node/storage/snapshots/snapshot-file.ts";
+import { SystemCrypto } from "../../../../../src/system/io/system-crypto.ts";
+import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { deps } from "../../../../contract/storage-fixture.ts";
 import { FakeTerminal } from "../../../fake-terminal.ts";
 

@@ -6,7 +6,7 @@ import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { KVCLI } from "../../../../../src/cli/kvcli.ts";
 import type { Program } from "../../../../../src/cli/shared/program/program.ts";
-import { DevCluster } from "../../../../../src/dev/cluster.ts";
+import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { runAt } from "../../../run-at.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-bundle-test-"));

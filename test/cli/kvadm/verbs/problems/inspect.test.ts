@@ -2,15 +2,15 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { BALLOT_ZERO, ballot, nodeId, slot } from "../../../../../src/base/ids.ts";
 import { slotLine } from "../../../../../src/cli/kvadm/verbs/problems/inspect.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { openClient } from "../../../../../src/client/open.ts";
-import { DevCluster } from "../../../../../src/dev/cluster.ts";
-import type { Operation } from "../../../../../src/kv/command.ts";
-import type { Value } from "../../../../../src/paxos/value.ts";
-import { encodeBatch, encodeCommand } from "../../../../../src/wire/commands/command-codec.ts";
+import { BALLOT_ZERO, ballot, nodeId, slot } from "../../../../../src/core/base/ids.ts";
+import type { Operation } from "../../../../../src/core/kv/command.ts";
+import type { Value } from "../../../../../src/core/paxos/value.ts";
+import { encodeBatch, encodeCommand } from "../../../../../src/core/wire/commands/command-codec.ts";
+import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { FakeTerminal } from "../../../fake-terminal.ts";
 
 const lineOf = (value: Value) =>

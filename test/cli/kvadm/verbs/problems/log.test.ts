@@ -4,7 +4,7 @@ import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { openClient } from "../../../../../src/client/open.ts";
-import { DevCluster } from "../../../../../src/dev/cluster.ts";
+import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { runAt } from "../../../run-at.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-log-test-"));

@@ -3,16 +3,21 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, wri
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { GROUP_ZERO, nodeId, slot } from "../../../../../src/base/ids.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
-import { without } from "../../../../../src/paxos/membership/membership-step.ts";
-import { openDataDirectory } from "../../../../../src/storage/data-directory.ts";
-import { markFenced, markRetired } from "../../../../../src/storage/directory/directory-contents.ts";
-import { entryKey, LOG_TABLES, STATE_TABLES, userKey } from "../../../../../src/storage/format/schema.ts";
-import { LmdbEnvironment } from "../../../../../src/storage/lmdb/lmdb-environment.ts";
-import { FIRST_POSITION } from "../../../../../src/storage/log/journal-layout.ts";
-import { journalOperation } from "../../../../../src/storage/log/journal-recovery.ts";
+import { GROUP_ZERO, nodeId, slot } from "../../../../../src/core/base/ids.ts";
+import { without } from "../../../../../src/core/paxos/membership/membership-step.ts";
+import { openDataDirectory } from "../../../../../src/node/storage/data-directory.ts";
+import { markFenced, markRetired } from "../../../../../src/node/storage/directory/directory-contents.ts";
+import {
+  entryKey,
+  LOG_TABLES,
+  STATE_TABLES,
+  userKey,
+} from "../../../../../src/node/storage/format/schema.ts";
+import { LmdbEnvironment } from "../../../../../src/node/storage/lmdb/lmdb-environment.ts";
+import { FIRST_POSITION } from "../../../../../src/node/storage/log/journal-layout.ts";
+import { journalOperation } from "../../../../../src/node/storage/log/journal-recovery.ts";
 import { bytesOf, crypto, deps } from "../../../../contract/storage-fixture.ts";
 import { FakeTerminal } from "../../../fake-terminal.ts";
 import {

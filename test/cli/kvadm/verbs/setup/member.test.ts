@@ -5,9 +5,9 @@ import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { KVD } from "../../../../../src/cli/kvd.ts";
 import type { Program } from "../../../../../src/cli/shared/program/program.ts";
-import { DevCluster } from "../../../../../src/dev/cluster.ts";
-import { SystemCrypto } from "../../../../../src/io/system-crypto.ts";
-import { parseNodeFile } from "../../../../../src/settings/node-file.ts";
+import { parseNodeFile } from "../../../../../src/node/settings/node-file.ts";
+import { SystemCrypto } from "../../../../../src/system/io/system-crypto.ts";
+import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { runAt } from "../../../run-at.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-member-test-"));

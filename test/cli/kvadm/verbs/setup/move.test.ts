@@ -5,9 +5,9 @@ import { join } from "node:path";
 import t from "tap";
 import { EtcdCluster } from "../../../../../bench/systems/etcd-cluster.ts";
 import { isInstalled } from "../../../../../bench/systems/processes.ts";
-import { freePorts } from "../../../../../src/dev/ports.ts";
-import { GrpcClient } from "../../../../../src/etcd/protocol/grpc-client.ts";
-import { directoryServices } from "../../../../../src/migration/move/services.ts";
+import { GrpcClient } from "../../../../../src/front/etcd/protocol/grpc-client.ts";
+import { freePorts } from "../../../../../src/tools/dev/ports.ts";
+import { directoryServices } from "../../../../../src/tools/migration/move/services.ts";
 import { runProgram } from "../../../../e2e/programs.ts";
 import { until } from "../../../../until.ts";
 

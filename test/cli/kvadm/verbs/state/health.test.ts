@@ -4,8 +4,8 @@ import { join } from "node:path";
 import t from "tap";
 import { diskFindings, measureDisk } from "../../../../../src/cli/kvadm/verbs/state/health.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
-import { DevCluster } from "../../../../../src/dev/cluster.ts";
-import type { Finding } from "../../../../../src/monitor/findings.ts";
+import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
+import type { Finding } from "../../../../../src/tools/monitor/findings.ts";
 import { runAt } from "../../../run-at.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "kvd-disk-probe-"));

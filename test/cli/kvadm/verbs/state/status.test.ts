@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
-import { DevCluster } from "../../../../../src/dev/cluster.ts";
+import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { runAt } from "../../../run-at.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-status-test-"));

@@ -1,0 +1,451 @@
+import { concatBytes, equalBytes, prefixEnd, toHex } from "../../core/base/bytes.ts";
+import { NAMESPACES, REGISTRY } from "../../tools/kube/objects/names.ts";
+import {
+  type Admitted,
+  type Audited,
+  auditRowOf,
+  bytesIn,
+  type Differing,
+  type Item,
+  type Leased,
+  type Listing,
+  type Locked,
+  leaseRowOf,
+  loadOf,
+  lockRowOf,
+  type Octets,
+  pastKeyOf,
+  principalRowOf,
+  restorationOf,
+  spaceOf,
+  stampOf,
+} from "./answers.ts";
+import { escaped, toBase64, unescaped } from "./bytes-text.ts";
+import type { AuditRow, LeaseRow, Load, LockRow, PastKey, PrincipalRow, Space, Stamp } from "./listings.ts";
+import { mapped, merged, type Pages } from "./pages.ts";
+import { ApiError, type Problem, problemOf, refusal, UNREACHABLE } from "./problem.ts";
+import type {
+  ClusterReport,
+  HistoryReport,
+  ObjectPlanReport,
+  PlanReport,
+  SessionReport,
+  TimelineEnd,
+  TimelineReport,
+} from "./reports.ts";
+
+const SLASH = 0x2f;
+const TREE_PAGE_KEYS = 200;
+const SCAN_PAGE_KEYS = 1_000;
+/** How far back the stream of changes begins. */
+export const RECENT_REVISIONS = 200;
+const HISTORY_PAGE_CHANGES = 20;
+const LIST_PAGE_ROWS = 100;
+/** Longer than the five seconds after which the node reports a time-out itself. */
+const REQUEST_MS = 15_000;
+/** A node sends an event every five seconds, and ends the stream after ten without a leader. */
+const SILENCE_MS = 20_000;
+const SURVEY_MS = 3_000;
+/** A node refuses reads while the cluster changes its leader. These tries outlast that. */
+const READ_TRIES = 5;
+const RETRY_MS = 500;
+
+/** A key, or a folder: the prefix up to and including a slash. */
+export interface Entry {
+  readonly key: Uint8Array;
+  readonly isFolder: boolean;
+}
+
+export interface Stored {
+  readonly value: Uint8Array;
+  readonly revision: number;
+  readonly createRevision: number;
+  readonly version: number;
+  readonly lease: number | undefined;
+  readonly ttlMs: number | undefined;
+}
+
+export interface Change extends Stamp {
+  readonly key: Uint8Array;
+  readonly revision: number;
+  /** Undefined for a deletion. */
+  readonly value: Uint8Array | undefined;
+  readonly isCreation: boolean;
+}
+
+export interface Watched {
+  readonly changes: readonly (Change & { readonly previous: Uint8Array | undefined })[];
+  /** Opaque. A watch that is given it continues after these changes. */
+  readonly cursor: string | undefined;
+}
+
+/** A write that applies only if the store still is as the viewer saw it. An empty `ttl` keeps the lifetime. */
+export type Write =
+  | {
+      readonly kind: "put";
+      readonly key: Uint8Array;
+      readonly seen: Stored | undefined;
+      readonly value: Uint8Array;
+      readonly ttl: string;
+    }
+  | { readonly kind: "delete"; readonly key: Uint8Array; readonly seen: Stored }
+  | { readonly kind: "delete-folder"; readonly key: Uint8Array; readonly keys: readonly Uint8Array[] };
+
+/** What a restore is asked to do. `from` is a time, or revisions. */
+export interface Restore {
+  readonly prefix: Uint8Array;
+  readonly from: Date | string;
+  readonly keepsNew: boolean;
+  /** The `written` of the restore that this one undoes. */
+  readonly only?: string;
+}
+
+/** Takes back the write of `KIND/NAME` at a revision, or else the restore with the number `undo`. */
+export interface ObjectWish {
+  readonly object: string;
+  readonly namespace: string | undefined;
+  readonly revision: number;
+  readonly time_ms: number | undefined;
+  readonly undo: number | undefined;
+  readonly roll_back: boolean;
+}
+
+/** A request that may reach into an encrypted backup. */
+interface Opening {
+  readonly identity: string | undefined;
+  readonly signal: AbortSignal | null;
+}
+
+type Options = Pick<RequestInit, "method" | "body" | "signal"> & {
+  readonly headers?: Record<string, string>;
+};
+
+/** All of the page's access to the node. No other module knows a route, or how a range or a watch continues. */
+export class Api {
+  readonly #base: string;
+  readonly #headers: Readonly<Record<string, string>>;
+
+  /** `base` is the address of the page. */
+  constructor(base: string, token: string | undefined) {
+    this.#base = base;
+    this.#headers = token === undefined ? {} : { Authorization: `Bearer ${token}` };
+  }
+
+  session(): Promise<SessionReport> {
+    return this.#json("/console/session");
+  }
+
+  cluster(): Promise<ClusterReport> {
+    return this.#json("/console/cluster", { signal: AbortSignal.timeout(SURVEY_MS) }, 1);
+  }
+
+  activity(): Promise<HistoryReport> {
+    return this.#json("/console/history");
+  }
+
+  /** The keys and folders directly below a prefix. It skips the contents of a folder, however large. */
+  async *children(prefix: Uint8Array): Pages<Entry> {
+    const end = prefixEnd(prefix);
+    const from = (start: Uint8Array) =>
+      pathOf("/v1/kv", { start, end, keys_only: true, limit: TREE_PAGE_KEYS });
+    for (let path = from(prefix); ; ) {
+      const { items, next } = await this.#json<Listing<"items">>(path);
+      const entries = items.map((item) => entryOf(bytesIn(item, "key"), prefix));
+      yield [...new Map(entries.map((entry) => [toHex(entry.key), entry])).values()];
+      if (next === null) return;
+      const last = entries.at(-1);
+      const behind = last?.isFolder === true ? prefixEnd(last.key) : undefined;
+      path = behind === undefined ? next : from(behind);
+    }
+  }
+
+  async *keys(prefix: Uint8Array): Pages<Uint8Array> {
+    const path = pathOf("/v1/kv", { prefix, keys_only: true, limit: SCAN_PAGE_KEYS });
+    for await (const items of this.#pages(path, "items")) yield items.map((item) => bytesIn(item, "key"));
+  }
+
+  /** The keys below `root` that begin with the text, which needs no scan; then those that contain it in any case. */
+  async *search(root: Uint8Array, text: string): Pages<Uint8Array> {
+    const typed = unescaped(text);
+    const prefix = startsWith(typed, root) ? typed : concatBytes([root, typed]);
+    yield* this.keys(prefix);
+    const wanted = text.toLowerCase();
+    for await (const keys of this.keys(root))
+      yield keys.filter((key) => !startsWith(key, prefix) && escaped(key).toLowerCase().includes(wanted));
+  }
+
+  /** Undefined if there is no such key. The value is fetched only if it is not that of `known`. */
+  async get(key: Uint8Array, known?: Stored): Promise<Stored | undefined> {
+    const path = pathOf("/v1/kv", { prefix: key, limit: 1, keys_only: known !== undefined });
+    const [item] = (await this.#json<Listing<"items">>(path)).items;
+    if (item === undefined || !equalBytes(bytesIn(item, "key"), key)) return undefined;
+    if (known !== undefined && known.revision !== item.revision) return this.get(key);
+    return {
+      value: known?.value ?? bytesIn(item, "value"),
+      revision: item.revision,
+      createRevision: item.create_revision,
+      version: item.version,
+      lease: item.lease ?? undefined,
+      ttlMs: item.ttl_ms ?? undefined,
+    };
+  }
+
+  /** The retained changes of a key, newest first. */
+  async *history(key: Uint8Array): Pages<Change> {
+    if (/^\.\.?$/.test(escaped(key)))
+      throw refusal("a browser cannot put this key in a path; use kvcli history");
+    const path = pathOf(`/v1/kv/${toHex(key).replace(/../g, "%$&")}/history`, {
+      limit: HISTORY_PAGE_CHANGES,
+    });
+    for await (const items of this.#pages(path, "changes")) yield items.map(changeOf);
+  }
+
+  /** The changes after `cursor`, or from now on. It ends or throws when the connection is lost. */
+  async *watch(prefix: Uint8Array, cursor: string | undefined, signal: AbortSignal): AsyncGenerator<Watched> {
+    // EventSource cannot send a token.
+    const headers = { Accept: "text/event-stream", ...(cursor !== undefined && { "Last-Event-ID": cursor }) };
+    const response = await this.#fetch(pathOf("/v1/watch", { prefix, prev: true }), { headers, signal });
+    for await (const events of eventsOf(response)) {
+      const items = events.filter(({ event }) => event === "put" || event === "delete");
+      const changes = items.map(({ data = "" }) => {
+        const item: Item = JSON.parse(data);
+        return { ...changeOf(item), previous: item.previous ? bytesIn(item.previous, "value") : undefined };
+      });
+      const reset = events.find(({ event }) => event === "reset");
+      const last = events.findLast((event) => event !== reset);
+      if (last !== undefined) yield { changes, cursor: last.id };
+      if (reset !== undefined) throw new ApiError(JSON.parse(reset.data ?? ""));
+    }
+  }
+
+  /** Like `watch`, but starts a few revisions in the past if it can. */
+  async *watchRecent(prefix: Uint8Array, signal: AbortSignal): AsyncGenerator<Watched> {
+    const path = pathOf("/v1/kv", { prefix, limit: 1, keys_only: true });
+    const { revision } = await this.#json<{ revision: number }>(path);
+    let isBegun = false;
+    for (let after = Math.max(0, revision - RECENT_REVISIONS); ; ) {
+      try {
+        for await (const watched of this.watch(prefix, `${after}`, signal)) {
+          isBegun = true;
+          yield watched;
+        }
+        return;
+      } catch (error) {
+        const { code, oldest = 0 } = problemOf(error);
+        if (!isBegun && code === "cross_shard") return yield* this.watch(prefix, undefined, signal);
+        if (isBegun || oldest <= after + 1) throw error;
+        after = oldest - 1;
+      }
+    }
+  }
+
+  /** Calls with the same `id` apply the write at most once. */
+  async write(write: Write, id: string): Promise<void> {
+    const headers = { "Idempotency-Key": id, "Content-Type": "application/json" };
+    if (write.kind === "delete-folder") {
+      const path = pathOf("/v1/kv", { prefix: write.key, confirm: write.keys.length });
+      await this.#json(path, { method: "DELETE", headers }).catch((error: unknown) => {
+        if (!(error instanceof ApiError) || error.problem.code !== "cross_shard") throw error;
+        // A request id is valid in only one group. The expected count still stops a retry from deleting a changed folder.
+        return this.#json(path, { method: "DELETE" });
+      });
+    } else await this.#json("/v1/txn", { method: "POST", headers, body: JSON.stringify(txnOf(write)) });
+  }
+
+  /** The keys below a prefix that differ from how they were, ascending; on request also those that do not. */
+  past(prefix: Uint8Array, from: Date | string, withUnchanged: boolean): Pages<PastKey> {
+    const path = pathOf("/v1/diff", { prefix, from, limit: LIST_PAGE_ROWS });
+    const differing = mapped(this.#pages<"differences", Differing>(path, "differences"), pastKeyOf);
+    if (!withUnchanged) return differing;
+    const then = pathOf("/v1/kv", {
+      prefix,
+      [from instanceof Date ? "at" : "revision"]: from,
+      limit: LIST_PAGE_ROWS,
+    });
+    const all = mapped(this.#pages(then, "items"), (item) =>
+      pastKeyOf({ ...item, kind: "unchanged", before: item, after: item }),
+    );
+    return merged(differing, all);
+  }
+
+  /** Changes nothing. A large folder takes long, so only `signal` ends the wait. */
+  async plan({ prefix, from, keepsNew, only }: Restore, signal: AbortSignal): Promise<PlanReport> {
+    return restorationOf(
+      await this.#json(pathOf("/v1/restore", { prefix, from, keep_new: keepsNew, only }), { signal }),
+    );
+  }
+
+  /** The restore skips each key that has changed since the revision `seen`, so the page may send it again. */
+  async restore({ prefix, from, keepsNew, only }: Restore, seen: string): Promise<PlanReport> {
+    const path = pathOf("/v1/restore", { prefix, from, keep_new: keepsNew, only, seen });
+    return restorationOf(await this.#json(path, { method: "POST", signal: null }));
+  }
+
+  async *namespaces(): Pages<string> {
+    const prefix = unescaped(`${REGISTRY}${NAMESPACES}/`);
+    for await (const keys of this.keys(prefix)) yield keys.map((key) => escaped(key.subarray(prefix.length)));
+  }
+
+  timeline(
+    filter: { object: string | undefined; namespace: string | undefined; all: boolean; since_ms: number },
+    end: TimelineEnd | undefined,
+    opening: Opening,
+  ): Promise<TimelineReport> {
+    return this.#json(
+      pathOf("/console/kube/changes", { ...filter, last: end?.last, until_ms: end?.untilMs }),
+      optionsOf(opening),
+    );
+  }
+
+  planObjects(wish: ObjectWish, opening: Opening): Promise<ObjectPlanReport> {
+    return this.#json(pathOf("/console/kube/restore", { ...wish }), optionsOf(opening));
+  }
+
+  restoreObjects(wish: ObjectWish, seen: string, identity: Opening["identity"]): Promise<ObjectPlanReport> {
+    return this.#json(pathOf("/console/kube/restore", { ...wish, seen }), {
+      method: "POST",
+      ...optionsOf({ identity, signal: null }),
+    });
+  }
+
+  /** The largest entries directly below a prefix. A large store takes long, so only `signal` ends the wait. */
+  async space(
+    wanted: { prefix: Uint8Array; separator: Uint8Array; keys: boolean },
+    signal: AbortSignal,
+  ): Promise<Space> {
+    return spaceOf(
+      await this.#json(pathOf("/v1/usage", { ...wanted, depth: 1, limit: LIST_PAGE_ROWS }), { signal }),
+    );
+  }
+
+  async load(by: string, sort: string): Promise<Load> {
+    return loadOf(await this.#json(pathOf("/v1/load", { by, sort })));
+  }
+
+  /** Newest first. */
+  audit(filter: {
+    who: string | undefined;
+    what: string | undefined;
+    since: Date | undefined;
+  }): Pages<AuditRow> {
+    return mapped(this.#pages<"entries", Audited>(pathOf("/v1/audit", filter), "entries"), auditRowOf);
+  }
+
+  async principals(): Promise<readonly PrincipalRow[]> {
+    const { principals } = await this.#json<Listing<"principals", Admitted>>("/v1/principals");
+    return principals.map(principalRowOf);
+  }
+
+  leases(): Pages<LeaseRow> {
+    const pages = this.#pages<"leases", Leased>(pathOf("/v1/leases", { limit: LIST_PAGE_ROWS }), "leases");
+    return mapped(pages, leaseRowOf);
+  }
+
+  /** The first thousand, of those that the viewer may read. */
+  async keysOfLease(id: number): Promise<readonly Uint8Array[]> {
+    const { keys } = await this.#json<{ keys: readonly (string | Octets<"key">)[] }>(`/v1/leases/${id}`);
+    return keys.map((key) => bytesIn(typeof key === "string" ? { key } : key, "key"));
+  }
+
+  async locks(): Promise<{ readonly locks: readonly LockRow[]; readonly more: boolean }> {
+    const { locks, more } = await this.#json<{ locks: readonly Locked[]; more: boolean }>("/v1/locks");
+    return { locks: locks.map(lockRowOf), more };
+  }
+
+  async *#pages<Name extends string, Row = Item>(first: string, name: Name): Pages<Row> {
+    for (let path: string | null = first; path !== null; ) {
+      const listing: Listing<Name, Row> = await this.#json(path);
+      yield listing[name];
+      path = listing.next;
+    }
+  }
+
+  async #json<Body>(
+    path: string,
+    options: Options = {},
+    tries = options.method ? 1 : READ_TRIES,
+  ): Promise<Body> {
+    try {
+      const response = await this.#fetch(path, { signal: AbortSignal.timeout(REQUEST_MS), ...options });
+      return (await response.json()) as Body;
+    } catch (error) {
+      if (tries === 1 || !(error instanceof ApiError) || !error.problem.retryable) throw error;
+      await sleep(RETRY_MS);
+      return this.#json(path, options, tries - 1);
+    }
+  }
+
+  async #fetch(path: string, options: Options): Promise<Response> {
+    // No value may stay behind in the browser's cache.
+    const init = {
+      ...options,
+      headers: { ...this.#headers, ...options.headers },
+      cache: "no-store",
+    } as const;
+    const response = await fetch(new URL(`.${path}`, this.#base), init);
+    if (!response.ok)
+      throw new ApiError({ ...UNREACHABLE, ...((await response.json()) as Partial<Problem>) });
+    return response;
+  }
+}
+
+export function sleep(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
+}
+
+export function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {
+  return equalBytes(key.subarray(0, prefix.length), prefix);
+}
+
+function pathOf(
+  route: string,
+  parameters: Record<string, Uint8Array | Date | string | number | boolean | undefined>,
+): string {
+  const query = new URLSearchParams();
+  for (const [name, value] of Object.entries(parameters)) {
+    if (value instanceof Uint8Array) query.set(`${name}_b64`, toBase64(value));
+    else if (value instanceof Date) query.set(name, value.toISOString());
+    else if (value !== undefined) query.set(name, `${value}`);
+  }
+  return `${route}?${query}`;
+}
+
+function entryOf(key: Uint8Array, prefix: Uint8Array): Entry {
+  const slash = key.indexOf(SLASH, prefix.length);
+  return slash === -1 ? { key, isFolder: false } : { key: key.subarray(0, slash + 1), isFolder: true };
+}
+
+function changeOf(item: Item): Change {
+  const value = item.kind === "put" ? bytesIn(item, "value") : undefined;
+  const isCreation = item.version === 1;
+  return { ...stampOf(item), key: bytesIn(item, "key"), revision: item.revision, value, isCreation };
+}
+
+function txnOf(write: Exclude<Write, { kind: "delete-folder" }>): object {
+  const key = { key_b64: toBase64(write.key) };
+  const condition = write.seen === undefined ? { exists: false } : { revision: write.seen.revision };
+  const stored = write.kind === "put" && {
+    value_b64: toBase64(write.value),
+    ...(write.ttl === "" ? { keep_ttl: true } : { ttl: write.ttl }),
+  };
+  // biome-ignore lint/suspicious/noThenProperty: the HTTP interface names the branch so.
+  return { compare: [{ ...key, ...condition }], then: [{ op: write.kind, ...key, ...stored }] };
+}
+
+/** The server-sent events that each chunk of a response completes. */
+async function* eventsOf({ body }: Response): Pages<Partial<Record<"event" | "id" | "data", string>>> {
+  const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
+  for (let rest = ""; ; ) {
+    // Without this timer, a connection whose peer has vanished would stay open for hours.
+    const silence = setTimeout(() => void reader?.cancel(), SILENCE_MS);
+    const chunk = (await reader?.read().finally(() => clearTimeout(silence)))?.value;
+    if (chunk === undefined) return;
+    const blocks = (rest + chunk).split("\n\n");
+    rest = blocks.pop() ?? "";
+    yield blocks.map((block) => Object.fromEntries(block.split("\n").map((line) => line.split(/: (.*)/s))));
+  }
+}
+
+function optionsOf({ identity, signal }: Opening): Options {
+  return { signal, headers: identity === undefined ? {} : { "Kvd-Identity": identity } };
+}

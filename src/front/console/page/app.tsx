@@ -1,0 +1,155 @@
+import type { VNode } from "preact";
+import { useEffect, useMemo } from "preact/hooks";
+import { REGISTRY } from "../../../tools/kube/objects/names.ts";
+import { escaped } from "../bytes-text.ts";
+import { findingsText, timeOfDay } from "../figures.ts";
+import type { ClusterReport } from "../reports.ts";
+import { ChangesView } from "./changes-view.tsx";
+import { ClusterView } from "./cluster/cluster-view.tsx";
+import { moveInTree } from "./keyboard.ts";
+import { KeysView } from "./keys/keys-view.tsx";
+import { KubeView } from "./kube/kube-view.tsx";
+import { AuditView } from "./lists/audit-view.tsx";
+import { LoadView } from "./lists/load-view.tsx";
+import { LocksView } from "./lists/locks-view.tsx";
+import { PrincipalsView } from "./lists/principals-view.tsx";
+import { SpaceView } from "./lists/space-view.tsx";
+import { Notice } from "./notice.tsx";
+import { PastView } from "./past/past-view.tsx";
+import { ADMIN_VIEWS, linkTo, type Place, usePlace, VIEWS } from "./place.ts";
+import { type Polled, useAnswer, usePoll } from "./polling.ts";
+import { switchTheme } from "./theme.ts";
+import { useViewer } from "./viewer.ts";
+
+const POLL_MS = 500;
+/** The other views show only the health, and each poll makes the node ask all members. */
+const HEALTH_POLL_MS = 2_500;
+const SHORTCUTS: Readonly<Record<Place["view"], Readonly<Record<string, string>>>> = {
+  cluster: { p: "plots", "← →": "move in time" },
+  keys: { "/": "search", "↑ ↓ ← →": "move", r: "reload", n: "new", e: "edit", d: "delete" },
+  changes: { "/": "prefix", p: "pause" },
+  past: { "/": "prefix", r: "reload", u: "restore" },
+  space: { "/": "prefix", r: "reload", u: "up" },
+  locks: {},
+  load: {},
+  audit: { "/": "filter", r: "reload" },
+  principals: {},
+  kubernetes: { "/": "namespace", r: "reload" },
+};
+
+interface Health {
+  readonly tone: string;
+  readonly text: string;
+}
+
+/** The frame around the views. It shows the cluster's health in all of them. */
+export function App(): VNode {
+  const { api, node, version, root, signOut } = useViewer();
+  const place = usePlace();
+  const { view } = place;
+  const periodMs = view === "cluster" ? POLL_MS : HEALTH_POLL_MS;
+  const cluster = usePoll(() => api.cluster(), periodMs, periodMs);
+  const { value: report, problem } = cluster;
+  const health = healthOf(cluster);
+  const answeredAt = useMemo(() => timeOfDay(), [report]);
+  useEffect(() => {
+    document.title = `${health.text} · ${node} · kvd`;
+    if (problem?.code === "unauthenticated") signOut(problem.detail);
+  }, [health.text, problem]);
+  // Only the cluster view depends on the report. The others are not drawn again for each.
+  const other = useMemo(() => otherView(place, root), [place]);
+  return (
+    <>
+      <Header view={view} health={health} />
+      <main class={problem === undefined ? "stack" : "stack stale"}>
+        <Notice text={problem && `No update since ${answeredAt}: ${problem.detail}`} />
+        {other ?? (report && <ClusterView report={report} />)}
+      </main>
+      <footer class="muted">
+        <span class="grow">
+          kvd {version} at {node} · <a href="docs">HTTP interface</a>
+        </span>
+        {Object.entries({ "1–9": "views", ...SHORTCUTS[view], t: "theme" }).map(([key, effect]) => (
+          <span key={key} class="wide-only">
+            <kbd>{key}</kbd> {effect}
+          </span>
+        ))}
+      </footer>
+    </>
+  );
+}
+
+function otherView(place: Place, root: Uint8Array): VNode | undefined {
+  const { view, at } = place;
+  return {
+    cluster: undefined,
+    keys: <KeysView selected={at} />,
+    changes: <ChangesView key={escaped(at ?? root)} prefix={at ?? root} />,
+    past: <PastView place={place} />,
+    space: <SpaceView place={place} />,
+    locks: <LocksView />,
+    load: <LoadView place={place} />,
+    audit: <AuditView place={place} />,
+    principals: <PrincipalsView />,
+    kubernetes: <KubeView place={place} />,
+  }[view];
+}
+
+function Header({ view, health }: { readonly view: Place["view"]; readonly health: Health }): VNode {
+  const { api, root, node, principal, mayWrite, isAdmin, signOut } = useViewer();
+  const { value: hasKubernetes } = useAnswer(
+    async () => REGISTRY.startsWith(escaped(root)) && Boolean((await api.namespaces().next()).value?.length),
+  );
+  useEffect(() => {
+    if (hasKubernetes && location.hash === "") location.replace(linkTo("kubernetes"));
+  }, [hasKubernetes]);
+  const hidden: readonly string[] = [
+    ...(isAdmin ? [] : ADMIN_VIEWS),
+    ...(hasKubernetes ? [] : ["kubernetes"]),
+  ];
+  const views = VIEWS.filter((name) => !hidden.includes(name));
+  return (
+    <header>
+      <span class="brand">
+        kvd <span class="muted">{node}</span>
+      </span>
+      <nav aria-label="Views">
+        {views.map((name, index) => (
+          <a
+            key={name}
+            href={linkTo(name)}
+            aria-current={name === view && "page"}
+            aria-keyshortcuts={`${hasKubernetes ? index : index + 1}`}
+            onKeyDown={moveInTree}
+          >
+            {name}
+          </a>
+        ))}
+      </nav>
+      <span role="status" class={`pill health ${health.tone}`}>
+        {health.text}
+      </span>
+      {principal !== undefined && (
+        <>
+          <span class="muted wide-only">{mayWrite ? principal : `${principal} (read-only)`}</span>
+          <button type="button" onClick={() => signOut()}>
+            Sign out
+          </button>
+        </>
+      )}
+      <button type="button" aria-label="Switch the theme" aria-keyshortcuts="t" onClick={switchTheme}>
+        ◐
+      </button>
+    </header>
+  );
+}
+
+function healthOf({ value: report, problem }: Polled<ClusterReport>): Health {
+  if (problem !== undefined) return { tone: "critical", text: "No contact" };
+  if (report === undefined) return { tone: "neutral", text: "Connecting" };
+  if (report.outage !== undefined) return { tone: "critical", text: "Unavailable" };
+  const worst = report.findings.find(({ severity }) => severity !== "advice");
+  return worst === undefined
+    ? { tone: "good", text: "Healthy" }
+    : { tone: worst.severity, text: findingsText(report.findings) };
+}

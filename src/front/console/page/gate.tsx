@@ -1,0 +1,83 @@
+import type { VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { EMPTY_BYTES, fromHex } from "../../../core/base/bytes.ts";
+import { Api } from "../api.ts";
+import { problemOf } from "../problem.ts";
+import { App } from "./app.tsx";
+import { Notice } from "./notice.tsx";
+import { type Viewer, ViewerContext } from "./viewer.ts";
+
+/** The token lives in the session storage under this name, so it ends with the tab. */
+const TOKEN = "token";
+
+type State =
+  | { readonly kind: "asking" }
+  | { readonly kind: "out"; readonly reason: string | undefined }
+  | { readonly kind: "in"; readonly viewer: Viewer };
+
+/** Shows the console, after asking for a token if the node needs one. */
+export function Gate(): VNode | null {
+  const [state, setState] = useState<State>({ kind: "asking" });
+  const signOut = (reason?: string): void => {
+    sessionStorage.removeItem(TOKEN);
+    setState({ kind: "out", reason });
+  };
+  const signIn = async (token: string | undefined): Promise<void> => {
+    const api = new Api(location.href, token);
+    try {
+      const session = await api.session();
+      if (token !== undefined) sessionStorage.setItem(TOKEN, token);
+      const root = fromHex(session.prefixHex) ?? EMPTY_BYTES;
+      setState({ kind: "in", viewer: { ...session, api, root, signOut } });
+    } catch (error) {
+      const { code, detail } = problemOf(error);
+      signOut(token === undefined && code === "unauthenticated" ? undefined : detail);
+    }
+  };
+  useEffect(() => void signIn(sessionStorage.getItem(TOKEN) ?? undefined), []);
+  if (state.kind === "asking") return null;
+  if (state.kind === "out") return <SignIn reason={state.reason} onToken={signIn} />;
+  return (
+    <ViewerContext.Provider value={state.viewer}>
+      <App />
+    </ViewerContext.Provider>
+  );
+}
+
+function SignIn(props: {
+  readonly reason: string | undefined;
+  readonly onToken: (token: string) => void;
+}): VNode {
+  const [token, setToken] = useState("");
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    props.onToken(token.trim());
+  };
+  return (
+    <form class="card stack sign-in" onSubmit={submit}>
+      <h1 class="brand">kvd</h1>
+      <label>
+        Token
+        <input
+          type="password"
+          autocomplete="off"
+          placeholder="ID.SECRET"
+          title="ID.SECRET"
+          pattern="\s*[!-~]+\.[!-~]+\s*"
+          required
+          autofocus
+          value={token}
+          onInput={(event) => setToken(event.currentTarget.value)}
+        />
+      </label>
+      <Notice text={props.reason} />
+      <button type="submit" class="primary">
+        Sign in
+      </button>
+      <p class="muted">
+        Paste the token from your key file, or make one with <code>kvadm key create</code>. This tab keeps it
+        until you close it or sign out.
+      </p>
+    </form>
+  );
+}

@@ -1,0 +1,114 @@
+import type { VNode } from "preact";
+import { useContext, useEffect, useState } from "preact/hooks";
+import { equalBytes } from "../../../../core/base/bytes.ts";
+import { startsWith } from "../../api.ts";
+import { escaped } from "../../bytes-text.ts";
+import { ownShortcut } from "../keyboard.ts";
+import { linkTo } from "../place.ts";
+import { useViewer } from "../viewer.ts";
+import { EditingContext } from "./editing.ts";
+import { ListEnd, usePages } from "./paging.tsx";
+
+const ROWS = 100;
+
+interface Selection {
+  readonly selected: Uint8Array | undefined;
+}
+
+interface RowProps extends Selection {
+  readonly name: Uint8Array;
+  readonly label: string;
+}
+
+/** One level of the tree. A folder loads its own level when it is opened. */
+export function Children({ prefix, selected }: Selection & { readonly prefix: Uint8Array }): VNode {
+  const { api } = useViewer();
+  const paged = usePages(() => api.children(prefix), ROWS, useContext(EditingContext).generation);
+  return (
+    <div class="level">
+      <ul>
+        {paged.items?.map(({ key, isFolder }) => {
+          const Row = isFolder ? Folder : Leaf;
+          const label = escaped(key.subarray(prefix.length)) || escaped(key);
+          return <Row key={escaped(key)} name={key} label={label} selected={selected} />;
+        })}
+      </ul>
+      <ListEnd paged={paged} empty="There are no keys here." />
+    </div>
+  );
+}
+
+export function Matches({ text, selected }: Selection & { readonly text: string }): VNode {
+  const { api, root } = useViewer();
+  const paged = usePages(() => api.search(root, text), ROWS, useContext(EditingContext).generation);
+  return (
+    <>
+      <ul aria-label="Matches">
+        {paged.items?.map((key) => (
+          <Leaf key={escaped(key)} name={key} label={escaped(key)} selected={selected} />
+        ))}
+      </ul>
+      <ListEnd paged={paged} empty="No key contains this text." more="Search further" />
+    </>
+  );
+}
+
+function Leaf({ name, label, selected }: RowProps): VNode {
+  return (
+    <li>
+      <a
+        class="entry"
+        href={linkTo("keys", name)}
+        aria-current={selected !== undefined && equalBytes(name, selected)}
+      >
+        {label}
+      </a>
+    </li>
+  );
+}
+
+function Folder({ name, label, selected }: RowProps): VNode {
+  const { begin } = useContext(EditingContext);
+  const holdsSelected = selected !== undefined && startsWith(selected, name);
+  const [isOpen, setOpen] = useState(holdsSelected);
+  useEffect(() => {
+    if (holdsSelected) setOpen(true);
+  }, [selected]);
+  const reviewDeletion = (): void => begin?.({ kind: "count", prefix: name });
+  return (
+    <li>
+      <div class="folder">
+        <button
+          type="button"
+          class="entry"
+          onKeyDown={ownShortcut("d", reviewDeletion)}
+          aria-expanded={isOpen}
+          onClick={() => setOpen(!isOpen)}
+        >
+          {label}
+        </button>
+        {isOpen && (
+          <a class="action" href={linkTo("changes", name)} aria-label={`Watch ${escaped(name)}`}>
+            Watch
+          </a>
+        )}
+        {isOpen && (
+          <a class="action" href={linkTo("past", name)} aria-label={`The past of ${escaped(name)}`}>
+            Past
+          </a>
+        )}
+        {isOpen && begin && (
+          <button
+            type="button"
+            class="action"
+            aria-label={`Delete ${escaped(name)}`}
+            onClick={reviewDeletion}
+          >
+            Delete
+          </button>
+        )}
+      </div>
+      {isOpen && <Children prefix={name} selected={selected} />}
+    </li>
+  );
+}

@@ -1,0 +1,100 @@
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import { toHex } from "../../../../core/base/bytes.ts";
+import type { Write } from "../../api.ts";
+import { escaped } from "../../bytes-text.ts";
+import { counted } from "../../figures.ts";
+import { type Problem, problemOf } from "../../problem.ts";
+import { Notice } from "../notice.tsx";
+import { useViewer } from "../viewer.ts";
+import { Difference, Value } from "./value.tsx";
+
+interface ReviewProps {
+  readonly write: Write;
+  /** Whether the key is not as it was when the viewer began to edit. */
+  readonly isOvertaken: boolean;
+  readonly onBack: () => void;
+  readonly onDone: () => void;
+}
+
+/** Shows what a write will do, and applies it on request. The focus starts on the harmless button. */
+export function Review({ write, isOvertaken, onBack, onDone }: ReviewProps): VNode {
+  const { api } = useViewer();
+  const [id] = useState(() => toHex(crypto.getRandomValues(new Uint8Array(16))));
+  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [isBusy, setBusy] = useState(false);
+  const apply = async (): Promise<void> => {
+    if (isBusy) return;
+    setBusy(true);
+    await api.write(write, id).then(onDone, (error) => setProblems([...problems, problemOf(error)]));
+    setBusy(false);
+  };
+  const verb = verbOf(write);
+  return (
+    <div class="stack">
+      <h2>{verb}</h2>
+      <p class="key">{escaped(write.key)}</p>
+      {isOvertaken && (
+        <p class="notice warning">
+          This key has changed since you began to edit it. You would overwrite that change.
+        </p>
+      )}
+      {write.kind === "delete-folder" ? (
+        write.keys.length > 0 && (
+          <Value bytes={new TextEncoder().encode(write.keys.map(escaped).join("\n"))} />
+        )
+      ) : (
+        <Difference before={write.seen?.value} after={write.kind === "put" ? write.value : undefined} />
+      )}
+      <p class="muted">
+        {write.kind === "put" && lifetimeOf(write)} This applies only if {conditionOf(write)}.
+      </p>
+      <Notice text={explanationOf(problems)} />
+      <div class="bar buttons">
+        <button type="button" autofocus onClick={onBack}>
+          Back
+        </button>
+        <button
+          type="button"
+          class={write.kind === "put" ? "primary" : "primary critical"}
+          aria-disabled={isBusy}
+          onClick={apply}
+        >
+          {verb}
+        </button>
+      </div>
+    </div>
+  );
+}
+
+function verbOf(write: Write): string {
+  if (write.kind === "delete-folder") return `Delete ${counted(write.keys.length, "key")}`;
+  if (write.kind === "delete") return "Delete the key";
+  return write.seen === undefined ? "Create the key" : "Replace the value";
+}
+
+function conditionOf(write: Write): string {
+  if (write.kind === "delete-folder") return `the folder still has ${counted(write.keys.length, "key")}`;
+  return write.seen === undefined
+    ? "the key still does not exist"
+    : `the key is still at revision ${write.seen.revision}`;
+}
+
+function lifetimeOf({ ttl, seen, value }: Extract<Write, { kind: "put" }>): string {
+  const size = `The key will hold ${counted(value.length, "byte")}`;
+  if (ttl !== "") return `${size} and expire after ${ttl}.`;
+  return (seen?.ttlMs ?? seen?.lease) === undefined
+    ? `${size} and never expire.`
+    : `${size} and keep its expiry.`;
+}
+
+/** Once an attempt's outcome is unknown, a later refusal does not prove that nothing was written. */
+function explanationOf(problems: readonly Problem[]): string | undefined {
+  const last = problems.at(-1);
+  if (last === undefined) return undefined;
+  if (last.code === "condition_failed")
+    return "Nothing was written: the data changed after this preview. Go back and review it again.";
+  if (problems.every(({ outcome }) => outcome === "not_applied"))
+    return `Nothing was written: ${last.detail}`;
+  return `The write may have been applied: ${last.detail}. It is safe to press the button again.`;
+}

@@ -1,0 +1,19 @@
+import { createContext } from "preact";
+import { useContext } from "preact/hooks";
+import { present } from "../../../core/base/assert.ts";
+import type { Api } from "../api.ts";
+import type { SessionReport } from "../reports.ts";
+
+/** The person at the page, once the node has admitted them. */
+export interface Viewer extends SessionReport {
+  readonly api: Api;
+  /** The prefix of all keys that they may touch. */
+  readonly root: Uint8Array;
+  readonly signOut: (reason?: string) => void;
+}
+
+export const ViewerContext = createContext<Viewer | undefined>(undefined);
+
+export function useViewer(): Viewer {
+  return present(useContext(ViewerContext), "the viewer is admitted");
+}

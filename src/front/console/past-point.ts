@@ -1,0 +1,18 @@
+import { MOMENT_FORMS, momentOf } from "../../core/base/moment.ts";
+import { refusal } from "./problem.ts";
+
+/** One revision, or one for each group of a sharded prefix. */
+const REVISIONS = /^(\d+|\d+=\d+(,\d+=\d+)*)$/;
+
+/** Reads a time or revisions. The page resolves a time itself, because `14:05` is meant in the viewer's time zone. */
+export function pastPoint(typed: string, now: Date): Date | string {
+  const point = REVISIONS.test(typed.trim()) ? typed.trim() : momentOf(typed, now);
+  if (point !== undefined) return point;
+  throw refusal(`'${typed}' is neither a time nor a revision; write ${MOMENT_FORMS}`);
+}
+
+export function pastMoment(typed: string, now: Date): Date {
+  const moment = momentOf(typed, now);
+  if (moment !== undefined) return moment;
+  throw refusal(`'${typed}' is not a time; write ${MOMENT_FORMS}`);
+}

@@ -1,0 +1,39 @@
+import { KvdError } from "../../core/base/errors.ts";
+
+/** An error as the HTTP interface reports it. */
+export interface Problem {
+  readonly code: string;
+  readonly detail: string;
+  readonly outcome: "not_applied" | "unknown";
+  readonly retryable: boolean;
+  /** With `compacted`: the first revision that is left. */
+  readonly oldest?: number;
+}
+
+export const UNREACHABLE: Problem = {
+  code: "unreachable",
+  detail: "the node that serves this page does not answer; check it, or open the console of another member",
+  outcome: "unknown",
+  retryable: true,
+};
+
+/** A request that was refused. */
+export class ApiError extends Error {
+  readonly problem: Problem;
+
+  constructor(problem: Problem) {
+    super(problem.detail);
+    this.problem = problem;
+  }
+}
+
+/** An error for a request that the page refuses without asking the node. */
+export function refusal(detail: string): ApiError {
+  return new ApiError({ code: "bad_request", detail, outcome: "not_applied", retryable: false });
+}
+
+/** Explains an error of `Api`. The browser gives no reason for a failed connection. */
+export function problemOf(error: unknown): Problem {
+  if (error instanceof KvdError) return refusal(error.failure.message).problem;
+  return error instanceof ApiError ? error.problem : UNREACHABLE;
+}

@@ -1,0 +1,125 @@
+import { Durations } from "../../../core/base/time-buckets.ts";
+import { histogram, type Labels, type Metric, scalar } from "../../gateway/monitoring/exposition.ts";
+import { GRPC_CODES, type GrpcCode } from "../protocol/errors.ts";
+import { METHODS } from "../protocol/messages.generated.ts";
+import type { Method } from "../protocol/schema.ts";
+
+const GRPC_TYPES = { none: "unary", responses: "server_stream", both: "bidi_stream" };
+/** These wait on purpose, so their durations would only raise the alert for slow calls. */
+const WAITING = new Set(["Lock", "Campaign"]);
+/** etcd counts a call of these as a proposal. */
+const WRITING = new Set(["Put", "DeleteRange", "Txn", "Compact", "LeaseGrant", "LeaseRevoke"]);
+/** A write that ends with one of these has got no answer from the cluster. */
+const UNANSWERED: readonly GrpcCode[] = ["Unavailable", "DeadlineExceeded", "Canceled"];
+/** Callers end their streams by cancelling them. */
+const FAILURES = GRPC_CODES.filter((code) => code !== "OK" && code !== "Canceled");
+
+/** The calls of one method. */
+export class MethodCounts {
+  started = 0;
+  receivedBytes = 0;
+  sentBytes = 0;
+  readonly durations = new Durations();
+  readonly #ended = new Map<GrpcCode, number>();
+
+  onEnd(code: GrpcCode, elapsedMs: number): void {
+    this.#ended.set(code, (this.#ended.get(code) ?? 0) + 1);
+    this.durations.add(elapsedMs);
+  }
+
+  endedWith(...codes: readonly GrpcCode[]): number {
+    return sum(codes, (code) => this.#ended.get(code) ?? 0);
+  }
+}
+
+/** The calls of a door since its start. */
+export class CallCounts {
+  /** Every method is reported from the start, because Prometheus sees no rise in a series that has just appeared. */
+  readonly #byMethod = new Map<Method<string>, MethodCounts>(
+    METHODS.map((method) => [method, new MethodCounts()]),
+  );
+  /** Callers may invent any number of methods, so those share one entry. */
+  readonly #unknown = new MethodCounts();
+
+  of(method: Method<string>): MethodCounts {
+    return this.#byMethod.get(method) ?? this.#unknown;
+  }
+
+  /** For the node's status. */
+  get figures(): readonly (readonly [string, number])[] {
+    return [
+      ...[...this.#byMethod].map(([{ name }, { started }]) => [`etcd_calls_${name}`, started] as const),
+      ["etcd_calls_other", this.#unknown.started] as const,
+      ...FAILURES.map(
+        (code) => [`etcd_failures_${code}`, this.#total((one) => one.endedWith(code))] as const,
+      ),
+    ].filter(([, count]) => count > 0);
+  }
+
+  get metrics(): readonly Metric[] {
+    const all = [...this.#byMethod].map(([method, counts]) => ({
+      ...method,
+      labels: labelsOf(method),
+      counts,
+    }));
+    const timed = all.filter(
+      ({ name, streams, counts }) => streams === "none" && !WAITING.has(name) && counts.started > 0,
+    );
+    const writes = all.filter(({ name }) => WRITING.has(name)).map(({ counts }) => counts);
+    return [
+      scalar(
+        "grpc_server_started_total",
+        "calls that have begun, over gRPC or as JSON",
+        all.map(({ labels, counts }) => [labels, counts.started]),
+      ),
+      scalar(
+        "grpc_server_handled_total",
+        "calls that have ended, by gRPC's code",
+        all.flatMap(({ labels, counts }) =>
+          GRPC_CODES.map((code) => [{ grpc_code: code, ...labels }, counts.endedWith(code)] as const),
+        ),
+      ),
+      histogram(
+        "grpc_server_handling_seconds",
+        "duration of calls, without streams, locks and campaigns",
+        timed.map(({ labels, counts }) => [labels, counts.durations]),
+      ),
+      scalar(
+        "etcd_network_client_grpc_received_bytes_total",
+        "bytes of requests",
+        this.#total((one) => one.receivedBytes),
+      ),
+      scalar(
+        "etcd_network_client_grpc_sent_bytes_total",
+        "bytes of responses",
+        this.#total((one) => one.sentBytes),
+      ),
+      scalar(
+        "etcd_server_proposals_pending",
+        "writes under way at this door",
+        sum(writes, (one) => one.started - one.endedWith(...GRPC_CODES)),
+      ),
+      scalar(
+        "etcd_server_proposals_failed_total",
+        "writes at this door that ended without an answer from the cluster",
+        sum(writes, (one) => one.endedWith(...UNANSWERED)),
+      ),
+    ];
+  }
+
+  #total(count: (counts: MethodCounts) => number): number {
+    return sum([...this.#byMethod.values(), this.#unknown], count);
+  }
+}
+
+function labelsOf({ path, name, streams }: Method<string>): Labels {
+  return {
+    grpc_method: name,
+    grpc_service: path.slice(1, path.lastIndexOf("/")),
+    grpc_type: GRPC_TYPES[streams],
+  };
+}
+
+function sum<Item>(items: readonly Item[], count: (item: Item) => number): number {
+  return items.reduce((total, item) => total + count(item), 0);
+}

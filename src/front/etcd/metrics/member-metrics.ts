@@ -1,0 +1,122 @@
+import { Durations } from "../../../core/base/time-buckets.ts";
+import type { NodeStatus, PeerStatus } from "../../../core/wire/status-messages.ts";
+import { histogram, type Metric, scalar, timingOf } from "../../gateway/monitoring/exposition.ts";
+
+/** What the door knows about its member at a scrape. */
+export interface MemberFacts {
+  /** With its measures. */
+  readonly status: NodeStatus;
+  readonly hasLeader: boolean;
+  readonly members: readonly { readonly id: number; readonly name: string; readonly isLearner: boolean }[];
+  /** The version of etcd that the door reports. */
+  readonly version: string;
+  readonly roundTrips: RoundTrips;
+}
+
+/** Samples of the node's smoothed round trip to each other member. */
+export class RoundTrips {
+  #byName = new Map<string, { readonly acked: number | undefined; readonly durations: Durations }>();
+
+  /** Skips a link without a new acknowledgement, because its round trip is an old one. */
+  sample(peers: readonly PeerStatus[]): void {
+    this.#byName = new Map(
+      peers.map(({ name, rttMs, path }) => {
+        const durations = this.to(name);
+        if (rttMs > 0 && path?.acked !== this.#byName.get(name)?.acked) durations.add(rttMs);
+        return [name, { acked: path?.acked, durations }];
+      }),
+    );
+  }
+
+  to(name: string): Durations {
+    return this.#byName.get(name)?.durations ?? new Durations();
+  }
+}
+
+export function memberMetrics(facts: MemberFacts): readonly Metric[] {
+  return [...serverMetrics(facts), ...storeMetrics(facts), ...peerMetrics(facts), ...processMetrics(facts)];
+}
+
+function serverMetrics({ status, hasLeader, members, version }: MemberFacts): readonly Metric[] {
+  const { id, role, counters, chosen, applied } = status;
+  const isLearner = members.some((member) => member.id === id && member.isLearner);
+  const leaders = (counters.get("following") ?? 0) + (counters.get("serving") ?? 0);
+  return [
+    scalar("etcd_server_id", "always 1; the label is the member's id", [[{ server_id: id.toString(16) }, 1]]),
+    scalar("etcd_server_version", "always 1; the label is etcd.version", [[{ server_version: version }, 1]]),
+    scalar("etcd_server_has_leader", "1 while this member has a leader", Number(hasLeader)),
+    scalar("etcd_server_is_leader", "1 while this member leads", Number(hasLeader && role === "leader")),
+    scalar("etcd_server_is_learner", "1 while this member has no vote", Number(isLearner)),
+    scalar("etcd_server_leader_changes_seen_total", "times that this member has got a leader", leaders),
+    scalar("etcd_server_proposals_committed_total", "chosen slots; each holds a batch of writes", chosen),
+    scalar("etcd_server_proposals_applied_total", "applied slots", applied),
+  ];
+}
+
+function storeMetrics({ status }: MemberFacts): readonly Metric[] {
+  const figures = status.measures?.figures;
+  const usedBytes = figures?.get("disk_used_bytes");
+  return [
+    // Free pages do not count against kvd's quota, and need no defragmentation. So both sizes are the same.
+    scalar("etcd_mvcc_db_total_size_in_bytes", "bytes of log and state in use", usedBytes),
+    scalar("etcd_mvcc_db_total_size_in_use_in_bytes", "bytes of log and state in use", usedBytes),
+    scalar(
+      "etcd_server_quota_backend_bytes",
+      "size at which writes are refused: disk.quota, or what the disk has room for",
+      figures?.get("disk_usable_bytes"),
+    ),
+    // The name is that of a counter, but the value can fall.
+    { ...scalar("etcd_debugging_mvcc_keys_total", "keys that exist", status.keys), type: "untyped" },
+    scalar("etcd_debugging_mvcc_current_revision", "revision of the last change", status.revision),
+    histogram(
+      "etcd_disk_wal_fsync_duration_seconds",
+      "commits of the log, with their syncs",
+      timingOf(status, "log_commit"),
+    ),
+    histogram(
+      "etcd_disk_backend_commit_duration_seconds",
+      "commits of the state, with their syncs",
+      timingOf(status, "state_commit"),
+    ),
+  ];
+}
+
+function peerMetrics({ status, members, roundTrips }: MemberFacts): readonly Metric[] {
+  const peers = members.filter(({ id }) => id !== status.id);
+  const counter = (what: string, label: "To" | "From", help: string): Metric =>
+    scalar(
+      `etcd_network_peer_${what}_total`,
+      help,
+      peers.map(({ id, name }) => [
+        { [label]: id.toString(16) },
+        status.counters.get(`peer_${what}_${name}`),
+      ]),
+    );
+  return [
+    counter("sent_bytes", "To", "bytes of consensus and snapshots sent to a member"),
+    counter("received_bytes", "From", "bytes of consensus and snapshots received from a member"),
+    counter("sent_failures", "To", "messages that were not sent, because there was no link to the member"),
+    histogram(
+      "etcd_network_peer_round_trip_time_seconds",
+      "smoothed round trip to a member, sampled twice a second while the link is in use",
+      peers.map(({ id, name }) => [{ To: id.toString(16) }, roundTrips.to(name)]),
+    ),
+  ];
+}
+
+function processMetrics({ status: { measures } }: MemberFacts): readonly Metric[] {
+  if (measures === undefined) return [];
+  const figure = (name: string): number => measures.figures.get(name) ?? 0;
+  return [
+    scalar(
+      "process_resident_memory_bytes",
+      "memory of the node and its door",
+      figure("process_rss_bytes") + figure("etcd_rss_bytes"),
+    ),
+    // A sum would fall when only the door restarts, and Prometheus would count the node's time again.
+    scalar("process_cpu_seconds_total", "processor time of the node and of its door", [
+      [{ process: "node" }, figure("process_cpu_ms") / 1000],
+      [{ process: "door" }, figure("etcd_cpu_ms") / 1000],
+    ]),
+  ];
+}

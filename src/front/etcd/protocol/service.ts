@@ -1,0 +1,68 @@
+import type { Client } from "../../../client/client.ts";
+import type { ReadLevel, RequestOptions } from "../../../client/options.ts";
+import type { Clock, Timers } from "../../../core/base/seams.ts";
+import type { Rights } from "../../../core/kv/access/rights.ts";
+import type { ResponseHeader, Signatures } from "./messages.generated.ts";
+import type { Sparse } from "./schema.ts";
+
+/** What all calls of one door share. The door makes each service once, from this. */
+export interface Door {
+  /** Has every right. It is for the door's own questions, never for a caller's keys. */
+  readonly client: Client;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+/** One call of a method, over gRPC or JSON. */
+export interface DoorCall {
+  /** Undefined if the door asks for no login. */
+  readonly rights: Rights | undefined;
+  /** The caller's IP address. */
+  readonly source: string;
+  /** Limited to the caller's rights. All calls of a principal share it, so never close it. */
+  readonly client: Client;
+  /** Like `client`, and tells the node the caller's address. It is for the requests that the audit trail may keep. */
+  readonly auditedClient: Client;
+  /**
+   * Aborts when the call ends for any reason: the caller left, its deadline passed, or it lost its rights. It is made at
+   * the first use, which is costly, so a method that only waits for the store passes `options` instead.
+   */
+  readonly signal: AbortSignal;
+  /** The caller's deadline on the door's clock, if it has one. */
+  readonly deadlineMs: number | undefined;
+  /** For the next request to the store: the time until the deadline, or the door's own limit if that is less. */
+  readonly options: RequestOptions & { readonly timeoutMs: number };
+  /** The level of a read that etcd answers from the member's own state. It needs no leader. */
+  readonly serializable: ReadLevel;
+  header(revision: number): ResponseHeader;
+  /**
+   * Counts bytes of a response that is being built against the memory that all calls share, until that response is sent
+   * or the call ends. Throws `tooManyRequests` when that memory is used up, so call it only before anything has changed.
+   */
+  hold(bytes: number): void;
+}
+
+/**
+ * A method throws an `EtcdError` or a `KvdError`. The server takes the next response of a stream only when the caller has
+ * read the earlier ones. `requests` ends when the caller has sent its last one, which a JSON caller does at once, or when
+ * the call ends. The stream lives until the method returns or `call.signal` aborts.
+ */
+type Handler<Signature> = Signature extends {
+  request: infer Request;
+  response: infer Response;
+  streams: infer Streams;
+}
+  ? Streams extends "none"
+    ? (request: Request, call: DoorCall) => Promise<Sparse<Response>>
+    : Streams extends "responses"
+      ? (request: Request, call: DoorCall) => AsyncIterable<Sparse<Response>>
+      : (requests: AsyncIterable<Request>, call: DoorCall) => AsyncIterable<Sparse<Response>>
+  : never;
+
+/** The methods of a service of etcd.proto, such as `Service<"KV">`. */
+export type Service<Name extends keyof Signatures> = {
+  readonly [Method in keyof Signatures[Name]]: Handler<Signatures[Name][Method]>;
+};
+
+/** A method that is missing here answers Unimplemented. */
+export type Services = { readonly [Name in keyof Signatures]?: Partial<Service<Name>> };

@@ -1,0 +1,269 @@
+import { pause } from "../../../client/calls/pause.ts";
+import type { Client } from "../../../client/client.ts";
+import { present } from "../../../core/base/assert.ts";
+import { CLUSTER_0_4 } from "../../../core/base/cluster-version.ts";
+import type { Address, Timers } from "../../../core/base/seams.ts";
+import { authorOf, keyTagIn } from "../../../core/kv/access/certified.ts";
+import { isTrusted, type Rights, rightsOf, trustedRights } from "../../../core/kv/access/rights.ts";
+import { matchesPassword } from "../../../system/io/passwords.ts";
+import { formatToken, parseToken, verifierOf } from "../../../system/io/principal-token.ts";
+import { type Admission, ANONYMOUS, type Credentials, type Principal } from "../../gateway/access/access.ts";
+import { AGE_MS_MAX, Authenticator, bearerOf, isGood } from "../../gateway/access/authenticator.ts";
+import { EtcdError, etcdError, invalid, isEtcdError } from "../protocol/errors.ts";
+import type { Door } from "../protocol/service.ts";
+import type { LocalNode, NodeView } from "./local-node.ts";
+import { loginOf, loginToken } from "./login-token.ts";
+import { type Attempt, PasswordChecks } from "./password-checks.ts";
+
+/** The time limit for confirming that the node's table of principals is current. */
+const CONFIRM_MS = 2_000;
+
+/** How often a call that waits for that confirmation checks whether it should still wait. */
+const RECHECK_MS = 100;
+
+/** While the table is this fresh, a caller that it has admitted is not checked again. */
+const TRUSTED_MS = 400;
+
+/** What a connection shows about its other end. */
+export type Peer = Omit<Credentials, "headers" | "login" | "isForStatus"> & {
+  /** Why the door serves nothing on this connection. */
+  readonly refusal?: EtcdError | undefined;
+};
+
+export interface CallersOptions {
+  /** The node's UDP address. */
+  readonly address: Address;
+  /** Whether the cluster is encrypted. */
+  readonly hasKeys: boolean;
+  /** As the settings `etcd.client_cert`, `etcd.trust_authority` and `etcd.open_member_list`. */
+  readonly clientCert?: "optional" | "required" | "unnamed";
+  readonly trustsAuthority?: boolean;
+  readonly hasOpenMemberList?: boolean;
+}
+
+export interface DoorCaller {
+  readonly principal: Principal;
+  /** Limited to the principal's rights. */
+  readonly client: Client;
+}
+
+/**
+ * Finds out who makes a call, with the gateway's authenticator. While etcd's authentication is off, some callers are
+ * *unchecked*, and have all rights: in a plain cluster everyone, and with `trustsAuthority` each client certificate.
+ */
+export class Callers {
+  /** The caller of a method that needs no principal. It has no rights. */
+  readonly stranger: DoorCaller;
+  /** The caller of the other methods while the door asks for no login. It has all rights. */
+  readonly anyone: DoorCaller;
+  readonly isEncrypted: boolean;
+  readonly #options: CallersOptions;
+  readonly #client: Client;
+  readonly #node: LocalNode;
+  readonly #timers: Timers;
+  readonly #authenticator: Authenticator;
+  readonly #passwords: PasswordChecks;
+  #confirming: Promise<void> | undefined;
+  /** The callers that were admitted under `#view`, by their token or else by their connection. */
+  readonly #admitted = new Map<string | Peer, DoorCaller>();
+  #view: NodeView | undefined;
+  /** By the principal's stored record, so that a client goes when its principal does. */
+  readonly #clients = new WeakMap<object, Client>();
+  readonly #trusted = new WeakMap<Peer, DoorCaller>();
+
+  constructor({ client, clock, timers }: Door, node: LocalNode, options: CallersOptions) {
+    this.#client = client;
+    this.#node = node;
+    this.#timers = timers;
+    this.#options = options;
+    this.#authenticator = new Authenticator({
+      table: () => node.principals(),
+      confirm: () => this.#confirm(),
+      timers,
+    });
+    this.#passwords = new PasswordChecks(clock, matchesPassword);
+    this.isEncrypted = options.hasKeys;
+    this.stranger = { principal: ANONYMOUS, client: client.limitedTo(rightsOf("")) };
+    this.anyone = { principal: ANONYMOUS, client };
+  }
+
+  get needsPrincipal(): boolean {
+    return this.isEncrypted || this.#node.table.isAuthEnabled;
+  }
+
+  /** False from the node's start until a leader confirms its table. Till then the table may lack what the log has. */
+  get wasConfirmed(): boolean {
+    return this.#node.principals().ageMs !== undefined;
+  }
+
+  get canBeUnchecked(): boolean {
+    return !this.isEncrypted || this.#options.trustsAuthority === true;
+  }
+
+  get hasOpenMemberList(): boolean {
+    return this.#options.hasOpenMemberList === true;
+  }
+
+  /** With `--client-cert-auth` and authentication, etcd serves no JSON to a certificate with a common name. */
+  checkForJson({ subject }: Peer): void {
+    const isNamed = typeof subject === "object" && subject.CN && !keyTagIn(subject);
+    if (isNamed && this.#options.clientCert === "required" && this.#node.table.isAuthEnabled)
+      throw invalid(
+        "over JSON, log in with a password and a certificate without a common name, as with etcd",
+      );
+  }
+
+  /** Whether a caller with these rights needs a principal now. */
+  checks(rights: Rights | undefined): boolean {
+    return this.#node.table.isAuthEnabled || (this.isEncrypted && !isTrusted(rights));
+  }
+
+  /** The caller, if the door's table leaves it unchecked. A certificate from kvadm always stands for its principal. */
+  unchecked(peer: Peer): DoorCaller | undefined {
+    if (this.#node.table.isAuthEnabled) return undefined;
+    if (!this.isEncrypted) return this.anyone;
+    const { subject } = peer;
+    if (!this.#options.trustsAuthority || typeof subject !== "object" || keyTagIn(subject)) return undefined;
+    const known = this.#trusted.get(peer);
+    if (known !== undefined) return known;
+    const rights = trustedRights(authorOf(subject));
+    const caller = { principal: { ...ANONYMOUS, rights }, client: this.#client.onBehalfOf({ rights }) };
+    this.#trusted.set(peer, caller);
+    return caller;
+  }
+
+  /** Whether the caller came in unchecked, and authentication is on by now. */
+  isFromBeforeAuth(caller: DoorCaller): boolean {
+    return this.#node.table.isAuthEnabled && (caller === this.anyone || isTrusted(caller.principal.rights));
+  }
+
+  /** Resolves once the door's table has every change from before this call. Rejects with `noLeader`. */
+  async refresh(): Promise<void> {
+    await this.#confirming?.catch(() => undefined);
+    await this.#confirm().catch(() => Promise.reject(etcdError("noLeader")));
+    this.#authenticator.sweep();
+  }
+
+  /** Resolves once no other door admits a call by a table from before this call. */
+  async outlastOtherTables(): Promise<void> {
+    if (this.#node.view?.members.length !== 1) await pause(this.#timers, AGE_MS_MAX);
+  }
+
+  /**
+   * Returns a token for a principal's password, or for the secret of its key. A node without a leader goes by the
+   * principals that it last knew.
+   */
+  async logIn(attempt: Omit<Attempt, "hash">, rights: Rights | undefined): Promise<string> {
+    const { name, password } = attempt;
+    const isCurrent = this.#node.hasLeader || !this.wasConfirmed;
+    if (isCurrent) await this.refresh();
+    if (!this.checks(rights)) throw etcdError("authNotEnabled");
+    const { status, loginKeys } = present(this.#node.view, "a call begins after the first view");
+    const loginKey = present(loginKeys[0], "a cluster has a key for tokens");
+    const table = this.#node.principals();
+    const key = [password, `${name}.${password}`].map(parseToken).find((token) => token?.id === name);
+    if (key !== undefined && isGood(table.get(name), verifierOf(key), table.timeMs)) {
+      // The doors of older members know only the key itself.
+      const isUpgraded = (status.clusterVersion ?? 0) >= CLUSTER_0_4;
+      return isUpgraded ? loginToken(name, verifierOf(key), loginKey) : formatToken(key);
+    }
+    const hash = table.get(name)?.passwordHash;
+    // A file of etcd may hold the hash of the empty password.
+    const isRight = password !== "" && (await this.#passwords.check({ ...attempt, hash }));
+    if (isRight && hash !== undefined) return loginToken(name, Buffer.from(hash), loginKey);
+    // Clients take a refusal as final, so it must be certain.
+    if (isCurrent) throw etcdError("authFailed");
+    await this.refresh();
+    return this.logIn(attempt, rights);
+  }
+
+  /** The caller, if it can be told without hashing a token or waiting. */
+  known(peer: Peer, token: string | undefined): DoorCaller | undefined {
+    const { ageMs = Number.POSITIVE_INFINITY } = this.#node.principals();
+    if (ageMs > TRUSTED_MS) return undefined;
+    return (
+      this.unchecked(peer) ?? (this.#view === this.#node.view ? this.#admitted.get(token ?? peer) : undefined)
+    );
+  }
+
+  /** A token wins over the connection's certificate. `isForStatus` accepts an old table of principals. */
+  async admit(peer: Peer, token: string | undefined, isForStatus = false): Promise<DoorCaller> {
+    if (!isForStatus && this.unchecked(peer) !== undefined)
+      await this.#authenticator.becomeFresh().catch(() => Promise.reject(etcdError("noLeader")));
+    const unchecked = this.unchecked(peer);
+    if (unchecked !== undefined) return unchecked;
+    const isNamed = peer.subject !== undefined && this.#options.clientCert !== "unnamed";
+    if (token === undefined && !isNamed) throw etcdError("userEmpty");
+    let admission = await this.#authenticate(peer, token, isForStatus);
+    if (admission.kind === "refused") {
+      // The principal may be newer than the door's copy of the table. Clients take a refusal as final, so it must be certain.
+      await this.refresh();
+      admission = await this.#authenticate(peer, token, isForStatus);
+    }
+    if (admission.kind === "refused") {
+      // etcd's clients know this text, and ask for a new token. For a certificate, a person has to learn the reason.
+      if (token !== undefined) throw etcdError("invalidAuthToken");
+      throw new EtcdError("PermissionDenied", `kvd: ${admission.message}`);
+    }
+    const caller = { principal: admission.principal, client: this.#clientOf(admission.principal) };
+    if (this.#view !== this.#node.view) this.#admitted.clear();
+    this.#view = this.#node.view;
+    this.#admitted.set(token ?? peer, caller);
+    return caller;
+  }
+
+  /** Admits the caller by a table that a leader has confirmed. Undefined if `shouldWait` turns false first. */
+  async admitConfirmed(
+    peer: Peer,
+    token: string | undefined,
+    shouldWait: () => boolean,
+  ): Promise<DoorCaller | undefined> {
+    let attempt: Promise<DoorCaller | undefined> | undefined;
+    while (shouldWait()) {
+      attempt ??= this.admit(peer, token).catch(async (error: unknown) => {
+        if (!isEtcdError(error, "noLeader")) throw error;
+        await pause(this.#timers, RECHECK_MS);
+        attempt = undefined;
+        return undefined;
+      });
+      const caller = await Promise.race([attempt, pause(this.#timers, RECHECK_MS)]);
+      if (caller !== undefined) return caller;
+    }
+    return undefined;
+  }
+
+  close(): void {
+    this.#authenticator.close();
+  }
+
+  /** Brings the table up to date, or joins the attempt that is under way. */
+  #confirm(): Promise<void> {
+    this.#confirming ??= this.#client
+      .principals({ endpoint: this.#options.address, timeoutMs: CONFIRM_MS })
+      .then(async () => void (await this.#node.lookAgain()))
+      .finally(() => {
+        this.#confirming = undefined;
+      });
+    return this.#confirming;
+  }
+
+  /** The authenticator rejects only when no leader confirms the table. */
+  async #authenticate(peer: Peer, sent: string | undefined, isForStatus: boolean): Promise<Admission> {
+    const token = sent && (bearerOf(sent) ?? sent);
+    const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
+    const login = loginOf(token ?? "", this.#node.view?.loginKeys ?? []);
+    const admission = await this.#authenticator
+      .authenticate({ ...peer, headers, login, isForStatus })
+      .catch(() => undefined);
+    if (admission === undefined) throw etcdError("noLeader");
+    return admission;
+  }
+
+  #clientOf({ id, rights }: Principal): Client {
+    const stored = this.#node.principals().get(id);
+    if (rights === undefined || stored === undefined) return this.stranger.client;
+    const client = this.#clients.get(stored) ?? this.#client.onBehalfOf({ rights });
+    this.#clients.set(stored, client);
+    return client;
+  }
+}

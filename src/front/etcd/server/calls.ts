@@ -1,0 +1,246 @@
+import type { Clock, Timers } from "../../../core/base/seams.ts";
+import { equalRights } from "../../../core/kv/access/rights.ts";
+import { Intake } from "../../gateway/intake.ts";
+import { Uploads } from "../../gateway/uploads.ts";
+import { CallCounts } from "../metrics/call-counts.ts";
+import type { Fields } from "../protocol/codec.ts";
+import { type EtcdError, etcdError, isEtcdError, toEtcdError } from "../protocol/errors.ts";
+import type { AlarmRequest, RangeRequest, TxnRequest } from "../protocol/messages.generated.ts";
+import type { DoorCall, Services } from "../protocol/service.ts";
+import { isSerializable } from "../services/serializable-txn.ts";
+import type { Callers } from "./callers.ts";
+import type { HttpExchange } from "./exchange.ts";
+import type { FirstRevision } from "./first-revision.ts";
+import {
+  CALLS_MAX,
+  CROWDED_SHARE,
+  HELD_BYTES_MAX,
+  limitFor,
+  MESSAGE_BYTES_MAX,
+  OPEN_MESSAGE_BYTES_MAX,
+  STRANGER_CALLS_MAX,
+} from "./limits.ts";
+import type { LocalNode } from "./local-node.ts";
+import { type CallContext, deadlineExceeded, OpenCall } from "./open-call.ts";
+import { unimplemented } from "./unimplemented.ts";
+
+/** These need no principal. */
+const OPEN_METHODS = new Set(["Authenticate", "Check"]);
+/** These report on a node without a leader too, so they make do with its last table of principals. */
+const STATUS_METHODS = new Set(["Status", "Alarm", "MemberList"]);
+/** etcd answers these from the member's own state. */
+const LOCAL_METHODS = new Set(["Watch", "Snapshot", "Hash", "HashKV", "Defragment"]);
+/** Among etcd's users, only those with the role root may call these. */
+const ROOT_METHODS = new Set(["Compact", "Hash", "HashKV", "Defragment", "MoveLeader", "AuthStatus"]);
+
+type Handler = (requests: unknown, call: DoorCall) => Promise<Fields> | AsyncIterable<Fields>;
+
+export interface CallsOptions {
+  readonly services: Services;
+  readonly callers: Callers;
+  readonly node: LocalNode;
+  readonly firstRevision: FirstRevision;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** Gets each error that is a bug. */
+  readonly onFault: (error: unknown) => void;
+}
+
+/** Admits the calls of both transports, runs their methods, and ends those that have waited too long. */
+export class Calls {
+  readonly counts = new CallCounts();
+  readonly #options: CallsOptions;
+  readonly #context: CallContext;
+  readonly #open = new Set<OpenCall>();
+  /** The open calls that have shown no principal, oldest first. */
+  readonly #strangers = new Set<OpenCall>();
+  #isStopping = false;
+
+  constructor(options: CallsOptions) {
+    this.#options = options;
+    const { clock, node, timers } = options;
+    this.#context = {
+      clock,
+      node,
+      counts: this.counts,
+      uploads: new Uploads(timers),
+      responses: { small: new Intake(timers), large: new Intake(timers) },
+      heldBytes: 0,
+    };
+  }
+
+  get count(): number {
+    return this.#open.size;
+  }
+
+  get figures(): readonly (readonly [string, number])[] {
+    return [
+      ["etcd_open_calls", this.#open.size],
+      ["etcd_held_bytes", this.#context.heldBytes],
+      ...this.counts.figures,
+    ];
+  }
+
+  serve(exchange: HttpExchange): void {
+    const call = new OpenCall(exchange, this.#options.callers.stranger, this.#context);
+    this.#open.add(call);
+    exchange.output.on("close", () => {
+      this.#open.delete(call);
+      this.#strangers.delete(call);
+      call.onClose();
+    });
+    void this.#run(call);
+  }
+
+  /** Call about twice a second. */
+  sweep(): void {
+    const { callers, clock, node } = this.#options;
+    const [nowMs, isLeaderless] = [clock.nowMs(), node.isLeaderless];
+    const isCrowded =
+      Math.max(this.#open.size / CALLS_MAX, this.#context.heldBytes / HELD_BYTES_MAX) > CROWDED_SHARE;
+    if (node.isSilent) this.#endStreams();
+    for (const call of this.#open) {
+      // A unary call may have made its change, and "no leader" would deny that.
+      const { needsLeader, method } = call.exchange;
+      if (isLeaderless && needsLeader)
+        call.end(method.streams === "none" ? etcdError("timeout") : this.#noLeader(call.exchange));
+      if (callers.isFromBeforeAuth(call.caller) && method.streams !== "none") call.end(etcdError("timeout"));
+      call.expire(nowMs, isCrowded);
+    }
+  }
+
+  /** Ends the streams and refuses new calls. Unary calls go on. */
+  stop(): void {
+    this.#isStopping = true;
+    this.#endStreams();
+  }
+
+  #endStreams(): void {
+    for (const call of this.#open)
+      if (call.exchange.method.streams !== "none") call.end(etcdError("stopped"));
+  }
+
+  async #run(call: OpenCall): Promise<void> {
+    const { callers, firstRevision, node } = this.#options;
+    const { exchange } = call;
+    const { method, peer, token } = exchange;
+    try {
+      const handler = this.#handlerOf(exchange);
+      // Only the node knows whether a plain door asks for a login.
+      if (node.view === undefined) await node.look();
+      const isOpen =
+        OPEN_METHODS.has(method.name) ||
+        (method.name === "MemberList" && exchange.isJson && callers.hasOpenMemberList);
+      const known = isOpen ? (callers.unchecked(peer) ?? callers.stranger) : callers.known(peer, token);
+      if (known === callers.stranger) this.#addStranger(call);
+      call.caller = known ?? (await callers.admit(peer, token, true));
+      if (!firstRevision.isSpent) await firstRevision.spend();
+      if (call.isOver) return;
+      const reader = exchange.reader(isOpen ? OPEN_MESSAGE_BYTES_MAX : MESSAGE_BYTES_MAX);
+      const requests = method.streams === "both" ? call.requests(reader) : await call.request(reader);
+      const isReport = STATUS_METHODS.has(method.name) && (callers.wasConfirmed || node.isLeaderless);
+      if (known === undefined && !isReport) await this.#confirmCaller(call, requests);
+      if (exchange.isJson) callers.checkForJson(peer);
+      if (method.streams === "none") call.end(await this.#answer(call, handler, requests));
+      else await this.#stream(call, handler(requests, call) as AsyncIterable<Fields>);
+    } catch (error) {
+      if (!call.isOver) call.end(this.#explained(error, call));
+      if (call.caller === callers.stranger) this.#addStranger(call);
+    }
+  }
+
+  /**
+   * The table that admitted the caller may be old. A node without a leader cannot do better, so it serves its own state by that
+   * table, if that was ever confirmed. Any other request waits for a leader's confirmation, because the principal may have
+   * been revoked, or authentication enabled.
+   */
+  async #confirmCaller(call: OpenCall, request: unknown): Promise<void> {
+    const { callers, node, clock } = this.#options;
+    const { method, peer, token } = call.exchange;
+    const isExempt = (): boolean => !node.hasLeader && callers.wasConfirmed && isLocal(method.name, request);
+    const endMs =
+      method.streams === "none" ? clock.nowMs() + call.options.timeoutMs : Number.POSITIVE_INFINITY;
+    const shouldWait = (): boolean => !call.isOver && clock.nowMs() < endMs && !isExempt();
+    const caller = await callers.admitConfirmed(peer, token, shouldWait);
+    if (call.isOver || (caller === undefined && !isExempt())) throw etcdError("noLeader");
+    call.caller = caller ?? call.caller;
+  }
+
+  #addStranger(call: OpenCall): void {
+    if (!this.#options.callers.needsPrincipal || !this.#open.has(call)) return;
+    const [oldest = call] = this.#strangers.add(call);
+    if (this.#strangers.size <= STRANGER_CALLS_MAX) return;
+    this.#strangers.delete(oldest);
+    oldest.exchange.destroy();
+  }
+
+  /** Throws if the door must refuse the call for a reason that does not depend on its principal. */
+  #handlerOf({ method, needsLeader, peer }: HttpExchange): Handler {
+    if (peer.refusal !== undefined) throw peer.refusal;
+    const services = this.#options.services as Readonly<Record<string, Readonly<Record<string, Handler>>>>;
+    const handler = services[method.service]?.[method.name];
+    if (handler === undefined) throw unimplemented(method.path);
+    if (this.#isStopping || this.#options.node.isSilent) throw etcdError("stopped");
+    if (this.#open.size > limitFor(method, CALLS_MAX)) throw etcdError("tooManyRequests");
+    if (needsLeader && this.#options.node.isLeaderless) throw etcdError("noLeader");
+    return handler;
+  }
+
+  /** A refusal has changed nothing. It is final only if the caller has not just got new rights through another door. */
+  async #answer(call: OpenCall, handler: Handler, request: unknown): Promise<Fields> {
+    const attempt = (): Promise<Fields> => {
+      if (call.rights?.role === "none" && needsRoot(call.exchange.method.name, request))
+        throw etcdError("permissionDenied");
+      return handler(request, call) as Promise<Fields>;
+    };
+    try {
+      return await attempt();
+    } catch (error) {
+      const { callers, node } = this.#options;
+      const { rights, exchange } = call;
+      if (!rights || !node.hasLeader || !isEtcdError(toEtcdError(error), "permissionDenied")) throw error;
+      await callers.refresh();
+      call.caller = await callers.admit(exchange.peer, exchange.token);
+      if (call.isOver || equalRights(rights, call.rights ?? rights)) throw error;
+      return attempt();
+    }
+  }
+
+  async #stream(call: OpenCall, responses: AsyncIterable<Fields>): Promise<void> {
+    // Making the signal also ties the stream to its principal's rights.
+    const { signal } = call;
+    for await (const response of responses) {
+      await call.send(response);
+      if (signal.aborted) return;
+    }
+    call.end(undefined);
+  }
+
+  #explained(error: unknown, { deadlineMs = Number.POSITIVE_INFINITY, exchange }: OpenCall): EtcdError {
+    const told = toEtcdError(error);
+    if (told.code === "Internal") this.#options.onFault(error);
+    if (told.code === "Unavailable" && this.#options.clock.nowMs() >= deadlineMs) return deadlineExceeded();
+    return isEtcdError(told, "noLeader") && exchange.method.streams !== "none"
+      ? this.#noLeader(exchange)
+      : told;
+  }
+
+  /**
+   * Go's client gives up a stream's watches at "no leader", and resumes them after a timeout. etcd says "no leader" only to a
+   * stream that asks for one, and never while it starts, because it takes no calls before its first leader.
+   */
+  #noLeader({ needsLeader }: HttpExchange): EtcdError {
+    const { isLeaderless, hasHadLeader } = this.#options.node;
+    return etcdError(needsLeader && isLeaderless && hasHadLeader ? "noLeader" : "timeout");
+  }
+}
+
+function needsRoot(method: string, request: unknown): boolean {
+  return ROOT_METHODS.has(method) || (method === "Alarm" && (request as AlarmRequest).action !== "GET");
+}
+
+/** Whether etcd answers the request from the member's own state. */
+function isLocal(method: string, request: unknown): boolean {
+  if (method === "Txn") return isSerializable(request as TxnRequest);
+  return LOCAL_METHODS.has(method) || (method.startsWith("Range") && (request as RangeRequest).serializable);
+}

@@ -1,0 +1,183 @@
+import type { Server } from "node:http";
+import type { Address, Timer } from "../../../core/base/seams.ts";
+import type { NodeStatus } from "../../../core/wire/status-messages.ts";
+import type { TlsPair } from "../../../system/certificates/trust.ts";
+import { pause } from "../../../system/io/system-timers.ts";
+import { exposition } from "../../gateway/monitoring/exposition.ts";
+import { memberMetrics, RoundTrips } from "../metrics/member-metrics.ts";
+import type { Door, Service } from "../protocol/service.ts";
+import { kvService } from "../services/kv-service.ts";
+import { Callers, type CallersOptions } from "./callers.ts";
+import { Calls } from "./calls.ts";
+import { FirstRevision } from "./first-revision.ts";
+import type { HealthCheck } from "./health.ts";
+import type { ReportOptions } from "./json-gateway.ts";
+import { SILENT_MS } from "./limits.ts";
+import { Listener } from "./listener.ts";
+import { hasLeader, isFenced, isLearner, LocalNode, type NodeView } from "./local-node.ts";
+import { maintenanceService } from "./member-services.ts";
+import { openMetricsPort } from "./metrics-port.ts";
+import { doorProcessMetrics } from "./process-metrics.ts";
+import { openServices } from "./services.ts";
+
+/** How often the door looks at its node, and at the deadlines of its calls. */
+const TICK_MS = 500;
+/** How long a check of health may take: most probes give up after about a second. */
+const PROBE_MS = 900;
+/** How long a door that stops waits for the calls that are under way. */
+const STOP_MS = 1_000;
+const STOP_POLL_MS = 10;
+
+export interface DoorOptions extends Required<CallersOptions> {
+  /** The version of etcd that the door reports. */
+  readonly version: string;
+  /** For each list of a transaction. */
+  readonly txnOperationsMax: number;
+  readonly tls: TlsPair | undefined;
+  /** The door gets this method from outside, because it knows nothing of the storage. */
+  readonly snapshot: Service<"Maintenance">["Snapshot"];
+  readonly askNode: () => Promise<NodeView>;
+  /** Gets each error that is a bug. */
+  readonly onFault: (error: unknown) => void;
+}
+
+/** The etcd door of one node. This class assembles the parts, and starts and stops them. */
+export class DoorServer {
+  readonly #door: Door;
+  readonly #address: Address;
+  readonly #node: LocalNode;
+  readonly #firstRevision: FirstRevision;
+  readonly #callers: Callers;
+  readonly #calls: Calls;
+  readonly #listener: Listener;
+  readonly #reports: ReportOptions;
+  readonly #roundTrips = new RoundTrips();
+  #metricsPort: Server | undefined;
+  #scraping: Promise<Buffer> | undefined;
+  #ticking: Timer | undefined;
+
+  constructor(door: Door, options: DoorOptions) {
+    const { clock, client } = door;
+    const node = new LocalNode(options.askNode, clock);
+    const firstRevision = new FirstRevision(client, node);
+    const callers = new Callers(door, node, options);
+    const services = openServices(door, node, callers, {
+      KV: kvService(options.txnOperationsMax, clock),
+      Maintenance: {
+        ...maintenanceService(node, options.version, () => this.#measuredStatus()),
+        Snapshot: options.snapshot,
+      },
+    });
+    const calls = new Calls({
+      services,
+      callers,
+      node,
+      firstRevision,
+      clock,
+      timers: door.timers,
+      onFault: options.onFault,
+    });
+    this.#reports = {
+      version: options.version,
+      healthProblem: (check) => this.#healthProblem(check),
+      metrics: () => this.#scrape(),
+    };
+    const needsCertificate = options.clientCert !== "optional";
+    this.#listener = new Listener(options.tls, door, { ...this.#reports, calls, needsCertificate });
+    this.#door = door;
+    this.#address = options.address;
+    this.#node = node;
+    this.#firstRevision = firstRevision;
+    this.#callers = callers;
+    this.#calls = calls;
+  }
+
+  /** Counts and sizes for the node's status. */
+  get figures(): ReadonlyMap<string, number> {
+    return new Map([...this.#listener.figures, ...this.#calls.figures]);
+  }
+
+  /** Rejects with the system's error. */
+  async listen(address: Address): Promise<void> {
+    await this.#listener.listen(address);
+    this.#ticking = this.#door.timers.every(TICK_MS, () => this.#tick());
+    this.#tick();
+  }
+
+  /** Rejects with the system's error. */
+  async listenForMetrics(address: Address): Promise<void> {
+    this.#metricsPort = await openMetricsPort(address, this.#reports);
+  }
+
+  renewTls(pair: TlsPair): void {
+    this.#listener.renewTls(pair);
+  }
+
+  /** Ends the streams, and gives the other calls a moment to finish. */
+  async close(): Promise<void> {
+    this.#ticking?.cancel();
+    this.#calls.stop();
+    this.#listener.close();
+    this.#metricsPort?.close();
+    for (let waitedMs = 0; this.#calls.count > 0 && waitedMs < STOP_MS; waitedMs += STOP_POLL_MS)
+      await pause(STOP_POLL_MS);
+    this.#callers.close();
+  }
+
+  #tick(): void {
+    this.#node.tick(TICK_MS);
+    this.#roundTrips.sample(this.#node.view?.status.peers ?? []);
+    // If this fails, the next tick tries again, and each call reports the reason.
+    if (!this.#firstRevision.isSpent) this.#firstRevision.spend().catch(() => undefined);
+    // An idle door needs one confirmation too, or it could serve nothing once the leader is gone.
+    if (this.#node.hasLeader && !this.#callers.wasConfirmed) this.#callers.refresh().catch(() => undefined);
+    // The door of a frozen node would answer pings, so its clients would never leave by themselves.
+    this.#listener.setAccepting(!this.#node.isSilent);
+    this.#calls.sweep();
+    this.#listener.sweep();
+  }
+
+  /** Scrapes need no login, so scrapes that overlap share their work and their memory. */
+  #scrape(): Promise<Buffer> {
+    this.#scraping ??= this.#metrics().finally(() => {
+      this.#scraping = undefined;
+    });
+    return this.#scraping;
+  }
+
+  async #metrics(): Promise<Buffer> {
+    const status = await this.#measuredStatus();
+    const ofMember = memberMetrics({
+      status,
+      hasLeader: hasLeader(status),
+      members: this.#node.view?.members ?? [],
+      version: this.#reports.version,
+      roundTrips: this.#roundTrips,
+    });
+    return Buffer.from(
+      await exposition([...ofMember, ...(await doorProcessMetrics()), ...this.#calls.counts.metrics]),
+    );
+  }
+
+  #measuredStatus(): Promise<NodeStatus> {
+    return this.#door.client.status(this.#address, { timeoutMs: SILENT_MS });
+  }
+
+  async #healthProblem(check: HealthCheck): Promise<string | undefined> {
+    const { client } = this.#door;
+    try {
+      await client.ping(this.#address, { timeoutMs: PROBE_MS });
+      const { view } = this.#node;
+      if (check === "space" && view?.isFull) return "ALARM NOSPACE";
+      if (check === "data_corruption" && view && isFenced(view.status)) return "alarm activated: CORRUPT";
+      if (check === "non_learner" && view && isLearner(view)) return "not supported for learner";
+      if (check !== "linearizable_read") return undefined;
+      if (this.#node.isLeaderless) return "RAFT NO LEADER";
+      await client.principals({ endpoint: this.#address, timeoutMs: PROBE_MS });
+      if (!this.#firstRevision.isSpent) await this.#firstRevision.spend();
+      return undefined;
+    } catch {
+      return "RANGE ERROR: the node cannot serve a read";
+    }
+  }
+}

@@ -1,0 +1,35 @@
+import type { Client } from "../../../client/client.ts";
+import { REQUEST_MS } from "./limits.ts";
+import type { LocalNode } from "./local-node.ts";
+
+/** etcd never shows revision 0, and Kubernetes refuses it. So the door spends one revision on an empty store. */
+export class FirstRevision {
+  readonly #client: Client;
+  readonly #node: LocalNode;
+  #spending: Promise<void> | undefined;
+
+  constructor(client: Client, node: LocalNode) {
+    this.#client = client;
+    this.#node = node;
+  }
+
+  /** Whether the node has applied a revision, so that no answer of its own shows 0 either. */
+  get isSpent(): boolean {
+    return (this.#node.view?.status.revision ?? 0) > 0;
+  }
+
+  /** Rejects with a `KvdError` if the cluster does not answer. */
+  spend(): Promise<void> {
+    this.#spending ??= this.#spend().finally(() => {
+      this.#spending = undefined;
+    });
+    return this.#spending;
+  }
+
+  async #spend(): Promise<void> {
+    await this.#node.look();
+    if (this.isSpent) return;
+    await this.#client.advanceRevision(1, { timeoutMs: REQUEST_MS });
+    await this.#node.lookAgain();
+  }
+}

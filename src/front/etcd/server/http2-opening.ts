@@ -1,0 +1,150 @@
+// Node's HTTP/2 resets a stream whose `:authority` is a URL, and has no option against that. etcd 3.4's client sends one
+// on the connection that it opens for each call of Maintenance, as in `etcdctl endpoint status --cluster`. The client 3.5.0
+// sends `#initially=[HOST:PORT]`. So the door reads a connection up to its first request, and replaces the authority,
+// which it never uses. Sources: RFC 9113, 3.4 and 4.1; RFC 7541, 6.
+import type { Socket } from "node:net";
+import { Duplex } from "node:stream";
+import type { Timers } from "../../../core/base/seams.ts";
+import { OPENING_MS } from "./limits.ts";
+
+const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+/** A frame begins with a length of three bytes, a type, flags, and a stream id. */
+const [TYPE_AT, FLAGS_AT, HEAD_BYTES] = [3, 4, 9];
+const [HEADERS, SETTINGS, PING, WINDOW_UPDATE] = [1, 4, 6, 8];
+const [ACK, END_HEADERS] = [1, 4];
+const EMPTY_SETTINGS = Buffer.of(0, 0, 0, SETTINGS, 0, 0, 0, 0, 0);
+const SETTINGS_ACK = Buffer.of(0, 0, 0, SETTINGS, ACK, 0, 0, 0, 0);
+/** Node acknowledges a client's settings once it has the connection. If that takes longer than this, the door does. */
+const ACKNOWLEDGE_MS = 100;
+/** The start of the user agent `grpc-go` in Huffman's code. That client ignores a second acknowledgement, which others take for an error. */
+const GO_AGENT = Buffer.from("9acac8b4c7", "hex");
+/** A client acknowledges within a round trip, and until then flow control limits its data to 64 KiB. */
+const OPENING_BYTES_MAX = 256 * 1024;
+
+/** The top two bits of a field that is one byte long. */
+const INDEXED = 0b10;
+/** A field that enters the table of later requests, with the name `:authority`. */
+const NEW_AUTHORITY = 0x41;
+/** No authority is shorter, so Node's table keeps each entry at least as long as the client's does. */
+const PLAIN_AUTHORITY = Buffer.of(NEW_AUTHORITY, 1, ...Buffer.from("k"));
+/** A length with these bits goes on in further bytes, seven bits in each. */
+const LONG = 0x7f;
+
+/** Calls `onOpen` with what was read put back into the socket, or destroys a connection that does not open properly. */
+export function openHttp2(socket: Socket, timers: Timers, onOpen: (connection: Duplex) => void): void {
+  const frames: Buffer[] = [];
+  let rest = Buffer.alloc(0);
+  let [readBytes, isAcknowledged, hasBegun, hasSettings, hasAnswered] = [0, false, false, false, false];
+  let written: Promise<unknown> = Promise.resolve();
+  const send = (frame: Buffer): void => {
+    written = new Promise((resolve) => socket.write(frame, resolve));
+  };
+  const finish = (): void => {
+    cancel();
+    const read = Buffer.concat([...frames, rest]);
+    socket.off("readable", onReadable).unshift(read);
+    // Node's HTTP/2 writes past the socket's queue, and a second write at once on a TLS socket aborts the process.
+    void written.then(() => {
+      if (!socket.destroyed)
+        onOpen(hasAnswered && !read.includes(GO_AGENT) ? withoutFirstAck(socket) : socket);
+    });
+  };
+  const onReadable = (): void => {
+    for (let chunk = socket.read(); chunk !== null; chunk = socket.read()) {
+      rest = Buffer.concat([rest, chunk]);
+      readBytes += chunk.length;
+    }
+    if (frames.length === 0) {
+      if (rest.length < PREFACE.length) return;
+      if (PREFACE.compare(rest, 0, PREFACE.length) !== 0) return void socket.destroy();
+      frames.push(PREFACE);
+      rest = rest.subarray(PREFACE.length);
+    }
+    while (rest.length >= HEAD_BYTES && rest.length >= HEAD_BYTES + rest.readUIntBE(0, 3)) {
+      const frame = rest.subarray(0, HEAD_BYTES + rest.readUIntBE(0, 3));
+      rest = rest.subarray(frame.length);
+      const type = frame[TYPE_AT];
+      // Node would take the answer to these settings for a breach of the protocol.
+      if (type === SETTINGS && frame[FLAGS_AT] === ACK) isAcknowledged = true;
+      else if (type === PING && frame[FLAGS_AT] !== ACK) send(frame.fill(ACK, FLAGS_AT, FLAGS_AT + 1));
+      else frames.push(type === HEADERS && !hasBegun ? withPlainAuthority(frame) : frame);
+      hasBegun ||= type !== SETTINGS && type !== PING && type !== WINDOW_UPDATE;
+      hasSettings ||= type === SETTINGS && frame.length > HEAD_BYTES;
+    }
+    // Only Node can apply settings. Those two clients change none, so a client that does need not wait.
+    if (isAcknowledged && (hasBegun || hasSettings)) finish();
+    else if (readBytes > OPENING_BYTES_MAX) socket.destroy();
+  };
+  const acknowledge = (): void => {
+    hasAnswered = frames.length > 1;
+    if (hasAnswered) send(SETTINGS_ACK);
+    else answer = timers.after(ACKNOWLEDGE_MS, acknowledge);
+  };
+  let answer = timers.after(ACKNOWLEDGE_MS, acknowledge);
+  const limit = timers.after(OPENING_MS, () => (isAcknowledged && frames.length > 1) || socket.destroy());
+  const cancel = (): void => {
+    answer.cancel();
+    limit.cancel();
+  };
+  socket.once("close", cancel);
+  // Go's client sends no request until it has the server's settings.
+  socket.on("readable", onReadable);
+  send(EMPTY_SETTINGS);
+  onReadable();
+}
+
+/** The connection without Node's first acknowledgement of settings. Node writes whole frames until then. */
+function withoutFirstAck(socket: Socket): Duplex {
+  let isDropped = false;
+  const withoutAck = (chunk: Buffer): Buffer => {
+    for (
+      let at = 0;
+      !isDropped && at + HEAD_BYTES <= chunk.length;
+      at += HEAD_BYTES + chunk.readUIntBE(at, 3)
+    ) {
+      isDropped = SETTINGS_ACK.compare(chunk, at, at + HEAD_BYTES) === 0;
+      if (isDropped) return Buffer.concat([chunk.subarray(0, at), chunk.subarray(at + HEAD_BYTES)]);
+    }
+    return chunk;
+  };
+  const connection = new Duplex({
+    read: () => socket.resume(),
+    writev: (all, done) => socket.write(withoutAck(Buffer.concat(all.map(({ chunk }) => chunk))), done),
+    final: (done) => socket.end(done),
+  });
+  socket.on("data", (chunk) => connection.push(chunk) || socket.pause());
+  for (const event of ["end", "close"]) socket.once(event, () => connection.destroy());
+  return connection.on("error", () => socket.destroy());
+}
+
+/** The position after the string whose length stands at `start`. */
+function endOfString(frame: Buffer, start: number): number {
+  let at = start;
+  let length = frame.readUInt8(at++) & LONG;
+  for (let weight = 1, hasMore = length === LONG; hasMore && weight <= frame.length; weight *= LONG + 1) {
+    const byte = frame[at++] ?? 0;
+    length += weight * (byte & LONG);
+    hasMore = byte > LONG;
+  }
+  return at + length;
+}
+
+/** Leaves the frame as it is unless it begins with pseudo-headers in their simplest forms, as those of Go's client do. */
+function withPlainAuthority(frame: Buffer): Buffer {
+  if (frame[FLAGS_AT] !== END_HEADERS) return frame;
+  for (let at = HEAD_BYTES; at + 4 <= frame.length; ) {
+    const field = frame.readUInt8(at);
+    const end = endOfString(frame, at + 1);
+    // The static table has the pseudo-headers at 1 to 7. A field names one with its value, or brings a value of its own.
+    const isPseudo = (field & 0x3f) >= 1 && (field & 0x3f) <= 7;
+    if (isPseudo && field >> 6 === INDEXED) at += 1;
+    else if (!isPseudo || field >> 6 > INDEXED || end > frame.length) break;
+    else if (field !== NEW_AUTHORITY || end === at + 2) at = end;
+    else {
+      const mended = Buffer.concat([frame.subarray(0, at), PLAIN_AUTHORITY, frame.subarray(end)]);
+      mended.writeUIntBE(mended.length - HEAD_BYTES, 0, 3);
+      return mended;
+    }
+  }
+  return frame;
+}

@@ -1,0 +1,226 @@
+import { once } from "node:events";
+import { createServer as createHttpServer, type Server as HttpServer } from "node:http";
+import {
+  createServer as createHttp2Server,
+  Http2ServerRequest,
+  Http2ServerResponse,
+  type IncomingHttpHeaders,
+  type ServerHttp2Session,
+  type ServerHttp2Stream,
+  type ServerOptions,
+} from "node:http2";
+import { createServer, type Socket } from "node:net";
+import { createServer as createTlsServer, TLSSocket, type Server as TlsServer } from "node:tls";
+import type { Address, Timers } from "../../../core/base/seams.ts";
+import { type TlsPair, Trust } from "../../../system/certificates/trust.ts";
+import { refuseConnection } from "../../gateway/access/connection-refusal.ts";
+import { TlsIdentities } from "../../gateway/access/tls-identities.ts";
+import { Intake, LISTEN_BACKLOG, PASS_HANDSHAKES } from "../../gateway/intake.ts";
+import { EtcdError } from "../protocol/errors.ts";
+import type { Door } from "../protocol/service.ts";
+import type { Peer } from "./callers.ts";
+import { serveGrpc } from "./grpc.ts";
+import { openHttp2 } from "./http2-opening.ts";
+import { type JsonOptions, serveJson } from "./json-gateway.ts";
+import { CALLS_MAX, CONNECTIONS_MAX, HELD_BYTES_MAX, OPENING_MS } from "./limits.ts";
+
+const TLS_HANDSHAKE = 0x16;
+/** HTTP/2 begins with `PRI`, and no method of HTTP/1.1 that the door serves begins with these two bytes. */
+const HTTP2_START = "PR";
+/** The system probes a connection that was silent for this long, and so finds one whose other end is gone. */
+const KEEP_ALIVE_MS = 30_000;
+const IDLE_HTTP_MS = 300_000;
+const CONNECTION_WINDOW_BYTES = 2 ** 20;
+
+const HTTP2_OPTIONS: ServerOptions & { streamResetBurst: number; streamResetRate: number } = {
+  // The door's own limits come first, because they refuse with an error that etcd's clients know.
+  maxSessionMemory: (2 * HELD_BYTES_MAX) / 1e6,
+  settings: { maxConcurrentStreams: 2 * CALLS_MAX, maxHeaderListSize: 16 * 1024 },
+  // Go's clients reset each call that they give up. Node 20 lacks these options: after 1,000 quick resets it tells the
+  // client to open another connection, and the calls that are under way go on.
+  streamResetBurst: 2 * CALLS_MAX,
+  streamResetRate: 1_000,
+};
+
+interface ListenerOptions extends JsonOptions {
+  /** Whether a connection without a valid client certificate gets only errors. */
+  readonly needsCertificate?: boolean;
+}
+
+/** The door's port. It tells HTTP/2 from HTTP/1.1 by ALPN under TLS, and otherwise by the first bytes. */
+export class Listener {
+  readonly #options: ListenerOptions;
+  readonly #timers: Timers;
+  readonly #intake: Intake;
+  readonly #handshakes: Intake;
+  readonly #port = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS });
+  readonly #tls: TlsServer | undefined;
+  readonly #http: HttpServer;
+  readonly #sockets = new Set<Socket>();
+  readonly #sessions = new Set<ServerHttp2Session>();
+  readonly #identities: TlsIdentities | undefined;
+  #dropped = 0;
+  #isAccepting = true;
+
+  constructor(tls: TlsPair | undefined, { clock, timers }: Omit<Door, "client">, options: ListenerOptions) {
+    this.#options = options;
+    this.#timers = timers;
+    this.#intake = new Intake(timers);
+    this.#handshakes = new Intake(timers, PASS_HANDSHAKES);
+    this.#port.maxConnections = CONNECTIONS_MAX;
+    this.#port.on("connection", (socket) => this.#accept(socket)).on("drop", () => this.#dropped++);
+    this.#http = this.#openHttp();
+    this.#tls = tls && this.#openTls(tls);
+    this.#identities = tls && this.#tls && new TlsIdentities(this.#tls, tls, clock);
+  }
+
+  get figures(): readonly (readonly [string, number])[] {
+    return [
+      ["etcd_connections", this.#sockets.size],
+      ["etcd_dropped_connections", this.#dropped],
+      ...(this.#identities?.figures ?? []),
+    ];
+  }
+
+  /** Rejects with the system's error. */
+  async listen({ host, port }: Address): Promise<void> {
+    await once(this.#port.listen({ host, port, backlog: LISTEN_BACKLOG }), "listening");
+    // Such as running out of file descriptors, which costs only the connection that was being accepted.
+    this.#port.on("error", () => this.#dropped++);
+    // Node begins to watch for slow heads at this event.
+    this.#http.emit("listening");
+  }
+
+  /** Later connections get this certificate. */
+  renewTls(pair: TlsPair): void {
+    this.#identities?.renew(pair);
+  }
+
+  /** Closes the connections whose certificates have lapsed, so that their clients come back with new ones. */
+  sweep(): void {
+    for (const socket of this.#identities?.lapsed ?? []) socket.destroy();
+  }
+
+  /** Takes no more connections, and tells the callers to go elsewhere. Calls that are under way go on. */
+  close(): void {
+    this.#port.close();
+    this.setAccepting(false);
+  }
+
+  /** While the door does not accept, it resets new connections, and closes the others after their last call. */
+  setAccepting(isAccepting: boolean): void {
+    this.#isAccepting = isAccepting;
+    if (isAccepting) return;
+    this.#http.closeIdleConnections();
+    for (const session of this.#sessions) session.close();
+  }
+
+  #accept(socket: Socket): void {
+    if (!this.#isAccepting) return void socket.resetAndDestroy();
+    this.#sockets.add(socket);
+    const opening = this.#timers.after(OPENING_MS, () => socket.destroy());
+    socket.on("error", () => socket.destroy());
+    socket.once("close", () => {
+      opening.cancel();
+      this.#sockets.delete(socket);
+    });
+    const onReadable = (): void => {
+      const start: Buffer | null = socket.read(HTTP2_START.length);
+      if (start === null) return;
+      socket.off("readable", onReadable);
+      if (start.length < HTTP2_START.length) return void socket.destroy();
+      socket.unshift(start);
+      opening.cancel();
+      this.#route(socket, start);
+    };
+    socket.on("readable", onReadable);
+  }
+
+  #route(socket: Socket, start: Buffer): void {
+    const isTls = start[0] === TLS_HANDSHAKE;
+    if (this.#tls === undefined) {
+      if (isTls) socket.destroy();
+      else if (start.toString("latin1") === HTTP2_START) this.#serveHttp2(socket);
+      else this.#http.emit("connection", socket);
+    } else if (isTls)
+      this.#handshakes.add(socket.remoteAddress, () => {
+        if (!socket.destroyed) this.#tls?.emit("connection", socket);
+      });
+    else refuseConnection(Object.assign(new Error(), { code: "ERR_SSL_HTTP_REQUEST" }), socket, this.#timers);
+  }
+
+  #openTls(pair: TlsPair): TlsServer {
+    const server = createTlsServer({
+      ...new Trust(pair).serverOptions,
+      // A proxy offers both, and can pass gRPC on only over h2.
+      ALPNProtocols: ["h2", "http/1.1"],
+      handshakeTimeout: OPENING_MS,
+    });
+    server.on("tlsClientError", (_error, socket) => socket.destroy());
+    return server.on("secureConnection", (socket) => {
+      socket.on("error", () => socket.destroy());
+      if (socket.alpnProtocol === "h2") this.#serveHttp2(socket);
+      else this.#http.emit("connection", socket);
+    });
+  }
+
+  /** Each connection gets a server of its own, because a session does not tell which socket it has. */
+  #serveHttp2(socket: Socket): void {
+    const peer = this.#peerOf(socket);
+    const server = createHttp2Server(HTTP2_OPTIONS);
+    server.on("stream", (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
+      // A reset by the caller also closes the stream, and that ends the call.
+      stream.on("error", () => {});
+      if (this.#identities?.hasLapsed(socket)) socket.destroy();
+      else this.#intake.add(peer, () => this.#serveStream(stream, headers, peer));
+    });
+    server.once("session", (session) => {
+      this.#sessions.add(session);
+      session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
+      session.once("close", () => {
+        this.#sessions.delete(session);
+        socket.destroy();
+      });
+    });
+    openHttp2(socket, this.#timers, (connection) =>
+      this.#isAccepting ? server.emit("connection", connection) : socket.destroy(),
+    );
+  }
+
+  #serveStream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, peer: Peer): void {
+    if (stream.closed || stream.destroyed) return;
+    if (headers["content-type"]?.startsWith("application/grpc"))
+      return serveGrpc(stream, headers, peer, this.#options.calls);
+    const request = new Http2ServerRequest(stream, headers, {}, []);
+    serveJson(request, new Http2ServerResponse(stream), peer, this.#options);
+  }
+
+  #openHttp(): HttpServer {
+    const peers = new WeakMap<Socket, Peer>();
+    const server = createHttpServer({
+      headersTimeout: OPENING_MS,
+      // The requests of a stream never end. A call limits the time for each one itself.
+      requestTimeout: 0,
+      keepAliveTimeout: IDLE_HTTP_MS,
+      connectionsCheckingInterval: OPENING_MS / 2,
+    });
+    server.on("clientError", (error, socket) => refuseConnection(error, socket, this.#timers));
+    return server.on("request", (request, response) => {
+      if (this.#identities?.hasLapsed(request.socket)) return void request.socket.destroy();
+      const peer = peers.get(request.socket) ?? this.#peerOf(request.socket);
+      peers.set(request.socket, peer);
+      this.#intake.add(peer, () => {
+        if (!request.socket.destroyed) serveJson(request, response, peer, this.#options);
+      });
+    });
+  }
+
+  #peerOf(socket: Socket): Peer {
+    const { remoteAddress = "" } = socket;
+    const subject = this.#identities?.subjectOf(socket);
+    const peer = { encrypted: socket instanceof TLSSocket, remoteAddress, subject };
+    if (!this.#options.needsCertificate || typeof subject === "object") return peer;
+    const why = `kvd: this door needs a valid client certificate, even with a password (${subject ?? "none was shown"})`;
+    return { ...peer, refusal: new EtcdError("PermissionDenied", why) };
+  }
+}

@@ -1,0 +1,150 @@
+import type { Clock } from "../../../core/base/seams.ts";
+import { SuspensionClock } from "../../../core/base/suspension-clock.ts";
+import type { PrincipalTable } from "../../../core/kv/access/principal.ts";
+import {
+  Principals,
+  type ReadonlyPrincipals,
+  type StoredPrincipal,
+} from "../../../core/kv/access/principals.ts";
+import type { NodeStatus } from "../../../core/wire/status-messages.ts";
+import type { ResponseHeader } from "../protocol/messages.generated.ts";
+import { LEADERLESS_MS, SILENT_MS } from "./limits.ts";
+
+export interface DoorMember {
+  readonly id: number;
+  readonly name: string;
+  /** Its UDP address, `HOST:PORT`. */
+  readonly endpoint: string;
+  readonly isLearner: boolean;
+  /** The URL of its door. Undefined if it has none, or has never been up. */
+  readonly url: string | undefined;
+}
+
+/** What a node tells its door. */
+export interface NodeView {
+  readonly status: NodeStatus;
+  readonly members: readonly DoorMember[];
+  /** Whether it would refuse a write for lack of space. */
+  readonly isFull: boolean;
+  /** Undefined if they are the same as in the previous view. */
+  readonly principals: readonly StoredPrincipal[] | undefined;
+  /** From `loginKeysOf`. */
+  readonly loginKeys: readonly Uint8Array[];
+  readonly principalsAgeMs: number | undefined;
+}
+
+/** The door's knowledge of the node that started it. */
+export class LocalNode {
+  readonly #ask: () => Promise<NodeView>;
+  readonly #clock: Clock;
+  #view: NodeView | undefined;
+  /** When the view was asked for, so it is never older than this says. */
+  #askedMs = 0;
+  #asking: Promise<NodeView> | undefined;
+  #table = new Principals([]);
+  /** Both are counted in ticks, so that a door that has itself stood still does not blame the node. */
+  #leaderlessMs = 0;
+  #silentMs = 0;
+  #hasHadLeader = false;
+  #identity = { clusterId: 0n, memberId: 0n, raftTerm: 0 };
+
+  constructor(ask: () => Promise<NodeView>, clock: Clock) {
+    this.#ask = ask;
+    this.#clock = new SuspensionClock(clock);
+  }
+
+  /** The latest view; undefined before the first. */
+  get view(): NodeView | undefined {
+    return this.#view;
+  }
+
+  /** Asks the node for a new view, or joins the question that is under way. Waits for as long as the node is silent. */
+  look(): Promise<NodeView> {
+    const askedMs = this.#clock.nowMs();
+    this.#asking ??= this.#ask().then((view) => {
+      this.#asking = undefined;
+      this.#take(view, askedMs);
+      return view;
+    });
+    return this.#asking;
+  }
+
+  tick(periodMs: number): void {
+    if (this.#asking !== undefined) this.#silentMs += periodMs;
+    else this.#leaderlessMs += periodMs;
+    void this.look();
+  }
+
+  /** A view that is newer than this call. */
+  async lookAgain(): Promise<NodeView> {
+    await this.#asking;
+    return this.look();
+  }
+
+  /** Whether the node has not answered for a while: it is frozen, or still opens its storage. */
+  get isSilent(): boolean {
+    return this.#silentMs >= SILENT_MS;
+  }
+
+  get hasLeader(): boolean {
+    return this.#view !== undefined && hasLeader(this.#view.status);
+  }
+
+  /** Whether the node has had a leader at any time since the door started. */
+  get hasHadLeader(): boolean {
+    return this.#hasHadLeader;
+  }
+
+  /** Whether the node has been saying for a while that it has no leader. */
+  get isLeaderless(): boolean {
+    return this.#leaderlessMs > LEADERLESS_MS;
+  }
+
+  /** The principals and named roles of the latest view. Each change makes a new object. */
+  get table(): ReadonlyPrincipals {
+    return this.#table;
+  }
+
+  principals(): PrincipalTable {
+    const sinceMs = this.#clock.nowMs() - this.#askedMs;
+    const ageMs = this.#view?.principalsAgeMs;
+    return {
+      get: (id) => this.#table.resolved(id),
+      timeMs: (this.#view?.status.timeMs ?? 0) + sinceMs,
+      ageMs: ageMs === undefined ? undefined : ageMs + sinceMs,
+    };
+  }
+
+  header(revision: number): ResponseHeader {
+    const { clusterId, memberId, raftTerm } = this.#identity;
+    return { clusterId, memberId, revision, raftTerm };
+  }
+
+  #take(view: NodeView, askedMs: number): void {
+    const { status } = view;
+    this.#view = view;
+    this.#askedMs = askedMs;
+    if (view.principals !== undefined) this.#table = new Principals(view.principals);
+    this.#silentMs = 0;
+    this.#hasHadLeader ||= hasLeader(status);
+    if (hasLeader(status)) this.#leaderlessMs = 0;
+    this.#identity = {
+      clusterId: Buffer.from(status.clusterId).readBigUInt64BE(),
+      memberId: BigInt(status.id),
+      raftTerm: Number.parseInt(status.ballot, 10),
+    };
+  }
+}
+
+export function hasLeader({ role, serving, leader }: NodeStatus): boolean {
+  return role === "leader" ? serving : leader !== undefined;
+}
+
+export function isLearner({ status, members }: NodeView): boolean {
+  return members.some((member) => member.id === status.id && member.isLearner);
+}
+
+/** Whether the node has found its state to be wrong. */
+export function isFenced({ alarms }: NodeStatus): boolean {
+  return alarms.some((text) => text.startsWith("fenced"));
+}

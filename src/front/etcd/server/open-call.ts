@@ -1,0 +1,335 @@
+import { once, setMaxListeners } from "node:events";
+import type { Client } from "../../../client/client.ts";
+import type { ReadLevel, Requester } from "../../../client/options.ts";
+import { DEFAULT_TIMEOUT_MS } from "../../../core/base/limits.ts";
+import type { Clock } from "../../../core/base/seams.ts";
+import type { Intake } from "../../gateway/intake.ts";
+import type { Upload, Uploads } from "../../gateway/uploads.ts";
+import type { CallCounts, MethodCounts } from "../metrics/call-counts.ts";
+import type { Fields } from "../protocol/codec.ts";
+import { EtcdError, etcdError, type GrpcCode, invalid } from "../protocol/errors.ts";
+import type { ResponseHeader } from "../protocol/messages.generated.ts";
+import type { DoorCall } from "../protocol/service.ts";
+import type { DoorCaller } from "./callers.ts";
+import type { HttpExchange, RequestReader } from "./exchange.ts";
+import {
+  BYTES_PER_CALL,
+  HELD_BYTES_MAX,
+  limitFor,
+  REQUEST_MS,
+  SHORT_STALL_MS,
+  SMALL_MESSAGE_BYTES_MAX,
+  STALL_MS,
+} from "./limits.ts";
+import type { LocalNode } from "./local-node.ts";
+
+/** What the calls of one door share. */
+export interface CallContext {
+  readonly clock: Clock;
+  readonly node: LocalNode;
+  readonly counts: CallCounts;
+  readonly uploads: Uploads;
+  /** These pace the responses of streams, because one write can be due at thousands of watches. */
+  readonly responses: { readonly small: Intake; readonly large: Intake };
+  /** The sum over all calls. */
+  heldBytes: number;
+}
+
+/** The last view that each connection has used, and the client that it is a view of. */
+const VIEWS = new WeakMap<HttpExchange["peer"], { readonly of: Client; readonly view: Client }>();
+
+/** A caller's clock starts before the door's. So one that leaves this shortly before the deadline has run out of time. */
+const DEADLINE_LEAD_MS = 100;
+
+const incomplete = (): EtcdError => invalid("the request is incomplete");
+
+/** A call from its first header until its last byte was read: its requests, its responses and the memory of both. */
+export class OpenCall implements DoorCall, Requester {
+  readonly exchange: HttpExchange;
+  readonly deadlineMs: number | undefined;
+  caller: DoorCaller;
+  readonly #context: CallContext;
+  readonly #counts: MethodCounts;
+  readonly #startMs: number;
+  #controller: AbortController | undefined;
+  #isOver = false;
+  /** Parts of the context's `heldBytes`. */
+  #requestBytes = 0;
+  #responseBytes = 0;
+  /** Since when the call has waited for the rest of a request, and for the caller to read. */
+  #receivingMs: number | undefined;
+  #sendingMs: number | undefined;
+  #hasResponded = false;
+  #lastSize: keyof CallContext["responses"] = "small";
+  #upload: Upload | undefined;
+
+  constructor(exchange: HttpExchange, caller: DoorCaller, context: CallContext) {
+    this.exchange = exchange;
+    this.caller = caller;
+    this.#context = context;
+    this.#counts = context.counts.of(exchange.method);
+    this.#counts.started++;
+    this.#startMs = context.clock.nowMs();
+    const { timeoutMs } = exchange;
+    this.deadlineMs = timeoutMs === undefined ? undefined : this.#startMs + timeoutMs;
+  }
+
+  get rights(): DoorCall["rights"] {
+    return this.caller.principal.rights;
+  }
+
+  get source(): string {
+    return this.exchange.peer.remoteAddress;
+  }
+
+  get client(): Client {
+    return this.caller.client;
+  }
+
+  get auditedClient(): Client {
+    const { client, exchange } = this;
+    const known = VIEWS.get(exchange.peer);
+    if (known?.of === client) return known.view;
+    const view = client.onBehalfOf({ source: exchange.peer.remoteAddress });
+    VIEWS.set(exchange.peer, { of: client, view });
+    return view;
+  }
+
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  get signal(): AbortSignal {
+    if (this.#controller !== undefined) return this.#controller.signal;
+    this.#controller = new AbortController();
+    const { signal } = this.#controller;
+    // One stream may carry thousands of watches.
+    setMaxListeners(0, signal);
+    if (this.#isOver) this.#controller.abort();
+    const lost = this.exchange.token === undefined ? "permissionDenied" : "invalidAuthToken";
+    // After a timeout, a client resumes its watches, and the door checks each against the new rights.
+    this.caller.principal.whenRevoked(
+      (why) => this.end(etcdError(why === "changed" ? "timeout" : lost)),
+      signal,
+    );
+    return signal;
+  }
+
+  get sender(): string {
+    return this.rights?.id ?? this.source;
+  }
+
+  get connection(): unknown {
+    return this.exchange.peer;
+  }
+
+  get isStream(): boolean {
+    return this.exchange.method.streams !== "none";
+  }
+
+  get options(): DoorCall["options"] {
+    if (this.deadlineMs === undefined) return { timeoutMs: REQUEST_MS, requester: this };
+    const leftMs = Math.ceil(this.deadlineMs - this.#context.clock.nowMs());
+    return { timeoutMs: Math.max(1, Math.min(REQUEST_MS, leftMs)), requester: this };
+  }
+
+  /** A sequential read waits for the door's last write, which a node without a leader may never learn of. */
+  get serializable(): ReadLevel {
+    return this.#context.node.hasLeader ? "sequential" : "stale";
+  }
+
+  header(revision: number): ResponseHeader {
+    return this.#context.node.header(revision);
+  }
+
+  hold(bytes: number): void {
+    if (this.#isOver) throw new EtcdError("Canceled", "context canceled");
+    this.#demandRoom(bytes);
+    this.#holdResponse(this.#responseBytes + bytes);
+  }
+
+  /** The only request of the call. Never settles if the caller leaves first. */
+  request(reader: RequestReader): Promise<unknown> {
+    const { input } = this.exchange;
+    this.#receivingMs = this.#context.clock.nowMs();
+    return new Promise((resolve, reject) => {
+      const onData = (chunk: Buffer): void => {
+        if (this.#receivingMs === undefined || this.#isOver) return;
+        try {
+          this.#push(chunk, reader);
+          const request = reader.next();
+          if (request === undefined) return this.#awaitRoom(reader.neededBytes);
+          if (this.#upload !== undefined) this.#context.uploads.onRead(this.#upload, this.#requestBytes);
+          this.#receive(reader.inflatedBytes ?? 0);
+          this.#receivingMs = undefined;
+          resolve(request);
+        } catch (error) {
+          reject(error);
+        }
+      };
+      const onEnd = (): void => {
+        if (this.#receivingMs === undefined) return;
+        this.#receivingMs = undefined;
+        const { emptyRequest } = this.exchange;
+        if (reader.heldBytes === 0 && emptyRequest !== undefined) resolve(emptyRequest);
+        else reject(incomplete());
+      };
+      input.on("data", onData).on("end", onEnd);
+    });
+  }
+
+  /** The requests of a stream. A malformed one ends the call, so a method sees only that they end. */
+  async *requests(reader: RequestReader): AsyncGenerator<unknown> {
+    try {
+      for await (const chunk of this.exchange.input.iterator({ destroyOnReturn: false })) {
+        if (this.#isOver) return;
+        this.#push(chunk, reader);
+        for (let request = reader.next(); request !== undefined; request = reader.next()) {
+          this.#receivingMs = undefined;
+          yield request;
+          if (this.#isOver) return;
+        }
+        this.#holdRequest(reader.heldBytes);
+        if (reader.heldBytes > 0) this.#receivingMs ??= this.#context.clock.nowMs();
+      }
+      if (reader.heldBytes > 0) throw incomplete();
+    } catch (error) {
+      this.end(error instanceof EtcdError ? error : new EtcdError("Canceled", "context canceled"));
+    }
+  }
+
+  /** Sends a response of a stream, and returns when the caller is ready for the next. */
+  async send(response: Fields): Promise<void> {
+    const bytes = await this.#encodeInTurn(response);
+    if (bytes === undefined || this.#isOver) return;
+    this.#hasResponded = true;
+    if (!this.exchange.write(bytes)) {
+      this.#holdResponse(bytes.length);
+      this.#sendingMs = this.#context.clock.nowMs();
+      await once(this.exchange.output, "drain", { signal: this.signal }).catch(() => undefined);
+      if (this.#isOver) return;
+      this.#sendingMs = undefined;
+    }
+    this.#holdResponse(0);
+  }
+
+  /** Ends the call, unless it is over. The response is counted even beyond the limit, because its change was made. */
+  end(last: Fields | EtcdError | undefined): void {
+    if (this.#isOver) return;
+    const encoded = last === undefined || last instanceof EtcdError ? last : this.#encode(last);
+    this.#stop(last instanceof EtcdError ? last.code : "OK");
+    if (encoded instanceof Uint8Array) this.#holdResponse(encoded.length);
+    this.#hasResponded ||= !(last instanceof EtcdError);
+    this.#sendingMs ??= this.#context.clock.nowMs();
+    this.exchange.end(encoded);
+  }
+
+  /** Ends the call if it has waited too long for anything. */
+  expire(nowMs: number, isCrowded: boolean): void {
+    const stallMs = isCrowded ? SHORT_STALL_MS : STALL_MS;
+    if (nowMs - (this.#sendingMs ?? nowMs) > (this.#hasResponded ? stallMs : SHORT_STALL_MS))
+      this.exchange.destroy();
+    else if (nowMs >= (this.deadlineMs ?? Number.POSITIVE_INFINITY)) this.end(deadlineExceeded());
+    else if (nowMs - (this.#receivingMs ?? nowMs) > stallMs) this.end(incomplete());
+  }
+
+  /** The exchange is over. */
+  onClose(): void {
+    if (!this.#isOver)
+      this.#stop(this.options.timeoutMs < DEADLINE_LEAD_MS ? "DeadlineExceeded" : "Canceled");
+    this.#holdResponse(0);
+  }
+
+  #stop(code: GrpcCode): void {
+    this.#counts.onEnd(code, this.#context.clock.nowMs() - this.#startMs);
+    this.#holdRequest(0);
+    this.#isOver = true;
+    if (this.#upload !== undefined) this.#context.uploads.end(this.#upload);
+    this.#controller?.abort();
+  }
+
+  /**
+   * Leaves the rest of a large request with its caller until it has a turn. Hundreds that arrive side by side would all
+   * be complete only at their deadlines.
+   */
+  #awaitRoom(bytes: number): void {
+    if (bytes <= SMALL_MESSAGE_BYTES_MAX || this.#upload !== undefined) return;
+    // A caller that tells no deadline may still have one, and its leaving is not noticed while its input is paused.
+    const { input, sendsAllFirst, timeoutMs = DEFAULT_TIMEOUT_MS } = this.exchange;
+    input.pause();
+    // This wait is the door's doing, so it must not count as a stall of the caller.
+    this.#receivingMs = Number.POSITIVE_INFINITY;
+    this.#upload = {
+      sender: this.sender,
+      bytes,
+      waitMs: Math.min(REQUEST_MS, timeoutMs / 2),
+      begin: () => {
+        this.#receivingMs = this.#context.clock.nowMs();
+        input.resume();
+      },
+      refuse: () => {
+        this.end(etcdError("overloaded"));
+        // A caller that went on sending would crowd out the others. `expire` resets its stream.
+        if (!sendsAllFirst) input.pause();
+      },
+    };
+    this.#context.uploads.add(this.#upload);
+  }
+
+  #push(chunk: Buffer, reader: RequestReader): void {
+    this.#counts.receivedBytes += chunk.length;
+    this.#receive(chunk.length);
+    reader.push(chunk);
+  }
+
+  /**
+   * Undefined if the call has ended. Only encoding tells the size, so a stream waits with those whose last response was
+   * like its own. Renewals and small events then do not take turns with megabytes.
+   */
+  #encodeInTurn(response: Fields): Promise<Buffer | undefined> {
+    const responses = this.#context.responses[this.#lastSize];
+    return new Promise((resolve, reject) =>
+      responses.add(`${this.exchange.method.name} ${this.sender}`, () => {
+        try {
+          const bytes = this.#isOver ? undefined : this.#encode(response);
+          const calls = Math.floor((bytes?.length ?? 0) / BYTES_PER_CALL);
+          this.#lastSize = calls === 0 ? "small" : "large";
+          responses.charge(calls);
+          resolve(bytes);
+        } catch (error) {
+          reject(error);
+        }
+      }),
+    );
+  }
+
+  #encode(response: Fields): Buffer {
+    const bytes = this.exchange.encode(response);
+    this.#counts.sentBytes += bytes.length;
+    return bytes;
+  }
+
+  #receive(bytes: number): void {
+    this.#demandRoom(bytes);
+    this.#holdRequest(this.#requestBytes + bytes);
+  }
+
+  #demandRoom(bytes: number): void {
+    if (this.#context.heldBytes + bytes > limitFor(this.exchange.method, HELD_BYTES_MAX))
+      throw etcdError("tooManyRequests");
+  }
+
+  #holdRequest(bytes: number): void {
+    this.#context.heldBytes += bytes - this.#requestBytes;
+    this.#requestBytes = bytes;
+  }
+
+  #holdResponse(bytes: number): void {
+    this.#context.heldBytes += bytes - this.#responseBytes;
+    this.#responseBytes = bytes;
+  }
+}
+
+export function deadlineExceeded(): EtcdError {
+  return new EtcdError("DeadlineExceeded", "context deadline exceeded");
+}

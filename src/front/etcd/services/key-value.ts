@@ -1,0 +1,14 @@
+import { randomInt } from "node:crypto";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
+import { etcdLeaseId } from "../../../core/kv/lease-id.ts";
+import type { KeyValue } from "../protocol/messages.generated.ts";
+
+export function keyValueOf(key: Uint8Array, record: KeyRecord): KeyValue {
+  const { createRevision, modRevision, version, value } = record;
+  return { key, createRevision, modRevision, version, value, lease: etcdLeaseId(record) };
+}
+
+/** kvd would count from 1. But CoreDNS takes an id's low 32 bits as an upper bound for a TTL, so they must be large. */
+export function randomLeaseId(): number {
+  return randomInt(1, 2 ** 21 - 1) * 2 ** 32 + randomInt(2 ** 24, 2 ** 31);
+}

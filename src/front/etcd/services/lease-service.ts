@@ -1,0 +1,127 @@
+import { Readable } from "node:stream";
+import type { Client } from "../../../client/client.ts";
+import { hasCode } from "../../../core/base/errors.ts";
+import { LEASES_PAGE_MAX, TTL_MS_MAX } from "../../../core/base/limits.ts";
+import { leaseOwner } from "../../../core/kv/access/rights.ts";
+import { etcdLeaseId, leaseIdsOf } from "../../../core/kv/lease-id.ts";
+import type { LeaseItem } from "../../../core/wire/reply-messages.ts";
+import { etcdError } from "../protocol/errors.ts";
+import type {
+  LeaseGrantRequest,
+  LeaseGrantResponse,
+  LeaseKeepAliveRequest,
+  LeaseKeepAliveResponse,
+  LeaseLeasesResponse,
+  LeaseRevokeRequest,
+  LeaseRevokeResponse,
+  LeaseStatus,
+  LeaseTimeToLiveRequest,
+  LeaseTimeToLiveResponse,
+} from "../protocol/messages.generated.ts";
+import type { Sparse } from "../protocol/schema.ts";
+import type { Door, DoorCall, Service } from "../protocol/service.ts";
+import { readable } from "./floor.ts";
+import { randomLeaseId } from "./key-value.ts";
+
+/** etcd's bounds: it raises a shorter time to live, and refuses a longer one. */
+const TTL_SECONDS_MIN = 2;
+const TTL_SECONDS_MAX = 9e9;
+/** A client renews all its leases on one stream, and each renewal is a write. This many share a round trip. */
+const REQUESTS_AT_ONCE = 64;
+/** The memory of one lease in a list. */
+const LISTED_BYTES = 64;
+
+export function leaseService({ client }: Pick<Door, "client">): Service<"Lease"> {
+  // As in etcd, the ids of one door ascend, so a list has its leases in the order of their grants.
+  let lastId = randomLeaseId();
+  return {
+    LeaseGrant: (request, call) => grant(request, call, () => ++lastId),
+    LeaseRevoke: revoke,
+    LeaseKeepAlive: (requests, call) =>
+      Readable.from(requests).map((request) => renew(request, call), { concurrency: REQUESTS_AT_ONCE }),
+    LeaseTimeToLive: timeToLive,
+    LeaseLeases: (_, call) => list(call, client),
+  };
+}
+
+async function grant(
+  request: LeaseGrantRequest,
+  call: DoorCall,
+  nextId: () => number,
+): Promise<Sparse<LeaseGrantResponse>> {
+  if (request.TTL > TTL_SECONDS_MAX) throw etcdError("leaseTtlTooLarge");
+  const ttlMs = Math.min(Math.max(request.TTL, TTL_SECONDS_MIN) * 1000, TTL_MS_MAX);
+  const ID = request.ID || BigInt(nextId());
+  try {
+    const { revision } = await call.client.grantLease({ ...call.options, ttlMs, ...leaseIdsOf(ID) });
+    return { header: call.header(revision), ID, TTL: ttlMs / 1000 };
+  } catch (error) {
+    if (request.ID === 0n && hasCode(error, "lease_exists")) return grant(request, call, nextId);
+    throw error;
+  }
+}
+
+async function revoke({ ID }: LeaseRevokeRequest, call: DoorCall): Promise<LeaseRevokeResponse> {
+  const { leaseId } = leaseIdsOf(ID);
+  if (leaseId === 0) throw etcdError("leaseNotFound");
+  return { header: call.header((await call.client.revokeLease(leaseId, call.options)).revision) };
+}
+
+/** A time to live of 0 says that there is no such lease. */
+async function renew({ ID }: LeaseKeepAliveRequest, call: DoorCall): Promise<LeaseKeepAliveResponse> {
+  const { leaseId } = leaseIdsOf(ID);
+  try {
+    if (leaseId !== 0) {
+      const { revision, ttlMs } = await call.client.keepLeaseAlive(leaseId, call.options);
+      return { header: call.header(revision), ID, TTL: secondsOf(ttlMs) };
+    }
+  } catch (error) {
+    if (!hasCode(error, "lease_not_found")) throw error;
+  }
+  return { header: call.header((await readable(call)).revision), ID, TTL: 0 };
+}
+
+/** A time to live of -1 says that there is no such lease. */
+async function timeToLive(
+  { ID, keys }: LeaseTimeToLiveRequest,
+  call: DoorCall,
+): Promise<Sparse<LeaseTimeToLiveResponse>> {
+  const { lease, revision } = await call.client.lease(leaseIdsOf(ID).leaseId, call.options);
+  const header = call.header(revision);
+  if (lease === undefined) return { header, ID, TTL: -1 };
+  if (keys) demandReadable(lease, call);
+  const TTL = Math.floor(lease.timeLeftMs / 1000);
+  return { header, ID, TTL, grantedTTL: secondsOf(lease.ttlMs), keys: keys ? lease.keys : [] };
+}
+
+/** The store leaves out the keys that a caller may not read. etcd refuses its users instead. */
+function demandReadable({ keys, keyCount }: LeaseItem, { rights }: DoorCall): void {
+  if (rights?.role === "none" && keys.length < Math.min(keyCount, LEASES_PAGE_MAX))
+    throw etcdError("permissionDenied");
+}
+
+/** As in etcd, a user gets the list only if it may read the keys of every lease. `ofDoor` has every right. */
+async function list(call: DoorCall, ofDoor: Client): Promise<LeaseLeasesResponse> {
+  const isLimited = call.rights?.role === "none" && leaseOwner(call.rights, true) !== undefined;
+  const check = async ({ id, keyCount }: LeaseItem): Promise<void> => {
+    const { lease } = keyCount === 0 ? {} : await call.client.lease(id, call.options);
+    if (lease !== undefined) demandReadable(lease, call);
+  };
+  const leases: LeaseStatus[] = [];
+  for (let from = 0; ; ) {
+    const page = await (isLimited ? ofDoor : call.client).leases({ ...call.options, from });
+    if (isLimited) await Readable.from(page.leases).forEach(check, { concurrency: REQUESTS_AT_ONCE });
+    call.hold(page.leases.length * LISTED_BYTES);
+    leases.push(
+      ...page.leases.map(({ id, wideLeaseId }) => ({ ID: etcdLeaseId({ leaseId: id, wideLeaseId }) })),
+    );
+    const last = page.leases.at(-1);
+    if (!page.more || last === undefined) return { header: call.header(page.revision), leases };
+    from = last.id + 1;
+  }
+}
+
+/** Rounds up, because a lease that one of kvd's own clients was granted may last less than a second. */
+function secondsOf(ttlMs: number): number {
+  return Math.ceil(ttlMs / 1000);
+}

@@ -1,0 +1,50 @@
+import { compareBytes, copyBytes } from "../../../core/base/bytes.ts";
+import type { KeyInterval } from "../../../core/kv/key-record.ts";
+import { keyText } from "../../../core/kv/key-text.ts";
+
+/** Lists that are remembered. One that was forgotten is counted again. */
+const LISTS_MAX = 1024;
+
+/** The keys that are left of a list. */
+export interface Rest extends KeyInterval {
+  readonly revision: number;
+}
+
+/**
+ * Each page of a list reports how many keys are left. The past never changes, so this follows from the count for an
+ * earlier page, and a list is counted once instead of once for each page.
+ */
+export class ListCounts {
+  /** By revision and end, least recently used first. */
+  readonly #known = new Map<
+    string,
+    { readonly start: Uint8Array; readonly count: number; readonly reader: object }
+  >();
+
+  /**
+   * What the store must count for a page, and how the number of keys in `rest` follows from that. `reader` stands for the
+   * caller's rights: another caller may not be allowed to count the keys before its page.
+   */
+  plan(
+    rest: Rest,
+    reader: object,
+  ): { readonly counted: KeyInterval; readonly total: (count: number) => number } {
+    const known = this.#known.get(nameOf(rest));
+    if (known?.reader !== reader || compareBytes(rest.start, known.start) < 0)
+      return { counted: rest, total: (count) => count };
+    // A client with several endpoints has read the pages in between from other doors.
+    return { counted: { start: known.start, end: rest.start }, total: (count) => known.count - count };
+  }
+
+  remember(rest: Rest, reader: object, count: number): void {
+    const name = nameOf(rest);
+    this.#known.delete(name);
+    this.#known.set(name, { start: copyBytes(rest.start), count, reader });
+    const [oldest = name] = this.#known.keys();
+    if (this.#known.size > LISTS_MAX) this.#known.delete(oldest);
+  }
+}
+
+function nameOf({ revision, end }: Rest): string {
+  return `${revision} ${end === undefined ? "" : keyText(end)}`;
+}

@@ -1,0 +1,90 @@
+import { pause } from "../../../../client/calls/pause.ts";
+import { failure, KvdError } from "../../../../core/base/errors.ts";
+import type { Timers } from "../../../../core/base/seams.ts";
+import type { DoorCall } from "../../protocol/service.ts";
+import { type Change, type Cursor, changeBytes } from "./cursor.ts";
+import type { Feed } from "./feed.ts";
+import { LAG_MS, readPage } from "./pages.ts";
+
+/** A batch ends with the revision that passes this size. Many clients take messages of 4 MiB at most. */
+const BATCH_BYTES = 2 ** 20;
+/** A catch-up takes no further batch once it has this much. etcd's ends after 1,000 revisions, whatever their size. */
+const [CATCH_UP_BYTES, CATCH_UP_CHANGES] = [16 * 2 ** 20, 500];
+
+/** Changes of whole revisions. With them, the cursor has all of its changes below `next`. */
+export interface WatchBatch {
+  readonly changes: readonly Change[];
+  readonly next: number;
+}
+
+/** The next changes of a due cursor, up to revision `upTo`. Undefined if the feed no longer has them. */
+export function recentBatch(cursor: Cursor, { recent }: Feed, upTo: number): WatchBatch | undefined {
+  if (cursor.next < recent.oldest) return undefined;
+  const last = Math.min(upTo, cursor.last);
+  const changes: Change[] = [];
+  let bytes = 0;
+  for (const change of recent.between(cursor.interval, cursor.next, last)) {
+    if (bytes >= BATCH_BYTES && change.revision !== changes.at(-1)?.revision)
+      return { changes, next: change.revision };
+    changes.push(change);
+    bytes += changeBytes(change, cursor.scope.previous);
+  }
+  return { changes, next: last + 1 };
+}
+
+interface PastSource {
+  readonly call: DoorCall;
+  readonly timers: Timers;
+  readonly revisionBytesMax: number;
+}
+
+/** The same from the node's history, with the caller's rights. Rejects with a KvdError. */
+export async function pastBatch(
+  cursor: Pick<Cursor, "scope" | "next">,
+  upTo: number,
+  source: PastSource,
+): Promise<WatchBatch> {
+  const { call, timers, revisionBytesMax } = source;
+  const { client, signal } = call;
+  const { scope, next: from } = cursor;
+  const changes: Change[] = [];
+  let bytes = 0;
+  for (let skip = 0; ; ) {
+    const page = await readPage(client, scope, { from, skip, signal, requester: call.options.requester });
+    changes.push(...page.changes);
+    if (page.next > from) {
+      const next = Math.min(page.next, upTo + 1);
+      return { changes: changes.filter(({ revision }) => revision < next), next };
+    }
+    for (const change of page.changes) bytes += changeBytes(change, scope.previous);
+    if (bytes > revisionBytesMax) throw tooLarge(from, revisionBytesMax);
+    if (page.changes.length === 0) await pause(timers, LAG_MS, signal);
+    skip = page.skip;
+  }
+}
+
+/** Joins several batches, because etcd gives a watch that starts in the past its large events in one response. */
+export async function catchUpBatch(
+  { scope, next }: Cursor,
+  upTo: number,
+  source: PastSource,
+): Promise<WatchBatch> {
+  const changes: Change[] = [];
+  let bytes = 0;
+  for (let from = next; ; ) {
+    const batch = await pastBatch({ scope, next: from }, upTo, source);
+    for (const change of batch.changes) {
+      changes.push(change);
+      bytes += changeBytes(change, scope.previous);
+    }
+    from = batch.next;
+    const isFull = bytes >= CATCH_UP_BYTES || changes.length >= CATCH_UP_CHANGES;
+    if (isFull || batch.changes.length === 0 || from > upTo) return { changes, next: from };
+  }
+}
+
+/** It counts as a compaction, because a client then reads its keys again and watches from a later revision. */
+function tooLarge(revision: number, bytesMax: number): KvdError {
+  const message = `the events of revision ${revision} exceed ${bytesMax / 2 ** 20} MiB; read the keys again`;
+  return new KvdError({ ...failure("too_large", "not_applied", message), oldest: revision + 1 });
+}

@@ -1,0 +1,125 @@
+import { pause } from "../../../../client/calls/pause.ts";
+import type { ChangesPage } from "../../../../client/replies.ts";
+import { WAIT_MS } from "../../../../client/watches/watch-poll.ts";
+import { equalBytes } from "../../../../core/base/bytes.ts";
+import { KvdError } from "../../../../core/base/errors.ts";
+import { IntervalIndex } from "../../../../core/kv/interval-index.ts";
+import { keyText } from "../../../../core/kv/key-text.ts";
+import type { Door } from "../../protocol/service.ts";
+import { RETRY_MS } from "../outages.ts";
+import type { Cursor, Scope } from "./cursor.ts";
+import { asKvdError, LAG_MS, readPage } from "./pages.ts";
+import { RecentChanges } from "./recent-changes.ts";
+
+export interface FeedListener {
+  /** The feed has read a page. */
+  onPage(): void;
+  /** The node cannot serve the feed's range from its position. The feed tries again unless this empties it. */
+  onBroken(feed: Feed): Promise<void>;
+}
+
+/**
+ * One watch at the node that serves many cursors. It covers one range with all of their keys. The node pushes changes until
+ * they fill a page, and the feed then asks for the next page, so a slow door is never flooded.
+ */
+export class Feed {
+  readonly cursors = new Set<Cursor>();
+  scope: Scope;
+  /** The feed has seen all changes up to and including this revision. */
+  revision: number;
+  recent: RecentChanges;
+  readonly #door: Door;
+  readonly #listener: FeedListener;
+  readonly #index = new IntervalIndex<Cursor>();
+  /** The cursors that must be told when their revision is complete. */
+  readonly #touched = new Set<Cursor>();
+  /** The changes that it has seen of the next revision. */
+  #skip = 0;
+  /** A caller waits for the feed to reach this revision. Until it does, polls return at once. */
+  #wanted = 0;
+  #poll = new AbortController();
+
+  constructor(door: Door, listener: FeedListener, scope: Scope, revision: number) {
+    this.#door = door;
+    this.#listener = listener;
+    this.scope = scope;
+    this.revision = revision;
+    this.recent = new RecentChanges(revision + 1);
+  }
+
+  /** Adds a cursor. `scope` covers both the feed's scope and the cursor's. The first cursor starts the feed. */
+  add(cursor: Cursor, scope: Scope): void {
+    if (!isSameScope(scope, this.scope)) {
+      this.scope = scope;
+      this.#skip = 0;
+      this.recent = new RecentChanges(this.revision + 1);
+      this.#poll.abort();
+    }
+    this.cursors.add(cursor);
+    this.#index.add(cursor.interval, cursor);
+    cursor.last = this.revision + (this.#skip > 0 ? 1 : 0);
+    if (this.#skip > 0) this.#touched.add(cursor);
+    if (this.cursors.size === 1) void this.#run();
+  }
+
+  /** The feed ends for good with its last cursor. */
+  remove(cursor: Cursor): void {
+    this.cursors.delete(cursor);
+    this.#touched.delete(cursor);
+    this.#index.remove(cursor.interval, cursor);
+    if (this.cursors.size === 0) this.#poll.abort();
+  }
+
+  /** Makes the feed reach a revision of the cluster soon, even if none of its keys has changed. */
+  hurry(revision: number): void {
+    if (revision <= this.revision) return;
+    if (this.#wanted <= this.revision) this.#poll.abort();
+    this.#wanted = Math.max(this.#wanted, revision);
+  }
+
+  async #run(): Promise<void> {
+    const { client, timers } = this.#door;
+    const onPart = (part: ChangesPage): void => this.#take(part);
+    while (this.cursors.size > 0) {
+      if (this.#poll.signal.aborted) this.#poll = new AbortController();
+      const { signal } = this.#poll;
+      const from = this.revision + 1;
+      const waitMs = this.#wanted >= from ? 0 : WAIT_MS;
+      const page = await readPage(
+        client,
+        this.scope,
+        { from, skip: this.#skip, waitMs, signal },
+        onPart,
+      ).catch(asKvdError);
+      if (signal.aborted) continue;
+      if (page instanceof KvdError) {
+        await pause(timers, RETRY_MS);
+        if (!page.failure.retryable) await this.#listener.onBroken(this);
+      } else if (page.next === from && page.changes.length === 0) await pause(timers, LAG_MS, signal);
+      else this.#take(page);
+    }
+  }
+
+  #take({ changes, next, skip }: ChangesPage): void {
+    for (const change of changes) {
+      const key = keyText(change.key);
+      this.recent.add(key, change);
+      this.#index.visit(key, (cursor) => {
+        cursor.touch(change.revision);
+        this.#touched.add(cursor);
+      });
+    }
+    this.revision = next - 1;
+    this.#skip = skip;
+    for (const cursor of this.#touched) {
+      if (cursor.last <= this.revision) this.#touched.delete(cursor);
+      cursor.onDue();
+    }
+    this.#listener.onPage();
+  }
+}
+
+function isSameScope(left: Scope, right: Scope): boolean {
+  const isSameEnd = left.end && right.end ? equalBytes(left.end, right.end) : left.end === right.end;
+  return isSameEnd && equalBytes(left.start, right.start) && left.previous === right.previous;
+}

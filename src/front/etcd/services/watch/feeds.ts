@@ -1,0 +1,118 @@
+import { present } from "../../../../core/base/assert.ts";
+import { compareBytes, EMPTY_BYTES, prefixEnd } from "../../../../core/base/bytes.ts";
+import { failure, KvdError } from "../../../../core/base/errors.ts";
+import { shownKey } from "../../../../core/kv/key-text.ts";
+import { overlapsPrefix } from "../../../../core/kv/shards/location.ts";
+import type { Door } from "../../protocol/service.ts";
+import type { Cursor, Scope } from "./cursor.ts";
+import { Feed, type FeedListener } from "./feed.ts";
+import { asKvdError } from "./pages.ts";
+
+/** The feeds of one door. No poll can span a sharded prefix, so there is a feed for each gap between them: usually one. */
+export class Feeds implements FeedListener {
+  /** Each of these is called whenever a feed has advanced. */
+  readonly waiters = new Set<() => void>();
+  /** The cursors that hold a large batch of the past. */
+  readonly catchUps = new Set<Cursor>();
+  readonly #door: Door;
+  readonly #feeds = new Set<Feed>();
+  readonly #feedOf = new Map<Cursor, Feed>();
+  /** The sharded prefixes, as they were when a feed last broke. */
+  #sharded: readonly Uint8Array[] = [];
+
+  constructor(door: Door) {
+    this.#door = door;
+  }
+
+  get cursorCount(): number {
+    return this.#feedOf.size;
+  }
+
+  /** The feed of a cursor that was added and has not failed. */
+  of(cursor: Cursor): Feed {
+    return present(this.#feedOf.get(cursor), "an open cursor has a feed");
+  }
+
+  /** Adds a cursor whose keys the node has served at `revision`, a moment ago. */
+  add(cursor: Cursor, revision: number): void {
+    this.#sharded = this.#sharded.filter((prefix) => !overlapsPrefix(cursor.scope, prefix));
+    const feed =
+      [...this.#feeds].find(({ scope }) => this.#shardedIn(hullOf(scope, cursor.scope)) === undefined) ??
+      new Feed(this.#door, this, cursor.scope, revision);
+    this.#feeds.add(feed);
+    this.#feedOf.set(cursor, feed);
+    const hull = hullOf(feed.scope, cursor.scope);
+    // Each widening restarts the poll, so the feed takes more than it needs.
+    const wide = wholePrefixOf(hull);
+    feed.add(cursor, this.#shardedIn(wide) === undefined ? wide : hull);
+    cursor.onDue();
+  }
+
+  remove(cursor: Cursor): void {
+    const feed = this.#feedOf.get(cursor);
+    this.#feedOf.delete(cursor);
+    feed?.remove(cursor);
+    if (feed?.cursors.size !== 0) return;
+    this.#feeds.delete(feed);
+    this.onPage();
+  }
+
+  /** Whether all feeds have reached this revision of the cluster. Those that have not are told to hurry. */
+  reach(revision: number): boolean {
+    const behind = [...this.#feeds].filter((feed) => feed.revision < revision);
+    for (const feed of behind) feed.hurry(revision);
+    return behind.length === 0;
+  }
+
+  onPage(): void {
+    for (const waiter of this.waiters) waiter();
+  }
+
+  /**
+   * The feed's position was compacted, or a part of its range was sharded. Its cursors move to other feeds. Each then reads
+   * the gap by itself, and so finds out whether it has lost changes.
+   */
+  async onBroken(feed: Feed): Promise<void> {
+    const { client } = this.#door;
+    const found = await Promise.all([client.shards.view(), client.floor()]).catch(asKvdError);
+    if (found instanceof KvdError) return;
+    const [{ map }, { revision }] = found;
+    this.#sharded = map.prefixes.map(({ prefix }) => prefix);
+    const cursors = [...feed.cursors];
+    for (const cursor of cursors) this.remove(cursor);
+    for (const cursor of cursors) {
+      cursor.skipTo(feed.revision + 1);
+      const prefix = this.#shardedIn(cursor.scope);
+      if (prefix === undefined) this.add(cursor, revision);
+      else {
+        const message = `${shownKey(prefix)} is now sharded, so etcd's clients cannot watch its keys`;
+        cursor.failure = new KvdError(failure("cross_shard", "not_applied", message));
+        cursor.onDue();
+      }
+    }
+  }
+
+  #shardedIn(scope: Scope): Uint8Array | undefined {
+    return this.#sharded.find((prefix) => overlapsPrefix(scope, prefix));
+  }
+}
+
+/** The smallest scope that covers both. */
+function hullOf(left: Scope, right: Scope): Scope {
+  return {
+    start: compareBytes(left.start, right.start) <= 0 ? left.start : right.start,
+    end: left.end && right.end && (compareBytes(left.end, right.end) >= 0 ? left.end : right.end),
+    previous: left.previous || right.previous,
+  };
+}
+
+/** All keys with the longest prefix that the keys of `scope` share. */
+function wholePrefixOf(scope: Scope): Scope {
+  for (let length = scope.start.length; length > 0; length--) {
+    const start = scope.start.subarray(0, length);
+    const end = prefixEnd(start);
+    if (end === undefined || (scope.end !== undefined && compareBytes(scope.end, end) <= 0))
+      return { ...scope, start, end };
+  }
+  return { ...scope, start: EMPTY_BYTES, end: undefined };
+}

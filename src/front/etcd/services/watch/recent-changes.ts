@@ -1,0 +1,61 @@
+import type { TextInterval } from "../../../../core/kv/interval-index.ts";
+import { type Change, changeBytes } from "./cursor.ts";
+
+/** Several pages of the largest changes fit, so a watcher that keeps up never has to ask the node. */
+const RECENT_BYTES_MAX = 8 * 2 ** 20;
+/** The objects around a change in memory, roughly. */
+const ENTRY_BYTES = 512;
+
+interface Entry {
+  readonly key: string;
+  readonly change: Change;
+}
+
+/** The latest changes of a feed, in order, within a bound on their memory. */
+export class RecentChanges {
+  readonly #entries: Entry[] = [];
+  #bytes = 0;
+  /** No change of this revision or a later one was dropped. */
+  oldest: number;
+
+  constructor(oldest: number) {
+    this.oldest = oldest;
+  }
+
+  /** `key` is the `keyText` of the change's key. */
+  add(key: string, change: Change): void {
+    this.#entries.push({ key, change });
+    this.#bytes += ENTRY_BYTES + changeBytes(change, true);
+    if (this.#bytes > RECENT_BYTES_MAX) this.#dropOlderHalf();
+  }
+
+  /** The changes within the interval, from revision `from` up to and including `upTo`. */
+  *between({ start, end }: TextInterval, from: number, upTo: number): Generator<Change, void, undefined> {
+    for (let index = this.#indexOf(from); ; index++) {
+      const entry = this.#entries[index];
+      if (entry === undefined || entry.change.revision > upTo) return;
+      if (entry.key >= start && (end === undefined || entry.key < end)) yield entry.change;
+    }
+  }
+
+  #indexOf(revision: number): number {
+    let [low, high] = [0, this.#entries.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if ((this.#entries[middle] as Entry).change.revision < revision) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  #dropOlderHalf(): void {
+    let count = 0;
+    for (const { change } of this.#entries) {
+      if (this.#bytes <= RECENT_BYTES_MAX / 2) break;
+      this.#bytes -= ENTRY_BYTES + changeBytes(change, true);
+      this.oldest = change.revision + 1;
+      count++;
+    }
+    this.#entries.splice(0, count);
+  }
+}

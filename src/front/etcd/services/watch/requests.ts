@@ -1,0 +1,76 @@
+import { Readable } from "node:stream";
+import { copyBytes } from "../../../../core/base/bytes.ts";
+import { KvdError } from "../../../../core/base/errors.ts";
+import type { Timers } from "../../../../core/base/seams.ts";
+import type { WatchCreateRequest, WatchRequest } from "../../protocol/messages.generated.ts";
+import type { DoorCall } from "../../protocol/service.ts";
+import { boundsOf, intervalOf } from "../intervals.ts";
+import { throughOutages } from "../outages.ts";
+import type { Scope } from "./cursor.ts";
+import { asKvdError } from "./pages.ts";
+
+/** A client that reconnects creates all of its watches again. This many share a round trip to the node. */
+const CHECKS_AT_ONCE = 64;
+const FIRST_KEY = Uint8Array.of(0);
+
+type Settings = Omit<WatchCreateRequest, "key" | "rangeEnd" | "prevKv">;
+
+/** A request for a watch, with what the node said after it had arrived. */
+export interface Creation extends Settings {
+  readonly kind: "create";
+  /** Undefined for an empty range, and an error if the caller cannot read the range. */
+  readonly scope: Scope | KvdError | undefined;
+  readonly revision: number;
+  /** The lowest revision at which the watch may start. It is 0 unless the request names one. */
+  readonly oldest: number;
+  /** Compact has hidden the values from before this revision. It is 0 in the same case. */
+  readonly floor: number;
+}
+
+export type CheckedRequest =
+  | Creation
+  | { readonly kind: "cancel"; readonly watchId: bigint }
+  | { readonly kind: "progress" | "empty" };
+
+/** The requests of a stream, in their order. They wait in a queue, so they must be small whatever the caller has sent. */
+export function checkedRequests(
+  requests: AsyncIterable<WatchRequest>,
+  call: DoorCall,
+  timers: Timers,
+): AsyncIterator<CheckedRequest> {
+  return Readable.from(requests)
+    .map((request) => check(request, call, timers), { concurrency: CHECKS_AT_ONCE })
+    [Symbol.asyncIterator]();
+}
+
+function check(request: WatchRequest, call: DoorCall, timers: Timers): CheckedRequest | Promise<Creation> {
+  const { createRequest, cancelRequest, progressRequest } = request;
+  if (cancelRequest !== undefined) return { kind: "cancel", watchId: cancelRequest.watchId };
+  if (createRequest === undefined) return { kind: progressRequest === undefined ? "empty" : "progress" };
+  const { key, rangeEnd, prevKv, filters, ...settings } = createRequest;
+  // A request's bytes are views of all that arrived with it, which a watch must not keep alive.
+  const interval = intervalOf({
+    key: key.length === 0 ? FIRST_KEY : copyBytes(key),
+    rangeEnd: copyBytes(rangeEnd),
+  });
+  const scope = interval && { ...interval, previous: prevKv };
+  const kept = { ...settings, filters: [...new Set(filters)] };
+  return throughOutages(() => askNode(kept, scope, call), timers, call.signal);
+}
+
+async function askNode(settings: Settings, scope: Scope | undefined, call: DoorCall): Promise<Creation> {
+  const { client, signal } = call;
+  // As in etcd, a watch begins at the node's revision and needs no leader.
+  const local = { consistency: call.serializable, signal, requester: call.options.requester };
+  // The feed has every right. So one key is read with the caller's rights, which also finds a sharded range.
+  const trial =
+    scope &&
+    (await client.range({ ...boundsOf(scope), ...local, limit: 1, keysOnly: true }).catch(asKvdError));
+  const isRefused = trial instanceof KvdError;
+  if (isRefused && trial.failure.retryable) throw trial;
+  const creation = { kind: "create", ...settings, scope: isRefused ? trial : scope } as const;
+  if (trial !== undefined && !isRefused && settings.startRevision === 0)
+    return { ...creation, revision: trial.revision, oldest: 0, floor: 0 };
+  const { floor, compacted, revision } = await client.floor(local);
+  return { ...creation, revision, floor, oldest: Math.max(floor, compacted + 1) };
+}

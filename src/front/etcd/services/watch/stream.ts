@@ -1,0 +1,324 @@
+import { pause } from "../../../../client/calls/pause.ts";
+import { KvdError } from "../../../../core/base/errors.ts";
+import type { Timer } from "../../../../core/base/seams.ts";
+import { type EtcdError, etcdError, toEtcdError } from "../../protocol/errors.ts";
+import type { Event, WatchResponse } from "../../protocol/messages.generated.ts";
+import type { Sparse } from "../../protocol/schema.ts";
+import type { Door, DoorCall } from "../../protocol/service.ts";
+import { keyValueOf } from "../key-value.ts";
+import { RETRY_MS, throughOutages } from "../outages.ts";
+import { catchUpBatch, pastBatch, recentBatch } from "./batch.ts";
+import { type Change, Cursor, changeBytes } from "./cursor.ts";
+import type { Feeds } from "./feeds.ts";
+import { asKvdError } from "./pages.ts";
+import type { CheckedRequest, Creation } from "./requests.ts";
+
+/** The id in a response that concerns no single watch. */
+const NO_WATCH = -1n;
+/** A watch that asks for fragments gets no response above this size, unless one event is larger. */
+const FRAGMENT_BYTES_MAX = 1.5 * 2 ** 20;
+
+export interface WatchLimits {
+  readonly streamWatchesMax: number;
+  readonly doorWatchesMax: number;
+  /** A revision is sent whole, so the door has to hold it. A larger one cancels the watch. */
+  readonly revisionBytesMax: number;
+  /** The watches of a door that may hold a large batch at the same time. The others get ordinary ones. */
+  readonly catchUpsMax: number;
+  /** How often a quiet watch with `progress_notify` is told its revision. */
+  readonly progressMs: number;
+}
+
+type Response = Sparse<WatchResponse>;
+type Responses = AsyncGenerator<Response, void, undefined>;
+
+interface Watch
+  extends Pick<Creation, "floor" | "filters" | "fragment" | "progressNotify" | "startRevision"> {
+  readonly id: bigint;
+  readonly cursor: Cursor;
+  /** The store's revision when the watch was created. */
+  readonly createdAt: number;
+  /** Whether it got no event since the last round of progress notifications. */
+  isQuiet: boolean;
+}
+
+/**
+ * One call of Watch, with all of its watches. It does one thing at a time, and only when the caller has read the response
+ * before. So it holds one batch of events at most.
+ */
+export class WatchStream {
+  readonly #door: Door;
+  readonly #feeds: Feeds;
+  readonly #limits: WatchLimits;
+  readonly #call: DoorCall;
+  readonly #watches = new Map<bigint, Watch>();
+  /** The watches that may have events to send, in the order of their turns. */
+  readonly #due = new Set<Watch>();
+  /** The request that has arrived, or the error with which the requests have ended. */
+  #arrived: { readonly request: CheckedRequest } | { readonly error: unknown } | undefined;
+  #nextId = 0n;
+  /** The highest revision in any response. */
+  #revision = 0;
+  #progressTimer: Timer | undefined;
+  #isProgressDue = false;
+  #resume: (() => void) | undefined;
+  readonly #wake = (): void => this.#resume?.();
+
+  constructor(door: Door, feeds: Feeds, limits: WatchLimits, call: DoorCall) {
+    this.#door = door;
+    this.#feeds = feeds;
+    this.#limits = limits;
+    this.#call = call;
+  }
+
+  /** Goes on after the last request, until the call ends. */
+  async *run(requests: AsyncIterator<CheckedRequest>): Responses {
+    const { signal } = this.#call;
+    signal.addEventListener("abort", () => this.#close());
+    this.#receive(requests);
+    try {
+      while (!signal.aborted) {
+        const arrived = this.#arrived;
+        if (arrived !== undefined) {
+          if ("error" in arrived) throw arrived.error;
+          this.#receive(requests);
+          yield* this.#answer(arrived.request);
+        }
+        if (this.#isProgressDue) yield* this.#notifyQuiet();
+        const [watch] = this.#due;
+        if (watch !== undefined) yield* this.#serve(watch, Number.POSITIVE_INFINITY);
+        else if (this.#arrived === undefined && !this.#isProgressDue) await this.#sleep();
+      }
+    } finally {
+      this.#close();
+    }
+  }
+
+  #receive(requests: AsyncIterator<CheckedRequest>): void {
+    this.#arrived = undefined;
+    requests.next().then(
+      (result) => {
+        if (result.done !== true) this.#arrived = { request: result.value };
+        this.#wake();
+      },
+      (error: unknown) => {
+        this.#arrived = { error };
+        this.#wake();
+      },
+    );
+  }
+
+  async *#answer(request: CheckedRequest): Responses {
+    if (request.kind === "create") yield* this.#create(request);
+    else if (request.kind === "progress") yield* this.#reportProgress();
+    else if (request.kind === "cancel") {
+      const watch = this.#watches.get(request.watchId);
+      if (watch !== undefined) yield this.#cancel(watch, {});
+    }
+  }
+
+  *#create(request: Creation): Generator<Response, void, undefined> {
+    const { scope, revision, oldest, floor, filters, fragment, progressNotify, startRevision } = request;
+    const header = this.#header(revision);
+    const refused = { header, watchId: NO_WATCH, created: true, canceled: true };
+    if (scope === undefined) return yield { ...refused, cancelReason: "mvcc: watcher range is empty" };
+    if (scope instanceof KvdError) return yield { ...refused, cancelReason: reasonOf(toEtcdError(scope)) };
+    const cancelReason = this.#refusal(request);
+    if (cancelReason !== undefined) return yield { ...refused, cancelReason };
+    const id = request.watchId === 0n ? this.#freeId() : request.watchId;
+    if (startRevision !== 0 && startRevision < oldest) {
+      yield { header, watchId: id, created: true };
+      return yield { header, watchId: id, canceled: true, compactRevision: oldest };
+    }
+    const cursor = new Cursor(scope, startRevision || revision + 1, () => this.#markDue(watch));
+    const watch = {
+      id,
+      cursor,
+      floor,
+      filters,
+      fragment,
+      progressNotify,
+      startRevision,
+      createdAt: revision,
+      isQuiet: true,
+    };
+    this.#open(watch);
+    yield { header, watchId: id, created: true };
+  }
+
+  #refusal({ watchId }: Creation): string | undefined {
+    if (watchId !== 0n && this.#watches.has(watchId))
+      return "mvcc: duplicate watch ID provided on the WatchStream";
+    const { streamWatchesMax, doorWatchesMax } = this.#limits;
+    const isFull = this.#watches.size >= streamWatchesMax || this.#feeds.cursorCount >= doorWatchesMax;
+    return isFull ? reasonOf(etcdError("tooManyRequests")) : undefined;
+  }
+
+  #freeId(): bigint {
+    while (this.#watches.has(this.#nextId)) this.#nextId++;
+    return this.#nextId++;
+  }
+
+  #open(watch: Watch): void {
+    this.#watches.set(watch.id, watch);
+    this.#feeds.add(watch.cursor, watch.createdAt);
+    if (!watch.progressNotify) return;
+    this.#progressTimer ??= this.#door.timers.every(this.#limits.progressMs, () => {
+      this.#isProgressDue = true;
+      this.#wake();
+    });
+  }
+
+  #cancel(watch: Watch, why: Pick<Response, "compactRevision" | "cancelReason">): Response {
+    this.#watches.delete(watch.id);
+    this.#due.delete(watch);
+    this.#feeds.remove(watch.cursor);
+    return { header: this.#header(this.#revision), watchId: watch.id, canceled: true, ...why };
+  }
+
+  #markDue(watch: Watch): void {
+    this.#due.add(watch);
+    this.#wake();
+  }
+
+  /** Sends the watch's next batch of events, if it has any up to revision `limit`. */
+  async *#serve(watch: Watch, limit: number): Responses {
+    const { cursor } = watch;
+    this.#due.delete(watch);
+    if (cursor.failure !== undefined) return yield this.#cancel(watch, cancellationOf(cursor.failure));
+    const feed = this.#feeds.of(cursor);
+    const upTo = Math.min(limit, feed.revision);
+    if (!cursor.isDue(upTo)) return;
+    const { catchUps } = this.#feeds;
+    if (cursor.next <= watch.createdAt && catchUps.size < this.#limits.catchUpsMax) catchUps.add(cursor);
+    try {
+      yield* this.#sendBatch(watch, upTo);
+    } finally {
+      catchUps.delete(cursor);
+    }
+  }
+
+  async *#sendBatch(watch: Watch, upTo: number): Responses {
+    const { cursor } = watch;
+    const source = {
+      call: this.#call,
+      timers: this.#door.timers,
+      revisionBytesMax: this.#limits.revisionBytesMax,
+    };
+    const read = this.#feeds.catchUps.has(cursor) ? catchUpBatch : pastBatch;
+    const batch =
+      recentBatch(cursor, this.#feeds.of(cursor), upTo) ??
+      (await read(cursor, upTo, source).catch(asKvdError));
+    if (this.#call.signal.aborted) return;
+    if (batch instanceof KvdError) {
+      if (!batch.failure.retryable) return yield this.#cancel(watch, cancellationOf(batch));
+      this.#due.add(watch);
+      return await pause(this.#door.timers, RETRY_MS, this.#call.signal);
+    }
+    cursor.next = batch.next;
+    if (cursor.next <= cursor.last) this.#due.add(watch);
+    yield* this.#events(watch, batch.changes);
+  }
+
+  *#events(watch: Watch, all: readonly Change[]): Generator<Response, void, undefined> {
+    const { id: watchId, filters, cursor } = watch;
+    const { previous } = cursor.scope;
+    const changes = all.filter(({ kind }) => !filters.includes(kind === "put" ? "NOPUT" : "NODELETE"));
+    const last = changes.at(-1);
+    if (last === undefined) return;
+    watch.isQuiet = false;
+    const header = this.#header(last.revision);
+    let events: Sparse<Event>[] = [];
+    let bytes = 0;
+    for (const change of changes) {
+      bytes += changeBytes(change, previous);
+      if (watch.fragment && bytes > FRAGMENT_BYTES_MAX && events.length > 0) {
+        yield { header, watchId, events, fragment: true };
+        events = [];
+        bytes = changeBytes(change, previous);
+      }
+      events.push(eventOf(change, previous && change.revision > watch.floor));
+    }
+    yield { header, watchId, events };
+  }
+
+  /**
+   * Sends every event up to the cluster's current revision, and then that revision. A client resumes all of its watches
+   * there, so no later event may come before it.
+   */
+  async *#reportProgress(): Responses {
+    const { client, signal } = this.#call;
+    const { revision } = await throughOutages(() => client.floor({ signal }), this.#door.timers, signal);
+    const target = Math.max(revision, this.#revision);
+    await this.#reach(target);
+    for (const watch of [...this.#due]) {
+      const { id, cursor } = watch;
+      while (this.#watches.has(id) && (cursor.failure !== undefined || cursor.isDue(target))) {
+        yield* this.#serve(watch, target);
+        // The cursor may have moved to another feed meanwhile.
+        await this.#reach(target);
+      }
+    }
+    // A watch that starts in the future would be resumed before its start.
+    if ([...this.#watches.values()].some(({ startRevision }) => startRevision > target + 1)) return;
+    if (!signal.aborted) yield { header: this.#header(target), watchId: NO_WATCH };
+  }
+
+  async #reach(revision: number): Promise<void> {
+    this.#feeds.waiters.add(this.#wake);
+    while (!this.#call.signal.aborted && !this.#feeds.reach(revision)) await this.#sleep();
+    this.#feeds.waiters.delete(this.#wake);
+  }
+
+  *#notifyQuiet(): Generator<Response, void, undefined> {
+    this.#isProgressDue = false;
+    for (const watch of this.#watches.values()) {
+      const { cursor, isQuiet } = watch;
+      watch.isQuiet = true;
+      if (!watch.progressNotify || !isQuiet || cursor.failure !== undefined) continue;
+      const { revision } = this.#feeds.of(cursor);
+      if (!cursor.isDue(revision) && cursor.next <= revision + 1)
+        yield { header: this.#header(revision), watchId: watch.id };
+    }
+  }
+
+  #header(revision: number): Response["header"] {
+    this.#revision = Math.max(this.#revision, revision);
+    return this.#call.header(revision);
+  }
+
+  async #sleep(): Promise<void> {
+    if (this.#call.signal.aborted) return;
+    await new Promise<void>((resolve) => {
+      this.#resume = resolve;
+    });
+    this.#resume = undefined;
+  }
+
+  #close(): void {
+    for (const { cursor } of this.#watches.values()) this.#feeds.remove(cursor);
+    this.#watches.clear();
+    this.#due.clear();
+    this.#feeds.waiters.delete(this.#wake);
+    this.#progressTimer?.cancel();
+    this.#wake();
+  }
+}
+
+function eventOf(change: Change, hasPrevious: boolean): Sparse<Event> {
+  const { key, revision, previous } = change;
+  const prevKv = hasPrevious && previous !== undefined ? keyValueOf(key, previous) : undefined;
+  if (change.kind === "put") return { kv: keyValueOf(key, change.record), prevKv };
+  return { type: "DELETE", kv: { key, modRevision: revision }, prevKv };
+}
+
+function cancellationOf(error: KvdError): Pick<Response, "compactRevision" | "cancelReason"> {
+  const { code, oldest, message } = error.failure;
+  if (oldest === undefined) return { cancelReason: reasonOf(toEtcdError(error)) };
+  return { compactRevision: oldest, cancelReason: code === "compacted" ? "" : `kvd: ${message}` };
+}
+
+/** etcd puts Go's text of a gRPC error into `cancel_reason`, and clients match it. */
+function reasonOf({ code, message }: EtcdError): string {
+  return `rpc error: code = ${code} desc = ${message}`;
+}

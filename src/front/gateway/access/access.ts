@@ -1,0 +1,49 @@
+import type { IncomingHttpHeaders } from "node:http";
+import type { Subject } from "../../../core/kv/access/certified.ts";
+import type { Rights } from "../../../core/kv/access/rights.ts";
+
+/** The sender of a request, once that is known. */
+export interface Principal {
+  /** Idempotency keys are scoped by this id. Empty when no token is needed. */
+  readonly id: string;
+  /** Undefined: it may do everything. */
+  readonly rights: Rights | undefined;
+  /** Calls `end` once when the principal is no longer admitted or its rights have changed, unless `until` has fired. */
+  readonly whenRevoked: (end: (why: "revoked" | "changed") => void, until: AbortSignal) => void;
+}
+
+/** The proof that a principal has logged in at an etcd door. */
+export interface Login {
+  readonly id: string;
+  /** Whether it has logged in with the key of this verifier, or with the password of this hash. */
+  readonly proves: (verifier: Uint8Array) => boolean;
+}
+
+/** The parts of a request that show who sent it. */
+export interface Credentials {
+  readonly headers: IncomingHttpHeaders;
+  /** Stands in for the token in the headers. */
+  readonly login?: Login | undefined;
+  /** Whether the request came over TLS. Otherwise its token may have leaked. */
+  readonly encrypted: boolean;
+  readonly remoteAddress: string;
+  /** The client certificate's subject, or the reason why TLS refused it. Undefined without a certificate. */
+  readonly subject?: Subject | string | undefined;
+  /** Whether that certificate has ceased to be valid since the request came. */
+  readonly hasLapsed?: () => boolean;
+  /** Whether the route has the access `status`. */
+  readonly isForStatus?: boolean;
+}
+
+export type Admission =
+  | { readonly kind: "admitted"; readonly principal: Principal }
+  | { readonly kind: "refused"; readonly status: 401 | 403; readonly message: string };
+
+/** Finds out who sent a request, before its body is read. */
+export type Authenticate = (credentials: Credentials) => Promise<Admission>;
+
+/** The sender of a request that needs no token. */
+export const ANONYMOUS: Principal = { id: "", rights: undefined, whenRevoked: () => undefined };
+
+/** Admits every request with all rights. For loopback only. */
+export const admitAnonymous: Authenticate = async () => ({ kind: "admitted", principal: ANONYMOUS });

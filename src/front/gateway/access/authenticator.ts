@@ -1,0 +1,232 @@
+import type { IncomingHttpHeaders } from "node:http";
+import type { Timer, Timers } from "../../../core/base/seams.ts";
+import { KEYLESS_VERIFIER } from "../../../core/base/verifier.ts";
+import { certifiedVerifier, refusalText, type Subject } from "../../../core/kv/access/certified.ts";
+import type { PrincipalTable, Principal as StoredPrincipal } from "../../../core/kv/access/principal.ts";
+import { equalRights, type Rights, rightsOf } from "../../../core/kv/access/rights.ts";
+import { digestOf, equalVerifiers, parseToken, verifierOf } from "../../../system/io/principal-token.ts";
+import { HttpError } from "../http/http-error.ts";
+import type { Admission, Authenticate, Credentials, Login, Principal } from "./access.ts";
+
+/** A request is refused if it arrives more than this long after its principal was revoked. */
+export const AGE_MS_MAX = 1_000;
+/** At this age the table is refreshed in the background, while requests still use it. */
+const AGE_MS_RENEW = 400;
+/** How often it is checked that the principals of requests under way are still admitted. */
+const SWEEP_MS = 250;
+/** Verifiers that are remembered; beyond it all are forgotten. */
+const VERIFIERS_MAX = 4_096;
+
+const NEEDED = "a token is needed: Authorization: Bearer ID.SECRET; kvadm key create makes one";
+const PLAIN = "a token came over plain HTTP, where others can read it: use https, and rotate the token";
+/**
+ * One message for every reason: a caller that does not know the secret must not learn whether the id exists.
+ */
+const UNKNOWN = "the token is not valid: it is unknown, revoked, or was rotated";
+const UNKNOWN_CERTIFICATE =
+  "its principal is unknown or revoked, or its key was rotated; see kvadm key ls and kvadm key create";
+
+export interface PrincipalSource {
+  /** The table of the node in this process. */
+  readonly table: () => PrincipalTable;
+  /** Resolves once the table has every change from before this call. Rejects when no leader confirms that. */
+  readonly confirm: () => Promise<unknown>;
+  readonly timers: Timers;
+}
+
+/** A request that is under way for a principal. */
+interface Admitted {
+  readonly rights: Rights;
+  readonly verifier: Uint8Array;
+  readonly hasLapsed: Credentials["hasLapsed"];
+  readonly end: Parameters<Principal["whenRevoked"]>[0];
+}
+
+/**
+ * Authenticates requests by token or client certificate, against the local node's table of principals, which is at most a second
+ * old when the request arrives. If no leader confirms the table, every request for data is refused.
+ */
+export class Authenticator {
+  readonly #source: PrincipalSource;
+  readonly #underWay = new Set<Admitted>();
+  /** The verifiers of tokens that were admitted, by their digests. Deriving one costs as much as a whole request. */
+  readonly #verifiers = new Map<string, Uint8Array>();
+  /** Runs only while requests are under way. */
+  #sweeping: Timer | undefined;
+  #confirming: Promise<boolean> | undefined;
+
+  constructor(source: PrincipalSource) {
+    this.#source = source;
+  }
+
+  /** Rejects with a 503 when this node cannot tell who may be admitted. */
+  readonly authenticate: Authenticate = async (credentials) => {
+    const {
+      headers: { authorization },
+      subject,
+    } = credentials;
+    if (credentials.login !== undefined) return this.#admitLogin(credentials.login, credentials);
+    if (authorization === undefined)
+      return subject === undefined ? refused(401, NEEDED) : this.#admitCertified(subject, credentials);
+    if (!credentials.encrypted && !isThisMachine(credentials.remoteAddress)) return refused(403, PLAIN);
+    const token = parseToken(bearerOf(authorization) ?? "");
+    if (token === undefined) return refused(401, NEEDED);
+    if (credentials.isForStatus !== true) await this.becomeFresh();
+    const { id } = token;
+    const digest = digestOf(token);
+    const verifier = this.#verifiers.get(digest) ?? verifierOf(token);
+    const admission = this.#admit(id, verifier);
+    if (admission === undefined) return refused(401, UNKNOWN);
+    if (this.#verifiers.size >= VERIFIERS_MAX) this.#verifiers.clear();
+    this.#verifiers.set(digest, verifier);
+    return admission;
+  };
+
+  close(): void {
+    this.#sweeping?.cancel();
+    this.#underWay.clear();
+  }
+
+  async #admitLogin({ id, proves }: Login, { isForStatus }: Credentials): Promise<Admission> {
+    if (isForStatus !== true) await this.becomeFresh();
+    const table = this.#source.table();
+    // Everyone knows the verifier of a principal without a key, so it proves nothing.
+    const verifier = verifiersOf(table.get(id), table.timeMs).find(
+      (one) => !equalVerifiers(one, KEYLESS_VERIFIER) && proves(one),
+    );
+    return (verifier && this.#admit(id, verifier)) ?? refused(401, UNKNOWN);
+  }
+
+  async #admitCertified(
+    subject: Subject | string,
+    { isForStatus, hasLapsed }: Credentials,
+  ): Promise<Admission> {
+    if (typeof subject === "string") return refusedCertificate(subject);
+    if (isForStatus !== true) await this.becomeFresh();
+    const id = typeof subject.CN === "string" ? subject.CN : "";
+    const verifier = certifiedVerifier(subject, this.#source.table().get(id));
+    return (
+      (verifier && this.#admit(id, verifier, hasLapsed)) ??
+      refusedCertificate(refusalText(subject, UNKNOWN_CERTIFICATE))
+    );
+  }
+
+  #admit(id: string, verifier: Uint8Array, hasLapsed?: () => boolean): Admission | undefined {
+    const table = this.#source.table();
+    const stored = table.get(id);
+    if (!isGood(stored, verifier, table.timeMs)) return undefined;
+    return { kind: "admitted", principal: this.#principal(rightsOf(id, stored), verifier, hasLapsed) };
+  }
+
+  #principal(rights: Rights, verifier: Uint8Array, hasLapsed?: () => boolean): Principal {
+    const { id } = rights;
+    return {
+      id,
+      rights,
+      whenRevoked: (end, until) => {
+        if (until.aborted) return;
+        const admitted = { rights, verifier, hasLapsed, end };
+        this.#underWay.add(admitted);
+        this.#sweeping ??= this.#source.timers.every(SWEEP_MS, () => this.sweep());
+        until.addEventListener("abort", () => this.#underWay.delete(admitted), { once: true });
+      },
+    };
+  }
+
+  #ageMs(): number {
+    return this.#source.table().ageMs ?? Number.POSITIVE_INFINITY;
+  }
+
+  /**
+   * A confirmation that began after the request arrived is enough, however late a busy process reads it. An earlier one
+   * may be too old or about to time out, so it never refuses the request.
+   */
+  async becomeFresh(): Promise<void> {
+    let ageMs = this.#ageMs();
+    if (ageMs > AGE_MS_MAX && this.#confirming !== undefined) {
+      await this.#confirming;
+      ageMs = this.#ageMs();
+    }
+    if (ageMs <= AGE_MS_RENEW) return;
+    const confirming = this.#confirm();
+    if (ageMs <= AGE_MS_MAX || (await confirming) || this.#ageMs() <= AGE_MS_MAX) return;
+    const message = "this node cannot check tokens now: no leader confirms its list of principals; try again";
+    throw new HttpError(503, "no_leader", message, { retryable: true, headers: { "Retry-After": "1" } });
+  }
+
+  /** One confirmation at a time serves all requests that wait. Resolves with whether it succeeded. */
+  #confirm(): Promise<boolean> {
+    this.#confirming ??= this.#source
+      .confirm()
+      .then(() => true)
+      .catch(() => false)
+      .finally(() => {
+        this.#confirming = undefined;
+      });
+    return this.#confirming;
+  }
+
+  /** Ends the requests under way whose principals were revoked or changed. A timer calls it too. */
+  sweep(): void {
+    if (this.#underWay.size === 0) {
+      this.#sweeping?.cancel();
+      this.#sweeping = undefined;
+      return;
+    }
+    const table = this.#source.table();
+    for (const admitted of this.#underWay) {
+      const { rights, verifier, hasLapsed, end } = admitted;
+      const stored = table.get(rights.id);
+      const isAdmitted = isGood(stored, verifier, table.timeMs) && hasLapsed?.() !== true;
+      if (isAdmitted && equalRights(rights, rightsOf(rights.id, stored))) continue;
+      this.#underWay.delete(admitted);
+      end(isAdmitted ? "changed" : "revoked");
+    }
+    // Without requests nothing else renews the table, and open streams would be judged by an old one.
+    if (this.#ageMs() > AGE_MS_RENEW) void this.#confirm();
+  }
+}
+
+/**
+ * Where no token is needed, a token that comes over plain HTTP is still refused, so that its owner learns of
+ * the leak.
+ */
+export function tokenOverPlain({ headers, encrypted }: Credentials): Admission | undefined {
+  const isBearer = !encrypted && bearerOf(headers.authorization ?? "") !== undefined;
+  return isBearer ? refused(403, PLAIN) : undefined;
+}
+
+/** Whether the request comes from this machine, and so has never crossed a network. */
+function isThisMachine(remoteAddress: string): boolean {
+  return /^(?:::ffff:)?127\.|^::1$/.test(remoteAddress);
+}
+
+export function isGood(stored: StoredPrincipal | undefined, presented: Uint8Array, timeMs: number): boolean {
+  return verifiersOf(stored, timeMs).some((verifier) => equalVerifiers(verifier, presented));
+}
+
+/** What the cluster stores of the keys and the password that are valid now. */
+function verifiersOf(stored: StoredPrincipal | undefined, timeMs: number): readonly Uint8Array[] {
+  if (stored === undefined) return [];
+  const { verifier, former, passwordHash } = stored;
+  return [
+    verifier,
+    ...(former !== undefined && timeMs < former.untilMs ? [former.verifier] : []),
+    ...(passwordHash === undefined ? [] : [Buffer.from(passwordHash)]),
+  ];
+}
+
+export function bearerOf(
+  authorization: NonNullable<IncomingHttpHeaders["authorization"]>,
+): string | undefined {
+  return /^Bearer +(\S+) *$/i.exec(authorization)?.[1];
+}
+
+function refusedCertificate(why: string): Admission {
+  const remedy = "kvadm cert issue makes a new one; if the node has tls.ca, name that authority with --ca";
+  return refused(401, `the client certificate is not valid (${why}); ${remedy}`);
+}
+
+function refused(status: 401 | 403, message: string): Admission {
+  return { kind: "refused", status, message };
+}

@@ -1,0 +1,91 @@
+import { STATUS_CODES } from "node:http";
+import type { Server } from "node:https";
+import type { Duplex } from "node:stream";
+import type { Timers } from "../../../core/base/seams.ts";
+import { PROBLEM_TYPE } from "../http/problem.ts";
+
+/** The other side of a connection; undefined when it was gone before it was read. */
+interface Ends {
+  readonly remoteAddress?: string | undefined;
+  readonly remotePort?: number | undefined;
+}
+
+/**
+ * How long a client that was refused may take to read the answer. Then the connection is destroyed, read or
+ * not.
+ */
+const LINGER_MS = 1_000;
+
+const ENCODE =
+  "has to be percent-encoded where it is not ASCII, or has spaces: %C3%A9 for é; curl -G --data-urlencode 'key=é' does it";
+
+const REFUSALS: Readonly<Record<string, readonly [status: number, detail: string]>> = {
+  HPE_HEADER_OVERFLOW: [431, "the head of the request is larger than 16 KiB; send a large value as the body"],
+  HPE_INVALID_URL: [400, `this is not a valid HTTP request: the address ${ENCODE}`],
+  HPE_INVALID_CONSTANT: [400, `this is not a valid HTTP request: the address ${ENCODE}`],
+  ERR_SSL_HTTP_REQUEST: [400, "this is plain HTTP, but this port uses TLS; use https://"],
+  ERR_HTTP_REQUEST_TIMEOUT: [408, "the request did not arrive completely in time"],
+};
+
+/** An error of Node's HTTP parser. */
+export interface ParserError extends Error {
+  readonly code?: string;
+  readonly reason?: string;
+}
+
+/** Answers bytes that are not an HTTP request. It writes to the socket directly, since there is no request object. */
+export function refuseConnection(error: ParserError, socket: Duplex, timers: Pick<Timers, "after">): void {
+  if (error.code === "ECONNRESET" || !socket.writable) {
+    socket.destroy();
+    return;
+  }
+  const [status, detail] = REFUSALS[error.code ?? ""] ?? [400, notHttp(error)];
+  const head = { type: "about:blank", title: STATUS_CODES[status], status, detail };
+  // A pool may open a connection in advance and send on it just as it times out. A retry will then succeed.
+  const retryable = status === 408;
+  const body = JSON.stringify({ ...head, code: "bad_request", outcome: "not_applied", retryable });
+  const lines = [
+    `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
+    `Content-Type: ${PROBLEM_TYPE}`,
+    `Content-Length: ${Buffer.byteLength(body)}`,
+    "Connection: close",
+  ];
+  // `end` closes only this direction. If the client keeps its side open, only `destroy` frees the connection.
+  const lingering = timers.after(LINGER_MS, () => socket.destroy());
+  socket.once("close", () => lingering.cancel());
+  socket.end(`${lines.join("\r\n")}\r\n\r\n${body}`);
+}
+
+function notHttp({ reason }: ParserError): string {
+  return reason === undefined
+    ? "this is not a valid HTTP request"
+    : `this is not a valid HTTP request: ${reason}`;
+}
+
+/**
+ * Calls `answer` for clients that speak plain HTTP to a server that speaks TLS. It gets the connection below TLS, since
+ * the encrypted one is gone by then. Without an answer, the user would not learn that https:// is needed.
+ */
+export function answerPlainHttp(
+  server: Server,
+  answer: (error: ParserError, connection: Duplex) => void,
+): void {
+  /** Connections whose handshake is not over yet. */
+  const opening = new Map<string, Duplex>();
+  server.prependListener("connection", (connection: Duplex & Ends) => {
+    const ends = textOf(connection);
+    opening.set(ends, connection);
+    connection.once("close", () => {
+      if (opening.get(ends) === connection) opening.delete(ends);
+    });
+  });
+  server.on("secureConnection", (secured) => opening.delete(textOf(secured)));
+  server.on("tlsClientError", (error: ParserError, broken) => {
+    const connection = opening.get(textOf(broken));
+    if (error.code === "ERR_SSL_HTTP_REQUEST" && connection !== undefined) answer(error, connection);
+  });
+}
+
+function textOf({ remoteAddress, remotePort }: Ends): string {
+  return `${remoteAddress} ${remotePort}`;
+}

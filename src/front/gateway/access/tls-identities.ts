@@ -1,0 +1,114 @@
+import { X509Certificate } from "node:crypto";
+import type { Socket } from "node:net";
+import type { DetailedPeerCertificate, Server, TLSSocket } from "node:tls";
+import type { Clock } from "../../../core/base/seams.ts";
+import {
+  authorOf,
+  CLIENT_EXPIRY_FIGURE,
+  refusalText,
+  type Subject,
+} from "../../../core/kv/access/certified.ts";
+import { type TlsPair, Trust } from "../../../system/certificates/trust.ts";
+
+/** A certificate counts as in use for this long after its last connection, unless another with its name has come. */
+const IN_USE_MS = 25 * 3_600_000;
+const CLOSED_MAX = 1_000;
+
+interface Verified {
+  readonly subject: Subject;
+  readonly chain: readonly X509Certificate[];
+  untilMs: number;
+  /** Set if the port has withdrawn its trust. */
+  refusal?: string | undefined;
+}
+
+/**
+ * Decides who each connection of a TLS server is, for HTTPS and the etcd door. A connection gets its identity in the
+ * handshake. The identity lapses when a certificate of its chain expires, is revoked, or loses the port's trust.
+ */
+export class TlsIdentities {
+  readonly #server: Server;
+  readonly #clock: Pick<Clock, "wallMs">;
+  readonly #verified = new Map<Socket, Verified>();
+  readonly #refusals = new WeakMap<Socket, string>();
+  /** By name, the last connection that has closed. A nightly job is in use too. */
+  readonly #closed = new Map<string, { readonly untilMs: number; readonly closedMs: number }>();
+  #trust: Trust;
+
+  /** The server must have been created with the `serverOptions` of this pair's `Trust`. */
+  constructor(server: Server, pair: TlsPair, clock: Pick<Clock, "wallMs">) {
+    this.#server = server;
+    this.#clock = clock;
+    this.#trust = new Trust(pair);
+    server.prependListener("secureConnection", (socket) => this.#identify(socket));
+  }
+
+  /** New connections get this certificate. Its authorities also judge the open connections. */
+  renew(pair: TlsPair): void {
+    const trust = new Trust(pair);
+    this.#server.setSecureContext(trust.serverOptions);
+    this.#trust = trust;
+    for (const verified of this.#verified.values()) {
+      verified.refusal = trust.refusalOf(verified.chain);
+      verified.untilMs = verified.refusal === undefined ? trust.admitsUntilMs(verified.chain) : 0;
+    }
+  }
+
+  /** The client certificate's subject, or the reason why it is not valid now. Undefined without a certificate. */
+  subjectOf(socket: Socket): Subject | string | undefined {
+    const verified = this.#verified.get(socket);
+    if (verified === undefined) return this.#refusals.get(socket);
+    if (!this.hasLapsed(socket)) return verified.subject;
+    const reason = verified.untilMs === 0 ? "its authority is no longer trusted" : "CERT_HAS_EXPIRED";
+    return refusalText(verified.subject, verified.refusal ?? reason);
+  }
+
+  hasLapsed(socket: Socket): boolean {
+    return (this.#verified.get(socket)?.untilMs ?? Infinity) < this.#clock.wallMs();
+  }
+
+  get lapsed(): readonly Socket[] {
+    return [...this.#verified.keys()].filter((socket) => this.hasLapsed(socket));
+  }
+
+  /** The figure of the client certificate in use that expires first, in ms since 1970. Its name ends in the common name. */
+  get figures(): readonly (readonly [string, number])[] {
+    const sinceMs = this.#clock.wallMs() - IN_USE_MS;
+    const [first] = [
+      ...[...this.#verified.values()].map(({ subject, untilMs }) => [authorOf(subject), untilMs] as const),
+      ...[...this.#closed].flatMap(([name, one]) =>
+        one.closedMs > sinceMs ? [[name, one.untilMs] as const] : [],
+      ),
+    ]
+      .filter(([, untilMs]) => untilMs > 0)
+      .sort((one, other) => one[1] - other[1]);
+    return first === undefined ? [] : [[`${CLIENT_EXPIRY_FIGURE}${first[0]}`, first[1]]];
+  }
+
+  #identify(socket: TLSSocket): void {
+    // Without a certificate the object is empty, and after the connection's end it is null.
+    const shown = socket.getPeerCertificate(socket.authorized) as DetailedPeerCertificate | null;
+    if (shown?.subject === undefined) return;
+    const { subject } = shown;
+    if (!socket.authorized)
+      return void this.#refusals.set(socket, refusalText(subject, String(socket.authorizationError)));
+    const links = new Set<DetailedPeerCertificate>();
+    // A root is its own issuer.
+    for (let link = shown; link !== undefined && !links.has(link); link = link.issuerCertificate)
+      links.add(link);
+    const chain = [...links].map(({ raw }) => new X509Certificate(raw));
+    const refusal = this.#trust.refusalOf(chain);
+    if (refusal !== undefined) return void this.#refusals.set(socket, refusalText(subject, refusal));
+    const verified = { subject, chain, untilMs: this.#trust.admitsUntilMs(chain) };
+    const name = authorOf(subject);
+    this.#verified.set(socket, verified);
+    this.#closed.delete(name);
+    socket.once("close", () => {
+      this.#verified.delete(socket);
+      const [oldest = name] = this.#closed
+        .set(name, { untilMs: verified.untilMs, closedMs: this.#clock.wallMs() })
+        .keys();
+      if (this.#closed.size > CLOSED_MAX) this.#closed.delete(oldest);
+    });
+  }
+}

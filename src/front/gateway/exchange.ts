@@ -1,0 +1,204 @@
+import { Readable } from "node:stream";
+import type { FastifyReply, FastifyRequest } from "fastify";
+import type { Client } from "../../client/client.ts";
+import type { ReadLevel, ReadOptions, RequestOptions } from "../../client/options.ts";
+import { toHex } from "../../core/base/bytes.ts";
+import type { Clock, Crypto, Timers } from "../../core/base/seams.ts";
+import type { KeyAccess } from "../../core/kv/access/key-access.ts";
+import { keyRefusal } from "../../core/kv/access/rights.ts";
+import type { Principal } from "./access/access.ts";
+import { Body } from "./http/body.ts";
+import { readOptionsOf, TIMEOUT_MS_MAX } from "./http/common-parameters.ts";
+import { refuseConditions } from "./http/entity-tags.ts";
+import { fenceOf } from "./http/fence-header.ts";
+import { HttpError } from "./http/http-error.ts";
+import { idempotencyIdentity } from "./http/idempotency.ts";
+import { isHistoryPath } from "./http/item-path.ts";
+import { jsonPieces } from "./http/json-pieces.ts";
+import { touchKey } from "./http/keys.ts";
+import { Parameters } from "./http/parameters.ts";
+import type { Answer, Context, Input, Method, Route } from "./http/route.ts";
+
+export interface RequestScope {
+  readonly client: Client;
+  /** Fires when the gateway stops, so that streams end. */
+  readonly stopping: AbortSignal;
+  readonly principal: Principal;
+  readonly reply: FastifyReply;
+  readonly crypto: Pick<Crypto, "sha256">;
+  readonly timers: Timers;
+  readonly clock: Pick<Clock, "wallMs">;
+  readonly pause: Body["pause"];
+}
+
+const NO_BODY = new Uint8Array();
+
+/** Handles one request, from its head to its answer. Throws errors that `problemOf` explains. */
+export async function exchange(found: Route, request: FastifyRequest, scope: RequestScope): Promise<Answer> {
+  const route = routeOf(found, request);
+  const input = inputOf(route, request, scope);
+  // The context comes first, so that it notices a caller that leaves while its body is parsed.
+  const context = contextOf(input, { ...scope, client: clientFor(route, request, scope) });
+  const plan = await route.plan(input);
+  await scope.pause();
+  // The sender relies on its condition, so a write must not ignore it.
+  if (route.access === "write" && plan.conditional !== true)
+    refuseConditions(input, "only PUT and DELETE of /v1/kv/KEY do, and /v1/txn has compares");
+  for (const touch of plan.touches) refuseAccess(scope.principal, touch);
+  const identity = idempotencyIdentity(input.headers["idempotency-key"], scope.principal.id, scope.crypto);
+  const fence = fenceOf(route, input.headers["kvd-fence"]);
+  if (fence !== undefined) refuseAccess(scope.principal, touchKey("read", fence.key));
+  const change = {
+    ...context.change,
+    ...(identity === undefined ? {} : { identity }),
+    ...(fence === undefined ? {} : { fence }),
+  };
+  return plan.act({ ...context, change }).catch((error: unknown) => {
+    throw plan.conditional === true ? new ConditionalError(error) : error;
+  });
+}
+
+/** No header counts as the source, because any caller can write one. */
+function clientFor(
+  { access }: Route,
+  { ip }: FastifyRequest,
+  { client, principal: { rights } }: RequestScope,
+): Client {
+  return rights === undefined && access !== "write" ? client : client.onBehalfOf({ rights, source: ip });
+}
+
+/** Marks the error of a request whose condition came by a header. */
+export class ConditionalError extends Error {
+  override readonly name = "ConditionalError";
+
+  constructor(cause: unknown) {
+    super("a conditional request failed", { cause });
+  }
+}
+
+/** The client library would refuse this, too. Here it is refused before anything is done. */
+function refuseAccess({ rights }: Principal, touch: KeyAccess): void {
+  const refusal = rights && keyRefusal(rights, touch);
+  if (refusal !== undefined) throw new HttpError(403, "forbidden", refusal);
+}
+
+function inputOf(route: Route, request: FastifyRequest, { clock, pause }: RequestScope): Input {
+  return {
+    method: request.method as Method,
+    query: queryOf(route, request),
+    headers: request.headers,
+    rest: restOf(request),
+    segments: segmentsOf(request),
+    body: new Body(
+      request.body instanceof Uint8Array ? request.body : NO_BODY,
+      request.headers["content-type"],
+      pause,
+    ),
+    now: new Date(clock.wallMs()),
+  };
+}
+
+function routeOf(found: Route, request: FastifyRequest): Route {
+  return isHistoryPath(restOf(request)) ? (found.history ?? found) : found;
+}
+
+function queryOf(route: Route, { raw: { url = "" } }: FastifyRequest): Parameters {
+  const question = url.indexOf("?");
+  return new Parameters(question === -1 ? "" : url.slice(question + 1), route.parameters);
+}
+
+/** The request's `timeout` in ms, if it has one. Throws an HttpError if its parameters are not valid. */
+export function timeoutOf(route: Route, request: FastifyRequest): number | undefined {
+  return queryOf(routeOf(route, request), request).duration("timeout", TIMEOUT_MS_MAX);
+}
+
+/** The name under which a request gets its share of a busy node. */
+export function senderOf({ rights }: Principal, request: FastifyRequest): string {
+  return rights?.id ?? request.ip;
+}
+
+function segmentsOf({ params }: FastifyRequest): Input["segments"] {
+  return params as Input["segments"];
+}
+
+function restOf(request: FastifyRequest): string {
+  return segmentsOf(request)["*"] ?? "";
+}
+
+function contextOf(input: Input, scope: RequestScope): Context {
+  const timeoutMs = input.query.duration("timeout", TIMEOUT_MS_MAX);
+  const { principal, reply } = scope;
+  const requester = {
+    sender: senderOf(principal, reply.request),
+    connection: reply.request.socket,
+    isOver: false,
+  };
+  const common = timeoutMs === undefined ? { requester } : { requester, timeoutMs };
+  const gone = new AbortController();
+  reply.raw.once("close", () => {
+    requester.isOver = true;
+    gone.abort();
+  });
+  const timing: RequestOptions = { ...common, signal: gone.signal };
+  const ending = new AbortController();
+  const end = (): void => ending.abort();
+  scope.stopping.addEventListener("abort", end, { signal: gone.signal });
+  principal.whenRevoked(end, gone.signal);
+  return {
+    client: scope.client,
+    rights: principal.rights,
+    source: reply.request.ip,
+    timers: scope.timers,
+    timing,
+    // A change that has begun continues after its caller disconnects: aborting it would only make its outcome unknown.
+    change: common,
+    read: (byDefault: ReadLevel): ReadOptions => ({ ...timing, ...readOptionsOf(input, byDefault) }),
+    gone: gone.signal,
+    stopping: ending.signal,
+  };
+}
+
+/** Puts an answer on the wire. It awaits `pause` between the pieces of a long one. */
+export function send(
+  reply: FastifyReply,
+  answer: Answer,
+  client: Client,
+  pause: Body["pause"],
+): FastifyReply {
+  reply.code(answer.status).headers({ ...clusterHeaders(client), ...answer.headers });
+  const { body } = answer;
+  switch (body.kind) {
+    case "none":
+      return reply.send();
+    case "json":
+      return reply.type("application/json; charset=utf-8").send(jsonPayload(body.value, pause));
+    case "bytes":
+      return reply.type(body.type).send(Buffer.from(body.bytes));
+    case "text":
+      return reply.type("text/plain; charset=utf-8").send(body.text);
+    case "stream":
+      return reply.type(body.type).send(Readable.from(body.chunks, { objectMode: false }));
+  }
+}
+
+function jsonPayload(value: object, pause: Body["pause"]): string | Readable {
+  const pieces = jsonPieces(value);
+  const first = pieces.next().value ?? "";
+  if (first.endsWith("\n")) return first;
+  async function* all(): AsyncIterable<string> {
+    yield first;
+    for (const piece of pieces) {
+      await pause();
+      yield piece;
+    }
+  }
+  return Readable.from(all(), { objectMode: false });
+}
+
+/** Headers for every answer that describe the cluster, once this node has heard of it. */
+export function clusterHeaders({ clusterId, leader }: Client): Readonly<Record<string, string>> {
+  return {
+    ...(clusterId.length === 0 ? {} : { "Kvd-Cluster": toHex(clusterId) }),
+    ...(leader === undefined ? {} : { "Kvd-Leader": leader }),
+  };
+}

@@ -1,0 +1,269 @@
+import { setMaxListeners } from "node:events";
+import { Server as TlsServer } from "node:https";
+import type { Histogram } from "node:perf_hooks";
+import swagger from "@fastify/swagger";
+import swaggerUi from "@fastify/swagger-ui";
+import {
+  type FastifyError,
+  type FastifyInstance,
+  type FastifyReply,
+  type FastifyRequest,
+  fastify,
+} from "fastify";
+import type { Client } from "../../client/client.ts";
+import { formatEndpoint } from "../../client/endpoint-text.ts";
+import { toHex } from "../../core/base/bytes.ts";
+import type { Address, Clock, Crypto, Random, Timers } from "../../core/base/seams.ts";
+import type { TlsPair } from "../../system/certificates/trust.ts";
+import { ANONYMOUS, type Authenticate, type Principal } from "./access/access.ts";
+import { answerPlainHttp, refuseConnection } from "./access/connection-refusal.ts";
+import {
+  OWN_ORIGIN_ONLY,
+  refuseForeignHost,
+  refuseForeignOrigin,
+  refuseHead,
+  refuseIndirectBody,
+} from "./access/request-guards.ts";
+import { TlsIdentities } from "./access/tls-identities.ts";
+import { Entrance } from "./entrance.ts";
+import { ConditionalError, clusterHeaders, exchange, send, senderOf } from "./exchange.ts";
+import { HttpError, notFound } from "./http/http-error.ts";
+import { protectedUrl } from "./http/item-path.ts";
+import { doubtful, PROBLEM_TYPE, type Problem, problemOf } from "./http/problem.ts";
+import type { Route } from "./http/route.ts";
+import { LISTEN_BACKLOG } from "./intake.ts";
+import { type ConsoleSource, consoleRoutes } from "./monitoring/console-routes.ts";
+import type { HealthOptions } from "./monitoring/health-routes.ts";
+import { ProcessMetrics } from "./monitoring/process-metrics.ts";
+import { documentRoute, openApiDocument } from "./openapi.ts";
+import { allowedMethods, allRoutes, methodsOf } from "./routes.ts";
+import { boundedServer, type ServerOptions } from "./server.ts";
+
+/**
+ * The policy of `/docs`: the page loads nothing from other hosts, and does not insist on TLS, which may be off. Its
+ * styles are set by scripts.
+ */
+const DOCS_POLICY = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self' 'unsafe-inline'",
+  "img-src 'self' data:",
+  "connect-src 'self'",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+].join("; ");
+
+/** More than Node accepts in the head of a request, so that the router sets no limit of its own. */
+const PATH_CHARACTERS_MAX = 65_536;
+/** How long requests under way may take to end when the gateway stops. */
+const STOP_MS = 5_000;
+
+export interface GatewayOptions extends HealthOptions, ServerOptions {
+  /** The host that it listens on when no token is needed: requests must name it, or loopback. */
+  readonly openHost: string | undefined;
+  /** With these, `/metrics` also describes the process. Only one gateway in a process may have them. */
+  readonly loopDelays?: Histogram;
+}
+
+export interface GatewayServices {
+  /** The gateway does not close it. */
+  readonly client: Client;
+  readonly timers: Timers;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly crypto: Pick<Crypto, "sha256">;
+  readonly authenticate: Authenticate;
+  /** Without it there is no console. */
+  readonly consoleSource?: ConsoleSource;
+  /** Called with an error that is a fault in the gateway itself. */
+  readonly onFault: (error: unknown) => void;
+}
+
+/** The HTTP interface of one node: everything goes through a client of the cluster. */
+export class Gateway {
+  readonly #app: FastifyInstance;
+  readonly #services: GatewayServices;
+  readonly #identities: TlsIdentities | undefined;
+  readonly #entrance: Entrance;
+  readonly #stopping = new AbortController();
+  readonly #principals = new WeakMap<FastifyRequest, Principal>();
+
+  constructor(options: GatewayOptions, services: GatewayServices) {
+    this.#services = services;
+    this.#entrance = new Entrance(services);
+    // Every open request listens to this signal. Node would warn of a leak from the eleventh on.
+    setMaxListeners(0, this.#stopping.signal);
+    const metrics = new ProcessMetrics();
+    if (options.loopDelays !== undefined) metrics.watchProcess(options.loopDelays);
+    const processMetrics = () => metrics.text();
+    const routes = [...allRoutes({ ...options, processMetrics }), documentRoute(options)];
+    if (services.consoleSource !== undefined) routes.push(...consoleRoutes(options, services.consoleSource));
+    this.#app = fastify({
+      serverFactory: (onRequest) => boundedServer(onRequest, options, services.timers),
+      exposeHeadRoutes: false,
+      rewriteUrl: ({ url }) => protectedUrl(url ?? "/"),
+      routerOptions: { maxParamLength: PATH_CHARACTERS_MAX },
+      genReqId: () => toHex(services.random.bytes(8)),
+      clientErrorHandler: (error, socket) => refuseConnection(error, socket, services.timers),
+      frameworkErrors: (error, request, reply) => this.#refuse(error, request, reply),
+    });
+    const { server } = this.#app;
+    server.on("connection", () => this.#entrance.onAccepted());
+    if (server instanceof TlsServer && options.tls !== undefined) {
+      this.#identities = new TlsIdentities(server, options.tls, services.clock);
+      answerPlainHttp(server, (error, connection) => refuseConnection(error, connection, services.timers));
+    }
+    this.#app.removeAllContentTypeParsers();
+    this.#app.addContentTypeParser("*", { parseAs: "buffer" }, (_request, body, done) => done(null, body));
+    this.#app.setErrorHandler((error, request, reply) => this.#refuse(error, request, reply));
+    this.#app.addHook("onRequest", async (request, reply) => {
+      // A cache that answers without asking would break every consistency level, also with a 404.
+      reply.headers(OWN_ORIGIN_ONLY).header("Cache-Control", "no-cache");
+      // Only a new connection can show a new certificate.
+      if (this.#identities?.hasLapsed(request.socket)) reply.header("Connection", "close");
+      refuseHead(request.raw);
+      refuseForeignHost(request.headers, options.openHost);
+      refuseForeignOrigin(request.raw);
+      if (request.is404) throw unknownRoute(routes, request);
+    });
+    this.#app.addHook(
+      "onResponse",
+      async ({ method, routeOptions: { url } }, { statusCode, elapsedTime }) => {
+        // A watch waits for changes, and the console's survey waits for dead members to time out. Their durations would
+        // distort the latencies.
+        if (url === undefined || url === "/v1/watch" || url === "/console/cluster") return;
+        metrics.answered({ method, path: url, status: statusCode, elapsedMs: elapsedTime });
+      },
+    );
+    for (const route of routes) this.#add(route);
+    addDocsPage(this.#app, options);
+  }
+
+  /** Lets tests inject requests into fastify without a socket. */
+  get app(): FastifyInstance {
+    return this.#app;
+  }
+
+  /** Returns the address that it listens on. Rejects when the port is taken. */
+  async listen({ host, port }: Address): Promise<Address> {
+    await this.#app.listen({ host, port, backlog: LISTEN_BACKLOG });
+    const address = this.#app.server.address();
+    return typeof address === "object" && address !== null ? { host, port: address.port } : { host, port };
+  }
+
+  /** New connections get this certificate. Throws when certificate and key do not belong together. */
+  renewTls(tls: TlsPair): void {
+    this.#identities?.renew(tls);
+  }
+
+  /** For the node's status. */
+  get figures(): readonly (readonly [string, number])[] {
+    return this.#identities?.figures ?? [];
+  }
+
+  /**
+   * Accepts no more requests, ends streams, and lets other requests end for a while before it cuts them off.
+   */
+  async close(): Promise<void> {
+    this.#stopping.abort();
+    const cut = this.#services.timers.after(STOP_MS, () => this.#app.server.closeAllConnections());
+    await this.#app.close();
+    cut.cancel();
+  }
+
+  #add(route: Route): void {
+    this.#app.route({
+      method: [...methodsOf(route)],
+      url: route.path,
+      // A limit of 0 would refuse the empty body that clients announce.
+      bodyLimit: Math.max(1, route.bodyBytesMax),
+      onRequest: async (request, reply) => {
+        const principal = await this.#admit(route, request);
+        this.#principals.set(request, principal);
+        await this.#entrance.enter(route, senderOf(principal, request), reply);
+        // The caller has gone while it waited, so nothing is done for it.
+        if (request.socket.destroyed) reply.hijack();
+      },
+      handler: async (request, reply) => {
+        const { client, crypto, timers, clock } = this.#services;
+        const principal = this.#principals.get(request) as Principal;
+        const scope = { client, stopping: this.#stopping.signal, principal, reply, crypto, timers, clock };
+        const answer = await this.#entrance.serve(request, (pause) =>
+          exchange(route, request, { ...scope, pause }),
+        );
+        return send(reply.header("Kvd-Request-Id", request.id), answer, client, () =>
+          this.#entrance.pause(request),
+        );
+      },
+    });
+  }
+
+  async #admit(route: Route, request: FastifyRequest): Promise<Principal> {
+    refuseIndirectBody(request.headers);
+    // These routes expose no stored data. Probes have no token, and must work while authentication is
+    // unavailable.
+    if (route.access === "none") return ANONYMOUS;
+    const { authenticate } = this.#services;
+    const admission = await authenticate({
+      headers: request.headers,
+      encrypted: request.protocol === "https",
+      remoteAddress: request.ip,
+      subject: this.#identities?.subjectOf(request.socket),
+      hasLapsed: () => this.#identities?.hasLapsed(request.socket) === true,
+      isForStatus: route.access === "status",
+    });
+    if (admission.kind === "refused") {
+      const challenge = admission.status === 401 ? { headers: { "WWW-Authenticate": "Bearer" } } : {};
+      const code = admission.status === 401 ? "unauthenticated" : "forbidden";
+      throw new HttpError(admission.status, code, admission.message, challenge);
+    }
+    return admission.principal;
+  }
+
+  #refuse(error: unknown, request: FastifyRequest, reply: FastifyReply): FastifyReply {
+    const mayRepeat = "idempotency-key" in request.headers && !["GET", "HEAD"].includes(request.method);
+    const refusal = this.#problem(error, request);
+    const problem = mayRepeat ? doubtful(refusal) : refusal;
+    if (problem.status === 500) this.#services.onFault(error);
+    return reply
+      .code(problem.status)
+      .headers({ ...clusterHeaders(this.#services.client), ...problem.headers, "Kvd-Request-Id": request.id })
+      .type(PROBLEM_TYPE)
+      .send(`${JSON.stringify(problem.body)}\n`);
+  }
+
+  #problem(error: unknown, request: FastifyRequest): Problem {
+    if (error instanceof ConditionalError) return problemOf(error.cause, request.id, true);
+    const fault = error as FastifyError;
+    if (fault.code !== "FST_ERR_CTP_BODY_TOO_LARGE") return problemOf(error, request.id, false);
+    const limit = request.routeOptions.bodyLimit;
+    const actual = Number(request.headers["content-length"] ?? Number.NaN);
+    const size = Number.isSafeInteger(actual) ? ` and has ${actual}` : "";
+    const message = `the body may have ${limit} bytes here${size}`;
+    const details = { limit, ...(Number.isSafeInteger(actual) ? { actual } : {}) };
+    return problemOf(new HttpError(413, "too_large", message, { details }), request.id, false);
+  }
+}
+
+function unknownRoute(routes: readonly Route[], request: FastifyRequest): HttpError {
+  const path = request.url.split("?")[0] ?? "";
+  const allowed = allowedMethods(routes, path);
+  if (allowed.length === 0)
+    return notFound(`there is nothing at ${path.slice(0, 100)}; /docs lists the routes`);
+  const allow = allowed.join(", ");
+  const message = `${request.method} is not allowed here; use ${allow}`;
+  return new HttpError(405, "method_not_allowed", message, { headers: { Allow: allow } });
+}
+
+/** Returns `http://127.0.0.1:7480` and the like. */
+export function urlOf(address: Address, { tls }: Pick<ServerOptions, "tls">): string {
+  return `${tls === undefined ? "http" : "https"}://${formatEndpoint(address)}`;
+}
+
+/** Serves the OpenAPI document as a page at `/docs`; all that it loads comes from this node. */
+function addDocsPage(app: FastifyInstance, options: HealthOptions): void {
+  // The document is made from the routes here; the plugin hands it to the page.
+  app.register(swagger, { mode: "static", specification: { document: openApiDocument(options) as never } });
+  app.register(swaggerUi, { routePrefix: "/docs", staticCSP: DOCS_POLICY, uiConfig: { validatorUrl: null } });
+}

@@ -1,0 +1,28 @@
+import type { Answered, FreshAnswer } from "../../../client/replies.ts";
+import type { Answer } from "./route.ts";
+
+type ReplyMetadata = Answered & Partial<FreshAnswer>;
+
+/** Says that the change was executed earlier, and that this is the answer from that time. */
+export const REPLAYED = { "Idempotency-Replayed": "true" };
+
+/** The headers that carry the metadata of the cluster's reply. */
+export function headersOf(metadata: ReplyMetadata): Readonly<Record<string, string>> {
+  const { revision, servedBy, level, stalenessMs, repeated } = metadata;
+  return {
+    ...(repeated === true ? REPLAYED : {}),
+    "Kvd-Revision": `${revision}`,
+    "Kvd-Served-By": servedBy,
+    ...(level === undefined ? {} : { "Kvd-Consistency": level }),
+    ...(stalenessMs === undefined ? {} : { "Kvd-Staleness-Ms": `${Math.ceil(stalenessMs)}` }),
+  };
+}
+
+/** A JSON answer with the headers for the cluster's reply. */
+export function json(value: Readonly<Record<string, unknown>>, reply: ReplyMetadata, status = 200): Answer {
+  return { status, headers: headersOf(reply), body: { kind: "json", value } };
+}
+
+export function withHeaders(answer: Answer, headers: Readonly<Record<string, string>>): Answer {
+  return { ...answer, headers: { ...answer.headers, ...headers } };
+}

@@ -1,0 +1,119 @@
+import { SLOT_KEYS_MAX, TXN_OPERATIONS_MAX, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
+import { savedPieces, TextError, withoutInvisibleEnds } from "../../../core/base/saved-text.ts";
+import { type Json, jsonOf } from "../../../core/kv/arguments/json-text.ts";
+import { type JsonGuard, JsonTokens } from "../../../core/kv/arguments/json-tokens.ts";
+import { badRequest, HttpError } from "./http-error.ts";
+
+/** The largest transaction, with one argument of the greatest size in which every second byte is a value. */
+const JSON_VALUES_MAX = 16 * TXN_OPERATIONS_MAX + VALUE_BYTES_MAX / 2;
+
+/** Media types whose body may be JSON. Forms are included, because `curl -d` labels every body as one. */
+const JSON_TYPES = /^(?:application\/(?:[\w.-]+\+)?json|application\/x-www-form-urlencoded)?$/;
+export const FORM_TYPE = "application/x-www-form-urlencoded";
+
+/** The body of a request. It is read in steps, because the node stands still during each. */
+export class Body {
+  readonly bytes: Uint8Array;
+  /** The media type without its parameters, lower case; empty when there is none. */
+  readonly type: string;
+  /** Resolves when the next step of work on this body may begin. */
+  readonly pause: () => Promise<void>;
+  #text: Promise<string> | undefined;
+
+  constructor(bytes: Uint8Array, contentType: string | undefined, pause: () => Promise<void>) {
+    this.bytes = bytes;
+    this.type = (contentType ?? "").split(";")[0]?.trim().toLowerCase() ?? "";
+    this.pause = pause;
+  }
+
+  /** The text, in whichever encoding an editor saved it. Rejects with a 400 for binary data. */
+  text(): Promise<string> {
+    this.#text ??= this.#decode();
+    return this.#text;
+  }
+
+  /**
+   * Whether it is a form: it has that content type, and does not begin like JSON. `curl -d '{...}'` labels JSON as a
+   * form, while a real form escapes its braces. Rejects with a 415 for other types.
+   */
+  async isForm(): Promise<boolean> {
+    if (!JSON_TYPES.test(this.type))
+      throw new HttpError(
+        415,
+        "unsupported_media_type",
+        `'${this.type}' is not supported here; send application/json`,
+      );
+    return this.type === FORM_TYPE && !/^['"]?[{[]/.test((await this.text()).trimStart());
+  }
+
+  /** The text of a form, still percent-encoded. Rejects with a 400 if it has too many fields, or is only labelled as a form. */
+  async form(): Promise<string> {
+    const text = (await this.text()).replaceAll(/^\n+|(?<!\n)\n+$/g, "");
+    // A form has its line ends percent-encoded. A body with bare ones is another kind of file.
+    if (text.includes("\n"))
+      throw badRequest(
+        "the body has several lines, so it is not a form; send JSON, or write a line end as %0A; kvcli import reads CSV and other files",
+      );
+    await this.pause();
+    let count = 0;
+    for (const [part] of text.matchAll(/[^&]+/g)) {
+      if (++count > SLOT_KEYS_MAX) throw tooMany(SLOT_KEYS_MAX);
+      if (!part.includes("="))
+        throw badRequest(`'${part.slice(0, 60)}' in the form has no value; write NAME=VALUE, or send JSON`);
+    }
+    await this.pause();
+    return Buffer.from(text, "utf8").toString("latin1");
+  }
+
+  /** Rejects with a 400 when it is not JSON, or has a name twice. */
+  async json(guard?: JsonGuard): Promise<Json> {
+    if (await this.isForm()) throw badRequest("the body is not JSON");
+    if (this.bytes.length === 0) throw badRequest("the body is empty; a JSON document is needed");
+    const tokens = new JsonTokens(withoutInvisibleEnds(await this.text()), "refused", guard);
+    for (let isComplete: boolean | string = false; !isComplete; await this.pause()) {
+      isComplete = tokens.step();
+      if (typeof isComplete === "string") throw notJson(tokens.text, isComplete);
+    }
+    return jsonOf(tokens);
+  }
+
+  /** Like `json`, for a list of operations, or an object that has such lists as members. It counts while it reads. */
+  list(entriesMax: number): Promise<Json> {
+    let values = 0;
+    return this.json((depth, position) => {
+      if (depth <= 2 && position > entriesMax) throw tooMany(entriesMax);
+      if (++values > JSON_VALUES_MAX)
+        throw badRequest(
+          `the body has more than ${JSON_VALUES_MAX} JSON values; send large documents as strings`,
+        );
+    });
+  }
+
+  async #decode(): Promise<string> {
+    let text = "";
+    try {
+      for (const piece of savedPieces(this.bytes)) {
+        text += piece;
+        await this.pause();
+      }
+    } catch (error) {
+      if (error instanceof TextError) throw badRequest(`line ${error.line} of the body is ${error.message}`);
+      throw error;
+    }
+    return text;
+  }
+}
+
+function notJson(text: string, reason: string): HttpError {
+  const isUnquoted = /^[\s'"]*[{[]\s*[^\s"'{}[\],]+\s*[:,}\]]/.test(text.slice(0, 4096));
+  const hint = isUnquoted
+    ? "; a shell may have taken its quotes: send it as a file, by --data-binary @FILE"
+    : "";
+  return badRequest(`the body is not JSON: ${reason}${hint}`);
+}
+
+export function tooMany(limit: number): HttpError {
+  return badRequest(
+    `the body has too many entries for one request; the limit is ${limit}: send them in several`,
+  );
+}

@@ -1,0 +1,123 @@
+import type { AtOptions, ReadLevel, ReadOptions } from "../../../client/options.ts";
+import { badRequest } from "./http-error.ts";
+import type { Parameter, Parameters } from "./parameters.ts";
+import type { Input } from "./route.ts";
+
+export const LEVELS = ["linearizable", "sequential", "stale"] as const;
+/** The largest accepted bound on staleness. */
+export const STALENESS_MS_MAX = 24 * 3_600_000;
+/** The longest timeout that a caller may request. It bounds how long a connection is held. */
+export const TIMEOUT_MS_MAX = 60_000;
+
+export const TIMEOUT: Parameter = {
+  name: "timeout",
+  kind: "duration",
+  describe: "how long to wait for the cluster, 1ms to 60s; 5s by default",
+};
+
+export const CONSISTENCY: Parameter = {
+  name: "consistency",
+  kind: "choice",
+  values: LEVELS,
+  describe:
+    "linearizable: sees every change acknowledged before the request; sequential: at least what this node's clients have seen; stale: a node's local state",
+};
+
+export const READ_PARAMETERS: readonly Parameter[] = [
+  CONSISTENCY,
+  { name: "max_staleness", kind: "duration", describe: "with consistency=stale: how old the answer may be" },
+  {
+    name: "min_revision",
+    kind: "integer",
+    min: 0,
+    max: Number.MAX_SAFE_INTEGER,
+    describe:
+      "the minimum revision of the store that the answer may show; the header Kvd-Min-Revision does the same",
+  },
+  TIMEOUT,
+];
+export const CHANGE_PARAMETERS: readonly Parameter[] = [
+  { ...CONSISTENCY, describe: "changes are always linearizable, so no other value is accepted" },
+  TIMEOUT,
+];
+
+const REVISION: Parameter = {
+  name: "revision",
+  kind: "integer",
+  min: 1,
+  max: Number.MAX_SAFE_INTEGER,
+  describe: "reads the store as it was after this revision, which has to be in the retained window",
+};
+
+export const AT: Parameter = {
+  name: "at",
+  kind: "text",
+  describe:
+    "reads the store as it was at this time: an age such as 10m, or an ISO time such as 2031-05-17T14:05:00Z",
+};
+
+export const PAST_PARAMETERS: readonly Parameter[] = [REVISION, AT];
+
+/** The options that `PAST_PARAMETERS` stand for. The client library refuses both together. */
+export function pastOf(input: Input): AtOptions & { readonly revision?: number } {
+  const revision = input.query.integer("revision", 1, Number.MAX_SAFE_INTEGER);
+  return { ...atOf(input), ...(revision !== undefined && { revision }) };
+}
+
+export function atOf({ query, now }: Input): AtOptions {
+  const at = query.moment("at", now);
+  return at === undefined ? {} : { at };
+}
+
+/**
+ * Refuses a change that asks for less than linearizable. All changes are linearizable, so this is a mistake.
+ */
+export function refuseWeakChange(query: Parameters): void {
+  const level = query.choice("consistency", LEVELS);
+  if (level !== undefined && level !== "linearizable")
+    throw badRequest(`consistency=${level}: changes are linearizable; leave it out`);
+}
+
+/** The options of a read, by its query and headers. `byDefault` is its level when none is named. */
+export function readOptionsOf({ query, headers }: Input, byDefault: ReadLevel): ReadOptions {
+  const consistency = query.choice("consistency", LEVELS) ?? byDefault;
+  const maxStalenessMs = query.duration("max_staleness", STALENESS_MS_MAX);
+  if (maxStalenessMs !== undefined && consistency !== "stale")
+    throw badRequest("max_staleness needs consistency=stale");
+  const minRevision =
+    query.integer("min_revision", 0, Number.MAX_SAFE_INTEGER) ?? revisionHeader(headers["kvd-min-revision"]);
+  return {
+    consistency,
+    ...(maxStalenessMs === undefined ? {} : { maxStalenessMs }),
+    ...(minRevision === undefined ? {} : { minRevision }),
+  };
+}
+
+function revisionHeader(text: string | readonly string[] | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const revision = /^\d{1,16}$/.test(`${text}`) ? Number(text) : Number.NaN;
+  if (Number.isSafeInteger(revision)) return revision;
+  throw badRequest(`Kvd-Min-Revision: ${text}: a revision is needed, a whole number from 0`);
+}
+
+export const KEY: Parameter = { name: "key", kind: "bytes", describe: "the key, 1 to 1,920 bytes" };
+
+export const LIFETIME_PARAMETERS: readonly Parameter[] = [
+  {
+    name: "ttl",
+    kind: "duration",
+    describe: "the key's time to live, such as 30s; without it, the key never expires",
+  },
+  {
+    name: "lease",
+    kind: "integer",
+    min: 1,
+    max: Number.MAX_SAFE_INTEGER,
+    describe: "deletes the key when this lease ends",
+  },
+  {
+    name: "keep_ttl",
+    kind: "flag",
+    describe: "an existing key keeps its time to live or its lease; ttl then applies only to a new one",
+  },
+];

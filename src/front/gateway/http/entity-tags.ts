@@ -1,0 +1,90 @@
+import type { WriteOptions } from "../../../client/options.ts";
+import { badRequest, HttpError } from "./http-error.ts";
+import type { Input } from "./route.ts";
+
+/** The representation of a record. JSON also shows the time left, if the key expires. */
+export type Form =
+  | { readonly kind: "raw" }
+  | { readonly kind: "json"; readonly timeLeftMs?: number | undefined };
+
+/**
+ * The entity tag of a record in one form: the revision of its last change, followed by whatever else makes
+ * two answers differ. A conditional change compares only the revision.
+ */
+export function tagOf(revision: number, form: Form = { kind: "json" }): string {
+  if (form.kind === "raw") return `"${revision}-raw"`;
+  return form.timeLeftMs === undefined ? `"${revision}"` : `"${revision}-${form.timeLeftMs}ms"`;
+}
+
+/** The content of `If-Match` or `If-None-Match`: any record at all, or records by their revisions. */
+export type NamedTags =
+  | { readonly kind: "any" }
+  /** Tags that this interface never gives are left out: they match nothing. */
+  | { readonly kind: "named"; readonly tags: readonly string[]; readonly revisions: readonly number[] };
+
+/**
+ * Reads a header of entity tags (RFC 9110). Throws a 400 that names `where`. `weak`: whether weak tags count.
+ */
+export function namedTags(text: string | undefined, where: string, weak: boolean): NamedTags | undefined {
+  if (text === undefined) return undefined;
+  if (text.trim() === "*") return { kind: "any" };
+  const tags = text.match(/(?:W\/)?"[^"]*"/g) ?? [];
+  const rest = text.replaceAll(/(?:W\/)?"[^"]*"/g, "").replaceAll(/[\s,]/g, "");
+  if (tags.length === 0 || rest !== "")
+    throw badRequest(`${where}: ${text.slice(0, 60)}: entity tags are needed, such as "42", or *`);
+  const usable = weak ? tags.map((tag) => tag.replace(/^W\//, "")) : tags;
+  const revisions = usable.flatMap((tag) => {
+    const revision = /^"(\d{1,16})(?:-raw|-\d+ms)?"$/.exec(tag)?.[1];
+    return revision === undefined ? [] : [Number(revision)];
+  });
+  return { kind: "named", tags: usable, revisions };
+}
+
+/** The condition that a request's headers set for a change. */
+export type HeaderCondition =
+  | { readonly kind: "none" }
+  /** There must be a record, whichever it is. */
+  | { readonly kind: "present" }
+  | { readonly kind: "options"; readonly options: Pick<WriteOptions, "ifAbsent" | "ifRevision"> };
+
+/** Reads the condition of a change. Throws a 400, or a 412 for a tag that no record has. */
+export function changeCondition({ headers }: Input): HeaderCondition {
+  const match = namedTags(headers["if-match"], "If-Match", false);
+  const noneMatch = namedTags(headers["if-none-match"], "If-None-Match", true);
+  if (match !== undefined && noneMatch !== undefined)
+    throw badRequest("If-Match and If-None-Match exclude each other; name one");
+  if (noneMatch !== undefined) {
+    if (noneMatch.kind === "any") return { kind: "options", options: { ifAbsent: true } };
+    throw badRequest("If-None-Match: a change takes only *, which means: only if there is no such key");
+  }
+  if (match === undefined) return { kind: "none" };
+  if (match.kind === "any") return { kind: "present" };
+  const [revision, ...others] = match.revisions;
+  if (others.length > 0) throw badRequest("If-Match: a change takes one entity tag");
+  if (revision === undefined || revision === 0) throw preconditionFailed("no record has this entity tag");
+  return { kind: "options", options: { ifRevision: revision } };
+}
+
+export function preconditionFailed(message: string): HttpError {
+  return new HttpError(412, "condition_failed", message);
+}
+
+/** Refuses a request whose headers name a condition that this method does not know. */
+export function refuseConditions({ method, headers }: Input, instead: string): void {
+  for (const name of ["if-match", "if-none-match"] as const) {
+    if (headers[name] !== undefined) throw badRequest(`${method} takes no ${name} here; ${instead}`);
+  }
+}
+
+/**
+ * Whether the answer to a read is a 304, because the reader has what `tag` stands for. Throws a 412 when
+ * If-Match does not hold.
+ */
+export function isUnchanged({ headers }: Input, revision: number, tag: string): boolean {
+  const match = namedTags(headers["if-match"], "If-Match", false);
+  if (match?.kind === "named" && !match.revisions.includes(revision))
+    throw preconditionFailed(`the record has revision ${revision}`);
+  const noneMatch = namedTags(headers["if-none-match"], "If-None-Match", true);
+  if (noneMatch === undefined) return false;
+  return noneMatch.kind === "any" || noneMatch.tags.includes(tag);
+}

@@ -1,0 +1,24 @@
+import type { ChosenIdentity } from "../../../client/options.ts";
+import type { Crypto } from "../../../core/base/seams.ts";
+import { badRequest } from "./http-error.ts";
+
+/** The minimum time for which a retry gets the answer to the first request. */
+const REPEATABLE_MS = 10 * 60_000;
+const CLIENT_BYTES = 16;
+const KEY = /^[\x20-\x7e]{1,255}$/;
+
+/**
+ * The request id that an `Idempotency-Key` gives to a change. It is the same at every node, and differs
+ * between principals. Throws a 400 when the key is not valid.
+ */
+export function idempotencyIdentity(
+  key: string | readonly string[] | undefined,
+  principal: string,
+  { sha256 }: Pick<Crypto, "sha256">,
+): ChosenIdentity | undefined {
+  if (key === undefined) return undefined;
+  const text = `${key}`;
+  if (!KEY.test(text)) throw badRequest("Idempotency-Key: 1 to 255 printable characters are needed");
+  const named = new TextEncoder().encode(`idempotency key\0${principal}\0${text}`);
+  return { client: sha256(named).slice(0, CLIENT_BYTES), sequence: 1, repeatableMs: REPEATABLE_MS };
+}

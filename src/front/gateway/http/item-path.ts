@@ -1,0 +1,60 @@
+import { contenderKey } from "../../../client/locks/contenders.ts";
+import { badRequest } from "./http-error.ts";
+import { checkedKey } from "./keys.ts";
+import { percentDecoded } from "./octets.ts";
+
+const HISTORY = "/history";
+
+/** Whether a path asks for a key's history. `rest` is the part after `/v1/kv/`. */
+export function isHistoryPath(rest: string): boolean {
+  return rest.endsWith(HISTORY) && rest.length > HISTORY.length;
+}
+
+/** The key whose history a path asks for. */
+export function historyKey(rest: string): Uint8Array {
+  return keyOf(rest.slice(0, -HISTORY.length));
+}
+
+/**
+ * The key that the part of a path after `/v1/kv/` names, byte for byte: percent-encoded, with slashes as
+ * they are. A key that ends in `/history` needs that slash encoded, since otherwise the path asks for a
+ * history.
+ */
+export function itemKey(rest: string): Uint8Array {
+  if (isHistoryPath(rest))
+    throw badRequest(
+      "this path is a key's history, which can only be read; write the key's own slash as %2F",
+    );
+  return keyOf(rest);
+}
+
+/** The name of a lock or an election, from the rest of its path. */
+export function lockNameOf(rest: string): Uint8Array {
+  const name = percentDecoded(rest, "+");
+  if (name === undefined) throw badRequest("a % in the path has to be followed by two hexadecimal digits");
+  if (name.length === 0) throw badRequest("a name is needed in the path");
+  checkedKey(contenderKey(name, 1), "");
+  return name;
+}
+
+function keyOf(rest: string): Uint8Array {
+  const key = percentDecoded(rest, "+");
+  if (key === undefined) throw badRequest("a % in the path has to be followed by two hexadecimal digits");
+  return checkedKey(key, "say /v1/kv/KEY");
+}
+
+/** After these prefixes, the path is taken byte for byte. */
+const BYTES = ["/v1/kv/", "/v1/locks/", "/v1/elections/"];
+
+/**
+ * Protects the key in a path from the router, which decodes percent-encoding as UTF-8 and cannot tell `/`
+ * from `%2F`.
+ */
+export function protectedUrl(target: string): string {
+  // Clients send the whole address to a proxy, which may pass it on like that.
+  const url = target.replace(/^https?:\/\/[^/?#]*/i, "");
+  if (!BYTES.some((start) => url.startsWith(start))) return url;
+  const question = url.indexOf("?");
+  const path = question === -1 ? url : url.slice(0, question);
+  return path.replaceAll("%", "%25") + (question === -1 ? "" : url.slice(question));
+}

@@ -1,0 +1,118 @@
+import Negotiator from "negotiator";
+import { nearestName } from "../../../core/base/nearest.ts";
+import { type Json, printJson } from "../../../core/kv/arguments/json-text.ts";
+import { badRequest } from "./http-error.ts";
+import { base64Octets, textOctets } from "./octets.ts";
+import type { Fields } from "./parameters.ts";
+import { checkedDuration, checkedFlag } from "./parameters.ts";
+
+/**
+ * The members of a JSON object, whose names are all known. All methods throw a 400 that says which member is
+ * wrong, and why.
+ */
+export class JsonFields implements Fields {
+  readonly #members: ReadonlyMap<string, { readonly value: Json }>;
+  /** Where the object is, to be put before a member's name in messages: `` or `compare[0].`. */
+  readonly #where: string;
+
+  /** `names` lists all members that there may be. A member that holds bytes may also end in `_b64`. */
+  constructor(json: Json, names: readonly string[], where = "") {
+    if (json.kind !== "object") throw badRequest(`${where === "" ? "the body" : where} is not a JSON object`);
+    this.#where = where === "" ? "" : `${where}.`;
+    // This comes first, because an object of unknown names may be huge.
+    for (const name of json.names()) {
+      if (names.includes(name.replace(/_b64$/, ""))) continue;
+      const nearest = nearestName(name.slice(0, 60), names);
+      const hint = nearest === undefined ? `the fields are ${names.join(", ")}` : `did you mean ${nearest}?`;
+      throw badRequest(`'${this.#where}${name.slice(0, 60)}' is not known; ${hint}`);
+    }
+    this.#members = json.members;
+  }
+
+  has(name: string): boolean {
+    return this.#members.has(name);
+  }
+
+  /** The member's value as it is. JSON null counts as absent. */
+  json(name: string): Json | undefined {
+    const value = this.#members.get(name)?.value;
+    return value?.kind === "scalar" && value.text === "null" ? undefined : value;
+  }
+
+  /** A string as UTF-8, or the bytes of `NAME_b64`. */
+  bytes(name: string): Uint8Array | undefined {
+    const encoded = this.text(`${name}_b64`);
+    const text = this.text(name);
+    if (encoded !== undefined && text !== undefined)
+      throw badRequest(`${this.#where}${name} and ${name}_b64 exclude each other; name one`);
+    if (encoded !== undefined) return base64Octets(encoded, `${this.#where}${name}_b64`);
+    return text === undefined ? undefined : textOctets(text, `${this.#where}${name}`);
+  }
+
+  /** Like `bytes`, but also accepts a number, an object or an array, as its JSON text. */
+  document(name: string): Uint8Array | undefined {
+    const value = this.json(name);
+    return value === undefined || isString(value) ? this.bytes(name) : printJson(value);
+  }
+
+  text(name: string): string | undefined {
+    const value = this.json(name);
+    if (value === undefined) return undefined;
+    if (isString(value)) return JSON.parse(value.text) as string;
+    throw badRequest(`${this.#where}${name} is not a string`);
+  }
+
+  flag(name: string): boolean | undefined {
+    const value = this.json(name);
+    if (value === undefined) return undefined;
+    if (value.kind !== "scalar") throw badRequest(`${this.#where}${name} is neither true nor false`);
+    const { text } = value;
+    return checkedFlag(text.startsWith('"') ? (JSON.parse(text) as string) : text, `${this.#where}${name}`);
+  }
+
+  /** A whole number written with digits only; `1e2` is refused. */
+  integer(name: string, min: number, max: number): number | undefined {
+    const value = this.json(name);
+    if (value === undefined) return undefined;
+    const isWhole = value.kind === "scalar" && /^\d{1,16}$/.test(value.text);
+    const number = isWhole ? Number(value.text) : Number.NaN;
+    if (number >= min && number <= max) return number;
+    throw badRequest(`${this.#where}${name} is not a whole number from ${min} to ${max}`);
+  }
+
+  duration(name: string, msMax: number, msMin = 1): number | undefined {
+    const text = this.text(name);
+    return text === undefined ? undefined : checkedDuration(text, `${this.#where}${name}`, msMax, msMin);
+  }
+
+  /** The items of an array. */
+  items(name: string): Iterable<Json> | undefined {
+    const value = this.json(name);
+    if (value === undefined) return undefined;
+    if (value.kind === "array") return value;
+    throw badRequest(`${this.#where}${name} is not an array`);
+  }
+
+  /** Throws a 400 when the member is missing. */
+  need<Value>(value: Value | undefined, name: string): Value {
+    if (value !== undefined) return value;
+    throw badRequest(`${this.#where}${name} is missing`);
+  }
+}
+
+export function isString(json: Json): json is Extract<Json, { kind: "scalar" }> {
+  return json.kind === "scalar" && json.text.startsWith('"');
+}
+
+/** The offered type that an Accept header prefers. The first one also serves a request that accepts none of them. */
+export function preferredType(
+  accept: string | undefined,
+  ...offered: readonly [string, ...string[]]
+): string {
+  if (accept === undefined) return offered[0];
+  // Drop all parameters except the weight: negotiator would require them to match, and they change no answer here.
+  const headers = { accept: accept.replaceAll(/;(?!\s*q=)[^;,]*/gi, "") };
+  return new Negotiator({ headers }).mediaType(offered) ?? offered[0];
+}
+
+export const JSON_MEDIA_TYPE = "application/json";

@@ -1,0 +1,96 @@
+import { keyAfter } from "../../../client/arguments/key-bytes.ts";
+import type { LifetimeOptions } from "../../../client/options.ts";
+import type { RangePage } from "../../../client/replies.ts";
+import { prefixEnd } from "../../../core/base/bytes.ts";
+import { KEY_BYTES_MAX, TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
+import type { KeyAccess } from "../../../core/kv/access/key-access.ts";
+import type { KeyInterval, KeyRecord } from "../../../core/kv/key-record.ts";
+import { badRequest, tooLarge } from "./http-error.ts";
+import { octetsField } from "./octets.ts";
+import type { Fields } from "./parameters.ts";
+
+type RangeItem = RangePage["items"][number];
+
+/** Checks a key that is to name a record. Throws a 400 or 413. */
+export function checkedKey(key: Uint8Array | undefined, where: string): Uint8Array {
+  if (key === undefined) throw badRequest(`no key is named; ${where}`);
+  if (key.length === 0) throw badRequest("the key is empty; keys have at least 1 byte");
+  if (key.length > KEY_BYTES_MAX) throw tooLarge("key", key.length, KEY_BYTES_MAX);
+  return key;
+}
+
+export function checkedValue(value: Uint8Array): Uint8Array {
+  if (value.length > VALUE_BYTES_MAX) throw tooLarge("value", value.length, VALUE_BYTES_MAX);
+  return value;
+}
+
+export function touchKey(access: "read" | "write", key: Uint8Array): KeyAccess {
+  return { access, start: key, end: keyAfter(key) };
+}
+
+/**
+ * The interval that `prefix`, or `start` and `end`, name; all keys when none is named. With `after` it begins
+ * after that key.
+ */
+export function intervalField(fields: Fields): KeyInterval & { readonly isNamed: boolean } {
+  const prefix = fields.bytes("prefix");
+  const start = fields.bytes("start");
+  const end = fields.bytes("end");
+  if (prefix !== undefined && (start ?? end) !== undefined)
+    throw badRequest("prefix cannot be combined with start or end");
+  const first = prefix ?? start ?? new Uint8Array();
+  const after = fields.bytes("after");
+  return {
+    start: after === undefined || Buffer.compare(after, first) < 0 ? first : keyAfter(after),
+    end: prefix === undefined ? end : prefixEnd(prefix),
+    isNamed: (prefix ?? start ?? end) !== undefined,
+  };
+}
+
+/** How long a key is to live, by `ttl`, `lease` and `keep_ttl`. */
+export function lifetimeField(fields: Lifetimes): LifetimeOptions {
+  const ttlMs = fields.duration("ttl", TTL_MS_MAX, TTL_MS_MIN);
+  const leaseId = fields.integer("lease", 1, Number.MAX_SAFE_INTEGER);
+  const keepTtl = fields.flag("keep_ttl") === true;
+  if ([ttlMs !== undefined || keepTtl, leaseId !== undefined].every(Boolean))
+    throw badRequest("lease and ttl or keep_ttl exclude each other; name one");
+  if (keepTtl) return { keepTtl, ...(ttlMs === undefined ? {} : { ttlMs }) };
+  if (ttlMs !== undefined) return { ttlMs };
+  return leaseId === undefined ? {} : { leaseId };
+}
+
+export interface Lifetimes {
+  duration(name: string, msMax: number, msMin?: number): number | undefined;
+  integer(name: string, min: number, max: number): number | undefined;
+  flag(name: string): boolean | undefined;
+}
+
+/** The time to live of a key that the modification creates. */
+export function newTtlField(fields: Pick<Lifetimes, "duration">): { readonly ttlMs?: number } {
+  const ttlMs = fields.duration("ttl", TTL_MS_MAX, TTL_MS_MIN);
+  return ttlMs === undefined ? {} : { ttlMs };
+}
+
+/** A key's record as every JSON answer shows it. */
+export function itemOf(key: Uint8Array, record: KeyRecord): Readonly<Record<string, unknown>> {
+  return { ...octetsField("key", key), ...octetsField("value", record.value), ...headOf(record) };
+}
+
+/** A record of a range, without its value when only keys were asked for. */
+export function listedItem(
+  { key, record, timeLeftMs }: RangeItem,
+  keysOnly: boolean,
+): Readonly<Record<string, unknown>> {
+  const item = keysOnly ? { ...octetsField("key", key), ...headOf(record) } : itemOf(key, record);
+  return { ...item, ttl_ms: timeLeftMs ?? null };
+}
+
+/** A record without its value. */
+export function headOf(record: KeyRecord): Readonly<Record<string, unknown>> {
+  return {
+    revision: record.modRevision,
+    create_revision: record.createRevision,
+    version: record.version,
+    lease: record.leaseId === 0 ? null : record.leaseId,
+  };
+}

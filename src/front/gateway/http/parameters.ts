@@ -1,0 +1,154 @@
+import { choiceOf } from "../../../core/base/choice.ts";
+import { DURATION_FORMS, durationMs } from "../../../core/base/duration.ts";
+import { MOMENT_FORMS, momentOf } from "../../../core/base/moment.ts";
+import { nearestName } from "../../../core/base/nearest.ts";
+import { YES_NO_FORMS, yesOrNo } from "../../../core/base/yes-no.ts";
+import { badRequest } from "./http-error.ts";
+import { base64Octets, percentDecoded, utf8Text } from "./octets.ts";
+
+/** Far more than any duration needs. A body could hold millions of parts such as `0s`. */
+const DURATION_CHARACTERS_MAX = 1000;
+
+/** The type of a query parameter. `bytes` come as UTF-8 under the name, or as base64 under `NAME_b64`. */
+export type ParameterKind =
+  | { readonly kind: "bytes" | "text" | "flag" | "duration" }
+  | { readonly kind: "integer"; readonly min: number; readonly max: number }
+  | { readonly kind: "choice"; readonly values: readonly string[] };
+
+/** A query parameter as a route declares it. */
+export type Parameter = ParameterKind & { readonly name: string; readonly describe: string };
+
+/** IdOptions values of a request, from its query or its body. */
+export interface Fields {
+  /** The bytes under `name`, or in base64 under `NAME_b64`. */
+  bytes(name: string): Uint8Array | undefined;
+  text(name: string): string | undefined;
+}
+
+/**
+ * The parameters of a query or form. None comes twice, and none is unknown. All methods throw a 400 that says
+ * which parameter is wrong, and why.
+ */
+export class Parameters implements Fields {
+  readonly #values: ReadonlyMap<string, Uint8Array>;
+
+  /**
+   * `encoded` is the text without its question mark, `declared` lists all parameters that it may have. The
+   * values of `others` are taken over.
+   */
+  constructor(encoded: string, declared: readonly Parameter[], others?: Parameters) {
+    const allowed = declared.flatMap(({ name, kind }) => (kind === "bytes" ? [name, `${name}_b64`] : [name]));
+    const values = new Map<string, Uint8Array>(others === undefined ? [] : others.#values);
+    for (const [name, value] of pairsOf(encoded)) {
+      if (!allowed.includes(name)) throw badRequest(unknownReason(name, allowed));
+      if (values.has(name))
+        throw badRequest(`the parameter ${name} is given twice; it can have only one value`);
+      values.set(name, value);
+    }
+    this.#values = values;
+  }
+
+  get names(): readonly string[] {
+    return [...this.#values.keys()];
+  }
+
+  bytes(name: string): Uint8Array | undefined {
+    const encoded = this.text(`${name}_b64`);
+    const unencoded = this.#values.get(name);
+    if (encoded === undefined) {
+      if (unencoded !== undefined && utf8Text(unencoded) === undefined)
+        throw badRequest(`the parameter ${name} is not UTF-8; name other bytes as ${name}_b64, in base64`);
+      return unencoded;
+    }
+    if (unencoded !== undefined) throw badRequest(`${name} and ${name}_b64 exclude each other; name one`);
+    return base64Octets(encoded, `the parameter ${name}_b64`);
+  }
+
+  text(name: string): string | undefined {
+    const bytes = this.#values.get(name);
+    if (bytes === undefined) return undefined;
+    const text = utf8Text(bytes);
+    if (text === undefined) throw badRequest(`the parameter ${name} is not UTF-8`);
+    return text;
+  }
+
+  /** True when the parameter stands there without a value, or with a word for yes. */
+  flag(name: string): boolean {
+    const text = this.text(name);
+    if (text === undefined) return false;
+    return text === "" || checkedFlag(text, name);
+  }
+
+  integer(name: string, min: number, max: number): number | undefined {
+    const text = this.text(name);
+    if (text === undefined) return undefined;
+    const number = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
+    if (number >= min && number <= max) return number;
+    throw badRequest(`${name}=${text}: a whole number from ${min} to ${max} is needed`);
+  }
+
+  /** In ms, from `msMin` to `msMax`. */
+  duration(name: string, msMax: number, msMin = 1): number | undefined {
+    const text = this.text(name);
+    return text === undefined ? undefined : checkedDuration(text, name, msMax, msMin);
+  }
+
+  moment(name: string, now: Date): Date | undefined {
+    const text = this.text(name);
+    const moment = text === undefined ? undefined : momentOf(text, now);
+    if (text !== undefined && moment === undefined)
+      throw badRequest(
+        `${name}=${text.slice(0, 40)}: a time is needed, such as ${MOMENT_FORMS}; write + as %2B`,
+      );
+    return moment;
+  }
+
+  choice<Value extends string>(name: string, values: readonly Value[]): Value | undefined {
+    const text = this.text(name);
+    const value = text === undefined ? undefined : choiceOf(text, values);
+    if (text !== undefined && value === undefined)
+      throw badRequest(`${name}=${text}: one of ${values.join(", ")} is needed`);
+    return value;
+  }
+}
+
+/** Throws a 400 that names `where` when the text is neither a yes nor a no. */
+export function checkedFlag(text: string, where: string): boolean {
+  const flag = yesOrNo(text);
+  if (flag === undefined) throw badRequest(`${where}=${text.slice(0, 40)}: ${YES_NO_FORMS} is needed`);
+  return flag;
+}
+
+/**
+ * Parses a duration such as `30s` into ms. Throws a 400 that names `where` if it is malformed or out of
+ * range.
+ */
+export function checkedDuration(text: string, where: string, msMax: number, msMin: number): number {
+  const ms = text.length > DURATION_CHARACTERS_MAX ? undefined : durationMs(text);
+  if (ms !== undefined && ms >= msMin && ms <= msMax) return ms;
+  const bounds = `from ${msMin}ms to ${msMax}ms`;
+  throw badRequest(
+    `${where}=${text.slice(0, 40)}: a duration ${bounds} is needed, such as ${DURATION_FORMS}`,
+  );
+}
+
+/** The pairs of a query or form, in order; a name without `=` has the empty value. */
+export function pairsOf(encoded: string): readonly (readonly [name: string, value: Uint8Array])[] {
+  return (encoded.match(/[^&]+/g) ?? []).map((part) => {
+    const equals = part.indexOf("=");
+    const name = percentDecoded(equals === -1 ? part : part.slice(0, equals), " ");
+    const value = percentDecoded(equals === -1 ? "" : part.slice(equals + 1), " ");
+    if (name === undefined || value === undefined)
+      throw badRequest(`'${part.slice(0, 60)}': a % has to be followed by two hexadecimal digits`);
+    const text = utf8Text(name);
+    if (text === undefined) throw badRequest("the name of a parameter is not UTF-8");
+    return [text, value] as const;
+  });
+}
+
+function unknownReason(name: string, allowed: readonly string[]): string {
+  const shown = name.slice(0, 60);
+  const nearest = nearestName(shown, allowed);
+  const known = allowed.length === 0 ? "this route takes none" : `the parameters are ${allowed.join(", ")}`;
+  return `'${shown}' is not a parameter; ${nearest === undefined ? known : `did you mean ${nearest}?`}`;
+}

@@ -1,0 +1,113 @@
+import type { IncomingHttpHeaders } from "node:http";
+import type { Client } from "../../../client/client.ts";
+import type { FencedOptions, ReadLevel, ReadOptions, RequestOptions } from "../../../client/options.ts";
+import type { Timers } from "../../../core/base/seams.ts";
+import type { KeyAccess } from "../../../core/kv/access/key-access.ts";
+import type { Rights } from "../../../core/kv/access/rights.ts";
+import type { Body } from "./body.ts";
+import type { Parameter, Parameters } from "./parameters.ts";
+
+export type Method = "GET" | "HEAD" | "PUT" | "PATCH" | "POST" | "DELETE";
+
+/** A JSON Schema of the 2020-12 dialect, as OpenAPI 3.1 takes it. */
+export type Schema = Readonly<Record<string, unknown>>;
+
+/** A body, by media type. */
+export interface Content {
+  readonly describe: string;
+  readonly content: Readonly<Record<string, Schema>>;
+}
+
+/** The texts of the OpenAPI document for a route, besides those of its parameters. */
+export interface RouteDocument {
+  readonly tag: string;
+  readonly summary: string;
+  readonly body?: Content;
+  /** The responses by status. The errors common to all routes are added to them. */
+  readonly replies: Readonly<Record<number, Content>>;
+  /** Request headers that the route uses. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /** The name of `*` in the path; `key` by default. */
+  readonly rest?: string;
+  /** Describes each variable part of the path: `*`, or the name after a colon. */
+  readonly path?: Readonly<Record<string, string>>;
+}
+
+/** One method of one path. */
+export interface Route {
+  readonly method: Method | "GET, HEAD";
+  /** `*` is the rest of the path, `:name` one segment of it. */
+  readonly path: string;
+  /**
+   * `none` needs no principal. `status` exposes no keys or values and must work in an outage, so it admits every
+   * principal that this node knows, as a status request over UDP does.
+   */
+  readonly access: "none" | "status" | "read" | "write";
+  readonly parameters: readonly Parameter[];
+  readonly bodyBytesMax: number;
+  /** Whether the route checks `Kvd-Fence`. All others refuse the header. */
+  readonly fence?: true;
+  readonly document: RouteDocument;
+  /** The route for this path with `/history` at its end. The router takes `*` only at the end of a path. */
+  readonly history?: Route;
+  /** Reads the request before anything is sent. Throws an HttpError when the request is not valid. */
+  readonly plan: (input: Input) => Plan | Promise<Plan>;
+}
+
+/** A request with its body read and its parameters parsed. */
+export interface Input {
+  readonly method: Method;
+  readonly query: Parameters;
+  readonly headers: IncomingHttpHeaders;
+  /** The text for `*` in the path, percent-encoded as it came. */
+  readonly rest: string;
+  /** The text for each `:name` in the path. */
+  readonly segments: Readonly<Record<string, string>>;
+  readonly body: Body;
+  /** An age such as `10m` counts back from here. */
+  readonly now: Date;
+}
+
+/** Everything that a request will do. It is checked against the principal's rights before it is done. */
+export interface Plan {
+  readonly touches: readonly KeyAccess[];
+  /** Whether the condition came by a header. If it does not hold, the status is 412. */
+  readonly conditional?: boolean;
+  readonly act: (context: Context) => Promise<Answer>;
+}
+
+/** Everything that a plan needs to be carried out. */
+export interface Context {
+  readonly client: Client;
+  /** Undefined where no token is needed. */
+  readonly rights: Rights | undefined;
+  /** The IP address of the caller. */
+  readonly source: string;
+  readonly timers: Timers;
+  readonly timing: RequestOptions;
+  /**
+   * Options of every change: the time-out, the identity from an Idempotency-Key, and the fence from a
+   * Kvd-Fence.
+   */
+  readonly change: FencedOptions;
+  /** Options of every read, its level included. */
+  readonly read: (byDefault: ReadLevel) => ReadOptions;
+  /** Fires when the answer is sent, or the caller is gone. */
+  readonly gone: AbortSignal;
+  /** Fires when the gateway stops or the principal is revoked: streams have to end. */
+  readonly stopping: AbortSignal;
+}
+
+export type AnswerBody =
+  | { readonly kind: "none" }
+  | { readonly kind: "json"; readonly value: Readonly<Record<string, unknown>> }
+  | { readonly kind: "bytes"; readonly type: string; readonly bytes: Uint8Array }
+  | { readonly kind: "text"; readonly text: string }
+  /** Sent as fast as it is read. */
+  | { readonly kind: "stream"; readonly type: string; readonly chunks: AsyncIterable<string> };
+
+export interface Answer {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: AnswerBody;
+}

@@ -1,0 +1,107 @@
+import { bytesOf } from "../../../client/arguments/key-bytes.ts";
+import { prefixEnd } from "../../../core/base/bytes.ts";
+import { REGISTRY } from "../../../tools/kube/objects/names.ts";
+import type { KubeRequest } from "../../console/reports.ts";
+import { badRequest } from "../http/http-error.ts";
+import type { Parameter } from "../http/parameters.ts";
+import type { Context, Input, Route } from "../http/route.ts";
+
+const WHOLE = { kind: "integer", min: 0, max: Number.MAX_SAFE_INTEGER } as const;
+
+const SELECTOR: readonly Parameter[] = [
+  { name: "object", kind: "text", describe: "KIND or KIND/NAME" },
+  { name: "namespace", kind: "text", describe: "the namespace" },
+];
+const TIMELINE: readonly Parameter[] = [
+  { name: "since_ms", ...WHOLE, describe: "the time at which the list ends" },
+  { name: "last", ...WHOLE, describe: "the newest revision of the page" },
+  { name: "until_ms", ...WHOLE, describe: "the newest time of the page" },
+  { name: "all", kind: "flag", describe: "lists every write by itself" },
+];
+const RESTORE: readonly Parameter[] = [
+  { name: "revision", ...WHOLE, describe: "restores the state before this revision" },
+  { name: "time_ms", ...WHOLE, describe: "its time, by which a backup finds it" },
+  { name: "undo", ...WHOLE, describe: "takes back the restore with this number instead" },
+  { name: "seen", ...WHOLE, describe: "from the plan: an object that has changed since then is left" },
+  { name: "roll_back", kind: "flag", describe: "also restores objects that exist" },
+];
+
+/** Whose rights a request has, and whom the history and the audit trail name. */
+export type Viewer = Pick<Context, "rights" | "source">;
+
+export type KubeReporter = (request: KubeRequest, viewer: Viewer, signal: AbortSignal) => Promise<object>;
+
+/** `kvcli kube` for the console's page. */
+export function consoleKubeRoutes(report: KubeReporter): readonly Route[] {
+  const route = (
+    method: "GET" | "POST",
+    name: string,
+    parameters: readonly Parameter[],
+    requestOf: (input: Input) => KubeRequest,
+  ): Route => {
+    const access = method === "POST" ? "write" : "read";
+    const start = bytesOf(REGISTRY);
+    return {
+      method,
+      path: `/console/kube/${name}`,
+      access,
+      parameters: [...SELECTOR, ...parameters],
+      bodyBytesMax: method === "POST" ? 1024 : 0,
+      document: { tag: "console", summary: "A part of the console.", replies: {} },
+      plan: (input) => ({
+        touches: [{ access, start, end: prefixEnd(start) }],
+        act: async ({ rights, source, gone, stopping }) => {
+          const value = {
+            ...(await report(requestOf(input), { rights, source }, AbortSignal.any([gone, stopping]))),
+          };
+          return { status: 200, headers: { "Cache-Control": "no-store" }, body: { kind: "json", value } };
+        },
+      }),
+    };
+  };
+  return [
+    route("GET", "changes", TIMELINE, timelineOf),
+    route("GET", "restore", RESTORE, restoreOf),
+    route("POST", "restore", RESTORE, restoreOf),
+  ];
+}
+
+/** The identity of an encrypted backup comes in a header, which no log keeps. */
+function sharedOf({ query, headers }: Input) {
+  return {
+    object: query.text("object"),
+    namespace: query.text("namespace"),
+    identity: headers["kvd-identity"]?.toString(),
+  };
+}
+
+function wholeIn({ query }: Input, name: string): number | undefined {
+  return query.integer(name, WHOLE.min, WHOLE.max);
+}
+
+function timelineOf(input: Input): KubeRequest {
+  const [sinceMs = 0, last, untilMs = input.now.getTime()] = ["since_ms", "last", "until_ms"].map((name) =>
+    wholeIn(input, name),
+  );
+  const end = last === undefined ? undefined : { last, untilMs };
+  return { kind: "timeline", ...sharedOf(input), sinceMs, end, isAll: input.query.flag("all") };
+}
+
+function restoreOf(input: Input): KubeRequest {
+  const [revision, timeMs, undo, seen] = ["revision", "time_ms", "undo", "seen"].map((name) =>
+    wholeIn(input, name),
+  );
+  const isApplied = input.method === "POST";
+  if (isApplied && seen === undefined) throw badRequest("get the plan first, and pass its seen");
+  if ((revision ?? undo) === undefined) throw badRequest("name a revision, or a restore to undo");
+  return {
+    kind: "restore",
+    ...sharedOf(input),
+    revision,
+    timeMs,
+    undo,
+    seen,
+    rollsBack: input.query.flag("roll_back"),
+    isApplied,
+  };
+}

@@ -1,0 +1,103 @@
+import { EMPTY_BYTES, toHex } from "../../../core/base/bytes.ts";
+import { isUnrestricted } from "../../../core/kv/access/principal.ts";
+import { mayWrite } from "../../../core/kv/access/rights.ts";
+import type { ClusterReport, HistoryReport, SessionReport } from "../../console/reports.ts";
+import { bearerOf } from "../access/authenticator.ts";
+import type { AnswerBody, Context, Input, Route } from "../http/route.ts";
+import { consoleKubeRoutes, type KubeReporter } from "./console-kube.ts";
+import type { HealthOptions } from "./health-routes.ts";
+
+/** The parts of the console that come from the daemon. */
+export interface ConsoleSource {
+  asset(name: "page.js" | "page.css"): Promise<string>;
+  /** `token` is the viewer's, and has been checked. It is undefined where none is needed. */
+  cluster(token: string | undefined): Promise<ClusterReport>;
+  history(): HistoryReport;
+  readonly kube: KubeReporter;
+}
+
+const HEADERS = {
+  "Cache-Control": "no-store",
+  "Content-Security-Policy": [
+    "default-src 'none'",
+    ...["script", "style", "img", "connect"].map((kind) => `${kind}-src 'self'`),
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
+    "require-trusted-types-for 'script'",
+  ].join("; "),
+  "X-Content-Type-Options": "nosniff",
+};
+
+const PAGE = `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>kvd</title>
+<link rel="icon" href="console/icon.svg">
+<link rel="stylesheet" href="console/page.css">
+<script type="module" src="console/page.js"></script>
+</head>
+<body><noscript>The console of kvd needs JavaScript.</noscript></body>
+</html>
+`;
+
+const ICON = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32" fill="#4a86e8">
+<path d="M16 7 26 25H6z" fill="none" stroke="#4a86e8" stroke-width="2"/>
+<circle cx="16" cy="8" r="6"/><circle cx="6" cy="25" r="4.5"/><circle cx="26" cy="25" r="4.5"/>
+</svg>
+`;
+
+/** The page at `/` and what it loads. These routes change with the page, so the OpenAPI document leaves them out. */
+export function consoleRoutes({ node, version }: HealthOptions, source: ConsoleSource): readonly Route[] {
+  return [
+    file("/", "text/html", async () => PAGE),
+    file("/console/icon.svg", "image/svg+xml", async () => ICON),
+    file("/console/page.js", "text/javascript", () => source.asset("page.js")),
+    file("/console/page.css", "text/css", () => source.asset("page.css")),
+    report("/console/session", async ({ rights }) => ({
+      node,
+      version,
+      principal: rights?.id,
+      mayWrite: rights === undefined || mayWrite(rights),
+      isAdmin: rights === undefined || isUnrestricted(rights),
+      prefixHex: toHex(rights?.prefix ?? EMPTY_BYTES),
+    })),
+    report("/console/cluster", ({ rights }, { headers }) =>
+      source.cluster(rights && bearerOf(headers.authorization ?? "")),
+    ),
+    report("/console/history", async () => source.history()),
+    ...consoleKubeRoutes(source.kube),
+  ];
+}
+
+type Answering<Value> = (context: Context, input: Input) => Promise<Value>;
+
+function file(path: string, type: string, text: () => Promise<string>): Route {
+  return route(path, "none", async () => {
+    return { kind: "bytes", type: `${type}; charset=utf-8`, bytes: Buffer.from(await text()) };
+  });
+}
+
+function report(path: string, make: Answering<SessionReport | ClusterReport | HistoryReport>): Route {
+  return route(path, "status", async (...request) => ({
+    kind: "json",
+    value: { ...(await make(...request)) },
+  }));
+}
+
+function route(path: string, access: Route["access"], body: Answering<AnswerBody>): Route {
+  return {
+    method: "GET, HEAD",
+    path,
+    access,
+    parameters: [],
+    bodyBytesMax: 0,
+    document: { tag: "console", summary: "A part of the console.", replies: {} },
+    plan: (input) => ({
+      touches: [],
+      act: async (context) => ({ status: 200, headers: HEADERS, body: await body(context, input) }),
+    }),
+  };
+}

@@ -1,0 +1,345 @@
+import { toHex } from "../../../core/base/bytes.ts";
+import { firstClientExpiry } from "../../../core/kv/access/certified.ts";
+import { exposition, histogram, type Metric, type NodeStatus, scalar, timingOf } from "./exposition.ts";
+
+type GroupStatus = NonNullable<NodeStatus["groups"]>[number];
+
+interface Figure<Status = NodeStatus> {
+  /** Ends in `_total` when the value only rises. */
+  readonly name: string;
+  readonly help: string;
+  /** Undefined if the node has no such figure. */
+  readonly value: (status: Status) => number | undefined;
+}
+
+const counted =
+  (name: string) =>
+  ({ counters }: NodeStatus): number =>
+    counters.get(name) ?? 0;
+
+/** A time comes in seconds. */
+const measured =
+  (name: string) =>
+  ({ measures }: NodeStatus): number | undefined => {
+    const value = measures?.figures.get(name);
+    return value !== undefined && name.endsWith("_ms") ? value / 1000 : value;
+  };
+
+const FIGURES: readonly Figure[] = [
+  { name: "kvd_is_leader", help: "1 while this node leads", value: ({ role }) => Number(role === "leader") },
+  {
+    name: "kvd_has_leader",
+    help: "1 while this node knows who leads",
+    value: ({ leader }) => Number(leader !== undefined),
+  },
+  {
+    name: "kvd_is_serving",
+    help: "1 while this node leads and a quorum answers it",
+    value: ({ serving }) => Number(serving),
+  },
+  {
+    name: "kvd_ballot_round",
+    help: "round of the ballot that it follows or leads with",
+    value: ({ ballot }) => Number.parseInt(ballot, 10),
+  },
+  { name: "kvd_starts_total", help: "starts of this data directory", value: ({ startCount }) => startCount },
+  {
+    name: "kvd_log_first_kept_slot",
+    help: "first slot that the log keeps",
+    value: ({ firstKept }) => firstKept,
+  },
+  {
+    name: "kvd_log_chosen_slot",
+    help: "every slot below it is known here as chosen",
+    value: ({ chosen }) => chosen,
+  },
+  { name: "kvd_log_end_slot", help: "one past the highest slot accepted here", value: ({ end }) => end },
+  {
+    name: "kvd_log_damaged_slots",
+    help: "slots whose record cannot be read",
+    value: ({ damaged }) => damaged,
+  },
+  { name: "kvd_log_bytes", help: "bytes of the log in use", value: ({ logBytes }) => logBytes },
+  { name: "kvd_applied_slot", help: "every slot below it is applied", value: ({ applied }) => applied },
+  {
+    name: "kvd_state_durable_slot",
+    help: "every slot below it is in the state on disk",
+    value: ({ stateDurable }) => stateDurable,
+  },
+  { name: "kvd_state_bytes", help: "bytes of the state in use", value: ({ stateBytes }) => stateBytes },
+  {
+    name: "kvd_disk_used_bytes",
+    help: "bytes of the log and of all states in use",
+    value: measured("disk_used_bytes"),
+  },
+  {
+    name: "kvd_disk_quota_bytes",
+    help: "used bytes at which writes are refused: disk.quota, or what the disk has room for",
+    value: measured("disk_usable_bytes"),
+  },
+  {
+    name: "kvd_disk_free_bytes",
+    help: "free bytes on the disk and inside the node's files",
+    value: measured("disk_free_bytes"),
+  },
+  {
+    name: "kvd_disk_reserve_bytes",
+    help: "free bytes below which writes are refused",
+    value: measured("disk_reserve_bytes"),
+  },
+  {
+    name: "kvd_backup_time_seconds",
+    help: "the last good backup has all changes up to this time, seconds since 1970",
+    value: measured("backup_until_ms"),
+  },
+  { name: "kvd_keys", help: "keys that exist", value: ({ keys }) => keys },
+  { name: "kvd_revision", help: "revision of the last change", value: ({ revision }) => revision },
+  {
+    name: "kvd_cluster_time_seconds",
+    help: "cluster time, seconds since 1970",
+    value: ({ timeMs }) => timeMs / 1000,
+  },
+  { name: "kvd_log_commits_total", help: "commits of the log", value: counted("log_commits") },
+  {
+    name: "kvd_log_commit_seconds_total",
+    help: "time that commits of the log took, their sync included",
+    value: (status) => counted("log_commit_ms")(status) / 1000,
+  },
+  {
+    name: "kvd_log_slow_commits_total",
+    help: "commits of the log that took longer than 75 ms",
+    value: counted("log_commits_slow"),
+  },
+  {
+    name: "kvd_audit_dropped_total",
+    help: "entries that the audit trail has dropped to stay within its limit",
+    value: ({ measures }) => measures?.figures.get("audit_dropped") ?? 0,
+  },
+  {
+    name: "kvd_alarms",
+    help: "active alarms; kvadm status lists them",
+    value: ({ alarms }) => alarms.length,
+  },
+];
+
+/** One series for each group at the node, home as group 0. An unsharded cluster has none of these series. */
+const GROUP_FIGURES: readonly Figure<GroupStatus & { readonly node: string }>[] = [
+  {
+    name: "kvd_group_is_leader",
+    help: "1 while this node leads the group",
+    value: ({ leader, node }) => Number(leader === node),
+  },
+  {
+    name: "kvd_group_is_resting",
+    help: "1 while the group is idle and sends nothing",
+    value: ({ resting }) => Number(resting),
+  },
+  {
+    name: "kvd_group_chosen_slot",
+    help: "every slot of the group below it is known here as chosen",
+    value: ({ chosen }) => chosen,
+  },
+  {
+    name: "kvd_group_applied_slot",
+    help: "every slot of the group below it is applied",
+    value: ({ applied }) => applied,
+  },
+  {
+    name: "kvd_group_keys",
+    help: "keys in the group's state, with those of a move",
+    value: ({ keys }) => keys,
+  },
+  {
+    name: "kvd_group_state_bytes",
+    help: "bytes of the group's state in use",
+    value: ({ stateBytes }) => stateBytes,
+  },
+  {
+    name: "kvd_group_requests_total",
+    help: "reads and writes that the group took here",
+    value: ({ requests }) => requests,
+  },
+  {
+    name: "kvd_group_copied_keys",
+    help: "keys that the group has taken in the move under way",
+    value: ({ copiedKeys }) => copiedKeys,
+  },
+];
+
+/**
+ * The figures of the etcd door; a node without one has none of these series. With a `label`, `figure` is the beginning of
+ * several names, and the rest becomes the label's value.
+ */
+const DOOR_FIGURES = [
+  { figure: "etcd_up", name: "up", help: "1 while the etcd door listens and is not frozen" },
+  { figure: "etcd_restarts", name: "restarts_total", help: "times that the door ended unexpectedly" },
+  { figure: "etcd_connections", name: "connections", help: "open connections" },
+  {
+    figure: "etcd_dropped_connections",
+    name: "dropped_connections_total",
+    help: "connections over the limit",
+  },
+  { figure: "etcd_open_calls", name: "open_calls", help: "calls and streams under way" },
+  { figure: "etcd_held_bytes", name: "held_bytes", help: "bytes of the requests and responses under way" },
+  { figure: "etcd_rss_bytes", name: "resident_memory_bytes", help: "memory of the door's process" },
+  { figure: "etcd_cpu_ms", name: "cpu_seconds_total", help: "processor time of the door's process" },
+  { figure: "etcd_calls_", name: "calls_total", help: "calls, by method", label: "method" },
+  { figure: "etcd_failures_", name: "failures_total", help: "failed calls, by gRPC's code", label: "code" },
+];
+
+/**
+ * Families of counters: the beginning of a counter's name decides its family, and the rest becomes the
+ * label's value. The counters of the log are in FIGURES.
+ */
+const FAMILIES = [
+  {
+    prefix: "dropped_",
+    name: "kvd_dropped_packets_total",
+    help: "packets dropped, by reason",
+    label: "reason",
+  },
+  {
+    prefix: "request_failed_",
+    name: "kvd_request_failures_total",
+    help: "requests that were answered with an error, by its code",
+    label: "code",
+  },
+  { prefix: "request_kind_", name: "kvd_requests_total", help: "requests over UDP, by kind", label: "kind" },
+  ...(["reads", "writes", "bytes"] as const).map((what) => ({
+    prefix: `principal_${what}_`,
+    name: `kvd_principal_${what}_total`,
+    help: `${what} of the clients of this node, by principal; all after the first 32 count as (others)`,
+    label: "principal",
+  })),
+  {
+    prefix: "overloaded_seconds_",
+    name: "kvd_overloaded_seconds_total",
+    help: "seconds in which requests waited too long, by the principal or address that sent the most",
+    label: "sender",
+  },
+  ...[
+    { what: "sent_bytes", help: "bytes of consensus and snapshots sent to this member" },
+    { what: "received_bytes", help: "bytes of consensus and snapshots received from this member" },
+    { what: "sent_failures", help: "messages that were not sent, because there was no link to this member" },
+  ].map(({ what, help }) => ({
+    prefix: `peer_${what}_`,
+    name: `kvd_peer_${what}_total`,
+    help,
+    label: "peer",
+  })),
+  { prefix: "", name: "kvd_events_total", help: "events of the node's life, by name", label: "event" },
+] as const;
+
+/**
+ * These are reported from the start, with 0. Prometheus sees no rise in a counter that appears with its first
+ * event.
+ */
+const EVENTS = [
+  "alarm",
+  "became_candidate",
+  "became_leader",
+  "change_dropped",
+  "disagreement",
+  "following",
+  "membership_changed",
+  "membership_settled",
+  "membership_void",
+  "serving",
+  "slow_disk",
+  "stepped_down",
+];
+
+/** A node's figures in the text format of Prometheus. Durations are seconds, sizes bytes. */
+export function nodeMetrics(status: NodeStatus): Promise<string> {
+  const { name: node, version, clusterId, groups = [] } = status;
+  const client = firstClientExpiry(status.measures?.figures);
+  return exposition([
+    scalar("kvd_info", "always 1; the labels say which node this is", [
+      [{ node, version, cluster: toHex(clusterId) }, 1],
+    ]),
+    ...FIGURES.map(({ name, help, value }) => scalar(name, help, value(status))),
+    scalar(
+      "kvd_certificate_expiry_seconds",
+      "when the certificate of the node, of its authority or the first of its clients expires, seconds since 1970",
+      [
+        [{ of: "node" }, measured("certificate_expiry_ms")(status)],
+        [{ of: "authority" }, measured("authority_expiry_ms")(status)],
+        [{ of: "client" }, client && client.expiryMs / 1000],
+      ],
+    ),
+    ...GROUP_FIGURES.map(({ name, help, value }) =>
+      scalar(
+        name,
+        help,
+        groups.map((group) => [{ group: `${group.id}` }, value({ ...group, node })]),
+      ),
+    ),
+    ...histograms(status),
+    ...doorMetrics(status),
+    ...peerMetrics(status),
+    ...counterFamilies(status),
+  ]);
+}
+
+function histograms(status: NodeStatus): readonly Metric[] {
+  const kinds = [...(status.measures?.timings.keys() ?? [])].filter((name) => !name.includes("_commit"));
+  return [
+    histogram(
+      "kvd_request_duration_seconds",
+      "time from the arrival of a read or write to its answer",
+      kinds.map((kind) => [{ kind }, timingOf(status, kind)]),
+    ),
+    histogram(
+      "kvd_disk_commit_duration_seconds",
+      "commits of the log and of the state, with their syncs",
+      ["log", "state"].map((of) => [{ of }, timingOf(status, `${of}_commit`)]),
+    ),
+  ];
+}
+
+function doorMetrics(status: NodeStatus): readonly Metric[] {
+  return DOOR_FIGURES.map(({ figure, name, help, label }) => {
+    const keys = [...(status.measures?.figures.keys() ?? [])].filter((key) => key.startsWith(figure));
+    return scalar(
+      `kvd_etcd_${name}`,
+      help,
+      keys.map((key) => [label ? { [label]: key.slice(figure.length) } : {}, measured(key)(status)]),
+    );
+  });
+}
+
+function peerMetrics({ peers }: NodeStatus): readonly Metric[] {
+  const linked = peers.filter(({ up }) => up);
+  return [
+    scalar(
+      "kvd_peer_up",
+      "1 while there is a link to this member",
+      peers.map(({ name, up }) => [{ peer: name }, Number(up)]),
+    ),
+    scalar(
+      "kvd_peer_rtt_seconds",
+      "smoothed round trip to this member",
+      linked.map(({ name, rttMs }) => [{ peer: name }, rttMs / 1000]),
+    ),
+    scalar(
+      "kvd_peer_loss_ratio",
+      "recent fraction of packets to this member that were lost",
+      linked.map(({ name, loss }) => [{ peer: name }, loss]),
+    ),
+  ];
+}
+
+function counterFamilies({ counters }: NodeStatus): readonly Metric[] {
+  const counts = [...new Map([...EVENTS.map((name) => [name, 0] as const), ...counters])];
+  const familyOf = (key: string) =>
+    key.startsWith("log_") ? undefined : FAMILIES.find(({ prefix }) => key.startsWith(prefix));
+  return FAMILIES.map((family) => {
+    const { prefix, name, help, label } = family;
+    const own = counts.filter(([key]) => familyOf(key) === family);
+    return scalar(
+      name,
+      help,
+      own.map(([key, count]) => [{ [label]: key.slice(prefix.length) }, count]),
+    );
+  });
+}

@@ -1,0 +1,53 @@
+import type { KeyChange, WatchEvent } from "../../../client/replies.ts";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
+import { headOf, itemOf } from "../http/keys.ts";
+import { octetsField } from "../http/octets.ts";
+import { COUNT, object, octets, orNull, TEXT } from "../http/schemas.ts";
+
+/** When a change was made, and by whom. */
+export const STAMP = {
+  time: orNull({ ...TEXT, format: "date-time" }),
+  author: orNull(object({ kind: { enum: ["principal", "anonymous", "expiry", "lease"] }, "id?": TEXT })),
+};
+
+/** A change of a key, as history and watch report it. */
+export const CHANGE = object({
+  kind: { enum: ["put", "delete"] },
+  ...octets("key"),
+  ...octets("value"),
+  revision: COUNT,
+  previous_revision: COUNT,
+  ...STAMP,
+  "create_revision?": COUNT,
+  "version?": COUNT,
+  "cursor?": TEXT,
+  "lease?": orNull(COUNT),
+});
+
+type Change = Exclude<WatchEvent, { readonly kind: "progress" }>;
+
+export function changeFields(change: KeyChange): Readonly<Record<string, unknown>> {
+  const { kind, key, revision, previousRevision } = change;
+  const told = { kind, ...octetsField("key", key) };
+  const place = { revision, previous_revision: previousRevision, ...stampFields(change) };
+  if (change.kind === "delete") return { ...told, ...place };
+  const { record } = change;
+  return { ...told, ...octetsField("value", record.value), ...headOf(record), ...place };
+}
+
+export function stampFields({
+  time,
+  author,
+}: Pick<KeyChange, "time" | "author">): Readonly<Record<string, unknown>> {
+  return { time: time?.toISOString() ?? null, author: author ?? null };
+}
+
+/** Adds the record that was there before, if it was asked for. */
+export function watchedFields(change: Change, withPrevious: boolean): Readonly<Record<string, unknown>> {
+  if (!withPrevious) return changeFields(change);
+  return { ...changeFields(change), previous: previousOf(change.key, change.previous) };
+}
+
+function previousOf(key: Uint8Array, record: KeyRecord | undefined): unknown {
+  return record === undefined ? null : itemOf(key, record);
+}

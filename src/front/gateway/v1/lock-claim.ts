@@ -1,0 +1,83 @@
+import type { ClaimOptions } from "../../../client/options.ts";
+import type { Claim } from "../../../client/replies.ts";
+import { HttpError } from "../http/http-error.ts";
+import type { Context } from "../http/route.ts";
+
+/** The timeout for revoking a lease whose id never reached the caller. */
+const REVOKE_MS = 2_000;
+
+/** The lease behind a lock: one that the caller has, or a new one with this time to live. */
+export type LockLease =
+  | { readonly kind: "lease"; readonly leaseId: number }
+  | { readonly kind: "ttl"; readonly ttlMs: number };
+
+export interface Wanted {
+  readonly name: Uint8Array;
+  readonly lockLease: LockLease;
+  readonly value: Uint8Array;
+  /** 0 means that it does not wait. */
+  readonly waitMs: number;
+}
+
+/** Takes the lock. Throws a 409 when another holder still has it after the wait. */
+export async function claim(context: Context, wanted: Wanted): Promise<Claim> {
+  const { lockLease } = wanted;
+  const claimed =
+    lockLease.kind === "lease"
+      ? await claimFor(context, wanted, lockLease.leaseId)
+      : await claimByGrant(context, wanted, lockLease.ttlMs);
+  if (claimed !== undefined) return claimed;
+  const waited = wanted.waitMs === 0 ? "" : `, even after waiting ${wanted.waitMs} ms`;
+  throw new HttpError(409, "lock_held", `it is held by another client${waited}`, { retryable: true });
+}
+
+function claimFor(
+  { client, change, gone, stopping }: Context,
+  { name, value, waitMs }: Wanted,
+  leaseId: number,
+): Promise<Claim | undefined> {
+  const { timeoutMs } = change;
+  const options: ClaimOptions = {
+    value,
+    waitMs,
+    ...(timeoutMs === undefined ? {} : { timeoutMs }),
+    signal: AbortSignal.any([gone, stopping]),
+  };
+  return client.claimLock(name, leaseId, options);
+}
+
+/**
+ * Takes the lock with a new lease. Until the answer only this request knows the lease, so it is kept alive
+ * here, and ended when the lock was not taken.
+ */
+async function claimByGrant(context: Context, wanted: Wanted, ttlMs: number): Promise<Claim | undefined> {
+  const { client, change, gone } = context;
+  const { leaseId } = await client.grantLease({ ...change, ttlMs });
+  let isTold = false;
+  try {
+    const claimed = await whileHeld(context, { leaseId, waits: wanted.waitMs > 0 }, () =>
+      claimFor(context, wanted, leaseId),
+    );
+    isTold = claimed !== undefined && !gone.aborted;
+    return claimed;
+  } finally {
+    if (!isTold) await client.revokeLease(leaseId, { timeoutMs: REVOKE_MS }).catch(() => undefined);
+  }
+}
+
+async function whileHeld(
+  { client, change }: Context,
+  { leaseId, waits }: { readonly leaseId: number; readonly waits: boolean },
+  act: () => Promise<Claim | undefined>,
+): Promise<Claim | undefined> {
+  if (!waits) return act();
+  const held = await client.holdLease(leaseId);
+  try {
+    const claimed = await act();
+    // Renew once more, so that the caller gets the lease's full time to live.
+    if (claimed !== undefined) await client.keepLeaseAlive(leaseId, change);
+    return claimed;
+  } finally {
+    held.stop();
+  }
+}

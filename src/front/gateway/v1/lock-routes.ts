@@ -1,0 +1,302 @@
+import { contenderInterval, contenderKey } from "../../../client/locks/contenders.ts";
+import type { Holder } from "../../../client/replies.ts";
+import { KvdError } from "../../../core/base/errors.ts";
+import { TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
+import { json } from "../http/answer.ts";
+import { CHANGE_PARAMETERS, READ_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";
+import { fenceText } from "../http/fence-header.ts";
+import { badRequest, HttpError, notFound } from "../http/http-error.ts";
+import { lockNameOf } from "../http/item-path.ts";
+import { JSON_MEDIA_TYPE, JsonFields, preferredType } from "../http/json-fields.ts";
+import { checkedValue } from "../http/keys.ts";
+import { octetsField } from "../http/octets.ts";
+import { problemOf } from "../http/problem.ts";
+import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
+import { COUNT, FLAG, jsonContent, object, octets, orNull, TEXT } from "../http/schemas.ts";
+import { ENVELOPE_BYTES } from "../simple/simple-writes.ts";
+import { claim, type LockLease } from "./lock-claim.ts";
+import { endOnOutage } from "./watch-routes.ts";
+
+const EVENTS_TYPE = "text/event-stream";
+const NO_STORE = { "Cache-Control": "no-store" };
+const LEASE_IDS = { min: 1, max: Number.MAX_SAFE_INTEGER } as const;
+const WAIT_MS_MAX = 60_000;
+const BODY_BYTES_MAX = 2 * (VALUE_BYTES_MAX + ENVELOPE_BYTES);
+
+const HELD = object({ ...octets("key"), fencing_token: COUNT, lease: COUNT, fence: TEXT, revision: COUNT });
+const KEPT = object({
+  held: FLAG,
+  fencing_token: orNull(COUNT),
+  lease: COUNT,
+  ttl_ms: COUNT,
+  revision: COUNT,
+});
+const SEEN = {
+  held: FLAG,
+  fencing_token: orNull(COUNT),
+  "lease?": COUNT,
+  ...octets("key"),
+  ...octets("value"),
+} as const;
+const SEEN_CONTENT = {
+  describe: "the holder; held is false and fencing_token null when there is none",
+  content: {
+    "application/json": object({ ...SEEN, waiters: COUNT, revision: COUNT }),
+    [EVENTS_TYPE]: TEXT,
+  },
+};
+const NO_PLACE = jsonContent("the lease has ended, or is not in this queue", object({}));
+
+/** The texts in which locks and elections differ. */
+interface Words {
+  readonly path: "/v1/locks/*" | "/v1/elections/*";
+  readonly tag: string;
+  readonly name: string;
+  readonly get: string;
+  readonly claim: string;
+  readonly keep: string;
+  readonly release: string;
+}
+
+const LOCKS: Words = {
+  path: "/v1/locks/*",
+  tag: "locks",
+  name: "the lock's name, percent-encoded; slashes need no encoding",
+  get: "Returns the holder and the number of waiters; with Accept: text/event-stream, an event on every change.",
+  claim: "Takes the lock for a lease. With wait, it waits for its turn; first come, first served.",
+  keep: "Keeps the lease alive, and tells whether it has the lock; the holder may give another value.",
+  release: "Releases the lock, or gives up the place in its queue.",
+};
+const ELECTIONS: Words = {
+  path: "/v1/elections/*",
+  tag: "elections",
+  name: "the election's name, percent-encoded; slashes need no encoding",
+  get: "Returns the leader and the number of waiters; with Accept: text/event-stream, an event on every change.",
+  claim: "Stands for election with a lease; answers once it leads.",
+  keep: "Keeps the lease alive, and tells whether it leads; the leader may proclaim another value.",
+  release: "Resigns, or leaves the queue of candidates.",
+};
+
+/** `/v1/locks/{name}` and `/v1/elections/{name}`: the same queue under two names. */
+export const LOCK_ROUTES: readonly Route[] = [LOCKS, ELECTIONS].flatMap(routesOf);
+
+function routesOf(words: Words): readonly Route[] {
+  const common = { path: words.path } as const;
+  const document = { tag: words.tag, rest: "name", path: { "*": words.name } } as const;
+  const change = { ...common, access: "write", parameters: CHANGE_PARAMETERS } as const;
+  return [
+    {
+      ...common,
+      method: "GET",
+      access: "read",
+      parameters: READ_PARAMETERS,
+      bodyBytesMax: 0,
+      document: { ...document, summary: words.get, replies: { 200: SEEN_CONTENT } },
+      plan: planGet,
+    },
+    {
+      ...change,
+      method: "POST",
+      bodyBytesMax: BODY_BYTES_MAX,
+      document: {
+        ...document,
+        summary: words.claim,
+        body: {
+          describe:
+            "an existing lease, or the ttl of a new one; after the answer, the caller must keep it alive",
+          content: {
+            "application/json": object({ "lease?": COUNT, "ttl?": TEXT, ...octets("value"), "wait?": TEXT }),
+          },
+        },
+        replies: {
+          200: jsonContent("held; send fence as the header Kvd-Fence with changes", HELD),
+          404: NO_PLACE,
+          409: jsonContent("another client has it, and the wait is over", object({})),
+        },
+      },
+      plan: planClaim,
+    },
+    {
+      ...change,
+      method: "PUT",
+      bodyBytesMax: BODY_BYTES_MAX,
+      document: {
+        ...document,
+        summary: words.keep,
+        body: {
+          describe: "the lease, and optionally a new value for others to read",
+          content: { "application/json": object({ lease: COUNT, ...octets("value") }) },
+        },
+        replies: {
+          200: jsonContent("kept alive; fencing_token is null unless it is held", KEPT),
+          404: NO_PLACE,
+          409: jsonContent("a value was given, and another client is the holder", object({})),
+        },
+      },
+      plan: planKeep,
+    },
+    {
+      ...change,
+      method: "DELETE",
+      parameters: [
+        {
+          name: "lease",
+          kind: "integer",
+          ...LEASE_IDS,
+          describe: "the lease that holds or waits; this request does not revoke it",
+        },
+        ...CHANGE_PARAMETERS,
+      ],
+      bodyBytesMax: ENVELOPE_BYTES,
+      document: {
+        ...document,
+        summary: words.release,
+        replies: { 200: jsonContent("done", object({ lease: COUNT, revision: COUNT })), 404: NO_PLACE },
+      },
+      plan: planRelease,
+    },
+  ];
+}
+
+function planGet({ rest, headers }: Input): Plan {
+  const name = lockNameOf(rest);
+  const touches = touchesOf("read", name);
+  if (preferredType(headers.accept, JSON_MEDIA_TYPE, EVENTS_TYPE) === EVENTS_TYPE)
+    return { touches, act: (context) => observed(context, name, headers["last-event-id"] !== undefined) };
+  return {
+    touches,
+    act: async ({ client, read }) => {
+      const { holder, waiters, revision } = await client.lockHolder(name, read("linearizable"));
+      return answerWithoutNode({ ...seen(holder), waiters, revision }, revision);
+    },
+  };
+}
+
+async function planClaim({ rest, query, headers, body }: Input): Promise<Plan> {
+  refuseWeakChange(query);
+  const name = lockNameOf(rest);
+  if (headers["idempotency-key"] !== undefined)
+    throw badRequest(
+      "Idempotency-Key does not apply here; name a lease instead: a retry with the same lease keeps its place in the queue",
+    );
+  const fields = new JsonFields(await body.json(), ["lease", "ttl", "value", "wait"]);
+  const lockLease = lockLeaseOf(fields);
+  const value = checkedValue(fields.bytes("value") ?? new Uint8Array());
+  const waitMs = fields.duration("wait", WAIT_MS_MAX) ?? 0;
+  return {
+    touches: [...touchesOf("read", name), ...touchesOf("write", name)],
+    act: async (context) => {
+      const { key, token, leaseId, revision } = await claim(context, { name, lockLease, value, waitMs });
+      const held = { fencing_token: token, ...octetsField("key", key), lease: leaseId };
+      return answerWithoutNode({ ...held, fence: fenceText(key, token), revision }, revision);
+    },
+  };
+}
+
+async function planKeep({ rest, query, body }: Input): Promise<Plan> {
+  refuseWeakChange(query);
+  const name = lockNameOf(rest);
+  const fields = new JsonFields(await body.json(), ["lease", "value"]);
+  const leaseId = fields.need(fields.integer("lease", LEASE_IDS.min, LEASE_IDS.max), "lease");
+  const given = fields.bytes("value");
+  const value = given === undefined ? undefined : checkedValue(given);
+  return {
+    touches: [...touchesOf("read", name), ...touchesOf("write", name)],
+    act: async (context) => {
+      const { client, timing, change } = context;
+      const { ttlMs } = await client.keepLeaseAlive(leaseId, timing);
+      const key = contenderKey(name, leaseId);
+      const { record } = await client.get(key, timing);
+      if (record?.leaseId !== leaseId) throw notFound(`lease ${leaseId} has no place in this queue`);
+      const { holder, revision } = await client.lockHolder(name, timing);
+      const held = holder?.leaseId === leaseId;
+      const token = record.createRevision;
+      // A waiter gets no fencing token. A fence checks only the key's record, so with a token the waiter could write
+      // while another client holds the lock.
+      const kept = { held, fencing_token: held ? token : null, lease: leaseId, ttl_ms: ttlMs };
+      if (value === undefined) return answerWithoutNode({ ...kept, revision }, revision);
+      if (!held) throw new HttpError(409, "fenced", "another client is the holder; nothing was changed");
+      const reply = await client.put(key, value, { ...change, leaseId, fence: { key, token } });
+      return json({ ...kept, revision: reply.revision }, reply);
+    },
+  };
+}
+
+function planRelease({ rest, query }: Input): Plan {
+  refuseWeakChange(query);
+  const name = lockNameOf(rest);
+  const leaseId = query.integer("lease", LEASE_IDS.min, LEASE_IDS.max);
+  if (leaseId === undefined) throw badRequest("no lease is named; add ?lease=ID");
+  return {
+    touches: touchesOf("write", name),
+    act: async ({ client, change }) => {
+      const reply = await client.delete(contenderKey(name, leaseId), change);
+      if (!reply.deleted) throw notFound(`lease ${leaseId} has no place in this queue`);
+      return json({ lease: leaseId, revision: reply.revision }, reply);
+    },
+  };
+}
+
+function lockLeaseOf(fields: JsonFields): LockLease {
+  const leaseId = fields.integer("lease", LEASE_IDS.min, LEASE_IDS.max);
+  const ttlMs = fields.duration("ttl", TTL_MS_MAX, TTL_MS_MIN);
+  if (leaseId !== undefined && ttlMs === undefined) return { kind: "lease", leaseId };
+  if (ttlMs !== undefined && leaseId === undefined) return { kind: "ttl", ttlMs };
+  throw badRequest("name either a lease that you keep alive, or the ttl of a new one");
+}
+
+function touchesOf(access: "read" | "write", name: Uint8Array): Plan["touches"] {
+  return [{ access, ...contenderInterval(name) }];
+}
+
+/** An answer that names no node, since it is made of several replies. */
+function answerWithoutNode(value: Readonly<Record<string, unknown>>, revision: number): Answer {
+  return { status: 200, headers: { "Kvd-Revision": `${revision}` }, body: { kind: "json", value } };
+}
+
+function seen(holder: Holder | undefined): Readonly<Record<string, unknown>> {
+  if (holder === undefined) return { held: false, fencing_token: null };
+  const { key, token, leaseId, value } = holder;
+  return {
+    held: true,
+    fencing_token: token,
+    lease: leaseId,
+    ...octetsField("key", key),
+    ...octetsField("value", value),
+  };
+}
+
+/**
+ * Waits for the first state, so that an error can still be reported by the status. EventSource gives up at such a status,
+ * so a reader that has reconnected gets an outage as an event.
+ */
+async function observed(
+  { client, gone, stopping }: Context,
+  name: Uint8Array,
+  isResumed: boolean,
+): Promise<Answer> {
+  const holders = client.observe(name, { signal: AbortSignal.any([gone, stopping]), onOutage: endOnOutage });
+  const first = holders.next();
+  await first.catch((error: unknown) => {
+    if (!(isResumed && error instanceof KvdError && error.failure.retryable)) throw error;
+  });
+  const chunks = holderEvents(first, holders);
+  return { status: 200, headers: NO_STORE, body: { kind: "stream", type: EVENTS_TYPE, chunks } };
+}
+
+async function* holderEvents(
+  first: Promise<IteratorResult<Holder | undefined>>,
+  others: AsyncIterable<Holder | undefined>,
+) {
+  try {
+    yield holderEvent((await first).value);
+    for await (const holder of others) yield holderEvent(holder);
+  } catch (error) {
+    // The id only marks the next request as a reconnection.
+    yield `event: reset\ndata: ${JSON.stringify(problemOf(error, "", false).body)}\nid: reset\n\n`;
+  }
+}
+
+function holderEvent(holder: Holder | undefined): string {
+  return `event: holder\ndata: ${JSON.stringify(seen(holder))}\n\n`;
+}

@@ -1,0 +1,279 @@
+import type { IntervalOptions, PastPoint } from "../../../client/options.ts";
+import { formatRevisions, parsePoint, parseRevisions } from "../../../client/past/revisions.ts";
+import type { Difference, RestoreStep } from "../../../client/replies.ts";
+import { MOMENT_FORMS } from "../../../core/base/moment.ts";
+import type { KeyInterval, KeyRecord } from "../../../core/kv/key-record.ts";
+import { TIMEOUT } from "../http/common-parameters.ts";
+import { badRequest } from "../http/http-error.ts";
+import { checkedKey, headOf, intervalField, itemOf, newTtlField, touchKey } from "../http/keys.ts";
+import { base64Text, octetsField } from "../http/octets.ts";
+import type { Parameter, Parameters } from "../http/parameters.ts";
+import type { Answer, Input, Plan, Route } from "../http/route.ts";
+import { COUNT, FLAG, ITEM, jsonContent, list, object, octets, orNull, TEXT } from "../http/schemas.ts";
+import { STAMP, stampFields } from "./changes.ts";
+import { INTERVAL } from "./range-routes.ts";
+
+const PAGE_KEYS = 1_000;
+const PAGE_KEYS_MAX = 10_000;
+/** A page ends when its values exceed this. */
+const PAGE_BYTES = 4 * 1024 * 1024;
+/** The answer of a restore names this many keys for each action and reason. */
+const NAMED_KEYS_MAX = 100;
+
+const COMPARED: readonly Parameter[] = [
+  { name: "key", kind: "bytes", describe: "only this key; excludes prefix, start and end" },
+  ...INTERVAL,
+  {
+    name: "from",
+    kind: "text",
+    describe: "the earlier state: a revision, an age such as 10m, or an ISO time",
+  },
+  TIMEOUT,
+];
+const RESTORED: readonly Parameter[] = [
+  ...COMPARED,
+  {
+    name: "keep_new",
+    kind: "flag",
+    describe: "keeps the keys that were created since, instead of deleting them",
+  },
+  {
+    name: "only",
+    kind: "text",
+    describe: "only keys whose last change has one of these revisions, such as 42-45,47",
+  },
+  { name: "if_absent", kind: "flag", describe: "only brings back deleted keys, and leaves all that exist" },
+  {
+    name: "ttl",
+    kind: "duration",
+    describe: "the time to live of keys that are brought back; by default none",
+  },
+];
+
+const LAST_CHANGE = {
+  kind: { enum: ["created", "changed", "deleted"] },
+  ...octets("key"),
+  revision: COUNT,
+  ...STAMP,
+};
+const COMPACTED = jsonContent("the history no longer reaches back that far", object({}));
+const OUTCOME = object({
+  from: TEXT,
+  seen: TEXT,
+  written: orNull(TEXT),
+  put: COUNT,
+  delete: COUNT,
+  leave: COUNT,
+  steps: list(
+    object({
+      action: { enum: ["put", "delete", "leave"] },
+      "reason?": { enum: ["changed", "kept", "expired", "lease_ended", "leased"] },
+      ...LAST_CHANGE,
+    }),
+  ),
+});
+
+/** `/v1/diff` and `/v1/restore`. Revisions are text here, because a sharded range has one for each group. */
+export const PAST_ROUTES: readonly Route[] = [
+  {
+    method: "GET",
+    path: "/v1/diff",
+    access: "read",
+    parameters: [
+      ...COMPARED,
+      { name: "to", kind: "text", describe: "the later state, in the same forms as from; by default now" },
+      { name: "after", kind: "bytes", describe: "only keys after this one: the last key of the page before" },
+      {
+        name: "limit",
+        kind: "integer",
+        min: 1,
+        max: PAGE_KEYS_MAX,
+        describe: "the most keys; 1,000 by default",
+      },
+      { name: "keys_only", kind: "flag", describe: "leaves the values out" },
+    ],
+    bodyBytesMax: 0,
+    document: {
+      tag: "items",
+      summary:
+        "The keys whose values differ between two times, ascending, with who changed each last and when.",
+      replies: {
+        200: jsonContent(
+          "a page, the revisions that it compares, and the path of the next page",
+          object({
+            from: TEXT,
+            to: TEXT,
+            differences: list(object({ ...LAST_CHANGE, before: orNull(ITEM), after: orNull(ITEM) })),
+            count: COUNT,
+            more: FLAG,
+            next: orNull(TEXT),
+          }),
+        ),
+        410: COMPACTED,
+      },
+    },
+    plan: planDiff,
+  },
+  {
+    method: "GET",
+    path: "/v1/restore",
+    access: "read",
+    parameters: RESTORED,
+    bodyBytesMax: 0,
+    document: {
+      tag: "items",
+      summary:
+        "The plan for putting keys back as they were. It changes nothing; a POST with its from and seen does.",
+      replies: {
+        200: jsonContent("the counts, and the first 100 keys of each action and reason", OUTCOME),
+        410: COMPACTED,
+      },
+    },
+    plan: planRestore,
+  },
+  {
+    method: "POST",
+    path: "/v1/restore",
+    access: "write",
+    parameters: [
+      ...RESTORED,
+      { name: "seen", kind: "text", describe: "from the plan: a key that has changed since then is left" },
+    ],
+    bodyBytesMax: 4 * 1024,
+    document: {
+      tag: "items",
+      summary:
+        "Carries out a plan, as new changes. To repeat it does no harm. A restore with from=SEEN and only=WRITTEN undoes it.",
+      replies: { 200: jsonContent("what was done, in the form of the plan", OUTCOME), 410: COMPACTED },
+    },
+    plan: planRestore,
+  },
+];
+
+function planDiff(input: Input): Plan {
+  const { query } = input;
+  const keys = keysOf(query);
+  const [from, to] = [fromOf(input), pointOf(input, "to")];
+  const limit = query.integer("limit", 1, PAGE_KEYS_MAX) ?? PAGE_KEYS;
+  const keysOnly = query.flag("keys_only");
+  return {
+    touches: [{ access: "read", start: keys.start, end: keys.end }],
+    act: async ({ client, timing }) => {
+      const how = { ...timing, keysOnly, limit: limit + 1 };
+      const diff = await client.diff({ ...optionsOf(keys), from, ...(to !== undefined && { to }), ...how });
+      const page: Difference[] = [];
+      let bytes = 0;
+      let more = false;
+      for await (const found of diff) {
+        more = page.length === limit || bytes > PAGE_BYTES;
+        if (more) break;
+        page.push(found);
+        bytes += (found.before?.value.length ?? 0) + (found.after?.value.length ?? 0);
+      }
+      const ends = { from: formatRevisions(diff.from ?? 0), to: formatRevisions(diff.to) };
+      const last = page.at(-1);
+      const next =
+        more && last !== undefined ? nextLink(query, { ...ends, after_b64: base64Text(last.key) }) : null;
+      const differences = page.map((found) => differenceFields(found, keysOnly));
+      return answerOf({ ...ends, differences, count: page.length, more, next });
+    },
+  };
+}
+
+function nextLink(query: Parameters, fixed: Readonly<Record<string, string>>): string {
+  const kept = query.names.filter((name) => name !== "after").map((name) => [name, query.text(name) ?? ""]);
+  return `/v1/diff?${new URLSearchParams({ ...Object.fromEntries(kept), ...fixed })}`;
+}
+
+function differenceFields(found: Difference, keysOnly: boolean): object {
+  const item = (record: KeyRecord | undefined) =>
+    record === undefined ? null : keysOnly ? headOf(record) : itemOf(found.key, record);
+  return { ...lastChangeFields(found), before: item(found.before), after: item(found.after) };
+}
+
+function lastChangeFields(found: Difference): object {
+  return {
+    kind: found.kind,
+    ...octetsField("key", found.key),
+    revision: found.revision,
+    ...stampFields(found),
+  };
+}
+
+function planRestore(input: Input): Plan {
+  const { method, query } = input;
+  const keys = keysOf(query);
+  if (!keys.isNamed) throw badRequest("no keys are named; pass a key, a prefix, or start and end");
+  const seen = parseRevisions(query.text("seen") ?? "");
+  if (method === "POST" && seen === undefined)
+    throw badRequest("get the plan with GET /v1/restore first, and pass its from and seen");
+  const only = query.text("only");
+  const how = {
+    ...(only !== undefined && { only }),
+    keepNew: query.flag("keep_new"),
+    ifAbsent: query.flag("if_absent"),
+    ...newTtlField(query),
+  };
+  const options = { ...optionsOf(keys), from: fromOf(input), ...(seen !== undefined && { seen }), ...how };
+  return {
+    touches: [{ access: method === "POST" ? "write" : "read", start: keys.start, end: keys.end }],
+    act: async ({ client, timing, gone, stopping }) => {
+      const restore = await client.restore({
+        ...options,
+        ...timing,
+        signal: AbortSignal.any([gone, stopping]),
+      });
+      const outcome = await outcomeOf(method === "POST" ? restore.apply() : restore.plan());
+      return answerOf({
+        from: formatRevisions(restore.from ?? 0),
+        seen: formatRevisions(restore.seen),
+        written: restore.written ?? null,
+        ...outcome,
+      });
+    },
+  };
+}
+
+async function outcomeOf(all: AsyncIterable<RestoreStep>): Promise<object> {
+  const counts = { put: 0, delete: 0, leave: 0 };
+  const named = new Map<string, number>();
+  const steps: object[] = [];
+  for await (const { difference, ...step } of all) {
+    counts[step.action]++;
+    const kind = step.action === "leave" ? step.reason : step.action;
+    const count = (named.get(kind) ?? 0) + 1;
+    named.set(kind, count);
+    if (count <= NAMED_KEYS_MAX) steps.push({ ...step, ...lastChangeFields(difference) });
+  }
+  return { ...counts, steps };
+}
+
+function keysOf(query: Parameters): KeyInterval & { readonly isNamed: boolean } {
+  const interval = intervalField(query);
+  const key = query.bytes("key");
+  if (key === undefined) return interval;
+  if (interval.isNamed || query.bytes("after") !== undefined)
+    throw badRequest("key cannot be combined with prefix, start, end or after");
+  return { ...touchKey("read", checkedKey(key, "")), isNamed: true };
+}
+
+function optionsOf({ start, end }: KeyInterval): IntervalOptions {
+  return { start, ...(end && { end }) };
+}
+
+function fromOf(input: Input): PastPoint {
+  const from = pointOf(input, "from");
+  if (from !== undefined) return from;
+  throw badRequest("from is missing; name a revision or a time, such as from=10m");
+}
+
+function pointOf({ query, now }: Input, name: string): PastPoint | undefined {
+  const text = query.text(name);
+  const point = text === undefined ? undefined : parsePoint(text, now);
+  if (text === undefined || point !== undefined) return point;
+  throw badRequest(`${name}=${text.slice(0, 40)}: a revision is needed, or a time such as ${MOMENT_FORMS}`);
+}
+
+function answerOf(value: Readonly<Record<string, unknown>>): Answer {
+  return { status: 200, headers: {}, body: { kind: "json", value } };
+}

@@ -1,0 +1,84 @@
+import type { UsageEntry } from "../../../client/replies.ts";
+import { EMPTY_BYTES, prefixEnd } from "../../../core/base/bytes.ts";
+import { USAGE_DEPTH_MAX, USAGE_LIMIT_MAX } from "../../../core/base/limits.ts";
+import { json } from "../http/answer.ts";
+import { READ_PARAMETERS } from "../http/common-parameters.ts";
+import { octetsField } from "../http/octets.ts";
+import type { Input, Plan, Route } from "../http/route.ts";
+import { COUNT, jsonContent, list, object, octets } from "../http/schemas.ts";
+
+/** `GET /v1/usage`: what `kvcli du` shows. */
+export const USAGE_ROUTE: Route = {
+  method: "GET",
+  path: "/v1/usage",
+  access: "read",
+  parameters: [
+    { name: "prefix", kind: "bytes", describe: "only keys that begin with this" },
+    {
+      name: "depth",
+      kind: "integer",
+      min: 0,
+      max: USAGE_DEPTH_MAX,
+      describe: "levels of folders; 2 by default",
+    },
+    { name: "separator", kind: "bytes", describe: "the byte that ends a folder's name; / by default" },
+    {
+      name: "limit",
+      kind: "integer",
+      min: 1,
+      max: USAGE_LIMIT_MAX,
+      describe: "how many of each folder's largest entries to list; 10 by default",
+    },
+    { name: "keys", kind: "flag", describe: "lists single keys as well as folders" },
+    ...READ_PARAMETERS,
+  ],
+  bodyBytesMax: 0,
+  document: {
+    tag: "items",
+    summary: "The space that keys take, now and in the history, as a tree of folders.",
+    replies: {
+      200: jsonContent(
+        "the sums of the prefix; its children have the same fields, and the largest comes first",
+        object({
+          ...octets("name"),
+          keys: COUNT,
+          bytes: COUNT,
+          history_values: COUNT,
+          history_bytes: COUNT,
+          children: list(object({})),
+        }),
+      ),
+    },
+  },
+  plan,
+};
+
+function plan({ query }: Input): Plan {
+  const prefix = query.bytes("prefix") ?? EMPTY_BYTES;
+  const options = {
+    prefix,
+    depth: query.integer("depth", 0, USAGE_DEPTH_MAX),
+    separator: query.bytes("separator"),
+    limit: query.integer("limit", 1, USAGE_LIMIT_MAX),
+    keys: query.flag("keys"),
+  };
+  return {
+    touches: [{ access: "read", start: prefix, end: prefixEnd(prefix) }],
+    act: async ({ client, read, gone, stopping }) => {
+      const signal = AbortSignal.any([gone, stopping]);
+      const reply = await client.usage({ ...read("linearizable"), ...options, signal });
+      return json(entryJson(reply), reply);
+    },
+  };
+}
+
+function entryJson(entry: UsageEntry): Readonly<Record<string, unknown>> {
+  return {
+    ...octetsField("name", entry.name),
+    keys: entry.keys,
+    bytes: entry.bytes,
+    history_values: entry.historyValues,
+    history_bytes: entry.historyBytes,
+    children: entry.children.map(entryJson),
+  };
+}

@@ -1,0 +1,87 @@
+import { present } from "../../core/base/assert.ts";
+import { append } from "../../core/base/lists.ts";
+import type { Execution, Mark, Moment, NodeState } from "./execution.ts";
+import { countBefore } from "./sorted.ts";
+
+/** The style sheet has this many colours for ballots. */
+const COLOURS = 7;
+const TIME_OF_DAY = new Intl.DateTimeFormat("en", { timeStyle: "medium", hourCycle: "h23", timeZone: "UTC" });
+
+/** An execution with indexes, so that no move of the cursor has to read all moments. */
+export class Timeline {
+  readonly execution: Execution;
+  /** The names of the nodes, by lane. */
+  readonly nodes: readonly string[];
+  readonly #changesByLane = new Map<number, number[]>();
+  readonly #arrivalsBySender = new Map<number, number[]>();
+  readonly #colours = new Map<string, number>();
+  readonly #marked = new Map<Mark, number[]>();
+
+  constructor(execution: Execution) {
+    this.execution = execution;
+    this.nodes = execution.lanes.filter(({ kind }) => kind === "node").map(({ name }) => name);
+    const ballots = new Set(execution.states.map(({ replica }) => replica?.ballot ?? "0.0"));
+    ballots.delete("0.0");
+    for (const ballot of ballots) this.#colours.set(ballot, this.#colours.size % COLOURS);
+    execution.moments.forEach(({ lane, state, arrow, marks }, index) => {
+      if (state !== undefined) append(this.#changesByLane, lane, index);
+      if (arrow !== undefined) append(this.#arrivalsBySender, arrow.from, index);
+      for (const mark of marks) append(this.#marked, mark, index);
+    });
+  }
+
+  get last(): number {
+    return this.execution.moments.length - 1;
+  }
+
+  moment(index: number): Moment {
+    return present(this.execution.moments[index], "the execution has this moment");
+  }
+
+  /** The name of the moment's lane. */
+  who(index: number): string {
+    return present(this.execution.lanes[this.moment(index).lane], "each moment has a lane").name;
+  }
+
+  /** The moment's time. That of real nodes is in UTC, like their logs. */
+  when(index: number): string {
+    const { at } = this.moment(index);
+    const { unit, wallMs } = this.execution;
+    if (unit === "step") return `step ${at}`;
+    if (wallMs === undefined) return `${at.toFixed(3)} ms`;
+    const microseconds = Math.round((wallMs + at) * 1000);
+    const time = TIME_OF_DAY.format(Math.floor(microseconds / 1e6) * 1000);
+    return `${time}.${`${microseconds % 1e6}`.padStart(6, "0")}`;
+  }
+
+  /** The last moment that is not later than `time`, or else the first one. */
+  indexAt(time: number): number {
+    return Math.max(0, countBefore(this.execution.moments, ({ at }) => at <= time) - 1);
+  }
+
+  /** The state of a lane's node after a moment; undefined when the node has recorded nothing yet. */
+  stateAt(lane: number, index: number): NodeState | undefined {
+    const changes = this.#changesByLane.get(lane) ?? [];
+    const change = changes[countBefore(changes, (other) => other <= index) - 1];
+    return change === undefined ? undefined : this.execution.states[this.moment(change).state ?? -1];
+  }
+
+  /** The moments at which the messages that left at `index` arrived or were lost. */
+  arrivalsOf(index: number): readonly number[] {
+    return this.#arrivalsBySender.get(index) ?? [];
+  }
+
+  /** The class of a ballot's colour. Colours are assigned in rotation, so successive ballots differ. */
+  colourOf(ballot: string): string {
+    return `ballot-${this.#colours.get(ballot) ?? "none"}`;
+  }
+
+  marked(mark: Mark): readonly number[] {
+    return this.#marked.get(mark) ?? [];
+  }
+
+  /** The lasting faults that have begun and not ended. */
+  faultsAt(index: number): readonly number[] {
+    return this.marked("fault").filter((fault) => fault <= index && index < (this.moment(fault).until ?? 0));
+  }
+}

@@ -1,0 +1,103 @@
+import type { Address } from "../../../core/base/seams.ts";
+import type { ShardMap } from "../../../core/kv/shards/map.ts";
+import type { NodeStatus } from "../../../core/wire/status-messages.ts";
+import type { ClusterReport, GroupReport, MemberReport } from "../../../front/console/reports.ts";
+import { showDuration } from "../../../system/text/duration.ts";
+import { activityOf, type NodeActivity } from "../../../tools/monitor/activity.ts";
+import { findingsOf } from "../../../tools/monitor/cluster-probe.ts";
+import { answeredOf, type Finding, worstFirst } from "../../../tools/monitor/findings.ts";
+import { groupFindings } from "../../../tools/monitor/group-findings.ts";
+import type { GroupSurvey, SurveyedGroup } from "../../../tools/monitor/group-survey.ts";
+import { groupName, isSharded } from "../../../tools/monitor/group-survey.ts";
+import { groupState, shardCount } from "../../../tools/monitor/group-table.ts";
+import { doorOf, formatBytes } from "../../../tools/monitor/status-table.ts";
+import { memberNamed, type Surveyed, votersOf } from "../../../tools/monitor/survey.ts";
+import type { SurveyPair } from "./shared-survey.ts";
+
+const NO_TOKEN: Finding = {
+  severity: "warning",
+  subject: "console",
+  evidence:
+    "the cluster is encrypted, and this node's HTTP interface has no token to query the other members with",
+  consequence: "the console shows only this node and its paths",
+  remedy: "set http.auth: token and restart this node, or use kvadm status",
+};
+
+/** Combines the figures of `kvadm top` and the findings of `kvadm doctor`. */
+export function clusterReport({ earlier, later, groups }: SurveyPair): ClusterReport {
+  const { leader, ledMs, outage, keys, revisions, nodes } = activityOf(earlier, later);
+  const voters = votersOf(later);
+  const spareVoters = answeredOf(voters).length - (Math.floor(voters.length / 2) + 1);
+  return {
+    leader,
+    ledFor: ledMs === undefined ? undefined : showDuration(Math.ceil(ledMs / 1_000) * 1_000),
+    outage,
+    spareVoters: spareVoters < 0 ? undefined : spareVoters,
+    keys: isSharded(later) ? keysOfAll(groups) : keys,
+    groups: groups?.groups.map((group) => groupReport(groups.map, group)) ?? [],
+    revisionsPerSecond: revisions,
+    members: nodes.map((node) => memberReport(memberNamed(later, node.name), node)),
+    findings: worstFirst([...findingsOf(earlier, later), ...groupFindings(groups)]),
+  };
+}
+
+/** The report of a node that cannot ask the others. It draws no conclusions about them. */
+export function loneReport(status: NodeStatus, address: Address): ClusterReport {
+  const { name, endpoint, leader, keys } = status;
+  const alone = [{ name, endpoint, address, status }];
+  const own = findingsOf(alone, alone).filter(({ subject }) => subject === name);
+  const report = clusterReport({ earlier: alone, later: alone });
+  return {
+    ...report,
+    leader: leader?.name,
+    outage: leader === undefined ? `${name} knows of no leader` : undefined,
+    spareVoters: undefined,
+    keys: isSharded(alone) ? undefined : keys,
+    findings: worstFirst([NO_TOKEN, ...own]),
+  };
+}
+
+/** Undefined while a group is silent, and during a move, when two groups count the same keys. */
+function keysOfAll(survey: GroupSurvey | undefined): number | undefined {
+  if (
+    survey === undefined ||
+    survey.map.move !== undefined ||
+    survey.groups.some(({ best }) => best === undefined)
+  )
+    return undefined;
+  return survey.groups.reduce((sum, { best }) => sum + (best?.keys ?? 0), 0);
+}
+
+function groupReport(map: ShardMap, group: SurveyedGroup): GroupReport {
+  const { id, replicas, leader, best } = group;
+  return {
+    name: groupName(id),
+    members: replicas.map(({ name }) => name),
+    leader,
+    state: groupState(map, group).replace("_", " "),
+    shards: shardCount(map, id),
+    keys: best?.keys,
+  };
+}
+
+function memberReport(
+  { name, endpoint, status }: Surveyed,
+  { role, lag, rates }: NodeActivity,
+): MemberReport {
+  return {
+    name,
+    endpoint,
+    role,
+    figures: status && {
+      lagSlots: lag,
+      writesPerSecond: rates?.writes,
+      readsPerSecond: rates?.reads,
+      writeP99Ms: rates?.writeTimes.p99Ms,
+      syncP99Ms: rates?.syncTimes.p99Ms,
+      stored: formatBytes(status.logBytes + status.stateBytes),
+      version: status.version,
+      ...(status.doorUrl !== undefined && { door: doorOf(status) }),
+    },
+    paths: (status?.peers ?? []).map(({ name: to, up, rttMs, loss }) => ({ to, up, rttMs, loss })),
+  };
+}

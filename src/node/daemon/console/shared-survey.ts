@@ -1,0 +1,94 @@
+import type { Client } from "../../../client/client.ts";
+import type { Clock, Timer, Timers } from "../../../core/base/seams.ts";
+import type { GroupSurvey } from "../../../tools/monitor/group-survey.ts";
+import { surveyGroups } from "../../../tools/monitor/group-survey.ts";
+import { askMembers, NODE_TIMEOUT_MS, type Surveyed, surveyAgain } from "../../../tools/monitor/survey.ts";
+
+/** A survey that began less than this long ago also serves the next viewer. */
+const FRESH_MS = 400;
+/** Every survey waits this long for a dead member. The page must show its death within two seconds. */
+const ANSWER_MS = 600;
+/** A client learns the members only when it connects, so it is replaced at this age. */
+const CLIENT_AGE_MS_MAX = 10_000;
+/** This long after the last survey, the client is closed and its token forgotten. */
+const IDLE_MS = 3_000;
+/** Rates are averaged over this many surveys. */
+const SURVEYS_KEPT = 6;
+
+export interface SurveyPair {
+  /** A few seconds old, or the same as `later` if no viewer has looked lately. */
+  readonly earlier: readonly Surveyed[];
+  readonly later: readonly Surveyed[];
+  /** As of `later`; absent when there is only home, or when the map is unavailable. */
+  readonly groups?: GroupSurvey | undefined;
+}
+
+export interface SharedSurveyOptions {
+  readonly open: (token: string | undefined) => Promise<Client>;
+  readonly clock: Pick<Clock, "nowMs">;
+  readonly timers: Timers;
+}
+
+/** Surveys the members on demand. Any number of viewers share one client and one survey at a time. */
+export class SharedSurvey {
+  readonly #options: SharedSurveyOptions;
+  #opened: { readonly client: Client; readonly token: string | undefined; readonly atMs: number } | undefined;
+  #surveys: readonly (readonly Surveyed[])[] = [];
+  #latest: Promise<SurveyPair> | undefined;
+  #freshUntilMs = 0;
+  #idle: Timer | undefined;
+
+  constructor(options: SharedSurveyOptions) {
+    this.#options = options;
+  }
+
+  /** Rejects with a KvdError if the local node does not answer. */
+  latest(token: string | undefined): Promise<SurveyPair> {
+    const { clock, timers } = this.#options;
+    const nowMs = clock.nowMs();
+    if (this.#latest !== undefined && nowMs < this.#freshUntilMs) return this.#latest;
+    this.#idle?.cancel();
+    this.#freshUntilMs = Number.POSITIVE_INFINITY;
+    this.#latest = this.#survey(token).finally(() => {
+      this.#freshUntilMs = nowMs + FRESH_MS;
+      this.#idle = timers.after(IDLE_MS, () => this.close());
+    });
+    return this.#latest;
+  }
+
+  close(): void {
+    this.#idle?.cancel();
+    this.#disconnect();
+    this.#surveys = [];
+    this.#latest = undefined;
+  }
+
+  async #survey(token: string | undefined): Promise<SurveyPair> {
+    const client = await this.#clientFor(token);
+    if (client.members.length === 0) await client.ping(undefined, { timeoutMs: NODE_TIMEOUT_MS });
+    const asked = await askMembers(client, ANSWER_MS);
+    // While the survey waited for a dead leader, the others have probably elected a new one.
+    const isComplete = asked.every(({ status }) => status !== undefined);
+    const later = isComplete ? asked : await surveyAgain(client, asked);
+    this.#surveys = [...this.#surveys, later].slice(-SURVEYS_KEPT);
+    return {
+      earlier: this.#surveys[0] ?? later,
+      later,
+      groups: await surveyGroups(client, later, { timeoutMs: ANSWER_MS }),
+    };
+  }
+
+  /** Never uses another viewer's token, which may have been revoked since. */
+  async #clientFor(token: string | undefined): Promise<Client> {
+    const atMs = this.#options.clock.nowMs();
+    if (this.#opened?.token !== token || atMs - (this.#opened?.atMs ?? atMs) > CLIENT_AGE_MS_MAX)
+      this.#disconnect();
+    this.#opened ??= { client: await this.#options.open(token), token, atMs };
+    return this.#opened.client;
+  }
+
+  #disconnect(): void {
+    this.#opened?.client.close();
+    this.#opened = undefined;
+  }
+}

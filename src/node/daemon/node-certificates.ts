@@ -1,0 +1,125 @@
+import type { X509Certificate } from "node:crypto";
+import { shortCrc32 } from "../../core/base/crc32.ts";
+import {
+  certificatesIn,
+  expiryDayOf,
+  expiryMsOf,
+  isExpired,
+  isSignedBy,
+} from "../../system/io/certificates.ts";
+import type { Log } from "../runtime/log.ts";
+import type { CertificateFile } from "../runtime/node-deps.ts";
+import type { Config } from "../settings/config.ts";
+import { type ClientTrust, trustText } from "../settings/inherited.ts";
+import { type TlsPaths, tlsOf } from "../settings/tls-config.ts";
+import { replaceFile } from "../storage/directory/text-files.ts";
+import { CERTIFICATE_FILE } from "../storage/format/schema.ts";
+import { flawOf, marksOf, publicTextOf, revocationListsIn } from "./tls-files.ts";
+
+type Settings = Pick<Config, "data_dir" | "tls" | "http">;
+
+/** A node's certificates as operators see and renew them. The ports load the files themselves. */
+export class NodeCertificates implements CertificateFile {
+  readonly #config: Settings;
+  readonly #log: Log;
+  #known = { marks: "", figures: new Map<string, number>() };
+
+  /** An expired certificate is only logged: the cluster needs the node, and only a running node can be renewed. */
+  constructor(config: Settings, log: Log) {
+    this.#config = config;
+    this.#log = log;
+    for (const paths of this.#allPaths()) {
+      const [own] = chainOf(paths);
+      if (own !== undefined && isExpired(own))
+        log("error", "certificate_expired", { cert: paths.cert, on: expiryDayOf(own) });
+    }
+  }
+
+  read(): string {
+    const paths = tlsOf(this.#config);
+    return paths === undefined ? "" : chainOf(paths).join("") + trustText(trustOf(paths));
+  }
+
+  install(text: string): string | undefined {
+    const { data_dir: directory, tls } = this.#config;
+    if (tls.cert !== undefined) return `its setting tls.cert names '${tls.cert}': replace that file instead`;
+    const flaw = flawOf({ cert: text, key: text });
+    if (flaw !== undefined) return `it keeps its certificate, because the new one is unusable: ${flaw}`;
+    replaceFile(directory, CERTIFICATE_FILE, text);
+    this.#log("info", "certificate_installed", {});
+    return undefined;
+  }
+
+  /** When the first certificate and authority expire, in ms since 1970, and checksums. Files are read only after a change. */
+  figures(): ReadonlyMap<string, number> {
+    const all = this.#allPaths();
+    const marks = all.map(marksOf).join();
+    if (marks === this.#known.marks) return this.#known.figures;
+    const figures = new Map<string, number>();
+    const lower = (name: string, one: X509Certificate | undefined): void => {
+      if (one !== undefined) figures.set(name, Math.min(expiryMsOf(one), figures.get(name) ?? Infinity));
+    };
+    for (const [own, authority] of all.map(chainOf)) {
+      lower("certificate_expiry_ms", own);
+      lower("authority_expiry_ms", authority);
+    }
+    for (const [name, text] of comparedTexts(tlsOf(this.#config)))
+      figures.set(name, text === "" ? 0 : shortCrc32(Buffer.from(text), 0));
+    this.#known = { marks, figures };
+    return figures;
+  }
+
+  #allPaths(): readonly TlsPaths[] {
+    return [tlsOf(this.#config), this.#config.http?.tls].filter((paths) => paths !== undefined);
+  }
+}
+
+/** A file that is unusable counts as empty, as in `chainOf`. */
+function trustOf({ cert, ca, crl }: TlsPaths): ClientTrust {
+  const lists = (path: string) =>
+    revocationListsIn(path).map(
+      (list) => `-----BEGIN X509 CRL-----\n${list.toString("base64")}\n-----END X509 CRL-----\n`,
+    );
+  return {
+    ca: ca === cert ? undefined : authoritiesOf(ca).join(""),
+    crl: crl === undefined ? undefined : orNone(() => lists(crl)).join(""),
+  };
+}
+
+/** What members must agree on, in a form that does not depend on how their files are saved. */
+function comparedTexts(paths: TlsPaths | undefined): readonly (readonly [string, string])[] {
+  return Object.entries({
+    issuer_checksum: (paths && chainOf(paths)[0]?.issuer) ?? "",
+    client_authorities_checksum: [...new Set(authoritiesOf(paths?.ca).map(String))].sort().join(""),
+    revocations_checksum: (paths && trustOf(paths).crl) ?? "",
+  });
+}
+
+function authoritiesOf(path: string | undefined): readonly X509Certificate[] {
+  const all = path === undefined ? [] : orNone(() => certificatesIn(publicTextOf(path)));
+  return all.filter((one) => one.ca || one.subject === one.issuer);
+}
+
+function orNone<Item>(read: () => readonly Item[]): readonly Item[] {
+  try {
+    return read();
+  } catch {
+    return [];
+  }
+}
+
+/** The node's certificate, then its authority's. Empty if a file is unusable, which the port that needs it reports. */
+function chainOf({ cert, ca = cert }: TlsPaths): readonly X509Certificate[] {
+  try {
+    const [own, ...chain] = certificatesIn(publicTextOf(cert));
+    const trusted = ca === cert ? [] : certificatesIn(publicTextOf(ca));
+    if (own === undefined) return [];
+    const latestFirst = [...chain, ...trusted]
+      .filter((one) => one.ca)
+      .sort((a, b) => expiryMsOf(b) - expiryMsOf(a));
+    const authority = latestFirst.find((one) => isSignedBy(own, one)) ?? latestFirst[0];
+    return authority === undefined ? [own] : [own, authority];
+  } catch {
+    return [];
+  }
+}

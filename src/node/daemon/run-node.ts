@@ -1,0 +1,429 @@
+import { isLoopback } from "../../client/calls/links.ts";
+import { formatEndpoint } from "../../client/endpoint-text.ts";
+import { toHex } from "../../core/base/bytes.ts";
+import { EXIT_CODES } from "../../core/base/exit-codes.ts";
+import { GROUP_ZERO } from "../../core/base/ids.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
+import type { Address, Fatal, Random } from "../../core/base/seams.ts";
+import { VERSION } from "../../core/base/version.ts";
+import type { Member } from "../../core/paxos/membership/membership.ts";
+import { memberOf } from "../../core/paxos/membership/membership-step.ts";
+import { Endpoint } from "../../core/transport/endpoint.ts";
+import { watchDiskReads } from "../../system/io/disk-reads.ts";
+import { diskSpace } from "../../system/io/disk-space.ts";
+import { openSdNotify } from "../../system/io/kernel/sd-notify.ts";
+import { LoopDelays } from "../../system/io/loop-delays.ts";
+import { formatToken, newToken, verifierOf } from "../../system/io/principal-token.ts";
+import { SystemClock } from "../../system/io/system-clock.ts";
+import { SystemCrypto } from "../../system/io/system-crypto.ts";
+import { systemLookup } from "../../system/io/system-lookup.ts";
+import { SystemRandom } from "../../system/io/system-random.ts";
+import { SystemTimers } from "../../system/io/system-timers.ts";
+import {
+  BindError,
+  EVERYWHERE,
+  openUdpNetwork,
+  probeUdp,
+  type UdpNetwork,
+} from "../../system/io/udp-network.ts";
+import { fragmentedPackets, unfragmentedBytes } from "../../system/io/unfragmented-bytes.ts";
+import { withoutLocalhost } from "../../system/text/listen-address.ts";
+import type { LocalPrincipal } from "../runtime/access/node-keys.ts";
+import type { Log } from "../runtime/log.ts";
+import { type MovedMember, ownMember, placeOf } from "../runtime/members/roster.ts";
+import { KvdNode } from "../runtime/node.ts";
+import type { NodeDeps, Retire } from "../runtime/node-deps.ts";
+import type { Config } from "../settings/config.ts";
+import { keysOf, refuseLostKeys } from "../settings/directory-security.ts";
+import { doorUrlOf, type EtcdConfig, etcdOf } from "../settings/etcd-config.ts";
+import { type HttpConfig, httpOf } from "../settings/http-config.ts";
+import { parseMoved } from "../settings/moved-text.ts";
+import { formatNodeKeys } from "../settings/node-keys-text.ts";
+import { tlsOf } from "../settings/tls-config.ts";
+import { openDataDirectory } from "../storage/data-directory.ts";
+import type { StorageDeps } from "../storage/deps.ts";
+import { dataDirectoryProblem } from "../storage/directory/data-directory-problem.ts";
+import { markFenced, markRetired, openMarks } from "../storage/directory/directory-contents.ts";
+import { readMovedMembers, writeSecrets } from "../storage/directory/text-files.ts";
+import { groupPath } from "../storage/group-directory.ts";
+import type { Storage } from "../storage/storage.ts";
+import { provideBackupKey } from "./backup-key.ts";
+import type { DoorSupervisor } from "./door-supervisor.ts";
+import type { HttpService, HttpServiceOptions } from "./http-service.ts";
+import { isJournalStream } from "./journal.ts";
+import { keyLogger } from "./key-log.ts";
+import { openLog } from "./log-lines.ts";
+import { LogOutput } from "./log-output.ts";
+import { machineFigures } from "./machine-figures.ts";
+import { paceCollections } from "./memory.ts";
+import { NodeCertificates } from "./node-certificates.ts";
+import { NodeRecords } from "./node-records.ts";
+import { ignoreRotation, stopSignal } from "./node-signals.ts";
+import { principalsFile } from "./principals-file.ts";
+import { ServiceReport } from "./service-report.ts";
+import { doorPorts, sharedSettings } from "./shared-settings.ts";
+import { openStateThread } from "./state-thread.ts";
+
+/** Local knowledge about the network path to an address. */
+const PATHS: Pick<NodeDeps, "isSameHost" | "unfragmentedBytes"> = {
+  isSameHost: isLoopback,
+  unfragmentedBytes,
+};
+
+function transportOf({ keyLog, datagramBytesMax }: Config, log: Log): NodeDeps["openTransport"] {
+  const system = { probe: probeUdp, fragmentedPackets, onSecret: secretLogger(keyLog, log) };
+  return (options, deps) => new Endpoint({ ...options, datagramBytesMax }, { ...deps, ...system });
+}
+
+/** What a node takes from the program that starts it. */
+interface Surroundings {
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  /** Writes to stderr. */
+  err(text: string): void;
+}
+
+/** Assembles a node and runs it until a signal ends the process. Rejects with a ProgramError if it cannot start. */
+export async function runNode(config: Config, terminal: Surroundings): Promise<never> {
+  const clock = new SystemClock();
+  const timers = new SystemTimers();
+  const loop = new LoopDelays(timers, clock);
+  const lastWords = openLastWords(terminal, config, { clock, timers });
+  const { log, records } = lastWords;
+  const fatal = failStop(lastWords);
+  const hangups = ignoreRotation(log);
+  logWarnings(log);
+  const random = new SystemRandom();
+  const crypto = new SystemCrypto();
+  endOnBugs(records, fatal);
+  const onStateLost: StorageDeps["onStateLost"] = (reason, remedy) =>
+    log("warning", remedy === "rebuilt" ? "state_rebuilt" : "state_lost", { reason });
+  const manager = openSdNotify(terminal.environment, process.pid);
+  const report = manager === undefined ? undefined : new ServiceReport({ manager, clock, timers });
+  const keys = keysOf(config);
+  const httpConfig = httpOf(config.http, keys !== undefined, tlsOf(config));
+  const etcd = etcdOf(config.etcd, keys !== undefined, tlsOf(config));
+  const certificates = new NodeCertificates(config, log);
+  const storage = await openDirectory(config.data_dir, { timers, crypto, fatal, onStateLost });
+  warnOfDamage(log, storage);
+  const moved = parseMoved(readMovedMembers(config.data_dir));
+  const member = memberNow(storage, moved);
+  const network = await bind(config, { storage, member, keys, log });
+  // Only requests and timers call these, and none comes before the node is created in this turn.
+  const ofNode = askingLater(() => node);
+  const localPrincipal = newLocalPrincipal(random);
+  const key = keys && localPrincipal.key;
+  const { http, door } = await openPorts(
+    httpConfig,
+    etcd,
+    { storage, network, log, ...ofNode, key, loop },
+    config.data_dir,
+  );
+  const settings = sharedSettings(config, { keys, http: httpConfig });
+  const node = new KvdNode(
+    { ...config, version: VERSION, moved, settings, doorUrl: etcd && doorUrlOf(etcd, member.address) },
+    {
+      storage,
+      marks: openMarks(config.data_dir),
+      network,
+      doorStream: door?.stream,
+      lookup: systemLookup(network.families),
+      openTransport: transportOf(config, log),
+      clock,
+      timers: loop,
+      random,
+      crypto,
+      ...records.open(storage.identity, { clock, crypto, log }),
+      ...PATHS,
+      ...gauges(config.data_dir, figuresOf(machineFigures(network, loop), { http, door }, etcd), log),
+      certificates,
+      keys,
+      localPrincipal,
+      saveKeys: (changed) => writeSecrets(config.data_dir, formatNodeKeys(changed)),
+      principalsFile: keys && principalsFile(config.data_dir, log),
+      retire: retirement(lastWords, config.data_dir),
+      fence: fencing(lastWords, config.data_dir),
+    },
+  );
+  // Install the handlers before announcing the start.
+  const stop = Promise.race([stopSignal(), hangups]);
+  paceCollections();
+  node.start();
+  door?.attach(node);
+  report?.listening(() => node.status());
+  tellStart(log, ownMember(storage.identity), network.local);
+  void provideBackupKey(config, storage.identity, { address: reachable(network.local), key, log });
+  log("info", "stopping", { signal: await stop });
+  report?.stopping();
+  await Promise.all([http?.close(), door?.close()]);
+  await node.stop();
+  return finish(lastWords);
+}
+
+function endOnBugs(records: NodeRecords, fatal: Fatal): void {
+  process.once("uncaughtException", (error) => {
+    records.flushTrace();
+    fatal("a broken invariant", error);
+  });
+  process.once("unhandledRejection", (error) => fatal("a broken invariant", error));
+}
+
+async function finish({ log, output, records }: LastWords): Promise<never> {
+  await records.close();
+  log("info", "stopped", {});
+  output.handOver();
+  // All work is done, and a native storage thread must not delay the exit.
+  process.exit(EXIT_CODES.done);
+}
+
+function figuresOf(
+  machine: () => ReadonlyMap<string, number>,
+  { http, door }: Awaited<ReturnType<typeof openPorts>>,
+  etcd: EtcdConfig | undefined,
+): () => ReadonlyMap<string, number> {
+  return () =>
+    new Map([...machine(), ...(http?.figures() ?? []), ...doorPorts(etcd), ...(door?.figures ?? [])]);
+}
+
+/** The disk and machine figures that the node polls from files. If a read fails, the node uses the previous value. */
+function gauges(
+  directory: string,
+  machine: () => ReadonlyMap<string, number>,
+  log: Log,
+): Pick<NodeDeps, "disk" | "machine"> {
+  const disk = () => diskSpace(directory);
+  return {
+    disk: survivable(disk, disk(), { log, event: "disk_not_measured" }),
+    machine: survivable(machine, new Map(), { log, event: "machine_not_measured" }),
+  };
+}
+
+function secretLogger(path: string | undefined, log: Log): ReturnType<typeof keyLogger> | undefined {
+  if (path === undefined) return undefined;
+  return survivable(keyLogger(path), undefined, { log, event: "key_log_not_written" });
+}
+
+/** While `act` throws, the returned function repeats the last result, or `first`. It logs once for each such period. */
+function survivable<Given extends readonly unknown[], Result>(
+  act: (...given: Given) => Result,
+  first: Result,
+  { log, event }: { readonly log: Log; readonly event: string },
+): (...given: Given) => Result {
+  let last = first;
+  let isFailing = false;
+  return (...given) => {
+    try {
+      last = act(...given);
+      isFailing = false;
+    } catch (error) {
+      if (!isFailing)
+        log("warning", event, { reason: error instanceof Error ? error.message : String(error) });
+      isFailing = true;
+    }
+    return last;
+  };
+}
+
+/** Logs damaged records. Other members normally repair them; a single node would stall with nothing in its log. */
+function warnOfDamage(log: Log, storage: Storage): void {
+  for (const group of [GROUP_ZERO, ...storage.groups]) {
+    const { damaged } = storage.recoverLog(group);
+    const advice = "check the disk; if no other member has these slots, see kvadm recover";
+    if (damaged[0] !== undefined)
+      log("warning", "log_damaged", { group, slots: damaged.length, first: damaged[0], advice });
+  }
+}
+
+function tellStart(log: Log, { name: node }: Member, local: Address): void {
+  log("info", "started", { node, listen: formatEndpoint(local), version: VERSION });
+}
+
+/** The identity of the HTTP interface towards its node. The key never leaves this process. */
+function newLocalPrincipal(random: Random): LocalPrincipal & { readonly key: string } {
+  const token = newToken(`http-${toHex(random.bytes(8))}`);
+  return { id: token.id, verifier: verifierOf(token), key: formatToken(token) };
+}
+
+async function openDirectory(path: string, deps: StorageDeps): Promise<Storage> {
+  try {
+    return await openDataDirectory(path, { ...deps, openStateThread, watchDiskReads });
+  } catch (error) {
+    throw dataDirectoryProblem(error);
+  }
+}
+
+/** This node's current membership entry. It may have moved since its directory was created. */
+function memberNow(storage: Storage, moved: readonly MovedMember[]): Member {
+  const made = ownMember(storage.identity);
+  const member = memberOf(storage.recoverLog(GROUP_ZERO).membership.membership, made.id) ?? made;
+  return { ...member, address: placeOf(member, moved) };
+}
+
+interface NodePlace extends Pick<HttpParts, "storage" | "log">, Pick<NodeDeps, "keys"> {
+  readonly member: Member;
+}
+
+/** Opens the node's port. Any failure occurs before the node has sent a message. */
+async function bind(config: Config, { storage, member, keys, log }: NodePlace): Promise<UdpNetwork> {
+  try {
+    refuseLostKeys(config.data_dir, member, keys);
+    if (config.name !== undefined && config.name !== member.name) {
+      const message = `${config.data_dir} belongs to node ${member.name}, not to ${config.name}: name the right directory`;
+      throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "foreign" });
+    }
+    const address = config.listen ?? (keys === undefined ? member.address : everywhere(member));
+    if (keys === undefined && !isLoopback(address)) {
+      const message = `${address.host} is not a loopback address: with security: plain nothing is encrypted`;
+      throw new ProgramError(`${message}; use 127.0.0.1 or ::1 in the cluster file`, {
+        exitCode: EXIT_CODES.usage,
+        code: "config",
+      });
+    }
+    const network = await openUdpNetwork(address, { joinsPackets: true });
+    if (config.listen !== undefined) warnOfOtherAddress(log, network.local, member);
+    return network;
+  } catch (error) {
+    await storage.close();
+    if (error instanceof BindError)
+      throw new ProgramError(error.message, { exitCode: EXIT_CODES.local, code: "bind", cause: error });
+    throw error;
+  }
+}
+
+/** Listens on all interfaces, unless the member's address is loopback: then all members are local. */
+function everywhere(member: Member): Address {
+  const address = withoutLocalhost(member.address);
+  return isLoopback(address) ? address : { host: EVERYWHERE, port: address.port };
+}
+
+/** Only a warning, because NAT or port forwarding may make the advertised address work. */
+function warnOfOtherAddress(log: Log, local: Address, { name, address }: Member): void {
+  const [listen, known] = [formatEndpoint(local), formatEndpoint(address)];
+  if (listen !== known) log("warning", "listens_elsewhere", { node: name, listen, known_at: known });
+}
+
+/** The address at which this process reaches its own wildcard socket. */
+function reachable({ host, port }: Address): Address {
+  return { host: host === EVERYWHERE || host === "0.0.0.0" ? "127.0.0.1" : host, port };
+}
+
+interface HttpParts extends Pick<HttpServiceOptions, "log" | "principals" | "status" | "knownAt" | "key"> {
+  readonly storage: Storage;
+  readonly network: UdpNetwork;
+  readonly loop: LoopDelays;
+}
+
+function askingLater(node: () => KvdNode): Pick<HttpParts, "principals" | "status" | "knownAt"> {
+  return {
+    principals: () => node().principals(),
+    status: () => node().measuredStatus(),
+    knownAt: () => node().knownAt,
+  };
+}
+
+/**
+ * Opens the etcd door and the HTTP port, unless they are off. Any failure occurs before the node has sent a message.
+ * Their code is loaded late: HTTP is a third of kvd, and neither `init` nor a node without it needs it.
+ */
+async function openPorts(
+  http: HttpConfig | undefined,
+  etcd: EtcdConfig | undefined,
+  { storage, network, loop, ...options }: HttpParts,
+  dataDirectory: string,
+): Promise<{ readonly http: HttpService | undefined; readonly door: DoorSupervisor | undefined }> {
+  const address = reachable(network.local);
+  let door: DoorSupervisor | undefined;
+  try {
+    if (etcd !== undefined) {
+      const { DoorSupervisor } = await import("./door-supervisor.ts");
+      door = new DoorSupervisor(
+        { config: etcd, address, dataDirectory, hasKeys: options.key !== undefined },
+        new SystemTimers(),
+        options.log,
+      );
+      await door.open();
+    }
+    if (http === undefined) return { http, door };
+    const node = ownMember(storage.identity).name;
+    const { openHttpService } = await import("./http-service.ts");
+    return {
+      http: await openHttpService(http, { ...options, node, address, loopDelays: loop.histogram }),
+      door,
+    };
+  } catch (error) {
+    await door?.close();
+    network.close();
+    await storage.close();
+    throw error;
+  }
+}
+
+/** Turns runtime warnings into log events. Node would otherwise print them raw between the log's lines. */
+function logWarnings(log: Log): void {
+  process.removeAllListeners("warning");
+  process.on("warning", ({ name, message }) => log("warning", "runtime_warning", { name, message }));
+}
+
+/** The log, its output and the records, which must be flushed before the process ends. */
+interface LastWords {
+  readonly log: Log;
+  readonly output: LogOutput;
+  readonly records: NodeRecords;
+}
+
+function openLastWords(
+  terminal: Surroundings,
+  config: Config,
+  { clock, timers }: Pick<NodeDeps, "clock" | "timers">,
+): LastWords {
+  const output = new LogOutput(process.stderr.fd, { timers, fallback: (line) => terminal.err(line) });
+  const log = openLog({
+    least: config.log_level,
+    format: config.log_format,
+    isJournal: isJournalStream(terminal.environment["JOURNAL_STREAM"], process.stderr.fd),
+    write: (line) => output.write(line),
+    wallMs: () => clock.wallMs(),
+  });
+  return { log, output, records: new NodeRecords(config) };
+}
+
+/**
+ * Kills this process, so that it sends nothing more (I33) and the supervisor restarts it. A normal exit would wait
+ * for the failed disk. The kernel ignores this SIGKILL for pid 1 of a container, so an abort follows.
+ */
+function failStop(lastWords: LastWords): Fatal {
+  return (reason, cause) => {
+    logFatal(lastWords, reason, cause);
+    lastWords.records.onFault(reason);
+    process.kill(process.pid, "SIGKILL");
+    process.abort();
+  };
+}
+
+/**
+ * Marks the directory as retired and exits with a status that prevents a restart. The mark is needed because each
+ * start increments a counter: a stale copy that was refused once would look current the next time.
+ */
+function retirement(lastWords: LastWords, directory: string): Retire {
+  return (why, reason) => {
+    if (why === "removed") lastWords.log("warning", "removed", { reason });
+    else logFatal(lastWords, reason, undefined);
+    markRetired(directory, reason);
+    process.exit(why === "removed" ? EXIT_CODES.removed : EXIT_CODES.unhealthy);
+  };
+}
+
+/** Marks the state as wrong and kills the process. After a restart the node votes but serves no clients. */
+function fencing(lastWords: LastWords, directory: string): NodeDeps["fence"] {
+  const end = failStop(lastWords);
+  return (reason, group) => {
+    markFenced(groupPath(directory, group), reason);
+    const which = group === GROUP_ZERO ? "" : ` --group ${group}`;
+    return end(`${reason}: this node is fenced from its next start on; kvadm refetch${which}`);
+  };
+}
+
+function logFatal({ log, output }: LastWords, reason: string, cause: unknown): void {
+  const detail = cause instanceof Error ? (cause.stack ?? cause.message) : String(cause ?? "");
+  log("error", "fatal", { reason, detail: detail.replaceAll("\n", " | ") });
+  output.handOver();
+}

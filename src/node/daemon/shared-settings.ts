@@ -1,0 +1,56 @@
+import { isLoopback } from "../../client/calls/links.ts";
+import type { Address } from "../../core/base/seams.ts";
+import { showDuration } from "../../system/text/duration.ts";
+import type { NodeKeys } from "../runtime/access/node-keys.ts";
+import type { Config } from "../settings/config.ts";
+import type { EtcdSetting } from "../settings/etcd-config.ts";
+import type { HttpConfig } from "../settings/http-config.ts";
+import { OWN_ADDRESS, REACHES } from "../settings/inherited.ts";
+
+/** The settings that should be equal on all members, normalised so that `60m` equals `1h`. */
+export function sharedSettings(
+  { history, tail, snapshotPeriod, space, etcd, tls, electionTimeoutMs }: Config,
+  { keys, http }: { readonly keys: NodeKeys | undefined; readonly http: HttpConfig | undefined },
+): ReadonlyMap<string, string> {
+  return new Map([
+    ["security", keys === undefined ? "plain" : "encrypted"],
+    ["election_timeout", showDuration(electionTimeoutMs)],
+    ["history.age", showDuration(history.ageMs)],
+    ["history.revisions", `${history.revisions}`],
+    ["tail.slots", `${tail.slots}`],
+    ["tail.bytes", `${tail.bytes}`],
+    ["snapshot.slots", `${snapshotPeriod.slots}`],
+    ["snapshot.bytes", `${snapshotPeriod.bytes}`],
+    ["disk.reserve", `${space.reserveBytes ?? "default"}`],
+    ["disk.quota", `${space.quotaBytes ?? "none"}`],
+    ["http", http === undefined ? "off" : "on"],
+    ["http.auth", http?.auth ?? "off"],
+    ["tls.allowed_hosts", tls.allowedHosts?.toSorted().join(",") ?? "none"],
+    ["etcd.listen", reachOf(etcd?.listen)],
+    ...(etcd === undefined ? [] : doorSettings(etcd)),
+  ]);
+}
+
+function doorSettings(etcd: EtcdSetting): readonly (readonly [string, string])[] {
+  return [
+    ["etcd.metrics_listen", reachOf(etcd.metricsListen)],
+    ["etcd.version", etcd.version],
+    ["etcd.max_txn_ops", `${etcd.txnOperationsMax}`],
+    ["etcd.client_cert", etcd.clientCert],
+    ["etcd.trust_authority", etcd.trustsAuthority ? "on" : "off"],
+    ["etcd.open_member_list", etcd.hasOpenMemberList ? "on" : "off"],
+  ];
+}
+
+function reachOf(address: Address | undefined): string {
+  if (address === undefined) return "off";
+  return REACHES[isLoopback(address) ? "127.0.0.1" : address.host] ?? OWN_ADDRESS;
+}
+
+/** A new member takes these over. They are no shared settings, because members on one machine must differ in them. */
+export function doorPorts(etcd: EtcdSetting | undefined): readonly (readonly [string, number])[] {
+  const ports = { door_port: etcd?.listen, door_metrics_port: etcd?.metricsListen };
+  return Object.entries(ports).flatMap(([name, address]) =>
+    address === undefined ? [] : [[name, address.port] as const],
+  );
+}

@@ -1,0 +1,72 @@
+import { once } from "node:events";
+import { Worker } from "node:worker_threads";
+import { STORAGE_HANG_MS } from "../../core/base/limits.ts";
+import { VERSION } from "../../core/base/version.ts";
+import type { EnvironmentOptions } from "../storage/disk.ts";
+import type { StateThread } from "../storage/state/lazy-thread.ts";
+import { type JobKind, StateDamage, type StateJobs } from "../storage/state/state-jobs.ts";
+import { ownBuffers, type StateAnswer, type StateOrder } from "./state-messages.ts";
+
+const WORKER = new URL("./state-worker.js", import.meta.url);
+const WORKER_LIMITS = { maxYoungGenerationSizeMb: 6, codeRangeSizeMb: 16 };
+
+/** One thread serves the states of all groups in turn, because each thread would cost a heap of its own. */
+let worker: Worker | undefined;
+let lastJob: Promise<unknown> = Promise.resolve();
+/** One number, shared with the thread: 1 from when it is given a job until it has left LMDB again. */
+const busy = new Int32Array(new SharedArrayBuffer(4));
+
+/** Opens an environment in the thread that works on slices and snapshots. Undefined, with a warning, when that fails. */
+export async function openStateThread(options: EnvironmentOptions): Promise<StateThread | undefined> {
+  try {
+    await enqueue({ job: "open", options, buffers: [] });
+  } catch (error) {
+    process.emitWarning(
+      `large writes of the state will delay requests, because their thread did not start: ${error}`,
+    );
+    return undefined;
+  }
+  return {
+    run: <Kind extends JobKind>(
+      kind: Kind,
+      input: StateJobs[Kind]["input"],
+      moved: readonly Uint8Array[] = [],
+    ) =>
+      enqueue({ job: { kind, input }, options, buffers: ownBuffers(moved) }) as Promise<
+        StateJobs[Kind]["output"]
+      >,
+    close: async () => void (await enqueue({ job: "close", options, buffers: [] })),
+  };
+}
+
+function enqueue(order: StateOrder): Promise<unknown> {
+  const done = lastJob.then(() => run(order));
+  // The answer is dropped, or its buffers would stay in memory until the next job.
+  lastJob = Promise.allSettled([done]).then(() => undefined);
+  return done;
+}
+
+async function run(order: StateOrder): Promise<unknown> {
+  worker ??= new Worker(WORKER, {
+    workerData: { version: VERSION, busy },
+    resourceLimits: WORKER_LIMITS,
+    execArgv: [],
+  }).once("error", (error) => {
+    process.emitWarning(`the thread that writes the state has ended: ${error}`);
+    worker = undefined;
+  });
+  // A process that exits stops its threads, and lmdb would then wait for ever for the lock of an open transaction.
+  const finishWork = (): unknown => Atomics.wait(busy, 0, 1, STORAGE_HANG_MS);
+  process.once("exit", finishWork);
+  Atomics.store(busy, 0, 1);
+  worker.ref();
+  worker.postMessage(order, order.buffers);
+  try {
+    const [answer] = (await once(worker, "message")) as [StateAnswer];
+    if ("error" in answer) throw new (answer.isDamage ? StateDamage : Error)(answer.error);
+    return answer.output;
+  } finally {
+    process.off("exit", finishWork);
+    worker?.unref();
+  }
+}

@@ -1,0 +1,108 @@
+import { copyBytes } from "../../core/base/bytes.ts";
+import { EMPTY_LIST, Place, TAG } from "./block-format.ts";
+
+/** Makes what stands in for bytes that were not recorded. */
+export type StandIn = (length: number, fingerprint: number) => unknown;
+
+const decoder = new TextDecoder();
+
+/** Reads the records of one block. Throws a RangeError where the bytes are no block. */
+export class BlockReader {
+  readonly #block: Uint8Array;
+  readonly #view: DataView;
+  readonly #standIn: StandIn;
+  readonly #texts: string[] = [];
+  #at = 0;
+  /** The values that are left of a run of unchanged ones. */
+  #unchanged = 0;
+
+  constructor(block: Uint8Array, standIn: StandIn) {
+    this.#block = block;
+    this.#view = new DataView(block.buffer, block.byteOffset, block.length);
+    this.#standIn = standIn;
+  }
+
+  *records(): Generator<unknown> {
+    const root = new Place();
+    while (this.#at < this.#block.length) yield this.#value(root);
+  }
+
+  #value(place: Place): unknown {
+    if (this.#skips(TAG.object)) return this.#object(place);
+    if (this.#skips(TAG.list)) return this.#list(place);
+    if (this.#skips(TAG.bytes)) return copyBytes(this.#content());
+    if (this.#skips(TAG.omittedBytes)) return this.#standIn(this.#count(), this.#count());
+    if (this.#unchanged > 0) this.#unchanged--;
+    else place.last = this.#scalar(place.last);
+    return place.last;
+  }
+
+  #object(place: Place): object {
+    const object: Record<string, unknown> = {};
+    let before: Place | undefined;
+    while (!this.#skips(TAG.end)) {
+      if (this.#skips(TAG.name)) place.expect(String(this.#scalar(undefined)), before);
+      const field = before === undefined ? place.first : before.next;
+      if (field === undefined) throw new RangeError("a field has no name");
+      object[field.name] = this.#value(field);
+      before = field;
+    }
+    return object;
+  }
+
+  #list(place: Place): readonly unknown[] {
+    const list: unknown[] = [];
+    while (!this.#skips(TAG.end)) list.push(this.#value(place));
+    return list;
+  }
+
+  #scalar(last: unknown): unknown {
+    const tag = this.#view.getUint8(this.#take(1));
+    if (tag > TAG.unchangedMax) return Number(last) + (tag - TAG.deltaZero);
+    if (tag >= TAG.unchanged) {
+      this.#unchanged = tag - TAG.unchanged;
+      return last;
+    }
+    switch (tag) {
+      case TAG.undefined:
+        return undefined;
+      case TAG.false:
+      case TAG.true:
+        return tag === TAG.true;
+      case TAG.emptyList:
+        return EMPTY_LIST;
+      case TAG.uint32:
+        return this.#view.getUint32(this.#take(4), true);
+      case TAG.float64:
+        return this.#view.getFloat64(this.#take(8), true);
+      case TAG.newText:
+        this.#texts.push(decoder.decode(this.#content()));
+        return this.#texts.at(-1);
+      case TAG.knownText:
+        return this.#texts[this.#count()];
+      default:
+        throw new RangeError(`unknown value tag ${tag}`);
+    }
+  }
+
+  #count(): number {
+    return Number(this.#scalar(0)) >>> 0;
+  }
+
+  #content(): Uint8Array {
+    return this.#block.subarray(this.#take(this.#count()), this.#at);
+  }
+
+  /** Whether this tag comes next. If so, it is taken. */
+  #skips(tag: number): boolean {
+    if (this.#unchanged > 0 || this.#block[this.#at] !== tag) return false;
+    this.#at++;
+    return true;
+  }
+
+  #take(count: number): number {
+    this.#at += count;
+    if (this.#at > this.#block.length) throw new RangeError("a block ends within a record");
+    return this.#at - count;
+  }
+}

@@ -1,0 +1,42 @@
+import { toHex } from "../../core/base/bytes.ts";
+import type { Crypto } from "../../core/base/seams.ts";
+import { type Command, declarationOf } from "../../core/kv/command.ts";
+import { decodeBatch } from "../../core/wire/commands/command-codec.ts";
+
+/** Keeps the line of a trace short. */
+const KEYS_MAX = 32;
+const HASH_BYTES = 8;
+
+const decoder = new TextDecoder();
+
+export type CommandFields = Readonly<Record<"requests" | "keys", readonly string[]>>;
+
+/** A key as text, without characters that could disturb a row. */
+export function printableKey(key: Uint8Array): string {
+  return decoder.decode(key).replace(/[\p{C}\p{Zl}\p{Zp}]/gu, "·");
+}
+
+/** A name for a key that all nodes of one cluster agree on. */
+export function hashedKey(key: Uint8Array, clusterId: Uint8Array, crypto: Pick<Crypto, "hmac">): string {
+  return `#${toHex(crypto.hmac(clusterId, key).subarray(0, HASH_BYTES))}`;
+}
+
+/** The request ids of some commands, and the keys that they access. A range counts as its first key. */
+export function commandFields(commands: readonly Command[], nameOf = printableKey): CommandFields {
+  const keys = new Set<string>();
+  for (const { operation } of commands) {
+    const access = declarationOf(operation).access(operation);
+    if (typeof access === "string") continue;
+    for (const { start } of access) if (keys.size < KEYS_MAX) keys.add(nameOf(start));
+  }
+  return {
+    requests: commands.map(({ identity }) => `${toHex(identity.client.subarray(0, 4))}-${identity.sequence}`),
+    keys: [...keys],
+  };
+}
+
+/** The commands of a batch; undefined when the bytes are no batch. */
+export function commandsIn(bytes: Uint8Array): readonly Command[] | undefined {
+  const batch = decodeBatch(bytes);
+  return typeof batch === "string" ? undefined : batch.commands;
+}

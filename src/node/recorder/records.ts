@@ -1,0 +1,84 @@
+import type { GroupId, Slot } from "../../core/base/ids.ts";
+import type { Input } from "../../core/paxos/effects.ts";
+import type { Step } from "../runtime/step.ts";
+import type { Checkpoint } from "./checkpoint.ts";
+import type { CommandFields } from "./command-fields.ts";
+
+/** `nowMs` is the node's monotonic clock in all records. */
+interface OfGroup {
+  readonly group: GroupId;
+  readonly nowMs: number;
+}
+
+interface Inputs extends OfGroup {
+  /** The replica's time, if it has a clock of its own, which stands still while its group rests. */
+  readonly replicaMs: number | undefined;
+  readonly input: Input;
+  /** The random numbers, checksums and log entries that the replica asked for during the step, in order. */
+  readonly supplied: readonly unknown[];
+}
+
+export interface StepRecord extends Step, Inputs {
+  readonly type: "step";
+  /** The content of a proposed batch, if it belongs to the sample. */
+  readonly commands: CommandFields | undefined;
+}
+
+/** A step that broke an invariant, and so had no effects. */
+export interface FailedStepRecord extends Inputs {
+  readonly type: "failed-step";
+  readonly error: string;
+}
+
+export type ProtocolRecord =
+  | StepRecord
+  | FailedStepRecord
+  /** `isFirst`: of a new replica, which does not continue an earlier one of its group. */
+  | (OfGroup & { readonly type: "checkpoint"; readonly isFirst: boolean; readonly checkpoint: Checkpoint })
+  /** A read between two steps found this slot damaged. */
+  | (OfGroup & { readonly type: "damage"; readonly slot: Slot })
+  | { readonly type: "event"; readonly nowMs: number; readonly kind: string; readonly detail: string };
+
+interface OfCall extends OfGroup {
+  readonly wallMs: number;
+  /** Numbers the sampled requests of a process. */
+  readonly call: number;
+}
+
+export interface RequestRecord extends OfCall, CommandFields {
+  readonly type: "request";
+  readonly link: number;
+  /** The kind of the operation or of the read. */
+  readonly kind: string;
+}
+
+export interface AnswerRecord extends OfCall {
+  readonly type: "answer";
+  /** The code and outcome of a failure. */
+  readonly error: string | undefined;
+  /** Present for a write or a linearizable read of one key. */
+  readonly sighting: Sighting | undefined;
+}
+
+/** The state of one key according to an answer. */
+export interface Sighting {
+  /** The hash of the key. */
+  readonly key: string;
+  /** The revision that made this state; 0 for a key that was found absent. */
+  readonly revision: number;
+  /** Both are 0 for a key that is absent or was deleted. */
+  readonly version: number;
+  readonly createRevision: number;
+  /** Whether the request itself made this state. */
+  readonly isChange: boolean;
+  /** The stored answer to an earlier attempt, which may have taken effect before this one arrived. */
+  readonly isRepeated: boolean;
+}
+
+/** The records of each tape. The requests have their own, so that a flood of steps does not displace them. */
+export interface TapeRecords {
+  readonly protocol: ProtocolRecord;
+  readonly requests: RequestRecord | AnswerRecord;
+}
+
+export type TapeName = keyof TapeRecords;

@@ -1,0 +1,120 @@
+import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
+import type { Clock } from "../../../core/base/seams.ts";
+import type { Principal } from "../../../core/kv/access/principal.ts";
+import type { ClusterClock } from "../cluster-clock.ts";
+import type { State } from "../state/state.ts";
+import type { NodeKeys } from "./node-keys.ts";
+
+/** A principal's rights, and what it proves itself with. */
+export type KnownPrincipal = Omit<Principal, "former"> & Partial<Pick<Principal, "former">>;
+
+type PrincipalsState = Pick<State, "hasBegun" | "isLost"> & {
+  readonly machine: Pick<State["machine"], "principals">;
+};
+
+/**
+ * Who may use the cluster, as of the last slot that this node has applied. Until the log has begun the founder may,
+ * too: the first command makes a principal of it, and from then on only the log counts, so that a revocation is final.
+ * A node that has lost its state uses the copy that it has kept.
+ */
+export class KnownPrincipals {
+  readonly #founder: NodeKeys["founder"];
+  readonly #state: PrincipalsState;
+  readonly #time: Pick<ClusterClock, "timeMs">;
+  /** Used while there is no state. */
+  readonly #copy: Pick<PrincipalsCopy, "get">;
+
+  constructor(
+    founder: NodeKeys["founder"],
+    state: PrincipalsState,
+    time: Pick<ClusterClock, "timeMs">,
+    copy: Pick<PrincipalsCopy, "get">,
+  ) {
+    this.#founder = founder;
+    this.#state = state;
+    this.#time = time;
+    this.#copy = copy;
+  }
+
+  get(id: string): KnownPrincipal | undefined {
+    if (this.#state.isLost) return this.#copy.get(id);
+    if (this.#founder?.id !== id || this.#state.hasBegun) return this.#state.machine.principals.resolved(id);
+    return { role: "admin", prefix: EMPTY_BYTES, verifier: this.#founder.verifier };
+  }
+
+  /**
+   * The verifiers that are valid for a principal now: the secret before a rotation stays good for a while. Undefined when
+   * another node may know it, because this one has not applied anything yet, or has lost its state.
+   */
+  keysOf(id: string): readonly Uint8Array[] | undefined {
+    const known = this.get(id);
+    if (known === undefined) {
+      return this.#state.hasBegun && !this.#state.isLost ? [] : undefined;
+    }
+    const { verifier, former } = known;
+    return former !== undefined && this.#time.timeMs < former.untilMs
+      ? [verifier, former.verifier]
+      : [verifier];
+  }
+}
+
+/** Omits the secret from before a rotation, because a node without a state cannot tell when it expires. */
+export type CopiedPrincipal = Omit<Principal, "former">;
+export type CopiedPrincipals = ReadonlyMap<string, CopiedPrincipal>;
+
+/** Where the copy is kept. Neither function throws: a node can do without a copy. */
+export interface PrincipalsFile {
+  /** Empty when there is no copy that can be used. */
+  readonly read: () => CopiedPrincipals;
+  /** Whether it is on disk. */
+  readonly write: (principals: CopiedPrincipals) => boolean;
+}
+
+/** The node stands still while it writes, so changes in a row are written together. */
+const PAUSE_MS = 1000;
+const PAUSE_AFTER_FAILURE_MS = 60_000;
+
+/**
+ * A copy of the principals outside the state, so that a node that has lost its state still knows who may tell it to
+ * fetch another. It may be older than a revocation.
+ */
+export class PrincipalsCopy {
+  /** Absent, no copy is kept. */
+  readonly #principalsFile: PrincipalsFile | undefined;
+  readonly #clock: Pick<Clock, "nowMs">;
+  readonly #state: PrincipalsState;
+  #read: CopiedPrincipals | undefined;
+  /** The table that was written last. A state from a snapshot has another one, which counts its changes anew. */
+  #written: { readonly table: object; readonly changes: number } | undefined;
+  #notBeforeMs = 0;
+
+  constructor(
+    principalsFile: PrincipalsFile | undefined,
+    clock: Pick<Clock, "nowMs">,
+    state: PrincipalsState,
+  ) {
+    this.#principalsFile = principalsFile;
+    this.#clock = clock;
+    this.#state = state;
+  }
+
+  /** As of the last start. */
+  get(id: string): CopiedPrincipal | undefined {
+    this.#read ??= this.#principalsFile?.read() ?? new Map();
+    return this.#read.get(id);
+  }
+
+  /** Writes the table if it was changed. */
+  tick(): void {
+    const file = this.#principalsFile;
+    if (file === undefined || this.#state.isLost || !this.#state.hasBegun) return;
+    const table = this.#state.machine.principals;
+    const { changes } = table;
+    if (this.#written?.table === table && this.#written.changes === changes) return;
+    const nowMs = this.#clock.nowMs();
+    if (nowMs < this.#notBeforeMs) return;
+    const isWritten = file.write(new Map(table.entries()));
+    if (isWritten) this.#written = { table, changes };
+    this.#notBeforeMs = nowMs + (isWritten ? PAUSE_MS : PAUSE_AFTER_FAILURE_MS);
+  }
+}

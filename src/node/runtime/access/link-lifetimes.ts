@@ -1,0 +1,71 @@
+import { equalBytes } from "../../../core/base/bytes.ts";
+import type { Keyring, Remote } from "../../../core/transport/handshake/keyring.ts";
+import type { LinkId, TransportService } from "../../../core/transport/service.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
+
+/** The greatest age of an encrypted link. Its keys derive from one handshake, so whoever stole them can read until then. */
+const AGE_MS_MAX = 24 * 3_600_000;
+/** Members begin to renew a link when this share of that age is left, so that a failed handshake costs nothing. */
+const RENEWAL_SHARE = 0.1;
+/** A link outlives its key by this long: a member makes a new link meanwhile, and a principal gets its refusals. */
+const LINGER_MS = 2_000;
+const SWEEP_MS = 200;
+/** Clients that connected together must not all come back together. */
+const AGED_PER_SWEEP_MAX = 16;
+
+interface Lifetime {
+  readonly agedMs: number;
+  /** When the link's key was found to be no longer valid. */
+  droppedMs: number | undefined;
+}
+
+type Transport = Pick<TransportService, "remoteOf" | "close">;
+type Peers = Pick<PeerLinks, "provenMemberOf" | "renew">;
+
+/** Ends each encrypted link when the key that opened it is no longer valid, or when it has reached its greatest age. */
+export class LinkLifetimes {
+  readonly #keyring: Keyring;
+  readonly #transport: Transport;
+  readonly #peers: Peers;
+  readonly #ageMsMax: number;
+  readonly #lifetimes = new Map<LinkId, Lifetime>();
+  #sweptMs = Number.NEGATIVE_INFINITY;
+
+  constructor(keyring: Keyring, transport: Transport, peers: Peers, ageMsMax = AGE_MS_MAX) {
+    this.#ageMsMax = ageMsMax;
+    this.#keyring = keyring;
+    this.#transport = transport;
+    this.#peers = peers;
+  }
+
+  onUp(link: LinkId, nowMs: number): void {
+    this.#lifetimes.set(link, { agedMs: nowMs + this.#ageMsMax, droppedMs: undefined });
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs - this.#sweptMs < SWEEP_MS) return;
+    this.#sweptMs = nowMs;
+    let aged = 0;
+    for (const [link, lifetime] of this.#lifetimes) {
+      const remote = this.#transport.remoteOf(link);
+      if (remote === undefined) this.#lifetimes.delete(link);
+      else if (!this.#isValid(remote)) {
+        lifetime.droppedMs ??= nowMs;
+        const isStranger = remote.kind === "node" && this.#peers.provenMemberOf(link) === undefined;
+        if (isStranger || nowMs >= lifetime.droppedMs + LINGER_MS) this.#transport.close(link);
+        else this.#peers.renew(link, nowMs);
+      } else if (nowMs >= lifetime.agedMs) {
+        if (aged++ < AGED_PER_SWEEP_MAX) this.#transport.close(link);
+      } else if (nowMs >= lifetime.agedMs - RENEWAL_SHARE * this.#ageMsMax) this.#peers.renew(link, nowMs);
+    }
+  }
+
+  #isValid(remote: Remote): boolean {
+    if (remote.kind === "node")
+      return this.#keyring.clusterKeys.some((key) => equalBytes(key, remote.clusterKey));
+    // A node that has lost its state cannot tell, and refuses the requests meanwhile.
+    if (remote.kind === "principal")
+      return this.#keyring.principalKeys(remote.id)?.some((key) => equalBytes(key, remote.secret)) ?? true;
+    return false;
+  }
+}

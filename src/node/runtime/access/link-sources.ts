@@ -1,0 +1,67 @@
+import type { Address } from "../../../core/base/seams.ts";
+import type { LinkId } from "../../../core/transport/service.ts";
+import type { Roster } from "../members/roster.ts";
+import { type LinkRights, OWN_LINK } from "./link-rights.ts";
+
+const ADDRESS = /^[\w.:%-]+$/;
+
+interface Surroundings {
+  readonly rights: Pick<LinkRights, "of" | "isMember">;
+  readonly roster: Pick<Roster, "members">;
+  /** Undefined when links are plain. */
+  readonly keyring: object | undefined;
+  readonly isSameHost: (address: Address) => boolean;
+}
+
+/** The address from which a request came, as far as this node can vouch for it. */
+export class LinkSources {
+  readonly #node: Surroundings;
+  readonly #addresses = new Map<LinkId, Address>();
+
+  constructor(node: Surroundings) {
+    this.#node = node;
+  }
+
+  /** The links that are up. */
+  get count(): number {
+    return this.#addresses.size;
+  }
+
+  onUp(link: LinkId, from: Address): void {
+    this.#addresses.set(link, from);
+  }
+
+  onDown(link: LinkId): void {
+    this.#addresses.delete(link);
+  }
+
+  isUp(link: LinkId): boolean {
+    return this.#addresses.has(link);
+  }
+
+  /**
+   * The IP address of the client behind a request; undefined if a node has made the request itself. `named` is the address
+   * in the request. Only a member, a gateway or a door may name one.
+   */
+  of(link: LinkId, named?: string): string | undefined {
+    if (link === OWN_LINK || this.#node.rights.isMember(link)) return named;
+    const address = this.#addresses.get(link);
+    if (address === undefined) return "unknown";
+    const host =
+      named !== undefined && ADDRESS.test(named) && this.#isProxy(link, address) ? named : address.host;
+    // A socket for both families shows an IPv4 address in this form.
+    return host.startsWith("::ffff:") ? host.slice("::ffff:".length) : host;
+  }
+
+  /** Who is at the other end, as the audit trail names a sender. */
+  senderAt(link: LinkId): { readonly who: string; readonly source: string } {
+    return { who: this.#node.rights.of(link)?.id ?? "", source: this.of(link) ?? "unknown" };
+  }
+
+  /** A gateway or a door has all rights. Over plain links everyone has them, so it must also run on a member's machine. */
+  #isProxy(link: LinkId, address: Address): boolean {
+    const { rights, roster, keyring, isSameHost } = this.#node;
+    if (keyring !== undefined) return rights.of(link) === undefined;
+    return isSameHost(address) || roster.members.some((member) => member.address.host === address.host);
+  }
+}

@@ -1,0 +1,105 @@
+import { assert, unreachable } from "../../../core/base/assert.ts";
+import { equalBytes } from "../../../core/base/bytes.ts";
+import type { KeyPair, Keyring } from "../../../core/transport/handshake/keyring.ts";
+import type { KeyChange } from "../../../core/wire/request-messages.ts";
+import type { Roster } from "../members/roster.ts";
+import type { NodeDeps } from "../node-deps.ts";
+import type { KnownPrincipals } from "./known-principals.ts";
+import type { LocalPrincipal, NodeKeys } from "./node-keys.ts";
+
+type Host = Pick<NodeDeps, "storage" | "crypto" | "random" | "saveKeys" | "localPrincipal">;
+
+/** The keys with which a node answers and opens links, as they are now. */
+export class NodeKeyring implements Keyring {
+  readonly #deps: Host;
+  /** Has the key by which the other members know this node. */
+  readonly #roster: Pick<Roster, "keyOf">;
+  readonly #principals: KnownPrincipals;
+  #keys: NodeKeys;
+
+  constructor(keys: NodeKeys, deps: Host, roster: Pick<Roster, "keyOf">, principals: KnownPrincipals) {
+    this.#deps = deps;
+    this.#roster = roster;
+    this.#principals = principals;
+    this.#keys = keys;
+  }
+
+  /** Changes the keys on disk and here. Returns the public half of the newest pair. */
+  change(change: KeyChange): Uint8Array {
+    const { crypto, random, saveKeys } = this.#deps;
+    const newPair = (): KeyPair => crypto.keyPair(random.bytes(32));
+    const [known] = this.pairs;
+    assert(known !== undefined, "a member has a key pair");
+    const keys = changedKeys(this.#keys, change, { known, newPair });
+    saveKeys?.(keys);
+    this.#keys = keys;
+    return (keys.pairs.at(-1) ?? known).publicKey;
+  }
+
+  /** The pair that the other members know comes first: they accept no other. */
+  get pairs(): readonly KeyPair[] {
+    const { pairs } = this.#keys;
+    const known = this.#roster.keyOf(this.#deps.storage.identity.node);
+    const isKnown = ({ publicKey }: KeyPair): boolean => known !== undefined && equalBytes(publicKey, known);
+    const first = pairs.find(isKnown);
+    return first === undefined ? pairs : [first, ...pairs.filter((pair) => pair !== first)];
+  }
+
+  get clusterId(): Uint8Array {
+    return this.#deps.storage.identity.clusterId;
+  }
+
+  get localPrincipal(): Pick<LocalPrincipal, "id"> | undefined {
+    return this.#deps.localPrincipal;
+  }
+
+  get clusterKeys(): readonly Uint8Array[] {
+    return this.#keys.clusterKeys;
+  }
+
+  /** The keys of members for which the membership has none. */
+  get memberKeys(): NodeKeys["memberKeys"] {
+    return this.#keys.memberKeys;
+  }
+
+  principalKeys(id: string): readonly Uint8Array[] | undefined {
+    const { localPrincipal } = this.#deps;
+    return localPrincipal?.id === id ? [localPrincipal.verifier] : this.#principals.keysOf(id);
+  }
+}
+
+/** Older keys are forgotten. A rotation needs three of a kind, and more after it was interrupted. */
+const KEPT_MAX = 8;
+
+/** The keys after a change; the same change may be repeated. `known`: the pair that the other members know. */
+export function changedKeys(
+  keys: NodeKeys,
+  change: KeyChange,
+  { known, newPair }: { readonly known: KeyPair; readonly newPair: () => KeyPair },
+): NodeKeys {
+  switch (change.kind) {
+    case "new-pair":
+      return { ...keys, pairs: kept(known, [...keys.pairs, newPair()]) };
+    case "add-cluster-key": {
+      const [first = change.key] = keys.clusterKeys;
+      // The key in force stays first, also when it is added again.
+      const added = equalBytes(first, change.key) ? [] : [change.key];
+      return { ...keys, clusterKeys: kept(first, [...without(keys.clusterKeys, change.key), ...added]) };
+    }
+    case "use-cluster-key":
+      return { ...keys, clusterKeys: [change.key, ...without(keys.clusterKeys, change.key)] };
+    case "keep-cluster-key":
+      return { ...keys, clusterKeys: [change.key] };
+    default:
+      return unreachable(change);
+  }
+}
+
+/** `first`, followed by the last ones of the others. */
+function kept<Kept>(first: Kept, all: readonly Kept[]): readonly Kept[] {
+  return [first, ...all.filter((one) => one !== first).slice(-KEPT_MAX)];
+}
+
+function without(keys: readonly Uint8Array[], key: Uint8Array): readonly Uint8Array[] {
+  return keys.filter((other) => !equalBytes(other, key));
+}

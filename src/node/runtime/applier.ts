@@ -1,0 +1,105 @@
+import { assert } from "../../core/base/assert.ts";
+import { failure } from "../../core/base/errors.ts";
+import { GROUP_ZERO, type Slot } from "../../core/base/ids.ts";
+import type { CommandOutcome } from "../../core/kv/outcome.ts";
+import type { ChosenEntry } from "../../core/paxos/effects.ts";
+import type { GroupContext } from "./group-context.ts";
+import type { Queries } from "./requests/queries.ts";
+import type { SettledBatch } from "./requests/writes/proposals.ts";
+import type { Snapshots } from "./state/snapshots/snapshots.ts";
+
+/** Slots applied before the loop gets its turn. */
+const SLOTS_PER_TURN_MAX = 64;
+/**
+ * A call of `run` begins no further slot after this long, and a slot that takes this long itself pauses. A node that went on
+ * would neither send nor answer a heartbeat meanwhile, and cause an election.
+ */
+const RUN_MS = 20;
+
+const LOST_SLOT: CommandOutcome = {
+  kind: "failure",
+  failure: failure("lost_leadership", "not_applied", "another leader's value took this slot"),
+};
+
+/** The last stage of a write: applies the chosen slots of one group, and answers the clients that wait for them. */
+export class Applier {
+  readonly #context: GroupContext;
+  readonly #queries: Queries;
+  readonly #snapshots: Snapshots;
+  /** Set by a long run, and cleared by the next tick. Otherwise each of several datagrams could begin one before a heartbeat. */
+  isPaused = false;
+  #pauseAtMs = 0;
+  readonly #mustPause = (): boolean => this.#context.clock.nowMs() >= this.#pauseAtMs;
+
+  constructor(context: GroupContext, queries: Queries, snapshots: Snapshots) {
+    this.#context = context;
+    this.#queries = queries;
+    this.#snapshots = snapshots;
+  }
+
+  /** Takes newly chosen slots. Unless a client waits, they are applied at the end of a turn. */
+  add(chosen: readonly ChosenEntry[]): void {
+    const { state, proposals } = this.#context;
+    state.add(chosen);
+    if (!proposals.isEmpty) this.run();
+  }
+
+  /** Applies what is chosen, slot by slot. `groups` share the turn. True when there is more to do at once. */
+  run(groups = 1): boolean {
+    const { state, time, proposals, compaction, clock } = this.#context;
+    if (this.isPaused) return state.isBehind;
+    const startMs = clock.nowMs();
+    const isResuming = state.isMidSlot;
+    for (let count = 0; count < SLOTS_PER_TURN_MAX / groups; count++) {
+      const value = state.next();
+      if (value === undefined) return false;
+      const slot = state.applied;
+      this.#pauseAtMs = clock.nowMs() + RUN_MS;
+      const outcomes = state.apply(value, proposals.batchOf(slot, value), this.#mustPause);
+      if (outcomes === undefined) {
+        this.isPaused = true;
+        break;
+      }
+      const settled = proposals.settle(slot, value);
+      this.#noteState();
+      this.#queries.onApplied();
+      if (state.machine.notes.length > 0) this.#context.auditNotes.addApplied(state.machine, state.applied);
+      this.#snapshots.onApplied(value.bytes.length);
+      compaction.note(state.machine);
+      if (value.kind === "batch" && settled?.kind !== "mine") time.onApplied();
+      if (settled !== undefined) this.#answer(settled, outcomes);
+      const tookMs = clock.nowMs() - startMs;
+      // Reads have waited for a slot that paused, and come before the next one.
+      this.isPaused = tookMs >= RUN_MS || isResuming;
+      if (this.isPaused || tookMs >= RUN_MS / groups) break;
+    }
+    return state.isBehind;
+  }
+
+  /** Call when a state from a snapshot is in place. The log holds the slots from its watermark to `chosen`. */
+  onInstalled(chosen: Slot): void {
+    const { state, time } = this.#context;
+    state.endReplacement(chosen);
+    this.#noteState();
+    this.#snapshots.installed();
+    time.onApplied();
+    this.#queries.onInstalled();
+  }
+
+  #answer({ kind, proposed: { origins } }: SettledBatch, outcomes: readonly CommandOutcome[]): void {
+    assert(kind === "lost" || origins.length === outcomes.length, "one outcome per command of the slot");
+    for (let index = 0; index < origins.length; index++) {
+      const origin = origins[index];
+      const outcome = kind === "lost" ? LOST_SLOT : outcomes[index];
+      if (origin !== undefined && outcome !== undefined) this.#context.replies.answer(origin, outcome);
+    }
+  }
+
+  /** Updates the slot and the revision that replies carry. */
+  #noteState(): void {
+    const { replies, state } = this.#context;
+    const { ownedShards, revision } = state.machine;
+    if (ownedShards.group === GROUP_ZERO) replies.head.applied = state.applied;
+    replies.head.revision = revision;
+  }
+}

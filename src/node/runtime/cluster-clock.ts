@@ -1,0 +1,122 @@
+import type { Ballot } from "../../core/base/ids.ts";
+import { HOME_AGE_MS_MAX } from "../../core/base/limits.ts";
+import type { Clock } from "../../core/base/seams.ts";
+import { ClusterTimeEstimate, LeaderClock } from "../../core/kv/cluster-time.ts";
+import type { Batch } from "../../core/kv/command.ts";
+import type { State } from "./state/state.ts";
+
+/** The times and the ballot that a leader writes on a batch. */
+export type Stamp = Pick<Batch, "stampMs" | "wallMs" | "stampBallot">;
+
+/** The time of one group at this node. */
+export type GroupClock = Pick<
+  ClusterClock,
+  | "timeMs"
+  | "offeredMs"
+  | "toldMs"
+  | "isLeading"
+  | "hear"
+  | "onApplied"
+  | "lead"
+  | "stopLeading"
+  | "stamp"
+  | "canStamp"
+>;
+
+/** Cluster time at this node: by its own clock while it leads, and else by what it heard or applied last. */
+export class ClusterClock {
+  readonly #clock: Clock;
+  readonly #state: Pick<State, "machine">;
+  readonly #heard: ClusterTimeEstimate;
+  /** The clock and ballot with which this node stamps batches. Set once it may stamp. */
+  #leading: { readonly clock: LeaderClock; readonly ballot: Ballot } | undefined;
+
+  /** Whether a leader has told the time since this process began, or this node has led. */
+  #isInformed = false;
+
+  constructor(clock: Clock, state: Pick<State, "machine">) {
+    this.#clock = clock;
+    this.#state = state;
+    this.#heard = new ClusterTimeEstimate(state.machine.timeMs, clock.nowMs());
+  }
+
+  /** Cluster time now, as well as this node can tell, ms. */
+  get timeMs(): number {
+    const nowMs = this.#clock.nowMs();
+    const wallMs = this.#clock.wallMs();
+    return this.#leading?.clock.stamp(nowMs, wallMs) ?? this.#heard.at(nowMs, wallMs);
+  }
+
+  /**
+   * The time from which clients compute deadlines. Until a leader has told the time, this node knows only that of its last
+   * run, and such deadlines would have passed. The wall clock may be too far ahead instead, but a client recovers from that.
+   */
+  get offeredMs(): number {
+    return this.#isInformed ? this.timeMs : Math.max(this.timeMs, Math.floor(this.#clock.wallMs()));
+  }
+
+  /**
+   * The time in a leader's heartbeats, from which a successor goes on. It is 0 until the leader's clock has begun
+   * and a batch was stamped, because a wall clock must enter cluster time only through the log.
+   */
+  get toldMs(): number {
+    return this.#leading === undefined || this.#state.machine.timeMs === 0 ? 0 : this.timeMs;
+  }
+
+  /** Whether this node has applied a recent batch of home. Meaningful only while there are other groups. */
+  get isCurrent(): boolean {
+    return this.#isInformed && this.timeMs - this.#state.machine.timeMs < HOME_AGE_MS_MAX;
+  }
+
+  get canStamp(): boolean {
+    return this.isLeading;
+  }
+
+  /** Whether this node leads, and has applied all that was chosen before. */
+  get isLeading(): boolean {
+    return this.#leading !== undefined;
+  }
+
+  /** The leader of `ballot` has told its time. */
+  hear(timeMs: number, ballot: Ballot): void {
+    this.#isInformed ||= timeMs > 0;
+    this.#heard.hear(timeMs, ballot, this.#clock.nowMs());
+  }
+
+  /** A batch of another leader is applied: cluster time may have moved. */
+  onApplied(): void {
+    this.#heard.onApplied(this.#state.machine.timeMs, this.#clock.nowMs());
+  }
+
+  /** This node leads under `ballot`, and has applied all that was chosen before. */
+  lead(ballot: Ballot): void {
+    const clock = this.#leading?.clock ?? this.#begin();
+    this.#leading = { clock, ballot };
+    this.#isInformed = true;
+  }
+
+  /** Call when this node stops leading. Its estimate of cluster time continues from its own leader clock. */
+  stopLeading(): void {
+    if (this.#leading === undefined) return;
+    this.hear(this.toldMs, this.#leading.ballot);
+    this.#leading = undefined;
+  }
+
+  /** For a batch that is proposed now; undefined while this node may not propose any. */
+  stamp(): Stamp | undefined {
+    if (this.#leading === undefined) return undefined;
+    const wallMs = this.#clock.wallMs();
+    const stampMs = this.#leading.clock.stamp(this.#clock.nowMs(), wallMs);
+    return { stampMs, wallMs, stampBallot: this.#leading.ballot };
+  }
+
+  /**
+   * Starts from the time last heard. In an idle cluster the last stamp may be old, and starting there would delay the
+   * expiry of leases. A time heard from the leader that made the stamp is never ahead of that leader's clock.
+   */
+  #begin(): LeaderClock {
+    const nowMs = this.#clock.nowMs();
+    const timeMs = this.#state.machine.timeMs === 0 ? 0 : this.#heard.successionMs(nowMs);
+    return new LeaderClock(timeMs, nowMs, this.#clock.wallMs());
+  }
+}

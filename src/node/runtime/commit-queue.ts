@@ -1,0 +1,110 @@
+import type { GroupId } from "../../core/base/ids.ts";
+import type { Clock } from "../../core/base/seams.ts";
+import type { Effects, Envelope, Write } from "../../core/paxos/effects.ts";
+import type { LogWrite, PeerRecord } from "../storage/storage.ts";
+
+/** Writes that nothing waits for go with the next commit, but wait for one no longer than this. */
+const LAZY_WRITE_MS_MAX = 100;
+
+/** The writes of one commit of the log, and the messages that may leave once it is on disk. */
+export interface Commit {
+  readonly groups: Map<GroupId, { readonly writes: Write[]; writeSequence: number }>;
+  readonly peers: PeerRecord[];
+  /** Messages that may leave only once this commit is on disk. */
+  readonly messages: { readonly group: GroupId; readonly envelopes: readonly Envelope[] }[];
+}
+
+interface Gathering extends Commit {
+  isUrgent: boolean;
+  readonly sinceMs: number;
+}
+
+/**
+ * Group commit: one commit of the log is under way at a time, and all that arrives meanwhile, of every group, goes
+ * into the next. Batches grow by themselves when the disk is slow; no timer delays them.
+ */
+export class CommitQueue {
+  readonly #clock: Pick<Clock, "nowMs">;
+  #gathering: Gathering | undefined;
+  #writing: Gathering | undefined;
+
+  constructor(clock: Pick<Clock, "nowMs">) {
+    this.#clock = clock;
+  }
+
+  /**
+   * Queues the writes of one step, and the messages that must wait for them. Returns false if there are such messages
+   * but no pending write; the caller then sends them at once.
+   */
+  add(group: GroupId, effects: Effects): boolean {
+    const { writes, writeSequence, urgent, messagesAfterWrites: envelopes } = effects;
+    if (writes.length > 0) {
+      const gathering = this.#gather();
+      const part = gathering.groups.get(group);
+      if (part === undefined) gathering.groups.set(group, { writes: [...writes], writeSequence });
+      else {
+        for (const write of writes) part.writes.push(write);
+        part.writeSequence = writeSequence;
+      }
+      if (urgent) gathering.isUrgent = true;
+    }
+    if (envelopes.length === 0) return true;
+    // A message without a write of its own may still depend on one that is under way.
+    const before = this.#gathering ?? this.#writing;
+    if (before === undefined) return false;
+    before.messages.push({ group, envelopes });
+    before.isUrgent = true;
+    return true;
+  }
+
+  /** Writes this node's record of a member. */
+  addPeer(peer: PeerRecord, isUrgent = true): void {
+    const gathering = this.#gather();
+    gathering.peers.push(peer);
+    if (isUrgent) gathering.isUrgent = true;
+  }
+
+  /** The next commit, to be written now; undefined while one is under way, or nothing needs one yet. */
+  begin(): Commit | undefined {
+    const gathering = this.#gathering;
+    if (gathering === undefined || this.#writing !== undefined) return undefined;
+    if (!gathering.isUrgent && this.#clock.nowMs() - gathering.sinceMs < LAZY_WRITE_MS_MAX) return undefined;
+    this.#gathering = undefined;
+    this.#writing = gathering;
+    return gathering;
+  }
+
+  /** The commit that was begun last is on disk. */
+  end(): void {
+    this.#writing = undefined;
+  }
+
+  /** Whether a commit is under way. Writes that only wait for one may be lost at any time. */
+  get isWriting(): boolean {
+    return this.#writing !== undefined;
+  }
+
+  /** Whether writes of this group wait, or are under way. */
+  holds(group: GroupId): boolean {
+    return [this.#gathering, this.#writing].some((commit) => commit?.groups.has(group));
+  }
+
+  #gather(): Gathering {
+    this.#gathering ??= {
+      groups: new Map(),
+      peers: [],
+      messages: [],
+      isUrgent: false,
+      sinceMs: this.#clock.nowMs(),
+    };
+    return this.#gathering;
+  }
+}
+
+/** The rows of a commit, which are written as one. */
+export function logWrites({ groups, peers }: Commit): readonly LogWrite[] {
+  const writes: LogWrite[] = [];
+  for (const [group, part] of groups) writes.push({ kind: "group", group, writes: part.writes });
+  for (const peer of peers) writes.push({ kind: "peer", peer });
+  return writes;
+}

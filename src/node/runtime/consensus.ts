@@ -1,0 +1,90 @@
+import type { GroupId, Slot } from "../../core/base/ids.ts";
+import { LEASE_MS_MAX } from "../../core/base/limits.ts";
+import { SuspensionClock } from "../../core/base/suspension-clock.ts";
+import type { Effects, Input, ReplicaView } from "../../core/paxos/effects.ts";
+import { RESPONSIVE_MS } from "../../core/paxos/leader/failure-detector.ts";
+import type { LogEntry, LogReader } from "../../core/paxos/log/log-reader.ts";
+import type { ChangeRefusal } from "../../core/paxos/membership/change-refusal.ts";
+import type { Membership } from "../../core/paxos/membership/membership.ts";
+import { Replica } from "../../core/paxos/replica.ts";
+import { MEMBERSHIP_CODEC } from "../../core/wire/members/membership-codec.ts";
+import type { NodeDeps, NodeOptions } from "./node-deps.ts";
+import type { ReplicaArguments } from "./node-recorder.ts";
+import { PausingClock } from "./pausing-clock.ts";
+import type { StepObserver } from "./step.ts";
+
+/** The replica of one group, and its view after the last step. Only `Group` calls `step`, and performs the effects. */
+export class Consensus implements LogReader {
+  readonly group: GroupId;
+  readonly #replica: Replica;
+  readonly clock: PausingClock;
+  readonly #onStep: StepObserver | undefined;
+  readonly #suspensions: SuspensionClock;
+  #usesLeases = false;
+  #view: ReplicaView;
+
+  constructor(group: GroupId, deps: NodeDeps, { tail, windowSlots, electionTimeoutMs }: NodeOptions) {
+    const { storage, clock, random, crypto } = deps;
+    const nowMs = clock.nowMs();
+    this.group = group;
+    this.clock = new PausingClock(clock);
+    this.#suspensions = new SuspensionClock(clock);
+    this.#onStep = deps.onStep;
+    const made: ReplicaArguments = [
+      {
+        self: storage.identity.node,
+        tail,
+        windowSlots,
+        electionTimeoutMs,
+        isRestarted: storage.identity.startCount > 1,
+      },
+      { random, crypto, log: storage.logReader(group), codec: MEMBERSHIP_CODEC },
+      storage.recoverLog(group),
+      nowMs,
+    ];
+    this.#replica = deps.recorder?.openReplica(group, ...made) ?? new Replica(...made);
+    this.#view = this.#replica.view(nowMs);
+  }
+
+  /** As of the last step. */
+  get view(): ReplicaView {
+    return this.#view;
+  }
+
+  get membership(): Membership {
+    return this.#replica.membership;
+  }
+
+  /** Whether it is decided which disks belong to the cluster. */
+  get isFounded(): boolean {
+    return this.#replica.isFounded;
+  }
+
+  /** Whether this node leads, and there is room for one more slot. */
+  get canPropose(): boolean {
+    return this.#replica.canPropose(0);
+  }
+
+  /** Why the members cannot be changed to these now; undefined when they can. */
+  changeRefusal(next: Membership): ChangeRefusal | undefined {
+    // Right after a rest, a member that has died during it still counts as answering.
+    return this.clock.runningMs < 2 * RESPONSIVE_MS ? "busy" : this.#replica.changeRefusal(next);
+  }
+
+  /** An entry of the log; one that proves damaged is fetched from other members from then on. */
+  read(slot: Slot): LogEntry | "damaged" | undefined {
+    return this.#replica.read(slot);
+  }
+
+  step(input: Input): Effects {
+    this.#usesLeases ||= input.kind === "lease";
+    // A suspension ends a leader's lease. At any other member, a leap of the clock would end a grant too early.
+    const suspendedMs = this.#usesLeases ? this.#suspensions.notice() : 0;
+    if (this.#view.role === "leader") this.clock.advance(Math.min(suspendedMs, LEASE_MS_MAX));
+    const nowMs = this.clock.nowMs();
+    const effects = this.#replica.step(input, nowMs);
+    this.#view = this.#replica.view(nowMs);
+    this.#onStep?.({ group: this.group, nowMs, input, effects, view: this.#view });
+    return effects;
+  }
+}

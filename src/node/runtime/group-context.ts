@@ -1,0 +1,49 @@
+import { GROUP_ZERO, type GroupId } from "../../core/base/ids.ts";
+import type { SnapshotStorage } from "../storage/snapshot.ts";
+import type { GroupClock } from "./cluster-clock.ts";
+import type { Consensus } from "./consensus.ts";
+import type { Alarms } from "./health/alarms.ts";
+import type { Roster } from "./members/roster.ts";
+import type { NodeContext } from "./node-context.ts";
+import { Replies, type ReplyHead } from "./replies.ts";
+import { Compaction } from "./requests/writes/compaction.ts";
+import { Proposals } from "./requests/writes/proposals.ts";
+import type { State } from "./state/state.ts";
+
+/** The parts of a group that are made first, because the node's links and rights depend on those of home. */
+export interface GroupCore {
+  readonly consensus: Consensus;
+  readonly state: State;
+  readonly time: GroupClock;
+  readonly head: ReplyHead;
+}
+
+/** What all parts of one group share, on top of what the node shares. */
+export interface GroupContext extends Omit<NodeContext, "alarms">, GroupCore {
+  readonly group: GroupId;
+  /** The members of this group; `roster` has those of the whole cluster. */
+  readonly groupRoster: Pick<Roster, "members" | "nameOf">;
+  /** Outside home, each alarm names the group. */
+  readonly alarms: Pick<Alarms, "raise" | "clear">;
+  readonly replies: Replies;
+  readonly proposals: Proposals;
+  readonly compaction: Compaction;
+  readonly snapshotStorage: SnapshotStorage;
+}
+
+export function groupContext(node: NodeContext, core: GroupCore): GroupContext {
+  const { roster, alarms, options, storage } = node;
+  const { group, membership } = core.consensus;
+  return {
+    ...node,
+    ...core,
+    group,
+    groupRoster:
+      group === GROUP_ZERO ? roster : { members: membership.members, nameOf: (id) => roster.nameOf(id) },
+    alarms: alarms.of(group),
+    replies: new Replies(node, core.head),
+    proposals: new Proposals(),
+    compaction: new Compaction(options.history, core.state.machine),
+    snapshotStorage: storage.snapshots(group),
+  };
+}

@@ -1,0 +1,269 @@
+import { assert } from "../../core/base/assert.ts";
+import { GROUP_ZERO, type GroupId, NOBODY, type NodeId, type Slot } from "../../core/base/ids.ts";
+import type { Effects, Input, Write } from "../../core/paxos/effects.ts";
+import { RESPONSIVE_MS } from "../../core/paxos/leader/failure-detector.ts";
+import type { Received } from "../../core/wire/members/received.ts";
+import { Applier } from "./applier.ts";
+import type { GroupClock } from "./cluster-clock.ts";
+import type { Consensus } from "./consensus.ts";
+import { type GroupContext, type GroupCore, groupContext } from "./group-context.ts";
+import { LagAlarm } from "./health/lag-alarm.ts";
+import { Notices } from "./health/notices.ts";
+import { Reclaimer } from "./health/reclaimer.ts";
+import { Agreement } from "./members/agreement.ts";
+import { PeerSender } from "./members/peer-sender.ts";
+import type { NodeContext } from "./node-context.ts";
+import type { Replies } from "./replies.ts";
+import { Queries } from "./requests/queries.ts";
+import { Writes } from "./requests/writes/writes.ts";
+import { flushTurn } from "./state/flusher.ts";
+import { Snapshots } from "./state/snapshots/snapshots.ts";
+import type { State } from "./state/state.ts";
+
+/**
+ * One consensus group at this node. Each input goes through `step`, which performs the protocol's effects in this
+ * order: messages, writes, messages that wait for the writes, chosen slots, answers.
+ */
+export class Group {
+  readonly id: GroupId;
+  readonly context: GroupContext;
+  readonly consensus: Consensus;
+  readonly state: State;
+  readonly time: GroupClock;
+  readonly replies: Replies;
+  readonly writes: Writes;
+  readonly queries: Queries;
+  readonly snapshots: Snapshots;
+  readonly reclaimer: Reclaimer;
+  readonly peerSender: PeerSender;
+  /** The reads and writes that this node has taken for the group. */
+  requests = 0;
+  readonly #agreement: Agreement;
+  readonly #applier: Applier;
+  /** When each member last acknowledged a heartbeat of this node. */
+  readonly #ackedMs = new Map<NodeId, number>();
+  readonly #notices: Notices;
+  /** Only home has it, because a node that returns would raise hundreds of alarms for its other groups. */
+  readonly #lag: LagAlarm | undefined;
+  /** The values last passed to the protocol. */
+  #leaseMs = 0;
+  #logKeptFrom: Slot | undefined;
+  #isLogCheap = false;
+
+  constructor(node: NodeContext, core: GroupCore) {
+    const context = groupContext(node, core);
+    const { consensus, state } = context;
+    this.id = context.group;
+    this.context = context;
+    this.consensus = consensus;
+    this.state = state;
+    this.time = context.time;
+    this.replies = context.replies;
+    this.#agreement = new Agreement(context);
+    this.#notices = new Notices(context);
+    this.#lag = this.id === GROUP_ZERO ? new LagAlarm(context.alarms) : undefined;
+    this.peerSender = new PeerSender(context, this.#agreement);
+    this.writes = new Writes(context);
+    this.reclaimer = new Reclaimer(context);
+    this.queries = new Queries(context);
+    this.snapshots = new Snapshots(context, this.peerSender, this.#notices);
+    this.#applier = new Applier(context, this.queries, this.snapshots);
+    context.disks.onOpened(this.id, consensus.view);
+    this.step(state.isLost ? { kind: "state-lost" } : { kind: "state-durable", watermark: state.durable });
+  }
+
+  /** The names of the members that have a vote. */
+  get voters(): readonly string[] {
+    return this.context.groupRoster.members
+      .filter(({ role }) => role === "voter")
+      .map(({ id }) => this.context.roster.nameOf(id));
+  }
+
+  /** Whether this node's log differs from a leader's. It must then stay as it is, so the group takes no message. */
+  get isSetAside(): boolean {
+    return this.#agreement.isSetAside;
+  }
+
+  get isLeading(): boolean {
+    return this.consensus.view.role === "leader";
+  }
+
+  /** The members that have answered this leader lately. A link stays up much longer after its other end has died. */
+  get answering(): readonly NodeId[] {
+    const sinceMs = this.consensus.clock.nowMs() - 2 * RESPONSIVE_MS;
+    return [...this.#ackedMs].filter(([, atMs]) => atMs > sinceMs).map(([id]) => id);
+  }
+
+  /** Whether the group is idle, and every command is applied and answered. */
+  get isSettled(): boolean {
+    return this.isIdle && this.context.proposals.isEmpty && this.state.applied === this.consensus.view.chosen;
+  }
+
+  /** Takes a member's message, and what travels beside it: cluster time, and the hash of the sender's state. */
+  receive(from: NodeId, { message, state, timeMs }: Received): void {
+    if (message.kind === "fetch") {
+      if (this.peerSender.isComing(from, this.consensus.view.promised, message.from)) return;
+      this.snapshots.pins.onLogFetch(from, message.from, this.context.clock.nowMs());
+    }
+    // Other groups have no spare followers: they tick too seldom, and share their packets anyway.
+    if (this.id === GROUP_ZERO) this.peerSender.spare.onReceived(from, message, this.consensus.view.chosen);
+    if (message.kind === "heartbeat-ack") this.#ackedMs.set(from, this.consensus.clock.nowMs());
+    // A leader of an earlier ballot may be ahead of its successor's time.
+    if (message.kind === "heartbeat" && message.ballot >= this.consensus.view.promised)
+      this.time.hear(timeMs, message.ballot);
+    this.step({ kind: "received", from, message });
+    // A node that is set aside or has no state has an alarm of its own.
+    if (message.kind === "heartbeat" && !this.isSetAside && !this.state.isLost)
+      this.#lag?.onHeartbeat(message.chosen);
+    if (state === undefined || this.isSetAside) return;
+    // Another hash proves a wrong state only if the logs are equal. The protocol does not compare them for a heartbeat
+    // with an old ballot, or at a watermark whose digest this node lacks.
+    const { chosen, digest } = this.consensus.view;
+    if (message.kind === "heartbeat" && (message.chosen !== chosen || message.digest !== digest)) return;
+    if (this.#agreement.onHeard(from, message.kind, state, this.context.clock.nowMs())) this.handOver();
+  }
+
+  /** Passes one input to the protocol, and performs its effects. */
+  step(input: Input): void {
+    this.#follow(this.#take(input));
+  }
+
+  /** These writes are on disk, and all that were made before them. */
+  onDurable(writeSequence: number, writes: readonly Write[]): void {
+    let installed: Slot | undefined;
+    for (const write of writes) {
+      if (write.kind === "entry")
+        this.peerSender.durableEnd = Math.max(this.peerSender.durableEnd, write.entry.slot + 1);
+      if (write.kind === "install") installed = write.watermark;
+      if (write.kind === "learned" || write.kind === "install") this.state.onLearned(write.watermark);
+    }
+    if (installed !== undefined) this.#applier.onInstalled(this.consensus.view.chosen);
+    this.step({ kind: "durable", writeSequence });
+    if (installed !== undefined) this.step({ kind: "state-durable", watermark: installed });
+  }
+
+  /** Processes the work gathered during this turn, which `groups` share. True when there is more to do at once. */
+  endTurn(groups = 1): boolean {
+    const readId = this.queries.askFor();
+    if (readId !== undefined) this.step({ kind: "read", id: readId });
+    const isBehind = this.#applier.run(groups);
+    this.#followLease();
+    this.#propose();
+    return this.queries.run() || isBehind;
+  }
+
+  /** Whether a leader is known and nothing is under way. */
+  get isIdle(): boolean {
+    const { leader, chosen, end, damaged, needed } = this.consensus.view;
+    if (this.#applier.isPaused) return false;
+    return leader !== NOBODY && chosen === end && damaged === 0 && needed === undefined;
+  }
+
+  /** Checks all time-outs. True when this node leads and has sent its heartbeat. */
+  tick(): boolean {
+    const effects = this.#take({ kind: "tick" });
+    this.#applier.isPaused = false;
+    this.#follow(effects);
+    this.keepHouse();
+    return effects.messages.some(({ message }) => message.kind === "heartbeat");
+  }
+
+  /** The part of a tick that goes on while the protocol rests: time-outs of reads, snapshots, and the state on disk. */
+  keepHouse(): void {
+    const nowMs = this.context.clock.nowMs();
+    this.queries.expire();
+    this.snapshots.tick(nowMs);
+    this.#install();
+    this.#keepLog(nowMs);
+    this.#lag?.tick(this.state.applied, nowMs);
+    this.reclaimer.tick();
+    const turn = flushTurn(this.context.groupRoster.members, this.context.self, this.consensus.view.leader);
+    this.state.flush(nowMs, this.#onFlushed, turn, this.context.measures.stateCommits);
+    this.state.trim();
+  }
+
+  /** Gives leadership up, to `to` or to the best follower. */
+  handOver(to: NodeId = NOBODY): void {
+    this.step({ kind: "hand-over", to });
+  }
+
+  #take(input: Input): Effects {
+    const effects = this.consensus.step(input);
+    this.#noteLeader();
+    return effects;
+  }
+
+  #follow(effects: Effects): void {
+    this.#perform(effects);
+    const { role, settled, epoch } = this.consensus.view;
+    // A leader that takes a higher round is a candidate for a moment, and its proposals live on.
+    if (role === "follower") this.writes.stopLeading();
+    if (this.id === GROUP_ZERO && this.context.roster.update(this.consensus.membership, settled === epoch))
+      this.#noteLeader();
+  }
+
+  #perform(effects: Effects): void {
+    for (const notice of effects.notices) {
+      if (notice.kind === "serving") this.writes.onServing(this.consensus.view.chosen);
+      if (notice.kind === "membership-changed")
+        this.#agreement.onMembership(this.consensus.membership.members);
+      if (notice.kind === "disagreement") this.#agreement.onDisagreement(notice);
+      if (notice.kind === "probe") this.peerSender.probe(notice.leader);
+      else this.#notices.add(notice);
+    }
+    for (const broadcast of effects.messages) this.peerSender.broadcast(broadcast);
+    if (!this.context.commits.add(this.id, effects)) this.peerSender.send(effects.messagesAfterWrites);
+    if (effects.chosen.length > 0) this.#applier.add(effects.chosen);
+    for (const { id, index } of effects.reads) this.queries.onOutcome(id, index);
+  }
+
+  #propose(): void {
+    this.writes.prepare();
+    const expendable = this.reclaimer.compactionDue();
+    if (expendable !== undefined) this.writes.compactTo(expendable);
+    while (this.consensus.canPropose) {
+      const batch = this.writes.next();
+      if (batch === undefined) return;
+      const effects = this.#take({ kind: "propose", bytes: batch.bytes });
+      assert(effects.proposed !== undefined, "I10: a proposal that was allowed got a slot");
+      this.writes.onProposed(effects.proposed, batch);
+      this.#perform(effects);
+    }
+  }
+
+  /** Tells the protocol when an applied slot has changed the length of the leader lease. */
+  #followLease(): void {
+    const { leaderLeaseMs: leaseMs } = this.state.machine;
+    if (leaseMs === this.#leaseMs) return;
+    this.#leaseMs = leaseMs;
+    this.step({ kind: "lease", leaseMs });
+  }
+
+  /** Tells the protocol from where the log must be kept because it continues a snapshot, and whether it may grow. */
+  #keepLog(nowMs: number): void {
+    const from = this.snapshots.logNeededFrom(nowMs);
+    const isCheap = this.snapshots.isLogCheap;
+    if (from === this.#logKeptFrom && isCheap === this.#isLogCheap) return;
+    this.#logKeptFrom = from;
+    this.#isLogCheap = isCheap;
+    this.step({ kind: "keep-log", from, isCheap });
+  }
+
+  /** Replaces the current state with one built from a snapshot, once no flush or snapshot is being written. */
+  #install(): void {
+    const { state, snapshots } = this;
+    const ready = this.isSetAside ? undefined : snapshots.ready;
+    state.hold(ready !== undefined);
+    if (ready === undefined || state.isReplaced || state.isFlushing || snapshots.isWriting) return;
+    state.beginReplacement();
+    snapshots.installing();
+    const { watermark, digest, membership } = ready.manifest;
+    this.step({ kind: "install", watermark, digest, membership, state: ready.state });
+  }
+
+  readonly #onFlushed = (watermark: Slot): void => this.step({ kind: "state-durable", watermark });
+
+  #noteLeader(): void {
+    this.replies.head.leader = this.context.roster.hintOf(this.consensus.view.leader);
+  }
+}

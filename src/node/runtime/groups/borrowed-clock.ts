@@ -1,0 +1,53 @@
+import type { Ballot } from "../../../core/base/ids.ts";
+import type { Clock } from "../../../core/base/seams.ts";
+import type { ClusterClock, GroupClock, Stamp } from "../cluster-clock.ts";
+
+/**
+ * The time of a group besides home, which is home's time. With one time for all groups, the deadline of a request and
+ * the end of a key mean the same after a move.
+ */
+export class BorrowedClock implements GroupClock {
+  /** Home's heartbeats carry the time, so those of this group need not. */
+  readonly toldMs = 0;
+  readonly #home: ClusterClock;
+  readonly #clock: Clock;
+  #ballot: Ballot | undefined;
+
+  constructor(home: ClusterClock, clock: Clock) {
+    this.#home = home;
+    this.#clock = clock;
+  }
+
+  get timeMs(): number {
+    return this.#home.timeMs;
+  }
+
+  get offeredMs(): number {
+    return this.#home.offeredMs;
+  }
+
+  get isLeading(): boolean {
+    return this.#ballot !== undefined;
+  }
+
+  get canStamp(): boolean {
+    return this.isLeading && this.#home.isCurrent;
+  }
+
+  hear(): void {}
+
+  onApplied(): void {}
+
+  lead(ballot: Ballot): void {
+    this.#ballot = ballot;
+  }
+
+  stopLeading(): void {
+    this.#ballot = undefined;
+  }
+
+  stamp(): Stamp | undefined {
+    if (this.#ballot === undefined) return undefined;
+    return { stampMs: this.timeMs, wallMs: this.#clock.wallMs(), stampBallot: this.#ballot };
+  }
+}

@@ -1,0 +1,366 @@
+import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
+import { failure } from "../../../core/base/errors.ts";
+import { GROUP_ZERO, type GroupId, NOBODY, type NodeId, type Slot } from "../../../core/base/ids.ts";
+import { HEARTBEAT_MS, HOME_AGE_MS_MAX } from "../../../core/base/limits.ts";
+import { encodeShape } from "../../../core/base/shape.ts";
+import { groupOf, type ShardGroup, type ShardMap } from "../../../core/kv/shards/map.ts";
+import { leftoverOf } from "../../../core/kv/shards/move-progress.ts";
+import { MOVE_STEP } from "../../../core/kv/shards/move-step.ts";
+import { movedAway } from "../../../core/kv/shards/owned-shards.ts";
+import type { CopyCursor, CopyPage } from "../../../core/kv/shards/page.ts";
+import { emptyLastPage, PageMaker } from "../../../core/kv/shards/page-maker.ts";
+import { preferredLeaders } from "../../../core/kv/shards/placement.ts";
+import type { Member, Membership } from "../../../core/paxos/membership/membership.ts";
+import type { GroupStatus } from "../../../core/wire/status-messages.ts";
+import { OWN_LINK } from "../access/link-rights.ts";
+import type { ClusterClock } from "../cluster-clock.ts";
+import type { Group } from "../group.ts";
+import type { NodeContext } from "../node-context.ts";
+import { OwnRequests } from "../requests/writes/encoded-command.ts";
+import { RESTING_HEARTBEAT_MS } from "./home-rest.ts";
+import { HostedGroup } from "./hosted-group.ts";
+
+/** All groups besides home tick together, once for each heartbeat, so that their heartbeats share packets. */
+const GROUP_TICK_MS = HEARTBEAT_MS + 2;
+
+/** A node that has not learned of a group's loss serves it until its copy of home is too old. This adds a margin. */
+const FENCE_MS = HOME_AGE_MS_MAX + 2_000;
+
+/**
+ * The last revision of a lost group is unknown. No group makes this many revisions in a millisecond, so a multiple of
+ * the cluster time is above it, also when its shards come from an earlier loss.
+ */
+const REVISIONS_PER_MS_MAX = 1_000;
+
+const DISK_TICK_MS = 250;
+
+export const HOME_IS_AWAY = failure(
+  "no_leader",
+  "not_applied",
+  "this node has not heard from home recently, so it serves no shards; try another node, or see kvadm status",
+);
+
+/** The groups at this node: home, and those of which the map makes it a member. */
+export class Groups {
+  readonly home: Group;
+  readonly #time: ClusterClock;
+  readonly #context: NodeContext;
+  readonly #chosenAtStart: Slot;
+  readonly #commands: OwnRequests;
+  readonly #hosted = new Map<GroupId, HostedGroup>();
+  /** The groups that got an input in this turn. */
+  readonly #touched = new Set<HostedGroup>();
+  /** The groups that are, or were until lately, awake. */
+  readonly #awake = new Set<HostedGroup>();
+  /** A group that the map has dropped, and the slot of home below which it did so. */
+  #leaving: { readonly group: Group; readonly below: Slot } | undefined;
+  #isRegrouping = false;
+  /** The map's groups as of the last time that this node had no group left to add or remove. */
+  #followed: ShardMap["groups"] | undefined;
+  /** The inputs from which the leaders were spread last. */
+  #spread: { readonly groups: ShardMap["groups"]; readonly alive: string } | undefined;
+  /** The cluster time at which this node first saw each lost group of the map as lost. */
+  #lostSinceMs: ReadonlyMap<GroupId, number> = new Map();
+  #principalChanges = 0;
+  #tickedMs = Number.NEGATIVE_INFINITY;
+  #diskTickedMs = Number.NEGATIVE_INFINITY;
+  /** No resting group needs anything before this cluster time. */
+  #restUntilMs = 0;
+
+  constructor(context: NodeContext, home: Group, time: ClusterClock) {
+    this.home = home;
+    this.#time = time;
+    this.#context = context;
+    this.#commands = new OwnRequests(context.random);
+    this.#chosenAtStart = home.consensus.view.chosen;
+    for (const id of context.storage.groups) this.#open(id);
+    context.space.watch(() =>
+      this.all.map(({ id, state, writes, snapshots, reclaimer }) => ({
+        ...state.space,
+        group: id,
+        proposedBytes: writes.pendingBytes,
+        snapshotBytes: snapshots.unwrittenBytes,
+        reclaimer,
+      })),
+    );
+  }
+
+  /** As of the last slot of home that this node has applied. */
+  get map(): ShardMap {
+    return this.home.state.machine.ownedShards.map;
+  }
+
+  /** Home first. */
+  get all(): readonly Group[] {
+    return [this.home, ...[...this.#hosted.values()].map(({ group }) => group)];
+  }
+
+  /** Whether a group besides home needs ticks. */
+  get isAwake(): boolean {
+    return this.#awake.size > 0;
+  }
+
+  /** Whether no group needs anything before the next heartbeat of a rest. A leader's lease needs a running clock. */
+  get mayRest(): boolean {
+    const { isSettled, queries, snapshots, state } = this.home;
+    if (!isSettled || queries.isWaiting || snapshots.isWriting || this.isAwake) return false;
+    const dueMs =
+      this.#hosted.size > 0 ? Math.min(state.machine.dueMs, this.#restUntilMs) : state.machine.dueMs;
+    return state.machine.leaderLeaseMs === 0 && dueMs - this.#time.timeMs > 2 * RESTING_HEARTBEAT_MS;
+  }
+
+  /** Whether a state is being written, made or deleted. */
+  get isWriting(): boolean {
+    return this.#isRegrouping || [...this.all, this.#leaving?.group].some((group) => group?.state.isFlushing);
+  }
+
+  /** Whether this node knows home's principals and time well enough to serve shards. */
+  get isCurrent(): boolean {
+    return this.#time.isCurrent;
+  }
+
+  /** This node, and the members that have a link to it. */
+  get alive(): readonly NodeId[] {
+    return [this.#context.self, ...this.home.peerSender.linked];
+  }
+
+  /** This node, and the members that have answered recent heartbeats. Meaningful only at home's leader. */
+  get answering(): readonly NodeId[] {
+    return [this.#context.self, ...this.home.answering];
+  }
+
+  get stateBytes(): number {
+    let bytes = this.home.state.bytes;
+    for (const { stateBytes } of this.#hosted.values()) bytes += stateBytes;
+    return bytes;
+  }
+
+  get statuses(): readonly GroupStatus[] {
+    const home = { group: this.home, isResting: false, stateBytes: this.home.state.bytes };
+    return [home, ...this.#hosted.values()].map(statusOf);
+  }
+
+  /** A group besides home that is about to get an input; undefined when it is not here. */
+  touch(id: GroupId): HostedGroup | undefined {
+    const hosted = this.#hosted.get(id);
+    if (hosted === undefined) return undefined;
+    this.#touched.add(hosted);
+    this.#awake.add(hosted);
+    return hosted;
+  }
+
+  /** Any group that is about to get an input. */
+  get(id: GroupId): Group | undefined {
+    return id === GROUP_ZERO ? this.home : this.touch(id)?.group;
+  }
+
+  /** The same, after waking it. */
+  wake(id: GroupId): Group | undefined {
+    if (id === GROUP_ZERO) return this.home;
+    const hosted = this.touch(id);
+    hosted?.wake();
+    return hosted?.group;
+  }
+
+  /** Whether no node serves this lost group any more, not even one that is cut off from home. */
+  isFenced(id: GroupId): boolean {
+    const { timeMs } = this.#time;
+    return timeMs - (this.#lostSinceMs.get(id) ?? timeMs) >= FENCE_MS;
+  }
+
+  /** A page for the move out of a lost group, if this node is its survivor, or if no member survived. Undefined until it may be read. */
+  salvage({ id, members }: ShardGroup, epoch: number, cursor: CopyCursor): CopyPage | undefined {
+    const { move } = this.map;
+    if (move?.epoch !== epoch || move.from !== id || !this.isFenced(id)) return undefined;
+    const releasedAt = this.#time.timeMs * REVISIONS_PER_MS_MAX;
+    if (members.length === 0) return emptyLastPage(cursor, releasedAt);
+    const { state, consensus } = this.touch(id)?.group ?? {};
+    if (state === undefined || state.refusal !== undefined || state.applied !== consensus?.view.chosen)
+      return undefined;
+    return new PageMaker(state).salvage(move, cursor, releasedAt);
+  }
+
+  /** Ticks the groups besides home. */
+  tick(nowMs: number): void {
+    if (nowMs - this.#diskTickedMs >= DISK_TICK_MS) this.#lookAfterDisk(nowMs);
+    if (this.map.groups !== this.#followed) {
+      this.#noteLosses();
+      this.#followMap();
+    }
+    if (this.#hosted.size === 0 || nowMs - this.#tickedMs < GROUP_TICK_MS) return;
+    this.#tickedMs = nowMs;
+    this.#spreadLeaders();
+    this.#followRights();
+    for (const hosted of this.#awake) {
+      this.#discardLeftover(hosted);
+      if (!hosted.isResting) hosted.tick(nowMs);
+      this.#touched.add(hosted);
+      if (!hosted.isResting) continue;
+      this.#awake.delete(hosted);
+      this.#restUntilMs = 0;
+    }
+    if (this.#time.timeMs >= this.#restUntilMs) this.#lookAfterResting();
+  }
+
+  /** Ends the turn of each group that got an input. True when there is more to do at once. */
+  endTurn(): boolean {
+    const hasMore = this.home.endTurn();
+    // After a start all groups apply their logs. A whole turn for each would keep the node from answering.
+    const { size } = this.#touched;
+    for (const hosted of this.#touched) if (!hosted.group.endTurn(size)) this.#touched.delete(hosted);
+    return hasMore || this.#touched.size > 0;
+  }
+
+  /** At a group's leader, deletes the next page of the rows that a cancelled move has left there. */
+  #discardLeftover(hosted: HostedGroup): void {
+    const { state, time, writes } = hosted.group;
+    const move = time.canStamp ? leftoverOf(state.machine.ownedShards, this.map) : undefined;
+    if (move === undefined) return;
+    hosted.wake();
+    const step = encodeShape(MOVE_STEP, { kind: "cancel", move });
+    writes.admit({ link: OWN_LINK, id: 0 }, this.#commands.make({ kind: "move-step", step }, time.timeMs));
+  }
+
+  #lookAfterResting(): void {
+    const { timeMs } = this.#time;
+    this.#restUntilMs = Number.POSITIVE_INFINITY;
+    for (const hosted of this.#hosted.values()) {
+      if (hosted.isResting) this.#restUntilMs = Math.min(this.#restUntilMs, hosted.lookAfter(timeMs));
+      if (!hosted.isResting) this.#awake.add(hosted);
+    }
+  }
+
+  /**
+   * Recomputes the preferred leaders. Wakes the groups when a member has come or gone, because they may lack a leader,
+   * or the member may lack their last slots.
+   */
+  #spreadLeaders(): void {
+    const { map, alive } = this;
+    const before = this.#spread;
+    const now = { groups: map.groups, alive: alive.join() };
+    if (before?.groups === now.groups && before.alive === now.alive) return;
+    this.#spread = now;
+    const leaders = preferredLeaders(map, alive);
+    for (const [id, hosted] of this.#hosted) {
+      const preferred = leaders.get(id) ?? NOBODY;
+      if (preferred !== hosted.preferredLeader || before?.alive !== now.alive) this.wake(id);
+      hosted.preferredLeader = preferred;
+    }
+  }
+
+  /** Requests that wait at other groups depend on home's principals, too. */
+  #followRights(): void {
+    const { changes } = this.home.state.machine.principals;
+    if (!this.isCurrent) for (const { group } of this.#hosted.values()) group.queries.refuseAll(HOME_IS_AWAY);
+    else if (changes !== this.#principalChanges) {
+      this.#principalChanges = changes;
+      for (const { group } of this.#hosted.values()) group.queries.refuseForbidden();
+    }
+  }
+
+  #noteLosses(): void {
+    const timeMs = Math.max(this.#time.timeMs, this.home.state.machine.timeMs);
+    const lost = this.map.groups.filter(({ isLost }) => isLost);
+    this.#lostSinceMs = new Map(lost.map(({ id }) => [id, this.#lostSinceMs.get(id) ?? timeMs]));
+  }
+
+  /** Adds or removes one group. */
+  #followMap(): void {
+    const { map, home } = this;
+    const { self } = this.#context;
+    // An older map, met while the log is replayed, would bring back a deleted group without its promises.
+    if (this.#isRegrouping || home.state.isLost || home.state.applied < this.#chosenAtStart) return;
+    const missing = map.groups.find(
+      ({ id, members, isLost }) => !isLost && members.includes(self) && !this.#hosted.has(id),
+    );
+    if (missing !== undefined) return this.#add(missing);
+    if (this.#leaving !== undefined) return this.#remove(this.#leaving.group, this.#leaving.below);
+    const dropped = [...this.#hosted.values()].find(
+      ({ group: { id } }) => id < map.nextGroup && groupOf(map, id) === undefined,
+    );
+    if (dropped === undefined) this.#followed = map.groups;
+    else this.#close(dropped);
+  }
+
+  #add({ id, members }: ShardGroup): void {
+    this.#isRegrouping = true;
+    this.#context.storage.addGroup(id, fixedMembership(members), () => {
+      this.#isRegrouping = false;
+      this.#context.log("info", "group_added", { group: id });
+      this.#open(id);
+    });
+  }
+
+  #open(id: GroupId): void {
+    this.#hosted.set(id, new HostedGroup(this.#context, id, this.#time));
+    this.#spread &&= { ...this.#spread, groups: [] };
+    this.touch(id);
+  }
+
+  #close(hosted: HostedGroup): void {
+    const { group } = hosted;
+    group.writes.stopLeading();
+    group.queries.refuseAll(movedAway(group.state.machine.ownedShards));
+    this.#hosted.delete(group.id);
+    this.#touched.delete(hosted);
+    this.#awake.delete(hosted);
+    this.#leaving = { group, below: this.home.state.applied };
+  }
+
+  /** Deletes a group once no restart can bring back a map that has it. */
+  #remove({ id, state }: Group, below: Slot): void {
+    const { storage, commits, alarms, log } = this.#context;
+    if (this.home.state.learnedDurable < below || state.isFlushing || commits.holds(id)) return;
+    this.#leaving = undefined;
+    this.#isRegrouping = true;
+    storage.removeGroup(id, () => {
+      this.#isRegrouping = false;
+      alarms.clearGroup(id);
+      log("info", "group_removed", { group: id });
+    });
+  }
+
+  /** Scrubs the states, also of resting groups, and gives up the tail of a log that would stop the writes. */
+  #lookAfterDisk(nowMs: number): void {
+    const { space } = this.#context;
+    this.#diskTickedMs = nowMs;
+    for (const group of this.all) {
+      group.state.scrub?.tick(nowMs);
+      if (space.isLogLarge || space.isLogInTheWay(group.id)) group.step({ kind: "shorten-log", keep: 0 });
+    }
+  }
+}
+
+/** Links, names and disks are home's business, so only the ids count. Epoch 2 needs no founding. */
+function fixedMembership(ids: readonly NodeId[]): Membership {
+  const members = ids.map(
+    (id): Member => ({
+      id,
+      name: `n${id}`,
+      address: { host: "", port: 0 },
+      role: "voter",
+      incarnation: EMPTY_BYTES,
+    }),
+  );
+  return { epoch: 2, members, nextNodeId: Math.max(...ids) + 1 };
+}
+
+function statusOf({
+  group,
+  isResting,
+  stateBytes,
+}: Pick<HostedGroup, "group" | "isResting" | "stateBytes">): GroupStatus {
+  const { id, requests, state, consensus, replies } = group;
+  const { keyCount, ownedShards } = state.machine;
+  return {
+    id,
+    leader: replies.head.leader?.name ?? "",
+    resting: isResting,
+    chosen: consensus.view.chosen,
+    applied: state.applied,
+    keys: keyCount,
+    stateBytes,
+    requests,
+    copiedKeys: ownedShards.part?.kind === "copying" ? ownedShards.part.cursor.keys : 0,
+  };
+}

@@ -1,0 +1,84 @@
+import type { NodeId } from "../../../core/base/ids.ts";
+import { HEARTBEAT_MS } from "../../../core/base/limits.ts";
+import type { Message } from "../../../core/paxos/messages.ts";
+import type { Received } from "../../../core/wire/members/received.ts";
+import type { Log } from "../log.ts";
+import type { Roster } from "../members/roster.ts";
+import type { PausingClock } from "../pausing-clock.ts";
+
+/** The time between two heartbeats of a resting cluster. */
+export const RESTING_HEARTBEAT_MS = 1_000;
+/** A member agrees to rest after this long without any work. */
+const QUIET_MS = 3_000;
+
+/**
+ * Slows home's heartbeats down while no member has work. Followers say in their acknowledgements that they agree. The
+ * leader then offers a rest with each heartbeat, and all pause the protocol's clock until the next one is due. The
+ * leader pauses last, when all have answered the offer, so a lost heartbeat starts no election.
+ */
+export class HomeRest {
+  readonly #clock: PausingClock;
+  readonly #roster: Pick<Roster, "members">;
+  readonly #log: Log;
+  #quietSinceMs: number | undefined;
+  #agrees = false;
+  /** The leader's last heartbeat, and the followers that have agreed in their answers to it. */
+  #beat: { readonly round: number; readonly isOffer: boolean; readonly agreed: Set<NodeId> } | undefined;
+
+  constructor(clock: PausingClock, roster: Pick<Roster, "members">, log: Log) {
+    this.#log = log;
+    this.#clock = clock;
+    this.#roster = roster;
+  }
+
+  /** How much later than usual the next heartbeat is due; 0 when this node is awake. */
+  get leftMs(): number {
+    return this.#clock.leftMs;
+  }
+
+  /** Call for any work. True when this ends a rest, so that the other members must be woken too. */
+  end(): boolean {
+    this.#quietSinceMs = undefined;
+    if (!this.#agrees) return false;
+    const { isPaused } = this.#clock;
+    this.#agrees = false;
+    this.#beat = undefined;
+    this.#clock.resume();
+    return isPaused;
+  }
+
+  /** Call for each tick that finds no work. */
+  onQuiet(): void {
+    const nowMs = this.#clock.nowMs();
+    this.#quietSinceMs ??= nowMs;
+    this.#agrees = nowMs - this.#quietSinceMs >= QUIET_MS;
+    if (this.#agrees && this.#roster.members.length === 1 && !this.#clock.isPaused) this.#pause();
+  }
+
+  /** Call for each message that leaves. True when it offers a rest, or agrees to one. */
+  onSent(message: Message): boolean {
+    if (!this.#agrees || message.kind !== "heartbeat") return this.#agrees;
+    this.#beat = { round: message.round, isOffer: this.#isUnanimous(), agreed: new Set() };
+    return this.#beat.isOffer;
+  }
+
+  onReceived(from: NodeId, { message, rests }: Received): void {
+    if (!this.#agrees) return;
+    if (message.kind === "heartbeat") return rests ? this.#pause() : this.#clock.resume();
+    if (message.kind !== "heartbeat-ack" || !rests || message.round !== this.#beat?.round) return;
+    if (this.#beat.agreed.has(from)) return;
+    this.#beat.agreed.add(from);
+    if (!this.#beat.isOffer || !this.#isUnanimous()) return;
+    // The debugger would otherwise take the leader's silence for a pause of its process.
+    this.#log("debug", "rests", {});
+    this.#pause();
+  }
+
+  #isUnanimous(): boolean {
+    return this.#beat?.agreed.size === this.#roster.members.length - 1;
+  }
+
+  #pause(): void {
+    this.#clock.pause(RESTING_HEARTBEAT_MS - HEARTBEAT_MS);
+  }
+}

@@ -1,0 +1,132 @@
+import type { GroupId, NodeId } from "../../../core/base/ids.ts";
+import { BALLOT_ZERO, NOBODY, slot } from "../../../core/base/ids.ts";
+import type { Clock } from "../../../core/base/seams.ts";
+import type { Message } from "../../../core/paxos/messages.ts";
+import type { RestMessage } from "../../../core/wire/members/rest-codec.ts";
+import type { ClusterClock } from "../cluster-clock.ts";
+import { Consensus } from "../consensus.ts";
+import { Group } from "../group.ts";
+import type { NodeContext } from "../node-context.ts";
+import { State } from "../state/state.ts";
+import { BorrowedClock } from "./borrowed-clock.ts";
+import { LeaderBalance } from "./leader-balance.ts";
+
+/** A leader lets its group rest after this long without a request. */
+const QUIET_MS = 1_000;
+
+/**
+ * A group besides home at this node. It rests while it has nothing to do: it gets no ticks and sends nothing, until a
+ * request or a message wakes it. A member that misses the rest message calls an election, which wakes all, so a lost
+ * message costs only time.
+ */
+export class HostedGroup {
+  readonly group: Group;
+  readonly #clock: Clock;
+  readonly #homeTime: ClusterClock;
+
+  #activeMs: number;
+  /** When this node last knew home well enough to serve. After a start, home gets a moment for its election. */
+  #currentMs: number;
+  #balance = new LeaderBalance();
+  /** The size of the state at a watermark: asking the disk for it would be most of a resting group's cost. */
+  #size = { durable: 0, bytes: 0 };
+
+  constructor(context: NodeContext, id: GroupId, homeTime: ClusterClock) {
+    const { options, storage, crypto, clock } = context;
+    this.#clock = clock;
+    this.#homeTime = homeTime;
+    this.#activeMs = clock.nowMs();
+    this.#currentMs = this.#activeMs;
+
+    const consensus = new Consensus(id, context, options);
+    const state = new State(id, { storage, crypto, log: consensus }, consensus.view.chosen);
+    const head = { applied: slot(0), revision: state.machine.revision, leader: undefined };
+    this.group = new Group(context, { consensus, state, time: new BorrowedClock(homeTime, clock), head });
+  }
+
+  /** The member that should lead, for an even spread. */
+  get preferredLeader(): NodeId {
+    return this.#balance.preferred;
+  }
+
+  set preferredLeader(member: NodeId) {
+    if (member !== this.#balance.preferred) this.#balance = new LeaderBalance(member);
+  }
+
+  get isResting(): boolean {
+    return this.group.consensus.clock.isPaused;
+  }
+
+  get stateBytes(): number {
+    const { state } = this.group;
+    if (this.#size.durable !== state.durable) this.#size = { durable: state.durable, bytes: state.bytes };
+    return this.#size.bytes;
+  }
+
+  /** Wakes the group at all of its members, and keeps it awake for a while. */
+  wake(): void {
+    if (this.isResting) this.group.peerSender.sendWake();
+    this.#wakeHere();
+  }
+
+  /** Call before the group gets a message of the protocol. */
+  onMessage(from: NodeId, message: Message): void {
+    if (message.kind !== "heartbeat-ack") this.#wakeHere();
+    if (from !== this.preferredLeader) return;
+    if (message.kind === "hand-over") this.#balance.onResigned(this.#clock.nowMs());
+    if (message.kind === "heartbeat-ack")
+      this.#balance.onProgress(message.progress, this.group.consensus.view.chosen, this.#clock.nowMs());
+  }
+
+  onRest({ ballot, chosen }: RestMessage): void {
+    if (ballot === BALLOT_ZERO) return this.#wakeHere();
+    const { view } = this.group.consensus;
+    if (view.ballot === ballot && view.chosen === chosen && this.group.isSettled)
+      return this.group.consensus.clock.pause();
+    // This member is behind, and needs the leader.
+    this.#wakeHere();
+    this.group.peerSender.sendWake();
+  }
+
+  /** A tick while the group is awake. */
+  tick(nowMs: number): void {
+    const { group } = this;
+    const { view } = group.consensus;
+    group.peerSender.withdraw(view);
+    // No heartbeat follows the rest message, or it would wake the others again.
+    if (view.serving && nowMs - this.#activeMs >= QUIET_MS && this.group.isSettled) {
+      group.peerSender.sendRest(view.ballot, view.chosen);
+      return this.group.consensus.clock.pause();
+    }
+    group.tick();
+    if (this.#homeTime.isCurrent) this.#currentMs = nowMs;
+    if (!group.consensus.view.serving) return;
+    const successor = this.#balance.successor(nowMs, nowMs - this.#currentMs < QUIET_MS);
+    if (successor === undefined) return;
+    this.#activeMs = nowMs;
+    group.handOver(successor);
+  }
+
+  /** Looks after a resting group. Returns the cluster time at which that is needed again. */
+  lookAfter(timeMs: number): number {
+    const { state, queries, consensus } = this.group;
+    const { dueMs } = state.machine;
+    const hasChores = state.durable < state.applied || queries.isWaiting;
+    const owesHandOver =
+      this.group.isLeading &&
+      this.preferredLeader !== NOBODY &&
+      this.preferredLeader !== consensus.view.leader;
+    const retryMs = owesHandOver
+      ? timeMs + this.#activeMs + this.#balance.pauseMs - this.#clock.nowMs()
+      : dueMs;
+    const wakeMs = Math.min(dueMs, retryMs);
+    if (timeMs >= wakeMs) this.wake();
+    else if (hasChores) this.group.keepHouse();
+    return hasChores ? timeMs : wakeMs;
+  }
+
+  #wakeHere(): void {
+    this.#activeMs = this.#clock.nowMs();
+    this.group.consensus.clock.resume();
+  }
+}

@@ -1,0 +1,60 @@
+import type { NodeId, Slot } from "../../../core/base/ids.ts";
+import { NOBODY } from "../../../core/base/ids.ts";
+import { HEARTBEAT_MS } from "../../../core/base/limits.ts";
+import { SLOW_WRITE_MS } from "../../../core/paxos/leader/slow-disk.ts";
+import type { Progress } from "../../../core/paxos/messages.ts";
+
+const LATELY_MS = 3 * HEARTBEAT_MS;
+/** A hand-over that fails holds writes up, so the pause after one doubles between these bounds. */
+const PAUSE_MS_MIN = 2_000;
+const PAUSE_MS_MAX = 10_000;
+const NEVER = Number.NEGATIVE_INFINITY;
+
+/** Decides when the leader of a group hands over to the member that should lead, for an even spread. */
+export class LeaderBalance {
+  readonly preferred: NodeId;
+  /** The leader's watermark when the preferred member was heard last. */
+  #heard = { chosen: 0, atMs: NEVER };
+  #readyMs = NEVER;
+  #notBeforeMs = NEVER;
+  #pauseMs = PAUSE_MS_MIN;
+  #hasResigned = false;
+
+  constructor(preferred: NodeId = NOBODY) {
+    this.preferred = preferred;
+  }
+
+  /** How long a group that owes a hand-over may rest. */
+  get pauseMs(): number {
+    return this.#pauseMs;
+  }
+
+  /**
+   * Notes whether the preferred member keeps up, because writes wait until a successor has every slot. A small lag is
+   * not enough to tell: the member may still need a snapshot.
+   */
+  onProgress(
+    { learned, writeAgeMs }: Pick<Progress, "learned" | "writeAgeMs">,
+    chosen: Slot,
+    nowMs: number,
+  ): void {
+    const keepsUp = learned >= this.#heard.chosen && nowMs - this.#heard.atMs <= LATELY_MS;
+    if (keepsUp && !(this.#hasResigned && writeAgeMs > SLOW_WRITE_MS)) this.#readyMs = nowMs;
+    this.#heard = { chosen, atMs: nowMs };
+  }
+
+  /** The preferred member hands over: it stops, cannot serve, has a slow disk, or sees other nodes alive. */
+  onResigned(nowMs: number): void {
+    this.#hasResigned = true;
+    this.#notBeforeMs = nowMs + PAUSE_MS_MAX;
+  }
+
+  /** The member to hand over to now, if any. A leader that cannot serve gives way to the best follower: NOBODY. */
+  successor(nowMs: number, canServe: boolean): NodeId | undefined {
+    const isReady = nowMs - this.#readyMs <= LATELY_MS;
+    if (nowMs < this.#notBeforeMs || (canServe && !isReady)) return undefined;
+    this.#notBeforeMs = nowMs + this.#pauseMs;
+    this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
+    return isReady ? this.preferred : NOBODY;
+  }
+}

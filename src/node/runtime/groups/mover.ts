@@ -1,0 +1,173 @@
+import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
+import type { GroupId } from "../../../core/base/ids.ts";
+import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { GROUPS_MAX } from "../../../core/base/limits.ts";
+import { decodeShape, encodeShape } from "../../../core/base/shape.ts";
+import type { Operation } from "../../../core/kv/command.ts";
+import type { ShardMap } from "../../../core/kv/shards/map.ts";
+import { groupOf, isInUse, isLost, misplacedCount } from "../../../core/kv/shards/map.ts";
+import type { MapChange } from "../../../core/kv/shards/map-change.ts";
+import { mapOperation } from "../../../core/kv/shards/map-change.ts";
+import type { Errand } from "../../../core/kv/shards/move-progress.ts";
+import { MoveProgress, stageOf } from "../../../core/kv/shards/move-progress.ts";
+import { MOVE_STEP } from "../../../core/kv/shards/move-step.ts";
+import { MOVE_PART } from "../../../core/kv/shards/owned-shards.ts";
+import { COPY_PAGE } from "../../../core/kv/shards/page.ts";
+import { placementPlan } from "../../../core/kv/shards/placement.ts";
+import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
+import type { Request } from "../../../core/wire/request-messages.ts";
+import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
+import type { NodeContext } from "../node-context.ts";
+import type { Router } from "../requests/router.ts";
+import { OwnRequests } from "../requests/writes/encoded-command.ts";
+import type { Groups } from "./groups.ts";
+
+/** The first time-out of a request. It is short because clients may wait for the move, and doubles for slow paths. */
+const ATTEMPT_MS = 600;
+const ATTEMPT_MS_MAX = 20_000;
+const RETRY_MS = 20;
+/** How often an idle mover looks for work. */
+const LOOK_MS = 1_000;
+/** An empty group that is retired stays this long, so that watches can read its last changes. */
+const RETIRED_MS = 30_000;
+/** Placement waits until the members have been the same this long: a replacement is an addition and a removal. */
+const STEADY_MS = 10_000;
+/** A move that gets no answer for this long raises an alarm. */
+const STUCK_MS = 30_000;
+
+/**
+ * Runs at home's leader, and brings the shards to where the map wants them: one move at a time, one request at a time.
+ * It needs no other pacing, since each page waits for a commit beside the clients' own.
+ */
+export class Mover {
+  readonly #context: NodeContext;
+  readonly #groups: Groups;
+  readonly #router: Router;
+  readonly #commands: OwnRequests;
+  /** When each retired group was first seen empty. */
+  readonly #emptySince = new Map<GroupId, number>();
+  #progress: MoveProgress | undefined;
+  #awaited: Errand | undefined;
+  #attemptMs = ATTEMPT_MS;
+  /** Nothing is asked before this time, unless the awaited answer comes. */
+  #nextMs = 0;
+  #answeredMs = 0;
+  /** The epoch of the map at the last look, and whether there was nothing to do. */
+  #epoch = 0;
+  #isIdle = false;
+  #steady = { changes: -1, sinceMs: 0 };
+
+  constructor(context: NodeContext, groups: Groups, router: Router) {
+    this.#groups = groups;
+    this.#router = router;
+    this.#context = context;
+    this.#commands = new OwnRequests(context.random);
+  }
+
+  /** Call at the end of each turn. True when a request was made, which needs another turn. */
+  run(): boolean {
+    const { map, home } = this.#groups;
+    if (map.groups.length === 0) return false;
+    const nowMs = this.#context.clock.nowMs();
+    // A repair of the map ends the wait for a group that does not answer.
+    const isOutdated = this.#awaited?.kind !== "change-map" && map.epoch !== this.#epoch;
+    if (nowMs < this.#nextMs && !isOutdated) return false;
+    this.#epoch = map.epoch;
+    const errand = home.time.isLeading ? this.#nextErrand(map, nowMs) : undefined;
+    if (errand === undefined || this.#isIdle) this.#noteAnswer(nowMs);
+    this.#isIdle = errand === undefined;
+    this.#attemptMs =
+      this.#awaited === undefined ? this.#attemptMs : Math.min(2 * this.#attemptMs, ATTEMPT_MS_MAX);
+    this.#awaited = errand;
+    if (errand === undefined) {
+      this.#progress = undefined;
+      // A follower looks often during a move, because it may have to go on with it.
+      this.#nextMs = nowMs + (map.move === undefined ? LOOK_MS : RETRY_MS);
+      return false;
+    }
+    this.#nextMs = nowMs + this.#attemptMs;
+    if (errand.kind !== "change-map" && nowMs - this.#answeredMs > STUCK_MS)
+      this.#context.alarms.raise(
+        "move",
+        `a move of shards waits for group ${errand.group}, which needs a majority of its members and room on their disks: kvadm doctor names the way out`,
+      );
+    this.#router.ask(this.#requestOf(errand, map), (body) => this.#onAnswer(errand, body));
+    return true;
+  }
+
+  #nextErrand(map: ShardMap, nowMs: number): Errand | undefined {
+    const { move } = map;
+    if (move !== undefined) {
+      if (this.#progress?.move.epoch !== move.epoch) this.#progress = new MoveProgress(move);
+      const isServed = (id: GroupId): boolean => isLost(map, id) && !this.#groups.isFenced(id);
+      if (isServed(move.from) || isServed(move.to)) return undefined;
+      return this.#progress.next(stageOf(map, move));
+    }
+    const changes = this.#drops(map, nowMs);
+    if (map.prefixes.some((prefix) => misplacedCount(prefix) > 0)) changes.push({ kind: "begin-move" });
+    else changes.push(...this.#placement(map, nowMs));
+    return changes.length === 0 ? undefined : { kind: "change-map", changes };
+  }
+
+  #drops(map: ShardMap, nowMs: number): MapChange[] {
+    // A cancelled move leaves a retired group its shards.
+    for (const id of this.#emptySince.keys())
+      if (groupOf(map, id)?.isRetired !== true || isInUse(map, id)) this.#emptySince.delete(id);
+    for (const { id, isRetired } of map.groups)
+      if (isRetired && !this.#emptySince.has(id) && !isInUse(map, id)) this.#emptySince.set(id, nowMs);
+    return [...this.#emptySince]
+      .filter(([id, sinceMs]) => isLost(map, id) || nowMs - sinceMs >= RETIRED_MS)
+      .map(([id]) => ({ kind: "drop-group", id }));
+  }
+
+  #placement(map: ShardMap, nowMs: number): readonly MapChange[] {
+    const { changes, members } = this.#context.roster;
+    if (changes !== this.#steady.changes) this.#steady = { changes, sinceMs: nowMs };
+    const isSteady =
+      nowMs - this.#steady.sinceMs >= STEADY_MS && members.every(({ role }) => role !== "joining");
+    if (!isSteady || map.groups.length >= GROUPS_MAX) return [];
+    return placementPlan(map, { members: members.map(({ id }) => id), available: this.#groups.answering });
+  }
+
+  #requestOf(errand: Errand, { epoch }: ShardMap): Request {
+    const asked = { id: 0, timeoutMs: this.#attemptMs };
+    if (errand.kind === "read-page")
+      return { ...errand, ...asked, kind: "copy-page", consistency: LINEARIZABLE };
+    const [group, operation]: [GroupId, Operation] =
+      errand.kind === "step"
+        ? [errand.group, { kind: "move-step", step: encodeShape(MOVE_STEP, errand.step) }]
+        : [GROUP_ZERO, mapOperation(epoch, errand.changes)];
+    const command = this.#commands.make(operation, this.#groups.home.time.timeMs).bytes;
+    return { ...asked, kind: "mutate", group, command, forwarded: false };
+  }
+
+  #onAnswer(errand: Errand, body: ReplyBody): void {
+    if (errand !== this.#awaited) return;
+    const nowMs = this.#context.clock.nowMs();
+    // A request that timed out stays in `#awaited`, so that the next one gets a longer time-out.
+    if (body.kind === "failure" && nowMs >= this.#nextMs) return;
+    this.#awaited = undefined;
+    const isUseful = this.#learn(errand, body);
+    this.#nextMs = isUseful ? 0 : nowMs + RETRY_MS;
+    if (isUseful) this.#noteAnswer(nowMs);
+  }
+
+  /** False when the answer takes the move no further. */
+  #learn(errand: Errand, body: ReplyBody): boolean {
+    if (body.kind === "shards") {
+      const page = decodeShape(COPY_PAGE, body.content);
+      if (typeof page !== "string") this.#progress?.onPage(page);
+      return typeof page !== "string";
+    }
+    if (body.kind !== "result") return false;
+    if (errand.kind !== "step" || body.result.kind !== "move-step") return true;
+    const part = decodeShape(MOVE_PART, body.result.part ?? EMPTY_BYTES);
+    return typeof part !== "string" && this.#progress?.onPart(errand.group, part) === true;
+  }
+
+  #noteAnswer(nowMs: number): void {
+    this.#answeredMs = nowMs;
+    this.#attemptMs = Math.max(ATTEMPT_MS, 0.9 * this.#attemptMs);
+    this.#context.alarms.clear("move");
+  }
+}

@@ -1,0 +1,181 @@
+import { GROUPS_MAX } from "../../../core/base/limits.ts";
+import { countsTogether, Durations } from "../../../core/base/time-buckets.ts";
+import type { NodeMeasures } from "../../../core/wire/status-messages.ts";
+import type { SnapshotManifest } from "../../storage/snapshot.ts";
+import type { CommitTimer } from "../../storage/storage.ts";
+import type { NodeDeps } from "../node-deps.ts";
+import type { Space } from "./space.ts";
+
+/** Changes of the leader are remembered this long. */
+const LEADERS_MS = 10 * 60_000;
+const LEADERS_MAX = 64;
+/** The status reports the free disk space as it was at these ages. */
+const SPACE_AGES_MS = { hour: 3_600_000, day: 24 * 3_600_000 } as const;
+
+type Host = Pick<NodeDeps, "clock" | "machine" | "certificates">;
+
+type SpaceFigures = Pick<Space, "seen" | "freeBefore">;
+
+interface Phase {
+  /** Whether the cluster has been founded. */
+  readonly isFounded: boolean;
+  readonly isSnapshotPaused?: boolean;
+}
+
+/** A node's measurements: latencies, figures, and how often the leader changed. */
+export class Measures {
+  readonly stateCommits: CommitTimer = {
+    nowMs: () => this.#deps.clock.nowMs(),
+    onCommit: (elapsedMs) => this.#timings.add("state_commit", elapsedMs),
+  };
+  readonly #deps: Host;
+  readonly #space: SpaceFigures;
+  readonly #snapshots: { readonly latest: Pick<SnapshotManifest, "watermark" | "bytes"> | undefined };
+  /** Settings that should be the same at all members. */
+  readonly #settings: ReadonlyMap<string, string>;
+  readonly #timings = new Timings();
+  readonly #commits = new RecentTimes();
+  readonly #startMs: number;
+  #leadersMs: number[] = [];
+  #lastLeaderMs: number | undefined;
+  #backupUntilMs: number | undefined;
+
+  constructor(
+    deps: Host,
+    space: SpaceFigures,
+    snapshots: { readonly latest: Pick<SnapshotManifest, "watermark" | "bytes"> | undefined },
+    settings: ReadonlyMap<string, string>,
+  ) {
+    this.#deps = deps;
+    this.#space = space;
+    this.#snapshots = snapshots;
+    this.#settings = settings;
+    this.#startMs = deps.clock.nowMs();
+  }
+
+  /** A request of this kind was answered. */
+  answered(kind: string, sinceMs: number): void {
+    this.#timings.add(kind, this.#deps.clock.nowMs() - sinceMs);
+  }
+
+  /** A commit of the log, its sync included, took this long. */
+  committed(elapsedMs: number): void {
+    this.#timings.add("log_commit", elapsedMs);
+    this.#commits.add(elapsedMs, this.#deps.clock.nowMs());
+  }
+
+  /** Another leader leads from now on. */
+  onLeader(): void {
+    const nowMs = this.#deps.clock.nowMs();
+    this.#lastLeaderMs = nowMs;
+    this.#leadersMs = [...this.#recentLeaders(nowMs), nowMs].slice(-LEADERS_MAX);
+  }
+
+  /** A backup has all changes up to this wall-clock time. Only a backup that cannot use the side log reports here. */
+  onBackup(untilMs: number): void {
+    this.#backupUntilMs = untilMs;
+  }
+
+  /** The measurements for the status. */
+  report(phase: Phase): NodeMeasures {
+    const { clock } = this.#deps;
+    const settings = this.#settings;
+    const timings = new Map(this.#timings.all);
+    timings.set("log_commit_lately", this.#commits.counts(clock.nowMs()));
+    return { wallMs: clock.wallMs(), figures: this.#figures(phase), settings, timings };
+  }
+
+  #figures({ isFounded, isSnapshotPaused }: Phase): ReadonlyMap<string, number> {
+    const { clock, machine, certificates } = this.#deps;
+    const space = this.#space;
+    const nowMs = clock.nowMs();
+    const { watermark, bytes } = this.#snapshots.latest ?? { watermark: 0, bytes: 0 };
+    return new Map([
+      ["uptime_ms", nowMs - this.#startMs],
+      ["leaders_lately", this.#recentLeaders(nowMs).length],
+      ...(this.#lastLeaderMs === undefined ? [] : [["leader_age_ms", nowMs - this.#lastLeaderMs] as const]),
+      ["founded", isFounded ? 1 : 0],
+      // A node without this figure is too old for shards.
+      ["groups_max", GROUPS_MAX],
+      ["snapshot_slot", watermark],
+      ["snapshot_bytes", bytes],
+      ...(isSnapshotPaused ? [["snapshot_paused", 1] as const] : []),
+      ...(this.#backupUntilMs === undefined ? [] : [["backup_until_ms", this.#backupUntilMs] as const]),
+      ...diskFigures(space),
+      ...this.#timings.sums,
+      ...(machine?.() ?? []),
+      ...(certificates?.figures() ?? []),
+    ]);
+  }
+
+  #recentLeaders(nowMs: number): readonly number[] {
+    return this.#leadersMs.filter((atMs) => nowMs - atMs < LEADERS_MS);
+  }
+}
+
+function diskFigures(space: SpaceFigures): readonly (readonly [string, number])[] {
+  const { seen } = space;
+  if (seen === undefined) return [];
+  const past = Object.entries(SPACE_AGES_MS).flatMap(([name, longMs]) => {
+    const { freeBytes, ageMs } = space.freeBefore(longMs) ?? { freeBytes: seen.freeBytes, ageMs: 0 };
+    return [[`disk_free_${name}_bytes`, freeBytes] as const, [`disk_free_${name}_age_ms`, ageMs] as const];
+  });
+  return [
+    ["disk_free_bytes", seen.freeBytes],
+    ["disk_total_bytes", seen.totalBytes],
+    ["disk_reserve_bytes", seen.reserveBytes],
+    ...past,
+  ];
+}
+
+/** Latencies by name since the start, as counts in the buckets of `base/time-buckets.ts`. */
+export class Timings {
+  readonly #byName = new Map<string, Durations>();
+
+  add(name: string, elapsedMs: number): void {
+    let durations = this.#byName.get(name);
+    if (durations === undefined) {
+      durations = new Durations();
+      this.#byName.set(name, durations);
+    }
+    durations.add(elapsedMs);
+  }
+
+  /** The counts of each name; empty buckets at the end are left out. */
+  get all(): ReadonlyMap<string, readonly number[]> {
+    return new Map([...this.#byName].map(([name, { counts }]) => [name, counts]));
+  }
+
+  /** As the figures `NAME_sum_ms`. */
+  get sums(): readonly (readonly [string, number])[] {
+    return [...this.#byName].map(([name, { sumMs }]) => [`${name}_sum_ms`, sumMs]);
+  }
+}
+
+/** Half of the time that counts as recent. */
+const HALF_MS = 5 * 60_000;
+
+/** The latencies of the last five to ten minutes. */
+export class RecentTimes {
+  #sinceMs = Number.NEGATIVE_INFINITY;
+  #current = new Durations();
+  #previous = new Durations();
+
+  add(elapsedMs: number, nowMs: number): void {
+    this.#turn(nowMs);
+    this.#current.add(elapsedMs);
+  }
+
+  counts(nowMs: number): readonly number[] {
+    this.#turn(nowMs);
+    return countsTogether([this.#current.counts, this.#previous.counts]);
+  }
+
+  #turn(nowMs: number): void {
+    const ageMs = nowMs - this.#sinceMs;
+    if (ageMs < HALF_MS) return;
+    this.#previous = ageMs < 2 * HALF_MS ? this.#current : new Durations();
+    this.#current = new Durations();
+    this.#sinceMs = nowMs;
+  }
+}

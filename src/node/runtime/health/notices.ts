@@ -1,0 +1,49 @@
+import { type Ballot, formatBallot, GROUP_ZERO } from "../../../core/base/ids.ts";
+import type { Notice } from "../../../core/paxos/effects.ts";
+import type { GroupContext } from "../group-context.ts";
+import type { FetchNotice } from "../state/snapshots/snapshot-fetch.ts";
+
+/** Tells people what the protocol does: each notice is counted, and gets a line in the log. */
+export class Notices {
+  readonly #context: GroupContext;
+  /** The last ballot of each kind of notice that marks an election. */
+  readonly #elected = new Map<"became-leader" | "serving", Ballot>();
+
+  constructor(context: GroupContext) {
+    this.#context = context;
+  }
+
+  add(notice: Notice | FetchNotice): void {
+    if (notice.kind === "became-leader" || notice.kind === "serving") {
+      // After each change of the membership the leader repeats phase 1 at its ballot, which is no election.
+      if (this.#elected.get(notice.kind) === notice.ballot) return;
+      this.#elected.set(notice.kind, notice.ballot);
+    }
+    const { group, log, alarms, counters, measures } = this.#context;
+    const isHome = group === GROUP_ZERO;
+    // Alerts count home's elections, so those of other groups have names of their own.
+    const event = (isHome ? "" : "group_") + notice.kind.replaceAll("-", "_");
+    counters.add(event);
+    if (isHome && (notice.kind === "following" || notice.kind === "serving")) measures.onLeader();
+    if (notice.kind === "alarm") return alarms.raise(notice.text, notice.text);
+    log(
+      notice.kind === "slow-disk" || notice.kind === "snapshot-damaged" ? "warning" : "info",
+      event,
+      this.#fieldsOf(notice),
+    );
+  }
+
+  #fieldsOf({ kind: _, ...rest }: Notice | FetchNotice): Readonly<Record<string, string | number>> {
+    const { roster, group } = this.#context;
+    const fields: Record<string, string | number> = group === GROUP_ZERO ? {} : { group };
+    for (const [name, value] of Object.entries(rest)) {
+      if (name === "ballot") fields[name] = formatBallot(value);
+      else if (name === "leader" || name === "source" || name === "member")
+        fields[name] = roster.nameOf(value);
+      else if (name === "target") fields["to"] = roster.nameOf(value);
+      else if (name === "writeAgeMs") fields["write_age"] = `${Math.round(value)} ms`;
+      else fields[name] = value;
+    }
+    return fields;
+  }
+}

@@ -1,0 +1,116 @@
+import { formatBallot } from "../../../core/base/ids.ts";
+import type { LinkStats } from "../../../core/transport/service.ts";
+import type { NodeStatus, PeerStatus } from "../../../core/wire/status-messages.ts";
+import type { Group } from "../group.ts";
+import type { Groups } from "../groups/groups.ts";
+import type { NodeContext } from "../node-context.ts";
+
+/** Builds the status of a node: its disk, its groups and its links. */
+export class Status {
+  readonly #context: NodeContext;
+  readonly #groups: Groups;
+
+  constructor(context: NodeContext, groups: Groups) {
+    this.#context = context;
+    this.#groups = groups;
+  }
+
+  /** With the figures of one group. One literal, since the lab asks thousands of times a second. */
+  of(group: Group): NodeStatus {
+    const { name, options, identity, storage, network, transport, alarms, counters } = this.#context;
+    const { state, time, consensus, replies } = group;
+    const { view } = consensus;
+    const { machine } = state;
+    return {
+      name,
+      version: options.version,
+      clusterVersion: machine.clusterVersion,
+      leader: replies.head.leader,
+      alarms: alarms.texts,
+      voters: group.voters,
+      peers: this.#peers(),
+      counters: counters.withDrops(transport.drops()),
+      id: identity.node,
+      endpoint: `${network.local.host}:${network.local.port}`,
+      clusterId: identity.clusterId,
+      role: view.role,
+      serving: view.serving,
+      ballot: formatBallot(view.ballot),
+      chosen: view.chosen,
+      applied: state.applied,
+      stateDurable: state.durable,
+      firstKept: view.firstKept,
+      end: view.end,
+      digest: view.digest,
+      stateHash: state.hashes.last,
+      revision: state.totals.revision,
+      keys: state.totals.keyCount,
+      timeMs: time.offeredMs,
+      leaderLeaseMs: machine.leaderLeaseMs,
+      leased: view.leaseUntilMs > consensus.clock.nowMs(),
+      logBytes: storage.logBytes(),
+      stateBytes: state.bytes,
+      startCount: identity.startCount,
+      damaged: view.damaged,
+    };
+  }
+
+  /** The same with all that is measured. */
+  measured(group: Group): NodeStatus {
+    const { founding, options, space, load } = this.#context;
+    const { doorUrl } = options;
+    const groups = this.#groups;
+    const measures = this.#context.measures.report({
+      isFounded: founding.reason === undefined,
+      isSnapshotPaused: groups.home.snapshots.isPaused,
+    });
+    const plain = this.of(group);
+    const { limit, dropped } = groups.home.state.machine.audit;
+    const figures = new Map(measures.figures)
+      .set("audit_limit", limit)
+      .set("audit_dropped", dropped)
+      .set("change_time_ms", Math.max(...groups.all.map(({ state }) => state.machine.wallMs)))
+      .set("links", this.#context.sources.count);
+    const { backupUntilMs } = groups.home.state.machine.sideLog;
+    if (backupUntilMs !== undefined && backupUntilMs > (figures.get("backup_until_ms") ?? 0))
+      figures.set("backup_until_ms", backupUntilMs);
+    const { usage } = space;
+    if (usage !== undefined)
+      figures.set("disk_used_bytes", usage.usedBytes).set("disk_usable_bytes", usage.usableBytes);
+    const counters = new Map([...plain.counters, ...load.counters(), ...this.#traffic()]);
+    const status = {
+      ...plain,
+      counters,
+      measures: { ...measures, figures },
+      ...(doorUrl !== undefined && { doorUrl }),
+    };
+    return groups.map.groups.length === 0 ? status : { ...status, groups: groups.statuses };
+  }
+
+  *#traffic(): Iterable<readonly [string, number]> {
+    const { self, roster, counters } = this.#context;
+    for (const { id, name } of roster.members) {
+      if (id === self) continue;
+      const { sentBytes, receivedBytes, unsent } = counters.trafficWith(id);
+      yield [`peer_sent_bytes_${name}`, sentBytes];
+      yield [`peer_received_bytes_${name}`, receivedBytes];
+      yield [`peer_sent_failures_${name}`, unsent];
+    }
+  }
+
+  #peers(): readonly PeerStatus[] {
+    const { self, roster, peers, transport } = this.#context;
+    const others = roster.members.filter(({ id }) => id !== self);
+    return others.map(({ id, name }) => {
+      const link = peers.linkTo(id);
+      return peerStatus(name, link === undefined ? undefined : transport.stats(link));
+    });
+  }
+}
+
+/** `stats` is undefined without a link. */
+function peerStatus(name: string, stats: LinkStats | undefined): PeerStatus {
+  if (stats === undefined) return { name, up: false, rttMs: 0, loss: 0 };
+  const { rttMs, loss, inFlightBytes: _, ...path } = stats;
+  return { name, up: true, rttMs, loss, path };
+}

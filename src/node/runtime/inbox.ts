@@ -1,0 +1,108 @@
+import { GROUP_ZERO, type NodeId, type Slot } from "../../core/base/ids.ts";
+import { UNLEARNED_ENTRIES_MAX, WINDOW_SLOTS } from "../../core/base/limits.ts";
+import type { LinkId } from "../../core/transport/service.ts";
+import { decodePeer } from "../../core/wire/members/peer-codec.ts";
+import { decodeRest } from "../../core/wire/members/rest-codec.ts";
+import { decodeSnapshotMessage } from "../../core/wire/members/snapshot-codec.ts";
+import { payloadKind } from "../../core/wire/payload.ts";
+import type { Group } from "./group.ts";
+import type { Groups } from "./groups/groups.ts";
+import type { Members } from "./members/members.ts";
+import type { NodeContext } from "./node-context.ts";
+import type { Arrival, Router } from "./requests/router.ts";
+
+/**
+ * The messages of home that are handled without waiting for more datagrams, because those would share none of their work.
+ * Only a heartbeat and its acknowledgement let a resting node go on resting.
+ */
+export type UrgentMessage = "heartbeat" | "heartbeat-ack" | "accepted";
+
+/** Sorts the payloads that arrive: requests and replies go to the router, messages of members to their group. */
+export class Inbox {
+  readonly #groups: Groups;
+  readonly #router: Router;
+
+  readonly #members: Members;
+  readonly #context: NodeContext;
+  /** Holds for a run of requests in one datagram. Any other payload may change the rights. */
+  #arrival: Arrival | undefined;
+
+  constructor(context: NodeContext, groups: Groups, router: Router, members: Members) {
+    this.#groups = groups;
+    this.#router = router;
+
+    this.#members = members;
+    this.#context = context;
+  }
+
+  take(link: LinkId, payload: Uint8Array): UrgentMessage | undefined {
+    const kind = payloadKind(payload);
+    if (kind === "request" && this.#arrival?.link === link)
+      return void this.#router.onRequest(this.#arrival, payload);
+    const { peers } = this.#members;
+    // Once the log names the members' disks, messages from a node with another disk must be ignored.
+    peers.followRoster();
+    this.#arrival = kind === "request" ? this.#router.arrivalAt(link) : undefined;
+    if (this.#arrival !== undefined) return void this.#router.onRequest(this.#arrival, payload);
+    if (kind === "reply") return void this.#router.onReply(link, payload);
+    if (kind === undefined) return this.#drop("payload_unknown");
+    const from = peers.memberOf(link);
+    if (from === undefined) return this.#drop("peer_message_from_stranger");
+    this.#context.counters.trafficWith(from).receivedBytes += payload.length;
+    if (kind === "peer") return this.#onPeerMessage(from, payload);
+    const decoded = kind === "rest" ? decodeRest(payload) : decodeSnapshotMessage(payload);
+    if (typeof decoded === "string") return this.#drop("peer_message_malformed");
+    if ("message" in decoded)
+      this.#groups
+        .wake(decoded.group)
+        ?.snapshots.onMessage(from, decoded.message, this.#context.clock.nowMs());
+    else this.#groups.touch(decoded.group)?.onRest(decoded);
+    return undefined;
+  }
+
+  /** Returns whether the datagram ended with a request. */
+  endDatagram(): boolean {
+    const hasRequest = this.#arrival !== undefined;
+    this.#arrival = undefined;
+    return hasRequest;
+  }
+
+  #onPeerMessage(from: NodeId, payload: Uint8Array): UrgentMessage | undefined {
+    const decoded = decodePeer(payload);
+    if (typeof decoded === "string") return this.#drop("peer_message_malformed");
+    const { peers, founding, disks } = this.#members;
+    const { message } = decoded;
+    if (!peers.hears(from, message)) return this.#drop("peer_message_from_newcomer");
+    const isHome = decoded.group === GROUP_ZERO;
+    const hosted = this.#groups.touch(decoded.group);
+    const group = isHome ? this.#groups.home : hosted?.group;
+    // Members learn at different times that a group was added or dropped.
+    if (group === undefined) return this.#drop("peer_message_of_unknown_group");
+    if (group.isSetAside) return this.#drop("peer_message_while_set_aside");
+    hosted?.onMessage(from, message);
+    if (message.kind === "accept") {
+      // An acceptor may always be silent. Promises and heartbeats need next to no room.
+      if (!this.#hasSpaceFor(group, message.slot)) return this.#drop("accept_without_space");
+      if (!founding.allows(message.value)) return this.#drop("accept_of_foreign_disks");
+    }
+    disks.witness(from, decoded);
+    if (isHome) this.#context.homeRest.onReceived(from, decoded);
+    group.receive(from, decoded);
+    const { kind } = message;
+    return isHome && (kind === "heartbeat" || kind === "heartbeat-ack" || kind === "accepted")
+      ? kind
+      : undefined;
+  }
+
+  /** A member that votes far above a gap must keep memory, and enough of its disk for the snapshot that closes the gap. */
+  #hasSpaceFor({ id, consensus }: Group, slot: Slot): boolean {
+    const { space, storage } = this.#context;
+    if (space.isExhausted) return false;
+    if (slot < consensus.view.chosen + WINDOW_SLOTS) return true;
+    return !space.isLogOversized && storage.unlearnedEntries(id) < UNLEARNED_ENTRIES_MAX;
+  }
+
+  #drop(counter: string): undefined {
+    this.#context.counters.add(counter);
+  }
+}

@@ -1,0 +1,342 @@
+import { HEARTBEAT_MS, TICK_MS } from "../../core/base/limits.ts";
+import type { Address, Clock, Timers } from "../../core/base/seams.ts";
+import { Ticker } from "../../core/base/ticker.ts";
+import type { Membership } from "../../core/paxos/membership/membership.ts";
+import { principalOfHello } from "../../core/transport/handshake/sealed-handshake.ts";
+import type { LinkId } from "../../core/transport/service.ts";
+import type { PrincipalsCopy } from "./access/known-principals.ts";
+import type { LinkLifetimes } from "./access/link-lifetimes.ts";
+import { DatagramQueue, type Deferrable } from "./datagram-queue.ts";
+import type { Groups } from "./groups/groups.ts";
+import { Mover } from "./groups/mover.ts";
+import { Inbox, type UrgentMessage } from "./inbox.ts";
+import { LogWriter } from "./log-writer.ts";
+import type { Members } from "./members/members.ts";
+import type { NodeContext } from "./node-context.ts";
+import type { Router } from "./requests/router.ts";
+
+/** A tick that comes later than this first takes the datagrams that wait: they may prove that a peer is alive. */
+const LATE_TICK_MS = 40;
+/** An idle leader wakes for its heartbeats. The margin is for timers that fire early. */
+const LEADER_REST_MS = HEARTBEAT_MS + TICK_MS / 2;
+/** An idle follower ticks with each heartbeat, and wakes by itself only when one is overdue. */
+const FOLLOWER_REST_MS = LEADER_REST_MS + 2 * TICK_MS;
+/** One pass of the event loop reads at most 32 datagrams. After this many with requests, more are probably waiting. */
+export const CROWD_DATAGRAMS = 8;
+/** A turn ends after this many passes at the latest, so that it gathers requests for only a few milliseconds. */
+export const PASSES_MAX = 8;
+
+/**
+ * While packets wait, receiving goes first for this long in each turn. A request should wait at the entrance, where it
+ * is acknowledged. Its client would send an unread one again, and soon take the node for dead.
+ */
+export const CATCH_UP_MS = 4 * TICK_MS;
+
+/** The sender that the alarm of overload names for handshakes. */
+const NEW_CLIENTS = "(new clients)";
+
+/** The door has no socket. This stands for its address. */
+export const DOOR_ADDRESS: Address = { host: "127.0.0.1", port: 0 };
+
+/** The parts to which the loop gives inputs and ticks. */
+interface LoopParts {
+  readonly groups: Groups;
+  readonly router: Router;
+  readonly members: Members;
+  readonly principalsCopy: PrincipalsCopy;
+  /** Undefined when links are plain. */
+  readonly lifetimes: LinkLifetimes | undefined;
+}
+
+/**
+ * Decides when a node does its work. Datagrams, finished commits and ticks are inputs. A turn gathers the work that they
+ * cause; at its end the node applies, proposes, sends, and begins the next commit.
+ *
+ * | after                                         | the turn ends                                                  |
+ * |-----------------------------------------------|----------------------------------------------------------------|
+ * | a tick                                        | at once                                                        |
+ * | a commit, or a datagram of `UrgentMessage`s   | at once, unless its end is scheduled, writes wait for a batch, |
+ * |                                               | or another group is awake; then as in the next row             |
+ * | any other datagram, or a turn that left work  | after this pass of the event loop, or up to `PASSES_MAX`       |
+ * |                                               | passes while many clients send                                 |
+ *
+ * While packets of clients wait, a scheduled turn goes on for up to `CATCH_UP_MS`, and a tick does not end it.
+ * A follower that begins a commit at a scheduled end leaves the rest until that commit is done; see `#onTurnDue`.
+ */
+export class Loop {
+  readonly #context: NodeContext;
+  readonly #parts: LoopParts;
+  readonly #groups: Groups;
+  readonly #ticker: Ticker;
+  readonly #datagrams: DatagramQueue;
+  readonly #turns: TurnSchedule;
+  readonly #inbox: Inbox;
+  readonly #mover: Mover;
+  readonly #logWriter: LogWriter;
+  /** The last urgent message in the datagram that is being received, or "work" once it has held any other payload. */
+  #received: UrgentMessage | "work" | undefined;
+  #isStopped = false;
+
+  constructor(context: NodeContext, parts: LoopParts) {
+    const { groups, router, members } = parts;
+    this.#context = context;
+    this.#parts = parts;
+    this.#groups = groups;
+    this.#ticker = new Ticker(context, (lateMs) => this.#onTimer(lateMs));
+    this.#datagrams = new DatagramQueue(context, {
+      kindOf: (datagram) => this.#kindOf(datagram),
+      handle: (datagram, from) => this.#onDatagram(datagram, from),
+      screen: (hello, from) => this.#screen(hello, from),
+      principalOf: (datagram, from) => this.#principalOf(datagram) ?? from.host,
+      onWait: (datagram, principal, waitMs) => this.#onWait(datagram, principal, waitMs),
+      onDropped: (kind) => context.counters.add(`dropped_${kind}_overload`),
+    });
+    this.#turns = new TurnSchedule(context, this.#datagrams, () => this.#onTurnDue());
+    this.#inbox = new Inbox(context, groups, router, members);
+    this.#mover = new Mover(context, groups, router);
+    this.#logWriter = new LogWriter(context, groups, members.disks, () => this.#endTurnEarly());
+  }
+
+  start(): void {
+    const { network, doorStream } = this.#context;
+    network.onDatagram((datagram, from) => this.#datagrams.take(datagram, from));
+    // The queue drops what it has no room for, and the stream would not send that again.
+    doorStream?.onMessage((message) => this.#onDatagram(message, DOOR_ADDRESS));
+    this.#ticker.start();
+    this.#turns.schedule();
+  }
+
+  /** Takes no more datagrams or ticks, and begins to write what this node has seen of the other members' disks. */
+  stop(): void {
+    this.#ticker.stop();
+    this.#isStopped = true;
+    this.#parts.members.disks.save(this.#context.clock.nowMs(), true);
+    this.#logWriter.begin();
+  }
+
+  /** Call after giving a group an input from outside the loop. */
+  scheduleTurn(): void {
+    this.#turns.schedule();
+  }
+
+  #kindOf(datagram: Uint8Array): Deferrable | undefined {
+    const link = this.#context.transport.peek(datagram);
+    if (link === undefined || link === "hello") return link;
+    return this.#parts.members.peers.memberOf(link) === undefined ? "packet" : undefined;
+  }
+
+  #principalOf(datagram: Uint8Array): string | undefined {
+    const link = this.#context.transport.peek(datagram);
+    if (link === undefined) return undefined;
+    return link === "hello" ? principalOfHello(datagram) : this.#context.rights.of(link)?.id;
+  }
+
+  #screen(hello: Uint8Array, from: Address): boolean {
+    // The cookie leaves at the end of a turn.
+    this.#turns.schedule();
+    return this.#context.transport.screen(hello, from, this.#context.clock.nowMs());
+  }
+
+  #onWait(datagram: Uint8Array, principal: string, waitMs: number): void {
+    const { entrance, waitNotices } = this.#parts.router;
+    const link = this.#context.transport.peek(datagram);
+    // The principal that a hello names is not authenticated yet, so the alarm must not blame it.
+    entrance.noteWait(link === "hello" ? NEW_CLIENTS : principal, waitMs);
+    if (typeof link === "number") waitNotices.onWait(link, waitMs);
+  }
+
+  #onDatagram(datagram: Uint8Array, from: Address): void {
+    if (this.#isStopped) return;
+    const nowMs = this.#context.clock.nowMs();
+    this.#context.transport.receive(datagram, from, nowMs);
+    if (this.#inbox.endDatagram()) this.#turns.onRequests();
+    const urgent = this.#received;
+    this.#received = undefined;
+    if (urgent === undefined) this.#ticker.wake();
+    if (urgent === undefined || urgent === "work") return this.#turns.schedule();
+    // Clients wait for these messages, and for the replies that they allow. Gathering would only delay them.
+    if (!this.#turns.isScheduled) this.#context.transport.flush(nowMs);
+    const { leftMs } = this.#context.homeRest;
+    if (urgent === "heartbeat" && !this.#groups.home.isLeading)
+      this.#ticker.follow(leftMs + FOLLOWER_REST_MS);
+    if (urgent === "heartbeat-ack" && leftMs > 0) this.#ticker.rest(leftMs + LEADER_REST_MS);
+    this.#endTurnEarly();
+  }
+
+  onPayload(link: LinkId, payload: Uint8Array): void {
+    const urgent = this.#inbox.take(link, payload);
+    if (urgent === undefined || urgent === "accepted") this.wake();
+    if (this.#received !== "work") this.#received = urgent ?? "work";
+  }
+
+  /** Nothing can be answered over this link any more. */
+  onLinkDown(link: LinkId): void {
+    this.#parts.router.entrance.onLinkDown(link);
+    this.#parts.router.waitNotices.onLinkDown(link);
+    for (const { queries } of this.#groups.all) queries.onLinkDown(link);
+  }
+
+  /** The port at the other end of this link has refused a packet. Tells the groups that its member leads. */
+  onRefused(link: LinkId): void {
+    const member = this.#parts.members.peers.memberOf(link);
+    if (member === undefined || this.#isStopped) return;
+    for (const { id, consensus } of this.#groups.all) {
+      if (consensus.view.leader !== member) continue;
+      this.wake();
+      this.#groups.wake(id)?.step({ kind: "refused", member });
+      this.#turns.schedule();
+    }
+  }
+
+  /** Ends a rest, also at the other members, so that they can replace a leader that has died meanwhile. */
+  wake(): void {
+    this.#ticker.wake();
+    if (this.#context.homeRest.end()) this.#groups.home.peerSender.sendWake();
+  }
+
+  #onTimer(lateMs: number): void {
+    if (lateMs > LATE_TICK_MS) this.#context.timers.soon(() => this.#tick());
+    else this.#tick();
+  }
+
+  #tick(): void {
+    if (this.#isStopped) return;
+    const { clock, storage, space, transport } = this.#context;
+    const { members, router, lifetimes, principalsCopy } = this.#parts;
+    const nowMs = clock.nowMs();
+    const group = this.#groups.home;
+    if (space.isDue) space.look({ logBytes: storage.logBytes(), stateBytes: this.#groups.stateBytes });
+    transport.tick(nowMs);
+    lifetimes?.tick(nowMs);
+    members.peers.tick(nowMs);
+    members.vouching.tick(nowMs);
+    members.disks.save(nowMs);
+    group.peerSender.withdraw(group.consensus.view);
+    const hasSentHeartbeat = group.tick();
+    this.change(members.founding.tick());
+    // This must follow `withdraw`, which would otherwise drop the held Accepts because their slots are chosen.
+    group.peerSender.spare.release();
+    this.#groups.tick(nowMs);
+    router.tick();
+    this.#context.auditNotes.send(router);
+    this.change(members.upkeep.tick());
+    principalsCopy.tick();
+    if (this.#turns.isCatchingUp) this.#send();
+    else this.#endTurn();
+    this.#planTick(hasSentHeartbeat);
+  }
+
+  /** Fewer ticks only make time-outs less exact. Elections, writes and transfers of snapshots need exact ones. */
+  #planTick(hasSentHeartbeat: boolean): void {
+    const { home, mayRest, isAwake } = this.#groups;
+    if (mayRest) this.#context.homeRest.onQuiet();
+    else if (this.#context.homeRest.end()) {
+      home.peerSender.sendWake();
+      this.#ticker.wake();
+    }
+    const { leftMs } = this.#context.homeRest;
+    if (!home.isIdle || isAwake || this.#context.commits.isWriting) this.#ticker.wake();
+    else if (hasSentHeartbeat || leftMs > 0 || this.#context.roster.members.length === 1)
+      this.#ticker.rest(leftMs + (home.isLeading ? LEADER_REST_MS : FOLLOWER_REST_MS));
+  }
+
+  /** Has the leader propose this membership, if there is one. */
+  change(membership: Membership | undefined): void {
+    if (membership !== undefined) this.#groups.home.step({ kind: "change", membership });
+  }
+
+  #onTurnDue(): void {
+    if (this.#isStopped) return;
+    const { home, isAwake } = this.#groups;
+    const hasBegun = !home.isLeading && !isAwake && this.#logWriter.begin();
+    // Applying would hold up the answer to the leader. The end of the commit brings the next turn.
+    if (hasBegun && !home.queries.isWaiting) this.#context.transport.flush(this.#context.clock.nowMs());
+    else this.#endTurn();
+  }
+
+  /** Spares the event loop a pass, unless requests are gathering, which more datagrams could join. */
+  #endTurnEarly(): void {
+    if (this.#turns.isScheduled || this.#isStopped) return;
+    if (this.#groups.home.writes.isGathering || this.#groups.isAwake) this.#turns.schedule();
+    else this.#endTurn();
+  }
+
+  #endTurn(): void {
+    const { entrance } = this.#parts.router;
+    entrance.run();
+    const hasMore = this.#groups.endTurn();
+    const hasAsked = this.#mover.run();
+    this.#parts.members.peers.followRoster();
+    this.#send();
+    this.#turns.onEnded();
+    if (hasMore || hasAsked || entrance.isReady) this.#turns.schedule();
+  }
+
+  /** Accepts leave before this node's write begins. The commit queue holds the messages that must wait for it. */
+  #send(): void {
+    this.#context.transport.flush(this.#context.clock.nowMs());
+    this.#logWriter.begin();
+  }
+}
+
+interface TurnSystem {
+  readonly timers: Pick<Timers, "soon">;
+  readonly clock: Pick<Clock, "nowMs">;
+}
+
+/**
+ * Ends a turn once the datagrams that already wait are taken. Requests of different clients share no datagram, so
+ * without further passes a crowd of them would be cut into small batches, each with a commit and a round of messages.
+ */
+export class TurnSchedule {
+  readonly #system: TurnSystem;
+  readonly #datagrams: Pick<DatagramQueue, "isBehind">;
+  readonly #onDue: () => void;
+  /** The passes of the scheduled turn, the present one included; 0 when none is scheduled. */
+  #passes = 0;
+  #requests = 0;
+  #endedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(system: TurnSystem, datagrams: Pick<DatagramQueue, "isBehind">, onDue: () => void) {
+    this.#system = system;
+    this.#datagrams = datagrams;
+    this.#onDue = onDue;
+  }
+
+  get isScheduled(): boolean {
+    return this.#passes > 0;
+  }
+
+  /** Whether the scheduled turn goes on, because packets wait. */
+  get isCatchingUp(): boolean {
+    if (!this.isScheduled || !this.#datagrams.isBehind) return false;
+    return this.#system.clock.nowMs() - this.#endedMs < CATCH_UP_MS;
+  }
+
+  /** Call when a turn has done all its work. One that was due may have left some to the next tick. */
+  onEnded(): void {
+    this.#endedMs = this.#system.clock.nowMs();
+  }
+
+  /** Call for each datagram that held a request. */
+  onRequests(): void {
+    this.#requests++;
+  }
+
+  schedule(): void {
+    if (this.#passes === 0) this.#nextPass();
+  }
+
+  #nextPass(): void {
+    this.#passes++;
+    this.#system.timers.soon(this.#onPassEnded);
+  }
+
+  readonly #onPassEnded = (): void => {
+    const isCrowded = this.#requests >= CROWD_DATAGRAMS;
+    this.#requests = 0;
+    if ((isCrowded && this.#passes < PASSES_MAX) || this.isCatchingUp) return this.#nextPass();
+    this.#passes = 0;
+    this.#onDue();
+  };
+}

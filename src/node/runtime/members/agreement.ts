@@ -1,0 +1,150 @@
+import type { NodeId } from "../../../core/base/ids.ts";
+import { formatStateHash } from "../../../core/kv/state-hash.ts";
+import type { Notice } from "../../../core/paxos/effects.ts";
+import type { Message } from "../../../core/paxos/messages.ts";
+import type { StatePoint } from "../../../core/wire/members/received.ts";
+import type { GroupContext } from "../group-context.ts";
+
+/**
+ * The least time between hand-overs by a leader whose state differs from most voters'. Without it, leadership would
+ * keep circling when all states differ.
+ */
+const HAND_OVER_MS = 60_000;
+const SET_ASIDE = "log";
+
+/**
+ * Checks that the members make the same state of the same slots. Each follower tells the leader the hash of its state
+ * with its acknowledgements of heartbeats. The leader tells all, with its heartbeats, up to which slot a majority has
+ * the same hash as itself. A member with another hash there is wrong and takes itself out of service, since it would
+ * answer clients and serve snapshots from a wrong state. It goes on voting: votes are about the log, which is sound.
+ *
+ * If the logs themselves differ, a majority proves nothing: the one member that differs may hold the only copy of an
+ * acknowledged write. That member is set aside. It keeps its log and state as they are, and takes no part in the group.
+ */
+export class Agreement {
+  readonly #context: GroupContext;
+  /** By member: the last watermark at which its hash equalled this node's, and at which it differed. */
+  readonly #equal = new Map<NodeId, number>();
+  readonly #differing = new Map<NodeId, number>();
+  /** The members whose logs differ from that of this leader. */
+  readonly #disagreeing = new Set<NodeId>();
+  #isSetAside = false;
+  #handedOverMs = Number.NEGATIVE_INFINITY;
+
+  constructor(context: GroupContext) {
+    this.#context = context;
+    const reason = context.marks?.disagreementOf(context.group);
+    if (reason !== undefined) this.#setAside(reason);
+  }
+
+  get isSetAside(): boolean {
+    return this.#isSetAside;
+  }
+
+  onDisagreement({ member, below, isLeader }: Extract<Notice, { kind: "disagreement" }>): void {
+    const { self, group, marks, log, groupRoster, alarms } = this.#context;
+    const names = `${groupRoster.nameOf(self)} and ${groupRoster.nameOf(member)}`;
+    const reason = `${names} hold different values in a chosen slot below ${below}`;
+    if (isLeader) {
+      marks?.markDisagreement(group, reason);
+      log("error", "set_aside", { group, reason });
+      return this.#setAside(reason);
+    }
+    if (this.#disagreeing.has(member)) return;
+    this.#disagreeing.add(member);
+    alarms.raise(`log of ${member}`, disagreementText(reason));
+  }
+
+  /** Ends the alarms about members that were removed. */
+  onMembership(members: readonly { readonly id: NodeId }[]): void {
+    for (const member of this.#disagreeing) {
+      if (members.some(({ id }) => id === member)) continue;
+      this.#disagreeing.delete(member);
+      this.#context.alarms.clear(`log of ${member}`);
+    }
+  }
+
+  /** The hash that goes with a message of this kind, if any. */
+  toTell(kind: Message["kind"]): StatePoint | undefined {
+    if (kind === "heartbeat") return this.agreed;
+    return kind === "heartbeat-ack" ? this.own : undefined;
+  }
+
+  /** A hash came with a message of this kind. True: most voters differ from this leader, which is to hand over. */
+  onHeard(from: NodeId, kind: Message["kind"], point: StatePoint, nowMs: number): boolean {
+    if (kind !== "heartbeat") return this.onTold(from, point, nowMs);
+    this.onAgreed(point);
+    return false;
+  }
+
+  /** The hash that a follower tells the leader; undefined while nothing is applied, as without a state. */
+  get own(): StatePoint | undefined {
+    const { watermark, last } = this.#context.state.hashes;
+    return watermark > 1 ? { at: watermark, hash: last } : undefined;
+  }
+
+  /** A leader's last point at which a majority of the voters is known to have the same state. */
+  get agreed(): StatePoint | undefined {
+    const { self, state } = this.#context;
+    const { hashes } = state;
+    const reached: number[] = [];
+    for (const { id, role } of this.#context.groupRoster.members) {
+      if (role === "voter") reached.push(id === self ? hashes.watermark : (this.#equal.get(id) ?? 0));
+    }
+    const at = reached.sort((left, right) => right - left)[Math.floor(reached.length / 2)] ?? 0;
+    const point = at > 1 ? hashes.at(at as StatePoint["at"]) : undefined;
+    return point && { at: at as StatePoint["at"], hash: point.hash };
+  }
+
+  /** A follower has told its own hash to this leader. True: the leader is to hand over. */
+  onTold(from: NodeId, { at, hash }: StatePoint, nowMs: number): boolean {
+    const own = this.#context.state.hashes.at(at);
+    if (own === undefined || this.#disagreeing.has(from)) return false;
+    const subject = `state of ${this.#context.groupRoster.nameOf(from)}`;
+    if (own.hash === hash) {
+      this.#equal.set(from, at);
+      if (this.#differing.delete(from)) this.#context.alarms.clear(subject);
+      return false;
+    }
+    this.#differing.set(from, at);
+    const text = `the ${subject} differs from this leader's, which has applied the same slots: kvadm check`;
+    this.#context.alarms.raise(subject, text);
+    if (!this.#isOutvoted() || nowMs - this.#handedOverMs < HAND_OVER_MS) return false;
+    this.#handedOverMs = nowMs;
+    return true;
+  }
+
+  /** The leader has told the hash that a majority has. */
+  onAgreed({ at, hash }: StatePoint): void {
+    const own = this.#context.state.hashes.at(at);
+    if (own === undefined || own.hash === hash) return;
+    const hashes = `${formatStateHash(own.hash)} instead of ${formatStateHash(hash)}`;
+    this.#context.fence(
+      `the state differs from the majority's after the slots below ${at}: its hash is ${hashes}`,
+      this.#context.group,
+    );
+  }
+
+  #setAside(reason: string): void {
+    this.#isSetAside = true;
+    this.#context.alarms.raise(
+      SET_ASIDE,
+      disagreementText(`${reason}, so this node neither votes nor learns`),
+    );
+  }
+
+  #voters(): readonly NodeId[] {
+    return this.#context.groupRoster.members.filter(({ role }) => role === "voter").map(({ id }) => id);
+  }
+
+  /** Whether most voters have another state than this leader. */
+  #isOutvoted(): boolean {
+    const voters = this.#voters();
+    const differing = voters.filter((voter) => this.#differing.has(voter));
+    return 2 * differing.length > voters.length;
+  }
+}
+
+function disagreementText(reason: string): string {
+  return `disagreement: ${reason}; each may have writes that the other lacks, so save both before you change anything: kvadm doctor`;
+}

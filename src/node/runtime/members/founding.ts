@@ -1,0 +1,117 @@
+import { equalBytes } from "../../../core/base/bytes.ts";
+import { withDisks } from "../../../core/paxos/membership/founding.ts";
+import type { Membership } from "../../../core/paxos/membership/membership.ts";
+import type { Value } from "../../../core/paxos/value.ts";
+import { MEMBERSHIP_CODEC } from "../../../core/wire/members/membership-codec.ts";
+import type { Consensus } from "../consensus.ts";
+import type { NodeContext } from "../node-context.ts";
+import type { PeerDisks } from "./peer-disks.ts";
+import type { PeerLinks } from "./peer-links.ts";
+
+/** Members that are started together have met long before this, so the log names no missing one earlier. */
+const TELL_AFTER_MS = 3_000;
+const ADVICE =
+  "start them; if this cluster has held data before, never run kvd init on them: they may have the last copy";
+
+type Context = Pick<NodeContext, "identity" | "clock" | "roster" | "alarms" | "log" | "retire">;
+
+/**
+ * The first entry of a new cluster's log names the disks of its members: the leader proposes it once it knows all of
+ * them. So members that were wiped and made again cannot begin anew without the one that remembers.
+ */
+export class Founding {
+  readonly #context: Context;
+  readonly #consensus: Pick<Consensus, "isFounded" | "changeRefusal"> & {
+    readonly view: Pick<Consensus["view"], "role">;
+  };
+  readonly #peers: Pick<PeerLinks, "linkTo">;
+  readonly #disks: Pick<PeerDisks, "incarnationOf">;
+  readonly #tellAtMs: number;
+  /** The missing members that the log has named last. */
+  #told = "";
+  #isOver: boolean;
+
+  constructor(
+    context: Context,
+    consensus: Pick<Consensus, "isFounded" | "changeRefusal"> & {
+      readonly view: Pick<Consensus["view"], "role">;
+    },
+    peers: Pick<PeerLinks, "linkTo">,
+    disks: Pick<PeerDisks, "incarnationOf">,
+  ) {
+    this.#context = context;
+    this.#consensus = consensus;
+    this.#peers = peers;
+    this.#disks = disks;
+    this.#tellAtMs = context.clock.nowMs() + TELL_AFTER_MS;
+    // A node that joins comes to a cluster that was founded before.
+    this.#isOver = context.identity.joined !== undefined;
+  }
+
+  /** Why nothing is served; undefined once the cluster is founded. */
+  get reason(): string | undefined {
+    if (this.#isOver || this.#consensus.isFounded) return undefined;
+    const missing = this.#missing();
+    return missing === ""
+      ? "the cluster is about to be founded; try again"
+      : `the cluster is not founded yet: founding needs all of its members, and ${missing} did not answer`;
+  }
+
+  /** The membership with all disks, when this node is to propose it now. */
+  tick(): Membership | undefined {
+    if (this.#isOver) return undefined;
+    const { log, clock, roster } = this.#context;
+    if (this.#consensus.isFounded) {
+      this.#end();
+      return undefined;
+    }
+    const missing = this.#missing();
+    // The first members of every new cluster wait for the others, so this is no alarm.
+    if (missing !== "" && missing !== this.#told && clock.nowMs() >= this.#tellAtMs) {
+      this.#told = missing;
+      log("info", "waiting_for_founders", { missing, advice: ADVICE });
+    }
+    if (this.#consensus.view.role !== "leader") return undefined;
+    const membership = withDisks(roster.membership, (node) => this.#disks.incarnationOf(node));
+    const isAllowed = membership !== undefined && this.#consensus.changeRefusal(membership) === undefined;
+    return isAllowed ? membership : undefined;
+  }
+
+  /**
+   * Whether this node may accept the value. It may not if the value names another disk for a member than this node has
+   * met: every voter has to accept the first entry, so one that remembers keeps wiped ones from beginning anew.
+   */
+  allows({ kind, bytes }: Value): boolean {
+    if (this.#isOver || kind !== "membership") return true;
+    const entry = MEMBERSHIP_CODEC.decode(bytes);
+    if (typeof entry === "string") return true;
+    const { alarms } = this.#context;
+    const stranger = entry.membership.members.find(({ id, incarnation }) => {
+      const known = this.#disks.incarnationOf(id);
+      return known !== undefined && !equalBytes(known, incarnation);
+    });
+    if (stranger === undefined) return true;
+    alarms.raise(
+      stranger.name,
+      `the founding entry names a different disk for ${stranger.name} than the one this node has seen`,
+    );
+    return false;
+  }
+
+  /** Retires this node if the cluster was founded with another disk of it. */
+  #end(): void {
+    this.#isOver = true;
+    const { identity, retire, roster } = this.#context;
+    const disk = roster.diskOf(identity.node);
+    if (disk === undefined || equalBytes(disk, identity.incarnation)) return;
+    retire("forgotten", `the cluster was founded with a different disk of ${roster.nameOf(identity.node)}`);
+  }
+
+  /** The names of the members that no link reaches. */
+  #missing(): string {
+    const { identity, roster } = this.#context;
+    const others = roster.members.filter(({ id }) => id !== identity.node);
+    const names = others.filter(({ id }) => this.#peers.linkTo(id) === undefined).map(({ name }) => name);
+    return names.join(", ");
+  }
+}

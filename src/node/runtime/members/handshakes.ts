@@ -1,0 +1,157 @@
+import { equalBytes } from "../../../core/base/bytes.ts";
+import { type Silence, silenceText } from "../../../core/transport/echo.ts";
+import { hintText } from "../../../core/transport/handshake/hint.ts";
+import type { Remote } from "../../../core/transport/handshake/keyring.ts";
+import { SEALED_BODY_BYTES_MAX } from "../../../core/transport/handshake/sealed-handshake.ts";
+import type { Admission, DownReason, LinkId } from "../../../core/transport/service.ts";
+import { decodeHello, decodeHelloReply, encodeHelloReply } from "../../../core/wire/members/hello-codec.ts";
+import type { HelloReply, PeerHello } from "../../../core/wire/members/hello-messages.ts";
+import type { GroupCore } from "../group-context.ts";
+import type { NodeContext } from "../node-context.ts";
+import { isFinalRefusal, type PeerRefusal } from "./peer-disks.ts";
+import type { PeerLinks } from "./peer-links.ts";
+
+type Context = Pick<
+  NodeContext,
+  "name" | "identity" | "roster" | "clock" | "counters" | "alarms" | "log" | "retire" | "transport"
+>;
+
+/** Decides who may open a link to this node, and tells clients what they need to know of the cluster. */
+export class Handshakes {
+  readonly #context: Context;
+  readonly #peers: PeerLinks;
+  readonly #home: Pick<GroupCore, "time" | "head">;
+  /** The cause that was logged for each silent member, by name. */
+  readonly #silences = new Map<string, Silence>();
+
+  constructor(context: Context, peers: PeerLinks, home: Pick<GroupCore, "time" | "head">) {
+    this.#context = context;
+    this.#peers = peers;
+    this.#home = home;
+  }
+
+  /** `remote`: who is at the other end, as far as the handshake has proven it. */
+  admit(bytes: Uint8Array, remote: Remote): Admission {
+    const hello = decodeHello(bytes);
+    if (typeof hello === "string") {
+      this.#context.counters.add("hello_malformed");
+      return { kind: "ignore" };
+    }
+    return hello.kind === "peer" ? this.#admitPeer(hello, remote) : this.#admitClient(hello.clusterId);
+  }
+
+  onUp(link: LinkId, body: Uint8Array, initiator: boolean): void {
+    if (!initiator) {
+      const hello = decodeHello(body);
+      if (typeof hello !== "string" && hello.kind === "peer") this.#onPeerUp(link, hello, false);
+      return;
+    }
+    const reply = decodeHelloReply(body);
+    if (typeof reply !== "string" && reply.kind === "peer") this.#onPeerUp(link, reply, true);
+    else this.#context.transport.close(link);
+  }
+
+  onDown(link: LinkId, reason: DownReason, detail: Uint8Array): void {
+    const node = this.#peers.onDown(link, this.#context.clock.nowMs());
+    if (node === undefined) return;
+    const peer = this.#context.roster.nameOf(node);
+    if (reason === "refused") this.#onRefused(peer, detail);
+    // A hint is not authenticated, so an operator is told, and nothing else follows.
+    else if (reason === "hint") this.#context.alarms.raise(peer, `${peer} ${hintText(detail)}`);
+    // A link that was renewed has a successor.
+    else if (reason !== "no_answer" && this.#peers.linkTo(node) === undefined)
+      this.#context.log("info", "peer_down", { peer, reason });
+  }
+
+  /** A member that is merely down is no fault of this node, so only a narrow path raises an alarm. */
+  onSilence(link: LinkId, cause: Silence): void {
+    const { roster, alarms, log } = this.#context;
+    const node = this.#peers.memberOf(link);
+    if (node === undefined || this.#peers.linkTo(node) !== undefined) return;
+    const peer = roster.nameOf(node);
+    if (this.#silences.get(peer) === cause) return;
+    this.#silences.set(peer, cause);
+    const text = `${peer} ${silenceText(cause)}`;
+    if (cause === "narrow_path") alarms.raise(peer, text);
+    else log("info", "peer_unreachable", { peer, cause, text });
+  }
+
+  #admitClient(clusterId: Uint8Array): Admission {
+    if (clusterId.length > 0 && !equalBytes(clusterId, this.#context.identity.clusterId)) {
+      return refuse({ kind: "refused", code: "foreign", message: "this node belongs to another cluster" });
+    }
+    const reply = encodeWelcome({
+      kind: "welcome",
+      clusterId: this.#context.identity.clusterId,
+      node: this.#context.name,
+      timeMs: this.#home.time.offeredMs,
+      leader: this.#home.head.leader,
+      members: this.#context.roster.hints,
+    });
+    return { kind: "accept", reply, replaces: [] };
+  }
+
+  #admitPeer(hello: PeerHello, remote: Remote): Admission {
+    const verdict = this.#peers.judge(hello, remote);
+    switch (verdict.kind) {
+      case "welcome":
+        // Two members whose links are all taken by clients must still reach each other.
+        return {
+          kind: "accept",
+          reply: encodeHelloReply(verdict.reply),
+          replaces: verdict.replaces,
+          isReserved: true,
+        };
+      case "wait":
+        return { kind: "ignore" };
+      case "refused":
+        this.#onRefusal(this.#context.roster.nameOf(hello.node), verdict);
+        return refuse({ kind: "refused", code: verdict.code, message: verdict.message });
+      case "amnesia":
+        return this.#context.retire("forgotten", verdict.message);
+    }
+  }
+
+  /** A removed member is expected to try once more, so that is no alarm. */
+  #onRefusal(peer: string, { code, message }: PeerRefusal & { readonly kind: "refused" }): void {
+    if (code === "removed") this.#context.log("info", "removed_peer_refused", { peer });
+    else this.#context.alarms.raise(peer, `refused: ${message}`);
+  }
+
+  #onPeerUp(link: LinkId, hello: PeerHello, initiator: boolean): void {
+    const verdict = this.#peers.onUp(link, hello, initiator);
+    if (verdict === undefined) {
+      this.#silences.delete(this.#context.roster.nameOf(hello.node));
+      this.#context.alarms.clear(this.#context.roster.nameOf(hello.node));
+      this.#context.log("info", "peer_up", {
+        peer: this.#context.roster.nameOf(hello.node),
+        start_count: hello.startCount,
+      });
+      return;
+    }
+    if (verdict.kind === "amnesia") this.#context.retire("forgotten", verdict.message);
+    if (verdict.kind === "refused")
+      this.#context.alarms.raise(this.#context.roster.nameOf(hello.node), verdict.message);
+    this.#context.transport.close(link);
+  }
+
+  #onRefused(peer: string, detail: Uint8Array): void {
+    const reply = decodeHelloReply(detail);
+    if (typeof reply === "string" || reply.kind !== "refused") return;
+    const text = `${peer} refused this node: ${reply.message}`;
+    if (isFinalRefusal(reply)) this.#context.retire(reply.code === "removed" ? "removed" : "forgotten", text);
+    this.#context.alarms.raise(peer, text);
+  }
+}
+
+/** An answer to a hello has to fit one datagram: if the members do not, it leaves out the last ones. */
+export function encodeWelcome(welcome: Extract<HelloReply, { kind: "welcome" }>): Uint8Array {
+  for (let count = welcome.members.length; ; count--) {
+    const bytes = encodeHelloReply({ ...welcome, members: welcome.members.slice(0, count) });
+    if (bytes.length <= SEALED_BODY_BYTES_MAX || count === 0) return bytes;
+  }
+}
+
+function refuse(reply: HelloReply): Admission {
+  return { kind: "refuse", reply: encodeHelloReply(reply) };
+}

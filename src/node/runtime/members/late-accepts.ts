@@ -1,0 +1,52 @@
+import { BALLOT_ZERO, type Ballot, type Slot } from "../../../core/base/ids.ts";
+import { IN_FLIGHT_BYTES_MAX } from "../../../core/base/limits.ts";
+import type { AcceptMessage } from "../../../core/paxos/messages.ts";
+import { Fifo } from "../../../core/transport/fifo.ts";
+
+/** An Accept stays on its way for this long after it was sent, even if its slot is chosen. */
+export const GRACE_MS = 500;
+/** Only the newest Accepts within this size get the grace. A link must also have room for all the slots in flight. */
+export const GRACE_BYTES_MAX = IN_FLIGHT_BYTES_MAX / 2;
+
+/**
+ * Lets a leader's recent Accepts reach a member that is a little slower than the quorum. If they were withdrawn as soon
+ * as their slots are chosen, that member would get a part of each, and then fetch all of it again. So it
+ * would stay behind for as long as the load lasts, and reads at it would wait.
+ */
+export class LateAccepts {
+  /** The Accepts that have the grace, in ascending slots. */
+  #recent = new Fifo<{ readonly slot: Slot; readonly bytes: number; readonly sentMs: number }>();
+  #bytes = 0;
+  #ballot: Ballot = BALLOT_ZERO;
+  #lastSlot = 0;
+
+  onAccept({ ballot, slot, value }: AcceptMessage, nowMs: number): void {
+    if (ballot !== this.#ballot) this.#begin(ballot);
+    // A repeat does not prolong the grace.
+    if (slot <= this.#lastSlot) return;
+    this.#lastSlot = slot;
+    this.#recent.push({ slot, bytes: value.bytes.length, sentMs: nowMs });
+    this.#bytes += value.bytes.length;
+  }
+
+  /** Ends the grace of the Accepts that are too old or too many. */
+  expire(nowMs: number): void {
+    for (let first = this.#recent.peek(); first !== undefined; first = this.#recent.peek()) {
+      if (nowMs - first.sentMs < GRACE_MS && this.#bytes <= GRACE_BYTES_MAX) return;
+      this.#recent.shift();
+      this.#bytes -= first.bytes;
+    }
+  }
+
+  /** The lowest slot whose Accept has the grace; undefined if none has. */
+  firstInGrace(): Slot | undefined {
+    return this.#recent.peek()?.slot;
+  }
+
+  #begin(ballot: Ballot): void {
+    this.#ballot = ballot;
+    this.#recent = new Fifo();
+    this.#bytes = 0;
+    this.#lastSlot = 0;
+  }
+}

@@ -1,0 +1,31 @@
+import { HostNames } from "../../../core/transport/host-names.ts";
+import { PinnedKeys } from "../access/pinned-keys.ts";
+import type { GroupCore } from "../group-context.ts";
+import type { MembersView, NodeContext } from "../node-context.ts";
+import { Founding } from "./founding.ts";
+import { Handshakes } from "./handshakes.ts";
+import { PeerDisks } from "./peer-disks.ts";
+import { PeerLinks } from "./peer-links.ts";
+import { MembershipUpkeep } from "./upkeep.ts";
+import { Vouching } from "./vouching.ts";
+
+/** All that a node has to do with the other members of the cluster: links to them, and their disks. */
+export class Members {
+  readonly disks: PeerDisks;
+  readonly peers: PeerLinks;
+  readonly vouching: Vouching;
+  readonly founding: Founding;
+  readonly upkeep: MembershipUpkeep;
+  readonly handshakes: Handshakes;
+
+  constructor(context: Omit<NodeContext, keyof MembersView | "rights" | "sources">, home: GroupCore) {
+    const { clock, keys, lookup } = context;
+    const pins = keys && new PinnedKeys(clock, keys.memberKeys);
+    this.disks = new PeerDisks(context, () => home.state.machine.clusterVersion, pins);
+    this.peers = new PeerLinks(context, this.disks, new HostNames(lookup), pins);
+    this.vouching = new Vouching(context, this.disks);
+    this.founding = new Founding(context, home.consensus, this.peers, this.disks);
+    this.upkeep = new MembershipUpkeep(context, home.consensus);
+    this.handshakes = new Handshakes(context, this.peers, home);
+  }
+}

@@ -1,0 +1,469 @@
+import { unreachable } from "../../../core/base/assert.ts";
+import { equalBytes, toHex } from "../../../core/base/bytes.ts";
+import {
+  CLUSTER_0_2,
+  CLUSTER_LATEST,
+  type ClusterVersion,
+  laterVersion,
+  releaseOf,
+  sharedVersion,
+} from "../../../core/base/cluster-version.ts";
+import { GROUP_ZERO, type GroupId, type NodeId } from "../../../core/base/ids.ts";
+import type { ReplicaView } from "../../../core/paxos/effects.ts";
+import type { Message } from "../../../core/paxos/messages.ts";
+import type { Remote } from "../../../core/transport/handshake/keyring.ts";
+import type {
+  HelloReply,
+  MemberDoor,
+  PeerHello,
+  RefusalCode,
+  Witness,
+} from "../../../core/wire/members/hello-messages.ts";
+import type { Received } from "../../../core/wire/members/received.ts";
+import type { PeerRecord } from "../../storage/storage.ts";
+import type { PinnedKeys } from "../access/pinned-keys.ts";
+import type { NodeContext } from "../node-context.ts";
+
+const REMOVED_ADVICE =
+  "this node was removed from the cluster, and its id is never used again; to rejoin, add it as a new " +
+  "node: kvadm member add NAME HOST:PORT, then kvd init with the file that this writes, into an empty directory";
+
+/** An old copy lacks the latest votes, so those of a few groups reveal it. A hello has no room for all groups. */
+const WITNESSED_GROUPS_MAX = 8;
+/** The room in a hello for the URLs of doors, and what each takes besides its text. */
+const DOORS_BYTES_MAX = 400;
+const DOOR_FIXED_BYTES = 10;
+/** New witnesses go to disk at most this often, so that they add little to the commits of a busy node. */
+const SAVE_MS = 100;
+
+/** This node's record of the disk of another member. */
+interface PeerDisk {
+  readonly id: NodeId;
+  /** As remembered on disk; undefined until the member was met for the first time. */
+  record: PeerRecord | undefined;
+  /** On its way to the disk: until it is there, no message of this member counts. */
+  pending: PeerRecord | undefined;
+  /** The nonce of the process whose start was noted last: no other process may use its `startCount`. */
+  startNonce: Uint8Array | undefined;
+  /** Its disk holds at least this much, by the messages that this node got from it. The latest news comes last. */
+  readonly witnesses: Map<GroupId, Witness>;
+  isUnsaved: boolean;
+  /** Its hello on the last link that came up in this process; undefined before the first. */
+  met: { readonly isCopy: boolean; readonly version: ClusterVersion } | undefined;
+}
+
+type Context = Pick<NodeContext, "identity" | "roster" | "commits" | "storage" | "marks" | "random"> & {
+  readonly options: Pick<NodeContext["options"], "doorUrl">;
+};
+
+/** Why a member is not let in. */
+export type PeerRefusal =
+  /** Its identity is not on disk here yet: it may try again in a moment. */
+  | { readonly kind: "wait" }
+  | { readonly kind: "refused"; readonly code: RefusalCode; readonly message: string }
+  /** The peer remembers a promise that is not on this node's disk: that is an old copy, or lost writes. */
+  | { readonly kind: "amnesia"; readonly message: string };
+
+/**
+ * Which disk each member has, as this node remembers it. A member whose disk was wiped, or is an old copy, has forgotten
+ * what it promised, and is not let in. Members also tell each other what they saw of the other's disk.
+ */
+export class PeerDisks {
+  readonly #context: Context;
+  readonly #clusterVersion: () => ClusterVersion;
+  /** Absent when links are plain: then members prove nothing. */
+  readonly #pins: PinnedKeys | undefined;
+  /** Tells this process from any other that runs on the same disk. */
+  readonly #nonce: Uint8Array;
+  /** Whether this process has started from a copy of its directory. */
+  readonly #isCopy: boolean;
+  readonly #disks = new Map<NodeId, PeerDisk>();
+  /** The records of the members that were on disk at the start. */
+  readonly #records: ReadonlyMap<NodeId, PeerRecord>;
+  /** What each group's log held when this process opened it. Later writes must not hide what an old copy lacked. */
+  readonly #opened = new Map<GroupId, Pick<ReplicaView, "promised" | "acceptedMax" | "end">>();
+  /** The doors that members have reported of each other. They count for a member that this node has never met. */
+  readonly #reportedDoors = new Map<NodeId, string>();
+  #savedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(context: Context, clusterVersion: () => ClusterVersion, pins: PinnedKeys | undefined) {
+    this.#context = context;
+    this.#clusterVersion = clusterVersion;
+    this.#pins = pins;
+    this.#nonce = context.random.bytes(8);
+    this.#isCopy = context.marks?.isCopy === true;
+    this.#records = new Map(context.storage.peers.map((record) => [record.node, record]));
+  }
+
+  /** Call before the group takes its first input. */
+  onOpened(group: GroupId, view: Pick<ReplicaView, "promised" | "acceptedMax" | "end">): void {
+    this.#opened.set(group, view);
+  }
+
+  /** The other voters that this process has not met. A voter that it has met knew nothing against this disk. */
+  get unmet(): readonly NodeId[] {
+    return this.#otherVoters().filter((id) => this.#diskOf(id).met === undefined);
+  }
+
+  /** Whether most voters have started from copies, this node included, as they do when a whole cluster is moved. */
+  get isAmongCopies(): boolean {
+    const others = this.#otherVoters();
+    const copies = others.filter((id) => this.#diskOf(id).met?.isCopy === true);
+    return 2 * (copies.length + 1) > others.length + 1;
+  }
+
+  /** Home's cluster version, which keeps nodes of earlier releases out. */
+  get clusterVersion(): ClusterVersion {
+    return this.#clusterVersion();
+  }
+
+  /** The latest version that every member is known to run. None goes back, since an earlier release refuses its directory. */
+  get commonVersion(): ClusterVersion {
+    if (this.clusterVersion === CLUSTER_LATEST) return CLUSTER_LATEST;
+    const { roster, identity } = this.#context;
+    const others = roster.members.filter(({ id }) => id !== identity.node);
+    const versions = others.map(({ id }) => this.versionOf(id));
+    return laterVersion(this.clusterVersion, sharedVersion(Math.min(...versions)));
+  }
+
+  /** The version of another member by its last hello. One that this process has not met counts as the oldest. */
+  versionOf(node: NodeId): ClusterVersion {
+    return this.#diskOf(node).met?.version ?? CLUSTER_0_2;
+  }
+
+  /** The incarnation of a member's disk, also of this node's, as this node remembers it. */
+  incarnationOf(node: NodeId): Uint8Array | undefined {
+    const { identity } = this.#context;
+    return node === identity.node ? identity.incarnation : this.#diskOf(node).record?.incarnation;
+  }
+
+  /** Whether the member's identity is still on its way to this node's disk. */
+  isPending(node: NodeId): boolean {
+    return this.#diskOf(node).pending !== undefined;
+  }
+
+  /**
+   * Why a member that says this hello is not let in; undefined when it is. `remote`: who is at the other end, as far as
+   * the handshake has proven it. The gravest reason wins.
+   */
+  judge(hello: PeerHello, remote?: Remote): PeerRefusal | undefined {
+    const { identity } = this.#context;
+    if (!equalBytes(hello.clusterId, identity.clusterId)) {
+      return refused(
+        "foreign",
+        `this is a member of cluster ${shortId(identity.clusterId)}, not of ${shortId(hello.clusterId)}`,
+      );
+    }
+    if (hello.node === identity.node)
+      return refused("unknown_node", "both ends of the link claim the same node id");
+    if (this.#context.roster.isRemoved(hello.node)) return refused("removed", REMOVED_ADVICE);
+    const stranger = this.#strangerReason(hello.node, remote);
+    if (stranger !== undefined) return stranger;
+    if ((hello.version ?? CLUSTER_0_2) < this.clusterVersion)
+      return refused(
+        "version",
+        `all members run kvd ${releaseOf(this.clusterVersion)} or later, so an earlier version cannot join: upgrade it`,
+      );
+    // A node of this cluster may be a member by an entry that is not applied here yet.
+    const disk = this.#diskOf(hello.node);
+    const foreign = this.foreignReason(hello);
+    if (foreign !== undefined) return foreign;
+    // Once they have met, the member also remembers votes of this process.
+    const amnesia = disk.met === undefined ? this.#amnesiaReason(hello) : undefined;
+    if (amnesia !== undefined) return { kind: "amnesia", message: amnesia };
+    this.forgetForeign(disk.id);
+    const lie = identityReason(disk, hello, this.#context.roster.nameOf(disk.id));
+    if (lie !== undefined) return lie;
+    return this.#isRemembered(disk, hello) ? undefined : { kind: "wait" };
+  }
+
+  /** Whether a later start of the member was noted since this hello was said. */
+  isOfEarlierStart(hello: PeerHello): boolean {
+    const { pending, record } = this.#diskOf(hello.node);
+    const known = pending ?? record;
+    return known !== undefined && hello.startCount < known.startCount;
+  }
+
+  /** A link to the process that said this hello is up. */
+  onUp({ node, nonce, isCopy, version = CLUSTER_0_2, otherDoors = [] }: PeerHello): void {
+    const disk = this.#diskOf(node);
+    disk.startNonce ??= nonce.slice();
+    disk.met = { isCopy, version };
+    for (const door of otherDoors) this.#reportedDoors.set(door.node, door.url);
+  }
+
+  /** The URL of a member's etcd door, also while the member is down. */
+  doorUrlOf(node: NodeId): string | undefined {
+    const { identity, options } = this.#context;
+    if (node === identity.node) return options.doorUrl;
+    const { pending, record = pending } = this.#diskOf(node);
+    return record === undefined ? this.#reportedDoors.get(node) : record.doorUrl;
+  }
+
+  /** The identity of a member is on disk: from now on its messages count. */
+  onRemembered(record: PeerRecord): void {
+    const disk = this.#diskOf(record.node);
+    // Only the first meeting waits for its record. Any other one may be older than a start that was noted meanwhile.
+    if (disk.pending !== record) return;
+    disk.record = record;
+    disk.pending = undefined;
+  }
+
+  /** Notes what a message says of the sender's disk, to be compared with that disk after its next start. */
+  witness(
+    from: NodeId,
+    { group, message, durableEnd }: Pick<Received, "group" | "message" | "durableEnd">,
+  ): void {
+    if (!impliesPromise(message)) return;
+    const disk = this.#diskOf(from);
+    const { witnesses } = disk;
+    const known = witnesses.get(group) ?? { promised: 0, accepted: 0, end: 0 };
+    const promised = Math.max(known.promised, message.ballot);
+    let { accepted } = known;
+    // A leader's own votes travel in no message, so its heartbeats say how far its disk reaches.
+    let end = Math.max(known.end, durableEnd);
+    if (message.kind === "accepted") {
+      for (const slot of message.slots) end = Math.max(end, slot + 1);
+      // A slot that the sender knows to be chosen is answered as accepted without a write at that ballot.
+      const isWritten = message.slots.every((slot) => slot >= message.progress.learned);
+      if (isWritten) accepted = Math.max(accepted, message.ballot);
+    }
+    if (promised === known.promised && accepted === known.accepted && end === known.end) return;
+    if (group !== GROUP_ZERO) witnesses.delete(group);
+    witnesses.set(group, { group, promised, accepted, end });
+    disk.isUnsaved = true;
+    if (witnesses.size <= WITNESSED_GROUPS_MAX) return;
+    const oldest = [...witnesses.keys()].find((one) => one !== GROUP_ZERO);
+    if (oldest !== undefined) witnesses.delete(oldest);
+  }
+
+  /** Writes new witnesses down. They wait for the next commit, unless the node is about to stop. */
+  save(nowMs: number, isStopping = false): void {
+    if (!isStopping && nowMs - this.#savedMs < SAVE_MS) return;
+    for (const disk of this.#disks.values()) {
+      // The last save may still be waiting for its commit.
+      if (disk.record === undefined || !(disk.isUnsaved || isStopping)) continue;
+      disk.isUnsaved = false;
+      this.#savedMs = nowMs;
+      this.#context.commits.addPeer(withHeard(disk.record, disk), isStopping);
+    }
+  }
+
+  /** The hello of this node to a member. It says what this node has seen of the member's disk. */
+  helloTo(node: NodeId): PeerHello {
+    const { identity, options } = this.#context;
+    const { witnesses } = this.#diskOf(node);
+    const home = witnesses.get(GROUP_ZERO);
+    return {
+      kind: "peer",
+      clusterId: identity.clusterId,
+      node: identity.node,
+      incarnation: identity.incarnation,
+      startCount: identity.startCount,
+      nonce: this.#nonce,
+      witnessPromised: home?.promised ?? 0,
+      witnessAccepted: home?.accepted ?? 0,
+      witnessEnd: home?.end ?? 0,
+      groupWitnesses: [...witnesses.values()].filter((witness) => witness !== home),
+      version: CLUSTER_LATEST,
+      ...(options.doorUrl !== undefined && { doorUrl: options.doorUrl }),
+      otherDoors: this.#doorsFor(node),
+      isCopy: this.#isCopy && this.unmet.length > 0,
+    };
+  }
+
+  /** Refuses a disk that is not the one that the log names for the member, whatever this node remembers. */
+  foreignReason({ node, incarnation }: PeerHello): PeerRefusal | undefined {
+    const { roster } = this.#context;
+    const disk = roster.diskOf(node);
+    if (disk === undefined || equalBytes(disk, incarnation)) return undefined;
+    return refused("amnesia", wipedReason(roster.nameOf(node), "when the cluster was founded"));
+  }
+
+  /** Forgets a disk that was met, if the log names another one for the member. True: it did. */
+  forgetForeign(node: NodeId): boolean {
+    const named = this.#context.roster.diskOf(node);
+    const disk = this.#diskOf(node);
+    const known = disk.pending ?? disk.record;
+    if (named === undefined || known === undefined || equalBytes(named, known.incarnation)) return false;
+    disk.record = undefined;
+    disk.pending = undefined;
+    disk.startNonce = undefined;
+    disk.witnesses.clear();
+    return true;
+  }
+
+  /** The doors of third members, as many as fit into a hello beside this node's own. */
+  #doorsFor(recipient: NodeId): readonly MemberDoor[] {
+    const { roster, identity, options } = this.#context;
+    let leftBytes = DOORS_BYTES_MAX - (options.doorUrl?.length ?? 0);
+    return roster.members.flatMap(({ id: node }) => {
+      const url = this.doorUrlOf(node);
+      if (url === undefined || node === recipient || node === identity.node) return [];
+      leftBytes -= DOOR_FIXED_BYTES + url.length;
+      return leftBytes < 0 ? [] : [{ node, url }];
+    });
+  }
+
+  #strangerReason(node: NodeId, remote: Remote | undefined): PeerRefusal | undefined {
+    const name = this.#context.roster.nameOf(node);
+    const problem = this.#pins?.problem(node, remote);
+    switch (problem) {
+      case undefined:
+        return undefined;
+      case "no-key":
+        return refused(
+          "unknown_node",
+          `a node claims to be ${name}, but has not authenticated with a member's key`,
+        );
+      case "other-key":
+        return refused(
+          "unknown_node",
+          `${name} has another key in the membership: restore its key, or register the new one with kvadm member update`,
+        );
+      case "key-of-another":
+        return refused(
+          "unknown_node",
+          `a node claims to be ${name}, but has the key of another member, or of a former one`,
+        );
+      default:
+        return unreachable(problem);
+    }
+  }
+
+  #amnesiaReason(hello: PeerHello): string | undefined {
+    const { witnessPromised: promised, witnessAccepted: accepted, witnessEnd: end } = hello;
+    const isLost = ({ group, promised, accepted, end }: Witness): boolean => {
+      // A group that is not here was dropped, or else home's log lacks its creation.
+      const own = this.#opened.get(group);
+      // Comparing only ballots would accept an old copy that lacks the last slots of the current ballot.
+      return own !== undefined && (promised > own.promised || accepted > own.acceptedMax || end > own.end);
+    };
+    if (![{ group: GROUP_ZERO, promised, accepted, end }, ...hello.groupWitnesses].some(isLost))
+      return undefined;
+    return (
+      `${this.#context.roster.nameOf(hello.node)} remembers a promise or vote of this node that is not on its disk: the data directory is an ` +
+      "old copy or lost writes; put the right one back, or replace this node: kvadm member replace"
+    );
+  }
+
+  /** Whether the member's identity is on disk here; starts writing it down when it is not. */
+  #isRemembered(disk: PeerDisk, hello: PeerHello): boolean {
+    const isFirstMeeting = disk.record === undefined;
+    const isNewStart = disk.record === undefined || hello.startCount > disk.record.startCount;
+    const { startCount, doorUrl } = hello;
+    // A record from before format 20 has no URL.
+    if ((isNewStart || doorUrl !== disk.record?.doorUrl) && disk.pending?.startCount !== hello.startCount) {
+      // Noted together with the start: until a link is up, the same process may say hello many times.
+      disk.startNonce = hello.nonce.slice();
+      const record = withHeard(
+        {
+          node: disk.id,
+          incarnation: hello.incarnation.slice(),
+          startCount,
+          ...(doorUrl !== undefined && { doorUrl }),
+        },
+        disk,
+      );
+      if (isFirstMeeting) disk.pending = record;
+      else disk.record = record;
+      this.#context.commits.addPeer(record);
+    }
+    return !isFirstMeeting;
+  }
+
+  #otherVoters(): readonly NodeId[] {
+    const { roster, identity } = this.#context;
+    return roster.members
+      .filter(({ id, role }) => role === "voter" && id !== identity.node)
+      .map(({ id }) => id);
+  }
+
+  #diskOf(id: NodeId): PeerDisk {
+    const known = this.#disks.get(id);
+    if (known !== undefined) return known;
+    const record = this.#records.get(id);
+    const disk: PeerDisk = {
+      id,
+      record,
+      pending: undefined,
+      startNonce: record?.heard?.nonce,
+      witnesses: new Map(record?.heard?.witnesses.map((witness) => [witness.group, witness])),
+      isUnsaved: false,
+      met: undefined,
+    };
+    this.#disks.set(id, disk);
+    return disk;
+  }
+}
+
+function withHeard(record: PeerRecord, { startNonce: nonce, witnesses }: PeerDisk): PeerRecord {
+  return nonce === undefined ? record : { ...record, heard: { nonce, witnesses: [...witnesses.values()] } };
+}
+
+type PromisingMessage = Extract<
+  Message,
+  { readonly kind: "promise" | "accepted" | "prepare" | "accept" | "heartbeat" }
+>;
+
+/**
+ * Whether the message's ballot is promised on its sender's disk. This holds for the messages of a proposer, too: its
+ * round is on disk before it is used. Its own entry need not be written when it proposes a slot.
+ */
+function impliesPromise(message: Message): message is PromisingMessage {
+  switch (message.kind) {
+    case "promise":
+    case "accepted":
+    case "prepare":
+    case "accept":
+    case "heartbeat":
+      return true;
+    default:
+      return false;
+  }
+}
+
+/** Refuses a member with another disk, an older copy of its disk, or a second process on it (I34). */
+function identityReason(disk: PeerDisk, hello: PeerHello, name: string): PeerRefusal | undefined {
+  const known = disk.pending ?? disk.record;
+  if (known === undefined) return undefined;
+  if (!equalBytes(known.incarnation, hello.incarnation)) {
+    return refused("amnesia", wipedReason(name, "when it last connected"));
+  }
+  if (hello.startCount < known.startCount) {
+    return refused(
+      "stale_start",
+      `${name} has started ${known.startCount} times before, so this is an old copy of its disk: use kvadm member replace ${name}`,
+    );
+  }
+  const isOtherProcess = disk.startNonce !== undefined && !equalBytes(disk.startNonce, hello.nonce);
+  if (hello.startCount === known.startCount && isOtherProcess) {
+    return refused("clone", `another process runs as ${name}, or this is an old copy of its disk`);
+  }
+  return undefined;
+}
+
+function wipedReason(name: string, when: string): string {
+  return (
+    `${name} had another disk ${when}; a wiped member cannot vote: put its disk back, or ` +
+    `replace the node: kvadm member replace ${name} NEW HOST:PORT; when a majority has lost its disks, ` +
+    "leave this one as it is, and use kvadm recover"
+  );
+}
+
+function refused(code: RefusalCode, message: string): PeerRefusal {
+  return { kind: "refused", code, message };
+}
+
+function shortId(clusterId: Uint8Array): string {
+  return toHex(clusterId.subarray(0, 4));
+}
+
+const FINAL_CODES: readonly RefusalCode[] = ["amnesia", "clone", "stale_start", "removed"];
+
+/**
+ * The refusals after which a node must stop: it could break a promise that it forgot, or is no member any more.
+ */
+export function isFinalRefusal(reply: HelloReply): boolean {
+  return reply.kind === "refused" && FINAL_CODES.includes(reply.code);
+}

@@ -1,0 +1,300 @@
+import { equalBytes } from "../../../core/base/bytes.ts";
+import type { NodeId } from "../../../core/base/ids.ts";
+import type { Message } from "../../../core/paxos/messages.ts";
+import type { Credentials, Remote } from "../../../core/transport/handshake/keyring.ts";
+import type { HostNames } from "../../../core/transport/host-names.ts";
+import type { LinkId } from "../../../core/transport/service.ts";
+import { encodeHello } from "../../../core/wire/members/hello-codec.ts";
+import type { PeerHello } from "../../../core/wire/members/hello-messages.ts";
+import type { PinnedKeys } from "../access/pinned-keys.ts";
+import type { NodeContext } from "../node-context.ts";
+import type { PeerDisks, PeerRefusal } from "./peer-disks.ts";
+
+/** Pause between two attempts to reach a member that does not answer. */
+const RECONNECT_MS = 200;
+/** Pause between attempts when the address or key of a member is not known. */
+const UNREACHABLE_MS = 1_000;
+/** When both sides have dialed, a member gives up its surplus link long before this. */
+const SURPLUS_MS = 1_000;
+/** The lower id renews a link. The higher one does so after this long, because the other may run an older version. */
+const RENEWAL_DELAY_MS = 600;
+
+/** The links to another member. */
+interface Peer {
+  readonly id: NodeId;
+  /** The nonce of the process at the other end of the up links: they end when another process is met. */
+  nonce: Uint8Array | undefined;
+  /** Up links: the one that this side opened, and the one that the peer opened. */
+  outgoing: LinkId | undefined;
+  incoming: LinkId | undefined;
+  /** A handshake that this side has begun. */
+  dialing: LinkId | undefined;
+  redialAtMs: number;
+  /** Since when there are two up links. */
+  surplusSinceMs: number | undefined;
+  /** An up link that is used only until another one is up, and when this side begins to dial that one. */
+  retiring: { readonly link: LinkId; readonly dialAtMs: number } | undefined;
+}
+
+type Context = Pick<NodeContext, "identity" | "roster" | "transport">;
+
+export type PeerVerdict =
+  | { readonly kind: "welcome"; readonly reply: PeerHello; readonly replaces: readonly LinkId[] }
+  | PeerRefusal;
+
+/** One link to each other member, kept up from both sides. */
+export class PeerLinks {
+  readonly #context: Context;
+  readonly #disks: PeerDisks;
+  readonly #names: HostNames;
+  /** Absent when links are plain: then members prove nothing. */
+  readonly #pins: PinnedKeys | undefined;
+  readonly #peers = new Map<NodeId, Peer>();
+  readonly #byLink = new Map<LinkId, Peer>();
+  /** The roster's count of changes when links were adapted to it last. */
+  #rosterChanges: number | undefined;
+
+  constructor(context: Context, disks: PeerDisks, names: HostNames, pins: PinnedKeys | undefined) {
+    this.#context = context;
+    this.#disks = disks;
+    this.#names = names;
+    this.#pins = pins;
+    this.followRoster();
+  }
+
+  /** After a change of the roster: cuts off members that were removed, and disks that are no member's. */
+  followRoster(): void {
+    const { identity, roster } = this.#context;
+    if (roster.changes === this.#rosterChanges) return;
+    this.#rosterChanges = roster.changes;
+    this.#pins?.follow(roster.members);
+    for (const { id } of roster.members) if (id !== identity.node) this.#peerOf(id);
+    for (const peer of this.#peers.values()) {
+      const isForeign = this.#disks.forgetForeign(peer.id);
+      if (!isForeign && !roster.isRemoved(peer.id)) continue;
+      for (const link of [peer.incoming, peer.outgoing, peer.dialing]) {
+        if (link !== undefined) this.#close(link, peer);
+      }
+    }
+  }
+
+  /** The up link to a member, the one opened by the lower id first. */
+  linkTo(node: NodeId): LinkId | undefined {
+    const peer = this.#peers.get(node);
+    if (peer === undefined) return undefined;
+    return this.#context.identity.node < node
+      ? (peer.outgoing ?? peer.incoming)
+      : (peer.incoming ?? peer.outgoing);
+  }
+
+  /** Which member speaks over this link; undefined for clients, and while its identity is being written down. */
+  memberOf(link: LinkId): NodeId | undefined {
+    const peer = this.#byLink.get(link);
+    return peer === undefined || this.#disks.isPending(peer.id) ? undefined : peer.id;
+  }
+
+  /** The same, if the member has proven itself by its key in the membership. */
+  provenMemberOf(link: LinkId): NodeId | undefined {
+    const member = this.memberOf(link);
+    return member === undefined || this.#pins?.has(member) === false ? undefined : member;
+  }
+
+  /**
+   * Whether a message of this node counts. A node without a known key may be a member by an entry that is not learned
+   * here yet. It may lead, and may help to learn that entry, but it has no vote here.
+   */
+  hears(from: NodeId, { kind }: Message): boolean {
+    return OF_NEWCOMERS.has(kind) || this.#pins?.has(from) !== false;
+  }
+
+  /** Dials every member that no link reaches, and closes links that their other end has given up. */
+  tick(nowMs: number): void {
+    const { roster, transport } = this.#context;
+    for (const { id, address } of roster.members) {
+      const peer = this.#peers.get(id);
+      if (peer === undefined) continue;
+      this.#closeAbandoned(peer, nowMs);
+      this.#closeUnproven(peer);
+      this.#closeOutdated(peer);
+      const isRenewing = peer.retiring !== undefined && nowMs >= peer.retiring.dialAtMs;
+      if (!isRenewing && this.linkTo(id) !== undefined) continue;
+      if (peer.dialing !== undefined || nowMs < peer.redialAtMs) continue;
+      const at = this.#names.at(address);
+      const credentials = this.#credentialsFor(id);
+      if (at === undefined || credentials === "missing") {
+        peer.redialAtMs = nowMs + UNREACHABLE_MS;
+        continue;
+      }
+      peer.dialing = transport.connect(at, encodeHello(this.#disks.helloTo(id)), nowMs, credentials);
+      this.#byLink.set(peer.dialing, peer);
+    }
+  }
+
+  /** Replaces a member's link by a new one, without a gap between the two. Does nothing for other links. */
+  renew(link: LinkId, nowMs: number): void {
+    const peer = this.#byLink.get(link);
+    if (peer === undefined) return;
+    peer.retiring ??= {
+      link,
+      dialAtMs: nowMs + (this.#context.identity.node < peer.id ? 0 : RENEWAL_DELAY_MS),
+    };
+  }
+
+  /** Decides about the hello of a member. `remote`: who is at the other end, as far as the handshake has proven it. */
+  judge(hello: PeerHello, remote?: Remote): PeerVerdict {
+    const refusal = this.#disks.judge(hello, remote);
+    if (refusal !== undefined) return refusal;
+    const replaces = this.#staleLinks(this.#peerOf(hello.node), hello, false);
+    return { kind: "welcome", reply: this.#disks.helloTo(hello.node), replaces };
+  }
+
+  /** A handshake is complete: by the peer's hello, or by its reply to the hello of this side. */
+  onUp(link: LinkId, hello: PeerHello, initiator: boolean): PeerRefusal | undefined {
+    const peer = this.#peers.get(hello.node);
+    if (peer === undefined || (initiator && this.#byLink.get(link) !== peer)) {
+      const message = `member ${hello.node} answered, but another node was expected`;
+      return { kind: "refused", code: "unknown_node", message };
+    }
+    const { transport } = this.#context;
+    const disks = this.#disks;
+    if (disks.isOfEarlierStart(hello)) return { kind: "wait" };
+    // Since the peer was admitted, the log may have named the members' disks.
+    const refusal = initiator ? disks.judge(hello, transport.remoteOf(link)) : disks.foreignReason(hello);
+    if (refusal !== undefined && refusal.kind !== "wait") return refusal;
+    // Two hellos of one peer may both have been admitted before either link was proven.
+    for (const stale of this.#staleLinks(peer, hello, initiator))
+      if (stale !== link) this.#close(stale, peer);
+    if (peer.retiring !== undefined) this.#close(peer.retiring.link, peer);
+    if (initiator) {
+      peer.dialing = undefined;
+      peer.outgoing = link;
+    } else {
+      peer.incoming = link;
+    }
+    disks.onUp(hello);
+    peer.nonce = hello.nonce;
+    this.#byLink.set(link, peer);
+    this.#closeSurplus(peer);
+    return undefined;
+  }
+
+  onDown(link: LinkId, nowMs: number): NodeId | undefined {
+    const peer = this.#byLink.get(link);
+    if (peer === undefined) return undefined;
+    if (link === peer.dialing) this.#doubtAddress(peer);
+    this.#detach(link, peer);
+    peer.redialAtMs = nowMs + RECONNECT_MS;
+    return peer.id;
+  }
+
+  /** Closes all links, so that no member waits for this node in vain. */
+  closeAll(): void {
+    for (const peer of this.#peers.values()) {
+      for (const link of [peer.incoming, peer.outgoing, peer.dialing]) {
+        if (link !== undefined) this.#close(link, peer);
+      }
+    }
+  }
+
+  /** Resolves the member's host name again, because its address may have changed. */
+  #doubtAddress({ id }: Peer): void {
+    const { roster } = this.#context;
+    const member = roster.members.find((one) => one.id === id);
+    if (member !== undefined) this.#names.doubt(member.address);
+  }
+
+  #peerOf(id: NodeId): Peer {
+    const known = this.#peers.get(id);
+    if (known !== undefined) return known;
+    const peer: Peer = {
+      id,
+      nonce: undefined,
+      outgoing: undefined,
+      incoming: undefined,
+      dialing: undefined,
+      redialAtMs: 0,
+      surplusSinceMs: undefined,
+      retiring: undefined,
+    };
+    this.#peers.set(id, peer);
+    return peer;
+  }
+
+  /** Undefined when links are plain. */
+  #credentialsFor(node: NodeId): Credentials | "missing" | undefined {
+    const pins = this.#pins;
+    if (pins === undefined) return undefined;
+    const key = pins.keyOf(node);
+    return key === undefined ? "missing" : { kind: "node", key };
+  }
+
+  /** Closes links that were opened with a key that is not valid any more. */
+  #closeUnproven(peer: Peer): void {
+    const { transport } = this.#context;
+    const pins = this.#pins;
+    if (pins === undefined) return;
+    for (const link of [peer.incoming, peer.outgoing]) {
+      if (link === undefined || pins.problem(peer.id, transport.remoteOf(link)) === undefined) continue;
+      this.#close(link, peer);
+    }
+  }
+
+  /** Closes the links of an older node that got in before this node had applied the rise of the cluster version. */
+  #closeOutdated(peer: Peer): void {
+    if (this.#disks.versionOf(peer.id) >= this.#disks.clusterVersion) return;
+    for (const link of [peer.incoming, peer.outgoing]) if (link !== undefined) this.#close(link, peer);
+  }
+
+  /** The links that this hello replaces: all of an earlier process of the peer, or the one in the same direction. */
+  #staleLinks(peer: Peer, hello: PeerHello, initiator: boolean): readonly LinkId[] {
+    const isNewLife = peer.nonce !== undefined && !equalBytes(peer.nonce, hello.nonce);
+    const sameDirection = initiator ? peer.outgoing : peer.incoming;
+    const stale = isNewLife ? [peer.incoming, peer.outgoing] : [sameDirection];
+    return stale.filter((link) => link !== undefined);
+  }
+
+  /** Both sides may have dialed at once: the higher id gives up its own link. */
+  #closeSurplus(peer: Peer): void {
+    if (peer.incoming === undefined || this.#context.identity.node < peer.id) return;
+    for (const surplus of [peer.outgoing, peer.dialing]) {
+      if (surplus !== undefined) this.#close(surplus, peer);
+    }
+  }
+
+  /**
+   * Closes the own link to a member with a higher id that keeps a link of its own: that member gave up ours before it
+   * dialed, perhaps while this process stood still. Messages over it are lost, and nothing else may ever show that.
+   */
+  #closeAbandoned(peer: Peer, nowMs: number): void {
+    if (peer.outgoing === undefined || peer.incoming === undefined) {
+      peer.surplusSinceMs = undefined;
+      return;
+    }
+    peer.surplusSinceMs ??= nowMs;
+    if (nowMs - peer.surplusSinceMs >= SURPLUS_MS) this.#close(peer.outgoing, peer);
+  }
+
+  #close(link: LinkId, peer: Peer): void {
+    this.#detach(link, peer);
+    this.#context.transport.close(link);
+  }
+
+  #detach(link: LinkId, peer: Peer): void {
+    this.#byLink.delete(link);
+    if (peer.retiring?.link === link) peer.retiring = undefined;
+    if (peer.dialing === link) peer.dialing = undefined;
+    if (peer.outgoing === link) peer.outgoing = undefined;
+    if (peer.incoming === link) peer.incoming = undefined;
+  }
+}
+
+/** A member that is far behind needs these from a sender that it does not know yet: to learn, and to vote. */
+const OF_NEWCOMERS: ReadonlySet<Message["kind"]> = new Set([
+  "prepare",
+  "accept",
+  "heartbeat",
+  "pre-vote",
+  "pre-vote-reply",
+  "fetch",
+  "chosen",
+]);

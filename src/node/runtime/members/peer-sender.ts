@@ -1,0 +1,158 @@
+import {
+  BALLOT_ZERO,
+  type Ballot,
+  GROUP_ZERO,
+  type GroupId,
+  type NodeId,
+  type Slot,
+  slot,
+} from "../../../core/base/ids.ts";
+import type { Broadcast, Envelope, ReplicaView } from "../../../core/paxos/effects.ts";
+import type { Message } from "../../../core/paxos/messages.ts";
+import type { LinkId, Withdrawable } from "../../../core/transport/service.ts";
+import { encodePeer } from "../../../core/wire/members/peer-codec.ts";
+import { encodeRest } from "../../../core/wire/members/rest-codec.ts";
+import { encodeSnapshotMessage, type SnapshotMessage } from "../../../core/wire/members/snapshot-codec.ts";
+import type { GroupContext } from "../group-context.ts";
+import type { Agreement } from "./agreement.ts";
+import { LateAccepts } from "./late-accepts.ts";
+import type { EncodedMessage } from "./spare-followers.ts";
+import { SpareFollowers } from "./spare-followers.ts";
+
+/** The messages that rest on no promise of their sender. */
+const LEARNING: ReadonlySet<Message["kind"]> = new Set(["fetch", "chosen", "read-index"]);
+
+/** Sends the messages of one group to its members. A member without a link misses them, and asks for what it lacks. */
+export class PeerSender {
+  readonly #context: GroupContext;
+  readonly #agreement: Pick<Agreement, "toTell" | "isSetAside">;
+  readonly spare: SpareFollowers;
+  /** Only home has them, because the links have no memory to spare for each of many groups. */
+  readonly #late: LateAccepts | undefined;
+  /** One past the highest slot that this process has written to its disk. Heartbeats report it. */
+  durableEnd = 0;
+
+  constructor(context: GroupContext, agreement: Pick<Agreement, "toTell" | "isSetAside">) {
+    this.#context = context;
+    this.#agreement = agreement;
+    this.#late = context.group === GROUP_ZERO ? new LateAccepts() : undefined;
+    this.spare = new SpareFollowers(context.groupRoster, (to, encoded) => this.#post(to, encoded));
+  }
+
+  /** The members that have a link to this node. The leader counts even if this node has not learned that it has joined. */
+  get linked(): readonly NodeId[] {
+    const { groupRoster, peers, consensus } = this.#context;
+    const known = new Set([...groupRoster.members.map(({ id }) => id), consensus.view.leader]);
+    return [...known].filter((id) => peers.linkTo(id) !== undefined);
+  }
+
+  /** Sends one message to several members. */
+  broadcast({ to, message }: Broadcast): void {
+    const { group, clock, time, homeRest } = this.#context;
+    const timeMs = message.kind === "heartbeat" ? time.toldMs : 0;
+    const payload = encodePeer(group, message, {
+      timeMs,
+      state: this.#agreement.toTell(message.kind),
+      rests: group === GROUP_ZERO && homeRest.onSent(message),
+      durableEnd: this.durableEnd,
+    });
+    const encoded = { message, payload };
+    const nowMs = clock.nowMs();
+    if (message.kind === "accept") this.#late?.onAccept(message, nowMs);
+    for (const node of to) this.spare.send(node, encoded, nowMs);
+  }
+
+  /** Sends messages whose writes are on disk. */
+  send(envelopes: readonly Envelope[]): void {
+    for (const { to, message } of envelopes)
+      this.#post(to, { message, payload: encodePeer(this.#context.group, message) });
+  }
+
+  sendSnapshot(to: NodeId, message: SnapshotMessage): void {
+    const payload = encodeSnapshotMessage(this.#context.group, message);
+    const link = this.#countedLink(to, payload);
+    if (link === undefined) return;
+    const urgency = message.kind === "chunk" ? "background" : "prompt";
+    this.#context.transport.sendMessage(link, payload, undefined, urgency);
+  }
+
+  /** Sends a packet that says nothing. The member's port refuses it if the process is dead. */
+  probe(member: NodeId): void {
+    const link = this.#context.peers.linkTo(member);
+    if (link !== undefined) this.#context.transport.ping(link);
+  }
+
+  /** Wakes the group at the other members. */
+  sendWake(): void {
+    this.sendRest(BALLOT_ZERO, slot(0));
+  }
+
+  /** Tells the other members that the group falls silent. */
+  sendRest(ballot: Ballot, chosen: Slot): void {
+    const { transport, groupRoster, peers } = this.#context;
+    const payload = encodeRest({ group: this.#context.group, ballot, chosen });
+    for (const { id } of groupRoster.members) {
+      const link = peers.linkTo(id);
+      if (link !== undefined) transport.sendMessage(link, payload);
+    }
+  }
+
+  /** Whether this slot's Accept is on its way to the member, so that a page would only bring it twice. */
+  isComing(to: NodeId, ballot: Ballot, wanted: Slot): boolean {
+    const { transport, peers, group } = this.#context;
+    const [link, firstInGrace] = [peers.linkTo(to), this.#late?.firstInGrace()];
+    // Without the grace, the next tick withdraws it.
+    if (link === undefined || firstInGrace === undefined || wanted < firstInGrace) return false;
+    return transport.isOnItsWay(link, { channel: group, epoch: ballot, position: wanted });
+  }
+
+  /** Stops retransmitting messages about old ballots, and about chosen slots after their grace. A member that lacks a slot fetches it. */
+  withdraw({ promised, chosen }: Pick<ReplicaView, "promised" | "chosen">): void {
+    const { transport, groupRoster, peers, group, clock } = this.#context;
+    this.#late?.expire(clock.nowMs());
+    for (const { id } of groupRoster.members) {
+      const link = peers.linkTo(id);
+      if (link === undefined) continue;
+      const position = Math.min(chosen, this.#late?.firstInGrace() ?? chosen);
+      transport.withdraw(link, { channel: group, epoch: promised, position });
+    }
+  }
+
+  #post(to: NodeId, { message, payload }: EncodedMessage): void {
+    const { transport, vouching } = this.#context;
+    if (this.#agreement.isSetAside || (!vouching.mayVote && !LEARNING.has(message.kind))) return;
+    const link = this.#countedLink(to, payload);
+    if (link === undefined) return;
+    if (message.kind === "heartbeat" || message.kind === "heartbeat-ack")
+      transport.sendDatagram(link, payload);
+    else transport.sendMessage(link, payload, subjectOf(this.#context.group, message));
+  }
+
+  /** The link to a member, if there is one. Counts the payload as sent over it, or as unsent. */
+  #countedLink(to: NodeId, payload: Uint8Array): LinkId | undefined {
+    const { peers, counters } = this.#context;
+    const link = peers.linkTo(to);
+    if (link === undefined) counters.trafficWith(to).unsent++;
+    else counters.trafficWith(to).sentBytes += payload.length;
+    return link;
+  }
+}
+
+/**
+ * The subject by which the transport withdraws a message and drops repeats that are still in flight. Members ask again
+ * for large pages that are late, so pages share a subject whatever their first slot, and only one is in flight at a
+ * time. A range is asked for only once, so its page needs no subject.
+ */
+function subjectOf(channel: GroupId, message: Message): Withdrawable | undefined {
+  switch (message.kind) {
+    case "accept":
+      return { channel, epoch: message.ballot, position: message.slot };
+    case "promise":
+      return { channel, epoch: message.ballot, position: Number.POSITIVE_INFINITY };
+    case "chosen":
+      if (message.end !== undefined) return undefined;
+      return { channel, epoch: Number.POSITIVE_INFINITY, position: Number.POSITIVE_INFINITY };
+    default:
+      return undefined;
+  }
+}

@@ -1,0 +1,153 @@
+import { present } from "../../../core/base/assert.ts";
+import type { NodeId } from "../../../core/base/ids.ts";
+import type { Address } from "../../../core/base/seams.ts";
+import type { Member, Membership } from "../../../core/paxos/membership/membership.ts";
+import { memberOf } from "../../../core/paxos/membership/membership-step.ts";
+import type { LeaderHint } from "../../../core/wire/status-messages.ts";
+import type { Identity } from "../../storage/storage.ts";
+
+/** The members by id and by name: the protocol speaks of ids, people type names. */
+export class Roster {
+  readonly #moved: readonly MovedMember[];
+  #membership: Membership;
+  #members: readonly Member[];
+  #hints: readonly LeaderHint[];
+  /** Whether the last change is settled: members that it removed are not needed any more. */
+  #isSettled: boolean;
+  #changes = 0;
+
+  /**
+   * `recovered`: the membership in this node's log. A node that joins was given a later one when it was added. `moved`:
+   * addresses that the log cannot know yet.
+   */
+  constructor(
+    { joined }: Pick<Identity, "joined">,
+    recovered: Membership,
+    moved: readonly MovedMember[] = [],
+  ) {
+    this.#moved = moved;
+    this.#membership = newer(joined, recovered);
+    this.#members = this.#placed();
+    this.#hints = this.#members.map(hintOf);
+    this.#isSettled = false;
+  }
+
+  get membership(): Membership {
+    return this.#membership;
+  }
+
+  /** Whether the membership is settled, as far as this node was told. */
+  get isSettled(): boolean {
+    return this.#isSettled;
+  }
+
+  /** How often anything was changed: equal numbers mean an equal roster. */
+  get changes(): number {
+    return this.#changes;
+  }
+
+  /** Each with the address at which it is found. */
+  get members(): readonly Member[] {
+    return this.#members;
+  }
+
+  /** Whether some are found elsewhere than the membership says. */
+  get hasMoved(): boolean {
+    return this.#members !== this.#membership.members;
+  }
+
+  /** The members as clients see them: name and address. */
+  get hints(): readonly LeaderHint[] {
+    return this.#hints;
+  }
+
+  /** True when something is new. */
+  update(membership: Membership, isSettled: boolean): boolean {
+    if (membership === this.#membership && isSettled === this.#isSettled) return false;
+    // This node's log has not yet reached the membership that the node was given when it was made.
+    if (membership.epoch < this.#membership.epoch) return false;
+    this.#membership = membership;
+    this.#members = this.#placed();
+    this.#hints = this.#members.map(hintOf);
+    this.#isSettled = isSettled;
+    this.#changes++;
+    return true;
+  }
+
+  /** Whether this id belonged to a member that is removed and not needed any more. */
+  isRemoved(node: NodeId): boolean {
+    return this.#isSettled && node < this.#membership.nextNodeId && this.#member(node) === undefined;
+  }
+
+  nameOf(node: NodeId): string {
+    return this.#member(node)?.name ?? `n${node}`;
+  }
+
+  hintOf(node: NodeId): LeaderHint | undefined {
+    return this.#hints[this.#members.findIndex(({ id }) => id === node)];
+  }
+
+  idNamed(name: string): NodeId | undefined {
+    return this.members.find((member) => member.name === name)?.id;
+  }
+
+  /** The incarnation of the member's disk, if the membership names it. */
+  diskOf(node: NodeId): Uint8Array | undefined {
+    const incarnation = this.#member(node)?.incarnation;
+    return incarnation?.length === 0 ? undefined : incarnation;
+  }
+
+  /** The public key by which the others know the member. */
+  keyOf(node: NodeId): Uint8Array | undefined {
+    return this.#member(node)?.key;
+  }
+
+  #member(node: NodeId): Member | undefined {
+    return this.#members.find(({ id }) => id === node);
+  }
+
+  #placed(): readonly Member[] {
+    const { members } = this.#membership;
+    const placed = members.map((member) => {
+      const address = placeOf(member, this.#moved);
+      return address === member.address ? member : { ...member, address };
+    });
+    return placed.every((member, index) => member === members[index]) ? members : placed;
+  }
+}
+
+function newer(joined: Membership | undefined, recovered: Membership): Membership {
+  return joined !== undefined && joined.epoch > recovered.epoch ? joined : recovered;
+}
+
+/** This node as it became a member: its name stays, its address may change. */
+export function ownMember({ node, genesis, joined }: Omit<Identity, "startCount">): Member {
+  return present(
+    memberOf(joined ?? genesis, node),
+    "I35: a node belongs to the membership that it was initialised with",
+  );
+}
+
+function hintOf({ name, address }: Member): LeaderHint {
+  return { name, host: address.host, port: address.port };
+}
+
+/** An operator has told a stopped node that a member has moved. */
+export interface MovedMember {
+  readonly name: string;
+  readonly from: Address;
+  readonly to: Address;
+}
+
+/**
+ * The member's address. An operator's override applies while the membership still has the address `from`; any other
+ * address in the membership is newer.
+ */
+export function placeOf({ name, address }: Member, moved: readonly MovedMember[]): Address {
+  const move = moved.find((one) => one.name === name && isSamePlace(one.from, address));
+  return move === undefined ? address : move.to;
+}
+
+export function isSamePlace(left: Address, right: Address): boolean {
+  return left.host === right.host && left.port === right.port;
+}

@@ -1,0 +1,60 @@
+import type { ClusterVersion } from "../../core/base/cluster-version.ts";
+import type { GroupId, NodeId } from "../../core/base/ids.ts";
+import type { ReplicaView } from "../../core/paxos/effects.ts";
+import type { LinkId, TransportService } from "../../core/transport/service.ts";
+import type { Identity } from "../storage/storage.ts";
+import type { LinkRights } from "./access/link-rights.ts";
+import type { LinkSources } from "./access/link-sources.ts";
+import type { NodeKeyring } from "./access/node-keyring.ts";
+import type { Refusals } from "./access/refusals.ts";
+import type { CommitQueue } from "./commit-queue.ts";
+import type { HomeRest } from "./groups/home-rest.ts";
+import type { Alarms } from "./health/alarms.ts";
+import type { Counters } from "./health/counters.ts";
+import type { Load } from "./health/load.ts";
+import type { Measures } from "./health/measures.ts";
+import type { Space } from "./health/space.ts";
+import type { Roster } from "./members/roster.ts";
+import type { NodeDeps, NodeOptions } from "./node-deps.ts";
+import type { AuditNotes } from "./requests/audit-notes.ts";
+
+/**
+ * What all parts of a node share. A part takes this context, and the few neighbours that it works with as further
+ * arguments. The classes that this file imports cannot take it, because that would be a cycle.
+ */
+export interface NodeContext extends NodeDeps, MembersView {
+  readonly options: NodeOptions;
+  readonly identity: Identity;
+  /** The id and the name of this node. */
+  readonly self: NodeId;
+  readonly name: string;
+  /** The members of the cluster. */
+  readonly roster: Roster;
+  readonly transport: TransportService;
+  readonly commits: CommitQueue;
+  readonly homeRest: HomeRest;
+  /** Undefined when links are plain. */
+  readonly keyring: NodeKeyring | undefined;
+  readonly rights: LinkRights;
+  readonly refusals: Refusals;
+  readonly counters: Counters;
+  readonly alarms: Alarms;
+  readonly space: Space;
+  readonly measures: Measures;
+  readonly load: Load;
+  readonly sources: LinkSources;
+  readonly auditNotes: AuditNotes;
+}
+
+/** What the other parts use of `Members`. Its classes are not named here, since they take the context themselves. */
+export interface MembersView {
+  readonly peers: { linkTo(node: NodeId): LinkId | undefined };
+  readonly disks: {
+    readonly clusterVersion: ClusterVersion;
+    readonly commonVersion: ClusterVersion;
+    doorUrlOf(node: NodeId): string | undefined;
+    onOpened(group: GroupId, view: ReplicaView): void;
+  };
+  readonly vouching: { readonly mayVote: boolean };
+  readonly founding: { readonly reason: string | undefined };
+}

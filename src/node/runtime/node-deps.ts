@@ -1,0 +1,108 @@
+import type { GroupId } from "../../core/base/ids.ts";
+import type {
+  Address,
+  Clock,
+  Crypto,
+  DiskSpace,
+  Lookup,
+  MessageStream,
+  Network,
+  Random,
+  Timers,
+} from "../../core/base/seams.ts";
+import type { LogTailBounds } from "../../core/paxos/log/log-tail.ts";
+import type { TransportFactory } from "../../core/transport/service.ts";
+import type { DirectoryMarks, Storage } from "../storage/storage.ts";
+import type { PrincipalsFile } from "./access/known-principals.ts";
+import type { LocalPrincipal, NodeKeys } from "./access/node-keys.ts";
+import type { SpaceLimits } from "./health/space.ts";
+import type { Log } from "./log.ts";
+import type { MovedMember } from "./members/roster.ts";
+import type { NodeRecorder } from "./node-recorder.ts";
+import type { HistoryWindow } from "./requests/writes/compaction.ts";
+import type { StepObserver } from "./step.ts";
+
+/** Ends the process permanently: the node has lost promises or was removed, and a restart repairs neither. */
+export type Retire = (why: "forgotten" | "removed", reason: string) => never;
+
+/** The node's certificate for TLS. Only the process's other ports use it. */
+export interface CertificateFile {
+  /** The certificate and its authority's, as PEM. Empty if the node has none. */
+  read(): string;
+  /** Replaces the key and the certificates on disk, or returns why it will not. */
+  install(text: string): string | undefined;
+  /** For status: when they expire. */
+  figures(): ReadonlyMap<string, number>;
+}
+
+/** The parts of the machine and the process that a node uses. */
+export interface NodeDeps {
+  readonly storage: Storage;
+  /** Absent where the storage has no directory. */
+  readonly marks?: DirectoryMarks;
+  readonly network: Network;
+  /** Leads to the etcd door, which acts as `localPrincipal`. Absent without a door. */
+  readonly doorStream?: MessageStream | undefined;
+  /** Absent where members have IP addresses only. */
+  readonly lookup?: Lookup;
+  readonly openTransport: TransportFactory;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly crypto: Crypto;
+  readonly retire: Retire;
+  /** Ends the process, because its state of this group is wrong: no later one may use it. */
+  readonly fence: (reason: string, group: GroupId) => never;
+  readonly log: Log;
+  /** Whether an address is on this machine, where large datagrams are cheap. */
+  readonly isSameHost: (address: Address) => boolean;
+  /** The largest datagram that leaves this machine in one piece; absent: the size that every path carries. */
+  readonly unfragmentedBytes?: (to: Address) => number;
+  /** The room on the disk that `storage` is on. */
+  readonly disk: () => DiskSpace;
+  /** Figures of the machine and the process, for status: name and value. */
+  readonly machine?: (() => ReadonlyMap<string, number>) | undefined;
+  /** Absent, the node's links are plain. */
+  readonly keys?: NodeKeys | undefined;
+  /** Puts changed keys in the place of those on disk; they are there when it returns. */
+  readonly saveKeys?: ((keys: NodeKeys) => void) | undefined;
+  readonly certificates?: CertificateFile | undefined;
+  /** A copy of the principals, used while the node has no state; absent: none is kept. */
+  readonly principalsFile?: PrincipalsFile | undefined;
+  /** The principal by which other parts of this process use the node, when its links are encrypted. */
+  readonly localPrincipal?: LocalPrincipal | undefined;
+  /** Keeps the last minutes for `kvadm trace capture`; absent when it is turned off. */
+  readonly recorder?: NodeRecorder | undefined;
+  /** Sees every step of the protocol after it was taken. */
+  readonly onStep?: StepObserver | undefined;
+}
+
+export interface NodeOptions {
+  /** As `status` reports it. */
+  readonly version: string;
+  /** How much of the past is kept while this node leads. */
+  readonly history: HistoryWindow;
+  readonly space: SpaceLimits;
+  /** How much of the log is kept for members that are behind. */
+  readonly tail: LogTailBounds;
+  /** See `ReplicaOptions`. */
+  readonly windowSlots?: number;
+  readonly snapshotPeriod: SnapshotPeriod;
+  /** How long a member may be silent before this node suspects it; ELECTION_TIMEOUT_MS by default. */
+  readonly electionTimeoutMs?: number | undefined;
+  /** The greatest age of an encrypted link; a day by default. */
+  readonly linkAgeMsMax?: number;
+  /** Members that are elsewhere than the log says. */
+  readonly moved?: readonly MovedMember[];
+  /** The settings that should be the same at all members, as `status` reports them. */
+  readonly settings?: ReadonlyMap<string, string>;
+  /** Where etcd's clients reach this node, if it has a door. */
+  readonly doorUrl?: string | undefined;
+}
+
+/** How much is applied before a snapshot is replaced: until either is reached. */
+export interface SnapshotPeriod {
+  readonly slots: number;
+  /** Bytes of the values that were applied. */
+  readonly bytes: number;
+}

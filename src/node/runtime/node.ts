@@ -1,0 +1,280 @@
+import { GROUP_ZERO } from "../../core/base/ids.ts";
+import { MESSAGE_BYTES_MAX, TICK_MS } from "../../core/base/limits.ts";
+import type { Address } from "../../core/base/seams.ts";
+import type { PrincipalTable } from "../../core/kv/access/principal.ts";
+import type { Principals } from "../../core/kv/access/principals.ts";
+import { HAND_OVER_MS_MAX } from "../../core/paxos/leader/hand-over.ts";
+import type { ChangeRefusal } from "../../core/paxos/membership/change-refusal.ts";
+import type { Member, Membership } from "../../core/paxos/membership/membership.ts";
+import { type Keyring, type Remote, UNPROVEN } from "../../core/transport/handshake/keyring.ts";
+import type { TransportFactory, TransportService } from "../../core/transport/service.ts";
+import { StreamTransport } from "../../core/transport/stream-transport.ts";
+import type { NodeStatus } from "../../core/wire/status-messages.ts";
+import { KnownPrincipals, PrincipalsCopy } from "./access/known-principals.ts";
+import { LinkLifetimes } from "./access/link-lifetimes.ts";
+import { LinkRights } from "./access/link-rights.ts";
+import { LinkSources } from "./access/link-sources.ts";
+import { NodeKeyring } from "./access/node-keyring.ts";
+import { Refusals } from "./access/refusals.ts";
+import { ClusterClock } from "./cluster-clock.ts";
+import { CommitQueue } from "./commit-queue.ts";
+import { Consensus } from "./consensus.ts";
+import { Group } from "./group.ts";
+import { Groups } from "./groups/groups.ts";
+import { HomeRest } from "./groups/home-rest.ts";
+import { Alarms } from "./health/alarms.ts";
+import { Counters } from "./health/counters.ts";
+import { Load } from "./health/load.ts";
+import { Measures } from "./health/measures.ts";
+import { Space } from "./health/space.ts";
+import { Status } from "./health/status.ts";
+import { DOOR_ADDRESS, Loop } from "./loop.ts";
+import { Members } from "./members/members.ts";
+import { ownMember, Roster } from "./members/roster.ts";
+import type { NodeContext } from "./node-context.ts";
+import type { NodeDeps, NodeOptions } from "./node-deps.ts";
+import { AuditNotes } from "./requests/audit-notes.ts";
+import { Relay } from "./requests/relay.ts";
+import { Router } from "./requests/router.ts";
+import { State } from "./state/state.ts";
+
+/** Ten thousand clients, with room for members and operators. */
+const LINKS_MAX = 10_240;
+const LINK_IDLE_MS = 30_000;
+/** A silent client is probably overloaded. Quick probes would add to its load, and so would the new link if this one ended. */
+const CLIENT_PROBE_MS_MAX = 2000;
+/** How long a stopping node waits for its disk. */
+const STOP_WRITES_MS_MAX = 2000;
+
+/** One member of a cluster. This class assembles the parts, and starts and stops them; `Loop` drives them. */
+export class KvdNode {
+  readonly #context: NodeContext;
+  /** Undefined when links are plain. */
+  readonly #lifetimes: LinkLifetimes | undefined;
+  readonly #members: Members;
+  readonly #groups: Groups;
+  readonly #status: Status;
+  readonly #loop: Loop;
+
+  /** Builds from the bottom up: home's log and state, the links, the members, the groups, and last the loop. */
+  constructor(options: NodeOptions, deps: NodeDeps) {
+    const { storage, clock, crypto, log, keys } = deps;
+    const { identity } = storage;
+    const health = openHealth(options, deps);
+    const consensus = new Consensus(GROUP_ZERO, deps, options);
+    const roster = new Roster(identity, consensus.membership, options.moved);
+    const state = new State(GROUP_ZERO, { storage, crypto, log: consensus }, consensus.view.chosen);
+    const time = new ClusterClock(clock, state);
+    const leader = roster.hintOf(consensus.view.leader);
+    const home = {
+      consensus,
+      state,
+      time,
+      head: { applied: state.applied, revision: state.machine.revision, leader },
+    };
+
+    const principalsCopy = new PrincipalsCopy(deps.principalsFile, clock, state);
+    const principals = new KnownPrincipals(keys?.founder, state, time, principalsCopy);
+    const keyring = keys && new NodeKeyring(keys, deps, roster, principals);
+    const transport = this.#openTransport(deps, keyring, options.electionTimeoutMs);
+    const base = {
+      ...deps,
+      ...health,
+      options,
+      identity,
+      self: identity.node,
+      name: ownMember(identity).name,
+      roster,
+      transport,
+      keyring,
+      commits: new CommitQueue(clock),
+      auditNotes: new AuditNotes({ ...deps, ...health }, home),
+      homeRest: new HomeRest(consensus.clock, roster, log),
+    };
+    const members = new Members(base, home);
+    const { peers, disks, vouching, founding } = members;
+    const rights = new LinkRights(transport, peers, principals, keyring);
+    const sources = new LinkSources({ ...base, rights });
+    const context: NodeContext = { ...base, peers, disks, vouching, founding, rights, sources };
+
+    const groups = new Groups(context, new Group(context, home), time);
+    this.#context = context;
+    this.#members = members;
+    this.#groups = groups;
+    this.#status = new Status(context, groups);
+    const router = new Router(context, groups, new Relay(context, groups), this.#status);
+    this.#lifetimes = keyring && new LinkLifetimes(keyring, transport, peers, options.linkAgeMsMax);
+    this.#loop = new Loop(context, { groups, router, members, principalsCopy, lifetimes: this.#lifetimes });
+  }
+
+  /** Starts listening and ticking. Chosen slots that the state lacks are applied meanwhile, in short turns. */
+  start(): void {
+    this.#loop.start();
+  }
+
+  /** Hands leadership over if it holds it, waits for what is being written, and closes everything. */
+  async stop(): Promise<void> {
+    const { clock, network, storage, commits, transport } = this.#context;
+    const led = this.#groups.all.filter(
+      ({ isLeading, consensus }) => isLeading && consensus.membership.members.length > 1,
+    );
+    this.#loop.wake();
+    if (led.length > 0) {
+      for (const { id } of led) this.#groups.wake(id)?.handOver();
+      this.#loop.scheduleTurn();
+      await this.#until(() => !led.some(({ isLeading }) => isLeading), HAND_OVER_MS_MAX);
+    }
+    this.#loop.stop();
+    const isQuiet = (): boolean => !commits.isWriting && !this.#groups.isWriting;
+    const isClosable = await this.#until(isQuiet, STOP_WRITES_MS_MAX);
+    this.#members.peers.closeAll();
+    transport.flush(clock.nowMs());
+    network.close();
+    // A disk that still writes is left to the end of the process: recovery takes a commit whole or not at all.
+    if (isClosable) await storage.close();
+  }
+
+  status(): NodeStatus {
+    return this.#status.of(this.#groups.home);
+  }
+
+  /** The groups at this node, home first: for the lab, which checks their insides. */
+  get groups(): readonly Group[] {
+    return this.#groups.all;
+  }
+
+  /** The status with latencies and figures. Its counts go on changing, so copy what you keep. */
+  measuredStatus(): NodeStatus {
+    return this.#status.measured(this.#groups.home);
+  }
+
+  /** Begins a one-step membership change at this leader. Returns the reason if it is refused. */
+  changeMembership(next: (current: Membership) => Membership): ChangeRefusal | undefined {
+    this.#loop.wake();
+    const membership = next(this.#context.roster.membership);
+    const refusal = this.#groups.home.consensus.changeRefusal(membership);
+    if (refusal === undefined) this.#loop.change(membership);
+    this.#loop.scheduleTurn();
+    return refusal;
+  }
+
+  /** Who may use the cluster, with their secrets: for other parts of this process only. */
+  principals(): PrincipalTable {
+    const { state, time, queries } = this.#groups.home;
+    const { principals } = state.machine;
+    return { get: (id) => principals.resolved(id), timeMs: time.timeMs, ageMs: queries.ageMs };
+  }
+
+  /** What the etcd door needs besides the status. `isFull`: this node would refuse a write for lack of space. */
+  forDoor(): {
+    readonly members: readonly (Member & { readonly doorUrl: string | undefined })[];
+    readonly principals: Pick<Principals, "rows" | "changes">;
+    readonly clusterKeys: readonly Uint8Array[] | undefined;
+    readonly isFull: boolean;
+  } {
+    const { roster, space } = this.#context;
+    const { disks } = this.#members;
+    return {
+      members: roster.members.map((member) => ({ ...member, doorUrl: disks.doorUrlOf(member.id) })),
+      principals: this.#groups.home.state.machine.principals,
+      clusterKeys: this.#context.keyring?.clusterKeys,
+      isFull: space.refusal(GROUP_ZERO)?.code === "no_space",
+    };
+  }
+
+  /** Where the other members reach this node; undefined while it is not a member. */
+  get knownAt(): Address | undefined {
+    return this.#context.roster.hintOf(this.#context.self);
+  }
+
+  #openTransport(
+    deps: NodeDeps,
+    keyring: Keyring | undefined,
+    silenceMsMin: number | undefined,
+  ): TransportService {
+    const { network, random, crypto, isSameHost, unfragmentedBytes } = deps;
+    const options = {
+      receiveBufferBytes: network.receiveBufferBytes,
+      linksMax: LINKS_MAX,
+      messageBytesMax: MESSAGE_BYTES_MAX,
+      isSameHost,
+      unfragmentedBytes,
+      idleTimeoutMs: LINK_IDLE_MS,
+      silenceMsMin,
+      unreservedProbeMsMax: CLIENT_PROBE_MS_MAX,
+    };
+    return transportFactoryOf(deps)(options, {
+      random,
+      crypto,
+      transmit: (to, datagram) => network.send(to, datagram),
+      transmitJoined: network.sendJoined,
+      connectTo: network.connectTo?.bind(network),
+      keyring,
+      handler: {
+        admit: (hello, _from, remote) => this.#members.handshakes.admit(hello, remote),
+        onUp: (link, body, from, initiator) => {
+          this.#context.sources.onUp(link, from);
+          this.#loop.wake();
+          this.#lifetimes?.onUp(link, this.#context.clock.nowMs());
+          this.#members.handshakes.onUp(link, body, initiator);
+        },
+        onPayload: (link, payload) => this.#loop.onPayload(link, payload),
+        onRefused: (link) => this.#loop.onRefused(link),
+        onNudge: () => this.#loop.wake(),
+        onSilence: (link, cause) => this.#members.handshakes.onSilence(link, cause),
+        onDown: (link, reason, detail) => {
+          this.#context.sources.onDown(link);
+          this.#members.handshakes.onDown(link, reason, detail);
+          this.#loop.onLinkDown(link);
+        },
+      },
+    });
+  }
+
+  /** Whether the condition holds before the time is up. */
+  #until(condition: () => boolean, timeoutMs: number): Promise<boolean> {
+    const { clock, timers } = this.#context;
+    const endMs = clock.nowMs() + timeoutMs;
+    return new Promise((resolve) => {
+      const poll = timers.every(TICK_MS, () => {
+        const holds = condition();
+        if (!holds && clock.nowMs() < endMs) return;
+        poll.cancel();
+        resolve(holds);
+      });
+    });
+  }
+}
+
+/** A node with a door has one more link, over the stream between the two. */
+function transportFactoryOf({
+  openTransport,
+  doorStream: stream,
+  localPrincipal,
+}: NodeDeps): TransportFactory {
+  if (stream === undefined) return openTransport;
+  const remote: Remote = localPrincipal
+    ? { kind: "principal", id: localPrincipal.id, secret: localPrincipal.verifier }
+    : UNPROVEN;
+  const door = { stream, address: DOOR_ADDRESS, remote };
+  return (options, services) => new StreamTransport(openTransport(options, services), door, services.handler);
+}
+
+function openHealth(
+  options: NodeOptions,
+  deps: NodeDeps,
+): Pick<NodeContext, "counters" | "alarms" | "space" | "measures" | "load" | "refusals"> {
+  const { clock, log, disk, storage } = deps;
+  const counters = new Counters();
+  const alarms = new Alarms(log);
+  const space = new Space(options.space, clock, alarms, disk);
+  const measures = new Measures(deps, space, storage.snapshots(GROUP_ZERO), options.settings ?? new Map());
+  return {
+    counters,
+    alarms,
+    space,
+    measures,
+    load: new Load(clock.nowMs()),
+    refusals: new Refusals(clock, counters, log),
+  };
+}

@@ -1,0 +1,111 @@
+import { type Failure, failure } from "../../core/base/errors.ts";
+import type { Slot } from "../../core/base/ids.ts";
+import type { LinkId } from "../../core/transport/service.ts";
+import { encodeReply } from "../../core/wire/client-codec.ts";
+import type { Freshness, Reply, ReplyBody } from "../../core/wire/reply-messages.ts";
+import type { LeaderHint } from "../../core/wire/status-messages.ts";
+import { OWN_LINK } from "./access/link-rights.ts";
+import type { Meter } from "./health/load.ts";
+import type { NodeContext } from "./node-context.ts";
+import type { AnswerObserver } from "./node-recorder.ts";
+
+/** Where an answer goes: a link, and the asker's own number for the request. */
+export interface Origin {
+  readonly link: LinkId;
+  readonly id: number;
+  /** The kind of the request and when it came, monotonic ms, if its latency is measured. */
+  readonly timed?: { readonly kind: string; readonly sinceMs: number };
+  /** Gets the answer of a request that the recorder has sampled, or that this node has made itself. */
+  readonly onAnswer?: AnswerObserver | undefined;
+  /** Counts the bytes of the answer, if a client has sent the request to this node. */
+  readonly meter?: Meter | undefined;
+  /** Set once a read has the state that it needs, and only waits for this node's time. */
+  isAnswerable?: boolean;
+  /** The entrance sets this while it holds the request. It gets the reply, and its encoded size. */
+  onReplied?: ((reply: Reply, bytes: number) => void) | undefined;
+}
+
+/** The fields of every reply besides its body. The group keeps them up to date. */
+export interface ReplyHead {
+  /** Every slot below is applied here: a session that has seen this reply must never be shown less. Only home tells it. */
+  applied: Slot;
+  /** The store's revision there. */
+  revision: number;
+  leader: LeaderHint | undefined;
+}
+
+/** Answers the requests that are about one group. */
+export class Replies {
+  readonly #context: NodeContext;
+  readonly head: ReplyHead;
+
+  constructor(context: NodeContext, head: ReplyHead) {
+    this.#context = context;
+    this.head = head;
+  }
+
+  /** `freshness` goes with the answer to a read. */
+  answer(origin: Origin, body: ReplyBody, freshness?: Freshness): void {
+    if (body.kind === "failure") return this.refuse(origin, body.failure);
+    this.#measure(origin, body);
+    this.#send(origin, body, freshness);
+  }
+
+  refuse(origin: Origin, reason: Failure): void {
+    const { refusals, founding } = this.#context;
+    // While the cluster is not founded it does not help to wait for a leader.
+    const unfounded = reason.code === "no_leader" ? founding.reason : undefined;
+    const explained = unfounded === undefined ? reason : { ...reason, message: unfounded };
+    const body: ReplyBody = { kind: "failure", failure: explained };
+    this.#measure(origin, body);
+    // A request that outlives its link loses its rights with it, which is no news for an operator.
+    if (this.#send(origin, body) && reason.code === "forbidden") refusals.add(reason.message);
+  }
+
+  /** Tells a client something that it has not asked for. The notice is neither acknowledged nor sent again. */
+  notify(link: LinkId, body: ReplyBody): void {
+    const { name: servedBy, transport } = this.#context;
+    transport.sendDatagram(link, encodeReply({ ...this.head, id: 0, body, servedBy }));
+  }
+
+  /** Gives a client the answer of the leader to which its request was forwarded. */
+  passOn(origin: Origin, { body, applied, revision, leader, freshness }: Reply): void {
+    const { name: servedBy } = this.#context;
+    this.#measure(origin, body);
+    if (origin.link === OWN_LINK) return;
+    this.#transmit(origin, { id: origin.id, body, applied, revision, leader, servedBy, freshness });
+  }
+
+  /** False when the link takes no answer at all. */
+  #send(origin: Origin, body: ReplyBody, freshness?: Freshness): boolean {
+    if (origin.link === OWN_LINK || this.#isSent(origin, body, freshness)) return true;
+    this.#context.counters.add("reply_undeliverable");
+    // Where there is no room for a long answer there may be for a short one.
+    const message = "too many earlier replies are still waiting for delivery; try again later";
+    return this.#isSent(origin, { kind: "failure", failure: failure("overloaded", "unknown", message) });
+  }
+
+  /** False when the link has no room for it, or is gone. */
+  #isSent(origin: Origin, body: ReplyBody, freshness?: Freshness): boolean {
+    const { applied, revision, leader } = this.head;
+    const { name: servedBy } = this.#context;
+    return this.#transmit(origin, { id: origin.id, body, applied, revision, leader, servedBy, freshness });
+  }
+
+  #transmit({ link, meter, onReplied }: Origin, reply: Reply): boolean {
+    const payload = encodeReply(reply);
+    const urgency = reply.body.kind === "chunk" ? "background" : "prompt";
+    const isSent = this.#context.transport.sendMessage(link, payload, undefined, urgency);
+    meter?.addBytes(payload.length);
+    onReplied?.(reply, payload.length);
+    return isSent;
+  }
+
+  #measure({ timed, onAnswer }: Origin, body: ReplyBody): void {
+    onAnswer?.(body);
+    if (timed === undefined) return;
+    const { measures, counters } = this.#context;
+    measures.answered(timed.kind, timed.sinceMs);
+    if (body.kind === "failure") counters.add(`request_failed_${body.failure.code}`);
+  }
+}

@@ -1,0 +1,108 @@
+import { CLUSTER_0_3 } from "../../../core/base/cluster-version.ts";
+import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { FieldWriter } from "../../../core/base/layout.ts";
+import type { Clock, Random } from "../../../core/base/seams.ts";
+import { encodeShape } from "../../../core/base/shape.ts";
+import { AUDIT_NOTES, type AuditNote } from "../../../core/kv/audit/entry.ts";
+import { CLIENT_BYTES, type RequestIdentity } from "../../../core/kv/command.ts";
+import type { Machine } from "../../../core/kv/machine.ts";
+import { encodeCommand } from "../../../core/wire/commands/command-codec.ts";
+import type { Request } from "../../../core/wire/request-messages.ts";
+import type { Counters } from "../health/counters.ts";
+import type { AnswerObserver } from "../node-recorder.ts";
+
+/** For this long, in cluster time, a node tries to get a note into the trail. */
+const TRYING_MS = 600_000;
+const ATTEMPT_MS = 1_000;
+/** The longest notes take 2 KB each. */
+const NOTES_PER_COMMAND_MAX = 100;
+/** An operator's notes have twice as much room, so that a flood of range deletes cannot keep them out. */
+const WAITING_BYTES_MAX = 4 * 1024 * 1024;
+
+interface Waiting {
+  readonly command: Uint8Array;
+  readonly deadlineMs: number;
+  /** Monotonic. */
+  nextAttemptMs: number;
+}
+
+interface Home {
+  readonly state: { readonly machine: Pick<Machine, "clusterVersion"> };
+  readonly time: { readonly timeMs: number };
+}
+
+/** Brings to home's audit trail what has happened outside of home's log, and repeats each note until it is filed. */
+export class AuditNotes {
+  readonly #services: { readonly clock: Clock; readonly random: Random; readonly counters: Counters };
+  readonly #home: Home;
+  readonly #waiting = new Set<Waiting>();
+  #waitingBytes = 0;
+
+  constructor(services: { clock: Clock; random: Random; counters: Counters }, home: Home) {
+    this.#services = services;
+    this.#home = home;
+  }
+
+  /** Notes what this node has done for an operator. There is no trail before all members are upgraded. */
+  add(note: Omit<AuditNote, "wallMs">): void {
+    if (this.#home.state.machine.clusterVersion < CLUSTER_0_3) return;
+    const client = this.#services.random.bytes(CLIENT_BYTES);
+    const deadlineMs = Math.ceil(this.#home.time.timeMs) + TRYING_MS;
+    this.#queue(
+      { client, sequence: 1, acknowledged: 0, deadlineMs },
+      [{ ...note, wallMs: 0 }],
+      2 * WAITING_BYTES_MAX,
+    );
+  }
+
+  /**
+   * Notes what another group has executed in its last slot. Each member of the group sends the same request ids, so home
+   * files the notes once, even if the group's leader dies.
+   */
+  addApplied(
+    { notes, ownedShards, timeMs }: Pick<Machine, "notes" | "ownedShards" | "timeMs">,
+    slot: number,
+  ): void {
+    const client = new FieldWriter().safeInteger(ownedShards.group).safeInteger(slot).finish();
+    const deadlineMs = Math.ceil(timeMs) + TRYING_MS;
+    for (let first = 0; first < notes.length; first += NOTES_PER_COMMAND_MAX) {
+      const identity = { client, sequence: first + 1, acknowledged: 0, deadlineMs };
+      this.#queue(identity, notes.slice(first, first + NOTES_PER_COMMAND_MAX), WAITING_BYTES_MAX);
+    }
+  }
+
+  /** Call at each tick. */
+  send(router: { ask(request: Request, onAnswer: AnswerObserver): void }): void {
+    if (this.#waiting.size === 0) return;
+    const nowMs = this.#services.clock.nowMs();
+    for (const waiting of this.#waiting) {
+      if (nowMs < waiting.nextAttemptMs) continue;
+      if (this.#home.time.timeMs >= waiting.deadlineMs) {
+        this.#services.counters.add("audit_note_lost");
+        this.#forget(waiting);
+        continue;
+      }
+      waiting.nextAttemptMs = nowMs + ATTEMPT_MS;
+      const { command } = waiting;
+      const asked = { id: 0, timeoutMs: ATTEMPT_MS, group: GROUP_ZERO, command, forwarded: false };
+      router.ask({ kind: "mutate", ...asked }, (body) => {
+        // A member of another version may have worded the same notes differently.
+        if (body.kind !== "failure" || body.failure.code === "sequence_reused") this.#forget(waiting);
+      });
+    }
+  }
+
+  #queue(identity: RequestIdentity, notes: readonly AuditNote[], bytesMax: number): void {
+    const { deadlineMs } = identity;
+    // After a start, a group applies old slots again.
+    if (this.#home.time.timeMs >= deadlineMs) return;
+    if (this.#waitingBytes >= bytesMax) return this.#services.counters.add("audit_note_lost");
+    const command = encodeCommand(identity, { kind: "audit-note", notes: encodeShape(AUDIT_NOTES, notes) });
+    this.#waitingBytes += command.length;
+    this.#waiting.add({ command, deadlineMs, nextAttemptMs: Number.NEGATIVE_INFINITY });
+  }
+
+  #forget(waiting: Waiting): void {
+    if (this.#waiting.delete(waiting)) this.#waitingBytes -= waiting.command.length;
+  }
+}

@@ -1,0 +1,186 @@
+import { wasServed } from "../../../core/admission/cost.ts";
+import { FairQueue, type Job, type Place } from "../../../core/admission/fair-queue.ts";
+import { equalBytes } from "../../../core/base/bytes.ts";
+import { type Failure, failure } from "../../../core/base/errors.ts";
+import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import type { Command } from "../../../core/kv/command.ts";
+import type { LinkId } from "../../../core/transport/service.ts";
+import type { Reply } from "../../../core/wire/reply-messages.ts";
+import type { Request } from "../../../core/wire/request-messages.ts";
+import { Overload } from "../health/overload.ts";
+import type { NodeContext } from "../node-context.ts";
+import type { Origin } from "../replies.ts";
+import type { Relay } from "./relay.ts";
+
+/** The repeats that may share the answer of one write. Further ones wait for their own turn. */
+const REPEATS_MAX = 4;
+
+const DROPPED = failure(
+  "unavailable",
+  "not_applied",
+  "the first attempt of this request was given up; try again",
+);
+
+/** A request for data. */
+export interface Entrant extends Job {
+  readonly origin: Origin;
+  readonly request: Request;
+  /** The decoded command of a write. */
+  readonly command: Command | undefined;
+  /** The principal of a write, with its serial. Only that principal's repeats may get its answer. */
+  readonly author: string | undefined;
+}
+
+interface Held {
+  readonly place: Place<Entrant>;
+  /** Where the answer goes besides. */
+  repeats: readonly Origin[];
+}
+
+export interface EntranceHandler {
+  /** A request has arrived over this link, and will wait for about this long. */
+  onWait(link: LinkId, waitMs: number): void;
+  /** Gets each request that had to wait, when its turn has come. */
+  start(entrant: Entrant): void;
+}
+
+const NO_REPEATS: readonly Origin[] = [];
+
+/** The node's queue. Every request for data passes it, and is held from its arrival until its answer. */
+export class Entrance {
+  readonly overload: Overload;
+  readonly #context: NodeContext;
+  readonly #relay: Pick<Relay, "refuse" | "replies">;
+  readonly #handler: EntranceHandler;
+  readonly #queue: FairQueue<Entrant>;
+  readonly #byLink = new Map<LinkId, Map<number, Held>>();
+  /** By `hashOf`. A collision only hides a repeat, which the state machine then detects. */
+  readonly #writes = new Map<number, Held>();
+
+  constructor(context: NodeContext, relay: Pick<Relay, "refuse" | "replies">, handler: EntranceHandler) {
+    this.#context = context;
+    this.#relay = relay;
+    this.#handler = handler;
+    this.overload = new Overload(context);
+    this.#queue = new FairQueue(context.clock, {
+      start: (entrant) => handler.start(entrant),
+      refuse: (entrant, reason) => this.#refuse(entrant, reason),
+    });
+  }
+
+  /** Whether `run` has work. */
+  get isReady(): boolean {
+    return this.#queue.isReady;
+  }
+
+  /** True if the request may begin now. Otherwise it waits, or was refused. */
+  enter(entrant: Entrant, nowMs: number): boolean {
+    if (this.joinFirstAttempt(entrant)) return false;
+    const place = this.#queue.add(entrant, nowMs);
+    if ("code" in place) {
+      this.#refuse(entrant, place);
+      return false;
+    }
+    const { origin, command } = entrant;
+    const held: Held = { place, repeats: NO_REPEATS };
+    const ofLink = this.#byLink.get(origin.link);
+    if (ofLink === undefined) this.#byLink.set(origin.link, new Map([[origin.id, held]]));
+    else ofLink.set(origin.id, held);
+    if (command !== undefined) this.#writes.set(hashOf(command), held);
+    origin.onReplied = (reply, bytes) => this.#onReplied(held, reply, bytes);
+    if (place.state === "waiting") this.#handler.onWait(origin.link, this.#queue.waitOf(place));
+    return place.state === "started";
+  }
+
+  /** True if this repeats a write that is held. It then gets that write's answer, and is not proposed again. */
+  joinFirstAttempt({ origin, request, command, author }: Entrant): boolean {
+    const held = command && this.#writes.get(hashOf(command));
+    if (held === undefined || !isInGoodHands(held) || held.repeats.length >= REPEATS_MAX) return false;
+    const first = held.place.job.request;
+    if (first.kind !== "mutate" || request.kind !== "mutate" || first.group !== request.group) return false;
+    if (held.place.job.author !== author || !equalBytes(first.command, request.command)) return false;
+    held.repeats = [...held.repeats, origin];
+    this.#context.counters.add("request_repeat_joined");
+    return true;
+  }
+
+  /** The lowest id of this link whose request must not be sent again; undefined if there is none. */
+  heldFrom(link: LinkId): number | undefined {
+    let lowest: number | undefined;
+    for (const [id, held] of this.#byLink.get(link) ?? [])
+      if (isInGoodHands(held)) lowest = Math.min(id, lowest ?? id);
+    return lowest;
+  }
+
+  /** Drops the request if it still waits, because its caller has gone. */
+  cancel({ link, id }: Origin): void {
+    const held = this.#byLink.get(link)?.get(id);
+    if (held?.place.state === "waiting") this.#drop(held);
+  }
+
+  /** Drops the link's requests. A write that has begun goes on, and its client may ask for it over a new link. */
+  onLinkDown(link: LinkId): void {
+    for (const held of this.#byLink.get(link)?.values() ?? [])
+      if (held.place.state === "waiting" || held.place.job.command === undefined) this.#drop(held);
+    this.#byLink.delete(link);
+  }
+
+  /** Call when this sender's packets wait to be read, which is overload too. */
+  noteWait(sender: string, waitMs: number): void {
+    this.#queue.noteWait(sender, waitMs);
+  }
+
+  /** Starts the requests for which answers have made room. */
+  run(): void {
+    this.#queue.run();
+  }
+
+  tick(nowMs: number): void {
+    const heaviest = this.#queue.tick(nowMs);
+    if (heaviest !== undefined) this.overload.report(heaviest, nowMs);
+    this.overload.tick(nowMs);
+  }
+
+  #refuse({ origin, request }: Entrant, reason: Failure): void {
+    this.#relay.refuse(origin, request, reason);
+  }
+
+  #drop(held: Held): void {
+    this.#forget(held, undefined);
+    for (const origin of held.repeats) this.#relay.refuse(origin, held.place.job.request, DROPPED);
+  }
+
+  #onReplied(held: Held, reply: Reply, bytes: number): void {
+    const { body } = reply;
+    this.#forget(held, wasServed(reply) ? bytes : undefined);
+    for (const origin of held.repeats)
+      this.#relay.replies.passOn(
+        origin,
+        body.kind === "result" ? { ...reply, body: { ...body, repeated: true } } : reply,
+      );
+  }
+
+  #forget(held: Held, answerBytes: number | undefined): void {
+    const { origin, command } = held.place.job;
+    origin.onReplied = undefined;
+    this.#queue.end(held.place, answerBytes);
+    this.#byLink.get(origin.link)?.delete(origin.id);
+    if (command !== undefined) this.#writes.delete(hashOf(command));
+  }
+}
+
+/**
+ * Whether a second attempt could not do better. It could for a read that waits for a quorum or for this replica to catch
+ * up, and for a write of another group, because the relay learns late that such a group has a new leader.
+ */
+function isInGoodHands({ place: { state, job } }: Held): boolean {
+  if (state === "waiting" || job.origin.isAnswerable) return true;
+  return job.command !== undefined && (job.request.group ?? GROUP_ZERO) === GROUP_ZERO;
+}
+
+/** A small integer, because a map finds those far sooner than a text. A client's id is random. */
+function hashOf({ identity: { client, sequence } }: Command): number {
+  return (
+    (((client[0] ?? 0) << 22) + ((client[1] ?? 0) << 14) + ((client[2] ?? 0) << 6) + sequence) & 0x3fffffff
+  );
+}

@@ -1,0 +1,93 @@
+import { failure } from "../../../../core/base/errors.ts";
+import { type Ballot, GROUP_ZERO, NOBODY } from "../../../../core/base/ids.ts";
+import type { Request } from "../../../../core/wire/request-messages.ts";
+import type { Group } from "../../group.ts";
+import type { GroupContext } from "../../group-context.ts";
+import type { Origin } from "../../replies.ts";
+
+/** An operator that waits for another leader. */
+interface Waiting {
+  readonly origin: Origin;
+  readonly deadlineMs: number;
+  /** The ballot of the leader that is to go. */
+  readonly ballot: Ballot;
+  /** Whether the next leader may be this node. */
+  readonly mayBeSelf: boolean;
+}
+
+/** Requests of operators for another leader, answered once there is one. */
+export class HandOvers {
+  readonly #context: GroupContext;
+  readonly #group: Pick<Group, "id" | "voters" | "consensus" | "step" | "handOver">;
+  #waiting: Waiting[] = [];
+
+  constructor(
+    context: GroupContext,
+    group: Pick<Group, "id" | "voters" | "consensus" | "step" | "handOver">,
+  ) {
+    this.#context = context;
+    this.#group = group;
+  }
+
+  get isWaiting(): boolean {
+    return this.#waiting.length > 0;
+  }
+
+  /** This leader is to hand over, to a certain member or to the best follower. */
+  begin(origin: Origin, { to, timeoutMs }: Extract<Request, { kind: "hand-over" }>): void {
+    const { name, roster, replies } = this.#context;
+    const group = this.#group;
+    if (group.consensus.view.role !== "leader") {
+      const message = "this node does not lead; ask the leader";
+      return replies.refuse(origin, failure("not_leader", "not_applied", message));
+    }
+    const target = to === "" ? undefined : roster.idNamed(to);
+    if (to !== "" && target === undefined) return this.#refuse(origin, `no member is named ${to}`);
+    if (target !== undefined && !group.voters.includes(to)) {
+      const why = group.id === GROUP_ZERO ? "is a learner" : `is not a member of group ${group.id}`;
+      return this.#refuse(origin, `${to} ${why}: without a vote it cannot lead`);
+    }
+    if (to === name) return replies.answer(origin, { kind: "handed-over", to });
+    this.#await(origin, timeoutMs, false);
+    group.handOver(target);
+  }
+
+  /** This node is to lead, when no leader answers. */
+  stand(origin: Origin, timeoutMs: number): void {
+    const { name, replies } = this.#context;
+    if (this.#group.consensus.view.serving) return replies.answer(origin, { kind: "handed-over", to: name });
+    if (!this.#group.voters.includes(name))
+      return this.#refuse(origin, `${name} has no vote: it cannot lead`);
+    this.#await(origin, timeoutMs, true);
+    this.#group.step({ kind: "stand" });
+  }
+
+  /** Answers the requests that have their leader, or whose time is up. */
+  tick(): void {
+    if (this.#waiting.length === 0) return;
+    const { clock, roster, replies } = this.#context;
+    const nowMs = clock.nowMs();
+    const { view } = this.#group.consensus;
+    const leadsSelf = view.role === "leader";
+    const isLed = leadsSelf ? view.serving : view.leader !== NOBODY;
+    this.#waiting = this.#waiting.filter(({ origin, deadlineMs, ballot, mayBeSelf }) => {
+      if (isLed && view.ballot > ballot && (mayBeSelf || !leadsSelf)) {
+        replies.answer(origin, { kind: "handed-over", to: roster.nameOf(view.leader) });
+      } else if (nowMs >= deadlineMs) {
+        const message = "no member took over the leadership in time";
+        replies.refuse(origin, failure("timeout", "unknown", message));
+      } else return true;
+      return false;
+    });
+  }
+
+  #await(origin: Origin, timeoutMs: number, mayBeSelf: boolean): void {
+    const { clock } = this.#context;
+    const { ballot } = this.#group.consensus.view;
+    this.#waiting.push({ origin, deadlineMs: clock.nowMs() + timeoutMs, ballot, mayBeSelf });
+  }
+
+  #refuse(origin: Origin, message: string): void {
+    this.#context.replies.refuse(origin, failure("bad_request", "not_applied", message));
+  }
+}

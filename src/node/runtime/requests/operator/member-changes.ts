@@ -1,0 +1,272 @@
+import { unreachable } from "../../../../core/base/assert.ts";
+import { type ErrorCode, type Failure, failure } from "../../../../core/base/errors.ts";
+import type { NodeId } from "../../../../core/base/ids.ts";
+import { NOBODY } from "../../../../core/base/ids.ts";
+import type { ShardGroup, ShardMap } from "../../../../core/kv/shards/map.ts";
+import { groupWithoutMajority } from "../../../../core/kv/shards/placement.ts";
+import type { ChangeRefusal } from "../../../../core/paxos/membership/change-refusal.ts";
+import type { Membership } from "../../../../core/paxos/membership/membership.ts";
+import type { ChangeMembersRequest, MemberStep } from "../../../../core/wire/member-messages.ts";
+import type { ReplyBody } from "../../../../core/wire/reply-messages.ts";
+import type { Group } from "../../group.ts";
+import type { GroupContext } from "../../group-context.ts";
+import { isAsWanted, nextMembership } from "../../members/next-membership.ts";
+import type { Origin } from "../../replies.ts";
+
+/** Requests that wait; beyond it the node refuses with `overloaded`. */
+const WAITING_MAX = 64;
+/** How long a change waits for a temporary obstacle, such as another change or a stalled voter. */
+const OBSTACLE_MS_MAX = 2_000;
+
+interface Waiting {
+  readonly origin: Origin;
+  readonly request: ChangeMembersRequest;
+  /** For the audit trail. The link may be gone when the change begins. */
+  readonly sender: { readonly who: string; readonly source: string };
+  readonly deadlineMs: number;
+  /** Until then an obstacle that passes by itself is no reason to refuse. */
+  readonly obstaclesUntilMs: number;
+  /** Whether this leader was told to make the change: from then on only the membership shows what became of it. */
+  isBegun: boolean;
+}
+
+/**
+ * The changes of the members that operators have asked this leader for: each waits until it may begin, and is answered
+ * when it is settled. A request names the epoch that it was made for, so that it may be repeated at another leader: a
+ * change that was already made is answered, not made again.
+ */
+export class MemberChanges {
+  readonly #context: GroupContext;
+  readonly #group: Pick<Group, "step" | "handOver">;
+  readonly #groups: { readonly map: ShardMap; readonly answering: readonly NodeId[] };
+  #waiting: Waiting[] = [];
+
+  constructor(
+    context: GroupContext,
+    group: Pick<Group, "step" | "handOver">,
+    groups: { readonly map: ShardMap; readonly answering: readonly NodeId[] },
+  ) {
+    this.#context = context;
+    this.#group = group;
+    this.#groups = groups;
+  }
+
+  /** Answers who is in the cluster, if this node leads it. */
+  tell(origin: Origin): void {
+    const refusal = this.#notLeading();
+    if (refusal !== undefined) return this.#refuse(origin, refusal);
+    this.#context.replies.answer(origin, this.#viewOf(this.#context.roster.membership));
+  }
+
+  ask(origin: Origin, request: ChangeMembersRequest): void {
+    if (this.#waiting.length >= WAITING_MAX) {
+      const message = "too many membership changes are waiting; try again later";
+      return this.#refuse(origin, failure("overloaded", "not_applied", message));
+    }
+    const nowMs = this.#context.clock.nowMs();
+    const deadlineMs = nowMs + request.timeoutMs;
+    const obstaclesUntilMs = nowMs + Math.min(OBSTACLE_MS_MAX, request.timeoutMs / 2);
+    const sender = this.#context.sources.senderAt(origin.link);
+    const waiting: Waiting = { origin, request, sender, deadlineMs, obstaclesUntilMs, isBegun: false };
+    if (!this.#settle(waiting, nowMs)) this.#waiting.push(waiting);
+  }
+
+  tick(): void {
+    if (this.#waiting.length === 0) return;
+    const nowMs = this.#context.clock.nowMs();
+    this.#waiting = this.#waiting.filter((waiting) => !this.#settle(waiting, nowMs));
+  }
+
+  /** True when it is answered. */
+  #settle(waiting: Waiting, nowMs: number): boolean {
+    const body = this.#progress(waiting, nowMs) ?? this.#late(waiting, nowMs);
+    if (body === undefined) return false;
+    this.#context.replies.answer(waiting.origin, body);
+    return true;
+  }
+
+  /** Undefined: it has to wait. */
+  #progress(waiting: Waiting, nowMs: number): ReplyBody | undefined {
+    const { origin, request, isBegun } = waiting;
+    const { roster, rights } = this.#context;
+    const refused = isBegun ? undefined : rights.refusal(origin.link, request);
+    if (refused !== undefined) return asBody(refused, false);
+    const { step, epoch } = request;
+    const notLeading = this.#notLeading();
+    // The present leader can tell what became of it, when the request is repeated there.
+    if (notLeading !== undefined) return asBody(notLeading, isBegun);
+    const current = roster.membership;
+    if (isAsWanted(current, step) && this.#isMeant(current, request)) {
+      return roster.isSettled ? this.#viewFor(step, current) : undefined;
+    }
+    if (epoch !== 0 && current.epoch !== epoch) return asBody(changedSince(epoch, current.epoch), false);
+    const next = nextMembership(current, step);
+    if ("code" in next) return asBody(next, false);
+    const endangered = step.kind === "remove" && !isBegun ? this.#groupThatNeeds(step.name) : undefined;
+    if (endangered === undefined) return this.#begin(waiting, next, nowMs);
+    if (nowMs < waiting.obstaclesUntilMs) return undefined;
+    const message =
+      `without ${step.name}, no majority of group ${endangered.id} answers: start its other members, or wait until its shards have moved ` +
+      `(kvadm shard ls); if its members are gone for good, run kvadm group recover ${endangered.id} first`;
+    return asBody(failure("unsafe", "not_applied", message), false);
+  }
+
+  /** A group that needs this member for a live majority. */
+  #groupThatNeeds(name: string): ShardGroup | undefined {
+    const { roster } = this.#context;
+    const { map, answering } = this.#groups;
+    const leaving = roster.idNamed(name) ?? NOBODY;
+    const staying = roster.members
+      .map(({ id }) => id)
+      .filter((id) => id !== leaving && answering.includes(id));
+    return groupWithoutMajority(
+      { ...map, groups: map.groups.filter(({ members }) => members.includes(leaving)) },
+      staying,
+    );
+  }
+
+  /** Whether the present membership is the result of the request, and not an obstacle to it. */
+  #isMeant(current: Membership, { epoch, step }: ChangeMembersRequest): boolean {
+    return step.kind !== "remove" || (epoch !== 0 && current.epoch !== epoch);
+  }
+
+  #begin(waiting: Waiting, next: Membership, nowMs: number): ReplyBody | undefined {
+    const { request, isBegun, obstaclesUntilMs } = waiting;
+    const { consensus } = this.#context;
+    const refusal = consensus.changeRefusal(next);
+    if (refusal === "removes-leader") return this.#handOver(request, next);
+    if (refusal !== undefined) {
+      const isUnderWay = isBegun && (refusal === "busy" || refusal === "unsettled");
+      if (isUnderWay || (passes(refusal) && nowMs < obstaclesUntilMs)) return undefined;
+      return asBody(refusalOf(refusal, next, request), false);
+    }
+    if (request.dryRun) return this.#viewOf(next);
+    this.#group.step({ kind: "change", membership: next });
+    waiting.isBegun = true;
+    // The change may still be dropped, or be finished by another leader, who does not know the sender.
+    const detail = `began to ${stepText(request.step)} (epoch ${next.epoch})`;
+    this.#context.auditNotes.add({ ...waiting.sender, what: "member", detail });
+    return undefined;
+  }
+
+  /** A leader that is to be removed hands over first, and the next one makes the change. */
+  #handOver({ dryRun, step }: ChangeMembersRequest, next: Membership): ReplyBody {
+    if (dryRun) return this.#viewOf(next);
+    this.#group.handOver();
+    const message = `${step.name} is the leader, and must hand over before it is removed`;
+    return asBody(failure("not_leader", "not_applied", message), false);
+  }
+
+  #late({ request, deadlineMs, isBegun }: Waiting, nowMs: number): ReplyBody | undefined {
+    if (nowMs < deadlineMs) return undefined;
+    const message = isBegun
+      ? `the change of ${request.step.name} is not settled yet: kvadm member ls shows its progress`
+      : "the members could not be changed in time; try again";
+    return asBody(failure("timeout", "not_applied", message), isBegun);
+  }
+
+  #notLeading(): Failure | undefined {
+    const { role, serving } = this.#context.consensus.view;
+    if (role !== "leader") {
+      return failure("not_leader", "not_applied", "this node does not lead; ask the leader");
+    }
+    return serving
+      ? undefined
+      : failure("no_leader", "not_applied", "the new leader is not ready yet; try again");
+  }
+
+  /** The reply to a step. After `add` or `update` it includes the keys for making the node's data directory. */
+  #viewFor(step: MemberStep, membership: Membership): ReplyBody {
+    const { keyring: keys } = this.#context;
+    const view = this.#viewOf(membership);
+    if (keys === undefined || (step.kind !== "add" && step.kind !== "update")) return view;
+    const members = membership.members.map((member) => {
+      const key = member.key ?? keys.memberKeys?.get(member.id);
+      return key === undefined ? member : { ...member, key };
+    });
+    const { clusterKeys } = keys;
+    return { ...view, view: { ...view.view, membership: { ...membership, members }, clusterKeys } };
+  }
+
+  #viewOf(membership: Membership): Extract<ReplyBody, { kind: "members" }> {
+    const { identity, roster } = this.#context;
+    const { clusterId, genesis } = identity;
+    const settled = roster.isSettled && membership === roster.membership;
+    return { kind: "members", view: { clusterId, genesis, membership, settled } };
+  }
+
+  #refuse(origin: Origin, reason: Failure): void {
+    this.#context.replies.refuse(origin, reason);
+  }
+}
+
+function stepText(step: MemberStep): string {
+  const at = "address" in step && step.address ? ` at ${step.address.host}:${step.address.port}` : "";
+  switch (step.kind) {
+    case "add":
+      return `add ${step.name}${at}${step.vote ? "" : " as a learner"}`;
+    case "promote":
+      return `promote ${step.name}`;
+    case "remove":
+      return `remove ${step.name}`;
+    case "update":
+      return `update ${step.name}${at}${step.key === undefined ? "" : " with a new key"}`;
+    default:
+      return unreachable(step);
+  }
+}
+
+function asBody(reason: Failure, isBegun: boolean): ReplyBody {
+  return { kind: "failure", failure: isBegun ? { ...reason, outcome: "unknown" } : reason };
+}
+
+function changedSince(seen: number, now: number): Failure {
+  const message = `the members have changed meanwhile (epoch ${now}, not ${seen}): check them, and try again`;
+  return failure("condition_failed", "not_applied", message);
+}
+
+/** Whether the obstacle may be over in a moment. */
+function passes(refusal: ChangeRefusal): boolean {
+  switch (refusal) {
+    case "not-serving":
+    case "busy":
+    case "unsettled":
+    case "no-quorum":
+    case "behind":
+      return true;
+    case "no-step":
+    case "removes-leader":
+      return false;
+    default:
+      return unreachable(refusal);
+  }
+}
+
+function refusalOf(refusal: ChangeRefusal, next: Membership, { step }: ChangeMembersRequest): Failure {
+  const refused = (code: ErrorCode, message: string): Failure => failure(code, "not_applied", message);
+  switch (refusal) {
+    case "not-serving":
+      return refused("no_leader", "the new leader is not ready yet; try again");
+    case "busy":
+    case "unsettled":
+      return refused("unavailable", "another membership change or a hand-over is under way; try again");
+    case "behind":
+      return refused(
+        "unsafe",
+        `${step.name} has not caught up, or does not answer: as a voter it would delay the cluster; kvadm status shows its progress`,
+      );
+    case "no-quorum": {
+      const voters = next.members.filter(({ role }) => role === "voter");
+      const names = voters.map(({ name }) => name).join(", ");
+      return refused(
+        "unsafe",
+        `no majority of the resulting voters (${names}) answers: the change would stop the cluster`,
+      );
+    }
+    case "no-step":
+    case "removes-leader":
+      return refused("unavailable", "this membership change is not possible right now; try again");
+    default:
+      return unreachable(refusal);
+  }
+}

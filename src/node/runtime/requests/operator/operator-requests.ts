@@ -1,0 +1,199 @@
+import { failure } from "../../../../core/base/errors.ts";
+import { GROUP_ZERO, type Slot, slot } from "../../../../core/base/ids.ts";
+import { KEY_BYTES } from "../../../../core/base/seams.ts";
+import type { AuditKind } from "../../../../core/kv/audit/entry.ts";
+import type { ChangeKeysRequest, Request } from "../../../../core/wire/request-messages.ts";
+import type { Group } from "../../group.ts";
+import type { GroupContext } from "../../group-context.ts";
+import type { Groups } from "../../groups/groups.ts";
+import type { Status } from "../../health/status.ts";
+import type { Origin } from "../../replies.ts";
+import { HandOvers } from "./hand-overs.ts";
+import { logPage } from "./log-page.ts";
+import { MemberChanges } from "./member-changes.ts";
+
+/** Packets that are sent to each member to measure the paths. */
+const MEASURING_PACKETS = 32;
+const NO_KEY = new Uint8Array(KEY_BYTES);
+
+const KEY_CHANGES = {
+  "new-pair": "made a new key pair",
+  "add-cluster-key": "added a cluster key",
+  "use-cluster-key": "switched to another cluster key",
+  "keep-cluster-key": "dropped the old cluster keys",
+};
+
+type DataKind =
+  | "mutate"
+  | "get"
+  | "range"
+  | "principals"
+  | "audit"
+  | "side-log"
+  | "load"
+  | "history"
+  | "leases"
+  | "floor"
+  | "watch"
+  | "map"
+  | "copy-page"
+  | "cancel"
+  | "ping";
+
+/** Administrative requests. */
+export type OperatorRequest = Exclude<Request, { kind: DataKind }>;
+
+/** Answers the requests of operators. */
+export class OperatorRequests {
+  readonly #context: GroupContext;
+  readonly #group: Group;
+  readonly #status: Pick<Status, "measured">;
+  readonly #handOvers: HandOvers;
+  readonly #memberChanges: MemberChanges;
+
+  constructor(group: Group, groups: Pick<Groups, "map" | "answering">, status: Pick<Status, "measured">) {
+    this.#context = group.context;
+    this.#group = group;
+    this.#status = status;
+    this.#handOvers = new HandOvers(group.context, group);
+    this.#memberChanges = new MemberChanges(group.context, group, groups);
+  }
+
+  begin(origin: Origin, request: OperatorRequest): void {
+    const { storage } = this.#context;
+    const group = this.#group;
+    const status = this.#status;
+    const { writes, consensus, replies } = group;
+    if (group.id !== GROUP_ZERO && (request.kind === "members" || request.kind === "change-members"))
+      return this.#refuse(origin, "only home changes its members; see kvadm group members");
+    switch (request.kind) {
+      case "status":
+        return replies.answer(origin, { kind: "status", status: status.measured(group) });
+      case "members":
+        return this.#memberChanges.tell(origin);
+      case "change-members":
+        return this.#memberChanges.ask(origin, request);
+      case "hand-over":
+        return this.#handOvers.begin(origin, request);
+      case "stand":
+        return this.#handOvers.stand(origin, request.timeoutMs);
+      case "measure":
+        return this.#measurePaths(origin);
+      case "shorten-log":
+        return this.#shortenLog(origin, request.keep);
+      case "age":
+        return replies.answer(origin, { kind: "age", last: writes.lastRevisionAt(request.ageMs) });
+      case "log":
+        return replies.answer(origin, {
+          kind: "log",
+          ...logPage(storage.logReader(group.id), consensus.view, request),
+        });
+      case "backup":
+        this.#context.measures.onBackup(request.untilMs);
+        return replies.answer(origin, { kind: "pong" });
+      case "refetch":
+        if (group.snapshots.refetch()) return replies.answer(origin, { kind: "pong" });
+        return this.#refuse(origin, "this node is not fenced");
+      case "change-keys":
+        return this.#changeKeys(origin, request.change);
+      case "state-hash":
+        if (request.scrub) group.state.scrub?.hurry();
+        return this.#tellHash(origin, request.at);
+      case "recording":
+        return this.#serveRecording(origin, request.page);
+      case "snapshot":
+      case "chunk":
+        return this.#serveSnapshot(origin, request);
+    }
+  }
+
+  /** Whether an operator waits for another leader. */
+  get isWaiting(): boolean {
+    return this.#handOvers.isWaiting;
+  }
+
+  /** Answers the requests whose change is made, or whose time is up. */
+  tick(): void {
+    this.#handOvers.tick();
+    this.#memberChanges.tick();
+  }
+
+  #measurePaths(origin: Origin): void {
+    const { roster, peers, transport } = this.#context;
+    for (const { id } of roster.members) {
+      const link = peers.linkTo(id);
+      if (link !== undefined) transport.measure(link, MEASURING_PACKETS);
+    }
+    this.#context.replies.answer(origin, { kind: "pong" });
+  }
+
+  #shortenLog(origin: Origin, keep: number): void {
+    const group = this.#group;
+    const { chosen, firstKept } = group.consensus.view;
+    group.step({ kind: "shorten-log", keep });
+    group.snapshots.onShortening();
+    group.replies.answer(origin, { kind: "shortening", below: slot(Math.max(firstKept, chosen - keep)) });
+  }
+
+  #changeKeys(origin: Origin, change: ChangeKeysRequest["change"]): void {
+    const { keyring } = this.#context;
+    if (keyring === undefined)
+      return this.#refuse(origin, "this node has no keys, and takes no certificate: its links are plain");
+    try {
+      if (change.kind === "certificate") return this.#changeCertificate(origin, change.text);
+      const publicKey = keyring.change(change);
+      this.#note(origin, "key", `${KEY_CHANGES[change.kind]} at ${this.#context.name}`);
+      this.#context.replies.answer(origin, { kind: "keys-changed", publicKey });
+    } catch (error) {
+      // Only the errors of system calls name one. All others are faults of kvd.
+      if (!(error instanceof Error && "syscall" in error)) throw error;
+      const message = `this node cannot save its keys, and keeps the old ones: ${error.message}`;
+      this.#refuse(origin, `${message}; check its data directory, then run the command again`);
+    }
+  }
+
+  #changeCertificate(origin: Origin, text: string): void {
+    const { certificates, replies } = this.#context;
+    if (certificates === undefined) return this.#refuse(origin, "this node keeps no certificate");
+    const refusal = text === "" ? undefined : certificates.install(text);
+    if (refusal !== undefined) return this.#refuse(origin, refusal);
+    if (text !== "") this.#note(origin, "key", `installed a certificate at ${this.#context.name}`);
+    replies.answer(origin, { kind: "keys-changed", publicKey: NO_KEY, certificates: certificates.read() });
+  }
+
+  #tellHash(origin: Origin, at: Slot): void {
+    const { replies, state } = this.#group;
+    const { hashes } = state;
+    const { watermark } = hashes;
+    const asked = at === 0 ? watermark : at;
+    const scrub = state.scrub?.isHurrying === true && { isScrubbing: true as const };
+    replies.answer(origin, { kind: "state-hash", watermark, at: asked, state: hashes.at(asked), ...scrub });
+  }
+
+  #serveSnapshot(origin: Origin, request: Extract<Request, { kind: "snapshot" | "chunk" }>): void {
+    const { clock } = this.#context;
+    const moment = { nowMs: clock.nowMs(), timeMs: this.#group.time.timeMs };
+    const body = this.#group.snapshots.savers.answer(origin.link, request, moment);
+    if (body.kind === "snapshot" && body.offered !== undefined) {
+      const { id, context } = this.#group;
+      const revision = context.snapshotStorage.latest?.machine.revision;
+      const part = id === GROUP_ZERO ? "" : ` of group ${id}`;
+      this.#note(origin, "snapshot", `fetched revision ${revision}${part} from ${context.name}`);
+    }
+    this.#context.replies.answer(origin, body);
+  }
+
+  #serveRecording(origin: Origin, page: number): void {
+    const { recorder } = this.#context;
+    if (recorder === undefined) return this.#refuse(origin, "its recorder is turned off");
+    this.#context.replies.answer(origin, { kind: "chunk", content: recorder.page(page) });
+  }
+
+  #note({ link }: Origin, what: AuditKind, detail: string): void {
+    this.#context.auditNotes.add({ ...this.#context.sources.senderAt(link), what, detail });
+  }
+
+  #refuse(origin: Origin, message: string): void {
+    this.#context.replies.refuse(origin, failure("bad_request", "not_applied", message));
+  }
+}

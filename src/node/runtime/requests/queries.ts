@@ -1,0 +1,142 @@
+import type { Failure } from "../../../core/base/errors.ts";
+import type { Slot } from "../../../core/base/ids.ts";
+import { movedAway, type OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
+import type { LinkId } from "../../../core/transport/service.ts";
+import type { Request, WatchRequest } from "../../../core/wire/request-messages.ts";
+import type { GroupContext } from "../group-context.ts";
+import type { Origin } from "../replies.ts";
+import { PastReads } from "./reads/past-reads.ts";
+import { invalidReadReason } from "./reads/read-answer.ts";
+import { Reads } from "./reads/reads.ts";
+import { readRefusal, watchEnd } from "./reads/shard-reads.ts";
+import type { ReadRequest } from "./reads/waiting-reads.ts";
+import { Watches } from "./watches/watches.ts";
+
+/** The requests that read a group's state or wait for its changes, until they are answered. */
+export class Queries {
+  readonly #context: GroupContext;
+  readonly #reads: Reads;
+  readonly #pastReads: PastReads;
+  readonly #watches: Watches;
+  /** The count of changes of the principals when rights were checked last. */
+  #principalChanges = 0;
+  /** The shards of the group when the waiting requests were checked last. */
+  #held: OwnedShards["held"] | undefined;
+
+  constructor(context: GroupContext) {
+    this.#context = context;
+    this.#pastReads = new PastReads(context.replies);
+    this.#reads = new Reads(context, this.#pastReads);
+    this.#watches = new Watches(context);
+  }
+
+  /** The state includes every change that any node acknowledged more than this many ms ago. Undefined if unknown. */
+  get ageMs(): number | undefined {
+    return this.#reads.ageMs;
+  }
+
+  get isWaiting(): boolean {
+    return this.#reads.isWaiting || this.#watches.count + this.#pastReads.count > 0;
+  }
+
+  get watchCount(): number {
+    return this.#watches.count;
+  }
+
+  read(origin: Origin, request: ReadRequest): void {
+    this.#reads.begin(origin, request);
+  }
+
+  /** Answers with changes from a revision on, as soon as there are any. With `from: 0` it tells the current revision. */
+  watch(origin: Origin, request: WatchRequest): void {
+    const { state, replies, clock } = this.#context;
+    const invalid = invalidReadReason(request) ?? state.refusal;
+    if (invalid !== undefined) return replies.refuse(origin, invalid);
+    if (request.from === 0) return this.read(origin, request);
+    const refused = this.#watches.add(origin, request, clock.nowMs());
+    if (refused !== undefined) replies.refuse(origin, refused);
+  }
+
+  /** The watch that was asked for under this origin is not wanted any more. */
+  cancelWatch(origin: Origin): void {
+    this.#watches.cancel(origin);
+  }
+
+  /** Nothing can be answered over this link any more. */
+  onLinkDown(link: LinkId): void {
+    this.#watches.dropLink(link);
+    this.#pastReads.dropLink(link);
+  }
+
+  /** The id under which to ask for a read index now; undefined when no read needs one. */
+  askFor(): number | undefined {
+    return this.#reads.askFor();
+  }
+
+  /** The request `id` for a read index is answered. `index` is undefined if no leader confirms one. */
+  onOutcome(id: number, index: Slot | undefined): void {
+    this.#reads.onOutcome(id, index);
+  }
+
+  /** Call after each applied slot. Refuses the waiting requests that have lost their rights or their shard. */
+  onApplied(): void {
+    const { principals, ownedShards } = this.#context.state.machine;
+    if (principals.changes !== this.#principalChanges) this.refuseForbidden();
+    if (ownedShards.held !== this.#held) this.#refuseMoved(ownedShards);
+  }
+
+  /** A state from a snapshot has taken the place of the one that was read until now. */
+  onInstalled(): void {
+    this.#watches.fallBehind();
+    this.#pastReads.refuseAll();
+    this.refuseForbidden();
+    this.#refuseMoved(this.#context.state.machine.ownedShards);
+  }
+
+  /** At the end of a turn: answers what can be answered; true when there is more to do. */
+  run(): boolean {
+    if (this.#context.state.isMidSlot) return false;
+    const isReading = this.#reads.answerReached();
+    const isBehind = this.#watches.run(this.#context.clock.nowMs());
+    const isSearching = this.#pastReads.run();
+    return isReading || isBehind || isSearching;
+  }
+
+  /** Refuses the requests whose time is up. */
+  expire(): void {
+    const nowMs = this.#context.clock.nowMs();
+    this.#reads.expire();
+    this.#watches.expire(nowMs);
+    this.#pastReads.expire(nowMs);
+  }
+
+  refuseAll(reason: Failure): void {
+    this.#refuseWhere(() => reason);
+  }
+
+  /** Refuses the waiting requests whose principal has lost the right to them. */
+  refuseForbidden(): void {
+    const { state, rights } = this.#context;
+    this.#principalChanges = state.machine.principals.changes;
+    this.#refuseWhere(({ origin, request }) => rights.refusal(origin.link, request));
+  }
+
+  #refuseMoved(ownedShards: OwnedShards): void {
+    this.#held = ownedShards.held;
+    // A read may wait for a revision that only the next owner reaches.
+    this.#reads.refuseWhere(({ request }) => readRefusal(ownedShards, request));
+    this.#pastReads.refuseWhere(({ request }) => readRefusal(ownedShards, request));
+    // The client asks again from where it stood, and is then told the changes up to the release.
+    this.#watches.refuseWhere(({ request, until }) =>
+      watchEnd(ownedShards, request) === until ? undefined : movedAway(ownedShards),
+    );
+  }
+
+  #refuseWhere(
+    refusal: (asked: { readonly origin: Origin; readonly request: Request }) => Failure | undefined,
+  ): void {
+    this.#reads.refuseWhere(refusal);
+    this.#pastReads.refuseWhere(refusal);
+    this.#watches.refuseWhere(refusal);
+  }
+}

@@ -1,0 +1,286 @@
+import { unreachable } from "../../../../core/base/assert.ts";
+import { compacted, type Failure, failure } from "../../../../core/base/errors.ts";
+import {
+  EVENTS_PAGE_BYTES_MAX,
+  EVENTS_PAGE_MAX,
+  RANGE_PAGE_BYTES_MAX,
+  RANGE_PAGE_KEYS_MAX,
+} from "../../../../core/base/limits.ts";
+import { badRequest } from "../../../../core/kv/arguments/invalid-reasons.ts";
+import type { EventReader } from "../../../../core/kv/history/change-record.ts";
+import { PastChanges } from "../../../../core/kv/history/past-changes.ts";
+import { type CountQuery, PastCount } from "../../../../core/kv/history/past-count.ts";
+import { PastDifferences } from "../../../../core/kv/history/past-differences.ts";
+import { PastRange } from "../../../../core/kv/history/past-range.ts";
+import { PastRecord, type PastSource } from "../../../../core/kv/history/past-record.ts";
+import { RecentCount } from "../../../../core/kv/history/recent-count.ts";
+import type { UsageQuestion } from "../../../../core/kv/history/usage.ts";
+import { UsageSum } from "../../../../core/kv/history/usage-sum.ts";
+import type { WorkBudget } from "../../../../core/kv/history/work-budget.ts";
+import type { KeyInterval } from "../../../../core/kv/key-record.ts";
+import { withoutValues } from "../../../../core/kv/keys-only.ts";
+import type { Machine } from "../../../../core/kv/machine.ts";
+import { isInScope } from "../../../../core/kv/shards/shard.ts";
+import type { AppliedState } from "../../../../core/kv/state.ts";
+import type { EventItem, ReplyBody } from "../../../../core/wire/reply-messages.ts";
+import type { Consistency, Routing } from "../../../../core/wire/request-messages.ts";
+import { eventBytes, eventItem } from "../watches/watch-page.ts";
+import type { ReadRequest } from "./waiting-reads.ts";
+
+/** One request counts about this many keys, in well under a second. The client asks again for the rest. */
+const COUNT_WORK_MAX = 50_000;
+
+/** The answer to a read of the past, found over several turns: the past does not change meanwhile. */
+export interface PastAnswer {
+  /** The answer; undefined when the budget was spent before it was found. */
+  run(budget: WorkBudget): ReplyBody | undefined;
+}
+
+/** The rows from which reads of the past are answered. */
+export interface PastAnswerSource extends PastSource<AppliedState> {
+  readonly machine: Pick<Machine, "floor" | "expiries" | "ownedShards">;
+}
+
+type GetRequest = Extract<ReadRequest, { kind: "get" }> & { readonly revision: number };
+type RangeRequest = Extract<ReadRequest, { kind: "range" }> & { readonly revision: number };
+type CountRequest = Extract<ReadRequest, { kind: "range" }> & { readonly counts: true };
+type ListRequest = Extract<ReadRequest, { kind: "range" }> & { readonly alsoCounts: KeyInterval };
+type HistoryRequest = Extract<ReadRequest, { kind: "history" }>;
+
+export type PastRequest = GetRequest | RangeRequest | CountRequest | ListRequest | HistoryRequest;
+
+/** Whether a read asks for the past. A count always does, because the present passes while it runs. */
+export function isPast(request: ReadRequest): request is PastRequest {
+  if (request.kind === "range" && (request.counts || request.alsoCounts)) return true;
+  if (request.kind === "get" || request.kind === "range") return request.revision !== undefined;
+  return request.kind === "history";
+}
+
+/** Begins to answer a read of the past. */
+export function pastAnswer(request: PastRequest, source: PastAnswerSource): PastAnswer {
+  switch (request.kind) {
+    case "get":
+      return recordAnswer(request, source);
+    case "range":
+      if (isList(request)) return listAnswer(request, source);
+      if (request.usage !== undefined) return usageAnswer(request, request.usage, source);
+      if (request.since !== undefined && !isCount(request))
+        return differencesAnswer(request, request.since, source);
+      return isCount(request) ? countAnswer(request, source) : rangeAnswer(request, source);
+    case "history":
+      return historyAnswer(request, source.events);
+    default:
+      return unreachable(request);
+  }
+}
+
+function recordAnswer({ key, revision, consistency }: GetRequest, source: PastAnswerSource): PastAnswer {
+  const search = new PastRecord(source, key, revision);
+  return {
+    run: (budget) => {
+      const refused = outsideReason(revision, source.events, consistency);
+      if (refused !== undefined) return failed(refused);
+      const found = search.run(budget);
+      if (found === undefined) return undefined;
+      if (found.kind === "forgotten") return failed(lacksRecord(revision, found.since));
+      return { kind: "record", record: found.record };
+    },
+  };
+}
+
+function rangeAnswer(request: RangeRequest, source: PastAnswerSource): PastAnswer {
+  const limit = Math.min(request.limit, RANGE_PAGE_KEYS_MAX);
+  const bytesMax = Math.min(request.bytesMax, RANGE_PAGE_BYTES_MAX);
+  const { revision, consistency } = request;
+  const state = request.keysOnly ? withoutValues(source.state, source.machine.expiries) : source.state;
+  const search = new PastRange(
+    { state, events: source.events },
+    { ...request, ...inScope(request), limit, bytesMax },
+  );
+  return {
+    run: (budget) => {
+      const refused = outsideReason(revision, source.events, consistency);
+      if (refused !== undefined) return failed(refused);
+      const found = search.run(budget);
+      if (found === undefined) return undefined;
+      if (found.kind === "forgotten") return failed(lacksRecord(revision, found.since));
+      return { kind: "range", items: found.items, more: found.more };
+    },
+  };
+}
+
+function isList(request: RangeRequest | CountRequest | ListRequest): request is ListRequest {
+  return request.alsoCounts !== undefined;
+}
+
+/** A page, and then a count at the same revision. */
+function listAnswer(request: ListRequest, source: PastAnswerSource): PastAnswer {
+  const { events, machine } = source;
+  const begin = (revision = events.revision) => ({
+    revision,
+    page: rangeAnswer({ ...request, revision }, source),
+    count: countOf(source, { ...request.alsoCounts, revision }),
+  });
+  let search = begin(request.revision);
+  let page: ReplyBody | undefined;
+  return {
+    run: (budget) => {
+      const oldest = Math.max(machine.floor, events.compacted);
+      // The caller has named no revision, so a later one is as good as the compacted one.
+      if (request.revision === undefined && search.revision < oldest) [search, page] = [begin(), undefined];
+      const { revision } = search;
+      const counted = { keys: 0, revision, oldest };
+      if (revision < oldest || revision > events.revision)
+        return { kind: "range", items: [], more: false, counted };
+      page ??= search.page.run(budget);
+      if (page?.kind !== "range") return page;
+      if (!page.more) return { ...page, counted };
+      const found = search.count.run(budget);
+      if (found === undefined) return undefined;
+      const { keys, nextKey } = found;
+      return { ...page, counted: { keys, revision, oldest }, ...(nextKey && { nextKey }) };
+    },
+  };
+}
+
+function inScope({ scope }: Routing): { readonly includes?: (key: Uint8Array) => boolean } {
+  return scope === undefined ? {} : { includes: (key) => isInScope(key, scope) };
+}
+
+function differencesAnswer(request: RangeRequest, since: number, source: PastAnswerSource): PastAnswer {
+  const limit = Math.min(request.limit, EVENTS_PAGE_MAX);
+  const bytesMax = Math.min(request.bytesMax, EVENTS_PAGE_BYTES_MAX);
+  const { revision, consistency, scope } = request;
+  const { events } = source;
+  const within = scope && { includes: (key: Uint8Array) => isInScope(key, scope) };
+  const search = new PastDifferences(source, { ...request, ...within, since, limit, bytesMax });
+  return {
+    run: (budget) => {
+      const refused =
+        outsideReason(revision, events, consistency) ?? outsideReason(since || revision, events, consistency);
+      if (refused !== undefined) return failed(refused);
+      const found = search.run(budget);
+      if (found === undefined) return undefined;
+      if (found.kind === "forgotten") return failed(compacted(since || revision, found.since));
+      const { differences, nextKey } = found;
+      const items = differences.map(({ last, before }) =>
+        eventItem(last, before, (one) => events.authorOf(one)),
+      );
+      return { kind: "history", events: items, more: nextKey !== undefined, ...(nextKey && { nextKey }) };
+    },
+  };
+}
+
+function isCount(request: RangeRequest | CountRequest): request is CountRequest {
+  return request.counts === true;
+}
+
+function countOf(source: PastAnswerSource, asked: Omit<CountQuery, "workMax">): PastCount | RecentCount {
+  const query = { ...asked, workMax: COUNT_WORK_MAX };
+  const hasShards = query.includes !== undefined || source.machine.ownedShards.encoded !== undefined;
+  return hasShards ? new PastCount(source, query) : new RecentCount(source, query);
+}
+
+function countAnswer(request: CountRequest, source: PastAnswerSource): PastAnswer {
+  const { events } = source;
+  const begin = () =>
+    countOf(source, { ...request, ...inScope(request), revision: request.revision ?? events.revision });
+  let count = begin();
+  return {
+    run: (budget) => {
+      // The caller has named no revision, so a later one is as good as the compacted one.
+      if (request.revision === undefined && count.query.revision < events.compacted) count = begin();
+      const { revision } = count.query;
+      const refused = outsideReason(revision, events, request.consistency);
+      if (refused !== undefined) return failed(refused);
+      const found = count.run(budget);
+      if (found === undefined) return undefined;
+      const { keys, nextKey } = found;
+      const rest = nextKey === undefined ? { more: false } : { more: true, nextKey };
+      return { kind: "range", items: [], counted: { keys, revision }, ...rest };
+    },
+  };
+}
+
+function usageAnswer(
+  { start, end, scope }: RangeRequest | CountRequest,
+  { cursor, ...folding }: UsageQuestion,
+  source: PastAnswerSource,
+): PastAnswer {
+  const owned = scope && { includes: (key: Uint8Array) => isInScope(key, scope) };
+  const sum = new UsageSum(source, { start, end, ...owned, ...folding }, cursor);
+  return {
+    run: (budget) => {
+      const usage = sum.run(budget);
+      return usage && { kind: "range", items: [], more: usage.next !== undefined, usage };
+    },
+  };
+}
+
+/** A page of a key's history, newest first. */
+function historyAnswer(request: HistoryRequest, events: EventReader): PastAnswer {
+  const upTo = request.before === 0 ? events.revision : request.before - 1;
+  const search = new PastChanges(events, request.key, upTo);
+  const page = new HistoryPage(request);
+  return {
+    run: (budget) => {
+      if (upTo < events.compacted) return failed(compacted(upTo, events.compacted + 1));
+      return search.run(budget, (event) =>
+        page.offer(eventItem(event, undefined, (change) => events.authorOf(change))),
+      )
+        ? page.answer()
+        : undefined;
+    },
+  };
+}
+
+class HistoryPage {
+  readonly #limit: number;
+  readonly #bytesMax: number;
+  readonly #events: EventItem[] = [];
+  #bytes = 0;
+  #more = false;
+
+  constructor({ limit, bytesMax }: HistoryRequest) {
+    this.#limit = Math.min(limit, EVENTS_PAGE_MAX);
+    this.#bytesMax = Math.min(bytesMax, EVENTS_PAGE_BYTES_MAX);
+  }
+
+  /** Adds the next change; false when the page is full. A first change of any size fits. */
+  offer(event: EventItem): boolean {
+    this.#bytes += eventBytes(event.key, event.record);
+    const isFull = this.#events.length >= this.#limit || this.#bytes > this.#bytesMax;
+    this.#more = isFull && this.#events.length > 0;
+    if (!this.#more) this.#events.push(event);
+    return !this.#more;
+  }
+
+  answer(): ReplyBody {
+    return { kind: "history", events: this.#events, more: this.#more };
+  }
+}
+
+/** Why the store at this revision cannot be read. */
+function outsideReason(revision: number, events: EventReader, consistency: Consistency): Failure | undefined {
+  if (revision > events.revision) return aheadReason(revision, events, consistency);
+  // The changes of the compacted revision are gone, but the later ones lead back to the state after it.
+  return revision < events.compacted ? compacted(revision, events.compacted + 1) : undefined;
+}
+
+/** The history has the revision, so the usual message of `compacted` would mislead. */
+function lacksRecord(revision: number, since: number): Failure {
+  const message =
+    `this node lacks a record that was valid at revision ${revision} and was replaced at ${since}, because of ` +
+    "an upgrade from 0.2.0 or a full disk; read a later revision, or ask another node";
+  return { ...compacted(revision, since), message };
+}
+
+/** A replica that lags may still reach the revision. After a linearizable read no replica has it. */
+function aheadReason(revision: number, events: EventReader, { level }: Consistency): Failure {
+  const message = `revision ${revision} does not exist yet; the current revision is ${events.revision}`;
+  return level === "linearizable" ? badRequest(message) : failure("behind", "not_applied", message);
+}
+
+function failed(reason: Failure): ReplyBody {
+  return { kind: "failure", failure: reason };
+}

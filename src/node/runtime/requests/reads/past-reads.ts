@@ -1,0 +1,99 @@
+import { type Failure, failure } from "../../../../core/base/errors.ts";
+import { WorkBudget } from "../../../../core/kv/history/work-budget.ts";
+import type { LinkId } from "../../../../core/transport/service.ts";
+import type { Freshness } from "../../../../core/wire/reply-messages.ts";
+import type { Origin, Replies } from "../../replies.ts";
+import type { PastAnswer } from "./past-answer.ts";
+import type { ReadRequest } from "./waiting-reads.ts";
+
+/** Changes that all reads together may look at in one turn: a few ms. */
+export const WORK_PER_TURN = 4_000;
+/** The same for one read, so that the others get their turn. */
+const WORK_PER_READ = 1_000;
+/** The cost of a read that is answered at once. */
+const READ_COST = 8;
+/** At most this many reads take turns, each filling a page. The others wait until one of them ends. */
+const UNDER_WAY_MAX = 16;
+/** Beyond it the node refuses with `overloaded`. */
+export const PAST_READS_MAX = 4_096;
+
+export interface PastRead {
+  readonly origin: Origin;
+  readonly request: ReadRequest;
+  readonly deadlineMs: number;
+  /** The freshness when the read began. It stays valid, because the past does not change. */
+  readonly freshness: Freshness;
+  readonly past: PastAnswer;
+}
+
+/** Reads of the past that are under way, each a part of its work in every turn. */
+export class PastReads {
+  readonly #replies: Pick<Replies, "answer" | "refuse">;
+  /** The first UNDER_WAY_MAX are under way, the next one to go on first. */
+  #reads: PastRead[] = [];
+
+  constructor(replies: Pick<Replies, "answer" | "refuse">) {
+    this.#replies = replies;
+  }
+
+  get count(): number {
+    return this.#reads.length;
+  }
+
+  /** To be answered in this turn's `run` or later. */
+  add(read: PastRead): void {
+    if (this.#reads.length < PAST_READS_MAX) this.#reads.push(read);
+    else
+      this.#refuse(read, "overloaded", "too many history reads are waiting at this node; try another node");
+  }
+
+  /** At the end of a turn: whether there is more to do. */
+  run(): boolean {
+    if (this.#reads.length === 0) return false;
+    const turn = new WorkBudget(WORK_PER_TURN);
+    while (!turn.isSpent) {
+      const read = this.#reads.shift();
+      if (read === undefined) return false;
+      const budget = new WorkBudget(WORK_PER_READ);
+      const body = read.past.run(budget);
+      turn.spend(READ_COST + budget.spent);
+      if (body === undefined) this.#reads.splice(UNDER_WAY_MAX - 1, 0, read);
+      else this.#replies.answer(read.origin, body, read.freshness);
+    }
+    return this.#reads.length > 0;
+  }
+
+  /** Refuses those whose time is up. */
+  expire(nowMs: number): void {
+    if (this.#reads.length === 0) return;
+    this.#reads = this.#reads.filter((read) => {
+      if (read.deadlineMs > nowMs) return true;
+      this.#refuse(read, "timeout", "the history read timed out; ask for fewer keys, or allow more time");
+      return false;
+    });
+  }
+
+  /** Refuses each read for which `refusal` returns a failure. */
+  refuseWhere(refusal: (read: PastRead) => Failure | undefined): void {
+    this.#reads = this.#reads.filter((read) => {
+      const reason = refusal(read);
+      if (reason !== undefined) this.#replies.refuse(read.origin, reason);
+      return reason === undefined;
+    });
+  }
+
+  /** The state that they were reading is gone. */
+  refuseAll(): void {
+    const message = "this node installed a snapshot during the read; try again";
+    for (const read of this.#reads.splice(0)) this.#refuse(read, "behind", message);
+  }
+
+  /** Nothing can be answered over this link any more. */
+  dropLink(link: LinkId): void {
+    this.#reads = this.#reads.filter(({ origin }) => origin.link !== link);
+  }
+
+  #refuse({ origin }: PastRead, code: "behind" | "overloaded" | "timeout", message: string): void {
+    this.#replies.refuse(origin, failure(code, "not_applied", message));
+  }
+}

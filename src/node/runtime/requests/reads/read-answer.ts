@@ -1,0 +1,219 @@
+import { compareBytes, EMPTY_BYTES } from "../../../../core/base/bytes.ts";
+import type { Failure } from "../../../../core/base/errors.ts";
+import { LEASES_PAGE_MAX, RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../../../core/base/limits.ts";
+import { encodeShape } from "../../../../core/base/shape.ts";
+import { formatOfVerifier } from "../../../../core/base/verifier.ts";
+import { keyTagOf, passwordTagOf } from "../../../../core/kv/access/certified.ts";
+import { prefixGrant } from "../../../../core/kv/access/grants.ts";
+import { isWithin } from "../../../../core/kv/access/key-access.ts";
+import { leaseOwner, mayRead, type Rights } from "../../../../core/kv/access/rights.ts";
+import {
+  badRequest,
+  invalidIntervalReason,
+  invalidKeyReason,
+  invalidRangeReason,
+} from "../../../../core/kv/arguments/invalid-reasons.ts";
+import { AUDIT_ANSWER, auditPage } from "../../../../core/kv/audit/page.ts";
+import { keyText } from "../../../../core/kv/key-text.ts";
+import { withoutValues } from "../../../../core/kv/keys-only.ts";
+import { wideIdOf } from "../../../../core/kv/lease-id.ts";
+import type { Machine } from "../../../../core/kv/machine.ts";
+import { readRange } from "../../../../core/kv/read-range.ts";
+import type { Move, ShardMap } from "../../../../core/kv/shards/map.ts";
+import { COPY_PAGE } from "../../../../core/kv/shards/page.ts";
+import { PageMaker, type SourceState } from "../../../../core/kv/shards/page-maker.ts";
+import { hasPrefix } from "../../../../core/kv/shards/shard.ts";
+import { SIDE_PAGE } from "../../../../core/kv/side-log.ts";
+import type { AppliedState, Expiry } from "../../../../core/kv/state.ts";
+import { SHARD_VIEW } from "../../../../core/wire/clients/shard-codec.ts";
+import type { LeaseItem, PrincipalItem, ReplyBody } from "../../../../core/wire/reply-messages.ts";
+import type { LeasesRead, ReadRequest } from "./waiting-reads.ts";
+
+/** The present state, from which reads are answered. */
+export interface ReadSource {
+  readonly state: AppliedState;
+  /** The store's revision. */
+  readonly revision: number;
+  readonly machine: SourceState["machine"] &
+    Pick<Machine, "floor" | "compacted" | "principals" | "audit" | "sideLog">;
+  /** Cluster time. It is read only for what expires. */
+  readonly time: { readonly timeMs: number };
+}
+
+export type PresentRequest = Exclude<ReadRequest, { kind: "history" }>;
+
+/** Why a read is invalid, whatever the store holds. */
+export function invalidReadReason(request: ReadRequest): Failure | undefined {
+  if (request.scope !== undefined && "start" in request && !isWithin(request.scope.prefix, request))
+    return badRequest("the range extends beyond the sharded prefix of the request");
+  switch (request.kind) {
+    case "get":
+    case "history":
+      return invalidKeyReason(request.key);
+    case "range":
+      return invalidIntervalReason(request.start, request.end) ?? invalidCountReason(request);
+    case "watch":
+      return invalidRangeReason(request);
+    case "floor":
+    case "leases":
+    case "audit":
+    case "side-log":
+    case "principals":
+    case "map":
+    case "copy-page":
+      return undefined;
+  }
+}
+
+function invalidCountReason({ alsoCounts }: Extract<ReadRequest, { kind: "range" }>): Failure | undefined {
+  return alsoCounts && invalidIntervalReason(alsoCounts.start, alsoCounts.end);
+}
+
+/** Answers a read of the present state. Reads of the past are for `pastAnswer`. */
+export function readAnswer(request: PresentRequest, source: ReadSource): ReplyBody {
+  switch (request.kind) {
+    case "get":
+      return recordAnswer(request.key, source);
+    case "range":
+      return rangeAnswer(request, source);
+    case "floor":
+      return { kind: "floor", floor: source.machine.floor, compacted: source.machine.compacted };
+    case "leases":
+      return leasesAnswer(request, source);
+    case "principals":
+      return principalsAnswer(source);
+    case "audit":
+      return {
+        kind: "report",
+        content: encodeShape(AUDIT_ANSWER, auditPage(source.machine.audit, request.question)),
+      };
+    case "side-log":
+      return {
+        kind: "report",
+        content: encodeShape(SIDE_PAGE, source.machine.sideLog.page(request.question.from)),
+      };
+    case "map":
+      return { kind: "shards", content: mapContent(request, source.machine.ownedShards.map) };
+    case "copy-page": {
+      const page = new PageMaker({ reader: source.state, machine: source.machine }).make(
+        request.epoch,
+        request.cursor,
+      );
+      return { kind: "shards", content: page === undefined ? EMPTY_BYTES : encodeShape(COPY_PAGE, page) };
+    }
+    case "watch":
+      return { kind: "events", events: [], next: source.revision + 1, skip: 0 };
+  }
+}
+
+function recordAnswer(key: Uint8Array, source: ReadSource): ReplyBody {
+  const record = source.state.get(key);
+  const isTimeless = record === undefined || source.machine.expiries.size === 0;
+  return isTimeless ? { kind: "record", record } : { kind: "record", record, ...lifetimeOf(key, source) };
+}
+
+function rangeAnswer(request: Extract<ReadRequest, { kind: "range" }>, source: ReadSource): ReplyBody {
+  const limit = Math.min(request.limit, RANGE_PAGE_KEYS_MAX);
+  const bytesMax = Math.min(request.bytesMax, RANGE_PAGE_BYTES_MAX);
+  const state = request.keysOnly ? withoutValues(source.state, source.machine.expiries) : source.state;
+  const { items, more, nextKey } = readRange(state, { ...request, limit, bytesMax });
+  const timed =
+    source.machine.expiries.size === 0
+      ? items
+      : items.map((item) => ({ ...item, ...lifetimeOf(item.key, source) }));
+  return { kind: "range", items: timed, more, ...(nextKey && { nextKey }) };
+}
+
+function mapContent(
+  { known, members, rights }: Extract<ReadRequest, { kind: "map" }>,
+  map: ShardMap,
+): Uint8Array {
+  if (known > 0 && known === map.epoch) return EMPTY_BYTES;
+  return encodeShape(SHARD_VIEW, {
+    map: rights === undefined ? map : visibleMap(rights, map),
+    nodes: members.map(({ id, name, address }) => ({ id, name, ...address })),
+  });
+}
+
+/**
+ * The map without the prefixes under which a principal has no keys. Moves under those stay, because a watch counts them,
+ * but they name a byte with which none of its keys begins.
+ */
+function visibleMap({ role, prefix: own, grants }: Rights, map: ShardMap): ShardMap {
+  const intervals = grants ?? (role === "none" ? [] : [prefixGrant("read", own)]);
+  const isVisible = ({ prefix }: Pick<Move, "prefix">): boolean =>
+    intervals.some(
+      ({ start, end }) =>
+        hasPrefix(start, prefix) ||
+        (compareBytes(start, prefix) < 0 && (end === undefined || compareBytes(prefix, end) < 0)),
+    );
+  const bytes = Array.from({ length: 256 }, (_, byte) => ({ prefix: Uint8Array.of(byte) }));
+  const foreign = bytes.find((one) => !isVisible(one));
+  const shown = <One extends Move>(move: One): One => (isVisible(move) ? move : { ...move, ...foreign });
+  return {
+    ...map,
+    prefixes: map.prefixes.filter(isVisible),
+    move: map.move && shown(map.move),
+    past: map.past.map(shown),
+  };
+}
+
+function lifetimeOf(key: Uint8Array, source: ReadSource): { readonly timeLeftMs?: number } {
+  const expiry = source.machine.expiries.of(keyText(key));
+  return expiry === undefined ? {} : { timeLeftMs: timeLeft(endOf(expiry, source), source) };
+}
+
+function endOf(expiry: Expiry, { machine }: ReadSource): number {
+  return expiry.kind === "ttl" ? expiry.expiresMs : (machine.expiries.lease(expiry.leaseId)?.expiresMs ?? 0);
+}
+
+function timeLeft(expiresMs: number, { time }: ReadSource): number {
+  return Math.max(0, Math.ceil(expiresMs - time.timeMs));
+}
+
+function leasesAnswer(request: LeasesRead, source: ReadSource): ReplyBody {
+  const { rights } = request;
+  const ownerWanted = rights && leaseOwner(rights, request.limit > 1);
+  const { expiries, timeMs } = source.machine;
+  const limit = Math.min(request.limit, LEASES_PAGE_MAX);
+  let keysLeft = Math.min(request.keysMax, LEASES_PAGE_MAX);
+  const leases: LeaseItem[] = [];
+  for (const { id, lease } of expiries.leasesFrom(request.from, timeMs)) {
+    const { ttlMs, owner } = lease;
+    if (ownerWanted !== undefined && owner !== ownerWanted) continue;
+    if (leases.length === limit) return { kind: "leases", leases, more: true };
+    const held = keysLeft === 0 ? [] : expiries.keysOf(id, keysLeft);
+    keysLeft -= held.length;
+    // Other principals may have attached keys to the lease that this one may not see.
+    const isHidden = (key: Uint8Array): boolean => rights !== undefined && !mayRead(rights, key);
+    const keys = held.filter((key) => !isHidden(key));
+    // The door refuses one of etcd's users if its page is short, so a hidden key beyond the page shortens it too.
+    if (rights?.role === "none" && keys.length === LEASES_PAGE_MAX && expiries.holdsAny(id, isHidden))
+      keys.pop();
+    const timeLeftMs = timeLeft(lease.expiresMs, source);
+    const item = { id, ttlMs, timeLeftMs, keyCount: expiries.keysHeld(id), keys, ...wideIdOf(lease) };
+    leases.push(owner === undefined ? item : { ...item, owner });
+  }
+  return { kind: "leases", leases, more: false };
+}
+
+/** Without the verifiers, which are derived from secrets and never leave a node. */
+function principalsAnswer(source: ReadSource): ReplyBody {
+  const principals = source.machine.principals
+    .entries()
+    .map(([id, { role, prefix, verifier, former, grants, roles, passwordHash }]): PrincipalItem => {
+      const graceLeftMs = former === undefined ? 0 : timeLeft(former.untilMs, source);
+      return {
+        id,
+        role,
+        prefix,
+        graceLeftMs: graceLeftMs === 0 ? undefined : graceLeftMs,
+        format: formatOfVerifier(verifier),
+        keyTag: keyTagOf(verifier),
+        ...(grants && { grants }),
+        ...(roles && { roles }),
+        ...(passwordHash && { passwordTag: passwordTagOf(passwordHash) }),
+      };
+    });
+  return { kind: "principals", principals };
+}

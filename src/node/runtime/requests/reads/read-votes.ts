@@ -1,0 +1,47 @@
+import { NOBODY, type NodeId } from "../../../../core/base/ids.ts";
+import type { LinkId } from "../../../../core/transport/service.ts";
+import type { ReadVote } from "../../../../core/wire/reply-messages.ts";
+import type { Consensus } from "../../consensus.ts";
+
+/** More clients than this gain more from sharing the leader's heartbeat rounds than from asking a follower each. */
+export const READERS_MAX = 4;
+/** A client that has not asked for this long leaves its place to another. */
+export const PLACE_MS = 2_000;
+
+/** Answers the clients that ask a quorum themselves (`client/calls/quorum-reads.ts`). */
+export class ReadVotes {
+  readonly #self: NodeId;
+  readonly #consensus: Pick<Consensus, "view" | "membership">;
+  /** When each client that has a place at this leader last asked. */
+  readonly #readers = new Map<LinkId, number>();
+
+  constructor(self: NodeId, consensus: Pick<Consensus, "view" | "membership">) {
+    this.#self = self;
+    this.#consensus = consensus;
+  }
+
+  /** Undefined when the client has to leave its reads to the leader. */
+  askedAt(link: LinkId, nowMs: number): ReadVote | undefined {
+    const { role, serving, leader, ballot, promised, epoch, chosen, leaseUntilMs } = this.#consensus.view;
+    if (leader === NOBODY || promised > ballot || !this.#isHalfOfQuorum()) return undefined;
+    if (role === "follower") return { ballot, epoch, index: undefined };
+    // With a lease the leader needs no follower at all.
+    const isOffered = serving && leaseUntilMs === 0 && this.#givesPlace(link, nowMs);
+    return isOffered ? { ballot, epoch, index: chosen } : undefined;
+  }
+
+  #isHalfOfQuorum(): boolean {
+    const voters = this.#consensus.membership.members.filter(({ role }) => role === "voter");
+    return (voters.length === 2 || voters.length === 3) && voters.some(({ id }) => id === this.#self);
+  }
+
+  #givesPlace(link: LinkId, nowMs: number): boolean {
+    const readers = this.#readers;
+    if (!readers.has(link)) {
+      for (const [reader, askedMs] of readers) if (nowMs - askedMs >= PLACE_MS) readers.delete(reader);
+      if (readers.size === READERS_MAX) return false;
+    }
+    readers.set(link, nowMs);
+    return true;
+  }
+}

@@ -1,0 +1,242 @@
+import { type Failure, failure } from "../../../../core/base/errors.ts";
+import { GROUP_ZERO, type Slot } from "../../../../core/base/ids.ts";
+import { CANDIDATE_LAG_SLOTS_MAX } from "../../../../core/base/limits.ts";
+import { SuspensionClock } from "../../../../core/base/suspension-clock.ts";
+import { dooms, meetsClearing } from "../../../../core/kv/clearings.ts";
+import type { Freshness } from "../../../../core/wire/reply-messages.ts";
+import type { GroupContext } from "../../group-context.ts";
+import type { Origin } from "../../replies.ts";
+import { isPast, type PastRequest, pastAnswer } from "./past-answer.ts";
+import type { PastReads } from "./past-reads.ts";
+import { invalidReadReason, readAnswer } from "./read-answer.ts";
+import { changesSinceArrival, readRefusal } from "./shard-reads.ts";
+import { Staleness } from "./staleness.ts";
+import { revisionAt } from "./time-reads.ts";
+import { type Floor, isReached, type ReadRequest, type WaitingRead, WaitingReads } from "./waiting-reads.ts";
+
+const NO_LEADER = failure("no_leader", "not_applied", "no leader is known to confirm the read; try again");
+const BEHIND = failure(
+  "behind",
+  "not_applied",
+  "this replica is too far behind for the read; try again, or try another node",
+);
+const DELETING = failure(
+  "behind",
+  "not_applied",
+  "the cluster is still removing the keys of a large range delete; try again in a moment",
+);
+const LINEARIZABLE: Freshness = { level: "linearizable" };
+/** A turn begins no further read of keys after this long, so that heartbeats and renewals get their turn. */
+const TURN_MS = 10;
+/** Such reads then pause for this many turns, because each turn takes in only a few dozen of the datagrams that wait. */
+const PAUSE_TURNS = 8;
+
+/**
+ * The reads that a node was asked for, until they are answered. A linearizable one gets a confirmed index and waits
+ * until that is applied; a sequential one waits for what its session has seen; a stale one is answered from what is
+ * here, unless that is older than it allows, or of an unknown age: then it gets an index as well.
+ */
+export class Reads {
+  readonly #context: GroupContext;
+  /** Answers what is asked of the past, over several turns. */
+  readonly #pastReads: Pick<PastReads, "add">;
+  readonly #waiting = new WaitingReads();
+  readonly #staleness = new Staleness();
+  /** The state goes on ageing while the machine is suspended. */
+  readonly #ageClock: SuspensionClock;
+  /** The time that answers have taken in this turn. */
+  #spentMs = 0;
+  #pausedTurns = 0;
+
+  constructor(context: GroupContext, pastReads: Pick<PastReads, "add">) {
+    this.#context = context;
+    this.#pastReads = pastReads;
+    this.#ageClock = new SuspensionClock(context.clock);
+  }
+
+  begin(origin: Origin, request: ReadRequest): void {
+    const { clock, state, replies } = this.#context;
+    if (this.#waiting.isFull) {
+      const message = "too many reads wait at this node; try again later";
+      return replies.refuse(origin, failure("overloaded", "not_applied", message));
+    }
+    const invalid = invalidReadReason(request) ?? state.refusal;
+    if (invalid !== undefined) return replies.refuse(origin, invalid);
+    const read = {
+      origin,
+      request,
+      deadlineMs: (origin.timed?.sinceMs ?? clock.nowMs()) + request.timeoutMs,
+    };
+    const { consistency } = request;
+    // A session's token is a slot of home, and says nothing in other groups.
+    const needsIndex = consistency.level === "sequential" && state.machine.ownedShards.group !== GROUP_ZERO;
+    if (consistency.level === "linearizable" || needsIndex) return this.#waiting.arrive(read);
+    const applied = consistency.level === "sequential" ? consistency.token : (0 as Slot);
+    this.#await(
+      { applied, revision: consistency.minRevision ?? 0, atMs: request.atMs, isConfirmed: false },
+      read,
+    );
+  }
+
+  /** The state includes every change that any node acknowledged more than this many ms ago. Undefined if unknown. */
+  get ageMs(): number | undefined {
+    this.#staleness.onApplied(this.#context.state.applied);
+    return this.#staleness.ageMs(this.#ageClock.nowMs());
+  }
+
+  get isWaiting(): boolean {
+    return this.#waiting.count > 0;
+  }
+
+  /** The id under which to ask for an index now; undefined when no read needs one. */
+  askFor(): number | undefined {
+    return this.#waiting.askFor(this.#ageClock.nowMs());
+  }
+
+  /** The request `id` for a read index is answered. `index` is undefined if no leader confirms one. */
+  onOutcome(id: number, index: Slot | undefined): void {
+    const question = this.#waiting.takeConfirmed(id);
+    if (question === undefined) return;
+    if (index === undefined || this.#isOutOfReach(index)) {
+      const reason = index === undefined ? NO_LEADER : BEHIND;
+      for (const { origin } of question.reads) this.#context.replies.refuse(origin, reason);
+      return;
+    }
+    this.#staleness.confirm(index, question.askedMs);
+    this.#context.state.prefetch(() =>
+      question.reads.flatMap(({ request }) => (request.kind === "get" ? [request.key] : [])),
+    );
+    for (const read of question.reads) {
+      const revision = read.request.consistency.minRevision ?? 0;
+      this.#await({ applied: index, revision, atMs: read.request.atMs, isConfirmed: true }, read);
+    }
+  }
+
+  /** Answers the reads that waited for what may have been applied since the last call. True if the turn was too short. */
+  answerReached(): boolean {
+    this.#pausedTurns = this.isTurnSpent ? (this.#pausedTurns + 1) % PAUSE_TURNS : 0;
+    if (this.#pausedTurns === 0) this.#spentMs = 0;
+    this.#staleness.onApplied(this.#context.state.applied);
+    for (const { read, isConfirmed } of this.#waiting.takeReached(this.#context.state))
+      this.#answerInTurn(read, isConfirmed);
+    return this.isTurnSpent;
+  }
+
+  get isTurnSpent(): boolean {
+    return this.#spentMs >= TURN_MS;
+  }
+
+  /** Refuses each read for which `refusal` returns a failure. */
+  refuseWhere(refusal: (read: WaitingRead) => Failure | undefined): void {
+    for (const read of this.#waiting.takeWhere((read) => refusal(read) !== undefined)) {
+      const reason = refusal(read);
+      if (reason !== undefined) this.#context.replies.refuse(read.origin, reason);
+    }
+  }
+
+  /** Refuses the reads whose time is up. */
+  expire(): void {
+    for (const { read, confirmed } of this.#waiting.takeExpired(this.#context.clock.nowMs())) {
+      const reason = confirmed
+        ? !this.#context.state.isMidSlot && this.#awaitsDelete(read.request)
+          ? DELETING
+          : BEHIND
+        : failure("timeout", "not_applied", "no quorum confirmed the read in time");
+      this.#context.replies.refuse(read.origin, reason);
+    }
+  }
+
+  /** A member that is far behind says so at once, so that its clients ask another one in time. */
+  #isOutOfReach(index: Slot): boolean {
+    const { chosen, needed } = this.#context.consensus.view;
+    return index > chosen + (needed === undefined ? CANDIDATE_LAG_SLOTS_MAX : 0);
+  }
+
+  #await(floor: Floor, read: WaitingRead): void {
+    const { applied, machine } = this.#context.state;
+    // A revision from the next owner may never be reached here.
+    const refusal =
+      floor.revision > machine.revision ? readRefusal(machine.ownedShards, read.request) : undefined;
+    if (refusal !== undefined) return this.#context.replies.refuse(read.origin, refusal);
+    if (!isReached(floor, this.#context.state)) return this.#waiting.waitFor(floor, [read]);
+    this.#staleness.onApplied(applied);
+    this.#answerInTurn(read, floor.isConfirmed);
+  }
+
+  /** Leaves a read of keys to a later turn if this one has taken long enough, or if a delete is in its way. */
+  #answerInTurn(read: WaitingRead, isConfirmed: boolean): void {
+    const { clock, state } = this.#context;
+    const { kind } = read.request;
+    const awaitsDelete = this.#awaitsDelete(read.request);
+    read.origin.isAnswerable = !awaitsDelete;
+    if (awaitsDelete || (this.isTurnSpent && (kind === "get" || kind === "range")))
+      return this.#waiting.waitFor({ applied: state.applied, revision: 0, isConfirmed }, [read]);
+    const startMs = clock.nowMs();
+    this.#answer(read, isConfirmed);
+    this.#spentMs += clock.nowMs() - startMs;
+  }
+
+  /** Whether a read of the present would see doomed keys, or would have to pass over a great many deleted ones. */
+  #awaitsDelete(request: ReadRequest): boolean {
+    const { state } = this.#context;
+    const { clearings } = state.machine;
+    if (request.kind === "leases") return clearings.length > 0;
+    if (request.kind !== "get" && request.kind !== "range") return false;
+    if (request.revision !== undefined || request.atMs !== undefined) return false;
+    if (request.kind === "range") {
+      const intervals = request.alsoCounts === undefined ? [request] : [request, request.alsoCounts];
+      if (intervals.some((one) => meetsClearing(clearings, one))) return true;
+      return !isPast(request) && state.isSlowToWalk(request);
+    }
+    const head = clearings.length === 0 ? undefined : state.reader.head(request.key);
+    return head !== undefined && clearings.some((one) => dooms(one, request.key, head));
+  }
+
+  /** Checks the age here, right before the state is read: the read may have waited, or the whole node paused. */
+  #answer(read: WaitingRead, isConfirmed: boolean): void {
+    const { consistency } = read.request;
+    if (consistency.level === "linearizable") return this.#tell(read, LINEARIZABLE);
+    const ageMs = this.#staleness.ageMs(this.#ageClock.nowMs());
+    if (consistency.level === "stale" && !isConfirmed && consistency.maxStalenessMs !== undefined) {
+      read.origin.isAnswerable = ageMs !== undefined && ageMs <= consistency.maxStalenessMs;
+      if (!read.origin.isAnswerable) return this.#waiting.arrive(read);
+    }
+    const level = isConfirmed ? "linearizable" : consistency.level;
+    this.#tell(read, ageMs === undefined ? { level } : { level, ageMs: Math.ceil(ageMs) });
+  }
+
+  /** Answers from the state as it is now. */
+  #tell(read: WaitingRead, freshness: Freshness): void {
+    const { state, time, replies } = this.#context;
+    const { origin, request } = read;
+    const { reader, machine } = state;
+    const refusal = readRefusal(machine.ownedShards, request);
+    if (refusal !== undefined) return replies.refuse(origin, refusal);
+    if (request.atMs !== undefined) return this.#tellAt(request.atMs, read, freshness);
+    if (isPast(request)) return this.#search(request, read, freshness);
+    const source = { state: reader, revision: machine.revision, machine, time };
+    replies.answer(origin, readAnswer(request, source), freshness);
+  }
+
+  #tellAt(atMs: number, read: WaitingRead, freshness: Freshness): void {
+    const { state, clock, replies } = this.#context;
+    const { origin, request } = read;
+    const found = revisionAt(atMs, request, state, clock.wallMs());
+    if ("code" in found) return replies.refuse(origin, found);
+    const { revision, wallMs } = found;
+    if (request.kind === "get" || request.kind === "range")
+      return this.#search({ ...request, revision }, read, freshness);
+    replies.answer(origin, { kind: "events", events: [], next: revision + 1, skip: 0, wallMs }, freshness);
+  }
+
+  /** Begins to answer `read`. `asked` is its request, with a revision in place of a time. */
+  #search(asked: PastRequest, read: WaitingRead, freshness: Freshness): void {
+    const { reader, events, machine } = this.#context.state;
+    const past = pastAnswer(asked, {
+      state: reader,
+      machine,
+      events: changesSinceArrival(machine.ownedShards, asked, events),
+    });
+    this.#pastReads.add({ ...read, freshness, past });
+  }
+}

@@ -1,0 +1,111 @@
+import { equalBytes } from "../../../../core/base/bytes.ts";
+import type { Failure } from "../../../../core/base/errors.ts";
+import { compacted } from "../../../../core/base/errors.ts";
+import { GROUP_ZERO } from "../../../../core/base/ids.ts";
+import { keyAccess } from "../../../../core/kv/access/key-access.ts";
+import type { EventReader } from "../../../../core/kv/history/change-record.ts";
+import type { KeyInterval } from "../../../../core/kv/key-record.ts";
+import { crossShard, locate } from "../../../../core/kv/shards/location.ts";
+import { movedAway, type OwnedShards } from "../../../../core/kv/shards/owned-shards.ts";
+import { ALL_SHARDS, entryFor, shardBit } from "../../../../core/kv/shards/shard.ts";
+import type { WatchRequest } from "../../../../core/wire/request-messages.ts";
+import type { ReadRequest } from "./waiting-reads.ts";
+
+/** Which reads a group may answer, given its shards. Ask right before the state is read. */
+
+/** Why this group does not answer a read. */
+export function readRefusal(ownedShards: OwnedShards, request: ReadRequest): Failure | undefined {
+  const interval = ownedShards.isWhole && request.scope === undefined ? undefined : keysRead(request);
+  if (interval === undefined) return undefined;
+  const { scope } = request;
+  const named = scope && locate([scope], interval);
+  // Only the group's own prefixes can show that the keys have one tag.
+  const location = named?.kind === "spread" ? named : locate(ownedShards.held, interval);
+  // A client that compares revisions has asked each group for its own.
+  const since =
+    request.kind === "range" && request.since !== undefined ? request.since || request.revision : undefined;
+  if (
+    location.kind === "spread" &&
+    since === undefined &&
+    ("revision" in request || request.consistency.minRevision !== undefined)
+  )
+    return crossShard(
+      "a range that names a revision spans several tags (only braces fix the tag of a range)",
+      location.prefix,
+    );
+  const isServed =
+    scope !== undefined && location.kind === "spread"
+      ? ownedShards.servesAll(scope)
+      : location.kind !== "spread" && ownedShards.serves(interval.start);
+  if (!isServed) return movedAway(ownedShards);
+  if (since === undefined) return undefined;
+  // Before the arrival these keys changed in another group, at revisions that say nothing here.
+  const arrival = lastArrival(ownedShards, request) ?? 0;
+  return since < arrival ? compacted(since, arrival + 1) : undefined;
+}
+
+/** The changes as a read of the past sees them: those from before its keys came here count as compacted. */
+export function changesSinceArrival(
+  ownedShards: OwnedShards,
+  request: ReadRequest,
+  events: EventReader,
+): EventReader {
+  const arrival = lastArrival(ownedShards, request);
+  if (arrival === undefined) return events;
+  return {
+    get revision() {
+      return events.revision;
+    },
+    get compacted() {
+      return Math.max(events.compacted, arrival - 1);
+    },
+    events: (from) => events.events(from),
+    rows: (from, part) => events.rows(from, part),
+    at: (key, revision, budget) => events.at(key, revision, budget),
+    replacedBy: (change, budget) => events.replacedBy(change, budget),
+    newest: (key) => events.newest(key),
+    authorOf: (change) => events.authorOf(change),
+  };
+}
+
+/** The revision at which the last of a read's keys came here; undefined if the history knows of no such move. */
+export function lastArrival(ownedShards: OwnedShards, request: ReadRequest): number | undefined {
+  const interval = keysRead(request);
+  return (
+    interval &&
+    ownedShards.transfersOf(interval, request.scope).findLast(({ isArrival }) => isArrival)?.revision
+  );
+}
+
+/**
+ * The revision below which this group has all changes that a watch asks for: that at which the first of its shards
+ * leaves, or infinity. A refusal when it did not have all of them at the first revision.
+ */
+export function watchEnd(ownedShards: OwnedShards, request: WatchRequest): number | Failure {
+  const later = ownedShards
+    .transfersOf(request, request.scope)
+    .filter(({ revision, isArrival }) => revision >= request.from + (isArrival ? 1 : 0));
+  const [first] = later;
+  if (first === undefined) return readRefusal(ownedShards, request) ?? Number.POSITIVE_INFINITY;
+  const { prefix } = request.scope ?? first;
+  // Shards of different prefixes cannot be compared. Both occur here when a merged prefix overlaps a later one.
+  const foreign = later.findLast((one) => !equalBytes(one.prefix, prefix));
+  const location = locate([{ prefix }], request);
+  const wanted = location.kind === "tag" ? shardBit(location.shard) : request.scope?.shards;
+  if (wanted === undefined) return movedAway(ownedShards);
+  if (foreign !== undefined) return compacted(request.from, foreign.revision + 1);
+  const now =
+    entryFor(ownedShards.held, prefix)?.shards ?? (ownedShards.group === GROUP_ZERO ? ALL_SHARDS : 0n);
+  const then = later.reduceRight(
+    (held, { isArrival, shards }) => (isArrival ? held & ~shards : held | shards),
+    now,
+  );
+  return (then & wanted) === wanted && first.revision > request.from
+    ? first.revision
+    : movedAway(ownedShards);
+}
+
+function keysRead(request: ReadRequest): KeyInterval | undefined {
+  if ("key" in request) return keyAccess("read", request.key);
+  return "start" in request ? request : undefined;
+}

@@ -1,0 +1,78 @@
+import { CLUSTER_0_3, laterVersion } from "../../../../core/base/cluster-version.ts";
+import { type Failure, failure } from "../../../../core/base/errors.ts";
+import { badRequest } from "../../../../core/kv/arguments/invalid-reasons.ts";
+import { changesAround, firstChangeFrom, SKEW_MS_MAX } from "../../../../core/kv/history/revision-at.ts";
+import type { GroupContext } from "../../group-context.ts";
+import type { State } from "../../state/state.ts";
+import { lastArrival } from "./shard-reads.ts";
+import type { ReadRequest } from "./waiting-reads.ts";
+
+/** A read waits for a time that is at most this far ahead of the leader's clock, because its client's clock may be ahead. */
+const AHEAD_MS_MAX = 2_000;
+
+/** A revision, and the wall-clock time since which the store is known to have had it. */
+interface TimedRevision {
+  readonly revision: number;
+  readonly wallMs: number;
+}
+
+/**
+ * The last revision at or before the time of a read. The machine must have passed that time, so the answer is the same
+ * on all nodes and never changes. `clockMs` is this node's wall clock.
+ */
+export function revisionAt(
+  atMs: number,
+  request: ReadRequest,
+  { machine, reader }: Pick<State, "machine" | "reader">,
+  clockMs: number,
+): TimedRevision | Failure {
+  const { compacted, sinceMs, ownedShards } = machine;
+  const arrival = lastArrival(ownedShards, request) ?? 0;
+  // An arrival from before the upgrade has no note.
+  const note = arrival > compacted ? firstChangeFrom(reader, arrival) : undefined;
+  const arrivedMs = note?.revision === arrival ? (note.wallMs ?? 0) : 0;
+  const first = { revision: Math.max(compacted, arrival), wallMs: Math.max(sinceMs, arrivedMs) };
+  if (atMs < first.wallMs)
+    return wrongClockReason(atMs, first.wallMs, clockMs) ?? beforeHistory(atMs, first, arrivedMs >= sinceMs);
+  const { before, after } = changesAround(
+    reader,
+    { revision: machine.revision, compacted: first.revision },
+    atMs,
+  );
+  const found =
+    before === undefined ? first : { revision: before.revision, wallMs: before.wallMs ?? first.wallMs };
+  return wrongClockReason(atMs, after?.wallMs ?? 0, clockMs) ?? found;
+}
+
+/** `nextMs` is the first time that the history has after `atMs`. */
+function wrongClockReason(atMs: number, nextMs: number, clockMs: number): Failure | undefined {
+  if (nextMs <= clockMs + SKEW_MS_MAX) return undefined;
+  return badRequest(
+    `the store at ${shown(atMs)} is not known, because a clock is or was wrong: the history goes on at ${shown(nextMs)}, ` +
+      `but this node's clock says ${shown(clockMs)}; name a revision in place of the time, and run kvadm doctor`,
+  );
+}
+
+/** Why the changes of this group get no time yet. */
+export function untimedReason({ state, disks }: Pick<GroupContext, "state" | "disks">): Failure | undefined {
+  if (laterVersion(state.machine.clusterVersion, disks.commonVersion) >= CLUSTER_0_3) return undefined;
+  return badRequest(
+    "changes have no time until all members run kvd 0.3.0 or later; name a revision, or finish the upgrade, which kvadm status shows",
+  );
+}
+
+/** Why a leader does not wait for the time of a read. `clockMs` is its wall clock. */
+export function futureReason(atMs: number, clockMs: number): Failure | undefined {
+  if (atMs <= clockMs + AHEAD_MS_MAX) return undefined;
+  return badRequest(`${shown(atMs)} is in the future: the leader's clock says ${shown(clockMs)}`);
+}
+
+function beforeHistory(atMs: number, first: TimedRevision, hasMoved: boolean): Failure {
+  const reason = hasMoved ? ", when these keys moved to another group" : "";
+  const message = `${shown(atMs)} is too long ago; the history reaches back to ${shown(first.wallMs)}${reason}`;
+  return { ...failure("compacted", "not_applied", message), oldest: first.revision + 1 };
+}
+
+function shown(wallMs: number): string {
+  return new Date(wallMs).toISOString();
+}

@@ -1,0 +1,170 @@
+import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
+import { type Failure, failure } from "../../../core/base/errors.ts";
+import type { GroupId, NodeId } from "../../../core/base/ids.ts";
+import { GROUP_ZERO, NOBODY, slot } from "../../../core/base/ids.ts";
+import { WATCH_WAIT_MS_MAX } from "../../../core/base/limits.ts";
+import { groupOf } from "../../../core/kv/shards/map.ts";
+import type { LinkId } from "../../../core/transport/service.ts";
+import { encodeRequest } from "../../../core/wire/client-codec.ts";
+import type { Reply } from "../../../core/wire/reply-messages.ts";
+import type { Request, Routing } from "../../../core/wire/request-messages.ts";
+import { type Groups, HOME_IS_AWAY } from "../groups/groups.ts";
+import type { NodeContext } from "../node-context.ts";
+import type { Origin } from "../replies.ts";
+import { Replies } from "../replies.ts";
+
+/** Requests that wait for another node's answer; beyond it the node refuses with `overloaded`. */
+const RELAYED_MAX = 65_536;
+/** A member that owes an answer and has given none for this long is not the first choice any more. */
+const SILENCE_MS = 400;
+
+interface Relayed {
+  readonly origin: Origin;
+  readonly request: Request;
+  readonly group: GroupId;
+  readonly to: NodeId;
+  readonly link: LinkId;
+  /** When the answer is due at the earliest: a watch is answered late on purpose. */
+  readonly dueMs: number;
+  readonly deadlineMs: number;
+}
+
+/**
+ * Forwards a write or a read at a recent time to its group's leader, and any request for a group that is not here to a member of that group. So
+ * any node serves any key. The rights of the sender were checked here.
+ */
+export class Relay {
+  /** Answers for groups that are not here. */
+  readonly replies: Replies;
+  readonly #context: NodeContext;
+  readonly #groups: Pick<Groups, "home" | "map" | "isCurrent">;
+  readonly #byId = new Map<number, Relayed>();
+  /** The ids of the relayed watches, by their origins. */
+  readonly #watches = new Map<string, number>();
+  /** The leader of each group, by its last answer. */
+  readonly #leaders = new Map<GroupId, NodeId>();
+  readonly #heardMs = new Map<NodeId, number>();
+  /** When each node was last found silent or unable to answer. */
+  readonly #failedMs = new Map<NodeId, number>();
+  #nextId = 1;
+
+  constructor(context: NodeContext, groups: Pick<Groups, "home" | "map" | "isCurrent">) {
+    this.#groups = groups;
+    this.#context = context;
+    this.replies = new Replies(context, { applied: slot(0), revision: 0, leader: undefined });
+  }
+
+  /** `leader` is given by a member of the group, which knows it. */
+  send(origin: Origin, request: Request, leader?: NodeId): void {
+    const { clock, peers, transport } = this.#context;
+    const { group = GROUP_ZERO } = request;
+    const to = leader ?? this.#memberOf(group);
+    const link = peers.linkTo(to);
+    if (link === undefined) {
+      const message = `no ${leaderText(group)} is known at this node; try again`;
+      return this.refuse(origin, request, failure("no_leader", "not_applied", message));
+    }
+    const id = this.#nextId++;
+    if (this.#byId.size >= RELAYED_MAX || !transport.sendMessage(link, encodeRequest({ ...request, id }))) {
+      const message = `too many requests wait for the ${leaderText(group)}; try again later`;
+      return this.refuse(origin, request, failure("overloaded", "not_applied", message));
+    }
+    const nowMs = clock.nowMs();
+    const dueMs = nowMs + (request.kind === "watch" ? request.waitMs : 0);
+    const deadlineMs =
+      nowMs + Math.min("timeoutMs" in request ? request.timeoutMs : SILENCE_MS, 2 * WATCH_WAIT_MS_MAX);
+    // Only a read has to be kept, to check its rights again.
+    const kept: Request = request.kind === "mutate" ? { ...request, command: EMPTY_BYTES } : request;
+    this.#byId.set(id, { origin, request: kept, group, to, link, dueMs, deadlineMs });
+    if (request.kind === "watch") this.#watches.set(originText(origin), id);
+  }
+
+  /** A refusal for another group names no leader: the client would mistake home's leader for that group's. */
+  refuse(origin: Origin, { group = GROUP_ZERO }: Routing, reason: Failure): void {
+    (group === GROUP_ZERO ? this.#groups.home : this).replies.refuse(origin, reason);
+  }
+
+  /** The watch that was asked for under this origin is not wanted any more. */
+  cancel(origin: Origin): void {
+    const id = this.#watches.get(originText(origin)) ?? 0;
+    const relayed = this.#byId.get(id);
+    if (relayed === undefined) return;
+    this.#forget(id, relayed);
+    this.#context.transport.sendMessage(
+      relayed.link,
+      encodeRequest({ kind: "cancel", id, group: relayed.group }),
+    );
+  }
+
+  /** Passes an answer on; one that comes from elsewhere, or too late, is ignored. */
+  onReply(link: LinkId, reply: Reply): void {
+    const relayed = this.#byId.get(reply.id);
+    if (relayed?.link !== link) return;
+    const { clock, roster, rights } = this.#context;
+    const { origin, request, group, to } = relayed;
+    const nowMs = clock.nowMs();
+    const leader = reply.leader && roster.idNamed(reply.leader.name);
+    this.#forget(reply.id, relayed);
+    this.#heardMs.set(to, nowMs);
+    if (leader === undefined) this.#doubt(relayed, nowMs);
+    else this.#leaders.set(group, leader);
+    const refusal =
+      request.kind === "mutate"
+        ? undefined
+        : group === GROUP_ZERO || this.#groups.isCurrent
+          ? rights.refusal(origin.link, request)
+          : HOME_IS_AWAY;
+    if (refusal === undefined) this.replies.passOn(origin, reply);
+    else this.replies.refuse(origin, refusal);
+  }
+
+  /** Fails the requests that have timed out, lost their link, or wait for a node that no longer leads. */
+  tick(nowMs: number): void {
+    for (const [id, relayed] of this.#byId) {
+      const { origin, request, group, to, link, dueMs, deadlineMs } = relayed;
+      const isSilent = nowMs - Math.max(dueMs, this.#heardMs.get(to) ?? 0) >= SILENCE_MS;
+      // This node knows home's leader first hand. Of another group it knows only what the last answer said.
+      const isReplaced =
+        group === GROUP_ZERO
+          ? request.kind !== "load" && this.#groups.home.consensus.view.leader !== to
+          : isSilent && (this.#leaders.get(group) ?? to) !== to;
+      if (isSilent) this.#doubt(relayed, nowMs);
+      if (nowMs < deadlineMs && !isReplaced && this.#context.peers.linkTo(to) === link) continue;
+      this.#forget(id, relayed);
+      const message = `the request was forwarded to the ${leaderText(group)}, which has not answered`;
+      this.refuse(origin, request, failure("timeout", "unknown", message));
+    }
+  }
+
+  #forget(id: number, { origin, request }: Relayed): void {
+    this.#byId.delete(id);
+    if (request.kind === "watch") this.#watches.delete(originText(origin));
+  }
+
+  #doubt({ group, to }: Relayed, nowMs: number): void {
+    this.#failedMs.set(to, nowMs);
+    if (this.#leaders.get(group) === to) this.#leaders.delete(group);
+  }
+
+  /** NOBODY when none is reachable. A member that has not opened the group yet asks no other, so nothing goes in a circle. */
+  #memberOf(group: GroupId): NodeId {
+    const { self, peers } = this.#context;
+    const all = groupOf(this.#groups.map, group)?.members ?? [];
+    if (all.includes(self)) return NOBODY;
+    const linked = all.filter((id) => peers.linkTo(id) !== undefined);
+    const failedMs = (id: NodeId): number => this.#failedMs.get(id) ?? 0;
+    return (
+      linked.find((id) => id === this.#leaders.get(group)) ??
+      linked.sort((left, right) => failedMs(left) - failedMs(right))[0] ??
+      NOBODY
+    );
+  }
+}
+
+function leaderText(group: GroupId): string {
+  return group === GROUP_ZERO ? "leader" : `leader of group ${group}`;
+}
+
+function originText({ link, id }: Origin): string {
+  return `${link}:${id}`;
+}

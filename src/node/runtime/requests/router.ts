@@ -1,0 +1,423 @@
+import { costOf, isUrgent } from "../../../core/admission/cost.ts";
+import { failure } from "../../../core/base/errors.ts";
+import { GROUP_ZERO, type GroupId, NOBODY } from "../../../core/base/ids.ts";
+import { encodeShape } from "../../../core/base/shape.ts";
+import { idOfSender, narrowed, type Rights } from "../../../core/kv/access/rights.ts";
+import type { Command } from "../../../core/kv/command.ts";
+import { groupOf, type ShardGroup } from "../../../core/kv/shards/map.ts";
+import { movedAway } from "../../../core/kv/shards/owned-shards.ts";
+import { COPY_PAGE } from "../../../core/kv/shards/page.ts";
+import type { LinkId } from "../../../core/transport/service.ts";
+import { decodeReply, decodeRequest } from "../../../core/wire/client-codec.ts";
+import { LOAD_REPORT } from "../../../core/wire/clients/report-codec.ts";
+import { decodeCommand } from "../../../core/wire/commands/command-codec.ts";
+import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
+import type { Request } from "../../../core/wire/request-messages.ts";
+import { forbiddenChange, forbiddenRequest } from "../../../core/wire/request-rights.ts";
+import { demotedBy, LastAdmin } from "../access/last-admin.ts";
+import { OWN_LINK } from "../access/link-rights.ts";
+import type { Group } from "../group.ts";
+import { type Groups, HOME_IS_AWAY } from "../groups/groups.ts";
+import { isDataRequest, type Meter } from "../health/load.ts";
+import type { Status } from "../health/status.ts";
+import type { NodeContext } from "../node-context.ts";
+import type { AnswerObserver } from "../node-recorder.ts";
+import type { Origin } from "../replies.ts";
+import { Entrance, type Entrant } from "./entrance.ts";
+import { OperatorRequests } from "./operator/operator-requests.ts";
+import { ReadVotes } from "./reads/read-votes.ts";
+import { untimedReason } from "./reads/time-reads.ts";
+import type { Relay } from "./relay.ts";
+import { WaitNotices } from "./wait-notices.ts";
+import { type EncodedCommand, encodedCommand } from "./writes/encoded-command.ts";
+
+/** A request to write, and its command if that has been decoded. */
+interface Write {
+  readonly request: Extract<Request, { kind: "mutate" }>;
+  readonly command?: Command | undefined;
+}
+
+/** What all requests of one packet share. */
+export interface Arrival {
+  readonly link: LinkId;
+  readonly rights: Rights | undefined;
+  readonly nowMs: number;
+  /** The address of the client. Undefined if a member is at the other end, which has counted the requests itself. */
+  readonly client: string | undefined;
+}
+
+/** Requests whose latency is measured. The others wait on purpose. */
+const TIMED = new Set<Request["kind"]>(["mutate", "get", "range", "leases", "history"]);
+
+/** A request may wait for this part of its time. The node cannot see how long it took to come, or its answer will take. */
+const WAITING_PART = 0.8;
+
+/** Takes the requests that arrive: checks the rights of the asker, and hands each to the part that answers it. */
+export class Router {
+  readonly entrance: Entrance;
+  readonly waitNotices: WaitNotices;
+  readonly #context: NodeContext;
+  readonly #groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage">;
+  readonly #relay: Relay;
+  readonly #status: Pick<Status, "measured">;
+  readonly #readVotes: ReadVotes;
+  readonly #lastAdmin = new LastAdmin();
+  /** For each group that an operator has asked about. */
+  readonly #operators = new Map<GroupId, OperatorRequests>();
+
+  constructor(
+    context: NodeContext,
+    groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage">,
+    relay: Relay,
+    status: Pick<Status, "measured">,
+  ) {
+    this.#context = context;
+    this.#groups = groups;
+    this.#relay = relay;
+    this.#status = status;
+    this.waitNotices = new WaitNotices(context, groups.home);
+    this.entrance = new Entrance(context, relay, {
+      start: (entrant) => this.#resume(entrant),
+      onWait: (link, waitMs) => this.waitNotices.onWait(link, waitMs),
+    });
+    this.#readVotes = new ReadVotes(context.self, groups.home.consensus);
+  }
+
+  arrivalAt(link: LinkId): Arrival {
+    const { rights, clock, sources } = this.#context;
+    return { link, rights: rights.of(link), nowMs: clock.nowMs(), client: sources.of(link) };
+  }
+
+  onRequest(arrival: Arrival, payload: Uint8Array): void {
+    const { counters } = this.#context;
+    const request = decodeRequest(payload);
+    if (typeof request === "string") return counters.add("request_malformed");
+    counters.addRequest(request.kind);
+    const principal = this.#principalOf(arrival, request);
+    const origin = this.#originOf(arrival, request, this.#count(arrival, request, principal, payload.length));
+    const rights = arrival.rights ?? this.#context.rights.ofCaller(arrival.link, request);
+    const forbidden = rights && forbiddenRequest(rights, request);
+    if (forbidden !== undefined) return this.#relay.refuse(origin, request, forbidden);
+    const decoded = request.kind === "mutate" ? decodeCommand(request.command) : undefined;
+    const command = typeof decoded === "string" ? undefined : decoded;
+    const cost = costOf(request, command?.operation);
+    // A link without rights is refused at once, and must not get the answer to its principal's write.
+    const isStranger = rights !== undefined && rights.role === undefined;
+    if (cost === undefined || isStranger || !("timeoutMs" in request) || !this.#isHere(request))
+      return this.#route(origin, request, rights, command);
+    const write = request.kind === "mutate" ? request : undefined;
+    const entrant = {
+      origin,
+      request,
+      command,
+      author: write && this.#context.rights.senderOf(rights, write.principal),
+      sender: principal || (arrival.client ?? write?.source ?? "(members)"),
+      // A member's link carries the writes of many clients, and each of them gets a share.
+      connection:
+        write && arrival.client === undefined ? `${arrival.link} ${write.clientLink}` : arrival.link,
+      isUrgent: isUrgent(command?.operation),
+      // A waiting request keeps its whole payload in memory, whatever that holds.
+      cost: Math.max(cost, payload.length),
+      bytes: payload.length,
+      deadlineMs: arrival.nowMs + WAITING_PART * request.timeoutMs,
+    };
+    if (this.entrance.enter(entrant, arrival.nowMs)) this.#route(origin, request, rights, command);
+  }
+
+  /** Makes a request of this node itself, which has all rights. */
+  ask(request: Request, onAnswer: AnswerObserver): void {
+    this.#route({ link: OWN_LINK, id: request.id, onAnswer }, request, undefined);
+  }
+
+  /** The leader has answered what was forwarded to it. */
+  onReply(link: LinkId, payload: Uint8Array): void {
+    const reply = decodeReply(payload);
+    if (typeof reply === "string") return this.#context.counters.add("reply_malformed");
+    this.#relay.onReply(link, reply);
+  }
+
+  /** Settles the requests that wait for other nodes, and refuses those whose time is up. */
+  tick(): void {
+    const { clock } = this.#context;
+    this.#relay.tick(clock.nowMs());
+    this.entrance.tick(clock.nowMs());
+    for (const [id, operator] of this.#operators) {
+      operator.tick();
+      if (id !== GROUP_ZERO && !operator.isWaiting) this.#operators.delete(id);
+    }
+  }
+
+  /** A request for a group that is elsewhere waits at the entrance of a member of that group. */
+  #isHere({ group = GROUP_ZERO }: Request): boolean {
+    return (
+      group === GROUP_ZERO || groupOf(this.#groups.map, group)?.members.includes(this.#context.self) === true
+    );
+  }
+
+  /** Goes on with a request that has waited. It may have lost its rights meanwhile, and it has less time left. */
+  #resume({ origin, request, command, deadlineMs }: Entrant): void {
+    const rights =
+      this.#context.rights.of(origin.link) ?? this.#context.rights.ofCaller(origin.link, request);
+    const forbidden = rights && forbiddenRequest(rights, request);
+    if (forbidden !== undefined) return this.#relay.refuse(origin, request, forbidden);
+    if (request.kind !== "mutate") return this.#route(origin, request, rights);
+    // The leader to which a write is forwarded must not keep it for longer than its client waits.
+    const timeoutMs = Math.ceil(
+      deadlineMs + (1 - WAITING_PART) * request.timeoutMs - this.#context.clock.nowMs(),
+    );
+    this.#route(origin, { ...request, timeoutMs: Math.max(1, timeoutMs) }, rights, command);
+  }
+
+  /** `command` is that of a write, if it has been decoded. */
+  #route(origin: Origin, request: Request, rights: Rights | undefined, command?: Command): void {
+    const { roster } = this.#context;
+    const groups = this.#groups;
+    const { group: id = GROUP_ZERO } = request;
+    if (id !== GROUP_ZERO && !groups.isCurrent) {
+      // Home stamps no time after its last group is gone, and a client may still have a map with that group.
+      const isKnown = groupOf(groups.map, id) !== undefined;
+      return this.#relay.refuse(origin, request, isKnown ? HOME_IS_AWAY : movedAway({ group: id }));
+    }
+    const named = id === GROUP_ZERO ? undefined : groupOf(groups.map, id);
+    if (named?.isLost) return this.#askLost(origin, request, named);
+    // A node may still hold a group that the map has dropped as lost.
+    if (named === undefined && id !== GROUP_ZERO)
+      return this.#relay.refuse(origin, request, movedAway({ group: id }));
+    const group = groups.wake(id);
+    if (group === undefined) return this.#passOn(origin, request, rights);
+    if (request.atMs !== undefined && !this.#willPass(group, origin, request, request.atMs)) return;
+    switch (request.kind) {
+      case "mutate":
+        return this.#write(group, origin, { request, command }, rights);
+      case "get":
+      case "range":
+      case "history":
+        group.requests++;
+        return group.queries.read(origin, request);
+      case "floor":
+      case "principals":
+      case "audit":
+      case "side-log":
+      case "copy-page":
+        return group.queries.read(origin, request);
+      case "leases":
+        return group.queries.read(origin, { ...request, rights });
+      case "map":
+        return group.queries.read(origin, { ...request, members: roster.members, rights });
+      case "watch":
+        return group.queries.watch(origin, request);
+      case "load":
+        return this.#tellLoad(origin, request);
+      case "cancel":
+        this.entrance.cancel(origin);
+        return group.queries.cancelWatch(origin);
+      case "ping":
+        if (request.overloadedBy !== undefined) this.#noteOverload(origin, request.overloadedBy, rights);
+        return group.replies.answer(origin, this.#pong(origin, request, rights));
+      default:
+        return this.#operatorOf(group).begin(origin, request);
+    }
+  }
+
+  /**
+   * Whether this node can answer a read at a time. Until a batch with a later time is applied, another change may still
+   * get that time, and only the leader can propose such a batch. False when the request was forwarded or refused.
+   */
+  #willPass(group: Group, origin: Origin, request: Request, atMs: number): boolean {
+    if (group.state.machine.hasPassed(atMs)) return true;
+    const { isLeading, state } = group;
+    // A leader of an earlier version would drop the request. A node without any batch cannot tell the version.
+    const untimed = state.machine.hasBegun ? untimedReason(group.context) : undefined;
+    const refusal = isLeading ? group.writes.passTime(atMs) : untimed;
+    if (refusal !== undefined) group.replies.refuse(origin, refusal);
+    else if (!isLeading) this.#relay.send(origin, request, group.consensus.view.leader);
+    return isLeading && refusal === undefined;
+  }
+
+  #tellLoad(origin: Origin, request: Extract<Request, { kind: "load" }>): void {
+    const { name: node, roster, load, clock } = this.#context;
+    const { question } = request;
+    if (question.node !== "" && question.node !== node)
+      return this.#relay.send(origin, request, roster.idNamed(question.node) ?? NOBODY);
+    const members = roster.members.map(({ name }) => name);
+    const content = encodeShape(LOAD_REPORT, { node, members, ...load.report(question, clock.nowMs()) });
+    this.#groups.home.replies.answer(origin, { kind: "report", content });
+  }
+
+  /** Only a link with all rights may blame another sender. */
+  #noteOverload({ link }: Origin, named: string, rights: Rights | undefined): void {
+    const { sources, clock } = this.#context;
+    const sender = rights === undefined ? named || sources.of(link) : rights.role && rights.id;
+    if (sender !== undefined) this.entrance.overload.report(sender, clock.nowMs());
+  }
+
+  #pong(
+    { link }: Origin,
+    { wantsVote }: Extract<Request, { kind: "ping" }>,
+    rights: Rights | undefined,
+  ): ReplyBody {
+    // A read vote says that this node has promised nothing higher, which an old copy cannot know.
+    const isGiven = wantsVote && this.#context.vouching.mayVote;
+    const vote = isGiven && this.#readVotes.askedAt(link, this.#context.clock.nowMs());
+    if (vote) return { kind: "pong", vote };
+    const heldFrom = this.entrance.heldFrom(link);
+    return {
+      kind: "pong",
+      // Clients take the prefix for all that they may read, so an export would miss the keys of further grants.
+      ...(rights?.prefix.length && !rights.grants && { prefix: rights.prefix }),
+      ...(heldFrom && { heldFrom }),
+    };
+  }
+
+  /** `linkRights`: those of the sender, which may be a member that forwards the command for a principal. */
+  #write(group: Group, origin: Origin, write: Write, linkRights: Rights | undefined): void {
+    const { request } = write;
+    const { rights: known } = this.#context;
+    const { forwarded, principal } = request;
+    const { role, leader } = group.consensus.view;
+    const isLeading = role === "leader";
+    if (forwarded && !known.isMember(origin.link)) {
+      const message = "only members may forward requests, and the sender is not a known member";
+      return group.replies.refuse(origin, failure("unavailable", "not_applied", message));
+    }
+    if (forwarded && !isLeading) {
+      const message = "the request was forwarded to a node that is not the leader";
+      return group.replies.refuse(origin, failure("not_leader", "not_applied", message));
+    }
+    // The leader of another group may not have learned of a new principal yet. The first node has checked its rights.
+    const isChecked = !forwarded || principal === undefined || group.id !== GROUP_ZERO;
+    const rights = isChecked ? linkRights : known.named(principal);
+    const sender = known.senderOf(linkRights, principal);
+    const source = this.#context.sources.of(origin.link, request.source);
+    if (isLeading) {
+      const permitted = this.#permitted(origin, write, rights);
+      if (origin.link !== OWN_LINK) group.requests++;
+      if (
+        permitted !== undefined &&
+        this.#keepsAdmin(group, origin, permitted) &&
+        this.#isNoForgery(group, origin, permitted, source)
+      )
+        group.writes.admit(origin, {
+          bytes: permitted.bytes,
+          command: permitted.command,
+          principal: sender,
+          source,
+        });
+    } else if (this.#mayPass(origin, write, rights))
+      this.#relay.send(
+        origin,
+        {
+          ...request,
+          forwarded: true,
+          principal: sender ?? "",
+          source: source ?? "",
+          clientLink: origin.link,
+        },
+        leader,
+      );
+  }
+
+  /** Refuses a note for the audit trail that a client has sent. */
+  #isNoForgery({ replies }: Group, origin: Origin, { command }: EncodedCommand, source?: string): boolean {
+    if (command.operation.kind !== "audit-note" || source === undefined) return true;
+    replies.refuse(origin, failure("forbidden", "not_applied", "only members write to the audit trail"));
+    return false;
+  }
+
+  /** Refuses the revocation or demotion of an encrypted cluster's last admin. */
+  #keepsAdmin({ state, time, replies }: Group, origin: Origin, { command }: EncodedCommand): boolean {
+    const id = demotedBy(command.operation);
+    if (id === undefined || this.#context.keyring === undefined) return true;
+    const leaving = { id, untilMs: command.identity.deadlineMs };
+    const refusal = this.#lastAdmin.admit(leaving, state.machine.principals, time.timeMs);
+    if (refusal !== undefined) replies.refuse(origin, refusal);
+    return refusal === undefined;
+  }
+
+  /** A lost group serves nothing but the copy of its shards, even if its members are back. */
+  #askLost(origin: Origin, request: Request, group: ShardGroup): void {
+    const { identity } = this.#context;
+    const [survivor = identity.node] = group.members;
+    if (request.kind === "copy-page" && survivor !== identity.node)
+      return this.#relay.send(origin, request, survivor);
+    const page =
+      request.kind === "copy-page" ? this.#groups.salvage(group, request.epoch, request.cursor) : undefined;
+    if (page !== undefined)
+      return this.#relay.replies.answer(origin, { kind: "shards", content: encodeShape(COPY_PAGE, page) });
+    const message = `group ${group.id} was declared lost, and its shards are on their way to another group; try again, and see kvadm shard ls if it lasts`;
+    this.#relay.refuse(origin, request, failure("moved", "not_applied", message));
+  }
+
+  /** The request is for a group that is not at this node. */
+  #passOn(origin: Origin, request: Request, rights: Rights | undefined): void {
+    if (request.kind === "cancel") return this.#relay.cancel(origin);
+    if (request.kind !== "mutate") return this.#relay.send(origin, request);
+    const principal = this.#context.rights.senderOf(rights, request.principal) ?? "";
+    const source = this.#context.sources.of(origin.link, request.source) ?? "";
+    if (this.#mayPass(origin, { request }, rights))
+      this.#relay.send(origin, { ...request, principal, source });
+  }
+
+  /** Without limits to its rights, a command that goes on to another node need not be checked here. */
+  #mayPass(origin: Origin, write: Write, rights: Rights | undefined): boolean {
+    return rights === undefined || this.#permitted(origin, write, rights) !== undefined;
+  }
+
+  #operatorOf(group: Group): OperatorRequests {
+    const operator = this.#operators.get(group.id) ?? new OperatorRequests(group, this.#groups, this.#status);
+    this.#operators.set(group.id, operator);
+    return operator;
+  }
+
+  /** The command, restricted to what these rights allow; undefined when it was refused. */
+  #permitted(origin: Origin, write: Write, rights: Rights | undefined): EncodedCommand | undefined {
+    const { request } = write;
+    const bytes = request.command;
+    const command = write.command ?? decodeCommand(bytes);
+    if (typeof command === "string") {
+      const message = `the command is malformed: ${command}`;
+      this.#relay.refuse(origin, request, failure("bad_request", "not_applied", message));
+      return undefined;
+    }
+    if (rights === undefined) return { bytes, command };
+    const { identity, operation } = command;
+    const forbidden = forbiddenChange(rights, operation);
+    if (forbidden !== undefined) {
+      this.#relay.refuse(origin, request, forbidden);
+      return undefined;
+    }
+    const allowed = narrowed(rights, operation);
+    return allowed === operation ? { bytes, command } : encodedCommand(identity, allowed);
+  }
+
+  /** Empty if the request needs none. Only a link with all rights may name another principal. */
+  #principalOf({ rights }: Arrival, request: Request): string {
+    const named = this.#context.keyring && (request.kind === "mutate" ? request.principal : request.reader);
+    return rights?.id ?? idOfSender(named ?? "");
+  }
+
+  /** Counts a client's request as load. */
+  #count({ client, nowMs }: Arrival, request: Request, principal: string, bytes: number): Meter | undefined {
+    if (client === undefined || !isDataRequest(request)) return undefined;
+    const meter = this.#context.load.add(request, principal, client, nowMs);
+    meter.addBytes(bytes);
+    return meter;
+  }
+
+  /** The latency of a forwarded request is measured at the node that the client asked. */
+  #originOf({ link, nowMs }: Arrival, request: Request, meter: Meter | undefined): Origin {
+    const { id, kind } = request;
+    const isForwarded = kind === "mutate" && request.forwarded;
+    if (isForwarded || !TIMED.has(kind)) return { link, id, meter, onReplied: undefined };
+    const onAnswer = this.#context.recorder?.onRequest(request.group ?? GROUP_ZERO, link, request);
+    return {
+      link,
+      id,
+      timed: { kind, sinceMs: nowMs },
+      onAnswer,
+      meter,
+      isAnswerable: false,
+      onReplied: undefined,
+    };
+  }
+}

@@ -1,0 +1,44 @@
+import type { LinkId } from "../../../core/transport/service.ts";
+import type { NodeContext } from "../node-context.ts";
+import type { Replies } from "../replies.ts";
+
+/** A shorter wait ends before the client begins to doubt the node. */
+const TOLD_WAIT_MS_MIN = 100;
+/** A notice is repeated after this long, before its client forgets it. */
+const NOTICE_EVERY_MS = 1_000;
+/** It is repeated sooner if the wait has grown by this factor. A client asks after twice the wait that it was told. */
+const GROWTH = 1.5;
+
+/**
+ * Tells clients that their requests have to wait. Otherwise each client of a crowd would repeat its packets, ask whether
+ * this node is alive, and at last connect anew. All of that lengthens the wait of the others, so it would never end.
+ */
+export class WaitNotices {
+  readonly #context: Pick<NodeContext, "clock" | "rights">;
+  readonly #home: { readonly replies: Pick<Replies, "notify"> };
+  readonly #told = new Map<LinkId, { readonly atMs: number; readonly waitMs: number }>();
+
+  constructor(
+    context: Pick<NodeContext, "clock" | "rights">,
+    home: { readonly replies: Pick<Replies, "notify"> },
+  ) {
+    this.#context = context;
+    this.#home = home;
+  }
+
+  /** Call when something from this link will wait for about `waitMs`. */
+  onWait(link: LinkId, waitMs: number): void {
+    if (waitMs < TOLD_WAIT_MS_MIN) return;
+    const nowMs = this.#context.clock.nowMs();
+    const told = this.#told.get(link);
+    const isKnown =
+      told !== undefined && nowMs - told.atMs < NOTICE_EVERY_MS && waitMs < GROWTH * told.waitMs;
+    if (isKnown || this.#context.rights.isMember(link)) return;
+    this.#told.set(link, { atMs: nowMs, waitMs });
+    this.#home.replies.notify(link, { kind: "pong", waitMs: Math.round(waitMs) });
+  }
+
+  onLinkDown(link: LinkId): void {
+    this.#told.delete(link);
+  }
+}

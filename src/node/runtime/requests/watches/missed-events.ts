@@ -1,0 +1,96 @@
+import type { ChangeRecord, EventReader } from "../../../../core/kv/history/change-record.ts";
+import type { WorkBudget } from "../../../../core/kv/history/work-budget.ts";
+import { IntervalIndex, type TextInterval } from "../../../../core/kv/interval-index.ts";
+import { keyText } from "../../../../core/kv/key-text.ts";
+import type { OwnedShards } from "../../../../core/kv/shards/owned-shards.ts";
+import type { WatchPage } from "./watch-page.ts";
+
+// A watch that asks again has missed the events of a round trip. If each of thousands read all of those, none would catch up.
+
+/** One pass serves up to this many watches, and looks at about this many events. */
+const PASS_WATCHES_MAX = 1024;
+const PASS_EVENTS_MAX = 600;
+
+/** A watch that has not seen all events yet. */
+export interface LateWatch {
+  readonly interval: TextInterval;
+  readonly page: WatchPage;
+  /** The key, if it watches only one, until its history has failed to give the missed changes. */
+  key: Uint8Array | undefined;
+  /** The revision at which some of its shards have left this group; else infinity. */
+  readonly until: number;
+  /** Set while it stands at an event in its interval, so that no pass can move it. */
+  isTouched: boolean;
+}
+
+/**
+ * Moves the first watch, and those that stand near it, up to the first event in their intervals. One pass serves
+ * them all. Those that it leaves behind have had their turn, and go to the end of the set. Returns the cost, in events.
+ */
+export function skipUntouched(watches: Set<LateWatch>, reader: EventReader): number {
+  const untouched = nearFirst(watches, reader.compacted);
+  if (untouched.size < 2) return 0;
+  const index = new IntervalIndex<LateWatch>();
+  for (const watch of untouched) index.add(watch.interval, watch);
+  const stopAt = (revision: number, watch: LateWatch): void =>
+    watch.page.passed(Math.min(revision, watch.until) - 1);
+  const touched: LateWatch[] = [];
+  let end = reader.revision + 1;
+  let cost = 0;
+  for (const { key, revision } of reader.events(
+    Math.min(...Array.from(untouched, ({ page }) => page.revision)),
+  )) {
+    if (++cost > PASS_EVENTS_MAX || untouched.size === 0) {
+      end = revision;
+      break;
+    }
+    index.visit(keyText(key), (watch) => {
+      if (revision >= watch.page.revision) touched.push(watch);
+      else cost++;
+    });
+    for (let watch = touched.pop(); watch !== undefined; watch = touched.pop()) {
+      stopAt(revision, watch);
+      watch.isTouched = true;
+      index.remove(watch.interval, watch);
+      untouched.delete(watch);
+    }
+  }
+  for (const watch of untouched) {
+    stopAt(end, watch);
+    if (end <= reader.revision && watches.delete(watch)) watches.add(watch);
+  }
+  return Math.min(cost, PASS_EVENTS_MAX);
+}
+
+function nearFirst(watches: Iterable<LateWatch>, compacted: number): Set<LateWatch> {
+  const near = new Set<LateWatch>();
+  let first: number | undefined;
+  let count = 0;
+  for (const watch of watches) {
+    if (++count > PASS_WATCHES_MAX) break;
+    if (watch.key !== undefined || watch.isTouched) continue;
+    const { revision } = watch.page;
+    first ??= revision;
+    if (revision > compacted && Math.abs(revision - first) < PASS_EVENTS_MAX / 2) near.add(watch);
+  }
+  return near;
+}
+
+/** The changes of a watch's only key from its position on, by the key's history. Undefined when that does not give them. */
+export function missedChanges(
+  { key, page }: LateWatch,
+  reader: EventReader,
+  { transfers }: OwnedShards,
+  budget: WorkBudget,
+): readonly ChangeRecord[] | undefined {
+  // A key's history breaks off where its shard has moved.
+  if (key === undefined || transfers.some(({ revision }) => revision >= page.revision)) return undefined;
+  const changes: ChangeRecord[] = [];
+  for (let revision = reader.newest(key); revision >= page.revision; ) {
+    if (budget.isSpent) return undefined;
+    const change = reader.at(key, revision, budget);
+    changes.push(change);
+    revision = change.previousRevision;
+  }
+  return changes.reverse();
+}

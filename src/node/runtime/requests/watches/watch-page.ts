@@ -1,0 +1,125 @@
+import type { ChangeRecord, EventReader } from "../../../../core/kv/history/change-record.ts";
+import type { KeyRecord } from "../../../../core/kv/key-record.ts";
+import type { AnswerOf, EventItem, ReplyBody } from "../../../../core/wire/reply-messages.ts";
+import type { WatchRequest } from "../../../../core/wire/request-messages.ts";
+
+/** The bytes of an event in a reply besides its key and values, roughly. */
+const EVENT_BYTES = 64;
+
+export interface PageBounds {
+  readonly events: number;
+  readonly bytes: number;
+}
+
+/** The size of an event in a reply, roughly. */
+export function eventBytes(key: Uint8Array, record: KeyRecord | undefined, previous?: KeyRecord): number {
+  return EVENT_BYTES + key.length + (record?.value.length ?? 0) + (previous?.value.length ?? 0);
+}
+
+/** A change as a reply has it, with the name of its author. */
+export function eventItem(
+  change: ChangeRecord,
+  previous: KeyRecord | undefined,
+  authorOf: EventReader["authorOf"],
+): EventItem {
+  const { key, revision, record, previousRevision, wallMs, timeLeftMs } = change;
+  if (wallMs === undefined) return { key, revision, record, previousRevision, previous };
+  const author = authorOf(change);
+  const item =
+    author === undefined
+      ? { key, revision, record, previousRevision, previous, wallMs }
+      : { key, revision, record, previousRevision, previous, wallMs, author };
+  return timeLeftMs === undefined ? item : { ...item, timeLeftMs };
+}
+
+/**
+ * The next events of a watch's interval, in order, as many as fit. The first one fits whatever its size, so that every
+ * watch makes progress.
+ */
+export class WatchPage {
+  readonly #bounds: PageBounds;
+  readonly #authorOf: EventReader["authorOf"];
+  readonly #events: EventItem[] = [];
+  /** These two include the parts that were taken. */
+  #count = 0;
+  #bytes = 0;
+  /** Where the last part has ended. */
+  #continuesAt: number | undefined;
+  /** The page continues after all events below this revision, and the first `#skip` of it. */
+  #revision: number;
+  #skip: number;
+  /** How many events of `revision` were offered. A reader that continues elsewhere in that revision sets it. */
+  offered = 0;
+
+  constructor(
+    { from, skip }: Pick<WatchRequest, "from" | "skip">,
+    bounds: PageBounds,
+    authorOf: EventReader["authorOf"],
+  ) {
+    this.#authorOf = authorOf;
+    this.#revision = from;
+    this.#skip = skip;
+    this.#bounds = bounds;
+  }
+
+  get isEmpty(): boolean {
+    return this.#events.length === 0;
+  }
+
+  /** The first revision of which events may be missing. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  /**
+   * Offers the next event of the interval. `previousOf` gives the record before the event, and is absent when the watch
+   * does not want it. False when the page is full: then no later event may be offered either.
+   */
+  offer(
+    event: ChangeRecord,
+    previousOf: ((event: ChangeRecord) => KeyRecord | undefined) | undefined,
+  ): boolean {
+    if (event.revision < this.#revision) return true;
+    if (event.revision > this.#revision) this.passed(event.revision - 1);
+    if (this.offered < this.#skip) {
+      this.offered++;
+      return true;
+    }
+    const previous = previousOf?.(event);
+    const bytes = eventBytes(event.key, event.record, previous);
+    const isFull = this.#count >= this.#bounds.events || this.#bytes + bytes > this.#bounds.bytes;
+    if (isFull && this.#count > 0) return false;
+    this.#events.push(eventItem(event, previous, this.#authorOf));
+    this.#count++;
+    this.#bytes += bytes;
+    this.#skip++;
+    this.offered++;
+    return true;
+  }
+
+  /** All events up to and with `revision` were offered. */
+  passed(revision: number): void {
+    if (revision < this.#revision) return;
+    this.#revision = revision + 1;
+    this.#skip = 0;
+    this.offered = 0;
+  }
+
+  /** Takes the events so far as a part of the answer. Call only between two revisions. */
+  takePart(): ReplyBody {
+    const part = Object.assign(this.answer(), { events: this.#events.splice(0), isPart: true });
+    this.#continuesAt = this.#revision;
+    return part;
+  }
+
+  answer(): AnswerOf<"events"> {
+    const continuesAt = this.#continuesAt;
+    return {
+      kind: "events",
+      events: this.#events,
+      next: this.#revision,
+      skip: this.#skip,
+      ...(continuesAt && { continuesAt }),
+    };
+  }
+}

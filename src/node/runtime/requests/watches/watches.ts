@@ -1,0 +1,420 @@
+import { compareBytes } from "../../../../core/base/bytes.ts";
+import { compacted, type Failure, failure } from "../../../../core/base/errors.ts";
+import { NOBODY } from "../../../../core/base/ids.ts";
+import {
+  EVENTS_PAGE_BYTES_MAX,
+  EVENTS_PAGE_MAX,
+  SLOT_KEYS_MAX,
+  WATCH_WAIT_MS_MAX,
+} from "../../../../core/base/limits.ts";
+import type { ChangeRecord, ChangeRow } from "../../../../core/kv/history/change-record.ts";
+import { WorkBudget } from "../../../../core/kv/history/work-budget.ts";
+import { IntervalIndex } from "../../../../core/kv/interval-index.ts";
+import type { KeyRecord } from "../../../../core/kv/key-record.ts";
+import { keyText } from "../../../../core/kv/key-text.ts";
+import { isInScope } from "../../../../core/kv/shards/shard.ts";
+import type { LinkId } from "../../../../core/transport/service.ts";
+import { isStreamLink } from "../../../../core/transport/stream-transport.ts";
+import type { WatchRequest } from "../../../../core/wire/request-messages.ts";
+import type { GroupContext } from "../../group-context.ts";
+import type { Origin } from "../../replies.ts";
+import { watchEnd } from "../reads/shard-reads.ts";
+import { type LateWatch, missedChanges, skipUntouched } from "./missed-events.ts";
+import { WatchPage } from "./watch-page.ts";
+
+/** Watches that wait; beyond it the node refuses with `overloaded`. Each takes about a kilobyte. */
+export const WATCHES_MAX = 65_536;
+/** Old events that all watches together may look at in one turn: a few ms. */
+export const EVENTS_PER_TURN_MAX = 1_000;
+/** The same for one watch, so that the others get their turn. */
+const EVENTS_PER_WATCH_MAX = 500;
+/** The cost of fetching the value before a change, in events. */
+const PREVIOUS_COST = 4;
+/** Bookmarks that are kept for the next requests of watches. */
+const BOOKMARKS_MAX = 256;
+
+/** A row inside a revision, and how many events of a watch's interval that revision has before it. */
+interface Bookmark {
+  readonly revision: number;
+  readonly part: number;
+  readonly offered: number;
+}
+
+interface Watch extends LateWatch {
+  readonly origin: Origin;
+  readonly request: WatchRequest;
+  readonly deadlineMs: number;
+  /** Where it continues to catch up, while its page stands at that revision. */
+  bookmark: Bookmark | undefined;
+}
+
+/**
+ * Watches that wait for an answer. Each gets one page of events as soon as there are any, and the client asks again from
+ * where the page ended. Watches that have seen everything are live: an event finds them by its key. The others catch up:
+ * they go through the old events, a few in each turn.
+ */
+export class Watches {
+  readonly #context: GroupContext;
+  /** The watches that catch up, the next one to go on first. */
+  readonly #behind = new Set<Watch>();
+  /** The watches that have seen everything up to `#told`. */
+  readonly #live = new Set<Watch>();
+  /** The live watches that were offered events since their last answer. */
+  readonly #reached = new Set<Watch>();
+  readonly #index = new IntervalIndex<Watch>();
+  /** All watches, by link and then by the id of the request. */
+  readonly #byLink = new Map<LinkId, Map<number, Watch>>();
+  /** The revision up to which live watches have been told. */
+  #told: number;
+  /** The row of the next revision at which telling continues. */
+  #toldPart = 0;
+  /** Where pages have ended inside a revision. Without them, each page of a huge delete would read all earlier ones again. */
+  readonly #bookmarks = new Map<string, Bookmark>();
+  /** The compacted revision at the last `run`. */
+  #compacted = 0;
+  /** No watch times out before this. */
+  #nextDeadlineMs = Number.POSITIVE_INFINITY;
+
+  constructor(context: GroupContext) {
+    this.#context = context;
+    this.#told = context.state.events.revision;
+  }
+
+  get count(): number {
+    return this.#behind.size + this.#live.size;
+  }
+
+  /** Adds a watch, which the next `run` may answer. Returns the reason if it is refused. */
+  add(origin: Origin, request: WatchRequest, nowMs: number): Failure | undefined {
+    if (this.count >= WATCHES_MAX)
+      return failure("overloaded", "not_applied", "too many watches wait at this node; try another node");
+    const { events, machine } = this.#context.state;
+    const until = watchEnd(machine.ownedShards, request);
+    if (typeof until !== "number") return until;
+    if (request.from <= events.compacted) return compacted(request.from, events.compacted + 1);
+    const { start, end } = request;
+    const bounds = {
+      events: Math.min(request.limit, EVENTS_PAGE_MAX),
+      bytes: Math.min(request.bytesMax, EVENTS_PAGE_BYTES_MAX),
+    };
+    const deadlineMs = nowMs + Math.min(request.waitMs, WATCH_WAIT_MS_MAX);
+    const interval = { start: keyText(start), end: end === undefined ? undefined : keyText(end) };
+    // A request with the id of a watch that waits replaces it.
+    this.cancel(origin);
+    const key = request.scope === undefined && interval.end === `${interval.start}\0` ? start : undefined;
+    const watch = {
+      origin,
+      request,
+      interval,
+      key,
+      isTouched: false,
+      page: new WatchPage(request, bounds, (change) => this.#context.state.events.authorOf(change)),
+      until,
+      deadlineMs,
+      bookmark:
+        this.#bookmarks.size > 0
+          ? this.#bookmarks.get(bookmarkName(request, request.from, request.skip))
+          : undefined,
+    };
+    this.#behind.add(watch);
+    this.#remember(watch);
+    this.#nextDeadlineMs = Math.min(this.#nextDeadlineMs, deadlineMs);
+    return undefined;
+  }
+
+  /** At the end of a turn: tells live watches what is new, and has others catch up. True when some are still behind. */
+  run(nowMs: number): boolean {
+    this.#tellLive();
+    this.#answerOvertaken();
+    if (this.#behind.size > 0) this.#catchUp(nowMs);
+    return this.#behind.size > 0 || this.#toldPart > 0;
+  }
+
+  /** Answers watches whose time is up with the revision from which to go on. */
+  expire(nowMs: number): void {
+    if (nowMs < this.#nextDeadlineMs) return;
+    this.#nextDeadlineMs = Number.POSITIVE_INFINITY;
+    for (const watch of this.#live) {
+      if (this.#isDue(watch, nowMs)) this.#answerLive(watch, this.#told);
+    }
+    for (const watch of this.#behind) {
+      if (this.#isDue(watch, nowMs)) this.#answer(watch);
+    }
+  }
+
+  /** Drops a watch. Does nothing when it was answered already, or never arrived. */
+  cancel({ link, id }: Origin): void {
+    const watch = this.#byLink.get(link)?.get(id);
+    if (watch !== undefined) this.#takeOut(watch);
+  }
+
+  /** Refuses each watch for which `refusal` returns a failure. */
+  refuseWhere(refusal: (watch: Pick<Watch, "origin" | "request" | "until">) => Failure | undefined): void {
+    for (const watch of [...this.#live, ...this.#behind]) {
+      const reason = refusal(watch);
+      if (reason === undefined) continue;
+      this.#takeOut(watch);
+      this.#context.replies.refuse(watch.origin, reason);
+    }
+  }
+
+  /** More has changed at once than can be told in a turn: live watches have to catch up. */
+  fallBehind(): void {
+    for (const watch of this.#live) {
+      this.#index.remove(watch.interval, watch);
+      watch.page.passed(this.#told);
+      this.#behind.add(watch);
+    }
+    this.#live.clear();
+    this.#reached.clear();
+    this.#toldPart = 0;
+  }
+
+  /** Nothing can be answered over this link any more. */
+  dropLink(link: LinkId): void {
+    for (const watch of this.#byLink.get(link)?.values() ?? []) this.#takeOut(watch);
+  }
+
+  #isDue({ deadlineMs }: Watch, nowMs: number): boolean {
+    if (deadlineMs <= nowMs) return true;
+    this.#nextDeadlineMs = Math.min(this.#nextDeadlineMs, deadlineMs);
+    return false;
+  }
+
+  #tellLive(): void {
+    const { events } = this.#context.state;
+    const { revision } = events;
+    if (revision === this.#told) return;
+    this.#refuseCompacted();
+    const from = Math.max(this.#told, events.compacted) + 1;
+    const part = from === this.#told + 1 ? this.#toldPart : 0;
+    const stop = this.#live.size > 0 ? this.#offerToLive(events.rows(from, part)) : undefined;
+    this.#told = stop === undefined ? revision : stop.revision - 1;
+    this.#toldPart = stop?.part ?? 0;
+    for (const watch of this.#reached) {
+      // A part of an answer must end between two revisions.
+      if (watch.page.revision > this.#told && stop !== undefined) continue;
+      this.#reached.delete(watch);
+      if (!watch.page.isEmpty) this.#push(watch, this.#told);
+    }
+  }
+
+  /** Returns the row at which it has stopped, if a revision has more events than a slot usually changes. */
+  #offerToLive(rows: Iterable<ChangeRow>): ChangeRow["within"] {
+    const full = new Set<Watch>();
+    let stop: ChangeRow["within"];
+    let inRevision = 0;
+    for (const { events, within } of rows) {
+      inRevision = within === undefined ? 0 : inRevision + events.length;
+      if (inRevision > SLOT_KEYS_MAX) {
+        stop = within;
+        break;
+      }
+      for (const event of events) this.#offerEvent(event, full);
+    }
+    for (const watch of full) this.#answer(watch);
+    return stop;
+  }
+
+  #offerEvent(event: ChangeRecord, full: Set<Watch>): void {
+    let found: { readonly previous: KeyRecord | undefined } | undefined;
+    const previousOf = (): KeyRecord | undefined => {
+      found ??= { previous: this.#previousOf(event) };
+      return found.previous;
+    };
+    this.#index.visit(keyText(event.key), (watch) => {
+      if (full.has(watch) || !isWanted(watch.request, event)) return;
+      this.#reached.add(watch);
+      if (!watch.page.offer(event, watch.request.previous ? previousOf : undefined)) full.add(watch);
+    });
+  }
+
+  /** Sends the events of a live watch. One that takes its page in parts stays live, so it need not ask again. */
+  #push(watch: Watch, upTo: number): void {
+    const { origin, request, page } = watch;
+    page.passed(upTo);
+    // Only a stream keeps the parts in order.
+    if (request.inParts && isStreamLink(origin.link)) this.#context.replies.answer(origin, page.takePart());
+    else this.#answer(watch);
+  }
+
+  /** Refuses watches that miss events which were forgotten in the very turn in which they happened. */
+  #refuseCompacted(): void {
+    if (this.#context.state.events.compacted <= this.#told) return;
+    for (const watch of this.#live) {
+      if (watch.page.revision <= this.#context.state.events.compacted) this.#answerLive(watch, 0);
+    }
+  }
+
+  /**
+   * Tells quiet watches their position when a compaction passes the one that their clients know. A client that asked
+   * again from there would be refused, although it has missed nothing.
+   */
+  #answerOvertaken(): void {
+    const forgotten = this.#context.state.events.compacted;
+    if (forgotten === this.#compacted) return;
+    this.#compacted = forgotten;
+    for (const watch of this.#live) if (watch.request.from <= forgotten) this.#answerLive(watch, this.#told);
+  }
+
+  #catchUp(nowMs: number): void {
+    let budget = EVENTS_PER_TURN_MAX;
+    if (this.#behind.size > 1) budget -= skipUntouched(this.#behind, this.#context.state.events);
+    const unfinished: Watch[] = [];
+    for (const watch of this.#behind) {
+      if (budget <= 0) break;
+      budget -= this.#leadOn(watch, { nowMs, unfinished });
+    }
+    for (const watch of unfinished) {
+      this.#behind.delete(watch);
+      this.#behind.add(watch);
+    }
+  }
+
+  /** Advances one watch through the old events. Returns the cost, in events. */
+  #leadOn(
+    watch: Watch,
+    { nowMs, unfinished }: { readonly nowMs: number; readonly unfinished: Watch[] },
+  ): number {
+    const { page } = watch;
+    const { events } = this.#context.state;
+    if (page.revision <= events.compacted) {
+      this.#answer(watch);
+      return 1;
+    }
+    const budget = new WorkBudget(EVENTS_PER_WATCH_MAX / 2);
+    const changes = missedChanges(watch, events, this.#context.state.machine.ownedShards, budget);
+    if (changes === undefined) watch.key = undefined;
+    const bookmark =
+      changes === undefined && watch.bookmark?.revision === page.revision ? watch.bookmark : undefined;
+    page.offered = bookmark?.offered ?? 0;
+    const rows =
+      changes === undefined ? events.rows(page.revision, bookmark?.part ?? 0) : [{ events: changes }];
+    const { end, cost } = this.#scan(watch, rows);
+    // A shared pass could not move a watch that stands inside a revision.
+    watch.isTouched = watch.bookmark?.revision === page.revision;
+    if (end === "all-seen") page.passed(Math.min(events.revision, watch.until - 1));
+    if (end === "full" || !page.isEmpty || page.revision >= watch.until) this.#answer(watch);
+    else if (watch.deadlineMs <= nowMs) this.#answer(watch);
+    else if (end === "budget") unfinished.push(watch);
+    else this.#goLive(watch);
+    return cost + budget.spent;
+  }
+
+  /** Stops only between two revisions, at a bookmark, or where the page is full, since only there it can go on later. */
+  #scan(
+    watch: Watch,
+    missed: Iterable<ChangeRow>,
+  ): { readonly end: "all-seen" | "full" | "budget"; readonly cost: number } {
+    const { page, request, until } = watch;
+    let cost = 1;
+    const previousOf = request.previous
+      ? (event: ChangeRecord): KeyRecord | undefined => {
+          cost += PREVIOUS_COST;
+          return this.#previousOf(event);
+        }
+      : undefined;
+    let last = page.revision;
+    for (const { events, within } of missed) {
+      if (within !== undefined) {
+        page.passed(within.revision - 1);
+        watch.bookmark = { ...within, offered: page.offered };
+        // A page that has a part of this revision goes on for longer, so that its answer is not needlessly short.
+        if (cost > (page.isEmpty || page.offered === 0 ? EVENTS_PER_WATCH_MAX : SLOT_KEYS_MAX))
+          return { end: "budget", cost };
+      }
+      for (const event of events) {
+        if (event.revision >= until) return { end: "all-seen", cost };
+        if (event.revision !== last && cost > EVENTS_PER_WATCH_MAX) {
+          page.passed(event.revision - 1);
+          return { end: "budget", cost };
+        }
+        last = event.revision;
+        cost++;
+        const isInside =
+          compareBytes(event.key, request.start) >= 0 &&
+          (request.end === undefined || compareBytes(event.key, request.end) < 0);
+        if (isInside && isWanted(request, event) && !page.offer(event, previousOf))
+          return { end: "full", cost };
+      }
+    }
+    return { end: "all-seen", cost };
+  }
+
+  #keepBookmark({ request, page, bookmark }: Watch): void {
+    if (bookmark?.revision !== page.revision) return;
+    const { next, skip } = page.answer();
+    this.#bookmarks.set(bookmarkName(request, next, skip), bookmark);
+    const [oldest = ""] = this.#bookmarks.keys();
+    if (this.#bookmarks.size > BOOKMARKS_MAX) this.#bookmarks.delete(oldest);
+  }
+
+  #previousOf(event: ChangeRecord): KeyRecord | undefined {
+    const record = this.#context.state.events.replacedBy(event);
+    return record === "forgotten" ? undefined : record;
+  }
+
+  /** Whether this node cannot take the leader's entries for now, although it hears the leader. */
+  #isStalled(): boolean {
+    const { consensus, space } = this.#context;
+    const { role, needed } = consensus.view;
+    return role === "follower" && (needed !== undefined || space.isExhausted);
+  }
+
+  #goLive(watch: Watch): void {
+    this.#behind.delete(watch);
+    this.#live.add(watch);
+    this.#index.add(watch.interval, watch);
+  }
+
+  /** `upTo`: everything up to this revision was offered to it. */
+  #answerLive(watch: Watch, upTo: number): void {
+    watch.page.passed(upTo);
+    this.#answer(watch);
+  }
+
+  #remember(watch: Watch): void {
+    const { link, id } = watch.origin;
+    const ofLink = this.#byLink.get(link);
+    if (ofLink === undefined) this.#byLink.set(link, new Map([[id, watch]]));
+    else ofLink.set(id, watch);
+  }
+
+  #takeOut(watch: Watch): void {
+    if (!this.#behind.delete(watch) && this.#live.delete(watch)) this.#index.remove(watch.interval, watch);
+    this.#reached.delete(watch);
+    const { link, id } = watch.origin;
+    const ofLink = this.#byLink.get(link);
+    ofLink?.delete(id);
+    if (ofLink?.size === 0) this.#byLink.delete(link);
+  }
+
+  #answer(watch: Watch): void {
+    this.#takeOut(watch);
+    this.#keepBookmark(watch);
+    const { origin, page, request } = watch;
+    const { state, replies, consensus } = this.#context;
+    const { compacted: forgotten } = state.events;
+    if (!page.isEmpty) return replies.answer(origin, page.answer());
+    if (page.revision <= forgotten) return replies.refuse(origin, compacted(page.revision, forgotten + 1));
+    // A poll that only reads the past learns something true from any node.
+    if (request.waitMs === 0 && page.revision > request.from) return replies.answer(origin, page.answer());
+    // A node that is stalled or cut off would answer for ever that nothing has changed.
+    if (this.#isStalled()) {
+      const stalled = "this node waits for disk space or a snapshot, and may miss changes; try another node";
+      return replies.refuse(origin, failure("behind", "not_applied", stalled));
+    }
+    if (consensus.view.leader !== NOBODY) return replies.answer(origin, page.answer());
+    const message = "no leader is known at this node, which may miss changes; try another node";
+    replies.refuse(origin, failure("no_leader", "not_applied", message));
+  }
+}
+
+/** Requests with equal names continue at the same event. */
+function bookmarkName({ start, end, scope }: WatchRequest, revision: number, skip: number): string {
+  return JSON.stringify([revision, skip, keyText(start), end && keyText(end), scope?.shards.toString(16)]);
+}
+
+function isWanted({ scope }: WatchRequest, { key }: ChangeRecord): boolean {
+  return scope === undefined || isInScope(key, scope);
+}

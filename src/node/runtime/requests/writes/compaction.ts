@@ -1,0 +1,80 @@
+import type { Transfer } from "../../../../core/kv/shards/owned-shards.ts";
+
+/** How long changes are kept: until they are older than `ageMs`, or more than `revisions` newer ones exist. */
+export interface HistoryWindow {
+  /** In cluster time. */
+  readonly ageMs: number;
+  readonly revisions: number;
+}
+
+/** Enough for a watcher that was away for a while. */
+export const HISTORY_WINDOW: HistoryWindow = { ageMs: 3_600_000, revisions: 1_000_000 };
+
+/** How often a leader checks whether changes are to be forgotten. */
+const LOOK_MS = 5000;
+/** Changes are forgotten in steps of this part of the window. */
+const MARKS_PER_WINDOW = 128;
+
+/** The revision of the store at some time. */
+export interface StoreTime {
+  /** Cluster time. */
+  readonly timeMs: number;
+  readonly revision: number;
+}
+
+/**
+ * Decides when a leader compacts the history, and how far. Every node remembers which revision the store had at which
+ * time, so that a new leader can go on. A restart loses that, and older changes are then forgotten later than they might.
+ */
+export class Compaction {
+  readonly #window: HistoryWindow;
+  /** Ascending, one for each step of the window, and at most one that is older than the window. */
+  #marks: StoreTime[];
+  #lookedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(window: HistoryWindow, { timeMs, revision }: StoreTime) {
+    this.#window = window;
+    // A state from etcd has a history before its time begins. That history ages from the first batch on.
+    this.#marks = [{ timeMs, revision: timeMs === 0 ? 0 : revision }];
+  }
+
+  /** A slot was applied. */
+  note({ timeMs, revision }: StoreTime): void {
+    const last = this.#marks.at(-1);
+    if (last !== undefined && timeMs - last.timeMs < this.#window.ageMs / MARKS_PER_WINDOW) return;
+    this.#marks.push({ timeMs, revision });
+    const firstYoung = this.#marks.findIndex((mark) => mark.timeMs > timeMs - this.#window.ageMs);
+    if (firstYoung > 1) this.#marks = this.#marks.slice(firstYoung - 1);
+  }
+
+  /**
+   * The greatest revision that is to be forgotten now; undefined when it is not time to check, or all up to there is
+   * forgotten (`compacted`). `nowMs` is monotonic, `store` the present store. From `store.keptFrom` on, age is no
+   * reason to forget a change.
+   */
+  due(
+    nowMs: number,
+    store: StoreTime & { readonly keptFrom?: number },
+    compacted: number,
+    transfers: readonly Transfer[] = [],
+  ): number | undefined {
+    if (nowMs - this.#lookedAtMs < LOOK_MS) return undefined;
+    this.#lookedAtMs = nowMs;
+    // The last change may never be followed by another slot, in which it would be noted.
+    this.note(store);
+    let tooMany = store.revision - this.#window.revisions;
+    // Revisions that arriving shards have skipped are no changes.
+    for (const { revision, skipped } of transfers.toReversed()) if (revision > tooMany) tooMany -= skipped;
+    const { timeMs, keptFrom = Number.POSITIVE_INFINITY } = store;
+    const tooOld = Math.min(this.lastBefore(timeMs - this.#window.ageMs), keptFrom - 1);
+    const revision = Math.max(tooMany, tooOld);
+    return revision > compacted ? revision : undefined;
+  }
+
+  /** The last revision that surely existed at this cluster time; 0: none is known. */
+  lastBefore(timeMs: number): number {
+    let revision = 0;
+    for (const mark of this.#marks) if (mark.timeMs <= timeMs) revision = mark.revision;
+    return revision;
+  }
+}

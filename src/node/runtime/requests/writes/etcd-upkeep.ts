@@ -1,0 +1,56 @@
+import { CLUSTER_0_4 } from "../../../../core/base/cluster-version.ts";
+import { GROUP_ZERO } from "../../../../core/base/ids.ts";
+import type { Operation } from "../../../../core/kv/command.ts";
+import type { GroupContext } from "../../group-context.ts";
+
+/** A client needs no longer than this to find a new leader, so a lease with more time left needs no help. */
+const ENDANGERED_MS = 60_000;
+/** The leader's own renewals fill its queue only this far, so that the writes of clients get their turn. */
+const QUEUED_MAX = 256;
+
+/** What a leader does for etcd's clients, if any member has a door. */
+export class EtcdUpkeep {
+  readonly #context: GroupContext;
+  /** The leases that are still to be renewed. The last one ends first. */
+  #endangered: number[] = [];
+
+  constructor(context: GroupContext) {
+    this.#context = context;
+  }
+
+  /**
+   * From this revision on, age is no reason to discard a change. etcd's clients resume a watch at its last event, however old
+   * that is, unless one of them has compacted it.
+   */
+  get keptFrom(): number {
+    return this.#hasDoors() ? this.#context.state.machine.floor : Number.POSITIVE_INFINITY;
+  }
+
+  /** As in etcd, a new leader restarts the TTL of leases, because their holders could not renew them without a leader. */
+  onLeading(): void {
+    if (!this.#hasDoors()) return;
+    const { timeMs } = this.#context.time;
+    this.#endangered = [...this.#context.state.machine.expiries.leasesFrom(0, timeMs)]
+      .filter(({ lease }) => lease.expiresMs < timeMs + ENDANGERED_MS)
+      .sort((left, right) => right.lease.expiresMs - left.lease.expiresMs)
+      .map(({ id }) => id);
+  }
+
+  /** The next operation that the leader should queue now, if any. */
+  next(): Operation | undefined {
+    const { proposals, state } = this.#context;
+    if (proposals.isFull || proposals.queued >= QUEUED_MAX) return undefined;
+    const leaseId = this.#endangered.pop();
+    if (leaseId !== undefined) return { kind: "lease-keep-alive", leaseId };
+    // etcd's clients watch from the revision of an answer. So if all history is gone, the store takes an empty revision.
+    const { revision, compacted, clusterVersion } = state.machine;
+    const isDue =
+      compacted > 0 && compacted === revision && clusterVersion >= CLUSTER_0_4 && proposals.isEmpty;
+    return isDue && this.#hasDoors() ? { kind: "advance-revision", to: 0, pastCompacted: true } : undefined;
+  }
+
+  #hasDoors(): boolean {
+    const { group, roster, disks } = this.#context;
+    return group === GROUP_ZERO && roster.members.some(({ id }) => disks.doorUrlOf(id) !== undefined);
+  }
+}

@@ -1,0 +1,127 @@
+import { equalBytes } from "../../../../core/base/bytes.ts";
+import type { Slot } from "../../../../core/base/ids.ts";
+import { BATCH_BYTES_MAX, BATCH_COMMANDS_MAX, SLOT_KEYS_MAX } from "../../../../core/base/limits.ts";
+import { SerialMap } from "../../../../core/base/serial-map.ts";
+import type { Batch } from "../../../../core/kv/command.ts";
+import { workInKeys } from "../../../../core/kv/command.ts";
+import type { Value } from "../../../../core/paxos/value.ts";
+import type { Origin } from "../../replies.ts";
+import type { EncodedCommand } from "./encoded-command.ts";
+
+/** Commands that wait to be proposed; beyond either bound admission refuses with `overloaded`. */
+export const QUEUED_COMMANDS_MAX = 16_384;
+export const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
+
+/** An admitted command: its bytes travel as they came, its decoded form is applied here. */
+export interface Admitted extends EncodedCommand {
+  /** Undefined: the node itself, which awaits no answer. */
+  readonly origin: Origin | undefined;
+}
+
+export interface ProposedBatch {
+  readonly batch: Batch;
+  /** One for each command. */
+  readonly origins: readonly (Origin | undefined)[];
+  /** As proposed: the value that is chosen holds this very array, unless it was read back from the log. */
+  readonly bytes: Uint8Array;
+}
+
+/**
+ * The batch proposed in a slot, now that the slot's value is known: `mine` when it is that value, `lost` when another
+ * took its place, so that these commands were not applied by this attempt.
+ */
+export interface SettledBatch {
+  readonly kind: "mine" | "lost";
+  readonly proposed: ProposedBatch;
+}
+
+/** A leader's pending writes: commands in the order of arrival, and batches by the slot in which they were proposed. */
+export class Proposals {
+  #queue: Admitted[] = [];
+  #head = 0;
+  #queuedBytes = 0;
+  #bySlot = new SerialMap<ProposedBatch>();
+
+  get isFull(): boolean {
+    return this.queued >= QUEUED_COMMANDS_MAX || this.#queuedBytes >= QUEUED_BYTES_MAX;
+  }
+
+  /** The size of all that is queued or waits for its slot. */
+  get bytes(): number {
+    let bytes = this.#queuedBytes;
+    for (const batch of this.#bySlot.values()) bytes += batch.bytes.length;
+    return bytes;
+  }
+
+  get queued(): number {
+    return this.#queue.length - this.#head;
+  }
+
+  /** Whether nothing is queued or waits for its slot. */
+  get isEmpty(): boolean {
+    return this.queued === 0 && this.#bySlot.size === 0;
+  }
+
+  enqueue(admitted: Admitted): void {
+    this.#queue.push(admitted);
+    this.#queuedBytes += admitted.bytes.length;
+  }
+
+  /** The next batch: what fits, at least one command; empty when nothing waits. */
+  takeBatch(): readonly Admitted[] {
+    let bytes = 0;
+    let keys = 0;
+    let end = this.#head;
+    while (end < this.#queue.length && end - this.#head < BATCH_COMMANDS_MAX) {
+      const next = this.#queue[end] as Admitted;
+      const nextBytes = next.bytes.length;
+      const nextKeys = workInKeys(next.command.operation);
+      const isFull = bytes + nextBytes > BATCH_BYTES_MAX || keys + nextKeys > SLOT_KEYS_MAX;
+      if (end > this.#head && isFull) break;
+      bytes += nextBytes;
+      keys += nextKeys;
+      end++;
+    }
+    const taken = this.#queue.slice(this.#head, end);
+    this.#head = end;
+    this.#queuedBytes -= bytes;
+    if (this.#head === this.#queue.length) {
+      this.#queue = [];
+      this.#head = 0;
+    }
+    return taken;
+  }
+
+  proposed(slot: Slot, batch: ProposedBatch): void {
+    this.#bySlot.set(slot, batch);
+  }
+
+  /** The content of a value that was proposed here, unless it was read back from the log. */
+  batchOf(slot: Slot, value: Value): Batch | undefined {
+    const proposed = this.#bySlot.get(slot);
+    return proposed?.bytes === value.bytes ? proposed.batch : undefined;
+  }
+
+  /** Takes what was proposed here in a slot whose value is known now; undefined: nothing was. */
+  settle(slot: Slot, value: Value): SettledBatch | undefined {
+    const proposed = this.#bySlot.get(slot);
+    if (proposed === undefined) return undefined;
+    this.#bySlot.delete(slot);
+    // Equal bytes in another array were read back from the log, because applying fell behind.
+    const isMine = value.bytes === proposed.bytes || equalBytes(value.bytes, proposed.bytes);
+    return { kind: isMine ? "mine" : "lost", proposed };
+  }
+
+  /** Forgets everything: what was queued was never proposed, the rest may still be chosen. */
+  abandon(): { readonly queued: readonly Origin[]; readonly proposed: readonly Origin[] } {
+    const queued = this.#queue.slice(this.#head).flatMap(({ origin }) => origin ?? []);
+    const proposed: Origin[] = [];
+    for (const { origins } of this.#bySlot.values())
+      proposed.push(...origins.flatMap((origin) => origin ?? []));
+    this.#queue = [];
+    this.#head = 0;
+    this.#queuedBytes = 0;
+    this.#bySlot = new SerialMap();
+    return { queued, proposed };
+  }
+}

@@ -1,0 +1,415 @@
+import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
+import {
+  CLUSTER_0_3,
+  CLUSTER_LATEST,
+  type ClusterVersion,
+  laterVersion,
+  releaseOf,
+} from "../../../../core/base/cluster-version.ts";
+import { type Failure, failure } from "../../../../core/base/errors.ts";
+import { GROUP_ZERO, type Slot } from "../../../../core/base/ids.ts";
+import {
+  COMMAND_BYTES_MAX,
+  DEADLINE_AHEAD_MS_MAX,
+  EXPIRIES_MAX,
+  HOME_STAMP_MS,
+  OVERLAY_BYTES_MAX,
+  PRINCIPALS_MAX,
+  VALUE_BYTES_MAX_BEFORE_UPGRADE,
+} from "../../../../core/base/limits.ts";
+import type { Principal } from "../../../../core/kv/access/principal.ts";
+import { isUnrestricted } from "../../../../core/kv/access/principal.ts";
+import { badRequest, tooLarge } from "../../../../core/kv/arguments/invalid-reasons.ts";
+import type { Batch, Command, Operation } from "../../../../core/kv/command.ts";
+import {
+  addsExpiries,
+  invalidReason,
+  isAudited,
+  needsSpace,
+  versionNeeded,
+} from "../../../../core/kv/command.ts";
+import { encodeBindings } from "../../../../core/kv/exactly-once/bindings.ts";
+import { encodeBatch } from "../../../../core/wire/commands/command-codec.ts";
+import type { NodeKeys } from "../../access/node-keys.ts";
+import type { GroupContext } from "../../group-context.ts";
+import type { Origin } from "../../replies.ts";
+import { futureReason, untimedReason } from "../reads/time-reads.ts";
+import type { Compaction } from "./compaction.ts";
+import { type EncodedCommand, OwnRequests } from "./encoded-command.ts";
+import { EtcdUpkeep } from "./etcd-upkeep.ts";
+import type { Admitted, Proposals, ProposedBatch } from "./proposals.ts";
+
+/** Results kept for repeats, over all clients; beyond it new mutations are refused with `overloaded`. */
+const EXECUTED_RECORDS_MAX = 2_000_000;
+
+/** The least time between two empty batches. */
+const EMPTY_BATCH_MS = 100;
+
+/**
+ * The commands that this node has admitted as the leader of a group, until they are proposed. All that arrives
+ * during a turn of the loop is proposed together at its end.
+ */
+export class Writes {
+  readonly #context: GroupContext;
+  readonly #proposals: Proposals;
+  readonly #emptyBatches = new EmptyBatchPacer();
+  readonly #compaction: Compaction;
+  readonly #etcd: EtcdUpkeep;
+  readonly #ownRequests: OwnRequests;
+  /** This node leads, and may propose once every slot below is applied: only then can it stamp. */
+  #readyAt: Slot | undefined;
+  /** The first commands of a new cluster, until they are proposed. */
+  #founding: readonly Admitted[] | undefined;
+  /** Cluster time at the first admission of this turn, which is exact enough for all of them. */
+  #turnTimeMs: number | undefined;
+  /** The latest wall-clock time that a read waits for. */
+  #awaitedMs: number | undefined;
+
+  constructor(context: GroupContext) {
+    this.#context = context;
+    this.#compaction = context.compaction;
+    this.#proposals = context.proposals;
+    this.#etcd = new EtcdUpkeep(context);
+    this.#ownRequests = new OwnRequests(context.random);
+  }
+
+  /** The last change that is surely this old, in cluster time; 0: none is known to be. */
+  lastRevisionAt(ageMs: number): number {
+    return this.#compaction.lastBefore(this.#context.time.timeMs - ageMs);
+  }
+
+  /** The size of the commands that are admitted and not applied yet. */
+  get pendingBytes(): number {
+    return this.#proposals.bytes;
+  }
+
+  /** Whether commands wait for a batch. */
+  get isGathering(): boolean {
+    return this.#proposals.queued > 0;
+  }
+
+  /** Admits a command, or answers why not. */
+  admit(origin: Origin, { bytes, command, principal, source }: EncodedCommand): void {
+    const { state, time, space, replies } = this.#context;
+    const { machine } = state;
+    this.#turnTimeMs ??= time.timeMs;
+    const refusal = admissionRefusal(command, {
+      commandBytes: bytes.length,
+      timeMs: this.#turnTimeMs,
+      // A renewal counts from the time of its slot, however late that is applied.
+      isFull: this.#proposals.isFull || (!state.hasRoom && command.operation.kind !== "lease-keep-alive"),
+      results: machine.tableSize,
+      expiries: machine.expiries.size,
+      principals: machine.principals.used,
+      clusterVersion: this.#usableVersion(),
+      noSpace: space.refusal(this.#context.group),
+    });
+    if (refusal !== undefined) return replies.refuse(origin, refusal);
+    space.onAdmitted(bytes.length);
+    this.#proposals.enqueue({ origin, bytes, principal, source, command });
+  }
+
+  /** Queues a compaction of the leader's own, unless the queue is full. */
+  compactTo(revision: number): void {
+    if (!this.#proposals.isFull) this.#proposals.enqueue(this.#ownCommand({ kind: "compact", revision }));
+  }
+
+  /** Proposes empty batches until the machine has passed this wall-clock time, or says why not. */
+  passTime(atMs: number): Failure | undefined {
+    const refusal = this.#unreachableReason(atMs);
+    if (refusal === undefined) this.#awaitedMs = Math.max(atMs, this.#awaitedMs ?? 0);
+    return refusal;
+  }
+
+  /** This node leads, and its own first entry, the last one below `chosen`, is chosen. */
+  onServing(chosen: Slot): void {
+    this.#readyAt = chosen;
+  }
+
+  /** Call before `next` in each turn: begins to stamp when it is time, and adds what the leader itself wants. */
+  prepare(): void {
+    this.#becomeReady();
+    this.#turnTimeMs = undefined;
+    if (!this.#context.time.isLeading) return;
+    this.#compact();
+    for (let due = this.#etcd.next(); due !== undefined; due = this.#etcd.next())
+      this.#proposals.enqueue(this.#ownCommand(due));
+  }
+
+  /** The batch to propose now, if any. */
+  next(): ProposedBatch | undefined {
+    if (!this.#context.time.canStamp) return undefined;
+    if (this.#founding !== undefined) {
+      const founding = this.#founding;
+      this.#founding = undefined;
+      return this.#batchOf(founding);
+    }
+    if (this.#isClearingDue()) return this.#batchOf([]);
+    if (this.#proposals.queued > 0) return this.#batchOf(this.#proposals.takeBatch());
+    // Other batches usually advance time, but they may be rare, or too full to expire everything that is due.
+    return this.#isEmptyBatchDue() ? this.#batchOf([]) : undefined;
+  }
+
+  /** A batch that `next` gave was proposed in this slot. */
+  onProposed(slot: Slot, proposed: ProposedBatch): void {
+    this.#proposals.proposed(slot, proposed);
+    if (proposed.origins.length === 0) this.#emptyBatches.proposed(slot, this.#context.clock.nowMs());
+  }
+
+  /** Call when this node is a follower. If it led until now, refuses all waiting commands. */
+  stopLeading(): void {
+    this.#readyAt = undefined;
+    if (!this.#context.time.isLeading && this.#proposals.isEmpty) return;
+    this.#context.time.stopLeading();
+    this.#emptyBatches.forget();
+    this.#founding = undefined;
+    const { queued, proposed } = this.#proposals.abandon();
+    const { replies } = this.#context;
+    for (const origin of queued)
+      replies.refuse(
+        origin,
+        failure("not_leader", "not_applied", "this node no longer leads; ask the new leader"),
+      );
+    for (const origin of proposed)
+      replies.refuse(
+        origin,
+        failure("lost_leadership", "unknown", "this node was deposed before it learned the outcome"),
+      );
+  }
+
+  #becomeReady(): void {
+    const { consensus, state, time, group, keys } = this.#context;
+    const founder = group === GROUP_ZERO ? keys?.founder : undefined;
+    const { role, ballot } = consensus.view;
+    if (this.#readyAt === undefined || state.applied < this.#readyAt || role !== "leader") return;
+    const isFounding = founder !== undefined && !state.hasBegun;
+    if (isFounding && !consensus.canPropose) return;
+    this.#readyAt = undefined;
+    time.lead(ballot);
+    this.#etcd.onLeading();
+    if (!isFounding) return;
+    // These commands form the very first batch, so a later leader finds all of them applied, or none.
+    this.#founding = foundingOperations(founder, state.machine.principals.get(founder.id)).map((operation) =>
+      this.#ownCommand(operation),
+    );
+  }
+
+  /** A command of the node itself, which awaits no answer. */
+  #ownCommand(operation: Operation): Admitted {
+    return { origin: undefined, ...this.#ownRequests.make(operation, this.#context.time.timeMs) };
+  }
+
+  /** Queues a compaction of the changes that are older than the retained window. */
+  #compact(): void {
+    const { clock, state, time } = this.#context;
+    const { revision, compacted, ownedShards } = state.machine;
+    const { timeMs } = time;
+    const { keptFrom } = this.#etcd;
+    const upTo = this.#compaction.due(
+      clock.nowMs(),
+      { timeMs, revision, keptFrom },
+      compacted,
+      ownedShards.transfers,
+    );
+    if (upTo !== undefined) this.compactTo(upTo);
+  }
+
+  /** Whether an empty batch is needed: to move cluster time because something is to end, to finish an upgrade, or for a read. */
+  #isEmptyBatchDue(): boolean {
+    const { clock, state, time } = this.#context;
+    if (!this.#emptyBatches.isTime(clock.nowMs(), state.applied)) return false;
+    // Record an upgrade now, so that older nodes are refused.
+    if (this.#usableVersion() > state.machine.clusterVersion) return true;
+    // A restored group can be read by the clock only from its first batch on.
+    if (!state.machine.hasBegun) return true;
+    if (this.#isTimeAwaited()) return true;
+    const { ownedShards, timeMs: stampedMs, dueMs } = state.machine;
+    if (ownedShards.map.groups.length > 0 && time.timeMs >= stampedMs + HOME_STAMP_MS) return true;
+    // A new cluster's time begins with its first leader: until then clients take any node's wall clock for it.
+    return stampedMs === 0 || time.timeMs >= dueMs;
+  }
+
+  /** An empty batch takes the next step of a large range delete. One is under way at a time, so writes come in between. */
+  #isClearingDue(): boolean {
+    const { state } = this.#context;
+    if (state.machine.clearings.length === 0 || !this.#emptyBatches.isApplied(state.applied)) return false;
+    // The other half of the memory stays free for those writes.
+    return state.space.unflushedBytes < OVERLAY_BYTES_MAX / 2;
+  }
+
+  #isTimeAwaited(): boolean {
+    const atMs = this.#awaitedMs;
+    if (atMs === undefined) return false;
+    // A clock that was set back may not reach the time for long.
+    if (this.#context.state.machine.hasPassed(atMs) || this.#unreachableReason(atMs) !== undefined)
+      this.#awaitedMs = undefined;
+    return this.#awaitedMs !== undefined;
+  }
+
+  #unreachableReason(atMs: number): Failure | undefined {
+    return untimedReason(this.#context) ?? futureReason(atMs, this.#context.clock.wallMs());
+  }
+
+  #batchOf(admitted: readonly Admitted[]): ProposedBatch | undefined {
+    const stamp = this.#context.time.stamp();
+    if (stamp === undefined) return undefined;
+    const origins: (Origin | undefined)[] = [];
+    const commands: Command[] = [];
+    const encoded: Uint8Array[] = [];
+    for (const { origin, command, bytes } of admitted) {
+      origins.push(origin);
+      commands.push(command);
+      encoded.push(bytes);
+    }
+    const { stampMs, wallMs, stampBallot } = stamp;
+    const batch = {
+      stampMs,
+      wallMs,
+      stampBallot,
+      commands,
+      ...this.#bindingsOf(admitted),
+      ...this.#raisedVersion(commands),
+      ...sourcesOf(admitted),
+    };
+    return { batch, origins, bytes: encodeBatch(batch, encoded) };
+  }
+
+  /** Every batch has its bindings, because an earlier slot that is not applied yet may make them count. */
+  #bindingsOf(admitted: readonly Admitted[]): Pick<Batch, "bindings"> {
+    if (admitted.length === 0) return {};
+    const { crypto } = this.#context;
+    const bindings = encodeBindings(
+      admitted.map(({ principal = "", command }) => ({
+        principal,
+        hash: crypto.sha256Text(command.payload),
+      })),
+    );
+    return { bindings };
+  }
+
+  /** The cluster version that this batch begins, if any. */
+  #raisedVersion(commands: readonly Command[]): Pick<Batch, "clusterVersion"> {
+    const current = this.#context.state.machine.clusterVersion;
+    if (current === CLUSTER_LATEST) return {};
+    let clusterVersion = this.#usableVersion();
+    // A member may have been added since a command was admitted. It must not get in with an earlier version.
+    for (const { operation } of commands)
+      clusterVersion = laterVersion(clusterVersion, versionNeeded(operation));
+    return clusterVersion > current ? { clusterVersion } : {};
+  }
+
+  /** The version of the next batch. Other groups wait for home, because only its version keeps older nodes out. */
+  #usableVersion(): ClusterVersion {
+    const { group, state, disks } = this.#context;
+    return group === GROUP_ZERO
+      ? disks.commonVersion
+      : laterVersion(state.machine.clusterVersion, disks.clusterVersion);
+  }
+}
+
+function sourcesOf(admitted: readonly Admitted[]): Pick<Batch, "sources"> {
+  const sourceOf = ({ source = "", command }: Admitted): string =>
+    isAudited(command.operation) ? source : "";
+  return admitted.some(sourceOf) ? { sources: admitted.map(sourceOf) } : {};
+}
+
+/** Makes an admin of the founder. A restored cluster may have one of that name: its key is lost, but all else stays. */
+function foundingOperations(
+  { id, verifier }: NonNullable<NodeKeys["founder"]>,
+  present: Principal | undefined,
+): readonly Operation[] {
+  if (present !== undefined && isUnrestricted(present))
+    return [{ kind: "principal-rotate", id, verifier, graceMs: 0 }];
+  const create: Operation = { kind: "principal-create", id, role: "admin", prefix: EMPTY_BYTES, verifier };
+  return present === undefined ? [create] : [{ kind: "principal-revoke", id }, create];
+}
+
+/** The load of this node, which admission checks besides the command. */
+export interface Load {
+  /** The length of the command as it came, with any fields that this node does not know. */
+  readonly commandBytes: number;
+  /** Cluster time now. */
+  readonly timeMs: number;
+  /** There is no room to queue or apply more. */
+  readonly isFull: boolean;
+  readonly results: number;
+  readonly expiries: number;
+  readonly principals: number;
+  /** The version under which the command would be executed. */
+  readonly clusterVersion: ClusterVersion;
+  /** Why writes that need room on the disk are refused; undefined while there is room. */
+  readonly noSpace: Failure | undefined;
+}
+
+/** Why a command is not admitted, and so surely not applied; undefined: it may be proposed. */
+export function admissionRefusal({ identity, operation }: Command, load: Load): Failure | undefined {
+  const invalid = invalidReason(operation);
+  if (invalid !== undefined) return invalid;
+  if (load.clusterVersion < CLUSTER_LATEST && load.clusterVersion < versionNeeded(operation))
+    return notUpgraded(versionNeeded(operation));
+  // No message could carry its slot, and all later slots would wait for it.
+  if (load.commandBytes > COMMAND_BYTES_MAX)
+    return tooLarge("encoded request", load.commandBytes, COMMAND_BYTES_MAX, "txn_bytes_max");
+  if (identity.deadlineMs > load.timeMs + DEADLINE_AHEAD_MS_MAX) {
+    const message = "the request's deadline is more than 15 minutes of cluster time ahead";
+    return failure("deadline_too_far", "not_applied", message);
+  }
+  if (load.isFull || load.results >= EXECUTED_RECORDS_MAX) {
+    return overloaded("the leader has too much work waiting; try again later");
+  }
+  if (load.expiries >= EXPIRIES_MAX && addsExpiries(operation)) {
+    return overloaded(`the cluster has reached its limit of ${EXPIRIES_MAX} leases and expiring keys`);
+  }
+  if (load.noSpace !== undefined && needsSpace(operation)) return load.noSpace;
+  if (load.principals >= PRINCIPALS_MAX && operation.kind === "principal-create") {
+    return overloaded(
+      `the cluster has reached its limit of ${PRINCIPALS_MAX} principals; revoke unused ones`,
+    );
+  }
+  return undefined;
+}
+
+function notUpgraded(needed: ClusterVersion): Failure {
+  const what =
+    needed === CLUSTER_0_3
+      ? `a value above ${VALUE_BYTES_MAX_BEFORE_UPGRADE} bytes or something else`
+      : "something";
+  return badRequest(
+    `this request has ${what} that is new in kvd ${releaseOf(needed)}, ` +
+      "and a member runs an earlier version or has not connected yet; finish the upgrade, which kvadm status shows",
+  );
+}
+
+function overloaded(message: string): Failure {
+  return failure("overloaded", "not_applied", message);
+}
+
+/**
+ * Paces the empty batches by which a leader without commands moves cluster time, so that leases end: the next one comes
+ * when the last one is applied and some time has passed.
+ */
+export class EmptyBatchPacer {
+  #proposedAtMs = Number.NEGATIVE_INFINITY;
+  #slot: Slot | undefined;
+
+  /** `nowMs` is monotonic; every slot below `applied` is applied. */
+  isTime(nowMs: number, applied: Slot): boolean {
+    return this.isApplied(applied) && nowMs - this.#proposedAtMs >= EMPTY_BATCH_MS;
+  }
+
+  /** Whether no empty batch is under way. */
+  isApplied(applied: Slot): boolean {
+    return this.#slot === undefined || this.#slot < applied;
+  }
+
+  /** An empty batch went into `slot`. */
+  proposed(slot: Slot, nowMs: number): void {
+    this.#slot = slot;
+    this.#proposedAtMs = nowMs;
+  }
+
+  /** This node leads no more: whether its last empty batch is applied does not matter. */
+  forget(): void {
+    this.#slot = undefined;
+  }
+}

@@ -1,0 +1,83 @@
+import { BALLOT_ZERO, type GroupId, type Slot } from "../../../core/base/ids.ts";
+import type { Crypto, Timers } from "../../../core/base/seams.ts";
+import type { Value } from "../../../core/paxos/value.ts";
+import type { StateStorage } from "../../storage/storage.ts";
+import { State } from "./state.ts";
+
+/** Slots applied before the loop gets its turn. */
+const SLOTS_PER_TURN_MAX = 64;
+/** Longer than effects may stay in memory: all of them are due. */
+const STEP_MS = 60_000;
+
+export interface ReplayJob {
+  readonly group: GroupId;
+  readonly state: StateStorage;
+  /** The value of a slot from the state's watermark up to `end`; may throw, which ends the replay. */
+  readonly valueAt: (slot: Slot) => Value;
+  /** Exclusive. */
+  readonly end: Slot;
+  readonly crypto: Crypto;
+  readonly timers: Pick<Timers, "soon">;
+  /** Called after each slot, in order; may throw, too. */
+  readonly onApplied: (slot: Slot, value: Value) => void;
+  /** Called when all slots are in the state on disk, or with the error that ended the replay. */
+  readonly onEnd: (error?: unknown) => void;
+}
+
+/** Applies given values to a state on disk, as a node does at its start, but without a cluster. */
+export class Replay {
+  readonly #job: ReplayJob;
+  readonly #state: State;
+  /** A virtual clock. It advances only while there is nothing to apply, so that slices are full. */
+  #nowMs = 0;
+  #isTurnDue = false;
+  #isOver = false;
+
+  constructor(job: ReplayJob) {
+    const { state, end, crypto } = job;
+    this.#job = job;
+    const log = {
+      read: (slot: Slot) => ({ slot, ballot: BALLOT_ZERO, value: job.valueAt(slot), chosen: true }),
+    };
+    this.#state = new State(job.group, { storage: { state: () => state }, crypto, log }, end);
+    this.#soon();
+  }
+
+  #soon(): void {
+    if (this.#isTurnDue || this.#isOver) return;
+    this.#isTurnDue = true;
+    this.#job.timers.soon(() => {
+      this.#isTurnDue = false;
+      try {
+        this.#turn();
+      } catch (error) {
+        this.#isOver = true;
+        this.#job.onEnd(error);
+      }
+    });
+  }
+
+  #turn(): void {
+    const state = this.#state;
+    if (state.durable === this.#job.end) {
+      this.#isOver = true;
+      this.#job.onEnd();
+      return;
+    }
+    this.#apply();
+    if (!state.isBehind) this.#nowMs += STEP_MS;
+    state.flush(this.#nowMs, () => this.#soon());
+    // Otherwise the end of the flush brings the next turn.
+    if (state.isBehind || !state.isFlushing) this.#soon();
+  }
+
+  #apply(): void {
+    for (let count = 0; count < SLOTS_PER_TURN_MAX; count++) {
+      const value = this.#state.next();
+      if (value === undefined) return;
+      const slot = this.#state.applied;
+      this.#state.apply(value);
+      this.#job.onApplied(slot, value);
+    }
+  }
+}

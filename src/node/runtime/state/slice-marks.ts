@@ -1,0 +1,66 @@
+import { assert, broken } from "../../../core/base/assert.ts";
+import { offsetSlot, type Slot } from "../../../core/base/ids.ts";
+import type { Crypto } from "../../../core/base/seams.ts";
+import { ChainDigest } from "../../../core/paxos/log/digest.ts";
+import type { GoverningMembership, Membership } from "../../../core/paxos/membership/membership.ts";
+import { isStep } from "../../../core/paxos/membership/membership-step.ts";
+import type { Value } from "../../../core/paxos/value.ts";
+import { MEMBERSHIP_CODEC } from "../../../core/wire/members/membership-codec.ts";
+import type { Slice } from "../../storage/storage.ts";
+
+/**
+ * The chain digest and the membership at each watermark at which a slice may still end: from that of the state on disk
+ * to the last applied slot.
+ */
+export class SliceMarks {
+  readonly #chain: ChainDigest;
+  #from: Slot;
+  /** At `#from` and the watermarks after it. */
+  readonly #digests: number[];
+  /** Ascending; the first one governs from `#from` on. */
+  #memberships: readonly GoverningMembership[];
+
+  /** `recovered`: of the state on disk. */
+  constructor(crypto: Pick<Crypto, "crc32">, recovered: Pick<Slice, "watermark" | "digest" | "membership">) {
+    const { watermark, digest, membership } = recovered;
+    this.#chain = new ChainDigest(crypto);
+    this.#from = watermark;
+    this.#digests = [digest];
+    this.#memberships = [{ since: watermark, membership }];
+  }
+
+  /** The next slot is applied. */
+  add(slot: Slot, value: Value): void {
+    this.#digests.push(this.#chain.extend(this.#digestAt(slot), slot, value));
+    if (value.kind !== "membership") return;
+    const entry = MEMBERSHIP_CODEC.decode(value.bytes);
+    assert(typeof entry !== "string", "I3: a chosen membership entry decodes");
+    if (!isStep(this.#membershipAt(slot), entry)) return;
+    this.#memberships = [...this.#memberships, { since: offsetSlot(slot, 1), membership: entry.membership }];
+  }
+
+  /** The digest and the membership after all slots below `watermark`. */
+  at(watermark: Slot): Pick<Slice, "digest" | "membership"> {
+    return { digest: this.#digestAt(watermark), membership: this.#membershipAt(watermark) };
+  }
+
+  /** The state on disk has reached this watermark. */
+  drop(below: Slot): void {
+    this.#digests.splice(0, below - this.#from);
+    this.#from = below;
+    const first = this.#memberships.findLastIndex(({ since }) => since <= below);
+    if (first > 0) this.#memberships = this.#memberships.slice(first);
+  }
+
+  #digestAt(watermark: Slot): number {
+    const digest = this.#digests[watermark - this.#from];
+    if (digest === undefined) broken(`I2: the digest at ${watermark} is known`);
+    return digest;
+  }
+
+  #membershipAt(watermark: Slot): Membership {
+    const governing = this.#memberships.findLast(({ since }) => since <= watermark);
+    assert(governing !== undefined, "I11: a slice never ends before the previous one");
+    return governing.membership;
+  }
+}

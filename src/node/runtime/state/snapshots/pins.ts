@@ -1,0 +1,72 @@
+import type { NodeId, Slot } from "../../../../core/base/ids.ts";
+import type { GroupContext } from "../../group-context.ts";
+
+/** After its last request a member has this long to build its state and to fetch the log that follows. */
+const PIN_MS = 60_000;
+/** A member that has asked for nothing for this long is not fetching any more. */
+const FETCHING_MS = 10_000;
+/** A member that catches up from the log asks for its next page well within this time. */
+export const LOG_PIN_MS = 2_000;
+
+/** A member's claim on the snapshot and the log. */
+interface Pin {
+  /** The log from here on. */
+  readonly from: Slot;
+  /** When the claim ends, unless the member asks again. */
+  readonly untilMs: number;
+  /** Until when it may ask for chunks of the snapshot that it was offered; 0 without an offer. */
+  readonly fetchingUntilMs: number;
+}
+
+/** Remembers what this node has to keep for the members that are catching up. */
+export class Pins {
+  readonly #context: Pick<GroupContext, "consensus" | "space">;
+  readonly #pins = new Map<NodeId, Pin>();
+
+  constructor(context: Pick<GroupContext, "consensus" | "space">) {
+    this.#context = context;
+  }
+
+  /** The member waits for a snapshot that will reach at least to `watermark`. */
+  onPromised(member: NodeId, watermark: Slot, nowMs: number): void {
+    this.#pins.set(member, { from: watermark, untilMs: nowMs + PIN_MS, fetchingUntilMs: 0 });
+  }
+
+  /** The member was offered the snapshot at `watermark`, or has asked for a chunk of it. */
+  onServed(member: NodeId, watermark: Slot, nowMs: number): void {
+    this.#pins.set(member, {
+      from: watermark,
+      untilMs: nowMs + PIN_MS,
+      fetchingUntilMs: nowMs + FETCHING_MS,
+    });
+  }
+
+  /**
+   * Keeps the log under a member that is reading it. Under heavy writes the tail lasts only seconds, so that member would
+   * need one snapshot after the other. One that falls ever further behind is given up when a snapshot has become cheaper.
+   */
+  onLogFetch(from: NodeId, wanted: Slot, nowMs: number): void {
+    const { consensus, space } = this.#context;
+    // Two members that lack the same damaged slot would keep asking, and each would keep its log for the other.
+    if (wanted < consensus.view.firstKept || consensus.view.damaged > 0) return;
+    const { untilMs = 0, fetchingUntilMs = 0 } = this.#pins.get(from) ?? {};
+    const readingUntilMs = space.isLogCheap ? nowMs + LOG_PIN_MS : 0;
+    this.#pins.set(from, { from: wanted, untilMs: Math.max(untilMs, readingUntilMs), fetchingUntilMs });
+  }
+
+  /** Whether a member is fetching the snapshot, which must not be replaced meanwhile. */
+  isFetched(nowMs: number): boolean {
+    for (const { fetchingUntilMs } of this.#pins.values()) if (nowMs < fetchingUntilMs) return true;
+    return false;
+  }
+
+  /** From where the log is kept for members that fetch a snapshot or the log; undefined: none does. */
+  neededFrom(nowMs: number): Slot | undefined {
+    let lowest: Slot | undefined;
+    for (const [node, { from, untilMs }] of this.#pins) {
+      if (nowMs >= untilMs) this.#pins.delete(node);
+      else if (lowest === undefined || from < lowest) lowest = from;
+    }
+    return lowest;
+  }
+}

@@ -1,0 +1,418 @@
+import { present, unreachable } from "../../../../core/base/assert.ts";
+import { equalBytes } from "../../../../core/base/bytes.ts";
+import type { NodeId, Slot } from "../../../../core/base/ids.ts";
+import type { SnapshotMessage } from "../../../../core/wire/members/snapshot-codec.ts";
+import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "../../../storage/snapshot.ts";
+import type { GroupContext } from "../../group-context.ts";
+import type { PeerSender } from "../../members/peer-sender.ts";
+
+/** A member that has not answered the question for a snapshot after this long is passed over. */
+const ANSWER_MS = 1000;
+/** Pause before members are asked again that have no snapshot. */
+const ASK_AGAIN_MS = 300;
+/** A member that is making a snapshot is asked this often how far it has come. */
+const POLL_MS = 50;
+/** Bounds of the window: the chunks that are asked for and not yet on disk. The upper one fits the memory of a link. */
+export const WINDOW_CHUNKS_MIN = 4;
+export const WINDOW_CHUNKS_MAX = 24;
+/** The window grows while a chunk takes less than this, so a slow path or disk gets no long queue. */
+const CHUNK_MS_MAX = 300;
+/** When no chunk has come for this long, the sender is gone, or the path is slower than was thought. */
+const SILENCE_MS_MIN = 3000;
+const SILENCE_MS_MAX = 60_000;
+/** The next chunk may take this many times as long as the last one. */
+const SILENCE_FACTOR = 4;
+/** While the state is being built, the sender is asked this often, so that it keeps the log that follows. */
+const REMIND_MS = 5000;
+/** The log shows the progress of a transfer this often. */
+const PROGRESS_MS = 5000;
+/** An operator is told when no member has given or begun to make a snapshot for this long. */
+const VAIN_MS = 10_000;
+/** The room that is needed, in sizes of the snapshot: the chunks, the state built from them, and its pages. */
+const ROOM_FACTOR = 3;
+/** Pause before members are asked again after the disk had no room. */
+const NO_ROOM_MS = 1000;
+/** After this many bad chunks the node asks another member. */
+const WRONG_CHUNKS_MAX = 3;
+
+/** A step of a fetch, for the node's log. */
+export type FetchNotice =
+  | { readonly kind: "snapshot-needed"; readonly least: Slot }
+  | {
+      readonly kind: "snapshot-fetching";
+      readonly source: NodeId;
+      readonly bytes: number;
+      readonly percent: number;
+    }
+  | { readonly kind: "snapshot-damaged"; readonly source: NodeId }
+  | { readonly kind: "snapshot-installed"; readonly watermark: Slot };
+
+export interface FetchNotices {
+  add(notice: FetchNotice): void;
+}
+
+/** A state that is on disk and verified, and waits to take the place of the present one. */
+export interface ReadyState {
+  readonly manifest: SnapshotManifest;
+  /** Its number. */
+  readonly state: number;
+}
+
+type Offer = Extract<SnapshotMessage, { kind: "snapshot-offer" }>;
+
+/** What an offer says about a snapshot or its draft. */
+interface Offered {
+  /** The id of the draft, which also names the finished snapshot; else the manifest's hash. */
+  readonly name: Uint8Array;
+  readonly manifest: SnapshotManifest | undefined;
+  /** This many can be asked for. */
+  readonly chunks: number;
+  /** For a draft, an estimate of its final size. */
+  readonly bytes: number;
+}
+
+interface Receiving {
+  readonly kind: "receiving";
+  readonly source: NodeId;
+  readonly receiver: SnapshotReceiver;
+  offered: Offered;
+  /** Chunks that have not come yet, and when they were asked for. */
+  readonly asked: Map<number, number>;
+  /** The number of chunks that have come, and are not on disk yet. */
+  writing: number;
+  receivedBytes: number;
+  window: number;
+  next: number;
+  /** When the source was last asked for the snapshot itself. */
+  remindedMs: number;
+  heardMs: number;
+  wrong: number;
+  progressMs: number;
+}
+
+type State =
+  | { readonly kind: "idle"; readonly untilMs: number }
+  | { readonly kind: "asking"; readonly source: NodeId; readonly sentMs: number; readonly isMaking: boolean }
+  | Receiving
+  | { readonly kind: "ready"; readonly ready: ReadyState };
+
+const IDLE: State = { kind: "idle", untilMs: 0 };
+
+/**
+ * Fetches the snapshot that this node needs from another member: asks for one, and pulls a window of its chunks while the
+ * member still writes it and this node already builds a state from it. Chunks that are on disk are not asked for again as
+ * long as a member has the same finished snapshot, also after a restart of either side.
+ */
+export class SnapshotFetch {
+  readonly #context: GroupContext;
+  readonly #peerSender: Pick<PeerSender, "sendSnapshot" | "linked">;
+  readonly #notices: FetchNotices;
+  #state: State = IDLE;
+  #least: Slot | undefined;
+  /** The member that was asked last. */
+  #asked: NodeId | undefined;
+  /** How many more members to ask for the same snapshot that is partly received. */
+  #asksForSame: number | undefined;
+  /** The id of the draft that is partly received. */
+  #draftId: Uint8Array | undefined;
+  #silenceMs = SILENCE_MS_MIN;
+  /** When a member last made or gave a snapshot, or none was needed. */
+  #hopeMs: number | undefined;
+  /** The snapshot that was offered last does not fit on the disk. */
+  lacksRoom = false;
+
+  constructor(
+    context: GroupContext,
+    peerSender: Pick<PeerSender, "sendSnapshot" | "linked">,
+    notices: FetchNotices,
+  ) {
+    this.#context = context;
+    this.#peerSender = peerSender;
+    this.#notices = notices;
+  }
+
+  get ready(): ReadyState | undefined {
+    return this.#state.kind === "ready" ? this.#state.ready : undefined;
+  }
+
+  /** Whether VAIN_MS have passed since a member last offered or began the needed snapshot, so waiting may not help. */
+  isInVain(nowMs: number): boolean {
+    return this.#hopeMs !== undefined && nowMs - this.#hopeMs >= VAIN_MS;
+  }
+
+  get isIdle(): boolean {
+    return this.#state.kind === "idle";
+  }
+
+  /** `least`: the least watermark that helps; undefined: nothing is needed any more. */
+  tick(least: Slot | undefined, nowMs: number): void {
+    if (this.#least === undefined && least !== undefined)
+      this.#notices.add({ kind: "snapshot-needed", least });
+    const isOver = this.#least !== undefined && least === undefined;
+    this.#least = least;
+    if (least === undefined) this.lacksRoom = false;
+    const state = this.#state;
+    const isHoping = state.kind === "asking" ? state.isMaking : state.kind !== "idle";
+    if (this.#hopeMs === undefined || isHoping || least === undefined) this.#hopeMs = nowMs;
+    if (isOver || this.#isTooShort(state)) return this.#abandon();
+    switch (state.kind) {
+      case "idle":
+        if (least !== undefined && nowMs >= state.untilMs) this.#askNext(nowMs);
+        return;
+      case "asking":
+        if (state.isMaking && nowMs - state.sentMs >= POLL_MS) this.#ask(state.source, nowMs);
+        else if (nowMs - state.sentMs >= ANSWER_MS) this.#askNext(nowMs);
+        return;
+      case "receiving":
+        if (this.#isSilent(state, nowMs)) return this.#resume(nowMs);
+        this.#remind(state, nowMs);
+        return this.#askChunks(state, nowMs);
+      case "ready":
+        return;
+      default:
+        unreachable(state);
+    }
+  }
+
+  onOffer(from: NodeId, offer: Offer, nowMs: number): void {
+    const state = this.#state;
+    if (!("source" in state) || state.source !== from || this.#least === undefined) return;
+    const offered = this.#read(offer);
+    if (state.kind === "receiving") return this.#onNews(state, offer, offered, nowMs);
+    // The size of a draft is only an upper bound, so the finished snapshot may still fit.
+    if (offer.answer === "making" && (offered === undefined || !this.#fits(offered)))
+      this.#state = { ...state, sentMs: nowMs, isMaking: true };
+    else if (offered === undefined || (offered.manifest?.watermark ?? this.#least) < this.#least)
+      this.#askNext(nowMs);
+    else if (this.#fits(offered)) this.#begin(from, offered, nowMs);
+    else {
+      // The remains of another snapshot may be all that is in the way.
+      this.#context.snapshotStorage.receiving?.abandon();
+      this.#waitForRoom(nowMs);
+    }
+  }
+
+  onChunk(from: NodeId, chunk: Extract<SnapshotMessage, { kind: "chunk" }>, nowMs: number): void {
+    const state = this.#state;
+    const { index, hash, content } = chunk;
+    if (state.kind !== "receiving" || !equalBytes(hash, state.offered.name)) return;
+    const askedMs = state.asked.get(index);
+    if (askedMs === undefined) return;
+    // A member that was given up may only have been slow: its chunks are as good.
+    if (content === undefined) return state.source === from ? this.#askNext(nowMs) : undefined;
+    this.#silenceMs = withinSilence(SILENCE_FACTOR * (nowMs - state.heardMs));
+    state.heardMs = nowMs;
+    if (state.receiver.add(index, content, () => this.#onDisk(state, askedMs))) {
+      state.asked.delete(index);
+      state.writing++;
+      state.receivedBytes += content.length;
+    } else if (++state.wrong >= WRONG_CHUNKS_MAX) {
+      state.receiver.abandon();
+      this.#askNext(nowMs);
+    } else this.#peerSender.sendSnapshot(from, { kind: "chunk-ask", hash, index });
+  }
+
+  /** The state that was ready is in use now. */
+  installed(): void {
+    const { ready } = this;
+    if (ready !== undefined)
+      this.#notices.add({ kind: "snapshot-installed", watermark: ready.manifest.watermark });
+    this.#state = IDLE;
+  }
+
+  /** Undefined when the offer has nothing to fetch. */
+  #read(offer: Offer): Offered | undefined {
+    if (offer.answer === "none") return undefined;
+    if (offer.answer === "making") {
+      const { draft } = offer;
+      return draft && { name: draft.id, manifest: undefined, chunks: draft.chunks, bytes: draft.bytesMax };
+    }
+    const manifest = this.#context.snapshotStorage.manifestOf(offer.manifest);
+    if (manifest === undefined) return undefined;
+    const { hash, chunks, bytes } = manifest;
+    return { name: offer.draftId ?? hash, manifest, chunks, bytes };
+  }
+
+  /** A snapshot that is received in part has got its room already. */
+  #fits({ name, manifest, bytes }: Offered): boolean {
+    const { space, snapshotStorage } = this.#context;
+    const { receiving } = snapshotStorage;
+    const isSame = (one?: Uint8Array, other?: Uint8Array) =>
+      one !== undefined && other !== undefined && equalBytes(one, other);
+    const isBegun =
+      receiving !== undefined &&
+      (isSame(this.#draftId, name) || isSame(receiving.manifest?.hash, manifest?.hash));
+    return isBegun || space.hasRoomFor(ROOM_FACTOR * bytes);
+  }
+
+  #begin(source: NodeId, offered: Offered, nowMs: number): void {
+    const { snapshotStorage, space, clock } = this.#context;
+    this.lacksRoom = false;
+    this.#asksForSame = undefined;
+    const { receiving } = snapshotStorage;
+    const isSameDraft =
+      receiving !== undefined && this.#draftId !== undefined && equalBytes(this.#draftId, offered.name);
+    const receiver = isSameDraft
+      ? receiving
+      : snapshotStorage.receive(offered.manifest, {
+          fits: (bytes) => space.canSpare(bytes),
+          onDropped: () => this.#waitForRoom(clock.nowMs()),
+        });
+    const state: Receiving = {
+      kind: "receiving",
+      source,
+      receiver,
+      offered,
+      asked: new Map(),
+      writing: 0,
+      receivedBytes: 0,
+      window: WINDOW_CHUNKS_MIN,
+      next: 0,
+      remindedMs: nowMs,
+      heardMs: nowMs,
+      wrong: 0,
+      progressMs: nowMs,
+    };
+    this.#state = state;
+    receiver.build((built) => this.#onBuilt(state, built));
+    this.#follow(state, offered, nowMs);
+  }
+
+  /** An answer to a reminder. Answers may overtake each other. */
+  #onNews(state: Receiving, offer: Offer, offered: Offered | undefined, nowMs: number): void {
+    if (state.receiver.manifest !== undefined) return;
+    if (offer.answer === "none") return this.#askNext(nowMs);
+    if (offered === undefined || !equalBytes(offered.name, state.offered.name)) return;
+    if (state.asked.size === 0) state.heardMs = nowMs;
+    this.#follow(state, offered, nowMs);
+  }
+
+  #follow(state: Receiving, offered: Offered, nowMs: number): void {
+    const { receiver } = state;
+    if (receiver.manifest === undefined && offered.manifest !== undefined)
+      receiver.describe(offered.manifest);
+    this.#draftId = receiver.manifest === undefined ? offered.name : undefined;
+    state.offered = offered;
+    this.#askChunks(state, nowMs);
+  }
+
+  #onDisk(state: Receiving, askedMs: number): void {
+    if (this.#state !== state) return;
+    const nowMs = this.#context.clock.nowMs();
+    const wanted = state.window + (nowMs - askedMs < CHUNK_MS_MAX ? 1 : -1);
+    state.window = Math.min(WINDOW_CHUNKS_MAX, Math.max(WINDOW_CHUNKS_MIN, wanted));
+    state.writing--;
+    this.#askChunks(state, nowMs);
+  }
+
+  #onBuilt(state: Receiving, built: BuiltState): void {
+    if (this.#state !== state) return;
+    const { manifest } = state.receiver;
+    if (built.kind === "built") {
+      const ready = { manifest: present(manifest, "I19: a built state has a manifest"), state: built.state };
+      this.#state = { kind: "ready", ready };
+      return;
+    }
+    this.#notices.add({ kind: "snapshot-damaged", source: state.source });
+    this.#state = IDLE;
+  }
+
+  #waitForRoom(nowMs: number): void {
+    this.lacksRoom = true;
+    this.#state = { kind: "idle", untilMs: nowMs + NO_ROOM_MS };
+  }
+
+  #isTooShort(state: State): boolean {
+    const manifest = state.kind === "receiving" ? state.receiver.manifest : this.ready?.manifest;
+    return manifest !== undefined && manifest.watermark < (this.#least ?? 0);
+  }
+
+  #abandon(): void {
+    this.#context.snapshotStorage.receiving?.abandon();
+    this.#state = IDLE;
+    this.#asksForSame = undefined;
+  }
+
+  /** The sender is gone. It may come back with the same snapshot, or another member may have it. */
+  #resume(nowMs: number): void {
+    this.#asksForSame = undefined;
+    this.#silenceMs = withinSilence(2 * this.#silenceMs);
+    this.#askNext(nowMs);
+  }
+
+  #isSilent({ asked, receiver, heardMs }: Receiving, nowMs: number): boolean {
+    return nowMs - heardMs >= this.#silenceMs && (asked.size > 0 || receiver.manifest === undefined);
+  }
+
+  #remind(state: Receiving, nowMs: number): void {
+    if (nowMs - state.remindedMs < (state.receiver.manifest === undefined ? POLL_MS : REMIND_MS)) return;
+    state.remindedMs = nowMs;
+    this.#sendAsk(state.source, state.offered.name);
+  }
+
+  #askNext(nowMs: number): void {
+    const sources = this.#sources();
+    const place = this.#asked === undefined ? -1 : sources.indexOf(this.#asked);
+    const source = sources[(place + 1) % sources.length];
+    if (source === undefined) {
+      this.#state = { kind: "idle", untilMs: nowMs + ASK_AGAIN_MS };
+      return;
+    }
+    // Every member was asked. One of them may still be writing its snapshot.
+    const isRound = place + 1 >= sources.length && this.#state.kind === "asking";
+    if (isRound) {
+      this.#asked = undefined;
+      this.#state = { kind: "idle", untilMs: nowMs + ASK_AGAIN_MS };
+      return;
+    }
+    if (this.#context.snapshotStorage.receiving !== undefined) this.#asksForSame ??= sources.length;
+    this.#ask(source, nowMs);
+  }
+
+  /** The members that can be asked. The leader has the most to do and comes last. */
+  #sources(): readonly NodeId[] {
+    const { consensus } = this.#context;
+    const peerSender = this.#peerSender;
+    const { leader } = consensus.view;
+    const { linked } = peerSender;
+    const others = linked.filter((node) => node !== leader);
+    return others.length === linked.length ? others : [...others, leader];
+  }
+
+  #ask(source: NodeId, nowMs: number): void {
+    this.#asked = source;
+    this.#state = { kind: "asking", source, sentMs: nowMs, isMaking: false };
+    const { receiving } = this.#context.snapshotStorage;
+    const isForSame = receiving !== undefined && (this.#asksForSame ?? 0) > 0;
+    if (isForSame) this.#asksForSame = (this.#asksForSame ?? 0) - 1;
+    this.#sendAsk(source, isForSame ? (receiving.manifest?.hash ?? this.#draftId) : undefined);
+  }
+
+  #sendAsk(to: NodeId, hash: Uint8Array | undefined): void {
+    if (this.#least !== undefined)
+      this.#peerSender.sendSnapshot(to, { kind: "snapshot-ask", least: this.#least, hash });
+  }
+
+  #askChunks(state: Receiving, nowMs: number): void {
+    const { source, receiver, asked, offered } = state;
+    const { name: hash, chunks, bytes, manifest } = offered;
+    if (nowMs >= state.progressMs) {
+      state.progressMs = nowMs + PROGRESS_MS;
+      const part = manifest === undefined ? state.receivedBytes / bytes : receiver.nextMissing(0) / chunks;
+      const percent = Math.min(100, Math.floor(100 * part || 0));
+      this.#notices.add({ kind: "snapshot-fetching", source, bytes, percent });
+    }
+    while (asked.size + state.writing < state.window) {
+      const index = receiver.nextMissing(state.next);
+      if (index >= chunks) return;
+      if (asked.size === 0) state.heardMs = nowMs;
+      state.next = index + 1;
+      asked.set(index, nowMs);
+      this.#peerSender.sendSnapshot(source, { kind: "chunk-ask", hash, index });
+    }
+  }
+}
+
+function withinSilence(ms: number): number {
+  return Math.min(SILENCE_MS_MAX, Math.max(SILENCE_MS_MIN, ms));
+}

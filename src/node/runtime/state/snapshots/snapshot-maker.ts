@@ -1,0 +1,144 @@
+import type { Slot } from "../../../../core/base/ids.ts";
+import {
+  SNAPSHOT_HASH_BYTES,
+  SNAPSHOT_PERIOD_BYTES,
+  SNAPSHOT_PERIOD_SLOTS,
+} from "../../../../core/base/limits.ts";
+import type { SnapshotManifest } from "../../../storage/snapshot.ts";
+import type { GroupContext } from "../../group-context.ts";
+import type { SnapshotPeriod } from "../../node-deps.ts";
+
+export const SNAPSHOT_PERIOD: SnapshotPeriod = {
+  slots: SNAPSHOT_PERIOD_SLOTS,
+  bytes: SNAPSHOT_PERIOD_BYTES,
+};
+
+/** The average rate at which a member writes periodic snapshots that its log will not continue: 1 MiB a second. */
+const BYTES_PER_MS = (1024 * 1024) / 1000;
+/** Pause after a snapshot was dropped for lack of room. */
+const NO_ROOM_MS = 10_000;
+
+/**
+ * Makes snapshots of this node's state: from time to time, so that a restart finds one, and when a member or an
+ * operator needs one that reaches further.
+ */
+export class SnapshotMaker {
+  readonly #context: GroupContext;
+  readonly #period: SnapshotPeriod;
+  /** Bytes of values that were applied since the last snapshot was begun. */
+  #bytes = 0;
+  #wanted: Slot | undefined;
+  /** When the last snapshot was begun, or else the first tick. */
+  #beganMs: number | undefined;
+  /** The snapshot that is due waits until then. */
+  #pausedUntilMs: number | undefined;
+  /** When the last snapshot was dropped for lack of room, until the pause after it is over. */
+  #droppedMs: number | undefined;
+  /** The snapshot that was begun last. Members name it by this id until it has a manifest. */
+  begun: { readonly id: Uint8Array; readonly manifest?: SnapshotManifest } | undefined;
+  /** A snapshot is due, and the disk has no room for it. */
+  lacksRoom = false;
+  /** The last snapshot is old, and the next one waits on purpose. */
+  isPaused = false;
+
+  constructor(context: GroupContext, period: SnapshotPeriod) {
+    this.#context = context;
+    this.#period = period;
+  }
+
+  /** Call with the size of each applied value. */
+  note(bytes: number): void {
+    this.#bytes += bytes;
+  }
+
+  /** Asks for a snapshot that holds all slots below `least`. */
+  want(least: Slot): void {
+    if (this.#wanted === undefined || least > this.#wanted) this.#wanted = least;
+  }
+
+  /** The size of a snapshot of all that is applied. */
+  get bytesMax(): number {
+    const { state } = this.#context;
+    return state.snapshotBytesMax + state.snapshotGrowthBytes;
+  }
+
+  /** Whether the disk has room for one more. */
+  get hasRoom(): boolean {
+    return this.#droppedMs === undefined && this.#context.space.hasRoomFor(this.bytesMax);
+  }
+
+  /** Whether much more was applied since the last snapshot than a new one takes, and as much again would fill the disk. */
+  get savesRoom(): boolean {
+    return !this.#context.space.hasRoomFor(this.#bytes) && this.#bytes > 2 * this.bytesMax;
+  }
+
+  /** Whether the last snapshot is much larger than a new one would be, as it is after many deletes. */
+  get isOversized(): boolean {
+    return (this.#context.snapshotStorage.latest?.bytes ?? 0) > 2 * this.bytesMax;
+  }
+
+  /** Begins a snapshot if one is due. The log begins at `firstKept`. */
+  tick(nowMs: number, firstKept: Slot): void {
+    const { snapshotStorage, space, clock, random } = this.#context;
+    this.#beganMs ??= nowMs;
+    if (this.#droppedMs !== undefined && nowMs - this.#droppedMs >= NO_ROOM_MS) this.#droppedMs = undefined;
+    const isOld = !snapshotStorage.isWriting && this.#isOld();
+    this.isPaused = isOld && nowMs < this.#endOfPause(this.#beganMs, firstKept);
+    const isDue = (isOld && !this.isPaused) || (!snapshotStorage.isWriting && this.#isWanted());
+    this.lacksRoom = isDue && !this.hasRoom;
+    if (!isDue || this.lacksRoom) return;
+    const bytes = this.#bytes;
+    this.#bytes = 0;
+    this.#beganMs = nowMs;
+    this.isPaused = false;
+    this.#pausedUntilMs = undefined;
+    const id = random.bytes(SNAPSHOT_HASH_BYTES);
+    this.begun = { id };
+    const onWritten = (manifest: SnapshotManifest): void => {
+      this.begun = { id, manifest };
+    };
+    snapshotStorage.write(onWritten, {
+      fits: (chunkBytes) => space.canSpare(chunkBytes),
+      onDropped: () => {
+        this.#bytes += bytes;
+        this.#droppedMs = clock.nowMs();
+      },
+    });
+  }
+
+  /** The watermark of the last snapshot. Without one, the log has to reach back to its first slot. */
+  #from(): number {
+    return this.#context.snapshotStorage.latest?.watermark ?? 1;
+  }
+
+  #isWanted(): boolean {
+    const { snapshotStorage, state } = this.#context;
+    if (this.#wanted === undefined) return false;
+    if (snapshotStorage.latest === undefined || this.#from() < this.#wanted)
+      return state.durable >= this.#wanted;
+    this.#wanted = undefined;
+    return false;
+  }
+
+  #isOld(): boolean {
+    const { snapshotStorage, state } = this.#context;
+    const { slots, bytes } = this.#period;
+    const age = state.durable - this.#from();
+    // A large state is not written anew for a few small values.
+    return (
+      (age >= slots || (this.#bytes >= bytes && age > 0)) &&
+      this.#bytes * 2 >= (snapshotStorage.latest?.bytes ?? 0)
+    );
+  }
+
+  /**
+   * Under steady load a large state would be written again without a break, which halves the rate of writes. That gains
+   * nothing when the log is truncated faster, because a snapshot cannot rebuild the state without the slots after it.
+   * The pause is fixed when it begins, so that it also ends for a state that keeps growing.
+   */
+  #endOfPause(beganMs: number, firstKept: Slot): number {
+    if (this.#from() >= firstKept) return beganMs;
+    this.#pausedUntilMs ??= beganMs + this.#context.state.snapshotBytesMax / BYTES_PER_MS;
+    return this.#pausedUntilMs;
+  }
+}

@@ -1,0 +1,94 @@
+import { equalBytes } from "../../../../core/base/bytes.ts";
+import { failure } from "../../../../core/base/errors.ts";
+import type { LinkId } from "../../../../core/transport/service.ts";
+import type { ReplyBody } from "../../../../core/wire/reply-messages.ts";
+import type { Request, SnapshotRequest } from "../../../../core/wire/request-messages.ts";
+import type { SnapshotManifest } from "../../../storage/snapshot.ts";
+import type { GroupContext } from "../../group-context.ts";
+import type { SnapshotMaker } from "./snapshot-maker.ts";
+
+/** An operator that has asked for nothing for this long is gone, and the snapshot may be replaced. */
+const SAVING_MS = 30_000;
+
+export type SaverRequest = Extract<Request, { kind: "snapshot" | "chunk" }>;
+
+/** The time of an operator's request. */
+export interface SaverMoment {
+  /** Monotonic. */
+  readonly nowMs: number;
+  /** Cluster time. */
+  readonly timeMs: number;
+}
+
+/**
+ * Serves this node's snapshot to operators that save it. While one does, the snapshot is not replaced. No log is kept
+ * for them, since a cluster that is made of the snapshot does not continue this one.
+ */
+export class SnapshotSavers {
+  readonly #context: GroupContext;
+  readonly #maker: Pick<SnapshotMaker, "want" | "hasRoom">;
+  /** When an operator asked last over each link. */
+  readonly #asked = new Map<LinkId, number>();
+
+  constructor(context: GroupContext, maker: Pick<SnapshotMaker, "want" | "hasRoom">) {
+    this.#context = context;
+    this.#maker = maker;
+  }
+
+  answer(link: LinkId, request: SaverRequest, moment: SaverMoment): ReplyBody {
+    return request.kind === "snapshot"
+      ? this.#offer(link, request, moment)
+      : this.#chunk(link, request, moment.nowMs);
+  }
+
+  /** Whether an operator is saving the snapshot, which must not be replaced meanwhile. */
+  isSaving(nowMs: number): boolean {
+    for (const [link, askedMs] of this.#asked)
+      if (nowMs - askedMs >= SAVING_MS || !this.#context.sources.isUp(link)) this.#asked.delete(link);
+    return this.#asked.size > 0;
+  }
+
+  #offer(link: LinkId, request: SnapshotRequest, { nowMs, timeMs }: SaverMoment): ReplyBody {
+    const { snapshotStorage, state, consensus } = this.#context;
+    const { least, maxAgeMs } = request;
+    const { latest } = snapshotStorage;
+    if (latest !== undefined && (latest.watermark >= least || isYoung(latest, timeMs, maxAgeMs))) {
+      this.#asked.set(link, nowMs);
+      const { encoded: manifest, hash, chunks } = latest;
+      return { kind: "snapshot", offered: { manifest, hash, chunks } };
+    }
+    if (state.isLost || consensus.view.chosen < least) {
+      const reason = failure(
+        "behind",
+        "not_applied",
+        "this node has not reached the requested slot yet; ask another node",
+      );
+      return { kind: "failure", failure: reason };
+    }
+    if (!this.#maker.hasRoom) {
+      const message =
+        "the disk of this node has no room for a new snapshot: free space on it, ask another node, or accept an older snapshot";
+      return { kind: "failure", failure: failure("no_space", "not_applied", message) };
+    }
+    this.#maker.want(least);
+    state.hurryTo(least);
+    return { kind: "snapshot", offered: undefined };
+  }
+
+  #chunk(link: LinkId, { hash, index }: Extract<Request, { kind: "chunk" }>, nowMs: number): ReplyBody {
+    const { snapshotStorage } = this.#context;
+    const { latest } = snapshotStorage;
+    if (latest === undefined || !equalBytes(latest.hash, hash) || index >= latest.chunks) {
+      return { kind: "chunk", content: undefined };
+    }
+    this.#asked.set(link, nowMs);
+    // Nothing is asked for after the last one.
+    if (index === latest.chunks - 1) this.#asked.delete(link);
+    return { kind: "chunk", content: snapshotStorage.readChunk(index) };
+  }
+}
+
+/** Whether the snapshot has everything that happened longer ago than `maxAgeMs`. */
+function isYoung({ machine }: SnapshotManifest, timeMs: number, maxAgeMs: number): boolean {
+  return maxAgeMs > 0 && machine.timeMs >= timeMs - maxAgeMs;
+}

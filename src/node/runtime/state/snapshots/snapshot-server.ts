@@ -1,0 +1,88 @@
+import { equalBytes } from "../../../../core/base/bytes.ts";
+import type { NodeId } from "../../../../core/base/ids.ts";
+import type { SnapshotMessage } from "../../../../core/wire/members/snapshot-codec.ts";
+import type { SnapshotDraft } from "../../../storage/snapshot.ts";
+import type { GroupContext } from "../../group-context.ts";
+import type { PeerSender } from "../../members/peer-sender.ts";
+import type { Pins } from "./pins.ts";
+import type { SnapshotMaker } from "./snapshot-maker.ts";
+
+type Offer = Extract<SnapshotMessage, { kind: "snapshot-offer" }>;
+type Maker = Pick<SnapshotMaker, "want" | "begun" | "bytesMax">;
+
+/** A snapshot whose chunks can be sent: a finished one, or a draft. */
+interface Servable extends SnapshotDraft {
+  /** Its hash, and the id of its draft, as far as it has them. */
+  readonly names: readonly Uint8Array[];
+  readonly offer: Offer;
+}
+
+/** Offers the own snapshot to members that need one, and hands its chunks out as soon as they are written. */
+export class SnapshotServer {
+  readonly #context: GroupContext;
+  readonly #maker: Maker;
+  readonly #peerSender: Pick<PeerSender, "sendSnapshot">;
+  readonly #pins: Pins;
+
+  constructor(context: GroupContext, maker: Maker, peerSender: Pick<PeerSender, "sendSnapshot">, pins: Pins) {
+    this.#context = context;
+    this.#maker = maker;
+    this.#peerSender = peerSender;
+    this.#pins = pins;
+  }
+
+  onAsk(from: NodeId, ask: Extract<SnapshotMessage, { kind: "snapshot-ask" }>, nowMs: number): void {
+    const { state, consensus } = this.#context;
+    const { firstKept, chosen, needed } = consensus.view;
+    const least = ask.least > firstKept ? ask.least : firstKept;
+    const snapshot = this.#named(ask.hash).find(({ watermarkMin }) => watermarkMin >= least);
+    if (snapshot !== undefined) {
+      this.#pins.onServed(from, snapshot.watermarkMin, nowMs);
+      this.#peerSender.sendSnapshot(from, snapshot.offer);
+      // A node that needs one itself has no state from which to make one that helps.
+    } else if (ask.hash !== undefined || chosen < ask.least || needed !== undefined) {
+      this.#peerSender.sendSnapshot(from, { kind: "snapshot-offer", answer: "none" });
+    } else {
+      // The snapshot that is made will reach at least as far as the state does now.
+      this.#pins.onPromised(from, state.durable, nowMs);
+      this.#maker.want(least);
+      this.#peerSender.sendSnapshot(from, { kind: "snapshot-offer", answer: "making" });
+    }
+  }
+
+  onChunkAsk(from: NodeId, ask: Extract<SnapshotMessage, { kind: "chunk-ask" }>, nowMs: number): void {
+    const { hash, index } = ask;
+    const snapshot = this.#named(hash).find(({ chunks }) => index < chunks);
+    if (snapshot !== undefined) this.#pins.onServed(from, snapshot.watermarkMin, nowMs);
+    this.#peerSender.sendSnapshot(from, { kind: "chunk", hash, index, content: snapshot?.readChunk(index) });
+  }
+
+  /** All snapshots, or that of this name. The draft comes first, because it will soon replace the other. */
+  #named(name: Uint8Array | undefined): readonly Servable[] {
+    const all = [this.#draft(), this.#latest()].filter((one) => one !== undefined);
+    return all.filter(({ names }) => name === undefined || names.some((one) => equalBytes(one, name)));
+  }
+
+  #draft(): Servable | undefined {
+    const { draft } = this.#context.snapshotStorage;
+    const id = this.#maker.begun?.id;
+    if (draft === undefined || id === undefined) return undefined;
+    const offered = { id, chunks: draft.chunks, bytesMax: this.#maker.bytesMax };
+    return { ...draft, names: [id], offer: { kind: "snapshot-offer", answer: "making", draft: offered } };
+  }
+
+  #latest(): Servable | undefined {
+    const { snapshotStorage } = this.#context;
+    const { latest } = snapshotStorage;
+    if (latest === undefined) return undefined;
+    const { begun } = this.#maker;
+    const draftId = begun?.manifest === latest ? begun.id : undefined;
+    return {
+      chunks: latest.chunks,
+      watermarkMin: latest.watermark,
+      readChunk: (index) => snapshotStorage.readChunk(index),
+      names: draftId === undefined ? [latest.hash] : [latest.hash, draftId],
+      offer: { kind: "snapshot-offer", answer: "offered", manifest: latest.encoded, draftId },
+    };
+  }
+}

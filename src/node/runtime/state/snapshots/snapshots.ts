@@ -1,0 +1,173 @@
+import type { NodeId, Slot } from "../../../../core/base/ids.ts";
+import { LOG_TAIL } from "../../../../core/paxos/log/log-tail.ts";
+import { isOnlyVoter } from "../../../../core/paxos/membership/membership-step.ts";
+import type { SnapshotMessage } from "../../../../core/wire/members/snapshot-codec.ts";
+import type { GroupContext } from "../../group-context.ts";
+import type { PeerSender } from "../../members/peer-sender.ts";
+import { Pins } from "./pins.ts";
+import { type FetchNotices, type ReadyState, SnapshotFetch } from "./snapshot-fetch.ts";
+import { SnapshotMaker } from "./snapshot-maker.ts";
+import { SnapshotSavers } from "./snapshot-savers.ts";
+import { SnapshotServer } from "./snapshot-server.ts";
+
+/** The snapshots of one group at one node: those that it makes and serves, and the one that it needs itself. */
+export class Snapshots {
+  readonly #context: GroupContext;
+  readonly #maker: SnapshotMaker;
+  readonly #server: SnapshotServer;
+  readonly pins: Pins;
+  /** Serves operators that save a snapshot. */
+  readonly savers: SnapshotSavers;
+  readonly #fetch: SnapshotFetch;
+  /** The state that was ready is taking the place of the present one. */
+  #isInstalling = false;
+  /** An operator wants the state of the others in the place of the fenced one. */
+  #isRefetching = false;
+
+  constructor(context: GroupContext, peerSender: PeerSender, notices: FetchNotices) {
+    this.#context = context;
+    this.#maker = new SnapshotMaker(context, context.options.snapshotPeriod);
+    this.pins = new Pins(context);
+    this.#server = new SnapshotServer(context, this.#maker, peerSender, this.pins);
+    this.savers = new SnapshotSavers(context, this.#maker);
+    this.#fetch = new SnapshotFetch(context, peerSender, notices);
+  }
+
+  /** A fetched state that may replace the current one once its writes have ended. */
+  get ready(): ReadyState | undefined {
+    return this.#fetch.ready;
+  }
+
+  get isWriting(): boolean {
+    return this.#context.snapshotStorage.isWriting;
+  }
+
+  /** The room that the snapshot being written may still take. It is 0 only if none is being written. */
+  get unwrittenBytes(): number {
+    const { snapshotStorage } = this.#context;
+    return snapshotStorage.isWriting
+      ? Math.max(1, this.#maker.bytesMax - (snapshotStorage.writtenBytes ?? 0))
+      : 0;
+  }
+
+  /** Whether a periodic snapshot waits on purpose. */
+  get isPaused(): boolean {
+    return this.#maker.isPaused;
+  }
+
+  /** Whether the log may outgrow its tail to spare a member a snapshot. An operator who has lowered the tail wants it short. */
+  get isLogCheap(): boolean {
+    const { space, options } = this.#context;
+    return space.isLogCheap && options.tail.slots >= LOG_TAIL.slots && options.tail.bytes >= LOG_TAIL.bytes;
+  }
+
+  /** The first slot that the log must keep, if any. A snapshot may need it, or a member that is fetching the log. */
+  logNeededFrom(nowMs: number): Slot | undefined {
+    const asked = this.pins.neededFrom(nowMs);
+    if (!this.#isAlone()) return asked;
+    const { snapshotStorage, consensus, space } = this.#context;
+    const own = snapshotStorage.latest?.watermark ?? (1 as Slot);
+    // Without room for a snapshot the log would stop all writes for good. The alarm says that the snapshot is missing.
+    if (this.#maker.lacksRoom && (own < consensus.view.firstKept || space.isLogInTheWay(consensus.group)))
+      return asked;
+    return asked !== undefined && asked < own ? asked : own;
+  }
+
+  /** The log is to be shortened. A node without others first makes a snapshot that reaches as far as the log does now. */
+  onShortening(): void {
+    if (this.#isAlone()) this.#maker.want(this.#context.consensus.view.chosen);
+  }
+
+  /** Call with the size of each applied value. */
+  onApplied(bytes: number): void {
+    this.#maker.note(bytes);
+  }
+
+  onMessage(from: NodeId, message: SnapshotMessage, nowMs: number): void {
+    switch (message.kind) {
+      case "snapshot-ask":
+        return this.#server.onAsk(from, message, nowMs);
+      case "chunk-ask":
+        return this.#server.onChunkAsk(from, message, nowMs);
+      case "snapshot-offer":
+        return this.#fetch.onOffer(from, message, nowMs);
+      case "chunk":
+        return this.#fetch.onChunk(from, message, nowMs);
+    }
+  }
+
+  tick(nowMs: number): void {
+    // The state that is being installed must stay until it is in place.
+    if (this.#isInstalling) return;
+    const { consensus, state, space } = this.#context;
+    this.#fetch.tick(this.#isFenced() ? undefined : consensus.view.needed, nowMs);
+    if (state.isLost) this.#reportLost(nowMs);
+    if (space.isLogShort || space.isLogLarge || this.#maker.savesRoom) this.#freeLog();
+    if (space.isAtLimit && this.#maker.isOversized) this.#maker.want(state.durable);
+    // A snapshot that is being fetched is not replaced, and none is half written when another state is installed.
+    const isServed = this.pins.isFetched(nowMs) || this.savers.isSaving(nowMs);
+    if (this.ready === undefined && !isServed && !state.isLost)
+      this.#maker.tick(nowMs, consensus.view.firstKept);
+    this.#reportRoom();
+  }
+
+  /** Call when the install of the ready state begins. */
+  installing(): void {
+    this.#isInstalling = true;
+  }
+
+  /** Call when the new state is in place. */
+  installed(): void {
+    this.#isInstalling = false;
+    this.#isRefetching = false;
+    this.#fetch.installed();
+    this.#context.alarms.clear("state");
+  }
+
+  /** Fetches a state from another member in the place of one that is fenced; false: it is not fenced. */
+  refetch(): boolean {
+    if (this.#context.state.fence === undefined) return false;
+    this.#isRefetching = true;
+    return true;
+  }
+
+  /** A node without others can truncate its log only behind a snapshot. Asks for one that the state on disk can give now. */
+  #freeLog(): void {
+    const { state, consensus } = this.#context;
+    if (this.#isAlone() && state.durable > consensus.view.firstKept) this.#maker.want(state.durable);
+  }
+
+  /** Whether no other member votes, so that none could replace a lost state. */
+  #isAlone(): boolean {
+    return isOnlyVoter(this.#context.consensus.membership, this.#context.self);
+  }
+
+  /** A fenced node stays so until an operator has seen it. */
+  #isFenced(): boolean {
+    return this.#context.state.fence !== undefined && !this.#isRefetching;
+  }
+
+  /** Tells an operator of a lost state, and whether waiting helps. */
+  #reportLost(nowMs: number): void {
+    const { state, alarms } = this.#context;
+    if (state.fence !== undefined && this.#isFenced()) {
+      const how =
+        "it votes, but answers no reads until 'kvadm refetch' replaces its state with that of another member";
+      return alarms.raise("state", `fenced: ${state.fence}; ${how}`);
+    }
+    const what = "the state is lost: this node votes, but answers no reads";
+    const outlook = this.#fetch.isInVain(nowMs)
+      ? "no member offers a snapshot: start the members that have a state, or restore a backup"
+      : "it fetches a snapshot from another member";
+    alarms.raise("state", `${what}; ${outlook}`);
+  }
+
+  #reportRoom(): void {
+    const { alarms } = this.#context;
+    if (this.#fetch.lacksRoom)
+      alarms.raise("snapshot", "the disk has no room for the snapshot that this node needs: make room on it");
+    else if (this.#maker.lacksRoom)
+      alarms.raise("snapshot", "the disk has no room for a new snapshot of the state: make room on it");
+    else alarms.clear("snapshot");
+  }
+}

@@ -1,0 +1,343 @@
+import { assert, broken, present } from "../../../core/base/assert.ts";
+import { type Failure, failure } from "../../../core/base/errors.ts";
+import type { GroupId, Slot } from "../../../core/base/ids.ts";
+import { OVERLAY_BYTES_MAX, SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
+import type { Crypto } from "../../../core/base/seams.ts";
+import type { Batch } from "../../../core/kv/command.ts";
+import { keysOfOperation } from "../../../core/kv/command.ts";
+import type { EventReader } from "../../../core/kv/history/change-record.ts";
+import { EventHistory } from "../../../core/kv/history/event-history.ts";
+import type { KeyInterval } from "../../../core/kv/key-record.ts";
+import { type AppliedSlot, Machine } from "../../../core/kv/machine.ts";
+import { Overlay } from "../../../core/kv/memtable/overlay.ts";
+import type { CommandOutcome } from "../../../core/kv/outcome.ts";
+import { type MustPause, NEVER, type Pausable } from "../../../core/kv/pausable.ts";
+import type { AppliedState } from "../../../core/kv/state.ts";
+import type { ChosenEntry } from "../../../core/paxos/effects.ts";
+import type { LogReader } from "../../../core/paxos/log/log-reader.ts";
+import type { Value } from "../../../core/paxos/value.ts";
+import { decodeBatch } from "../../../core/wire/commands/command-codec.ts";
+import { scanFastPuts } from "../../../core/wire/fast-path/fast-commands.ts";
+import type { CommitTimer, Scrub, StateStorage, Storage } from "../../storage/storage.ts";
+import type { GroupSpace } from "../health/space.ts";
+import { Backlog } from "./backlog.ts";
+import { Flusher } from "./flusher.ts";
+import { SliceMarks } from "./slice-marks.ts";
+import { StateHashes } from "./state-hashes.ts";
+
+export interface StateSources {
+  readonly storage: Pick<Storage, "state">;
+  readonly crypto: Pick<Crypto, "crc32">;
+  /** Where values are read that were learned before the start. */
+  readonly log: LogReader;
+}
+
+type Totals = Pick<Machine, "hasBegun" | "revision" | "keyCount">;
+
+/** A state on disk, and the parts in memory that depend on it. Installing a snapshot replaces all of them. */
+interface Loaded {
+  readonly disk: StateStorage;
+  readonly machine: Machine;
+  /** The applied rows that are not yet on disk, in front of the others. */
+  readonly overlay: Overlay;
+  readonly events: EventReader;
+  readonly backlog: Backlog;
+  readonly flusher: Flusher;
+  readonly marks: SliceMarks;
+  /** The slot that is applied in part. */
+  paused?:
+    | {
+        readonly value: Value;
+        readonly work: Pausable<readonly CommandOutcome[]>;
+        readonly before: Totals;
+      }
+    | undefined;
+}
+
+/**
+ * The replicated state of one group at this node: applies chosen slots in order, each exactly once, and writes what
+ * they changed to disk in slices. Reads see the last applied slot.
+ */
+export class State {
+  readonly #group: GroupId;
+  readonly #sources: StateSources;
+  /** The hashes at recent watermarks, for comparison with other members. */
+  readonly hashes: StateHashes;
+  #loaded: Loaded;
+  /** Every slot below is in the state on disk. */
+  #durable: Slot;
+  #learnedDurable: Slot;
+  #isHeld = false;
+  #isReplaced = false;
+
+  /** `learned`: the log on disk holds every chosen slot from the state's watermark to there. */
+  constructor(group: GroupId, sources: StateSources, learned: Slot) {
+    this.#group = group;
+    this.#sources = sources;
+    this.hashes = new StateHashes(sources.crypto);
+    this.#learnedDurable = learned;
+    this.#loaded = this.#load(learned);
+    this.#durable = this.#loaded.disk.recovered.watermark;
+  }
+
+  /** Executes commands, and holds the state besides the keys: leases, principals, cluster time. */
+  get machine(): Machine {
+    return this.#loaded.machine;
+  }
+
+  /** As of the last applied slot, even while the machine is in the middle of the next one. */
+  get totals(): Totals {
+    return this.#loaded.paused?.before ?? this.machine;
+  }
+
+  /** The keys as of the last applied slot. */
+  get reader(): AppliedState {
+    return this.#loaded.overlay;
+  }
+
+  /** The changes of keys that are still remembered. */
+  get events(): EventReader {
+    return this.#loaded.events;
+  }
+
+  /** Every slot below is applied. */
+  get applied(): Slot {
+    return this.#loaded.backlog.next;
+  }
+
+  /** Every slot below is in the state on disk. */
+  get durable(): Slot {
+    return this.#durable;
+  }
+
+  /** The log on disk holds the chosen value of every slot below this. */
+  get learnedDurable(): Slot {
+    return this.#learnedDurable;
+  }
+
+  /** Bytes in use on disk. */
+  get bytes(): number {
+    return this.#loaded.disk.bytes();
+  }
+
+  /** The state's part in what its group needs of the disk. */
+  get space(): Omit<GroupSpace, "group" | "proposedBytes" | "snapshotBytes" | "reclaimer"> {
+    const { disk, overlay } = this.#loaded;
+    return { unflushedBytes: overlay.bytes, ...(disk.room ?? { spareBytes: 0, rewrittenBytes: 0 }) };
+  }
+
+  /** Undefined for a state that is not on a disk. */
+  get scrub(): Scrub | undefined {
+    return this.#loaded.disk.scrub;
+  }
+
+  get snapshotBytesMax(): number {
+    return this.#loaded.disk.snapshotBytesMax();
+  }
+
+  /** What the unflushed slots add to a snapshot: it takes in every flush until it ends, and stores a value twice. */
+  get snapshotGrowthBytes(): number {
+    return 2 * this.#loaded.overlay.bytes;
+  }
+
+  /** There is no state to be used: nothing is applied, and nothing is read. */
+  get isLost(): boolean {
+    return this.#loaded.disk.isLost;
+  }
+
+  /** Why the state is fenced; undefined when it is not. */
+  get fence(): string | undefined {
+    return this.#loaded.disk.fence;
+  }
+
+  /** Why nothing is read here; undefined while reads are answered. */
+  get refusal(): Failure | undefined {
+    if (!this.isLost) return undefined;
+    const message =
+      this.fence === undefined
+        ? "this replica has lost its state and fetches it from others; ask another node"
+        : "this replica's state is wrong, and it is fenced; ask another node";
+    return failure("behind", "not_applied", message);
+  }
+
+  /** Whether the cluster has executed any command since it was founded, as far as this node can tell. */
+  get hasBegun(): boolean {
+    return this.isLost || this.totals.hasBegun;
+  }
+
+  /** Whether memory has room for the effects of more slots; a leader without it admits nothing. */
+  get hasRoom(): boolean {
+    const { overlay, disk } = this.#loaded;
+    // A slice frees its memory only at its end. Counting its progress turns a stop of seconds into many short ones.
+    return overlay.bytes - (disk.flushedPart ?? 0) * overlay.sealedBytes < OVERLAY_BYTES_MAX;
+  }
+
+  /** Whether more could be applied at once. */
+  get isBehind(): boolean {
+    return !this.#isIdle() && !this.#loaded.backlog.isEmpty && this.hasRoom;
+  }
+
+  /** Adds chosen slots, ascending and without a gap. */
+  add(chosen: readonly ChosenEntry[]): void {
+    if (!this.#isIdle()) this.#loaded.backlog.add(chosen);
+  }
+
+  /** The value that is to be applied next, if it is known and there is room for its effects. */
+  next(): Value | undefined {
+    if (this.#isIdle() || !this.hasRoom) return undefined;
+    return this.#loaded.paused?.value ?? this.#loaded.backlog.first(this.#learnedDurable);
+  }
+
+  /**
+   * Applies the value that `next` gave, and returns the outcomes of its commands. `batch`: its content, when it need
+   * not be decoded. Undefined if it has paused; a later call with the same value then continues.
+   */
+  apply(value: Value, batch?: Batch, mustPause = NEVER): readonly CommandOutcome[] | undefined {
+    const loaded = this.#loaded;
+    const work = loaded.paused?.work ?? this.#applying(value, batch, mustPause);
+    const { hasBegun, revision, keyCount } = this.totals;
+    const next = work.next();
+    loaded.paused =
+      next.done === true ? undefined : { value, work, before: { hasBegun, revision, keyCount } };
+    return next.value;
+  }
+
+  /** Whether a slot is applied in part. Nothing may be read then. */
+  get isMidSlot(): boolean {
+    return this.#loaded.paused !== undefined;
+  }
+
+  /** Whether a walk over the interval could take too long for now, because a huge delete is not yet on disk. */
+  isSlowToWalk(interval: KeyInterval): boolean {
+    return this.#loaded.overlay.sealedDeletesIn(interval) > 2 * SLOT_KEYS_MAX;
+  }
+
+  /** See `StateStorage.prefetch`. */
+  prefetch(keys: () => readonly Uint8Array[]): void {
+    if (!this.#isIdle()) this.#loaded.disk.prefetch?.(keys);
+  }
+
+  /** The log on disk holds every chosen slot below `watermark`. */
+  onLearned(watermark: Slot): void {
+    if (watermark > this.#learnedDurable) this.#learnedDurable = watermark;
+  }
+
+  /** Begins to write the next slice, if one is due. `done` gets its watermark once it is durable. */
+  flush(nowMs: number, done: (watermark: Slot) => void, turn = 0, timer?: CommitTimer): void {
+    if (this.#isReplaced || this.#isHeld) return;
+    const { disk, flusher, marks, overlay } = this.#loaded;
+    const slice = flusher.next(nowMs, this.#learnedDurable, turn);
+    if (slice === undefined) return;
+    const { watermark } = slice;
+    const stateHash = present(this.hashes.at(watermark), "I18: the hash at the end of a slice is known").hash;
+    const onFlushed = (): void => {
+      flusher.flushed(watermark);
+      this.#durable = watermark;
+      marks.drop(watermark);
+      this.hashes.drop(watermark);
+      done(watermark);
+    };
+    disk.flush({ ...slice, ...marks.at(watermark), stateHash }, onFlushed, () => overlay.isPilingUp, timer);
+  }
+
+  /** Makes the next flush due, unless the state on disk has reached this watermark. */
+  hurryTo(watermark: Slot): void {
+    if (this.#durable < watermark) this.#loaded.flusher.hurry();
+  }
+
+  /** Begins to remove forgotten changes that slices have left. A store that is full gets no slices, but needs their room. */
+  trim(): void {
+    const { disk, flusher } = this.#loaded;
+    if (!this.#isReplaced && !this.#isHeld) flusher.trimWith((done) => disk.trim?.(done) ?? false);
+  }
+
+  get isFlushing(): boolean {
+    return this.#loaded.flusher.isFlushing;
+  }
+
+  /** While it is held no new slice is written. */
+  hold(isHeld: boolean): void {
+    this.#isHeld = isHeld;
+  }
+
+  /** Another state is about to take the place of the one on disk: from now on this one is only read. */
+  beginReplacement(): void {
+    assert(!this.isFlushing, "I19: no flush runs while the state is replaced");
+    this.#isReplaced = true;
+  }
+
+  get isReplaced(): boolean {
+    return this.#isReplaced;
+  }
+
+  /** The other state is in place. The log holds every chosen slot from its watermark to `learned`. */
+  endReplacement(learned: Slot): void {
+    this.#loaded = this.#load(learned);
+    this.#durable = this.#loaded.disk.recovered.watermark;
+    this.#isReplaced = false;
+    this.#isHeld = false;
+  }
+
+  *#applying(
+    value: Value,
+    batch: Batch | undefined,
+    mustPause: MustPause,
+  ): Pausable<readonly CommandOutcome[]> {
+    const { overlay, backlog, marks } = this.#loaded;
+    // This comes first, because its checksum brings the whole value into the processor's cache in one sweep.
+    marks.add(backlog.next, value);
+    const { effects, outcomes } = yield* this.#execute(value, batch, mustPause);
+    // A fast slot's changes are in the overlay already, so it must not be sealed before the other rows follow.
+    yield* this.hashes.adding(effects, effects.fast === undefined ? mustPause : NEVER);
+    yield* overlay.adding(effects, mustPause);
+    backlog.shift();
+    return outcomes;
+  }
+
+  *#execute(value: Value, batch: Batch | undefined, mustPause: MustPause): Pausable<AppliedSlot> {
+    const slot = this.applied;
+    const { machine, overlay } = this.#loaded;
+    if (value.kind !== "batch") return machine.applyNoop(slot);
+    this.prefetch(() => keysOf(batch ?? decodeChosen(value)));
+    // Even for a batch that is decoded already: its objects have left the processor's cache since it was proposed.
+    const puts = scanFastPuts(value.bytes);
+    return (
+      (puts && machine.applyFast(slot, puts, overlay)) ??
+      (yield* machine.applying(slot, batch ?? decodeChosen(value), mustPause))
+    );
+  }
+
+  #isIdle(): boolean {
+    return this.#isReplaced || this.isLost;
+  }
+
+  #load(learned: Slot): Loaded {
+    const { storage, crypto, log } = this.#sources;
+    const disk = storage.state(this.#group);
+    const { recovered } = disk;
+    const { watermark, stateHash, meta } = recovered;
+    this.hashes.begin(watermark, { hash: stateHash, keys: meta.keyCount });
+    const overlay = new Overlay(disk, watermark);
+    const machine = new Machine(overlay, recovered, crypto, this.#group);
+    return {
+      disk,
+      machine,
+      overlay,
+      events: new EventHistory(overlay, machine),
+      backlog: new Backlog(log, watermark, learned),
+      flusher: new Flusher(overlay),
+      marks: new SliceMarks(crypto, recovered),
+    };
+  }
+}
+
+/** The keys that a batch names, and the first keys of its ranges. */
+function keysOf({ commands }: Batch): Uint8Array[] {
+  return commands.flatMap(({ operation }) => keysOfOperation(operation).map(({ start }) => start));
+}
+
+/** A chosen batch that does not decode is a bug of the node that proposed it: no node may apply past it. */
+function decodeChosen(value: Value): Batch {
+  const batch = decodeBatch(value.bytes);
+  return typeof batch === "string" ? broken(`I3: a chosen batch decodes (${batch})`) : batch;
+}

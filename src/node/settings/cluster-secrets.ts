@@ -1,0 +1,111 @@
+import { type Crypto, KEY_BYTES, type Random } from "../../core/base/seams.ts";
+import type { Member, Membership } from "../../core/paxos/membership/membership.ts";
+import type { KeyPair } from "../../core/transport/handshake/keyring.ts";
+import type { MembersView } from "../../core/wire/member-messages.ts";
+import { formatToken, newToken, type Token, verifierOf } from "../../system/io/principal-token.ts";
+import { SystemCrypto } from "../../system/io/system-crypto.ts";
+import { type NamedEndpoint, planCluster } from "./cluster-file.ts";
+import { formatNodeFile, type NodePlan } from "./node-file.ts";
+
+const SEED_BYTES = 32;
+/** The id of a cluster's first principal. */
+export const FOUNDER = "admin";
+export const ADMIN_KEY_FILE = "admin.key";
+
+/** The initial secrets of an encrypted cluster: one file for each machine, and the admin's key. */
+export interface ClusterSecrets {
+  readonly clusterId: Uint8Array;
+  readonly plans: readonly NodePlan[];
+  readonly founder: Token;
+  /** The text of each file, by name. */
+  readonly files: ReadonlyMap<string, string>;
+}
+
+/**
+ * Generates the secrets of a new cluster. A member that brings its own public key gets a file without a
+ * private key. Throws an Error for an invalid name.
+ */
+export function newClusterSecrets(
+  members: readonly NamedEndpoint[],
+  deps: Pick<Parts, "crypto" | "random" | "founder">,
+): ClusterSecrets {
+  const { crypto, random } = deps;
+  const pairs = members.map(({ key }) => (key === undefined ? newKeyPair(random) : undefined));
+  const keyed = members.map((member, index) => ({ ...member, key: member.key ?? pairs[index]?.publicKey }));
+  const { clusterId, genesis } = planCluster(keyed, random.bytes(SEED_BYTES), crypto);
+  return secretsOf({ clusterId, genesis }, genesis.members, { ...deps, pairOf: (index) => pairs[index] });
+}
+
+/**
+ * Generates secrets for an existing plain cluster. Its membership has no public keys, so every file lists all
+ * of them. `taken` are the principal ids that the new admin must avoid.
+ */
+export function addedClusterSecrets(
+  cluster: { readonly clusterId: Uint8Array; readonly genesis: Membership; readonly joined: Membership },
+  taken: readonly string[],
+  deps: { readonly crypto: Crypto; readonly random: Random },
+): ClusterSecrets {
+  const { members } = cluster.joined;
+  const pairs = members.map(() => newKeyPair(deps.random));
+  const memberKeys = new Map(members.map(({ id }, index) => [id, (pairs[index] as KeyPair).publicKey]));
+  const founder = newToken(freeId(taken));
+  const pairOf = (index: number): KeyPair | undefined => pairs[index];
+  return secretsOf(cluster, members, { ...deps, founder, pairOf, memberKeys });
+}
+
+/** The plan for a node that joins a running cluster. `pair` is given if the cluster is encrypted. */
+export function joinPlan(view: MembersView, { id: node }: Member, pair: KeyPair | undefined): NodePlan {
+  const { clusterId, genesis, membership: joined, clusterKeys } = view;
+  const plan = { clusterId, genesis, joined, node };
+  if (pair === undefined) return plan;
+  if (clusterKeys === undefined)
+    throw new Error("the leader did not send the cluster key: it runs an older version; upgrade it first");
+  const isSecured = genesis.members.some(({ key }) => key === undefined);
+  const known = joined.members.flatMap(({ id, key }) => (key === undefined ? [] : [[id, key] as const]));
+  const memberKeys = isSecured ? { memberKeys: new Map(known) } : {};
+  return { ...plan, keys: { pairs: [pair], clusterKeys, founder: undefined, ...memberKeys } };
+}
+
+export function newKeyPair(random: Random): KeyPair {
+  return new SystemCrypto().keyPair(random.bytes(KEY_BYTES));
+}
+
+interface Parts {
+  readonly crypto: Crypto;
+  readonly random: Random;
+  readonly founder?: Token;
+  readonly pairOf: (index: number) => KeyPair | undefined;
+  readonly memberKeys?: ReadonlyMap<Member["id"], Uint8Array>;
+}
+
+function secretsOf(
+  cluster: Omit<NodePlan, "node" | "keys">,
+  members: readonly Member[],
+  { crypto, random, founder: token = newToken(FOUNDER), pairOf, memberKeys }: Parts,
+): ClusterSecrets {
+  const shared = {
+    clusterKeys: [random.bytes(KEY_BYTES)],
+    founder: { id: token.id, verifier: verifierOf(token) },
+    ...(memberKeys && { memberKeys }),
+  };
+  const plans = members.map(({ id }, index): NodePlan => {
+    const pair = pairOf(index);
+    return { ...cluster, node: id, keys: { pairs: pair === undefined ? [] : [pair], ...shared } };
+  });
+  const files = new Map(
+    plans.map((plan, index) => [nodeFileName(members[index] as Member), formatNodeFile(plan, crypto)]),
+  );
+  files.set(ADMIN_KEY_FILE, `${formatToken(token)}\n`);
+  return { clusterId: cluster.clusterId, plans, founder: token, files };
+}
+
+/** An id for the first admin that no other principal has. */
+export function freeId(taken: readonly string[]): string {
+  let id = FOUNDER;
+  for (let number = 2; taken.includes(id); number++) id = `${FOUNDER}-${number}`;
+  return id;
+}
+
+export function nodeFileName({ name }: Pick<Member, "name">): string {
+  return `${name}.node`;
+}

@@ -1,0 +1,59 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { EXIT_CODES } from "../../core/base/exit-codes.ts";
+import { ProgramError, usageError } from "../../core/base/program-error.ts";
+import type { Member } from "../../core/paxos/membership/membership.ts";
+import { readPrivateFile } from "../../system/io/private-file.ts";
+import type { NodeKeys } from "../runtime/access/node-keys.ts";
+import { NOTHING_THERE_ADVICE } from "../storage/directory/data-directory-error.ts";
+import { secretsPath } from "../storage/directory/text-files.ts";
+import { LOG_DIRECTORY } from "../storage/format/schema.ts";
+import type { Config } from "./config.ts";
+import { parseNodeKeys } from "./node-keys-text.ts";
+
+/**
+ * The data directory's keys; undefined for a plain node. Throws a ProgramError if they contradict the
+ * `security` setting.
+ */
+export function keysOf({ data_dir: directory, security }: Config): NodeKeys | undefined {
+  const path = secretsPath(directory);
+  if (path === undefined) {
+    if (security !== "encrypted") return undefined;
+    const advice = existsSync(join(directory, LOG_DIRECTORY))
+      ? "create keys for its cluster with 'kvadm cluster secure'"
+      : NOTHING_THERE_ADVICE;
+    throw usageError(
+      `security is not set, and ${directory} has no keys: ${advice}; ` +
+        "or set security: plain for a node that serves loopback only",
+    );
+  }
+  if (security === "plain") {
+    throw usageError(
+      `${directory} has keys, and its cluster refuses plain nodes: take 'security: plain' out of the settings`,
+    );
+  }
+  return readNodeKeys(path);
+}
+
+/** Reads the file `keys` of a data directory. Throws a ProgramError. */
+export function readNodeKeys(path: string): NodeKeys {
+  try {
+    return parseNodeKeys(readPrivateFile(path));
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    throw new ProgramError(`the keys of this node are not usable: ${why}`, {
+      exitCode: EXIT_CODES.local,
+      code: "keys",
+      cause: error,
+    });
+  }
+}
+
+/** Throws a ProgramError when the member has a key in the cluster, and its directory has none. */
+export function refuseLostKeys(directory: string, { name, key }: Member, keys: NodeKeys | undefined): void {
+  if (keys !== undefined || key === undefined) return;
+  const message =
+    `${name} belongs to an encrypted cluster, and the file 'keys' in ${directory} is gone: put it back, or ` +
+    "replace the node (kvadm member replace)";
+  throw new ProgramError(message, { exitCode: EXIT_CODES.unhealthy, code: "keys" });
+}

@@ -1,0 +1,101 @@
+import { isLoopback } from "../../client/calls/links.ts";
+import { formatEndpoint, parseEndpoint } from "../../client/endpoint-text.ts";
+import { EXIT_CODES } from "../../core/base/exit-codes.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
+import type { Address } from "../../core/base/seams.ts";
+import { NO_CERTIFICATE_ADVICE, type TlsPaths } from "./tls-config.ts";
+
+/** Whether a connection needs a client certificate. With `unnamed` it does, but the common name is not its user. */
+export const CLIENT_CERT_RULES = ["optional", "required", "unnamed"] as const;
+
+/** The `etcd.*` settings of a door that is on. */
+export interface EtcdSetting {
+  readonly listen: Address;
+  /** Where clients reach the door, if that is not where it listens. */
+  readonly advertise: Address | undefined;
+  /** The version of etcd that the door reports. */
+  readonly version: string;
+  /** For each list of a transaction. */
+  readonly txnOperationsMax: number;
+  /** A second port without TLS, for metrics and checks of health. */
+  readonly metricsListen: Address | undefined;
+  readonly clientCert: (typeof CLIENT_CERT_RULES)[number];
+  /** Whether every client certificate has all rights for as long as etcd's authentication is off. */
+  readonly trustsAuthority: boolean;
+  /** Whether the list of members needs no login over JSON. */
+  readonly hasOpenMemberList: boolean;
+}
+
+export interface EtcdConfig extends EtcdSetting {
+  /** Undefined: no TLS. */
+  readonly tls: TlsPaths | undefined;
+}
+
+interface EtcdSettings {
+  readonly "etcd.listen": string;
+  readonly "etcd.version": string;
+  readonly "etcd.max_txn_ops": number;
+  readonly "etcd.metrics_listen": string;
+  readonly "etcd.client_cert": EtcdSetting["clientCert"];
+  readonly "etcd.trust_authority": string;
+  readonly "etcd.open_member_list": string;
+  readonly "etcd.advertise"?: string | undefined;
+}
+
+const PLAIN_RULE =
+  "without encryption the etcd door listens only on loopback (127.0.0.1 or ::1), because every caller may do " +
+  "everything; kvadm cluster new --out makes an encrypted cluster";
+
+/** Undefined when the door is off. */
+export function etcdSetting(settings: EtcdSettings): EtcdSetting | undefined {
+  const addressOf = (text = "off"): Address | undefined => (text === "off" ? undefined : parseEndpoint(text));
+  const listen = addressOf(settings["etcd.listen"]);
+  return (
+    listen && {
+      listen,
+      advertise: addressOf(settings["etcd.advertise"]),
+      version: settings["etcd.version"],
+      txnOperationsMax: settings["etcd.max_txn_ops"],
+      metricsListen: addressOf(settings["etcd.metrics_listen"]),
+      clientCert: settings["etcd.client_cert"],
+      trustsAuthority: settings["etcd.trust_authority"] === "on",
+      hasOpenMemberList: settings["etcd.open_member_list"] === "on",
+    }
+  );
+}
+
+export function etcdConflict(
+  settings: EtcdSettings & { readonly security: string },
+): { readonly key: keyof EtcdSettings; readonly rule: string } | undefined {
+  const { listen, trustsAuthority, clientCert } = etcdSetting(settings) ?? {};
+  if (trustsAuthority && clientCert === "optional")
+    return { key: "etcd.client_cert", rule: "with etcd.trust_authority, required or unnamed is needed" };
+  const isExposed = listen !== undefined && settings.security === "plain" && !isLoopback(listen);
+  return isExposed ? { key: "etcd.listen", rule: PLAIN_RULE } : undefined;
+}
+
+/** Beyond loopback the door needs principals and TLS. Only the data directory tells whether the node has them. */
+export function etcdOf(
+  setting: EtcdSetting | undefined,
+  hasKeys: boolean,
+  tls: TlsPaths | undefined,
+): EtcdConfig | undefined {
+  if (setting === undefined) return undefined;
+  if (setting.clientCert !== "optional" && tls?.ca === undefined)
+    throw problem(
+      "etcd.client_cert: the node has no authority for client certificates; set tls.cert, tls.key and tls.ca",
+    );
+  if (isLoopback(setting.listen) || (hasKeys && tls !== undefined)) return { ...setting, tls };
+  const rule = hasKeys ? `beyond loopback the etcd door needs TLS; ${NO_CERTIFICATE_ADVICE}` : PLAIN_RULE;
+  throw problem(`etcd.listen: ${rule}`);
+}
+
+function problem(message: string): ProgramError {
+  return new ProgramError(message, { exitCode: EXIT_CODES.usage, code: "config" });
+}
+
+/** The URL that etcd's clients are given. A door that listens everywhere is on the host of its `member`. */
+export function doorUrlOf({ listen, advertise, tls }: EtcdConfig, member: Address): string {
+  const host = ["0.0.0.0", "::"].includes(listen.host) ? member.host : listen.host;
+  return `${tls === undefined ? "http" : "https"}://${formatEndpoint(advertise ?? { host, port: listen.port })}`;
+}

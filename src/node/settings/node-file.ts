@@ -1,0 +1,154 @@
+import { stringify } from "yaml";
+import { z } from "zod";
+import { formatEndpoint } from "../../client/endpoint-text.ts";
+import { equalBytes, fromHex, toHex } from "../../core/base/bytes.ts";
+import { type NodeId, nodeId } from "../../core/base/ids.ts";
+import type { Crypto } from "../../core/base/seams.ts";
+import type { Member, Membership } from "../../core/paxos/membership/membership.ts";
+import { memberOf } from "../../core/paxos/membership/membership-step.ts";
+import { decodeMembership, encodeMembership } from "../../core/wire/members/membership-codec.ts";
+import { parseYaml, unknownFormat } from "../../system/files/yaml-file.ts";
+import type { NodeKeys } from "../runtime/access/node-keys.ts";
+import { INHERITED, type Inherited } from "./inherited.ts";
+import { KEYS_SCHEMA, keysBody, nodeKeysOf } from "./node-keys-text.ts";
+
+/** The format for joining a plain cluster, which earlier versions also read. */
+const FORMAT_PLAIN = 1;
+/** With keys. */
+const FORMAT_KEYS = 2;
+/** With a certificate too. Versions before 0.3.0 do not read it. */
+const FORMAT_TLS = 3;
+/** With inherited settings too. Versions before 0.5.0 do not read it. */
+const FORMAT = 4;
+const CLUSTER_ID_BYTES = 32;
+const CHECK_BYTES = 8;
+
+/** Everything that `kvd init` needs to create one node. */
+export interface NodePlan {
+  readonly clusterId: Uint8Array;
+  readonly genesis: Membership;
+  /** The node's id in `joined`, or else in `genesis`. */
+  readonly node: NodeId;
+  /** The membership that it was added by; undefined for a founding member. */
+  readonly joined?: Membership;
+  /** Undefined in a plain cluster. */
+  readonly keys?: NodeKeys;
+  /** Its TLS key, certificate and authorities, as PEM. */
+  readonly tls?: string;
+  readonly inherited?: Inherited;
+}
+
+const fileSchema = z.strictObject({
+  format: z.number(),
+  cluster_id: z.string(),
+  node: z.number().int().min(1).max(1023),
+  genesis: z.string(),
+  membership: z.string().optional(),
+  keys: KEYS_SCHEMA.optional(),
+  tls: z.string().optional(),
+  inherited: INHERITED.optional(),
+  check: z.string(),
+});
+type Body = Omit<z.infer<typeof fileSchema>, "check">;
+
+/** The file's text. With keys in it, it is a secret. */
+export function formatNodeFile(plan: NodePlan, crypto: Crypto): string {
+  const { clusterId, genesis, joined, node, keys, tls, inherited } = plan;
+  const body: Body = {
+    format: formatOf(plan),
+    cluster_id: toHex(clusterId),
+    node: Number(node),
+    genesis: toHex(encodeMembership(genesis)),
+    ...(joined && { membership: toHex(encodeMembership(joined)) }),
+    ...(keys && { keys: keysBody(keys) }),
+    ...(tls !== undefined && { tls }),
+    ...(inherited && { inherited }),
+  };
+  return headOf(plan) + stringify({ ...body, check: toHex(checkOf(body, crypto)) }, { lineWidth: 0 });
+}
+
+function formatOf({ keys, tls, inherited }: Partial<Record<"keys" | "tls" | "inherited", unknown>>): number {
+  if (inherited !== undefined) return FORMAT;
+  if (tls !== undefined) return FORMAT_TLS;
+  return keys === undefined ? FORMAT_PLAIN : FORMAT_KEYS;
+}
+
+function headOf(plan: NodePlan): string {
+  const { name, address } = plannedMember(plan);
+  const others = (plan.joined ?? plan.genesis).members.filter(({ id }) => id !== plan.node);
+  const told = others.map((one) => `${one.name} ${formatEndpoint(one.address)}`).join(", ") || "no others";
+  const at = `at ${formatEndpoint(address)}`;
+  const lines =
+    plan.keys === undefined
+      ? [
+          `${name} joins a kvd cluster, ${at}. Once, on its machine:`,
+          "  kvd init --join THIS-FILE --data-dir DIR",
+        ]
+      : [
+          `SECRET: ${name} of an encrypted kvd cluster, ${at}. Once, on its machine:`,
+          `  kvd init THIS-FILE --data-dir DIR${isForExisting(plan) ? " --add-keys" : ""}`,
+        ];
+  return [...lines, `It will look for ${told}.`].map((line) => `# ${line}\n`).join("");
+}
+
+/** The plan in a file's text. Throws an Error that says what is wrong with it. */
+export function parseNodeFile(text: string, crypto: Crypto): NodePlan {
+  const { check, ...body } = parseYaml(text, fileSchema, "the file of a node", [
+    FORMAT_PLAIN,
+    FORMAT_KEYS,
+    FORMAT_TLS,
+    FORMAT,
+  ]);
+  const { format, cluster_id, node, genesis, membership, keys, tls, inherited } = body;
+  if (format !== formatOf(body)) throw unknownFormat(format, FORMAT);
+  const clusterId = bytesOf(cluster_id, "cluster_id");
+  if (clusterId.length !== CLUSTER_ID_BYTES)
+    throw new Error(`cluster_id: ${CLUSTER_ID_BYTES * 2} hexadecimal digits are needed`);
+  const plan: NodePlan = {
+    clusterId,
+    genesis: membershipOf(genesis, "genesis"),
+    node: nodeId(node),
+    ...(membership !== undefined && { joined: membershipOf(membership, "membership") }),
+    ...(keys && { keys: nodeKeysOf(keys) }),
+    ...(tls !== undefined && { tls }),
+    ...(inherited && { inherited }),
+  };
+  if (!equalBytes(checkOf(body, crypto), bytesOf(check, "check")))
+    throw new Error("the checksum does not match: the file was changed; make it again");
+  plannedMember(plan);
+  return plan;
+}
+
+/** The member that the plan creates. Throws an Error if the membership lacks it. */
+export function plannedMember({ genesis, joined, node }: Omit<NodePlan, "clusterId" | "keys">): Member {
+  const member = memberOf(joined ?? genesis, node);
+  if (member === undefined) throw new Error(`node: ${node} is not in the membership`);
+  return member;
+}
+
+/** Whether the file adds keys to an existing node of a plain cluster, which already has a data directory. */
+export function isForExisting(plan: NodePlan): boolean {
+  return plan.keys !== undefined && plannedMember(plan).key === undefined;
+}
+
+/** A checksum that detects manual edits and truncation. */
+function checkOf(body: Body, crypto: Crypto): Uint8Array {
+  const { node, cluster_id, genesis, membership, keys, tls, inherited } = body;
+  const parts = [`${node}`, cluster_id, genesis, membership ?? "-"];
+  if (keys !== undefined) parts.push(JSON.stringify(keys));
+  if (tls !== undefined) parts.push(tls);
+  if (inherited !== undefined) parts.push(JSON.stringify(inherited));
+  return crypto.sha256(new TextEncoder().encode(parts.join(" "))).subarray(0, CHECK_BYTES);
+}
+
+function membershipOf(text: string, field: string): Membership {
+  const membership = decodeMembership(bytesOf(text, field));
+  if (typeof membership === "string") throw new Error(`${field}: ${membership}`);
+  return membership;
+}
+
+function bytesOf(text: string, field: string): Uint8Array {
+  const bytes = fromHex(text);
+  if (bytes === undefined) throw new Error(`${field}: hexadecimal digits are needed`);
+  return bytes;
+}

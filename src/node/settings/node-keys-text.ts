@@ -1,0 +1,77 @@
+import { stringify } from "yaml";
+import { z } from "zod";
+import { fromHex, toHex } from "../../core/base/bytes.ts";
+import { NODE_ID_MAX, nodeId } from "../../core/base/ids.ts";
+import { KEY_BYTES } from "../../core/base/seams.ts";
+import { parseYaml } from "../../system/files/yaml-file.ts";
+import { SystemCrypto } from "../../system/io/system-crypto.ts";
+import type { NodeKeys } from "../runtime/access/node-keys.ts";
+
+const FORMAT = 1;
+/** Old keys are kept while handshakes may still use them. */
+const KEYS_MAX = 16;
+const HEAD =
+  "# The secrets of this node, current keys first. Anyone who reads them can impersonate it.\n" +
+  "# kvd rewrites this file when keys rotate.\n";
+
+const key = () => z.string().refine((text) => keyOf(text) !== undefined, "64 hexadecimal digits are needed");
+
+/** The file form of the secrets, with keys in hexadecimal. */
+export const KEYS_SCHEMA = z.strictObject({
+  /** Empty for a node that generated its own key pair. */
+  private_keys: z.array(key()).max(KEYS_MAX),
+  cluster_keys: z.array(key()).min(1).max(KEYS_MAX),
+  founder: z.strictObject({ id: z.string().min(1).max(64), verifier: key() }).optional(),
+  member_keys: z
+    .array(z.strictObject({ id: z.number().int().min(1).max(NODE_ID_MAX), key: key() }))
+    .max(NODE_ID_MAX)
+    .optional(),
+});
+const fileSchema = KEYS_SCHEMA.extend({ format: z.number() });
+
+/** The text of the file in a data directory. */
+export function formatNodeKeys(keys: NodeKeys): string {
+  return HEAD + stringify({ format: FORMAT, ...keysBody(keys) }, { lineWidth: 0 });
+}
+
+/** The keys in such a text. Throws an Error that says what is wrong with it. */
+export function parseNodeKeys(text: string): NodeKeys {
+  const { format: _, ...body } = parseYaml(text, fileSchema, "the keys of a node", [FORMAT]);
+  if (body.private_keys.length === 0) throw new Error("private_keys: at least one is needed");
+  return nodeKeysOf(body);
+}
+
+export function keysBody({ pairs, clusterKeys, founder, memberKeys }: NodeKeys): z.infer<typeof KEYS_SCHEMA> {
+  return {
+    private_keys: pairs.map(({ privateKey }) => toHex(privateKey)),
+    cluster_keys: clusterKeys.map(toHex),
+    ...(founder && { founder: { id: founder.id, verifier: toHex(founder.verifier) } }),
+    ...(memberKeys && {
+      member_keys: [...memberKeys].map(([id, publicKey]) => ({ id: Number(id), key: toHex(publicKey) })),
+    }),
+  };
+}
+
+export function nodeKeysOf(body: z.infer<typeof KEYS_SCHEMA>): NodeKeys {
+  const { private_keys, cluster_keys, founder, member_keys } = body;
+  return {
+    pairs: private_keys.map((text) => new SystemCrypto().keyPair(checkedKey(text))),
+    clusterKeys: cluster_keys.map(checkedKey),
+    founder: founder && { id: founder.id, verifier: checkedKey(founder.verifier) },
+    ...(member_keys && {
+      memberKeys: new Map(member_keys.map((member) => [nodeId(member.id), checkedKey(member.key)])),
+    }),
+  };
+}
+
+/** Parses 64 hexadecimal digits; undefined for anything else. */
+export function keyOf(text: string): Uint8Array | undefined {
+  const bytes = fromHex(text);
+  return bytes?.length === KEY_BYTES ? bytes : undefined;
+}
+
+function checkedKey(text: string): Uint8Array {
+  const bytes = keyOf(text);
+  if (bytes === undefined) throw new Error("64 hexadecimal digits are needed");
+  return bytes;
+}

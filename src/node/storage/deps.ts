@@ -1,0 +1,52 @@
+import type { Crypto, Fatal, Timers } from "../../core/base/seams.ts";
+import type { Disk } from "./disk.ts";
+import type { HangGuard } from "./lmdb/hang-guard.ts";
+import type { OpenedLog } from "./log/log-directory.ts";
+import type { StoragePath } from "./sizes.ts";
+import type { OpenStateThread } from "./state/lazy-thread.ts";
+
+/** What the storage needs from the process that opens it. */
+export interface StorageDeps {
+  readonly crypto: Crypto;
+  readonly timers: Timers;
+  readonly fatal: Fatal;
+  /** The machine's own by default. */
+  readonly disk?: Disk;
+  /** Without it, the main thread writes all rows of the state. */
+  readonly openStateThread?: OpenStateThread;
+  /** Without it, no pages of the state are prefetched. */
+  readonly watchDiskReads?: () => () => boolean;
+  /** Called when a state is not usable. An operator should look at the disk then. */
+  readonly onStateLost?: (reason: string, remedy: StateRemedy) => void;
+  /** Gets each promise that no caller awaits. Without it, a rejection reaches the process as an unhandled one. */
+  readonly onDetached?: (work: Promise<unknown>) => void;
+  /** Called whenever the storage takes one of its paths. */
+  readonly onPath?: (path: StoragePath) => void;
+}
+
+/** Marks work that goes on by itself. The lab runs many processes in one, and has to know whose work has failed. */
+export function detached<Result>(
+  deps: Pick<StorageDeps, "onDetached">,
+  work: Promise<Result>,
+): Promise<Result> {
+  deps.onDetached?.(work);
+  return work;
+}
+
+/**
+ * `rebuilt`: made again from the whole log, or from a snapshot and the log. `fetched`: only another member
+ * can provide it.
+ */
+type StateRemedy = "rebuilt" | "fetched";
+
+/** What the states and snapshots of one group share. */
+export interface GroupDeps extends StorageDeps {
+  readonly disk: Disk;
+  /** The directory with the group's states and snapshots. */
+  readonly dataDirectory: string;
+  /** The node's encoded identity. A state with another one belongs to another data directory, and is refused. */
+  readonly identity: Uint8Array;
+  readonly log: OpenedLog;
+  /** Watches the commits of snapshots, and of states that are built from them. */
+  readonly guard: HangGuard;
+}

@@ -1,0 +1,227 @@
+import { assert } from "../../../core/base/assert.ts";
+import { GROUP_ZERO, type GroupId, isSlot, type NodeId, type Slot } from "../../../core/base/ids.ts";
+import { getU32, joinHalves, LayoutError, putU32 } from "../../../core/base/layout.ts";
+
+/**
+ * Raise this with any change of tables, keys or record bodies. A directory with a higher version is refused.
+ * Version 13 added public keys of members, 14 groups and shards, 15 references to large values, 16 the journal,
+ * 17 undo rows, 18 references to small values, and 19 request ids that belong to a principal, serials of
+ * principals, witnesses in the records of peers, optional fields of a change, the tables `replaced`, `audit` and
+ * `tails`, the floor in the mark of a state, and stored answers of ranges and nested transactions.
+ * Version 20 turned a flag in the mark of a state into the cluster version.
+ * It also has longer keys, and wide ids in the records of keys and leases.
+ * It added the URL of the etcd door to the record of a peer.
+ * It added `mustSkip` to the mark, and the table `side`.
+ * Version 21 added unfinished range deletes to the mark, the stored result of `clear-range`,
+ * and the row `#revision` among the principals, with a flag for it in the mark.
+ * Older records are read as they are.
+ */
+export const FORMAT_VERSION = 21;
+/** From this version on the log has a row for its journal. */
+export const FORMAT_VERSION_JOURNAL = 16;
+/** The oldest version that this kvd opens. Opening a directory gives it the present version. */
+export const FORMAT_VERSION_OLDEST = 12;
+
+export function isKnownFormat(version: number): boolean {
+  return version >= FORMAT_VERSION_OLDEST && version <= FORMAT_VERSION;
+}
+
+/** The names of the tables. Each is a named database; LMDB's root database stays unused. The journal numbers them in this order. */
+export const LOG_TABLES = ["meta", "groups", "entries"] as const;
+/**
+ * The tables with a state's rows. A snapshot names a table by its index here, so the order is part of its format:
+ * append only.
+ */
+export const ROW_TABLES = [
+  "keys",
+  "executed",
+  "leases",
+  "expiries",
+  "principals",
+  "events",
+  "tombstones",
+  "replaced",
+  "audit",
+  "side",
+] as const;
+export type RowTable = (typeof ROW_TABLES)[number];
+export const STATE_TABLES = ["meta", ...ROW_TABLES] as const;
+/**
+ * The tables that formats 19 and 20 added. `side` holds the side log (`kv/side-log.ts`).
+ * `replaced` has the same rows as `keys`, without references. A row of `audit` has an
+ * entry of the audit trail under its id, or the trail's setting under 0. No mark counts these rows. An older state gets the
+ * tables when it is opened for writing. Version 0.2.0 refuses a snapshot with such rows.
+ */
+export const ADDED_TABLES: ReadonlySet<string> = new Set<RowTable>(["replaced", "audit", "side"]);
+/**
+ * Holds the ends of large rows of `events`, under the same keys (`lmdb/row-tails.ts`). Format 19 added it in the same way.
+ * Readers of an environment see only whole rows, so no snapshot has this table.
+ */
+export const TAILS_TABLE = "tails";
+export const SNAPSHOT_TABLES = ["meta", "chunks"] as const;
+
+/** Keys of the log's `meta` table. */
+export const FORMAT_KEY = textKey("format");
+export const IDENTITY_KEY = textKey("identity");
+export const START_COUNT_KEY = textKey("start-count");
+export const JOURNAL_KEY = textKey("journal");
+
+const PEER_PREFIX = "peer-";
+const MEMBERSHIP_PREFIX = "membership-";
+
+/**
+ * Keys of a snapshot's `meta` table: the manifest of a complete snapshot, or of one that is being received.
+ */
+export const MANIFEST_KEY = textKey("manifest");
+export const WANTED_KEY = textKey("wanted");
+
+const GROUP_BYTES = 4;
+const SLOT_BYTES = 8;
+const CHUNK_BYTES = 2;
+export const ENTRY_KEY_BYTES = GROUP_BYTES + SLOT_BYTES + CHUNK_BYTES;
+const SLOT_KEY_BYTES = GROUP_BYTES + SLOT_BYTES;
+
+/** LMDB's file in the directory of a log, a state or a snapshot. */
+export const DATA_FILE = "data.mdb";
+
+/** The directory of state number N. The log's pointer names the state in use. */
+export function stateDirectoryName(number: number): string {
+  return `state-${number}`;
+}
+
+export const STATE_DIRECTORY_PATTERN = /^state-[0-9]+$/;
+
+/** The directory of snapshot number N. A later snapshot has a greater number. */
+export function snapshotDirectoryName(number: number): string {
+  return `snapshot-${number}`;
+}
+
+export const SNAPSHOT_DIRECTORY_PATTERN = /^snapshot-([0-9]+)$/;
+/** Holds a directory for each group besides home, named by its number, with that group's states and snapshots. */
+export const GROUPS_DIRECTORY = "groups";
+
+export const LOG_DIRECTORY = "log";
+/** The log's name until `init` is complete. Renaming it is the last step. */
+export const LOG_DIRECTORY_UNFINISHED = "log.new";
+/** The secrets of an encrypted node. Storage does not interpret this text. */
+export const SECRETS_FILE = "keys";
+/** The node's TLS key, its certificate and the authorities that it trusts, as PEM. Storage does not interpret it. */
+export const CERTIFICATE_FILE = "tls.pem";
+
+export function peerKey(node: NodeId): Uint8Array {
+  return textKey(`${PEER_PREFIX}${String(node).padStart(4, "0")}`);
+}
+
+/** The key of the number of the group's `state-N`. */
+export function statePointerKey(group: GroupId): Uint8Array {
+  return textKey(group === GROUP_ZERO ? "state" : `state-${group}`);
+}
+
+export function membershipKey(group: GroupId): Uint8Array {
+  return textKey(`${MEMBERSHIP_PREFIX}${group}`);
+}
+
+/** The range [start, end) of the peers' keys. */
+export const PEER_KEYS = { start: textKey(PEER_PREFIX), end: textKey("peer.") };
+
+/** The range [start, end) of the keys of undo rows, which are the highest in a state's `meta` table. */
+export const UNDO_KEYS = { start: textKey("undo-"), end: textKey("undo.") };
+
+/** Byte order is the order of the numbers. */
+export function undoKey(index: number): Uint8Array {
+  const key = new Uint8Array(UNDO_KEYS.start.length + 4);
+  key.set(UNDO_KEYS.start);
+  putU32(key, UNDO_KEYS.start.length, index);
+  return key;
+}
+
+export function groupKey(group: GroupId): Uint8Array {
+  const key = new Uint8Array(GROUP_BYTES);
+  putU32(key, 0, group);
+  return key;
+}
+
+export function readGroupKey(key: Uint8Array): GroupId {
+  return new DataView(key.buffer, key.byteOffset, key.length).getUint32(0) as GroupId;
+}
+
+/** (group, slot), big-endian, so that byte order is slot order. */
+export function slotKey(group: GroupId, slot: Slot): Uint8Array {
+  const key = new Uint8Array(SLOT_KEY_BYTES);
+  putGroupAndSlot(key, group, slot);
+  return key;
+}
+
+/** (group, lease id), big-endian. */
+export function leaseKey(group: GroupId, id: number): Uint8Array {
+  return slotKey(group, id as Slot);
+}
+
+/** (group, revision, part), big-endian, so that byte order is the order of the changes. */
+export function eventKey(group: GroupId, revision: number, part: number): Uint8Array {
+  return entryKey(group, revision as Slot, part);
+}
+
+/** Reads the revision from a key of `eventKey`. Throws LayoutError when it has none. */
+export function readRevision(key: Uint8Array): number {
+  return readSlot(key);
+}
+
+/** Reads the lease's id from a key of `leaseKey`. Throws LayoutError when it has none. */
+export function readLeaseId(key: Uint8Array): number {
+  return readSlot(key);
+}
+
+/** (group, id of the principal). */
+export function principalKey(group: GroupId, id: string): Uint8Array {
+  return userKey(group, textKey(id));
+}
+
+/** Reads the principal's id from a key of `principalKey`. */
+export function readPrincipalId(key: Uint8Array): string {
+  return new TextDecoder().decode(readUserKey(key));
+}
+
+/** (group, slot, chunk), big-endian. */
+export function entryKey(group: GroupId, slot: Slot, chunk: number): Uint8Array {
+  const key = new Uint8Array(ENTRY_KEY_BYTES);
+  putGroupAndSlot(key, group, slot);
+  key[SLOT_KEY_BYTES] = chunk >>> 8;
+  key[SLOT_KEY_BYTES + 1] = chunk;
+  return key;
+}
+
+/** Reads the chunk from a key of `entryKey`, or the part from one of `eventKey`. */
+export function readChunk(key: Uint8Array): number {
+  return getU32(key, ENTRY_KEY_BYTES - 4) & 0xffff;
+}
+
+/** Reads the slot from a key of `slotKey` or `entryKey`. Throws LayoutError when it has none. */
+export function readSlot(key: Uint8Array): Slot {
+  if (key.length < SLOT_KEY_BYTES) throw new LayoutError("a key is too short for its slot");
+  return joinHalves(getU32(key, GROUP_BYTES), getU32(key, GROUP_BYTES + 4), GROUP_BYTES) as Slot;
+}
+
+/** (group, key of a user). */
+export function userKey(group: GroupId, key: Uint8Array): Uint8Array {
+  const prefixed = new Uint8Array(GROUP_BYTES + key.length);
+  putU32(prefixed, 0, group);
+  prefixed.set(key, GROUP_BYTES);
+  return prefixed;
+}
+
+/** The user's key inside a row's key, as a view. */
+export function readUserKey(key: Uint8Array): Uint8Array {
+  return key.subarray(GROUP_BYTES);
+}
+
+function putGroupAndSlot(key: Uint8Array, group: GroupId, slot: Slot): void {
+  assert(isSlot(slot), "a stored number is a safe integer >= 0");
+  putU32(key, 0, group);
+  putU32(key, GROUP_BYTES, Math.floor(slot / 2 ** 32));
+  putU32(key, GROUP_BYTES + 4, slot);
+}
+
+function textKey(text: string): Uint8Array {
+  return new TextEncoder().encode(text);
+}

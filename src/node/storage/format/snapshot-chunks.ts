@@ -1,0 +1,182 @@
+import { assert } from "../../../core/base/assert.ts";
+import { concatBytes, EMPTY_BYTES } from "../../../core/base/bytes.ts";
+import { GROUP_ZERO, type Slot } from "../../../core/base/ids.ts";
+import { getU32, LayoutError, putU32 } from "../../../core/base/layout.ts";
+import type { Crypto } from "../../../core/base/seams.ts";
+import type { RowOperation } from "./record.ts";
+import { makeRecord, openRecord, RECORD_TYPE } from "./record.ts";
+import { ROW_TABLES, type RowTable, slotKey } from "./schema.ts";
+
+/**
+ * A snapshot is one stream of rows, cut into chunks of this many bytes; the last one may be shorter. A row
+ * may continue in the next chunk, so that a chunk always fits a message, however large a row is.
+ */
+export const CHUNK_BYTES = 256 * 1024;
+
+/**
+ * A row in the stream:
+ *
+ *   0  table, index in ROW_TABLES
+ *   1  1: its record follows the key; 0: the row is gone
+ *   2  bytes of the key, u16
+ *   4  bytes of the record, u32
+ *   8  key and record as they stand in the state's table
+ *
+ * When two rows have the same key, the later one counts.
+ */
+const HEADER_BYTES = 8;
+/** More than the rows of any one slot can have. */
+const RECORD_BYTES_MAX = 64 * 1024 * 1024;
+
+/** A row of a table. When it is to be written, an undefined value removes it. */
+export interface StoredRow {
+  readonly table: RowTable;
+  readonly key: Uint8Array;
+  readonly value: Uint8Array | undefined;
+}
+
+/** The key of a chunk in its snapshot. Byte order is the order of the chunks. */
+export function chunkKey(index: number): Uint8Array {
+  return slotKey(GROUP_ZERO, index as Slot);
+}
+
+/** A chunk with its checksum, as it is stored and sent. */
+export function sealChunk(crypto: Crypto, index: number, content: Uint8Array): Uint8Array {
+  return makeRecord(crypto, RECORD_TYPE.snapshotChunk, chunkKey(index), content);
+}
+
+/** Returns the content as a view, or undefined when this is not chunk `index` as it was sealed. */
+export function openChunk(crypto: Crypto, index: number, chunk: Uint8Array): Uint8Array | undefined {
+  const content = openRecord(crypto, RECORD_TYPE.snapshotChunk, chunkKey(index), chunk);
+  return content === undefined || content.length === 0 || content.length > CHUNK_BYTES ? undefined : content;
+}
+
+/** The running hash over chunks in their order. */
+export class ChunkChain {
+  readonly #crypto: Pick<Crypto, "sha256">;
+  hash: Uint8Array;
+
+  constructor(crypto: Pick<Crypto, "sha256">, hash = STREAM_START.chain) {
+    this.hash = hash;
+    this.#crypto = crypto;
+  }
+
+  add(content: Uint8Array): void {
+    this.hash = this.#crypto.sha256(concatBytes([this.hash, this.#crypto.sha256(content)]));
+  }
+}
+
+/** Rows as a part of the stream, in a buffer of its own. */
+export function streamOf(rows: readonly RowOperation[]): Uint8Array<ArrayBuffer> {
+  const stream = new Uint8Array(
+    rows.reduce((sum, { key, value }) => sum + HEADER_BYTES + key.length + (value?.length ?? 0), 0),
+  );
+  let at = 0;
+  for (const { table, key, value } of rows) {
+    const index = ROW_TABLES.indexOf(table as RowTable);
+    assert(index >= 0, "I18: a snapshot has rows of the state's tables");
+    putU32(stream, at, (index << 24) | (value === undefined ? 0 : 1 << 16) | key.length);
+    putU32(stream, at + 4, value?.length ?? 0);
+    stream.set(key, at + HEADER_BYTES);
+    at += HEADER_BYTES + key.length;
+    if (value !== undefined) stream.set(value, at);
+    at += value?.length ?? 0;
+  }
+  return stream;
+}
+
+/**
+ * How far a stream has been cut into chunks, or joined from them. It can be sent to another thread, which then
+ * continues.
+ */
+export interface StreamProgress {
+  readonly chunks: number;
+  readonly bytes: number;
+  readonly chain: Uint8Array;
+  /** The beginning of the next chunk when cutting, and of the next row when joining. */
+  readonly rest: Uint8Array;
+}
+
+export const STREAM_START: StreamProgress = {
+  chunks: 0,
+  bytes: 0,
+  chain: new Uint8Array(32),
+  rest: EMPTY_BYTES,
+};
+
+/** The next parts of a stream. */
+export interface StreamParts {
+  readonly progress: StreamProgress;
+  /** Results of `streamOf`. */
+  readonly streams: readonly Uint8Array[];
+  readonly isEnd: boolean;
+  /** CHUNK_BYTES by default, and never more. */
+  readonly chunkBytes?: number;
+}
+
+export interface SealedChunk {
+  readonly index: number;
+  readonly chunk: Uint8Array;
+}
+
+export interface CutChunks {
+  readonly progress: StreamProgress;
+  readonly sealed: readonly SealedChunk[];
+}
+
+/** Hashes and seals the chunks that these parts fill. */
+export function cutChunks(crypto: Crypto, parts: StreamParts): CutChunks {
+  const { progress, streams, isEnd, chunkBytes = CHUNK_BYTES } = parts;
+  const chain = new ChunkChain(crypto, progress.chain);
+  const stream = concatBytes([progress.rest, ...streams]);
+  const end = stream.length - (isEnd ? 0 : stream.length % chunkBytes);
+  const sealed: SealedChunk[] = [];
+  for (let at = 0; at < end; at += chunkBytes) {
+    const index = progress.chunks + sealed.length;
+    const content = stream.subarray(at, at + chunkBytes);
+    chain.add(content);
+    sealed.push({ index, chunk: sealChunk(crypto, index, content) });
+  }
+  const chunks = progress.chunks + sealed.length;
+  return {
+    sealed,
+    progress: { chunks, bytes: progress.bytes + end, chain: chain.hash, rest: stream.slice(end) },
+  };
+}
+
+/** The whole rows at the beginning of a stream as views, and a copy of the rest. Throws LayoutError. */
+export function splitRows(stream: Uint8Array): { readonly rows: StoredRow[]; readonly rest: Uint8Array } {
+  const rows: StoredRow[] = [];
+  let at = 0;
+  while (stream.length - at >= HEADER_BYTES) {
+    const recordBytes = getU32(stream, at + 4);
+    if (recordBytes > RECORD_BYTES_MAX) throw new LayoutError("a row of a snapshot is too large");
+    const recordAt = at + HEADER_BYTES + (getU32(stream, at) & 0xffff);
+    const end = recordAt + recordBytes;
+    if (end > stream.length) break;
+    const table = ROW_TABLES[stream[at] as number];
+    if (table === undefined) throw new LayoutError("a row of a snapshot belongs to an unknown table");
+    const value = stream[at + 1] === 0 ? undefined : stream.subarray(recordAt, end);
+    rows.push({ table, key: stream.subarray(at + HEADER_BYTES, recordAt), value });
+    at = end;
+  }
+  return { rows, rest: stream.slice(at) };
+}
+
+/** Finds the rows in the contents of chunks. */
+export class RowJoiner {
+  /** The beginning of a row that continues in the next chunk. */
+  #rest: Uint8Array = EMPTY_BYTES;
+
+  /** The rows that end in this chunk, in new memory. Throws LayoutError. */
+  add(content: Uint8Array): StoredRow[] {
+    const { rows, rest } = splitRows(concatBytes([this.#rest, content]));
+    this.#rest = rest;
+    return rows;
+  }
+
+  /** Throws LayoutError when the last row is incomplete. */
+  end(): void {
+    if (this.#rest.length > 0) throw new LayoutError("the last row of a snapshot is cut off");
+  }
+}

@@ -1,0 +1,221 @@
+import { assert, present } from "../../core/base/assert.ts";
+import { equalBytes } from "../../core/base/bytes.ts";
+import { detached, type GroupDeps } from "./deps.ts";
+import { manifestOf } from "./format/snapshot-manifest.ts";
+import { failStop } from "./lmdb/failed-commits.ts";
+import type {
+  SnapshotDraft,
+  SnapshotManifest,
+  SnapshotReceiver,
+  SnapshotRoom,
+  SnapshotStorage,
+} from "./snapshot.ts";
+import { ReceivedSnapshot } from "./snapshots/received-snapshot.ts";
+import { type FoundSnapshots, SnapshotDirectory } from "./snapshots/snapshot-directory.ts";
+import { SnapshotWriter } from "./snapshots/snapshot-writer.ts";
+import type { NewState } from "./snapshots/state-build.ts";
+import type { GroupState } from "./state/group-state.ts";
+import { NewStateDirectory } from "./state/new-state-directory.ts";
+
+interface Whole {
+  readonly directory: SnapshotDirectory;
+  readonly manifest: SnapshotManifest;
+}
+
+/** The snapshots of one group, in the environments `snapshot-N`. */
+export class LmdbSnapshots implements SnapshotStorage {
+  writtenBytes = 0;
+  readonly #deps: GroupDeps;
+  readonly #state: () => GroupState;
+  #whole: Whole | undefined;
+  #writing: { readonly directory: SnapshotDirectory; readonly writer: SnapshotWriter } | undefined;
+  #received: ReceivedSnapshot | undefined;
+  /** What the last caller of `receive` has given. */
+  #givenRoom: SnapshotRoom | undefined;
+  /** For the snapshot that is being received, and the state that is built from it. */
+  readonly #receivedRoom: SnapshotRoom = {
+    fits: (bytes) => this.#givenRoom?.fits(bytes) !== false,
+    onDropped: () => {
+      this.#deps.onPath?.("snapshot-without-room");
+      this.#received?.abandon();
+      this.#givenRoom?.onDropped();
+    },
+  };
+  #newState: NewStateDirectory | undefined;
+  #lastNumber: number;
+  #lastState: number;
+  /** Directories that are open or being closed. */
+  readonly #directories = new Set<SnapshotDirectory>();
+  readonly #removals = new Set<Promise<void>>();
+
+  /** `stateNumber` is N of the `state-N` in use. */
+  constructor(deps: GroupDeps, found: FoundSnapshots, stateNumber: number, state: () => GroupState) {
+    this.#state = state;
+    this.#deps = deps;
+    this.#lastNumber = found.lastNumber;
+    this.#lastState = stateNumber;
+    const manifest = found.latest?.manifest("whole");
+    if (found.latest !== undefined && manifest !== undefined)
+      this.#whole = { directory: found.latest, manifest };
+    const wanted = found.receiving?.manifest("wanted");
+    if (found.receiving !== undefined && wanted !== undefined) {
+      this.#received = this.#receiver(wanted, found.receiving);
+    }
+    for (const directory of [found.latest, found.receiving]) {
+      if (directory !== undefined) this.#directories.add(directory);
+    }
+  }
+
+  get latest(): SnapshotManifest | undefined {
+    return this.#whole?.manifest;
+  }
+
+  get isWriting(): boolean {
+    return this.#writing !== undefined;
+  }
+
+  get draft(): SnapshotDraft | undefined {
+    if (this.#writing === undefined) return undefined;
+    const { writer, directory } = this.#writing;
+    const { writtenChunks: chunks, watermarkMin } = writer;
+    return { chunks, watermarkMin, readChunk: (index) => directory.chunk(index) };
+  }
+
+  write(done: (manifest: SnapshotManifest) => void, room?: SnapshotRoom): void {
+    assert(this.#writing === undefined, "one snapshot at a time");
+    const { crypto, timers, log, disk } = this.#deps;
+    const state = this.#state();
+    const directory = this.#create();
+    this.writtenBytes = 0;
+    directory.room = {
+      fits: (bytes) => room?.fits(bytes) !== false,
+      onDropped: () => {
+        state.writer = undefined;
+        this.#deps.onPath?.("snapshot-without-room");
+        this.#dropWriting();
+        room?.onDropped();
+      },
+    };
+    const writer = new SnapshotWriter({
+      crypto,
+      timers,
+      clusterId: log.identity.clusterId,
+      chunkBytes: disk.sizes.chunkBytes,
+      state,
+      write: (chunks, written) =>
+        directory.commit(chunks, (bytes) => {
+          this.writtenBytes += bytes;
+          written();
+        }),
+      onEnd: (manifest) =>
+        directory.commitWhole(manifest, () => {
+          state.writer = undefined;
+          this.#writing = undefined;
+          this.#become({ directory, manifest });
+          done(manifest);
+        }),
+    });
+    state.writer = writer;
+    this.#writing = { directory, writer };
+  }
+
+  readChunk(index: number): Uint8Array | undefined {
+    const whole = this.#whole;
+    const chunk = whole?.directory.chunk(index);
+    if (whole === undefined || chunk !== undefined) return chunk;
+    this.#whole = undefined;
+    this.#remove(whole.directory);
+    return undefined;
+  }
+
+  manifestOf(encoded: Uint8Array): SnapshotManifest | undefined {
+    return manifestOf(this.#deps.crypto, this.#deps.log.identity.clusterId, encoded);
+  }
+
+  get receiving(): SnapshotReceiver | undefined {
+    return this.#received?.isOver === false ? this.#received : undefined;
+  }
+
+  receive(manifest: SnapshotManifest | undefined, room?: SnapshotRoom): SnapshotReceiver {
+    this.#givenRoom = room;
+    const known = this.#received;
+    if (known !== undefined && !known.isOver) {
+      if (known.manifest && manifest && equalBytes(known.manifest.hash, manifest.hash)) return known;
+      known.abandon();
+    }
+    this.#received = this.#receiver(manifest, this.#create());
+    return this.#received;
+  }
+
+  /** The state that an `install` names. Throws unless it was built and not installed yet. */
+  built(state: number): NewStateDirectory {
+    assert(this.#received?.hasBuilt(state) === true, "I19: only the state that was built is installed");
+    return present(this.#newState, "I19: a state is built before it is installed");
+  }
+
+  /** Call when the install is durable. The received snapshot then counts like one that this node wrote. */
+  onInstalled(): void {
+    this.#dropWriting();
+    const received = present(this.#received, "I19: a snapshot is received before it is installed");
+    const { directory } = received;
+    const manifest = present(received.manifest, "I19: an installed snapshot has a manifest");
+    received.onInstalled();
+    directory.room = { fits: () => true, onDropped: () => this.#remove(directory) };
+    directory.commitWhole(manifest, () => this.#become({ directory, manifest }));
+    this.#received = undefined;
+    this.#newState = undefined;
+  }
+
+  /** Gives up a snapshot that is being written, and keeps one that is being received. */
+  async close(): Promise<void> {
+    this.#dropWriting();
+    this.#received?.stop();
+    await Promise.all([...this.#directories].map((directory) => directory.close()));
+    await Promise.all(this.#removals);
+  }
+
+  #dropWriting(): void {
+    const writing = this.#writing;
+    this.#writing = undefined;
+    writing?.writer.drop();
+    if (writing !== undefined) this.#remove(writing.directory);
+  }
+
+  #create(): SnapshotDirectory {
+    const directory = SnapshotDirectory.create(++this.#lastNumber, this.#deps);
+    this.#directories.add(directory);
+    return directory;
+  }
+
+  #become(whole: Whole): void {
+    const before = this.#whole;
+    this.#whole = whole;
+    if (before !== undefined) this.#remove(before.directory);
+  }
+
+  /** `close` waits for the removal. */
+  #remove(unwanted: SnapshotDirectory | NewState): void {
+    if (unwanted instanceof SnapshotDirectory) this.#directories.delete(unwanted);
+    const removal = unwanted.remove().then(
+      () => {
+        this.#removals.delete(removal);
+      },
+      (error: unknown) => failStop("snapshot", this.#deps.fatal, error),
+    );
+    this.#removals.add(removal);
+    void detached(this.#deps, removal);
+  }
+
+  #receiver(manifest: SnapshotManifest | undefined, directory: SnapshotDirectory): ReceivedSnapshot {
+    directory.room = this.#receivedRoom;
+    return new ReceivedSnapshot(manifest, directory, {
+      ...this.#deps,
+      remove: (unwanted) => this.#remove(unwanted),
+      newState: () => {
+        this.#newState = new NewStateDirectory(++this.#lastState, this.#deps);
+        this.#newState.files.room = this.#receivedRoom;
+        return this.#newState;
+      },
+    });
+  }
+}

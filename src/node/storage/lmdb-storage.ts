@@ -1,0 +1,250 @@
+import { assert, present } from "../../core/base/assert.ts";
+import { GROUP_ZERO, type GroupId } from "../../core/base/ids.ts";
+import type { Timer } from "../../core/base/seams.ts";
+import type { LogReader, RecoveredLog } from "../../core/paxos/log/log-reader.ts";
+import type { Membership } from "../../core/paxos/membership/membership.ts";
+import { detached } from "./deps.ts";
+import { FIRST_STATE } from "./directory/directory-contents.ts";
+import type { Lock } from "./disk.ts";
+import { encodePeer } from "./format/identity-record.ts";
+import { RECORD_TYPE, type RowOperation } from "./format/record.ts";
+import { peerKey } from "./format/schema.ts";
+import { GroupDirectory, groupPath, makeGroupPath, type SharedParts } from "./group-directory.ts";
+import { failStop } from "./lmdb/failed-commits.ts";
+import { HangGuard } from "./lmdb/hang-guard.ts";
+import type { JournalFile } from "./log/journal-file.ts";
+import { JournaledLog } from "./log/journaled-log.ts";
+import {
+  logRemovalOperations,
+  metaOperation,
+  newLogOperations,
+  pointerOperation,
+} from "./log/log-directory.ts";
+import { LogGroup, type LogGroupParts } from "./log/log-group.ts";
+import { recoverGroup } from "./log/log-recovery.ts";
+import type { SnapshotStorage } from "./snapshot.ts";
+import { emptyState } from "./state/founding-state.ts";
+import { createStateDirectory } from "./state/state-directory.ts";
+import type { Identity, LogWrite, PeerRecord, StateStorage, Storage } from "./storage.ts";
+
+/**
+ * After this long without a commit truncated rows are removed. Otherwise they would stay on disk until the
+ * next one.
+ */
+const QUIET_MS = 100;
+
+/** The parts of an opened data directory. The storage owns them from then on. */
+export interface LmdbStorageParts extends SharedParts {
+  readonly lock: Lock;
+  readonly directories: Map<GroupId, GroupDirectory>;
+  readonly identity: Identity;
+  readonly journal: JournalFile;
+}
+
+/** The `Storage` of a running node, over environments that are open and verified. */
+export class LmdbStorage implements Storage {
+  readonly identity: Identity;
+  readonly #log: JournaledLog;
+  readonly #parts: LmdbStorageParts;
+  /** Resolves when the last group was added or removed. */
+  #regrouped: Promise<void> = Promise.resolve();
+  readonly #groups = new Map<GroupId, LogGroup>();
+  readonly #groupParts: LogGroupParts;
+  readonly #guard: HangGuard;
+  /** Runs only while there are rows to remove. */
+  #sweeping: Timer | undefined;
+  #swept: Promise<unknown> = Promise.resolve();
+  #isSweeping = false;
+  #isClosing = false;
+  #writing = false;
+  #isQuiet = false;
+
+  constructor(parts: LmdbStorageParts) {
+    const { crypto, fatal, log } = parts;
+    this.identity = parts.identity;
+    this.#log = new JournaledLog({ ...parts, environment: log.environment, sizes: parts.disk.sizes });
+    this.#parts = parts;
+    this.#groupParts = { log: this.#log.rows, crypto, fatal };
+    this.#guard = new HangGuard(parts.timers, fatal, "log");
+
+    for (const [group, found] of log.groups) {
+      this.#groups.set(group, new LogGroup(this.#groupParts, group, found));
+    }
+    this.#watchGarbage();
+  }
+
+  get peers(): readonly PeerRecord[] {
+    return [...this.#parts.log.peers.values()];
+  }
+
+  get groups(): readonly GroupId[] {
+    return [...this.#groups.keys()].filter((group) => group !== GROUP_ZERO);
+  }
+
+  addGroup(group: GroupId, membership: Membership, done: () => void): void {
+    assert(!this.#groups.has(group), "a group is added once");
+    this.#regroup(group, this.#add(group, membership), done);
+  }
+
+  removeGroup(group: GroupId, done: () => void): void {
+    assert(group !== GROUP_ZERO, "home is never removed");
+    this.#regroup(group, this.#remove(group), done);
+  }
+
+  recoverLog(group: GroupId): RecoveredLog {
+    return this.#group(group).recovered;
+  }
+
+  logReader(group: GroupId): LogReader {
+    return this.#group(group);
+  }
+
+  writeLog(writes: readonly LogWrite[], done: () => void): void {
+    assert(!this.#writing, "one log commit at a time");
+    assert(writes.length > 0, "a log commit writes something");
+    const operations: RowOperation[] = [];
+    const touched: LogGroup[] = [];
+    const installs: Promise<() => void>[] = [];
+    for (const write of writes) {
+      if (write.kind === "peer") {
+        operations.push(this.#planPeer(write.peer));
+      } else {
+        const group = this.#group(write.group);
+        group.plan(write.writes, operations);
+        if (group.hasMuchGarbage) this.#log.discard(group.planRemoval());
+        touched.push(group);
+        const install = write.writes.find((one) => one.kind === "install");
+        if (install === undefined) continue;
+        installs.push(this.#directory(write.group).prepareInstall(install.state));
+        operations.push(pointerOperation(this.#parts.crypto, write.group, install.state));
+      }
+    }
+    this.#writing = true;
+    this.#isQuiet = false;
+    this.#guard.begin();
+    const finish = (replacements: readonly (() => void)[] = []): void => {
+      this.#guard.end();
+      this.#writing = false;
+      for (const group of touched) group.onDurable();
+      this.#watchGarbage();
+      for (const replace of replacements) replace();
+      done();
+    };
+    if (installs.length === 0) this.#log.append(operations, finish);
+    else {
+      const installed = Promise.all([this.#log.checkpoint(operations), ...installs]).then(
+        ([, ...replacements]) => finish(replacements),
+        (error: unknown) => failStop("log", this.#groupParts.fatal, error),
+      );
+      void detached(this.#parts, installed);
+    }
+  }
+
+  state(group: GroupId): StateStorage {
+    return this.#directory(group).state;
+  }
+
+  snapshots(group: GroupId): SnapshotStorage {
+    return this.#directory(group).snapshots;
+  }
+
+  unlearnedEntries(group: GroupId): number {
+    return this.#group(group).unlearnedEntries;
+  }
+
+  logBytes(): number {
+    try {
+      return this.#log.bytes();
+    } catch (error) {
+      return this.#groupParts.fatal("log: its size cannot be read", error);
+    }
+  }
+
+  async close(): Promise<void> {
+    assert(!this.#writing, "nothing is under way at close");
+    this.#sweeping?.cancel();
+    this.#isClosing = true;
+    await this.#swept;
+    await this.#regrouped;
+    for (const directory of this.#parts.directories.values()) await directory.close();
+    this.#guard.stop();
+    this.#parts.guard.stop();
+    await this.#log.close();
+    await this.#parts.lock.release();
+  }
+
+  #watchGarbage(): void {
+    for (const group of this.#groups.values())
+      if (group.hasGarbage) this.#sweeping ??= this.#parts.timers.every(QUIET_MS, () => this.#sweep());
+  }
+
+  /** Removes garbage while no log write is under way. */
+  #sweep(): void {
+    const wasQuiet = this.#isQuiet;
+    this.#isQuiet = !this.#writing;
+    if (!wasQuiet || this.#writing || this.#isSweeping || this.#isClosing) return;
+    const operations = [...this.#groups.values()].flatMap((group) =>
+      group.hasGarbage ? group.planRemoval() : [],
+    );
+    if (operations.length === 0) {
+      this.#sweeping?.cancel();
+      this.#sweeping = undefined;
+      return;
+    }
+    this.#isSweeping = true;
+    this.#swept = this.#log.checkpoint(operations).then(() => {
+      this.#isSweeping = false;
+      this.#sweep();
+    });
+    void detached(this.#parts, this.#swept);
+  }
+
+  #planPeer(peer: PeerRecord): RowOperation {
+    this.#parts.log.peers.set(peer.node, peer);
+    const { crypto } = this.#groupParts;
+    return metaOperation(crypto, RECORD_TYPE.peer, peerKey(peer.node), encodePeer(peer));
+  }
+
+  #regroup(group: GroupId, work: Promise<void>, done: () => void): void {
+    this.#regrouped = work.then(done, (error: unknown) =>
+      failStop(`group ${group}`, this.#parts.fatal, error),
+    );
+    void detached(this.#parts, this.#regrouped);
+  }
+
+  /** The group exists from the commit of its log on, so its state is made first. */
+  async #add(group: GroupId, membership: Membership): Promise<void> {
+    const { crypto, disk, log, root, directories } = this.#parts;
+    const founding = emptyState(membership);
+    await createStateDirectory(
+      await makeGroupPath(root, group, disk),
+      FIRST_STATE,
+      { crypto, disk, identity: log.identityBody },
+      founding,
+    );
+    await this.#log.checkpoint(newLogOperations(crypto, group, founding.mark));
+    const added = new LogGroup(this.#groupParts, group, recoverGroup(this.#log.rows, crypto, group));
+    directories.set(
+      group,
+      await GroupDirectory.open(group, this.#parts, { log: added.recovered, stateNumber: FIRST_STATE }),
+    );
+    this.#groups.set(group, added);
+  }
+
+  async #remove(group: GroupId): Promise<void> {
+    const directory = this.#directory(group);
+    this.#groups.delete(group);
+    this.#parts.directories.delete(group);
+    await directory.close();
+    await this.#log.checkpoint(logRemovalOperations(this.#log.rows, group));
+    await this.#parts.disk.removeInBackground(groupPath(this.#parts.root, group));
+  }
+
+  #group(group: GroupId): LogGroup {
+    return present(this.#groups.get(group), "a group is added before it is used");
+  }
+
+  #directory(group: GroupId): GroupDirectory {
+    return present(this.#parts.directories.get(group), "a group is added before it is used");
+  }
+}

@@ -1,0 +1,45 @@
+import type { Fatal } from "../../../core/base/seams.ts";
+import { isOutOfRoom, unwritable } from "../directory/data-directory-error.ts";
+import type { Environment } from "../disk.ts";
+import type { RowOperation } from "../format/record.ts";
+
+export const COMMIT_FAILED = "a commit failed";
+
+/**
+ * Ends the process after a failed commit, which is never tried again. Handles both promises of that commit
+ * first.
+ */
+export function failStop(what: string, fatal: Fatal, error: unknown): never {
+  commitErrorOf(error)?.catch(() => undefined);
+  return fatal(`${what}: ${COMMIT_FAILED}: ${error instanceof Error ? error.message : String(error)}`, error);
+}
+
+/** Whether work failed for lack of room. If so, handles both promises of the commit. */
+export function failedForRoom(isFull: boolean, error: unknown): boolean {
+  if (!isOutOfRoom(error) && !isFull) return false;
+  commitErrorOf(error)?.catch(() => undefined);
+  return true;
+}
+
+/**
+ * Commits to an environment that is still being made, in the directory `path`, so that nothing depends on it
+ * yet. Rejects with DataDirectoryError `unreadable`.
+ */
+export async function commitNew(
+  environment: Pick<Environment, "commit">,
+  path: string,
+  operations: readonly RowOperation[],
+): Promise<void> {
+  try {
+    await environment.commit(operations);
+  } catch (error) {
+    // LMDB gives the reason later, in a second promise.
+    const cause: unknown = (await commitErrorOf(error)?.catch((reason: unknown) => reason)) ?? error;
+    throw unwritable(path, cause);
+  }
+}
+
+function commitErrorOf(error: unknown): Promise<unknown> | undefined {
+  const isOfCommit = error instanceof Error && "commitError" in error;
+  return isOfCommit && error.commitError instanceof Promise ? error.commitError : undefined;
+}

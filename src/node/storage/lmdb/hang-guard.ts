@@ -1,0 +1,77 @@
+import { STORAGE_HANG_MS } from "../../../core/base/limits.ts";
+import type { Fatal, Timer, Timers } from "../../../core/base/seams.ts";
+import type { Environment } from "../disk.ts";
+import type { RowOperation } from "../format/record.ts";
+import { failStop } from "./failed-commits.ts";
+
+const CHECK_MS = 1000;
+/**
+ * The waiting time that a check adds while another thread is busy. It is above zero, so that an endless loop is noticed
+ * too.
+ */
+const BUSY_CHECK_MS = 50;
+
+/**
+ * Ends the process when commits are under way and none has ended for STORAGE_HANG_MS: such a disk has failed.
+ * It counts checks and reads no clock, so a suspension counts as one check. A thread that computes or waits for a
+ * processor is not waiting for the disk, so that time counts for little.
+ */
+export class HangGuard {
+  readonly #timers: Timers;
+  readonly #onHang: () => never;
+  /** One timer serves all commits. It ends when it finds none under way. */
+  #timer: Timer | undefined;
+  #outstanding = 0;
+  #waitedMs = 0;
+
+  /** `what` names the environment in the message. */
+  constructor(timers: Timers, fatal: Fatal, what: string) {
+    this.#timers = timers;
+    this.#onHang = () => fatal(`${what}: a commit has not ended after ${STORAGE_HANG_MS} ms: the disk hangs`);
+  }
+
+  begin(): void {
+    if (this.#outstanding === 0) this.#waitedMs = 0;
+    this.#outstanding++;
+    this.#timer ??= this.#timers.every(CHECK_MS, () => this.#check());
+  }
+
+  end(): void {
+    this.#outstanding--;
+    this.#waitedMs = 0;
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  #check(): void {
+    if (this.#outstanding === 0) return this.stop();
+    // The first check after a commit does not ask the system. Under steady load, that is every check.
+    const isBusy = this.#waitedMs > 0 && this.#timers.isOtherThreadBusy?.() === true;
+    this.#waitedMs += isBusy ? BUSY_CHECK_MS : CHECK_MS;
+    if (this.#waitedMs >= STORAGE_HANG_MS) this.#onHang();
+  }
+}
+
+/**
+ * Ends the process when the commit fails or hangs. It is never tried again, and the environment is not closed, which
+ * could hang.
+ */
+export async function commitOrFail(
+  { environment }: { readonly environment: Pick<Environment, "commit"> },
+  { fatal, timers }: { readonly fatal: Fatal; readonly timers: Timers },
+  operations: readonly RowOperation[],
+  what: "log" | "state" = "log",
+): Promise<void> {
+  const guard = new HangGuard(timers, fatal, what);
+  guard.begin();
+  try {
+    await environment.commit(operations);
+  } catch (error) {
+    failStop(what, fatal, error);
+  } finally {
+    guard.stop();
+  }
+}

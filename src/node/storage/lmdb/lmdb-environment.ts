@@ -1,0 +1,356 @@
+import * as lmdb from "lmdb";
+import { type Database, open, type PutOptions, type RootDatabase } from "lmdb";
+import { present } from "../../../core/base/assert.ts";
+import { newCopy } from "../../../core/base/new-bytes.ts";
+import {
+  type Environment,
+  type EnvironmentOptions,
+  type FirstRows,
+  PAGE_BYTES,
+  type RangeBounds,
+  type ReadTransaction,
+  type Row,
+  type TableBytes,
+} from "../disk.ts";
+import type { RowOperation } from "../format/record.ts";
+import { ADDED_TABLES, GROUPS_DIRECTORY, TAILS_TABLE } from "../format/schema.ts";
+import { readAhead } from "./lmdb-read-ahead.ts";
+import { groupMapBytes, mapBytes } from "./map-bytes.ts";
+import { CUT_TABLE, headBytes, joinTail, mayHaveTail } from "./row-tails.ts";
+
+/*
+ * The only module that calls lmdb. It relies on these facts, found by experiment with the pinned version:
+ *
+ * - With `overlappingSync: false` a batch's promise resolves after the fdatasync of its pages and the
+ *   synchronous write of the meta page, so the batch is durable then. With the default setting a device that
+ *   detaches may lose it. An environment must never change between the two.
+ * - lmdb hands a batch to its thread in the next turn of the event loop, unless `eventTurnBatching` is off and
+ *   a further instruction passes `txnStartThreshold`.
+ * - A read without a transaction starts a timer, which wakes the process a millisecond later.
+ * - `put` keeps a reference to the value until the commit, so every value must be in new memory.
+ * - While a prefetch of any environment is under way, `close` may resolve before it has closed.
+ * - lmdb keeps its list of free pages in memory, and a later commit saves only the parts that have changed. When no newer
+ *   pages became free meanwhile, as under a pinned reader, it can save them in the wrong place. So it must keep nothing.
+ * - A failed commit may leave the environment unusable, so nothing is ever tried again.
+ * - A failure in a large map ends the process by a signal, not by an error. So files are checked before they
+ *   are opened, and never made by opening them.
+ */
+
+/**
+ * Computed for the first environment. All later ones use it too, because they share the same address space.
+ */
+let mapSize: number | undefined;
+const OF_SHARD_GROUP = new RegExp(`/${GROUPS_DIRECTORY}/[0-9]+/[a-z]+-[0-9]+$`);
+const TABLES_MAX = 16;
+const START_AT_ONCE = { eventTurnBatching: false, txnStartThreshold: 1 };
+const RELOAD_FREE_PAGES = { maxFreeSpaceToRetain: 0 };
+
+/** Of the four threads in Node's pool, a prefetch leaves one to the log. */
+const PREFETCH_THREADS = 3;
+const PREFETCH_KEYS_MAX = 1024;
+/** The prefetch that is under way in any environment, and the number of environments that are closing. */
+let prefetching: Promise<unknown> | undefined;
+let closing = 0;
+
+/** Everything that shapes the files, as recorded at `init`. A start refuses a directory with another text. */
+export const STORAGE_OPTIONS = `lmdb 3.5; overlappingSync=false; pageSize=${PAGE_BYTES}; keys and values binary; named tables`;
+
+/** The types of lmdb leave out this export. */
+const OPENED = (lmdb as unknown as { readonly allDbs: Map<string, unknown> }).allDbs;
+
+/** The types of lmdb allow only a version here, but lmdb also takes options. */
+const APPEND = { append: true } as PutOptions as unknown as number;
+
+/** Without this codec, lmdb asks the system for memory for each row of a range. */
+const POOLED_VALUES = {
+  encoder: {
+    encode: (value: Uint8Array) => value,
+    decode: (shared: Uint8Array, length: number) => newCopy(exactView(shared, length)),
+  },
+};
+
+/** The types of lmdb leave out these fields. */
+type Statistics = Readonly<
+  Record<
+    "entryCount" | "treeBranchPageCount" | "treeLeafPageCount" | "overflowPages" | "lastPageNumber",
+    number
+  >
+>;
+
+type Table = Database<Uint8Array, Uint8Array>;
+
+/** The types of lmdb leave out these options. */
+interface FastReads {
+  getBinaryFast(
+    key: Uint8Array,
+    options: { transaction: ReadTransaction | undefined },
+  ): Uint8Array | undefined;
+}
+
+/** The types of lmdb leave out this result, which says whether the row was written. */
+interface SyncAppends {
+  putSync(key: Uint8Array, value: Uint8Array, options: PutOptions): boolean;
+}
+
+/** An LMDB environment with its tables. Reads throw the errors of lmdb; the caller decides what they mean. */
+export class LmdbEnvironment implements Environment {
+  readonly options: EnvironmentOptions;
+  readonly #root: RootDatabase<Uint8Array, Uint8Array>;
+  readonly #tables = new Map<string, Table>();
+  /** lmdb may return the same transaction for several pins. */
+  readonly #pinned: ReadTransaction[] = [];
+
+  /** Throws when the environment or a table cannot be opened. */
+  constructor(options: EnvironmentOptions) {
+    this.options = options;
+    mapSize ??= mapBytes();
+    this.#root = open<Uint8Array, Uint8Array>({
+      path: options.path,
+      noSubdir: false,
+      overlappingSync: false,
+      ...START_AT_ONCE,
+      ...RELOAD_FREE_PAGES,
+      encoding: "binary",
+      keyEncoding: "binary",
+      pageSize: PAGE_BYTES,
+      mapSize: OF_SHARD_GROUP.test(options.path) ? groupMapBytes(mapSize) : mapSize,
+      maxDbs: TABLES_MAX,
+      // Keys are read at random, and a page that is not in memory stalls the main thread. Reading ahead made that five
+      // times as long. Scans of such pages take twice as long without it.
+      ...(options.tables.includes("keys") && { noReadAhead: true }),
+      readOnly: options.mode === "read",
+      ...(options.unsafeNoSync === true && { noSync: true }),
+    });
+    const names = options.tables.concat(options.tables.includes(CUT_TABLE) ? TAILS_TABLE : []);
+    const missing = names.filter((name) => !this.#openTable(name, options.mode === "create"));
+    // A table whose name is damaged must not pass for one that an older format lacks.
+    const hasUnknown = missing.length > 0 && this.#root.getKeysCount() > this.#tables.size;
+    for (const name of missing) {
+      const isAdded = ADDED_TABLES.has(name) || name === TAILS_TABLE;
+      if (hasUnknown || !isAdded) {
+        void this.#root.close();
+        throw new Error(`table ${name} is missing in ${options.path}`);
+      }
+      if (options.mode !== "read") this.#openTable(name, true);
+    }
+  }
+
+  /** False when there is no such table. */
+  #openTable(name: string, create: boolean): boolean {
+    const options = { name, create, encoding: "binary", keyEncoding: "binary", ...POOLED_VALUES } as const;
+    const table: Table | undefined = this.#root.openDB<Uint8Array, Uint8Array>(options);
+    if (table !== undefined) this.#tables.set(name, table);
+    return table !== undefined;
+  }
+
+  get(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {
+    const shared = this.peek(table, key, transaction);
+    return shared && newCopy(shared);
+  }
+
+  peek(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {
+    const shared = (this.#table(table) as FastReads).getBinaryFast(key, { transaction });
+    const value = shared && exactView(shared);
+    return value && this.#isHead(table, value) ? this.#joined(key, value, transaction) : value;
+  }
+
+  /**
+   * Has other threads bring the pages of these rows into the page cache, while the caller reads them in this order. Does
+   * nothing while an earlier prefetch is under way.
+   */
+  prefetch(table: string, keys: readonly Uint8Array[]): void {
+    if (prefetching !== undefined || closing > 0) return;
+    // The caller's own thread takes every fourth key.
+    const shares = Array.from({ length: PREFETCH_THREADS }, (_, thread) =>
+      keys.filter((_, index) => index < PREFETCH_KEYS_MAX && index % (PREFETCH_THREADS + 1) === thread + 1),
+    );
+    prefetching = Promise.all(shares.map((share) => this.#table(table).prefetch(share))).then(() => {
+      prefetching = undefined;
+    });
+  }
+
+  readAhead(rows: FirstRows): void {
+    readAhead(this.options.path, rows);
+  }
+
+  *range(
+    table: string,
+    bounds: Partial<RangeBounds>,
+    transaction?: ReadTransaction,
+    offset = 0,
+  ): Generator<Row> {
+    // An older state that is only read lacks the added tables.
+    if (ADDED_TABLES.has(table) && !this.#tables.has(table)) return;
+    // With options that are made by spreading, a short range takes more than twice as long.
+    const options = { start: bounds.start, end: bounds.end, transaction, offset } as lmdb.RangeOptions;
+    for (const row of this.#table(table).getRange(options)) yield this.#whole(table, row, transaction);
+  }
+
+  rowUpTo(table: string, key: Uint8Array, transaction: ReadTransaction): Row | undefined {
+    const [row] = this.#table(table).getRange({ start: key, reverse: true, limit: 1, transaction });
+    return row && this.#whole(table, row, transaction);
+  }
+
+  *keys(table: string, bounds: RangeBounds): Generator<Uint8Array> {
+    yield* this.#table(table).getKeys({ ...bounds });
+  }
+
+  lastKey(table: string): Uint8Array | undefined {
+    const [key] = this.#table(table).getKeys({ reverse: true, limit: 1 });
+    return key;
+  }
+
+  count(table: string, bounds: Partial<RangeBounds>, transaction?: ReadTransaction): number {
+    return this.#table(table).getKeysCount({ ...bounds, ...(transaction && { transaction }) });
+  }
+
+  pin(table: string, key: Uint8Array): ReadTransaction {
+    // The transaction that this turn's reads use may hold an older snapshot.
+    this.#root.resetReadTxn();
+    const transaction = this.#root.useReadTransaction();
+    // LMDB takes the snapshot only at the first read.
+    this.get(table, key, transaction);
+    this.#pinned.push(transaction);
+    return transaction;
+  }
+
+  unpin(transaction: ReadTransaction): void {
+    this.#pinned.splice(this.#pinned.indexOf(transaction), 1);
+    transaction.done();
+    this.#root.resetReadTxn();
+  }
+
+  commit(operations: Iterable<RowOperation>): Promise<unknown> {
+    const appends: Promise<boolean>[] = [];
+    // Waits for the batch's promise, because those of its puts resolve before the commit.
+    const durable = this.#root.batch(() =>
+      this.#write(operations, (table, key, value) => appends.push(table.put(key, value, APPEND))),
+    );
+    // This empty batch starts the thread now. Only the outcome of the first one matters.
+    this.#root.batch(ignore).catch(ignore);
+    return appends.length === 0 ? durable : Promise.all([durable, ...appends]).then(refuseDropped);
+  }
+
+  commitNow(operations: Iterable<RowOperation>): void {
+    // The callback must return nothing: for a promise, lmdb would commit later.
+    this.#root.transactionSync(() =>
+      this.#write(operations, (table, key, value) =>
+        refuseDropped([(table as unknown as SyncAppends).putSync(key, value, { append: true })]),
+      ),
+    );
+  }
+
+  rows(table: string): number {
+    return this.#statistics(table).entryCount;
+  }
+
+  tableBytes(table: string): TableBytes {
+    const { treeBranchPageCount, treeLeafPageCount, overflowPages } = this.#statistics(table);
+    const tailBytes = this.#hasTails(table) ? this.#bytesOf(TAILS_TABLE) : 0;
+    return {
+      branches: treeBranchPageCount * PAGE_BYTES,
+      leaves: treeLeafPageCount * PAGE_BYTES,
+      large: overflowPages * PAGE_BYTES + tailBytes,
+    };
+  }
+
+  bytes(): number {
+    let bytes = 0;
+    for (const table of this.#tables.keys()) bytes += this.#bytesOf(table);
+    return bytes;
+  }
+
+  fileBytes(): number {
+    return ((this.#root.getStats() as Statistics).lastPageNumber + 1) * PAGE_BYTES;
+  }
+
+  async close(): Promise<void> {
+    for (const transaction of this.#pinned.splice(0)) transaction.done();
+    closing++;
+    try {
+      if (prefetching !== undefined) await prefetching;
+      await this.#root.close();
+    } finally {
+      closing--;
+    }
+    // lmdb keeps every database that it ever opened, by the name of its directory, and the memory that
+    // belongs to it.
+    const own = new Set<unknown>([this.#root, ...this.#tables.values()]);
+    for (const [name, database] of OPENED) if (own.has(database)) OPENED.delete(name);
+  }
+
+  #write(
+    operations: Iterable<RowOperation>,
+    append: (table: Table, key: Uint8Array, value: Uint8Array) => void,
+  ): void {
+    for (const operation of operations) {
+      const { table, key, isLast } = operation;
+      const value = this.#hasTails(table) ? this.#writeTail(operation) : operation.value;
+      if (value === undefined) this.#table(table).remove(key);
+      else if (isLast === true) append(this.#table(table), key, value);
+      else this.#table(table).put(key, value);
+    }
+  }
+
+  /** Writes or removes the row's tail, and returns its head. */
+  #writeTail({ key, value, isLast }: RowOperation): Uint8Array | undefined {
+    const head = value?.subarray(0, headBytes(value.length));
+    const tail = value?.subarray(head?.length);
+    // Not appended: a start does not verify the keys of tails, and a damaged one must not fail every later commit.
+    if (tail !== undefined && tail.length > 0) this.#table(TAILS_TABLE).put(key, tail);
+    else if (isLast !== true) this.#table(TAILS_TABLE).remove(key);
+    return head;
+  }
+
+  #whole(table: string, row: Row, transaction: ReadTransaction | undefined): Row {
+    const { key, value } = row;
+    return this.#isHead(table, value) ? { key, value: newCopy(this.#joined(key, value, transaction)) } : row;
+  }
+
+  #joined(key: Uint8Array, head: Uint8Array, transaction: ReadTransaction | undefined): Uint8Array {
+    return joinTail(head, () => this.peek(TAILS_TABLE, key, transaction));
+  }
+
+  #isHead(table: string, value: Uint8Array): boolean {
+    return mayHaveTail(value) && this.#hasTails(table);
+  }
+
+  #hasTails(table: string): boolean {
+    return table === CUT_TABLE && this.#tables.has(TAILS_TABLE);
+  }
+
+  #bytesOf(table: string): number {
+    const { treeBranchPageCount, treeLeafPageCount, overflowPages } = this.#statistics(table);
+    return (treeBranchPageCount + treeLeafPageCount + overflowPages) * PAGE_BYTES;
+  }
+
+  #statistics(table: string): Statistics {
+    return this.#table(table).getStats() as Statistics;
+  }
+
+  #table(name: string): Table {
+    return present(this.#tables.get(name), "a table is opened with its environment");
+  }
+}
+
+function refuseDropped(written: readonly boolean[]): void {
+  if (written.includes(false))
+    throw new Error("a row could not be appended, because the keys of its table are out of order");
+}
+
+/** lmdb returns a longer array whose `length` it has overridden. */
+function exactView(shared: Uint8Array, length = shared.length): Uint8Array {
+  return new Uint8Array(shared.buffer, shared.byteOffset, length);
+}
+
+function ignore(): void {}
+
+/**
+ * Makes an environment with empty tables and opens it. Makes it without a sync, because each table would wait
+ * for one of its own. The files are on disk with the first commit.
+ */
+export async function createEnvironment(path: string, tables: readonly string[]): Promise<LmdbEnvironment> {
+  const made = new LmdbEnvironment({ path, tables, mode: "create", unsafeNoSync: true });
+  await made.close();
+  return new LmdbEnvironment({ path, tables, mode: "write" });
+}

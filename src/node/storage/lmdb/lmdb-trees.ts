@@ -1,0 +1,380 @@
+import { keyText } from "../../../core/kv/key-text.ts";
+import type { FirstRows, RowCheck } from "../disk.ts";
+import { TAILS_TABLE } from "../format/schema.ts";
+import { type Page, readPages } from "./file-pages.ts";
+
+/**
+ * LMDB trusts the numbers in its pages, and a wrong one can end the process. So this module checks every
+ * reachable page before LMDB reads it. Offsets are those of MDB_page, MDB_node, MDB_db and MDB_ovpage in the
+ * pinned version, on 64-bit little-endian machines.
+ */
+const PAGE_HEADER_BYTES = 24;
+const PAGE_TRANSACTION = 8;
+const PAGE_FLAGS = 18;
+const PAGE_LOWER = 20;
+const PAGE_UPPER = 22;
+const OVERFLOW_COUNT = 20;
+const BRANCH = 1;
+const LEAF = 2;
+const OVERFLOW = 4;
+
+const NODE_HEADER_BYTES = 8;
+const NODE_FLAGS = 4;
+const NODE_KEY_BYTES = 6;
+const NODE_IS_LARGE = 1;
+const NODE_IS_TREE = 2;
+
+const TREE_RECORD_BYTES = 48;
+const TREE_FLAGS = 4;
+const LARGE_RECORD_BYTES = 24;
+const NO_PAGE = 0xffff_ffff_ffff_ffffn;
+
+/** At most this many large values wait for their check, because each takes memory. */
+const OVERFLOWS_WAITING_MAX = 65_536;
+/** The check keeps the lower bound of every leaf in memory, so longer bounds are cut to this length. */
+const BOUND_BYTES_MAX = 64;
+
+/** A branch with short keys usually has more children than this. */
+const FANOUT_MIN = 32;
+const LEAVES_PER_STEP = 128;
+
+/** A tree as its record describes it. */
+export interface TreeRecord {
+  /** Undefined when the tree is empty. */
+  readonly root: number | undefined;
+  readonly depth: number;
+  readonly branches: number;
+  readonly leaves: number;
+  readonly overflows: number;
+  readonly entries: number;
+}
+
+export interface TreeFile {
+  readonly file: number;
+  readonly fileBytes: number;
+  readonly pageBytes: number;
+  /** The newest committed transaction. */
+  readonly transaction: number;
+  readonly lastPage: number;
+}
+
+export function readTreeRecord(view: DataView, offset: number): TreeRecord {
+  const root = view.getBigUint64(offset + 40, true);
+  return {
+    depth: view.getUint16(offset + 6, true),
+    branches: readNumber(view, offset + 8),
+    leaves: readNumber(view, offset + 16),
+    overflows: readNumber(view, offset + 24),
+    entries: readNumber(view, offset + 32),
+    root: root === NO_PAGE ? undefined : Number(root),
+  };
+}
+
+function readNumber(view: DataView, offset: number): number {
+  return view.getUint32(offset, true) + view.getUint32(offset + 4, true) * 2 ** 32;
+}
+
+class TreeDamage extends Error {}
+
+/**
+ * Says what is wrong with the pages of the trees, and of the tables in them. Undefined when nothing is. `isSound` gets
+ * the rows of the tables, except for those whose values have pages of their own.
+ */
+export function findTreeDamage(
+  file: TreeFile,
+  trees: readonly TreeRecord[],
+  isSound?: RowCheck,
+): string | undefined {
+  const walk = new TreeWalk(file, isSound);
+  try {
+    // The first tree lists the free pages. Its keys are in the machine's own byte order, so their order is
+    // not checked.
+    for (const [index, tree] of trees.entries()) walk.visitTree(tree, index > 0);
+    return undefined;
+  } catch (error) {
+    if (error instanceof TreeDamage) return error.message;
+    throw error;
+  }
+}
+
+/** Reads the leaves and large values of these rows, and returns the number of their pages. Throws on damage. */
+export function readFirstPages(file: TreeFile, main: TreeRecord, rows: FirstRows): number {
+  const walk = new TreeWalk(file);
+  const tree = walk.findTable(main, rows.table);
+  return tree === undefined ? 0 : walk.readFirstPages(tree, keyText(rows.end), rows.pagesMax);
+}
+
+/** Whether a table that fits on one page has this key. Throws on damage. */
+export function hasKey(file: TreeFile, main: TreeRecord, table: string, key: Uint8Array): boolean {
+  const walk = new TreeWalk(file);
+  const tree = walk.findTable(main, table);
+  return tree !== undefined && walk.findValue(tree, keyText(key)) !== undefined;
+}
+
+/** What the walk of one tree has found so far. */
+interface Found {
+  branches: number;
+  leaves: number;
+  overflows: number;
+  entries: number;
+  readonly isOrdered: boolean;
+  readonly isSound: RowCheck | undefined;
+  readonly largeValues: { readonly number: number; readonly bytes: number }[];
+}
+
+/** The pages of one level of a tree, in the order of their keys. */
+interface Level {
+  readonly pages: readonly number[];
+  /** The least key that a search looks for in each page, as text. */
+  readonly bounds: readonly string[];
+}
+
+class TreeWalk {
+  readonly #file: TreeFile;
+  /** A bit for each page. */
+  readonly #used: Uint8Array;
+
+  readonly #isSound: RowCheck | undefined;
+
+  constructor(file: TreeFile, isSound?: RowCheck) {
+    this.#isSound = isSound;
+    this.#file = file;
+    this.#used = new Uint8Array(Math.ceil(file.fileBytes / file.pageBytes / 8));
+  }
+
+  /** Goes level by level, so that the pages of a level can be read in the order of the file. */
+  visitTree(tree: TreeRecord, isOrdered: boolean, isSound?: RowCheck): void {
+    const found = nothingFound(isOrdered, isSound);
+    let level = rootOf(tree);
+    for (let depth = tree.depth; depth > 1 && level.pages.length > 0; depth--)
+      level = this.#visitBranches(level, found);
+    if (tree.depth > 0) this.#visitLeaves(level, found);
+    this.#visitLargeValues(found);
+    const complete =
+      found.branches === tree.branches &&
+      found.leaves === tree.leaves &&
+      found.leaves === level.pages.length &&
+      found.overflows === tree.overflows &&
+      found.entries === tree.entries;
+    if (!complete) throw new TreeDamage(`has a tree at page ${tree.root ?? "none"} that is not complete`);
+  }
+
+  /** The main tree of a state has a single page, so this looks no further. */
+  findTable(main: TreeRecord, name: string): TreeRecord | undefined {
+    // lmdb ends the name with a zero.
+    const found = this.findValue(main, `${name}\0`);
+    return found && readTreeRecord(found.view, found.offset);
+  }
+
+  /** Where the value of a key begins, in a tree of a single page. */
+  findValue(tree: TreeRecord, key: string): { view: DataView; offset: number } | undefined {
+    for (const page of this.#read(rootOf(tree).pages, LEAF)) {
+      const node = nodesOf(page, false, 0).find((one) => boundOf(page, one) === key);
+      if (node !== undefined) return { view: page.view, offset: dataOf(page, node) };
+    }
+    return undefined;
+  }
+
+  readFirstPages(tree: TreeRecord, end: string, pagesMax: number): number {
+    let level = rootOf(tree);
+    for (let depth = tree.depth; depth > 1; depth--) {
+      const { pages, bounds } = this.#visitBranches(level, nothingFound(false));
+      const wanted = Math.ceil(pagesMax / FANOUT_MIN ** (depth - 2));
+      level = { pages: pages.filter((_, at) => at < wanted && (bounds[at] as string) < end), bounds };
+    }
+    let count = 0;
+    // Reads in small steps, because a leaf with large values may lead to thousands of pages.
+    for (let at = 0; at < level.pages.length && count < pagesMax; at += LEAVES_PER_STEP) {
+      const leaves = level.pages.slice(at, at + Math.min(LEAVES_PER_STEP, pagesMax - count));
+      const overflows = new Array<number[]>(leaves.length);
+      for (const page of this.#read(leaves, LEAF)) overflows[page.index] = overflowsBelow(page, end);
+      count += leaves.length;
+      for (const _ of readPages(this.#file, overflows.flat().slice(0, pagesMax - count))) count++;
+    }
+    return count;
+  }
+
+  /** Returns the next level. */
+  #visitBranches(level: Level, found: Found): Level {
+    const pages = new Array<number[]>(level.pages.length);
+    const bounds = new Array<string[]>(level.pages.length);
+    for (const page of this.#read(level.pages, BRANCH)) {
+      found.branches++;
+      // LMDB never reads the first key of a branch.
+      const nodes = nodesOf(page, found.isOrdered, 1);
+      pages[page.index] = nodes.map((node) => childOf(page, node));
+      bounds[page.index] = nodes.map((node, at) =>
+        at === 0 ? (level.bounds[page.index] as string) : boundOf(page, node),
+      );
+    }
+    return { pages: pages.flat(), bounds: bounds.flat() };
+  }
+
+  #visitLeaves({ pages, bounds }: Level, found: Found): void {
+    for (const page of this.#read(pages, LEAF)) {
+      found.leaves++;
+      const nodes = nodesOf(page, found.isOrdered, 0);
+      for (const node of nodes) this.#visitLeafNode(page, node, found);
+      if (found.largeValues.length >= OVERFLOWS_WAITING_MAX) this.#visitLargeValues(found);
+      // An emptied tree may keep one page without nodes.
+      if (nodes.length > 0 && found.isOrdered)
+        check(page, isWithinBounds(page, nodes, bounds), "has keys out of order");
+    }
+  }
+
+  #visitLeafNode(page: Page, node: number, found: Found): void {
+    found.entries++;
+    const { view } = page;
+    const bytes = view.getUint32(node, true);
+    const data = dataOf(page, node);
+    const room = page.bytes.length - data;
+    switch (view.getUint16(node + NODE_FLAGS, true)) {
+      case 0:
+        check(page, bytes <= room, "has a value that runs past its end");
+        if (
+          found.isSound?.(
+            page.bytes.subarray(node + NODE_HEADER_BYTES, data),
+            page.bytes.subarray(data, data + bytes),
+          ) === false
+        )
+          check(page, false, "has a record with a wrong checksum");
+        return;
+      case NODE_IS_LARGE:
+        check(page, LARGE_RECORD_BYTES <= room, "has a value that runs past its end");
+        found.largeValues.push({ number: readNumber(view, data), bytes });
+        return;
+      case NODE_IS_TREE:
+        check(page, bytes === TREE_RECORD_BYTES && bytes <= room, "has a table that runs past its end");
+        // Any flag would make LMDB compare the keys in another way.
+        check(page, view.getUint16(data + TREE_FLAGS, true) === 0, "has a table of an unknown type");
+        this.visitTree(readTreeRecord(view, data), true, this.#checkOfRows(boundOf(page, node)));
+        return;
+      default:
+        check(page, false, "has a value of an unknown type");
+    }
+  }
+
+  /** A tail is the end of a large value, and only a read of that value can verify it. */
+  #checkOfRows(name: string): RowCheck | undefined {
+    return name === `${TAILS_TABLE}\0` ? undefined : this.#isSound;
+  }
+
+  #visitLargeValues(found: Found): void {
+    const values = found.largeValues.splice(0);
+    const numbers = values.map(({ number }) => number);
+    for (const page of this.#read(numbers, OVERFLOW)) {
+      const count = page.view.getUint32(OVERFLOW_COUNT, true);
+      const bytes = PAGE_HEADER_BYTES + (values[page.index]?.bytes as number);
+      // A value that replaces a longer one in the same commit keeps all of that one's pages.
+      check(page, count * page.bytes.length >= bytes, "has the wrong length");
+      for (let next = 1; next < count; next++) this.#take(page.number + next);
+      found.overflows += count;
+    }
+  }
+
+  *#read(numbers: readonly number[], type: number): Generator<Page> {
+    for (const number of numbers) this.#take(number);
+    for (const page of readPages(this.#file, numbers)) {
+      const { view } = page;
+      check(page, readNumber(view, 0) === page.number, "has the wrong page number");
+      check(
+        page,
+        readNumber(view, PAGE_TRANSACTION) <= this.#file.transaction,
+        "belongs to a later transaction",
+      );
+      check(page, view.getUint16(PAGE_FLAGS, true) === type, "has the wrong type");
+      yield page;
+    }
+  }
+
+  /** Notes that a page is used. No page may be used twice. */
+  #take(number: number): void {
+    const { lastPage, pageBytes, fileBytes } = this.#file;
+    const exists = number >= 2 && number <= lastPage && (number + 1) * pageBytes <= fileBytes;
+    if (!exists) throw new TreeDamage(`refers to a page ${number} that it does not have`);
+    const at = Math.floor(number / 8);
+    const bit = 1 << (number % 8);
+    const bits = this.#used[at] as number;
+    if ((bits & bit) !== 0) throw new TreeDamage(`refers to page ${number} twice`);
+    this.#used[at] = bits | bit;
+  }
+}
+
+function nothingFound(isOrdered: boolean, isSound?: RowCheck): Found {
+  return { branches: 0, leaves: 0, overflows: 0, entries: 0, isOrdered, isSound, largeValues: [] };
+}
+
+function rootOf({ root }: TreeRecord): Level {
+  return { pages: root === undefined ? [] : [root], bounds: [""] };
+}
+
+/** The offset of the value in a leaf's node. */
+function dataOf({ view }: Page, node: number): number {
+  return node + NODE_HEADER_BYTES + view.getUint16(node + NODE_KEY_BYTES, true);
+}
+
+/** The pages of a leaf's large values whose keys are below `end`. */
+function overflowsBelow(page: Page, end: string): number[] {
+  const { view, bytes } = page;
+  const numbers: number[] = [];
+  for (const node of nodesOf(page, false, 0)) {
+    if (view.getUint16(node + NODE_FLAGS, true) !== NODE_IS_LARGE || boundOf(page, node) >= end) continue;
+    const first = readNumber(view, dataOf(page, node));
+    const count = Math.ceil((PAGE_HEADER_BYTES + view.getUint32(node, true)) / bytes.length);
+    for (let next = 0; next < count; next++) numbers.push(first + next);
+  }
+  return numbers;
+}
+
+/** The offsets of a page's nodes. If `isOrdered`, their keys must ascend from index `from` on. */
+function nodesOf(page: Page, isOrdered: boolean, from: number): number[] {
+  const { view, bytes } = page;
+  // All positions within a page count from the end of its header.
+  const lower = PAGE_HEADER_BYTES + view.getUint16(PAGE_LOWER, true);
+  const upper = PAGE_HEADER_BYTES + view.getUint16(PAGE_UPPER, true);
+  check(page, lower % 2 === 0 && lower <= upper, "has invalid bounds");
+  const nodes: number[] = [];
+  for (let at = PAGE_HEADER_BYTES, before = 0; at < lower; at += 2) {
+    const node = PAGE_HEADER_BYTES + view.getUint16(at, true);
+    check(page, node >= upper && node + NODE_HEADER_BYTES <= bytes.length, "points outside");
+    check(page, !isOrdered || nodes.length <= from || isBelow(page, before, node), "has keys out of order");
+    nodes.push(node);
+    before = node;
+  }
+  return nodes;
+}
+
+function boundOf({ bytes, view }: Page, node: number): string {
+  const start = node + NODE_HEADER_BYTES;
+  return keyText(
+    bytes.subarray(start, start + Math.min(view.getUint16(node + NODE_KEY_BYTES, true), BOUND_BYTES_MAX)),
+  );
+}
+
+/** Whether a search finds the keys of a leaf. It would report any other as absent. */
+function isWithinBounds(page: Page, nodes: readonly number[], bounds: readonly string[]): boolean {
+  const next = bounds[page.index + 1];
+  const last = boundOf(page, nodes.at(-1) as number);
+  const isBelowNext = next === undefined || last < next || (last === next && last.length === BOUND_BYTES_MAX);
+  return isBelowNext && boundOf(page, nodes[0] as number) >= (bounds[page.index] as string);
+}
+
+/** Whether the key of one node is below that of another. It makes no views, because a start compares every key. */
+function isBelow({ bytes, view }: Page, left: number, right: number): boolean {
+  const leftBytes = view.getUint16(left + NODE_KEY_BYTES, true);
+  const rightBytes = view.getUint16(right + NODE_KEY_BYTES, true);
+  for (let at = NODE_HEADER_BYTES, end = at + Math.min(leftBytes, rightBytes); at < end; at++) {
+    const difference = (bytes[left + at] ?? 0) - (bytes[right + at] ?? 0);
+    if (difference !== 0) return difference < 0;
+  }
+  return leftBytes < rightBytes;
+}
+
+function childOf(page: Page, node: number): number {
+  const low = page.view.getUint16(node, true) + page.view.getUint16(node + 2, true) * 0x10000;
+  return low + page.view.getUint16(node + NODE_FLAGS, true) * 2 ** 32;
+}
+
+function check(page: Page, condition: boolean, what: string): void {
+  if (!condition) throw new TreeDamage(`has a page ${page.number} that ${what}`);
+}

@@ -1,0 +1,57 @@
+import { readFileSync } from "node:fs";
+import { GROUPS_MAX } from "../../../core/base/limits.ts";
+
+/**
+ * This takes address space, not disk. Maps do not grow later, because growing one at run time leaves the old
+ * one behind.
+ */
+const MAP_BYTES_MAX = 2 ** 40;
+/** This many maps may be open at once: log, state and snapshots, old ones and new ones. */
+const MAPS_MAX = 8;
+const MAP_BYTES_MIN = 2 ** 28;
+const PAGE_BYTES = 2 ** 16;
+
+/**
+ * The size of each environment's map. LMDB ends the process by a signal when a map does not fit. Small
+ * processors give a process 512 GiB or less, and `ulimit -v` may allow less. Throws when the space is too
+ * small for any map.
+ */
+export function mapBytes(spaceBytes: number = freeAddressSpace()): number {
+  const share = Math.floor(spaceBytes / MAPS_MAX / PAGE_BYTES) * PAGE_BYTES;
+  if (share >= MAP_BYTES_MIN) return Math.min(MAP_BYTES_MAX, share);
+  const mebibytes = Math.floor(Math.max(0, spaceBytes) / 2 ** 20);
+  throw new Error(
+    `this process has only ${mebibytes} MiB of address space left, which is too little: raise ulimit -v`,
+  );
+}
+
+/**
+ * The first size of a map of a group besides home, given the size of home's. There may be hundreds, so they are smaller,
+ * and LMDB grows one that fills up.
+ */
+export function groupMapBytes(homeBytes: number): number {
+  const share = homeBytes === MAP_BYTES_MAX ? 16 : GROUPS_MAX;
+  return Math.floor(homeBytes / share / PAGE_BYTES) * PAGE_BYTES;
+}
+
+/** How much this process may still map. Without /proc: as much as there is on large machines. */
+function freeAddressSpace(): number {
+  const limits = text("/proc/self/limits");
+  const limit = Number(/^Max address space\s+(\d+)/m.exec(limits)?.[1] ?? Number.POSITIVE_INFINITY);
+  const used = Number(/^VmSize:\s+(\d+) kB/m.exec(text("/proc/self/status"))?.[1] ?? 0) * 1024;
+  // The stack is at the upper end of the space that the processor gives to a process.
+  const top = Number.parseInt(
+    /^[0-9a-f]+-([0-9a-f]+) .*\[stack\]$/m.exec(text("/proc/self/maps"))?.[1] ?? "",
+    16,
+  );
+  const space = Number.isNaN(top) ? 2 ** 47 : 2 ** Math.ceil(Math.log2(top));
+  return Math.min(limit, space) - used;
+}
+
+function text(path: string): string {
+  try {
+    return readFileSync(path, "utf8");
+  } catch {
+    return "";
+  }
+}

@@ -1,0 +1,24 @@
+import { compareBytes, EMPTY_BYTES } from "../../../core/base/bytes.ts";
+import type { Environment } from "../disk.ts";
+import type { RowOperation } from "../format/record.ts";
+
+/**
+ * Finds the rows that may be appended to a table, which halves the pages that large rows take. Every put into the
+ * table must come from here and be committed in that order.
+ */
+export class TableEnd {
+  readonly #table: string;
+  /** No key of the table is above it. */
+  #highest: Uint8Array;
+
+  constructor(environment: Pick<Environment, "lastKey">, table: string) {
+    this.#table = table;
+    this.#highest = environment.lastKey(table) ?? EMPTY_BYTES;
+  }
+
+  put(key: Uint8Array, value: Uint8Array): RowOperation {
+    const isLast = compareBytes(key, this.#highest) > 0;
+    if (isLast) this.#highest = key;
+    return { table: this.#table, key, value, isLast };
+  }
+}

@@ -1,0 +1,151 @@
+import type { Timer } from "../../../core/base/seams.ts";
+import { detached, type StorageDeps } from "../deps.ts";
+import type { Environment } from "../disk.ts";
+import type { RowOperation } from "../format/record.ts";
+import { failStop } from "../lmdb/failed-commits.ts";
+import { commitOrFail } from "../lmdb/hang-guard.ts";
+import { TableEnd } from "../lmdb/table-end.ts";
+import type { Sizes } from "../sizes.ts";
+import type { JournalFile } from "./journal-file.ts";
+import { commitSectors, FIRST_POSITION, SECTOR_BYTES } from "./journal-layout.ts";
+import { journalOperation, NO_JOURNAL } from "./journal-recovery.ts";
+import { RecentRows, type RowReader } from "./recent-rows.ts";
+
+/** A checkpoint begins when this part of the ring is new. It then takes the main thread about a millisecond. */
+const CHECKPOINT_PART = 1 / 8;
+const CHECKPOINT_ROWS = 1024;
+/** A checkpoint also begins after this long, so that a node at rest has everything in LMDB. */
+const CHECKPOINT_MS = 250;
+
+export interface JournaledLogParts extends Omit<StorageDeps, "disk"> {
+  readonly environment: RowReader & Pick<Environment, "commit" | "lastKey" | "bytes" | "close">;
+  /** It must be blank, and the environment must have a `journalOperation` for FIRST_POSITION. */
+  readonly journal: Pick<JournalFile, "write" | "close">;
+  readonly sizes: Sizes;
+}
+
+/**
+ * The log's environment behind a write-ahead journal. An LMDB commit writes four pages or more and syncs twice, and one in
+ * the journal is a single write. A checkpoint moves many commits into LMDB, together with the position of the next one.
+ * Any failed write ends the process.
+ */
+export class JournaledLog {
+  readonly #parts: JournaledLogParts;
+  readonly #recent: RecentRows;
+  readonly #entries: TableEnd;
+  /** The journal is durable below this position. */
+  #end = FIRST_POSITION;
+  /** LMDB has all commits below this position, so their sectors may be overwritten. */
+  #saved = FIRST_POSITION;
+  /** What the journal has gained since the last checkpoint began. */
+  #gained = { sectors: 0, rows: 0 };
+  #garbage: RowOperation[] = [];
+  #checkpoints = 0;
+  #lastCheckpoint: Promise<void> = Promise.resolve();
+  #timer: Timer | undefined;
+
+  constructor(parts: JournaledLogParts) {
+    this.#parts = parts;
+    this.#recent = new RecentRows(parts.environment);
+    this.#entries = new TableEnd(parts.environment, "entries");
+  }
+
+  /** Shows every commit that is done. */
+  get rows(): RowReader {
+    return this.#recent;
+  }
+
+  /** Makes one atomic commit at a time, through the journal if it has room. `done` runs when it is durable. */
+  append(operations: readonly RowOperation[], done: () => void): void {
+    const sectors = commitSectors(operations);
+    const { sizes, onPath } = this.#parts;
+    const isLarge = sectors > sizes.commitSectorsMax;
+    if (isLarge || this.#end + sectors > this.#saved + sizes.ringSectors) {
+      onPath?.(isLarge ? "commit-too-large" : "journal-full");
+      void detached(this.#parts, this.checkpoint(operations).then(done));
+      return;
+    }
+    onPath?.("journal-commit");
+    this.#parts.journal.write(this.#end, operations, (error) => {
+      if (error !== undefined) failStop("log", this.#parts.fatal, error);
+      this.#end += sectors;
+      this.#recent.add(operations);
+      this.#gained.sectors += sectors;
+      this.#gained.rows += operations.length;
+      this.#planCheckpoint();
+      done();
+    });
+  }
+
+  /**
+   * Leaves these removals to the next checkpoint, so a crash may undo them. Only for rows that a durable commit has made
+   * garbage, and that nothing writes again.
+   */
+  discard(removals: readonly RowOperation[]): void {
+    this.#garbage.push(...removals);
+    this.#gained.rows += removals.length;
+  }
+
+  /**
+   * Moves the journal's commits into LMDB, and `operations` after them. Appends may go on meanwhile, unless they touch the
+   * rows of `operations`. Checkpoints wait for each other, so that none follows a failed one.
+   */
+  checkpoint(operations: readonly RowOperation[] = []): Promise<void> {
+    // Readers see a commit in LMDB before the recent rows in front of it are dropped. So a separate checkpoint drops
+    // them first. Otherwise a reader could join old and new rows of one slot.
+    if (operations.some((operation) => this.#replacesRecentEntry(operation))) void this.checkpoint();
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#checkpoints++;
+    this.#lastCheckpoint = this.#lastCheckpoint.then(() => this.#save(operations));
+    return detached(this.#parts, this.#lastCheckpoint);
+  }
+
+  /** Bytes in use, without the journal's free part. */
+  bytes(): number {
+    return this.#parts.environment.bytes() + (this.#end - this.#saved) * SECTOR_BYTES;
+  }
+
+  /** Leaves a log that needs no journal. No append may be under way. */
+  async close(): Promise<void> {
+    await this.checkpoint([journalOperation(this.#parts.crypto, NO_JOURNAL)]);
+    this.#parts.journal.close();
+    await this.#parts.environment.close();
+  }
+
+  #replacesRecentEntry({ table, key, value }: RowOperation): boolean {
+    return table === "entries" && value !== undefined && this.#recent.has(table, key);
+  }
+
+  #planCheckpoint(): void {
+    const { sectors, rows } = this.#gained;
+    if (this.#checkpoints > 0 || sectors === 0) return;
+    if (sectors >= CHECKPOINT_PART * this.#parts.sizes.ringSectors || rows >= CHECKPOINT_ROWS)
+      void this.checkpoint();
+    else this.#timer ??= this.#parts.timers.after(CHECKPOINT_MS, () => void this.checkpoint());
+  }
+
+  async #save(operations: readonly RowOperation[]): Promise<void> {
+    this.#parts.onPath?.("checkpoint");
+    const end = this.#end;
+    const rows = this.#recent.seal().concat(this.#garbage);
+    if (end !== this.#saved) rows.push(journalOperation(this.#parts.crypto, end));
+    this.#garbage = [];
+    this.#gained = { sectors: 0, rows: 0 };
+
+    await commitOrFail(
+      this.#parts,
+      this.#parts,
+      rows.concat(operations).map((one) => this.#placed(one)),
+    );
+    this.#recent.forgetSealed();
+    this.#saved = end;
+    this.#checkpoints--;
+    this.#planCheckpoint();
+  }
+
+  #placed(operation: RowOperation): RowOperation {
+    const { table, key, value } = operation;
+    return table === "entries" && value !== undefined ? this.#entries.put(key, value) : operation;
+  }
+}

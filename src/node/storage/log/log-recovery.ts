@@ -1,0 +1,145 @@
+import { type GroupId, offsetSlot, type Slot, slot } from "../../../core/base/ids.ts";
+import type { Crypto } from "../../../core/base/seams.ts";
+import type { GoverningMembership } from "../../../core/paxos/membership/membership.ts";
+import { type EntryRow, joinEntry } from "../format/entry-rows.ts";
+import { decodeGoverning } from "../format/membership-record.ts";
+import { openRecord, RECORD_TYPE } from "../format/record.ts";
+import { ENTRY_KEY_BYTES, entryKey, groupKey, membershipKey, readSlot } from "../format/schema.ts";
+import { type EntryMark, Fingerprint } from "./fingerprint.ts";
+import type { LogSummary } from "./log-summary.ts";
+import type { RowReader } from "./recent-rows.ts";
+import { decodeSummary } from "./summary-record.ts";
+
+/** A lost entry casts doubt on every slot of a gap, and each of them takes memory and time until it is fetched. */
+const DAMAGED_SLOTS_MAX = 100_000;
+
+/** An entry above the learned watermark, reduced to what overwriting it needs. */
+export interface HeldEntry extends EntryMark {
+  readonly rowCount: number;
+}
+
+/** One group's log. Every row was verified. */
+export interface RecoveredGroup {
+  readonly summary: LogSummary;
+  /** The membership that governs from the learned watermark on. */
+  readonly membership: GoverningMembership;
+
+  /** The fingerprint in the summary. It covers everything that was written, even if it was lost. */
+  readonly fingerprint: Fingerprint;
+  /** Sound entries in [learned, end). */
+  readonly held: Map<Slot, HeldEntry>;
+  /** Damaged slots in [firstKept, end). */
+  readonly damaged: Set<Slot>;
+  /** The lowest slot below `firstKept` that still has rows, else `firstKept`. */
+  readonly garbageFrom: Slot;
+}
+
+/** The log can no longer tell what this node promised or accepted. */
+export class LogLostError extends Error {
+  override readonly name = "LogLostError";
+}
+
+/** A slot that has rows. `read` is undefined when they are not sound. */
+interface ScannedSlot {
+  readonly slot: Slot;
+  readonly read: ReturnType<typeof joinEntry>;
+}
+
+/** Reads and verifies the group's log. Throws LogLostError or LayoutError when the summary is not sound. */
+export function recoverGroup(log: RowReader, crypto: Crypto, group: GroupId): RecoveredGroup {
+  const key = groupKey(group);
+  const body = openRecord(crypto, RECORD_TYPE.logSummary, key, log.get("groups", key));
+  if (body === undefined) throw new LogLostError(`the promise of group ${group} is lost`);
+  const { summary, fingerprint } = decodeSummary(body);
+  const membership = recoverMembership(log, crypto, group);
+  if (membership.since > 1) summary.onMembership(membership);
+  const { firstKept, learned, end } = summary;
+
+  const held = new Map<Slot, HeldEntry>();
+  const damaged = new Set<Slot>();
+  const actual = new Fingerprint();
+  let next = firstKept;
+  for (const { slot, read } of scanSlots(log, crypto, group, firstKept)) {
+    if (slot >= end) {
+      if (read === undefined) continue;
+      throw new LogLostError(`the summary of group ${group} is older than its entry ${slot}`);
+    }
+    if (slot < learned) {
+      for (; next < slot; next = offsetSlot(next, 1)) damaged.add(next);
+      next = offsetSlot(slot, 1);
+    }
+    if (read === undefined) damaged.add(slot);
+    else if (slot >= learned) {
+      const { entry, checksum, rowCount } = read;
+      if (!entry.chosen && entry.ballot > summary.promised) {
+        throw new LogLostError(`the promise of group ${group} is older than its entry ${slot}`);
+      }
+      const mark = { slot, ballot: entry.ballot, checksum, rowCount };
+      held.set(slot, mark);
+      actual.add(mark);
+    }
+  }
+  for (; next < learned; next = offsetSlot(next, 1)) damaged.add(next);
+  if (!actual.equals(fingerprint)) addUnknown(damaged, { summary, held, fingerprint, actual });
+  const garbageFrom = findGarbage(log, group, firstKept);
+  return { summary, membership, fingerprint, held, damaged, garbageFrom };
+}
+
+/**
+ * Reads the membership's record. `init` writes one, so a missing record is a loss, and does not mean that the
+ * membership never changed.
+ */
+function recoverMembership(log: RowReader, crypto: Crypto, group: GroupId): GoverningMembership {
+  const key = membershipKey(group);
+  const body = openRecord(crypto, RECORD_TYPE.membership, key, log.get("meta", key));
+  if (body === undefined) throw new LogLostError(`the membership of group ${group} is lost`);
+  return decodeGoverning(body);
+}
+
+/**
+ * Something above the learned watermark differs from what was written. When rows are missing, every absent
+ * slot may have been written and lost. When none is missing, some row is not the one that was written, and it
+ * may be any of them.
+ */
+function addUnknown(
+  damaged: Set<Slot>,
+  found: Pick<RecoveredGroup, "summary" | "held" | "fingerprint"> & { readonly actual: Fingerprint },
+): void {
+  const { summary, held, fingerprint, actual } = found;
+  const missing = actual.count < fingerprint.count;
+  for (let at = summary.learned; at < summary.end; at = offsetSlot(at, 1)) {
+    if (!missing || !held.has(at)) damaged.add(at);
+    if (damaged.size > DAMAGED_SLOTS_MAX)
+      throw new LogLostError("an entry is lost, and this node is too far behind to tell which one");
+  }
+}
+
+/** The slots from `from` on that have rows, ascending. */
+export function* scanSlots(
+  log: RowReader,
+  crypto: Crypto,
+  group: GroupId,
+  from: Slot,
+): Generator<ScannedSlot> {
+  let current: Slot | undefined;
+  let rows: EntryRow[] = [];
+  const bounds = { start: entryKey(group, from, 0), end: groupKey((group + 1) as GroupId) };
+  for (const row of log.range("entries", bounds)) {
+    // kvd never writes a key of another length. The row that should be there is noticed as missing elsewhere.
+    if (row.key.length !== ENTRY_KEY_BYTES) continue;
+    const slot = readSlot(row.key);
+    if (current !== undefined && slot !== current) {
+      yield { slot: current, read: joinEntry(crypto, current, rows) };
+      rows = [];
+    }
+    current = slot;
+    rows.push(row);
+  }
+  if (current !== undefined) yield { slot: current, read: joinEntry(crypto, current, rows) };
+}
+
+function findGarbage(log: RowReader, group: GroupId, firstKept: Slot): Slot {
+  const bounds = { start: entryKey(group, slot(0), 0), end: entryKey(group, firstKept, 0) };
+  for (const key of log.keys("entries", bounds)) return readSlot(key);
+  return firstKept;
+}

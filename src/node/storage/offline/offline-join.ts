@@ -1,0 +1,86 @@
+import type { Crypto } from "../../../core/base/seams.ts";
+import { type RowTable, STATE_TABLES } from "../format/schema.ts";
+import {
+  type CutChunks,
+  cutChunks,
+  STREAM_START,
+  type StoredRow,
+  streamOf,
+} from "../format/snapshot-chunks.ts";
+import { makeManifest } from "../format/snapshot-manifest.ts";
+import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
+import type { SnapshotManifest, StateMark } from "../snapshot.ts";
+import { stateRows, tableRows } from "./offline-base.ts";
+
+/**
+ * Joins rows of several snapshots in a temporary state, and makes one snapshot of them. They have to pass through a
+ * state because a snapshot may have several rows for a key, and a manifest needs exact counts.
+ */
+export class JoinedRows {
+  readonly #environment: LmdbEnvironment;
+  readonly #crypto: Crypto;
+
+  /** The caller removes the directory after `close`. */
+  constructor(path: string, crypto: Crypto) {
+    this.#environment = new LmdbEnvironment({
+      path,
+      tables: STATE_TABLES,
+      mode: "create",
+      unsafeNoSync: true,
+    });
+    this.#crypto = crypto;
+  }
+
+  async add(rows: readonly StoredRow[]): Promise<void> {
+    if (rows.length > 0) await this.#environment.commit(rows);
+  }
+
+  get(table: RowTable, key: Uint8Array): StoredRow {
+    return { table, key, value: this.#environment.get(table, key) };
+  }
+
+  count(table: RowTable): number {
+    return this.#environment.rows(table);
+  }
+
+  /** The rows of a table, ascending, in pages. */
+  pages(table: RowTable): Iterable<readonly StoredRow[]> {
+    return tableRows(this.#environment, table, this.#crypto);
+  }
+
+  /** Counts the keys and hashes all rows. The other fields come from `base`. Awaits `onChunk` after each chunk. */
+  async manifest(base: SnapshotManifest, onChunk: () => Promise<void>): Promise<SnapshotManifest> {
+    const rows = (table: string): number => this.#environment.rows(table);
+    const mark = {
+      ...base,
+      machine: { ...base.machine, keyCount: rows("keys"), expiryCount: rows("expiries") },
+      counts: { eventRows: rows("events"), tombstones: rows("tombstones") },
+    };
+    let progress = STREAM_START;
+    for (const cut of this.#cuts(mark)) {
+      progress = cut.progress;
+      for (const _ of cut.sealed) await onChunk();
+    }
+    const { chunks, bytes, chain } = progress;
+    return makeManifest(this.#crypto, { ...mark, chunks, bytes, chain });
+  }
+
+  /** The sealed chunks of that manifest. */
+  *chunks(manifest: SnapshotManifest): Generator<Uint8Array> {
+    for (const { sealed } of this.#cuts(manifest)) for (const { chunk } of sealed) yield chunk;
+  }
+
+  close(): Promise<void> {
+    return this.#environment.close();
+  }
+
+  *#cuts(mark: StateMark): Generator<CutChunks> {
+    let progress = STREAM_START;
+    for (const rows of stateRows(this.#environment, mark, this.#crypto)) {
+      const cut = cutChunks(this.#crypto, { progress, streams: [streamOf(rows)], isEnd: false });
+      progress = cut.progress;
+      yield cut;
+    }
+    yield cutChunks(this.#crypto, { progress, streams: [], isEnd: true });
+  }
+}

@@ -1,0 +1,81 @@
+import { join, resolve } from "node:path";
+import { present } from "../../../core/base/assert.ts";
+import { GROUP_ZERO, type GroupId } from "../../../core/base/ids.ts";
+import type { Crypto, Fatal } from "../../../core/base/seams.ts";
+import type { LogEntry, LogReader, RecoveredLog } from "../../../core/paxos/log/log-reader.ts";
+import { checkDataDirectory } from "../directory/directory-contents.ts";
+import { LOG_DIRECTORY } from "../format/schema.ts";
+import { SYSTEM_DISK } from "../lmdb/system-disk.ts";
+import { type OpenedLog, openLogDirectory, stateNumberOf } from "../log/log-directory.ts";
+import { LogGroup, recoveredLog } from "../log/log-group.ts";
+import { scanSlots } from "../log/log-recovery.ts";
+import type { Identity } from "../storage.ts";
+
+/** The log of one group in the directory of a stopped node, or in a copy of one. */
+export interface GroupLog {
+  readonly group: GroupId;
+  readonly identity: Identity;
+  readonly recovered: RecoveredLog;
+  /** Why the log may lack its latest commits, such as "has lost its journal". */
+  readonly loss: string | undefined;
+  /** N of the `state-N` in use. */
+  readonly stateNumber: number;
+  /** The sound entries from the first kept slot on, ascending. Consume them within the turn. */
+  entries(): Iterable<LogEntry>;
+  /** Reads any slot of the log. */
+  readonly reader: LogReader;
+}
+
+/** Home's log, with those of the node's other groups. */
+export interface OfflineLog extends GroupLog {
+  readonly others: readonly GroupLog[];
+  close(): Promise<void>;
+}
+
+/**
+ * Reads a log without a lock, and without counting as a start. Only `salvage` accepts a retired directory, or a
+ * journal that has lost commits. Rejects with DataDirectoryError.
+ */
+export async function readLogOffline(
+  directory: string,
+  crypto: Crypto,
+  mode: "read" | "salvage" = "read",
+): Promise<OfflineLog> {
+  const path = resolve(directory);
+  checkDataDirectory(path, mode === "salvage" ? "read" : "start");
+  const log = await openLogDirectory({ path: join(path, LOG_DIRECTORY), crypto, disk: SYSTEM_DISK, mode });
+  const others = [...log.groups.keys()].filter((group) => group !== GROUP_ZERO);
+  return {
+    ...groupLog(log, GROUP_ZERO, crypto),
+    others: others.map((group) => groupLog(log, group, crypto)),
+    close: () => log.environment.close(),
+  };
+}
+
+function groupLog(log: OpenedLog, group: GroupId, crypto: Crypto): GroupLog {
+  const found = present(log.groups.get(group), "the log has the group");
+  const { firstKept, end } = found.summary;
+  const fatal: Fatal = (reason, cause) => {
+    throw new Error(reason, { cause });
+  };
+  return {
+    group,
+    identity: log.identity,
+    recovered: recoveredLog(found),
+    loss: log.loss,
+    stateNumber: stateNumberOf(log, group),
+    *entries() {
+      for (const { slot, read } of scanSlots(log.rows, crypto, group, firstKept)) {
+        if (read !== undefined && slot < end) yield read.entry;
+      }
+    },
+    reader: new LogGroup({ log: log.rows, crypto, fatal }, group, found),
+  };
+}
+
+/** The identity of a data directory, read without opening it for use. Rejects with DataDirectoryError. */
+export async function readIdentity(directory: string, crypto: Crypto): Promise<Identity> {
+  const log = await readLogOffline(directory, crypto);
+  await log.close();
+  return log.identity;
+}

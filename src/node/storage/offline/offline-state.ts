@@ -1,0 +1,86 @@
+import { join, resolve } from "node:path";
+import type { Crypto } from "../../../core/base/seams.ts";
+import { fenceOf, readReason } from "../directory/directory-contents.ts";
+import type { Environment } from "../disk.ts";
+import {
+  SNAPSHOT_TABLES,
+  STATE_TABLES,
+  snapshotDirectoryName,
+  stateDirectoryName,
+} from "../format/schema.ts";
+import { SYSTEM_DISK } from "../lmdb/system-disk.ts";
+import type { SnapshotManifest, StateMark } from "../snapshot.ts";
+import { EVERY_CHUNK, snapshotNumbers, storedManifest } from "../snapshots/snapshot-directory.ts";
+import { CONDEMNED_FILE, storedMark } from "../state/state-directory.ts";
+
+/** The state on a node's disk. The node may be stopped or running. */
+export type OfflineState =
+  | { readonly kind: "state"; readonly directory: string; readonly mark: StateMark; readonly bytes: number }
+  /** `reason` is what a start would say about it. */
+  | { readonly kind: "unusable"; readonly directory: string; readonly reason: string };
+
+export interface OfflineSnapshot {
+  readonly directory: string;
+  readonly manifest: SnapshotManifest;
+  /**
+   * How many chunks are stored. While the snapshot is being received these are fewer than in the manifest.
+   */
+  readonly chunks: number;
+}
+
+/** Reads the mark of a `state-N`, but not its rows. */
+export async function readStateOffline(
+  dataDirectory: string,
+  number: number,
+  crypto: Crypto,
+): Promise<OfflineState> {
+  const directory = stateDirectoryName(number);
+  const path = join(resolve(dataDirectory), directory);
+  try {
+    const fence = fenceOf(resolve(dataDirectory));
+    if (fence !== undefined) throw new Error(`fenced: ${fence}`);
+    const condemned = readReason(path, CONDEMNED_FILE);
+    if (condemned !== undefined) throw new Error(condemned);
+    return await whileOpen(path, STATE_TABLES, (environment) => ({
+      kind: "state",
+      directory,
+      mark: storedMark(environment, crypto),
+      bytes: environment.bytes(),
+    }));
+  } catch (error) {
+    return { kind: "unusable", directory, reason: error instanceof Error ? error.message : String(error) };
+  }
+}
+
+/** The snapshots with a sound manifest, oldest first. Their chunks are counted, not read. */
+export async function readSnapshotsOffline(
+  dataDirectory: string,
+  crypto: Crypto,
+): Promise<readonly OfflineSnapshot[]> {
+  const found: OfflineSnapshot[] = [];
+  for (const number of SYSTEM_DISK.exists(dataDirectory) ? snapshotNumbers(dataDirectory, SYSTEM_DISK) : []) {
+    const directory = snapshotDirectoryName(number);
+    // One that is still being written, is being removed, or is damaged is left out. A start would remove it.
+    await whileOpen(join(resolve(dataDirectory), directory), SNAPSHOT_TABLES, (environment) => {
+      const manifest =
+        storedManifest(environment, crypto, "whole") ?? storedManifest(environment, crypto, "wanted");
+      if (manifest !== undefined)
+        found.push({ directory, manifest, chunks: environment.count("chunks", EVERY_CHUNK) });
+    }).catch(() => undefined);
+  }
+  return found;
+}
+
+async function whileOpen<Result>(
+  path: string,
+  tables: readonly string[],
+  read: (environment: Environment) => Result,
+): Promise<Result> {
+  SYSTEM_DISK.checkEnvironment(path);
+  const environment = SYSTEM_DISK.openEnvironment({ path, tables, mode: "read" });
+  try {
+    return read(environment);
+  } finally {
+    await environment.close();
+  }
+}

@@ -1,0 +1,116 @@
+import type { Slot } from "../../core/base/ids.ts";
+import type { MachineMeta } from "../../core/kv/state.ts";
+import type { Membership } from "../../core/paxos/membership/membership.ts";
+
+/** Numbers of rows on disk, including those of compacted changes. */
+export interface ChangeCounts {
+  readonly eventRows: number;
+  readonly tombstones: number;
+}
+
+/** Everything about a state except its rows. */
+export interface StateMark {
+  /** The state covers every slot below. */
+  readonly watermark: Slot;
+  /** The chain digest at the watermark. */
+  readonly digest: number;
+  /** The hash of the state at the watermark. */
+  readonly stateHash: number;
+  /** The membership at the watermark. */
+  readonly membership: Membership;
+  readonly machine: MachineMeta;
+  readonly counts: ChangeCounts;
+}
+
+/**
+ * Describes a snapshot: the state of one group after all slots below the watermark, as a series of chunks.
+ */
+export interface SnapshotManifest extends StateMark {
+  readonly clusterId: Uint8Array;
+  readonly chunks: number;
+  /** Bytes in all chunks together, without the headers around their contents. */
+  readonly bytes: number;
+  /**
+   * SHA-256 over the chunks, as a chain: each link is the hash of the previous link and of the next chunk's
+   * own hash.
+   */
+  readonly chain: Uint8Array;
+  /** All fields above in encoded form, for a peer or a file. */
+  readonly encoded: Uint8Array;
+  /** SHA-256 of `encoded`. Snapshots with the same hash have the same chunks. */
+  readonly hash: Uint8Array;
+}
+
+/** Lets a snapshot give way to the log and the state when the disk fills. */
+export interface SnapshotRoom {
+  /** Asked before each commit. */
+  fits(bytes: number): boolean;
+  /** The snapshot was dropped, because a commit did not fit or found the disk full. */
+  onDropped(): void;
+}
+
+/** A snapshot that is being written. Its first chunks are final, so they can be sent before it has a manifest. */
+export interface SnapshotDraft {
+  /** The chunks that are on disk. */
+  readonly chunks: number;
+  /** The snapshot will reach at least this far. */
+  readonly watermarkMin: Slot;
+  /** As it is to be sent. Undefined when it is damaged. */
+  readChunk(index: number): Uint8Array | undefined;
+}
+
+/** One group's snapshots on this node's disk. Work on them does not hold up the flushes of the state. */
+export interface SnapshotStorage {
+  /** The last complete snapshot. Its chunks can be read until another one replaces it. */
+  readonly latest: SnapshotManifest | undefined;
+  readonly isWriting: boolean;
+  readonly draft: SnapshotDraft | undefined;
+  /** How much of the snapshot that is being written is on disk, if the storage can tell. */
+  readonly writtenBytes?: number;
+  /**
+   * Writes a snapshot of the state as it is when the writing ends. One at a time, and not during an install.
+   * `done` runs in a turn of its own, once the snapshot is the latest.
+   */
+  write(done: (manifest: SnapshotManifest) => void, room?: SnapshotRoom): void;
+  /**
+   * Chunk `index` of the latest snapshot, as it is to be sent. Undefined when it is damaged; then there is no
+   * latest snapshot any more.
+   */
+  readChunk(index: number): Uint8Array | undefined;
+  /** Decodes the manifest that a peer sent. Undefined when it is malformed or of another cluster. */
+  manifestOf(encoded: Uint8Array): SnapshotManifest | undefined;
+  /** The snapshot that is being received, or that was when the previous process ended. */
+  readonly receiving: SnapshotReceiver | undefined;
+  /**
+   * Begins to receive a snapshot, or continues when it is the one being received. Drops any other. A draft has no manifest
+   * yet, and is always a new one.
+   */
+  receive(manifest: SnapshotManifest | undefined, room?: SnapshotRoom): SnapshotReceiver;
+}
+
+/**
+ * Collects the chunks of a peer's snapshot, and builds a state from them as they arrive. Once the manifest is known, the
+ * chunks survive a restart.
+ */
+export interface SnapshotReceiver {
+  /** Undefined while the peer is still writing the snapshot. */
+  readonly manifest: SnapshotManifest | undefined;
+  /** Call once, when the peer has finished its draft. */
+  describe(manifest: SnapshotManifest): void;
+  /** The first chunk at or above `from` that was not added yet. */
+  nextMissing(from: number): number;
+  /**
+   * Takes a chunk as it was received. False when it is damaged or not missing; it is ignored then. `done`
+   * runs in a turn of its own once the chunk is on disk. Several may be under way.
+   */
+  add(index: number, chunk: Uint8Array, done: () => void): boolean;
+  /**
+   * Builds a state beside the present one, for an `install` to name. The last `done` that was given runs when the state is
+   * whole, on disk and verified. `damaged` means that it does not match the manifest, and that everything was dropped.
+   */
+  build(done: (built: BuiltState) => void): void;
+  /** Drops the snapshot, and the state that was built from it. */
+  abandon(): void;
+}
+
+export type BuiltState = { readonly kind: "built"; readonly state: number } | { readonly kind: "damaged" };

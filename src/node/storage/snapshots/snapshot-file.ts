@@ -1,0 +1,250 @@
+import { concatBytes, equalBytes } from "../../../core/base/bytes.ts";
+import { LayoutError } from "../../../core/base/layout.ts";
+import type { Crypto } from "../../../core/base/seams.ts";
+import { FORMAT_VERSION, FORMAT_VERSION_OLDEST, isKnownFormat } from "../format/schema.ts";
+import { CHUNK_BYTES, ChunkChain, openChunk } from "../format/snapshot-chunks.ts";
+import { decodeManifest } from "../format/snapshot-manifest.ts";
+import type { SnapshotManifest } from "../snapshot.ts";
+
+/**
+ * A snapshot in a file, to be read from its beginning to its end; numbers big-endian:
+ *
+ *   0   "kvd-snap"
+ *   8   version of this layout, u32
+ *   12  version of the format of the rows, u32: that of the data directory it came from
+ *   16  length of the manifest, u32
+ *   20  CRC-32 of the manifest, u32
+ *   24  wall-clock time at which the file was saved, ms since 1970, u64; layout 1 lacks it
+ *   32  manifest
+ *       for each chunk: its length, u32, and the chunk with its own CRC-32
+ *       0, u32
+ *       SHA-256 of all up to the end of the manifest, and of the hash over the chunks
+ */
+const MAGIC = new TextEncoder().encode("kvd-snap");
+const LAYOUT_VERSION = 2;
+const SAVED_AT = 24;
+const HEADER_BYTES = 32;
+/** The last time that a `Date` can hold. */
+const WALL_MS_MAX = 8.64e15;
+const LENGTH_BYTES = 4;
+const HASH_BYTES = 32;
+const MANIFEST_BYTES_MAX = 1024 * 1024;
+/** The largest chunk, with the header and checksum around its content. */
+const SEALED_BYTES_MAX = CHUNK_BYTES + 64;
+
+/** Why a file is refused: it is no snapshot, has another version, or is not what was written. */
+export type SnapshotFileCode = "not_a_snapshot" | "other_format" | "damaged";
+
+/** The message is one line that says what is wrong and what to do. */
+export class SnapshotFileError extends Error {
+  override readonly name = "SnapshotFileError";
+  readonly code: SnapshotFileCode;
+
+  constructor(code: SnapshotFileCode, message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+/** Makes a file's bytes: `header`, then `chunk` for each in order, then `trailer`. */
+export class SnapshotFileWriter {
+  readonly #crypto: Crypto;
+  readonly #chain: ChunkChain;
+  readonly #header: Uint8Array;
+  readonly #manifest: SnapshotManifest;
+  #next = 0;
+
+  constructor(crypto: Crypto, manifest: SnapshotManifest, savedMs: number) {
+    this.#crypto = crypto;
+    this.#chain = new ChunkChain(crypto);
+    this.#manifest = manifest;
+    const head = new Uint8Array(HEADER_BYTES);
+    head.set(MAGIC);
+    const view = new DataView(head.buffer);
+    view.setUint32(8, LAYOUT_VERSION);
+    view.setUint32(12, FORMAT_VERSION);
+    view.setUint32(16, manifest.encoded.length);
+    view.setUint32(20, crypto.crc32(manifest.encoded));
+    view.setBigUint64(SAVED_AT, BigInt(savedMs));
+    this.#header = concatBytes([head, manifest.encoded]);
+  }
+
+  header(): Uint8Array {
+    return this.#header;
+  }
+
+  /** Throws SnapshotFileError `damaged` when this is not the next chunk as it was sealed. */
+  chunk(chunk: Uint8Array): Uint8Array {
+    const content = openChunk(this.#crypto, this.#next, chunk);
+    if (content === undefined) throw damaged(`chunk ${this.#next} is damaged`);
+    this.#chain.add(content);
+    this.#next++;
+    return concatBytes([lengthBytes(chunk.length), chunk]);
+  }
+
+  /** Throws SnapshotFileError `damaged` when the chunks are not those of the manifest. */
+  trailer(): Uint8Array {
+    const { chunks, chain } = this.#manifest;
+    if (this.#next !== chunks) throw damaged(`it has ${this.#next} of ${chunks} chunks`);
+    if (!equalBytes(this.#chain.hash, chain)) throw damaged("its hash does not match its content");
+    return concatBytes([lengthBytes(0), trailerHash(this.#crypto, this.#header, this.#chain.hash)]);
+  }
+}
+
+/** The items of a file, in their order. */
+export type SnapshotFileItem =
+  | { readonly kind: "manifest"; readonly manifest: SnapshotManifest; readonly savedMs: number | undefined }
+  | { readonly kind: "chunk"; readonly index: number; readonly content: Uint8Array };
+
+/**
+ * Reads a file in pieces of any size. Holds no more than one piece and one chunk in memory. Every method
+ * throws SnapshotFileError.
+ */
+export class SnapshotFileReader {
+  readonly #crypto: Crypto;
+  readonly #chain: ChunkChain;
+  #rest: Uint8Array = new Uint8Array(0);
+  #header: Uint8Array = new Uint8Array(0);
+  #manifest: SnapshotManifest | undefined;
+  #next = 0;
+  #isEnded = false;
+
+  constructor(crypto: Crypto) {
+    this.#crypto = crypto;
+    this.#chain = new ChunkChain(crypto);
+  }
+
+  /** The items that end in this piece. Their contents are views. */
+  push(piece: Uint8Array): SnapshotFileItem[] {
+    this.#rest = this.#rest.length === 0 ? piece : concatBytes([this.#rest, piece]);
+    const items: SnapshotFileItem[] = [];
+    for (let item = this.#take(); item !== undefined; item = this.#take()) items.push(item);
+    return items;
+  }
+
+  /** Call when the file has no more bytes. */
+  end(): void {
+    if (this.#isEnded) return;
+    const isEmpty = this.#manifest === undefined && this.#rest.length === 0;
+    throw damaged(isEmpty ? "it is empty" : "it is cut off");
+  }
+
+  #take(): SnapshotFileItem | undefined {
+    if (this.#isEnded) {
+      if (this.#rest.length > 0) throw damaged("it has extra bytes at its end");
+      return undefined;
+    }
+    return this.#manifest === undefined ? this.#takeManifest() : this.#takeChunk(this.#manifest);
+  }
+
+  #takeManifest(): SnapshotFileItem | undefined {
+    const bytes = this.#rest;
+    const isBegun = MAGIC.subarray(0, bytes.length).every((byte, at) => byte === bytes[at]);
+    if (!isBegun) throw notASnapshot(bytes);
+    if (bytes.length < HEADER_BYTES) return undefined;
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    const layout = view.getUint32(8);
+    checkVersions(layout, view.getUint32(12));
+    const savedMs = layout === 1 ? undefined : Number(view.getBigUint64(SAVED_AT));
+    if (savedMs !== undefined && savedMs > WALL_MS_MAX) throw damaged("its time is not a date");
+    const start = layout === 1 ? SAVED_AT : HEADER_BYTES;
+    const length = view.getUint32(16);
+    if (length > MANIFEST_BYTES_MAX) throw damaged("its manifest is too large");
+    if (bytes.length < start + length) return undefined;
+    const encoded = bytes.subarray(start, start + length);
+    if (this.#crypto.crc32(encoded) !== view.getUint32(20)) throw damaged("its manifest fails its check");
+    const manifest = this.#decode(encoded);
+    this.#manifest = manifest;
+    this.#header = bytes.slice(0, start + length);
+    this.#rest = bytes.subarray(start + length);
+    return { kind: "manifest", manifest, savedMs };
+  }
+
+  #decode(encoded: Uint8Array): SnapshotManifest {
+    try {
+      return decodeManifest(this.#crypto, encoded);
+    } catch (error) {
+      if (error instanceof LayoutError) throw damaged(`its manifest cannot be read: ${error.message}`);
+      throw error;
+    }
+  }
+
+  #takeChunk(manifest: SnapshotManifest): SnapshotFileItem | undefined {
+    const bytes = this.#rest;
+    if (bytes.length < LENGTH_BYTES) return undefined;
+    const length = new DataView(bytes.buffer, bytes.byteOffset, LENGTH_BYTES).getUint32(0);
+    if (length === 0) return this.#takeTrailer(manifest);
+    if (length > SEALED_BYTES_MAX) throw damaged(`chunk ${this.#next} is too large`);
+    if (bytes.length < LENGTH_BYTES + length) return undefined;
+    const index = this.#next;
+    const content = openChunk(this.#crypto, index, bytes.subarray(LENGTH_BYTES, LENGTH_BYTES + length));
+    if (content === undefined) throw damaged(`chunk ${index} fails its check`);
+    this.#chain.add(content);
+    this.#next++;
+    this.#rest = bytes.subarray(LENGTH_BYTES + length);
+    return { kind: "chunk", index, content };
+  }
+
+  #takeTrailer(manifest: SnapshotManifest): undefined {
+    const bytes = this.#rest;
+    if (bytes.length < LENGTH_BYTES + HASH_BYTES) return undefined;
+    if (this.#next !== manifest.chunks) throw damaged(`it has ${this.#next} of ${manifest.chunks} chunks`);
+    const hash = bytes.subarray(LENGTH_BYTES, LENGTH_BYTES + HASH_BYTES);
+    const isRight =
+      equalBytes(this.#chain.hash, manifest.chain) &&
+      equalBytes(hash, trailerHash(this.#crypto, this.#header, this.#chain.hash));
+    if (!isRight) throw damaged("its hash does not match its content");
+    this.#isEnded = true;
+    this.#rest = bytes.subarray(LENGTH_BYTES + HASH_BYTES);
+    if (this.#rest.length > 0) throw damaged("it has extra bytes at its end");
+    return undefined;
+  }
+}
+
+function checkVersions(layout: number, format: number): void {
+  if (layout >= 1 && layout <= LAYOUT_VERSION && isKnownFormat(format)) return;
+  throw new SnapshotFileError(
+    "other_format",
+    `the snapshot has format ${layout}.${format}, this kvd knows 1.${FORMAT_VERSION_OLDEST} to ${LAYOUT_VERSION}.${FORMAT_VERSION}: ` +
+      "read it with the version that wrote it",
+  );
+}
+
+function trailerHash(crypto: Crypto, header: Uint8Array, chain: Uint8Array): Uint8Array {
+  return crypto.sha256(concatBytes([header, chain]));
+}
+
+function lengthBytes(length: number): Uint8Array {
+  const bytes = new Uint8Array(LENGTH_BYTES);
+  new DataView(bytes.buffer).setUint32(0, length);
+  return bytes;
+}
+
+export function damaged(why: string): SnapshotFileError {
+  return new SnapshotFileError("damaged", `the snapshot is damaged: ${why}; use another copy`);
+}
+
+/** How to recognise wrapped snapshots, and how to unwrap them. */
+const WRAPPINGS: readonly (readonly [magic: string, how: string, command: string, offset?: number])[] = [
+  ["age-encryption.org/", "encrypted with age", "age -d -i KEY-FILE"],
+  ["-----BEGIN AGE ", "encrypted with age", "age -d -i KEY-FILE"],
+  ["\x28\xb5\x2f\xfd", "compressed with zstd", "zstd -dc"],
+  ["\xfd7zXZ", "compressed with xz", "xz -dc"],
+  ["\x5d\x00\x00", "compressed with lzma", "xz -dc --format=lzma"],
+  ["BZh", "compressed with bzip2", "bzip2 -dc"],
+  ["\x04\x22\x4d\x18", "compressed with lz4", "lz4 -dc"],
+  ["7z\xbc\xaf", "an archive of 7z", "7z e -so FILE"],
+  ["-----BEGIN PGP ", "encrypted with gpg", "gpg -d"],
+  ["Salted__", "encrypted with openssl", "openssl enc -d -CIPHER"],
+  ["ustar", "an archive of tar", "tar -xOf FILE NAME", 257],
+];
+
+function notASnapshot(bytes: Uint8Array): SnapshotFileError {
+  const start = String.fromCharCode(...bytes.subarray(0, 512));
+  const [, how, command] = WRAPPINGS.find(([magic, , , offset]) => start.startsWith(magic, offset)) ?? [];
+  const message =
+    how === undefined
+      ? "this is not a snapshot of kvd: name a file that kvadm snapshot save or etcdctl snapshot save wrote"
+      : `this file is ${how}: pipe it through '${command}', and name - as the file`;
+  return new SnapshotFileError("not_a_snapshot", message);
+}

@@ -1,0 +1,66 @@
+import { LayoutError } from "../../../core/base/layout.ts";
+import type { Crypto } from "../../../core/base/seams.ts";
+import { RowJoiner, type StoredRow } from "../format/snapshot-chunks.ts";
+import { isSoundRow } from "../format/stored-row.ts";
+import type { SnapshotManifest } from "../snapshot.ts";
+import { damaged, SnapshotFileError, type SnapshotFileItem, SnapshotFileReader } from "./snapshot-file.ts";
+
+/** A snapshot that is read from a file's bytes. They may come from anywhere, so everything is verified. */
+export interface SnapshotSource {
+  readonly manifest: SnapshotManifest;
+  /** The wall-clock time at which the file was saved. Files of 0.2.0 and earlier do not have it. */
+  readonly savedMs: number | undefined;
+  /**
+   * The verified rows, one chunk's at a time. A later row replaces an earlier one with the same key. Call
+   * this only once. Throws SnapshotFileError.
+   */
+  rows(): AsyncIterable<readonly StoredRow[]>;
+}
+
+/** Reads up to the manifest. Rejects with SnapshotFileError, and with any error that `pieces` throws. */
+export async function openSnapshotSource(
+  crypto: Crypto,
+  pieces: AsyncIterable<Uint8Array>,
+): Promise<SnapshotSource> {
+  const items = itemsOf(crypto, pieces);
+  const first = await items.next();
+  if (first.done === true || first.value.kind !== "manifest") {
+    // Without a manifest the reader's `end` has thrown already.
+    throw new SnapshotFileError("damaged", "the snapshot has no manifest; use another copy");
+  }
+  const { manifest, savedMs } = first.value;
+  return { manifest, savedMs, rows: () => rowsOf(crypto, items) };
+}
+
+async function* itemsOf(
+  crypto: Crypto,
+  pieces: AsyncIterable<Uint8Array>,
+): AsyncGenerator<SnapshotFileItem, void, undefined> {
+  const reader = new SnapshotFileReader(crypto);
+  for await (const piece of pieces) yield* reader.push(piece);
+  reader.end();
+}
+
+async function* rowsOf(
+  crypto: Crypto,
+  items: AsyncIterable<SnapshotFileItem>,
+): AsyncGenerator<readonly StoredRow[], void, undefined> {
+  const joiner = new RowJoiner();
+  for await (const item of items) {
+    if (item.kind !== "chunk") continue;
+    const rows = attempt(() => joiner.add(item.content));
+    const isSound = rows.every((row) => isSoundRow(crypto, row));
+    if (!isSound) throw damaged("a row fails its check");
+    yield rows;
+  }
+  attempt(() => joiner.end());
+}
+
+function attempt<Result>(join: () => Result): Result {
+  try {
+    return join();
+  } catch (error) {
+    if (error instanceof LayoutError) throw damaged(error.message);
+    throw error;
+  }
+}

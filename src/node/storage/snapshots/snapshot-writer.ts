@@ -1,0 +1,277 @@
+import { assert } from "../../../core/base/assert.ts";
+import { compareBytes, copyBytes } from "../../../core/base/bytes.ts";
+import type { Slot } from "../../../core/base/ids.ts";
+import type { Crypto, Timers } from "../../../core/base/seams.ts";
+import type { RowOperation } from "../format/record.ts";
+import { ADDED_TABLES, ROW_TABLES, type RowTable } from "../format/schema.ts";
+import {
+  type CutChunks,
+  type SealedChunk,
+  STREAM_START,
+  type StoredRow,
+  type StreamParts,
+  streamOf,
+} from "../format/snapshot-chunks.ts";
+import { makeManifest } from "../format/snapshot-manifest.ts";
+import type { SnapshotManifest, StateMark } from "../snapshot.ts";
+import { takeForTurn } from "../turn-rows.ts";
+
+/**
+ * Keys follow the changes, so that a receiver can turn them into references as they arrive. The added tables stay last,
+ * because the walk may end before them.
+ */
+const WALKED_TABLES: readonly RowTable[] = [
+  ...ROW_TABLES.filter((table) => table !== "keys" && !ADDED_TABLES.has(table)),
+  "keys",
+  ...ROW_TABLES.filter((table) => ADDED_TABLES.has(table)),
+];
+
+/** When this many chunks wait for the disk, the walk waits too. They are written with one sync. */
+const CHUNKS_WAITING_MAX = 4;
+
+/**
+ * After a large flush the walk reads this many times the flushed bytes, so that it ends even if flushes never pause.
+ */
+const WALKED_PER_FLUSHED = 2;
+
+/** The rows of a table above a key; without a key, all of them. */
+export interface WalkStart {
+  readonly table: RowTable;
+  readonly after: Uint8Array | undefined;
+}
+
+/** Consecutive rows of one table. */
+export interface WalkStep {
+  readonly stream: Uint8Array<ArrayBuffer>;
+  /** The key of the last row; undefined at the end of the table. */
+  readonly last: Uint8Array | undefined;
+}
+
+/** Takes up to `rowsMax` rows, and closes the generator. */
+export function walkStep(rows: Generator<StoredRow>, rowsMax: number): WalkStep {
+  const { taken, hasEnded } = takeForTurn(rows, rowsMax);
+  rows.return(undefined);
+  const last = hasEnded ? undefined : taken.at(-1)?.key;
+  return { stream: streamOf(taken), last: last && copyBytes(last) };
+}
+
+/** The state that is walked. */
+export interface WalkedState {
+  /** `done` gets the rows as readers see them when it is called, which may be at once. */
+  walk(start: WalkStart, done: (step: WalkStep) => void): void;
+  /** Runs `cutChunks`, in a thread if there is one. `done` may run at once. */
+  cut(parts: StreamParts, done: (cut: CutChunks) => void): void;
+  readonly mark: StateMark;
+}
+
+export interface SnapshotWriterParts {
+  readonly crypto: Crypto;
+  readonly timers: Pick<Timers, "soon">;
+  readonly clusterId: Uint8Array;
+  readonly chunkBytes: number;
+  readonly state: WalkedState;
+  /** Makes one durable commit at a time. `done` runs in a turn of its own. */
+  readonly write: (chunks: readonly SealedChunk[], done: () => void) => void;
+  /** Called when all chunks are on disk. */
+  readonly onEnd: (manifest: SnapshotManifest) => void;
+}
+
+/** The position of the walk. The stream holds the present version of all rows up to here. */
+type Position = Walking | { readonly kind: "ended"; readonly mark: StateMark };
+
+export interface Walking {
+  readonly kind: "walking";
+  readonly table: number;
+  readonly after: Uint8Array | undefined;
+}
+
+/**
+ * Writes a state's rows as a stream of chunks while the state keeps changing. It walks the tables in the
+ * order of their keys, some rows a turn. A row that is written behind the walk follows later in the stream
+ * ("fuzzy walk and redo"). At every moment the stream, applied in order to an empty state, gives the present
+ * state up to the position of the walk. So at the end of the walk it gives the whole state as of that moment,
+ * and the manifest takes that state's mark.
+ */
+export class SnapshotWriter {
+  /** The chunks that are on disk. */
+  writtenChunks = 0;
+  readonly #parts: SnapshotWriterParts;
+  #progress = STREAM_START;
+  /** Parts of the stream that wait to be cut. */
+  readonly #streams: Uint8Array[] = [];
+  /** The bytes of the stream that are in no chunk yet. */
+  #uncutBytes = 0;
+  #position: Position = { kind: "walking", table: 0, after: undefined };
+  /** Gives the next rows of the last flush that lie behind the walk. The walk stands still until they have ended. */
+  #redo: (() => { readonly stream: Uint8Array; readonly hasEnded: boolean }) | undefined;
+  #onRedone: (() => void) | undefined;
+  /** The bytes that the walk has to read before the next flush may begin. */
+  #owedBytes = 0;
+  #isStepping = false;
+  #isWriting = false;
+  #isTurnDue = false;
+  #isDropped = false;
+
+  constructor(parts: SnapshotWriterParts) {
+    this.#parts = parts;
+    this.#continue();
+  }
+
+  /** The manifest will have at least this watermark. */
+  get watermarkMin(): Slot {
+    return (this.#position.kind === "ended" ? this.#position : this.#parts.state).mark.watermark;
+  }
+
+  /** How far the walk has come; undefined once it needs no more rows. */
+  get passed(): Walking | undefined {
+    return this.#position.kind === "ended" || this.#isDropped ? undefined : this.#position;
+  }
+
+  /**
+   * Runs `action` once the last flush is in the stream and the walk has read the bytes that it owes. That may be at
+   * once.
+   */
+  whenRedone(action: () => void): void {
+    assert(this.#onRedone === undefined, "one flush at a time");
+    if ((this.#mayFlush() && !this.#isStepping) || this.#isDropped) action();
+    else this.#onRedone = action;
+  }
+
+  /**
+   * Call in the turn in which readers begin to see these rows of a flush. Their order is that of the flush.
+   */
+  onFlushed(operations: Iterable<RowOperation>): void {
+    assert(this.#redo === undefined, "I18: a flush waits until the one before is in the stream");
+    // A step that is under way sees this flush itself.
+    const { passed } = this;
+    if (passed === undefined) return;
+    const rows = operations[Symbol.iterator]();
+    this.#redo = () => {
+      const { taken, hasEnded } = takeForTurn(rows);
+      return { stream: redoStream(taken, passed), hasEnded };
+    };
+  }
+
+  /** Like `onFlushed`, with the `redoStream` of all rows. The walk must not have moved since it was made. */
+  onFlushedStream(stream: Uint8Array, flushedBytes: number): void {
+    assert(this.#redo === undefined, "I18: a flush waits until the one before is in the stream");
+    if (this.passed === undefined) return;
+    this.#redo = () => ({ stream, hasEnded: true });
+    this.#owedBytes = WALKED_PER_FLUSHED * flushedBytes;
+  }
+
+  /** Stops the writer permanently. */
+  drop(): void {
+    this.#isDropped = true;
+    this.#redo = undefined;
+    this.#releaseFlush();
+  }
+
+  #continue(): void {
+    if (this.#isTurnDue) return;
+    this.#isTurnDue = true;
+    this.#parts.timers.soon(() => {
+      this.#isTurnDue = false;
+      if (!this.#isDropped && !this.#isStepping) this.#turn();
+    });
+  }
+
+  #turn(): void {
+    this.#addRedo();
+    // The walk goes on before the next flush does. Otherwise one flush after the other could keep it in the same place.
+    if (this.#redo === undefined) this.#walk();
+    else this.#endTurn();
+  }
+
+  #endTurn(): void {
+    if (this.#mayFlush()) this.#releaseFlush();
+    this.#write();
+    if (this.#position.kind === "walking" && this.#uncutBytes < CHUNKS_WAITING_MAX * this.#parts.chunkBytes)
+      this.#continue();
+  }
+
+  #addRedo(): void {
+    if (this.#redo === undefined) return;
+    const { stream, hasEnded } = this.#redo();
+    this.#add(stream);
+    if (hasEnded) this.#redo = undefined;
+  }
+
+  #add(stream: Uint8Array): void {
+    this.#streams.push(stream);
+    this.#uncutBytes += stream.length;
+  }
+
+  #mayFlush(): boolean {
+    return this.#redo === undefined && (this.#owedBytes <= 0 || this.#position.kind === "ended");
+  }
+
+  #releaseFlush(): void {
+    const action = this.#onRedone;
+    this.#onRedone = undefined;
+    action?.();
+  }
+
+  #walk(): void {
+    const position = this.#position;
+    if (position.kind === "ended") return this.#endTurn();
+    const table = WALKED_TABLES[position.table];
+    const { mark } = this.#parts.state;
+    // Until all members run 0.3.0, one that does not know the last tables may have to install this snapshot.
+    if (table === undefined || (ADDED_TABLES.has(table) && mark.machine.clusterVersion === undefined)) {
+      this.#position = { kind: "ended", mark };
+      return this.#endTurn();
+    }
+    this.#isStepping = true;
+    this.#parts.state.walk({ table, after: position.after }, ({ stream, last }) => {
+      this.#isStepping = false;
+      if (this.#isDropped) return;
+      this.#add(stream);
+      this.#owedBytes -= stream.length;
+      this.#position = { kind: "walking", table: position.table + (last === undefined ? 1 : 0), after: last };
+      this.#endTurn();
+    });
+  }
+
+  #write(): void {
+    if (this.#isWriting || this.#isDropped) return;
+    const position = this.#position;
+    const isEnd = position.kind === "ended";
+    if (isEnd && this.#uncutBytes === 0) return this.#end(position.mark);
+    if (!isEnd && this.#uncutBytes < this.#parts.chunkBytes) return;
+    this.#isWriting = true;
+    this.#uncutBytes = isEnd ? 0 : this.#uncutBytes % this.#parts.chunkBytes;
+    const { state, write, chunkBytes } = this.#parts;
+    state.cut(
+      { progress: this.#progress, streams: this.#streams.splice(0), isEnd, chunkBytes },
+      ({ progress, sealed }) => {
+        this.#progress = progress;
+        if (!this.#isDropped) write(sealed, () => this.#onWritten());
+      },
+    );
+  }
+
+  #onWritten(): void {
+    this.writtenChunks = this.#progress.chunks;
+    this.#isWriting = false;
+    if (this.#position.kind === "walking") this.#continue();
+    this.#write();
+  }
+
+  #end(mark: StateMark): void {
+    const { crypto, clusterId, onEnd } = this.#parts;
+    const { chunks, bytes, chain } = this.#progress;
+    onEnd(makeManifest(crypto, { ...mark, clusterId, chunks, bytes, chain }));
+  }
+}
+
+/** The rows of a flush that lie behind the walk, as a part of the stream. */
+export function redoStream(rows: readonly RowOperation[], passed: Walking): Uint8Array {
+  return streamOf(rows.filter((row) => isPassed(row, passed)));
+}
+
+function isPassed({ table, key }: RowOperation, position: Walking): boolean {
+  const index = WALKED_TABLES.indexOf(table as RowTable);
+  if (index !== position.table) return index >= 0 && index < position.table;
+  return position.after !== undefined && compareBytes(key, position.after) <= 0;
+}

@@ -1,0 +1,128 @@
+import { concatBytes, EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
+import { LayoutError } from "../../../core/base/layout.ts";
+import type { Crypto, Timers } from "../../../core/base/seams.ts";
+import {
+  ChunkChain,
+  openChunk,
+  STREAM_START,
+  type StoredRow,
+  type StreamProgress,
+  splitRows,
+} from "../format/snapshot-chunks.ts";
+import { isSoundRow } from "../format/stored-row.ts";
+import type { SnapshotManifest } from "../snapshot.ts";
+
+/** The next chunks of a snapshot. */
+export interface BuildStep {
+  readonly progress: StreamProgress;
+  /** Sealed chunks. They may move to another thread, so the caller must not use them again. */
+  readonly chunks: readonly Uint8Array[];
+}
+
+/** Verifies the chunks and the rows that end in them. Undefined when any is damaged. */
+export function joinChunks(
+  crypto: Crypto,
+  { progress, chunks }: BuildStep,
+): { readonly progress: StreamProgress; readonly rows: readonly StoredRow[] } | undefined {
+  const chain = new ChunkChain(crypto, progress.chain);
+  const contents = chunks.flatMap((chunk, at) => openChunk(crypto, progress.chunks + at, chunk) ?? []);
+  if (contents.length < chunks.length) return undefined;
+  for (const content of contents) chain.add(content);
+  const bytes = contents.reduce((sum, { length }) => sum + length, progress.bytes);
+  try {
+    const { rows, rest } = splitRows(concatBytes([progress.rest, ...contents]));
+    if (!rows.every((row) => isSoundRow(crypto, row))) return undefined;
+    return { rows, progress: { chunks: progress.chunks + chunks.length, bytes, chain: chain.hash, rest } };
+  } catch (error) {
+    if (error instanceof LayoutError) return undefined;
+    throw error;
+  }
+}
+
+/** The state that is being built. No pointer names it yet. */
+export interface NewState {
+  readonly number: number;
+  remove(): Promise<void>;
+  /** The number of chunks that the next step should have. */
+  stepChunks(): number;
+  /** Writes the rows of `joinChunks`, and gives its progress to `done`, in a turn of its own. */
+  write(step: BuildStep, done: (progress: StreamProgress | undefined) => void): void;
+  /**
+   * Writes the mark in the manifest and brings everything to disk. `isSound` is false when the number of rows
+   * differs from the mark; the state is useless then.
+   */
+  finish(manifest: SnapshotManifest, done: (isSound: boolean) => void): void;
+}
+
+/** A snapshot on this node's disk. It may still be arriving. */
+export interface StoredChunks {
+  /** Undefined until it is known. */
+  readonly manifest: SnapshotManifest | undefined;
+  /** All chunks below this index are on disk. */
+  readonly storedChunks: number;
+  /** Undefined when the chunk is damaged. */
+  readChunk(index: number): Uint8Array | undefined;
+}
+
+export interface StateBuildParts {
+  readonly timers: Pick<Timers, "soon">;
+  readonly snapshot: StoredChunks;
+  readonly state: NewState;
+  /**
+   * Called with true when everything is on disk and verified, and with false when it does not match the
+   * manifest.
+   */
+  readonly onEnd: (isSound: boolean) => void;
+}
+
+/** Builds a state from a snapshot's chunks, in one pass that follows their arrival, and compares it with the manifest. */
+export class StateBuild {
+  readonly #parts: StateBuildParts;
+  /** Set while the build waits for a chunk or for the manifest. */
+  #waitingAt: StreamProgress | undefined;
+  #isDropped = false;
+
+  constructor(parts: StateBuildParts) {
+    this.#parts = parts;
+    parts.timers.soon(() => this.#step(STREAM_START));
+  }
+
+  /** Call when more of the snapshot has arrived. */
+  wake(): void {
+    const progress = this.#waitingAt;
+    this.#waitingAt = undefined;
+    if (progress !== undefined) this.#parts.timers.soon(() => this.#step(progress));
+  }
+
+  /** Stops the build permanently. */
+  drop(): void {
+    this.#isDropped = true;
+  }
+
+  #step(progress: StreamProgress | undefined): void {
+    if (this.#isDropped) return;
+    const { snapshot, state, onEnd } = this.#parts;
+    if (progress === undefined) return onEnd(false);
+    const { manifest, storedChunks } = snapshot;
+    if (manifest !== undefined && progress.chunks >= manifest.chunks) return this.#end(progress, manifest);
+    const length = Math.min(state.stepChunks(), storedChunks - progress.chunks);
+    if (length === 0) {
+      this.#waitingAt = progress;
+      return;
+    }
+    const chunks = Array.from({ length }, (_, at) => snapshot.readChunk(progress.chunks + at) ?? EMPTY_BYTES);
+    state.write({ progress, chunks }, (next) => this.#step(next));
+  }
+
+  #end(progress: StreamProgress, manifest: SnapshotManifest): void {
+    const { state, onEnd } = this.#parts;
+    if (!isWholeStream(progress, manifest)) return onEnd(false);
+    state.finish(manifest, (isSound) => {
+      if (!this.#isDropped) onEnd(isSound);
+    });
+  }
+}
+
+function isWholeStream({ rest, chain, bytes }: StreamProgress, manifest: SnapshotManifest): boolean {
+  return rest.length === 0 && equalBytes(chain, manifest.chain) && bytes === manifest.bytes;
+}

@@ -1,0 +1,68 @@
+import { AssertionError } from "../../../core/base/assert.ts";
+import type { Membership } from "../../../core/paxos/membership/membership.ts";
+import type { RecoveredState, StateStorage } from "../storage.ts";
+import { emptyState } from "./founding-state.ts";
+
+/**
+ * Takes the place of a state that is lost or must not be used, until a state from a snapshot replaces it. It
+ * has no rows, and must not be written.
+ */
+export class AbsentState implements StateStorage {
+  readonly isLost = true;
+  readonly fence: string | undefined;
+  readonly recovered: RecoveredState;
+
+  /** `fence` says why an existing state is not used. */
+  constructor(genesis: Membership, fence?: string) {
+    this.fence = fence;
+    const { mark } = emptyState(genesis);
+    this.recovered = {
+      ...mark,
+      meta: mark.machine,
+      executed: () => [],
+      leases: () => [],
+      expiries: () => [],
+      principals: () => [],
+      audit: () => [],
+      side: () => [],
+    };
+  }
+
+  get(): undefined {}
+
+  head(): undefined {}
+
+  range(): [] {
+    return [];
+  }
+
+  heads(): [] {
+    return [];
+  }
+
+  replaced(): [] {
+    return [];
+  }
+
+  tombstone(): undefined {}
+
+  tombstones(): [] {
+    return [];
+  }
+
+  eventRows(): [] {
+    return [];
+  }
+
+  flush(): never {
+    throw new AssertionError("I18: nothing is written to a state that is lost");
+  }
+
+  snapshotBytesMax(): number {
+    return this.bytes();
+  }
+
+  bytes(): number {
+    return 0;
+  }
+}

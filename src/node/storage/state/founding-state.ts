@@ -1,0 +1,112 @@
+import { concatBytes } from "../../../core/base/bytes.ts";
+import { CLUSTER_LATEST } from "../../../core/base/cluster-version.ts";
+import { BALLOT_ZERO, GROUP_ZERO, type NodeId, slot } from "../../../core/base/ids.ts";
+import { inLineage } from "../../../core/base/lineage.ts";
+import type { Crypto } from "../../../core/base/seams.ts";
+import { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
+import { ALL_SHARDS } from "../../../core/kv/shards/shard.ts";
+import { FRESH_META } from "../../../core/kv/state.ts";
+import type { Membership } from "../../../core/paxos/membership/membership.ts";
+import type { RowTable } from "../format/schema.ts";
+import type { StoredRow } from "../format/snapshot-chunks.ts";
+import type { SnapshotManifest, StateMark } from "../snapshot.ts";
+import { SnapshotFileError } from "../snapshots/snapshot-file.ts";
+import type { SnapshotSource } from "../snapshots/snapshot-source.ts";
+
+/** A restored cluster skips revisions by its leader's clock (`firstUnusedAt`). Even with a wrong clock it skips this many. */
+const SKIPPED_REVISIONS_MIN = 1_000_000;
+
+/** A new cluster does not take over the old one's requests, nor its history of changes and deleted keys. */
+export const PAST_TABLES: ReadonlySet<RowTable> = new Set([
+  "executed",
+  "events",
+  "tombstones",
+  "replaced",
+  "side",
+]);
+
+/** The state with which a new cluster begins. Its log begins at the state's watermark. */
+export interface FoundingState {
+  readonly mark: StateMark;
+  /** When several rows have the same key, the last one counts. */
+  rows(): AsyncIterable<readonly StoredRow[]>;
+}
+
+export type SnapshotOrigin = Pick<SnapshotManifest, "hash"> & Partial<Pick<SnapshotManifest, "clusterId">>;
+
+interface RestoredSource extends Pick<SnapshotSource, "rows"> {
+  readonly manifest: Pick<SnapshotManifest, "hash" | "stateHash" | "machine">;
+}
+
+/** Whether the node is the only member, so that no other member can replace what it loses. */
+export function isAlone({ members }: Membership, node: NodeId): boolean {
+  return members.every(({ id }) => id === node);
+}
+
+/** An empty state. Its first slot is 1. */
+export function emptyState(membership: Membership): FoundingState {
+  const counts = { eventRows: 0, tombstones: 0 };
+  return {
+    mark: { watermark: slot(1), digest: 0, stateHash: 0, membership, machine: FRESH_META, counts },
+    async *rows() {},
+  };
+}
+
+/**
+ * A snapshot's keys, leases, principals and audit trail. The state stands for slot 1, so that its log never looks like one
+ * that reaches back to the beginning. The chain digest begins with the snapshot's hash, so that members
+ * restored from different snapshots are told apart. All keys are in home. Throws SnapshotFileError for the snapshot
+ * of one group among several.
+ */
+export function restoredState(source: RestoredSource, membership: Membership): FoundingState {
+  const { hash, stateHash } = source.manifest;
+  const { sharding: _, ...machine } = source.manifest.machine;
+  refusePartial(source.manifest);
+  const revision = machine.revision + SKIPPED_REVISIONS_MIN;
+  return {
+    mark: {
+      watermark: slot(2),
+      digest: new DataView(hash.buffer, hash.byteOffset, hash.length).getUint32(0),
+      stateHash,
+      membership,
+      machine: {
+        ...machine,
+        revision,
+        compacted: revision - 1,
+        stampBallot: BALLOT_ZERO,
+        clusterVersion: CLUSTER_LATEST,
+        // A snapshot of 0.2.0 has no times. The first batch sets them.
+        wall: machine.wall ?? { sinceMs: 1, lastMs: 1 },
+        mustSkip: true,
+      },
+      counts: { eventRows: 0, tombstones: 0 },
+    },
+    async *rows() {
+      for await (const rows of source.rows()) yield rows.filter(({ table }) => !PAST_TABLES.has(table));
+    },
+  };
+}
+
+/** Throws SnapshotFileError unless the snapshot has every key of its cluster. */
+export function refusePartial({ machine: { sharding } }: Pick<StateMark, "machine">): void {
+  const { map, held } = new OwnedShards(GROUP_ZERO, sharding);
+  // Only home has a map.
+  if (sharding === undefined || (map.epoch > 0 && held.every(({ shards }) => shards === ALL_SHARDS))) return;
+  const message =
+    "the snapshot has only one group of a sharded cluster, so keys are missing; make another with kvadm snapshot save";
+  throw new SnapshotFileError("other_format", message);
+}
+
+/**
+ * The id of a restored cluster. It depends on both the cluster file and the snapshot, so it differs from the id of the
+ * snapshot's cluster, and from that of a new cluster with the same file. A file of etcd names no cluster, and begins a
+ * new lineage.
+ */
+export function restoredClusterId(
+  crypto: Pick<Crypto, "sha256">,
+  clusterId: Uint8Array,
+  snapshot: SnapshotOrigin,
+): Uint8Array {
+  const id = crypto.sha256(concatBytes([clusterId, snapshot.hash]));
+  return inLineage(id, snapshot.clusterId ?? id);
+}

@@ -1,0 +1,288 @@
+import { assert } from "../../../core/base/assert.ts";
+import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { KEY_BYTES_MAX, SLICE_ROWS_MAX } from "../../../core/base/limits.ts";
+import { NO_CHANGES } from "../../../core/kv/memtable/packed-rows.ts";
+import { releaseBlocks } from "../../../core/kv/memtable/spare-blocks.ts";
+import { detached, type GroupDeps } from "../deps.ts";
+import { type Environment, PAGE_BYTES } from "../disk.ts";
+import { ROW_TABLES, userKey } from "../format/schema.ts";
+import { type CutChunks, cutChunks, type StreamParts } from "../format/snapshot-chunks.ts";
+import { failStop } from "../lmdb/failed-commits.ts";
+import type { HangGuard } from "../lmdb/hang-guard.ts";
+import type { StateMark } from "../snapshot.ts";
+import {
+  type SnapshotWriter,
+  type WalkedState,
+  type WalkStart,
+  type WalkStep,
+  walkStep,
+} from "../snapshots/snapshot-writer.ts";
+import type { CommitTimer, RecoveredState, Slice, StateRoom, StateStorage } from "../storage.ts";
+import { mapInTurns, type Turns } from "../turn-rows.ts";
+import { DiskPace, REST_MS } from "./disk-pace.ts";
+import { trimsMoreThan } from "./history-trim.ts";
+import type { LazyThread, StateThread } from "./lazy-thread.ts";
+import { packSlice, withOwnBlocks } from "./packed-slice.ts";
+import { type OnDamage, PinnedState } from "./pinned-state.ts";
+import { SliceCommit } from "./slice-commit.ts";
+import { QUEUES } from "./slice-pieces.ts";
+import { type FlushEnd, StateDamage } from "./state-jobs.ts";
+import { StateScrub } from "./state-scrub.ts";
+
+export interface GroupStateParts
+  extends Pick<GroupDeps, "crypto" | "timers" | "fatal" | "disk" | "onDetached" | "onPath"> {
+  readonly environment: Environment;
+  readonly thread: LazyThread;
+  /** Whether the process has had to read from the disk lately. */
+  readonly hasReadDisk?: (() => boolean) | undefined;
+  readonly guard: HangGuard;
+  /** Marks the whole state as damaged, so that the next start rebuilds it, and ends the process. */
+  readonly damaged: OnDamage;
+}
+
+/** The part of the free space that the replaced records of one slice may take. */
+const COPIED_PART_MAX = 1 / 4;
+
+/** The applied state of one group in LMDB. Readers see a slice from the turn in which its flush is done. */
+export class GroupState extends PinnedState implements StateStorage, WalkedState {
+  readonly isLost = false;
+  readonly fence = undefined;
+  readonly recovered: RecoveredState;
+  readonly scrub: StateScrub;
+  readonly #parts: GroupStateParts;
+  readonly #pace: DiskPace;
+  /** As of the last whole slice. */
+  #size: { readonly bytes: number; readonly rewrittenBytes: number };
+  #isFlushing = false;
+  #flushedPart = 0;
+  /** That of the last flush. It also measures the trims that follow. */
+  #timer: CommitTimer | undefined;
+  /** No compacted change was found since the last commit. */
+  #isTrimmed = false;
+  /** Resolves when readers see the last commit. */
+  #committed = Promise.resolve();
+  /** Writes a snapshot of this state, while one is being made. */
+  writer: SnapshotWriter | undefined;
+  /** Resolves when the last step of a walk has ended. The environment must stay open until then. */
+  walked = Promise.resolve();
+
+  constructor(parts: GroupStateParts, mark: StateMark) {
+    super(parts, mark, parts.damaged);
+    this.#parts = parts;
+    this.#pace = new DiskPace(parts.disk.sizes);
+    this.#size = this.#measure();
+    this.scrub = new StateScrub(this, parts.timers, parts.damaged);
+    this.recovered = {
+      ...mark,
+      meta: mark.machine,
+      executed: () => this.executed(),
+      leases: () => this.leases(),
+      expiries: () => this.expiries(),
+      principals: () => this.principals(),
+      audit: () => this.numbered("audit"),
+      side: () => this.numbered("side"),
+    };
+  }
+
+  get isFlushing(): boolean {
+    return this.#isFlushing;
+  }
+
+  get flushedPart(): number {
+    return this.#flushedPart;
+  }
+
+  override bytes(): number {
+    return this.#size.bytes;
+  }
+
+  get room(): StateRoom {
+    const { bytes, rewrittenBytes } = this.#size;
+    return { spareBytes: this.#parts.environment.fileBytes() - bytes, rewrittenBytes };
+  }
+
+  prefetch(keys: () => readonly Uint8Array[]): void {
+    const { environment, hasReadDisk } = this.#parts;
+    // While all pages are in the cache, this would only look each key up twice.
+    if (hasReadDisk?.() !== true) return;
+    const valid = keys().filter(({ length }) => length <= KEY_BYTES_MAX);
+    environment.prefetch?.(
+      "keys",
+      valid.map((key) => userKey(GROUP_ZERO, key)),
+    );
+  }
+
+  flush(slice: Slice, done: () => void, isBehind = (): boolean => false, timer?: CommitTimer): void {
+    const { watermark } = this.mark;
+    assert(slice.from === watermark, `I14: a slice from ${slice.from} cannot follow ${watermark}`);
+    assert(slice.watermark > slice.from, "I14: a slice holds at least one slot");
+    this.#timer = timer;
+    this.#write(slice, done, isBehind);
+  }
+
+  trim(done: () => void): boolean {
+    const { machine: meta, watermark, digest, stateHash, membership } = this.mark;
+    this.#isTrimmed ||= !trimsMoreThan(this, meta.compacted, 0);
+    if (this.#isTrimmed) return false;
+    this.#parts.onPath?.("trim-between-slices");
+    const nothing = { from: watermark, watermark, rows: [], changes: NO_CHANGES };
+    this.#write({ ...nothing, meta, digest, stateHash, membership }, done, () => false);
+    return true;
+  }
+
+  #write(slice: Slice, done: () => void, isBehind: () => boolean): void {
+    assert(!this.#isFlushing, "one flush at a time");
+    this.#isFlushing = true;
+    // Small commits of several groups overlap, while the thread would sync them one after the other.
+    const opening = this.#isLarge(slice) ? this.#parts.thread.open(true) : undefined;
+    const begin = (thread?: StateThread): void =>
+      this.#inTurns(
+        thread === undefined ? this.#flushHere(slice, done) : this.#flushIn(thread, slice, done, isBehind),
+      );
+    if (opening === undefined) begin();
+    // The start of a thread is work for the processor, so the guard does not count it.
+    else void detached(this.#parts, opening.then(begin));
+  }
+
+  walk(start: WalkStart, done: (step: WalkStep) => void): void {
+    const { machine, counts } = this.mark;
+    const { thread, disk, onPath } = this.#parts;
+    const opening = thread.open(machine.keyCount + counts.eventRows > disk.sizes.smallRowsMax);
+    const walkHere = (): WalkStep => walkStep(this.snapshotRows(start), disk.sizes.turnRows);
+    if (opening === undefined) return done(walkHere());
+    onPath?.("walk-in-thread");
+    // The thread reads the latest commit, so readers must see that too. The writer holds the next one back meanwhile.
+    const stepping = Promise.all([opening, this.#committed]).then(
+      ([opened]) =>
+        opened && this.#guarded(opened.run("walk", { mark: this.mark, start }).catch(() => undefined)),
+    );
+    // A failed step is repeated in the main thread, because a failure of the worker has harmed nothing.
+    this.walked = detached(
+      this.#parts,
+      stepping.then((step) => done(step ?? walkHere())),
+    );
+  }
+
+  cut(parts: StreamParts, done: (cut: CutChunks) => void): void {
+    const { thread, crypto } = this.#parts;
+    if (thread.opened === undefined) done(cutChunks(crypto, parts));
+    else void detached(this.#parts, this.#guarded(thread.opened.run("cut", parts, parts.streams)).then(done));
+  }
+
+  /** Whether the slice is work for the state's thread: it has many rows, or it may need more than one piece. */
+  #isLarge({ rows, changes, meta }: Slice): boolean {
+    const { piecePagesMin, smallRowsMax } = this.#parts.disk.sizes;
+    const scattered = changes.keys.length + rows.filter(({ table }) => !QUEUES.has(table)).length;
+    const spare = piecePagesMin - scattered - bytesOf(changes.blocks) / PAGE_BYTES;
+    return rows.length > smallRowsMax || spare < 0 || trimsMoreThan(this, meta.compacted, spare);
+  }
+
+  *#flushHere(slice: Slice, done: () => void): Turns<void> {
+    const { environment, crypto, disk, onPath } = this.#parts;
+    onPath?.("small-slice");
+    const commit = new SliceCommit(this, yield* packSlice(slice), crypto, disk.sizes);
+    while (commit.trim()) yield;
+    const operations = (yield* mapInTurns(commit.operations(this.#roomForCopies()), (taken) => taken)).flat();
+    this.#whenRedone(() => {
+      const startMs = this.#timer?.nowMs() ?? 0;
+      return this.#guarded(environment.commit(operations)).then(() => {
+        this.#timer?.onCommit(this.#timer.nowMs() - startMs);
+        commit.verify(this.#parts, this.#parts.damaged);
+        // Some operations read their value from the state before the commit, which is about to go.
+        this.writer?.onFlushed(Array.from(commit.wholeOperations(), (operation) => ({ ...operation })));
+        this.#onCommitted(commit, done);
+      });
+    });
+  }
+
+  *#flushIn(thread: StateThread, slice: Slice, done: () => void, isBehind: () => boolean): Turns<void> {
+    const packed = yield* withOwnBlocks(yield* packSlice(slice));
+    this.#whenRedone(async () => {
+      // Only the present snapshot writer needs the slice's rows. One that begins during the flush has not read any row
+      // yet.
+      const { writer, mark: before } = this;
+      const job = { before, slice: packed, passed: writer?.passed, roomBytes: this.#roomForCopies() };
+      const parts = [...packed.rows, ...packed.changes.blocks];
+      const flushedBytes = bytesOf(parts);
+      await this.#guarded(thread.run("flush", job, parts));
+      const { redo, blocks, ...commit } = await this.#writePieces(thread, isBehind);
+      releaseBlocks(blocks);
+      writer?.onFlushedStream(redo, flushedBytes);
+      this.#onCommitted(commit, done);
+    });
+  }
+
+  async #writePieces(thread: StateThread, isBehind: () => boolean): Promise<FlushEnd> {
+    for (;;) {
+      const job = { pagesMax: this.#pace.pages(isBehind()) };
+      const { pages, tookMs, part, end } = await this.#guarded(thread.run("piece", job));
+      this.#parts.onPath?.(end === undefined ? "piece" : "last-piece");
+      this.#timer?.onCommit(tookMs);
+      this.#pace.onPiece(pages, tookMs);
+      if (end !== undefined) {
+        this.#pace.onSliceEnd();
+        return end;
+      }
+      this.#flushedPart = part;
+      // No pause while a snapshot is being written: its walk waits for each flush, and might never end.
+      if (!isBehind() && this.writer === undefined)
+        await new Promise<void>((resolve) => this.#parts.timers.after(REST_MS, resolve));
+    }
+  }
+
+  #onCommitted({ mark, paths }: Pick<SliceCommit, "mark" | "paths">, done: () => void): void {
+    for (const path of paths) this.#parts.onPath?.(path);
+    if (this.writer?.passed !== undefined) this.#parts.onPath?.("slice-behind-walk");
+    this.advance(mark);
+    this.#size = this.#measure();
+    this.#flushedPart = 0;
+    this.#isTrimmed = false;
+    this.#isFlushing = false;
+    done();
+  }
+
+  /** A replaced record is on the disk twice until its slice ends. The slice's own rows and the log need room too. */
+  #roomForCopies(): number {
+    const { disk, environment } = this.#parts;
+    return (disk.freeBytes(environment.options.path) + this.room.spareBytes) * COPIED_PART_MAX;
+  }
+
+  #measure() {
+    const { environment } = this.#parts;
+    const scattered = ROW_TABLES.filter((table) => !QUEUES.has(table));
+    const leaves = scattered.reduce((bytes, table) => bytes + environment.tableBytes(table).leaves, 0);
+    return {
+      bytes: super.bytes(),
+      rewrittenBytes: Math.min(leaves, SLICE_ROWS_MAX * PAGE_BYTES),
+    };
+  }
+
+  #whenRedone(commit: () => Promise<void>): void {
+    const begin = (): void => {
+      this.#committed = detached(this.#parts, commit());
+    };
+    if (this.writer === undefined) begin();
+    else this.writer.whenRedone(begin);
+  }
+
+  #inTurns(turns: Turns<void>): void {
+    if (turns.next().done !== true) this.#parts.timers.soon(() => this.#inTurns(turns));
+  }
+
+  /** Ends the process when the work fails or hangs. */
+  async #guarded<Result>(work: Promise<Result>): Promise<Result> {
+    const { guard, fatal, damaged } = this.#parts;
+    guard.begin();
+    try {
+      const result = await work;
+      guard.end();
+      return result;
+    } catch (error) {
+      return error instanceof StateDamage ? damaged(error.message) : failStop("state", fatal, error);
+    }
+  }
+}
+
+function bytesOf(parts: readonly Uint8Array[]): number {
+  return parts.reduce((sum, { length }) => sum + length, 0);
+}

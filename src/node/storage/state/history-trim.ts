@@ -1,0 +1,158 @@
+import { broken } from "../../../core/base/assert.ts";
+import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import type { ChangeRecord } from "../../../core/kv/history/change-record.ts";
+import { eventCount, placedEvents } from "../../../core/kv/history/event-layout.ts";
+import { keyText } from "../../../core/kv/key-text.ts";
+import type { ChangePlace } from "../../../core/kv/memtable/packed-rows.ts";
+import { type FirstRows, PAGE_BYTES, type RangeBounds } from "../disk.ts";
+import type { RowOperation } from "../format/record.ts";
+import { eventKey, readChunk, readRevision, readUserKey, userKey } from "../format/schema.ts";
+import { unsealedOperation } from "../format/state-operation.ts";
+import type { Sizes } from "../sizes.ts";
+import type { ChangeCounts } from "../snapshot.ts";
+import { type PinnedState, rowsAfter } from "./pinned-state.ts";
+import type { ReplacedRecords } from "./replaced-records.ts";
+import { isReferred } from "./value-references.ts";
+
+/** Reading much more in one turn would hold up everything else. */
+const ROWS_PER_STEP_MAX = 256;
+const BYTES_PER_STEP_MAX = 4 * 1024 * 1024;
+
+/** The changes in a page, on average. */
+const PAGE_CONTENT_BYTES = 3200;
+
+/** The facts about a slice that decide what its commit may trim. */
+export interface TrimmingSlice {
+  readonly compacted: number;
+  /** The length of each row of changes that the slice adds. */
+  readonly changeBytes: readonly number[];
+  /** Learns of each change that is removed. */
+  readonly replaced: Pick<ReplacedRecords, "onTrimmed" | "written">;
+}
+
+/**
+ * Trims the history on disk: removes some compacted changes, and their tombstones, in the commit of a slice. Moves each
+ * value that a key still refers to into that key's row, and counts the rows that are there afterwards.
+ */
+export class HistoryTrim {
+  readonly #stored: PinnedState;
+  readonly #slice: TrimmingSlice;
+  /** What the slice may still remove: about twice what it adds, so that a backlog shrinks and no slice is slow. */
+  readonly #allowance: { rows: number; bytes: number };
+  /** Unsealed. These come before the slice's own rows, because the slice may write the same keys again. */
+  readonly operations: RowOperation[] = [];
+  /** Keys of the removed tombstones, as text. */
+  readonly #removed = new Set<string>();
+  #last: Uint8Array | undefined;
+  /** With `#part`, the position of the last row of changes. */
+  #revision: number;
+  #part = Number.POSITIVE_INFINITY;
+  #eventRows: number;
+  #tombstones: number;
+
+  constructor(stored: PinnedState, slice: TrimmingSlice, { trimRowsMin }: Sizes) {
+    const { machine, counts } = stored.mark;
+    this.#stored = stored;
+    this.#slice = slice;
+    this.#allowance = {
+      rows: trimRowsMin + 2 * slice.changeBytes.length,
+      bytes: slice.changeBytes.reduce((sum, bytes) => sum + 2 * bytes, trimRowsMin * PAGE_BYTES),
+    };
+    this.#revision = machine.revision;
+    this.#eventRows = counts.eventRows;
+    this.#tombstones = counts.tombstones;
+  }
+
+  /** The row counts once the slice is written. */
+  get counts(): ChangeCounts {
+    return { eventRows: this.#eventRows, tombstones: this.#tombstones };
+  }
+
+  /** The rows that the steps will read, roughly. */
+  get wanted(): FirstRows {
+    const { end } = forgottenRows(undefined, this.#slice.compacted);
+    return { table: "events", end, pagesMax: Math.ceil(this.#allowance.bytes / PAGE_CONTENT_BYTES) };
+  }
+
+  /** Removes a bounded number of rows. True when there may be more to remove. */
+  step(): boolean {
+    const { compacted } = this.#slice;
+    if (this.#eventRows === 0 || compacted === 0) return false;
+    let rows = 0;
+    let bytes = 0;
+    for (const { key, body } of this.#stored.bodies("events", forgottenRows(this.#last, compacted))) {
+      if (this.#allowance.rows <= 0 || this.#allowance.bytes <= 0) return false;
+      if (rows === ROWS_PER_STEP_MAX || bytes > BYTES_PER_STEP_MAX) return true;
+      this.#take(key, body);
+      rows++;
+      bytes += body.length;
+    }
+    return false;
+  }
+
+  /** Counts a row of the slice. Call after all steps, with the rows of changes in their order. */
+  count(row: RowOperation): void {
+    if (row.table === "events") this.countChanges(readRevision(row.key), readChunk(row.key));
+    if (row.table !== "tombstones") return;
+    const key = readUserKey(row.key);
+    const wasThere = !this.#removed.has(keyText(key)) && this.#stored.tombstone(key) !== undefined;
+    if (wasThere) this.#tombstones--;
+    if (row.value !== undefined) this.#tombstones++;
+  }
+
+  /** Like `count`, for a row of changes. */
+  countChanges(revision: number, part: number): void {
+    const isAbove = revision > this.#revision || (revision === this.#revision && part > this.#part);
+    // These rows are appended, and LMDB does not take one that is out of order.
+    if (!isAbove)
+      broken(`I18: changes of revision ${revision} are out of order: they follow revision ${this.#revision}`);
+    this.#revision = revision;
+    this.#part = part;
+    this.#eventRows++;
+  }
+
+  #take(key: Uint8Array, body: Uint8Array): void {
+    this.#last = key;
+    this.#allowance.rows--;
+    this.#allowance.bytes -= body.length;
+    this.operations.push({ table: "events", key, value: undefined });
+    this.#eventRows--;
+    const [revision, part] = [readRevision(key), readChunk(key)];
+    const { replaced } = this.#slice;
+    for (const [offset, event] of placedEvents(body)) {
+      const text = keyText(event.key);
+      replaced.onTrimmed(event, text);
+      if (event.record === undefined) this.#removeTombstone(event);
+      // If the same commit overwrote the rescued value, LMDB would keep its pages.
+      else if (isReferred(event.record) && !replaced.written.has(text))
+        this.#rescue(event, { revision, part, offset });
+    }
+  }
+
+  #rescue({ key, record }: ChangeRecord, place: ChangePlace): void {
+    if (this.#stored.references.refers(userKey(GROUP_ZERO, key), place))
+      this.operations.push(unsealedOperation(GROUP_ZERO, { table: "keys", key, record }));
+  }
+
+  #removeTombstone({ key, revision }: ChangeRecord): void {
+    // If the key was made and deleted again since, its tombstone is younger and stays.
+    if (this.#stored.tombstone(key) !== revision) return;
+    this.operations.push({ table: "tombstones", key: userKey(GROUP_ZERO, key), value: undefined });
+    this.#removed.add(keyText(key));
+    this.#tombstones--;
+  }
+}
+
+/** Whether a trim would find more than this many changes, each of which may dirty the page of its key. */
+export function trimsMoreThan(stored: PinnedState, compacted: number, changesMax: number): boolean {
+  let changes = 0;
+  for (const { body } of stored.bodies("events", forgottenRows(undefined, compacted))) {
+    changes += eventCount(body);
+    if (changes > changesMax) return true;
+  }
+  return false;
+}
+
+function forgottenRows(after: Uint8Array | undefined, compacted: number): RangeBounds {
+  return { ...rowsAfter(after), end: eventKey(GROUP_ZERO, compacted + 1, 0) };
+}

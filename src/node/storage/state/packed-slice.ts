@@ -1,0 +1,57 @@
+import { copyBytes } from "../../../core/base/bytes.ts";
+import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { BLOCK_BYTES_MAX, type ChangeBlocks } from "../../../core/kv/memtable/packed-rows.ts";
+import { takeBlock } from "../../../core/kv/memtable/spare-blocks.ts";
+import type { Row } from "../../../core/kv/slot-effects.ts";
+import type { RowOperation } from "../format/record.ts";
+import { streamOf } from "../format/snapshot-chunks.ts";
+import { unsealedOperation } from "../format/state-operation.ts";
+import type { StateMark } from "../snapshot.ts";
+import type { Slice } from "../storage.ts";
+import { mapInTurns, type Turns } from "../turn-rows.ts";
+
+/** Copying this much takes less than a millisecond. */
+const COPIED_BYTES_MAX = 512 * 1024;
+
+/** A slice in a form that can be sent to another thread. */
+export interface PackedSlice {
+  readonly mark: Omit<StateMark, "counts">;
+  /** The rows besides those in `changes`: results of `streamOf`, without checksums. */
+  readonly rows: readonly Uint8Array[];
+  readonly changes: ChangeBlocks;
+}
+
+export function* packSlice(slice: Slice): Turns<PackedSlice> {
+  const { watermark, meta: machine, digest, stateHash, membership, changes } = slice;
+  const rows = yield* mapInTurns(unsealedOperations(slice.rows), streamOf);
+  return { mark: { watermark, machine, digest, stateHash, membership }, rows, changes };
+}
+
+/**
+ * Copies the blocks, because reads need them until the slice is durable. Shared memory would save the copy, but V8 does
+ * not count it when it decides to collect garbage.
+ */
+export function* withOwnBlocks(slice: PackedSlice): Turns<PackedSlice> {
+  const { rows, keys, arrived } = slice.changes;
+  const blocks: Uint8Array[] = [];
+  let bytes = 0;
+  for (const block of slice.changes.blocks) {
+    blocks.push(copyBlock(block));
+    bytes += block.length;
+    if (bytes < COPIED_BYTES_MAX) continue;
+    bytes = 0;
+    yield;
+  }
+  return { ...slice, changes: { blocks, rows, keys, arrived } };
+}
+
+function copyBlock(block: Uint8Array): Uint8Array {
+  if (block.length !== BLOCK_BYTES_MAX) return copyBytes(block);
+  const copy = takeBlock();
+  copy.set(block);
+  return copy;
+}
+
+function* unsealedOperations(rows: readonly Row[]): Generator<RowOperation> {
+  for (const row of rows) yield unsealedOperation(GROUP_ZERO, row);
+}

@@ -1,0 +1,122 @@
+import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { type ChangeRecord, replacesRecord } from "../../../core/kv/history/change-record.ts";
+import { eventsFollowing, ROW_HEADER_BYTES } from "../../../core/kv/history/event-layout.ts";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
+import { keyText } from "../../../core/kv/key-text.ts";
+import {
+  type ChangeBlocks,
+  eventRowsInPlace,
+  type Position,
+  packedKeyRows,
+} from "../../../core/kv/memtable/packed-rows.ts";
+import { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
+import type { ChangeReader, MachineMeta } from "../../../core/kv/state.ts";
+
+/** What a commit does to a key's row in the table `replaced`. */
+export interface ReplacedWrite {
+  readonly key: Uint8Array;
+  /** Undefined removes the row. "stored" stands for the record that the key has before the commit. */
+  readonly record: KeyRecord | "stored" | undefined;
+}
+
+type StoredKeys = Pick<ChangeReader, "head" | "tombstone" | "replaced">;
+
+/**
+ * Decides which old records one commit keeps. A change finds the record that it replaced in the change before it. Only a
+ * key's oldest retained change cannot, so the table `replaced` has that one record, until this change is trimmed too.
+ *
+ * A record gets there in two ways: its own change leaves the history while a later one stays, or a new change replaces
+ * it when the history does not have it.
+ */
+export class ReplacedRecords {
+  readonly #stored: StoredKeys;
+  readonly #changes: ChangeBlocks;
+  readonly #meta: MachineMeta;
+  /** Each key's last change that leaves the history. */
+  readonly #leaving = new Map<string, ChangeRecord>();
+  #written: ReadonlyMap<string, ChangeRecord> | undefined;
+
+  /** `stored` is the state before the commit. The other two are those of its slice. */
+  constructor(stored: StoredKeys, changes: ChangeBlocks, meta: MachineMeta) {
+    this.#stored = stored;
+    this.#changes = changes;
+    this.#meta = meta;
+  }
+
+  /** The slice's last change of each key that it writes or removes, by the key's text. */
+  get written(): ReadonlyMap<string, ChangeRecord> {
+    this.#written ??= changesAt(this.#changes, this.#changes.keys);
+    return this.#written;
+  }
+
+  /** Call for each change that the commit removes, oldest first. */
+  onTrimmed(change: ChangeRecord, text = keyText(change.key)): void {
+    this.#leaving.set(text, change);
+  }
+
+  /** Call once, after the trim. The records are views of the changes. */
+  writes(): ReplacedWrite[] {
+    const replacing = this.#readSlice();
+    if (replacing.length === 0 && this.#leaving.size === 0) return [];
+    const writes = new Map<string, ReplacedWrite>();
+    for (const [text, change] of this.#leaving) {
+      const write = this.#afterLeaving(
+        change,
+        this.written.get(text)?.revision ?? this.#newestStored(change.key),
+      );
+      if (write !== undefined) writes.set(text, write);
+    }
+    const arrived = changesAt(this.#changes, this.#changes.arrived);
+    for (const { key, previousRevision } of replacing) {
+      const text = keyText(key);
+      if (this.#leaving.get(text)?.revision === previousRevision) continue;
+      const { record } = arrived.get(text) ?? {};
+      if (record?.modRevision === previousRevision) writes.set(text, { key, record });
+      else if (this.#stored.head(key)?.modRevision === previousRevision)
+        writes.set(text, { key, record: "stored" });
+    }
+    return [...writes.values()];
+  }
+
+  /** Notes the changes that never reach the disk. Returns those that replace a record from outside the history. */
+  #readSlice(): ChangeRecord[] {
+    const { compacted, sharding } = this.#meta;
+    if (compacted === 0 && sharding === undefined) return [];
+    const shards = new OwnedShards(GROUP_ZERO, sharding);
+    const outsideUpTo = Math.max(
+      compacted,
+      shards.transfers.findLast(({ isArrival }) => isArrival)?.revision ?? 0,
+    );
+    const replacing: ChangeRecord[] = [];
+    for (const row of eventRowsInPlace(this.#changes, 0)) {
+      if (row.revision <= compacted) for (const change of row.events) this.onTrimmed(change);
+      for (const change of eventsFollowing(row.encoded.subarray(ROW_HEADER_BYTES), outsideUpTo)) {
+        const { key, revision, previousRevision } = change;
+        if (revision <= compacted || !replacesRecord(change)) continue;
+        if (previousRevision <= compacted || shards.isBeforeArrival(key, previousRevision, revision))
+          replacing.push(change);
+      }
+    }
+    return replacing;
+  }
+
+  /** `newest` is the revision of the key's last change, as of the end of the slice. */
+  #afterLeaving({ key, revision, record }: ChangeRecord, newest: number): ReplacedWrite | undefined {
+    const [kept] = this.#stored.replaced(key);
+    const hasRetainedChange = newest > this.#meta.compacted;
+    // The trim may lag behind the slices, which have then kept a later record already.
+    if (hasRetainedChange && kept !== undefined && kept.modRevision >= revision) return undefined;
+    if (hasRetainedChange && record !== undefined) return { key, record };
+    return kept && { key, record: undefined };
+  }
+
+  #newestStored(key: Uint8Array): number {
+    return this.#stored.head(key)?.modRevision ?? this.#stored.tombstone(key) ?? 0;
+  }
+}
+
+/** The changes at these positions, by `keyText`. */
+export function changesAt(changes: ChangeBlocks, keys: readonly Position[]): Map<string, ChangeRecord> {
+  const found = Array.from(packedKeyRows({ ...changes, keys }), (row) => row.inPlace());
+  return new Map(found.map((change) => [keyText(change.key), change]));
+}

@@ -1,0 +1,197 @@
+import { join } from "node:path";
+import { equalBytes } from "../../../core/base/bytes.ts";
+import type { Crypto } from "../../../core/base/seams.ts";
+import type { RecoveredLog } from "../../../core/paxos/log/log-reader.ts";
+import type { GroupDeps } from "../deps.ts";
+import { readReason } from "../directory/directory-contents.ts";
+import type { Environment } from "../disk.ts";
+import { isIntact, openRecord, RECORD_TYPE, type RowOperation } from "../format/record.ts";
+import {
+  DATA_FILE,
+  IDENTITY_KEY,
+  STATE_DIRECTORY_PATTERN,
+  STATE_TABLES,
+  stateDirectoryName,
+} from "../format/schema.ts";
+import { decodeStateMark, encodeStateMark, rowCounts } from "../format/state-mark.ts";
+import { commitNew } from "../lmdb/failed-commits.ts";
+import { commitOrFail, HangGuard } from "../lmdb/hang-guard.ts";
+import { metaOperation } from "../log/log-directory.ts";
+import type { StateMark } from "../snapshot.ts";
+import { SnapshotFileError } from "../snapshots/snapshot-file.ts";
+import type { FoundingState } from "./founding-state.ts";
+import { GroupState, type GroupStateParts } from "./group-state.ts";
+import { LazyThread } from "./lazy-thread.ts";
+import { ALL_ROWS, MARK_KEY, type OnDamage } from "./pinned-state.ts";
+import { rollBack } from "./undo-rows.ts";
+
+/** A file that marks a state directory as found damaged while it was in use. */
+export const CONDEMNED_FILE = "condemned";
+
+/** The environment `state-N` of one group. The keys of its rows begin with group 0, whichever group that is. */
+export class StateDirectory {
+  readonly number: number;
+  readonly state: GroupState;
+  readonly #parts: GroupStateParts;
+
+  private constructor(number: number, deps: GroupDeps, environment: Environment, mark: StateMark) {
+    const { path } = environment.options;
+    this.number = number;
+    const damaged: OnDamage = (reason, cause) => {
+      try {
+        deps.disk.overwrite(join(path, CONDEMNED_FILE), [new TextEncoder().encode(`${reason}\n`)]);
+        deps.disk.sync(join(path, CONDEMNED_FILE));
+      } catch {
+        // The disk may be full. The process must end anyway, and a later one finds the damage again.
+      }
+      return deps.fatal(`state: ${reason}: it will be rebuilt at the next start`, cause);
+    };
+    this.#parts = {
+      ...deps,
+      environment,
+      thread: new LazyThread(environment.options, deps.openStateThread),
+      hasReadDisk: deps.watchDiskReads?.(),
+      guard: new HangGuard(deps.timers, deps.fatal, "state"),
+      damaged,
+    };
+    this.state = new GroupState(this.#parts, mark);
+  }
+
+  /**
+   * Opens the state, takes back a slice that a crash has cut short, and checks the state against the log of its group.
+   * Rejects with an Error that says why it is not usable.
+   */
+  static async open(number: number, deps: GroupDeps, log: RecoveredLog): Promise<StateDirectory> {
+    const path = join(deps.dataDirectory, stateDirectoryName(number));
+    const { disk } = deps;
+    const condemned = readReason(path, CONDEMNED_FILE, disk);
+    if (condemned !== undefined) throw new Error(`it was found damaged before: ${condemned}`);
+    if (!disk.exists(join(path, DATA_FILE))) throw new Error(`${join(path, DATA_FILE)} is missing`);
+    disk.checkEnvironment(path, (key, value) => isIntact(deps.crypto, key, value));
+    // After a crash of the process the last commit may be only in the page cache, and the log is truncated behind it.
+    await disk.syncInBackground(join(path, DATA_FILE));
+    const environment = disk.openEnvironment({ path, tables: STATE_TABLES, mode: "write" });
+    try {
+      const mark = readMark(environment, deps);
+      for (const operations of rollBack(environment, deps.crypto, disk.sizes.turnRows)) {
+        deps.onPath?.("rollback");
+        await commitOrFail({ environment }, deps, operations, "state");
+      }
+      checkState(environment, mark, log);
+      return new StateDirectory(number, deps, environment, mark);
+    } catch (error) {
+      await environment.close();
+      throw error;
+    }
+  }
+
+  /** Takes over the environment of a state that was built here from a snapshot and verified. */
+  static adopt(number: number, deps: GroupDeps, environment: Environment): StateDirectory {
+    return new StateDirectory(number, deps, environment, readMark(environment, deps));
+  }
+
+  async close(): Promise<void> {
+    this.#parts.guard.stop();
+    this.state.scrub.stop();
+    await this.state.walked;
+    await this.#parts.thread.close();
+    await this.#parts.environment.close();
+  }
+
+  /** Closes and deletes the state in the background. */
+  async remove(): Promise<void> {
+    await this.close();
+    await this.#parts.disk.removeInBackground(this.#parts.environment.options.path);
+  }
+}
+
+/** The state's mark. Throws when it is lost, or belongs to another node. */
+function readMark(environment: Environment, deps: GroupDeps): StateMark {
+  const { crypto } = deps;
+  // Checks every row, because an undo row would go unnoticed if its key were damaged.
+  for (const { key, value } of environment.range("meta", {}))
+    if (!isIntact(crypto, key, value)) throw new Error("a record fails its checks");
+  const owner = environment.get("meta", IDENTITY_KEY);
+  const identity = openRecord(crypto, RECORD_TYPE.identity, IDENTITY_KEY, owner);
+  if (identity === undefined || !equalBytes(identity, deps.identity))
+    throw new Error("it does not belong to this node");
+  return storedMark(environment, crypto);
+}
+
+/** Throws when the mark is lost. */
+export function storedMark(environment: Environment, crypto: Crypto): StateMark {
+  const body = openRecord(crypto, RECORD_TYPE.stateMeta, MARK_KEY, environment.get("meta", MARK_KEY));
+  if (body === undefined) throw new Error("its watermark is lost");
+  return decodeStateMark(body);
+}
+
+/** Throws when the state cannot be trusted. */
+function checkState(environment: Environment, meta: StateMark, log: RecoveredLog): void {
+  if (meta.watermark < log.firstKept || meta.watermark > log.learned) {
+    throw new Error(
+      `its watermark ${meta.watermark} is outside of the log's ${log.firstKept} to ${log.learned}`,
+    );
+  }
+  if (meta.watermark === log.learned && meta.digest !== log.digest) {
+    throw new Error(`its digest ${meta.digest} at ${meta.watermark} is not the log's ${log.digest}`);
+  }
+  // The check of the file has compared LMDB's counts with its pages. A damaged key may still lie outside of the group.
+  for (const [table, expected] of Object.entries(rowCounts(meta))) {
+    const rows =
+      environment.rows(table) -
+      environment.count(table, { start: ALL_ROWS.end }) -
+      environment.count(table, { end: ALL_ROWS.start });
+    if (rows !== expected) throw new Error(`it holds ${rows} ${table} instead of ${expected}`);
+  }
+}
+
+/**
+ * Makes a `state-N` from the rows in `founding`. It is on disk when this resolves. Removes anything in its
+ * place. Rejects with SnapshotFileError when the number of rows differs from the mark.
+ */
+export async function createStateDirectory(
+  dataDirectory: string,
+  number: number,
+  { crypto, disk, identity }: Pick<GroupDeps, "crypto" | "disk" | "identity">,
+  founding: FoundingState,
+): Promise<void> {
+  const path = join(dataDirectory, stateDirectoryName(number));
+  disk.remove(path);
+  disk.makeDirectory(path);
+  const environment = await disk.createEnvironment(path, STATE_TABLES);
+  try {
+    for await (const rows of founding.rows()) await commitNew(environment, path, rows);
+    refuseMiscounted(environment, founding.mark);
+    await commitNew(environment, path, markOperations({ crypto, identity }, founding.mark));
+  } finally {
+    await environment.close();
+  }
+  for (const made of [join(path, DATA_FILE), path, dataDirectory]) await disk.syncInBackground(made);
+}
+
+/** The last rows of a new state. */
+export function markOperations(
+  { crypto, identity }: Pick<GroupDeps, "crypto" | "identity">,
+  mark: StateMark,
+): RowOperation[] {
+  return [
+    metaOperation(crypto, RECORD_TYPE.stateMeta, MARK_KEY, encodeStateMark(mark)),
+    metaOperation(crypto, RECORD_TYPE.identity, IDENTITY_KEY, identity),
+  ];
+}
+
+function refuseMiscounted(environment: Environment, mark: StateMark): void {
+  for (const [table, expected] of Object.entries(rowCounts(mark))) {
+    const rows = environment.rows(table);
+    const message = `the snapshot holds ${rows} ${table} instead of ${expected}: it is damaged; use another copy`;
+    if (rows !== expected) throw new SnapshotFileError("damaged", message);
+  }
+}
+
+/** Removes the state directories that the log's pointer does not name. */
+export function removeOtherStates({ dataDirectory, disk }: GroupDeps, number: number): void {
+  for (const name of disk.list(dataDirectory)) {
+    if (!STATE_DIRECTORY_PATTERN.test(name) || name === stateDirectoryName(number)) continue;
+    disk.remove(join(dataDirectory, name));
+  }
+}

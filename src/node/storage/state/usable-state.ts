@@ -1,0 +1,99 @@
+import type { GroupId, Slot } from "../../../core/base/ids.ts";
+import { GROUP_ZERO, slot } from "../../../core/base/ids.ts";
+import type { RecoveredLog } from "../../../core/paxos/log/log-reader.ts";
+import type { Membership } from "../../../core/paxos/membership/membership.ts";
+import type { GroupDeps } from "../deps.ts";
+import { DataDirectoryError, RESTORE_ADVICE } from "../directory/data-directory-error.ts";
+import { commitOrFail } from "../lmdb/hang-guard.ts";
+import { pointerOperation } from "../log/log-directory.ts";
+import type { SnapshotDirectory } from "../snapshots/snapshot-directory.ts";
+import { StateBuild } from "../snapshots/state-build.ts";
+import { emptyState, isAlone } from "./founding-state.ts";
+import { NewStateDirectory } from "./new-state-directory.ts";
+import { createStateDirectory, removeOtherStates, StateDirectory } from "./state-directory.ts";
+
+/** A disk that has damaged one state may damage the next. If it always does, the start must still end. */
+const REBUILDS_MAX = 2;
+
+/** The parts of one group on disk, from which its state is opened or rebuilt. */
+export interface StateSource {
+  readonly group: GroupId;
+  readonly log: RecoveredLog;
+  readonly stateNumber: number;
+  readonly genesis: Membership;
+  readonly latest: SnapshotDirectory | undefined;
+}
+
+/**
+ * Opens the state that the log points to, or makes an older one from which the log can be replayed. Undefined when only
+ * another member can provide a state. The pointer then stays as it is until that has happened, so that every start
+ * finds the same situation.
+ */
+export async function openUsableState(
+  deps: GroupDeps,
+  source: StateSource,
+  rebuildsLeft = REBUILDS_MAX,
+): Promise<StateDirectory | undefined> {
+  const { dataDirectory: path, log } = deps;
+  const { group, log: recovered, stateNumber } = source;
+  removeOtherStates(deps, stateNumber);
+
+  try {
+    return await StateDirectory.open(stateNumber, deps, recovered);
+  } catch (error) {
+    const number = stateNumber + 1;
+    const reason = group === GROUP_ZERO ? reasonOf(error) : `group ${group}: ${reasonOf(error)}`;
+    if (rebuildsLeft === 0 || !(await makeState(number, deps, source))) {
+      if (isAlone(recovered.membership.membership, log.identity.node)) throw unusableState(path, error);
+      deps.onStateLost?.(reason, "fetched");
+      return undefined;
+    }
+    deps.onStateLost?.(reason, "rebuilt");
+    await commitOrFail(log, deps, [pointerOperation(deps.crypto, group, number)]);
+    return openUsableState(deps, { ...source, stateNumber: number }, rebuildsLeft - 1);
+  }
+}
+
+/**
+ * Makes `state-N`: empty when the log is whole, else from the last snapshot when the log continues from
+ * there. False when neither is possible.
+ */
+async function makeState(
+  number: number,
+  deps: GroupDeps,
+  { log, genesis, latest }: StateSource,
+): Promise<boolean> {
+  const isWhole = (from: Slot): boolean =>
+    log.firstKept <= from && from <= log.learned && log.damaged.every((at) => at < from || at >= log.learned);
+  if (isWhole(slot(1))) {
+    deps.onPath?.("state-from-log");
+    await createStateDirectory(deps.dataDirectory, number, deps, emptyState(genesis));
+    return true;
+  }
+  const manifest = latest?.manifest("whole");
+  if (latest === undefined || manifest === undefined || !isWhole(manifest.watermark)) return false;
+  deps.onPath?.("state-from-snapshot");
+  const state = new NewStateDirectory(number, deps);
+  const snapshot = {
+    manifest,
+    storedChunks: manifest.chunks,
+    readChunk: (index: number) => latest.chunk(index),
+  };
+  const isSound = await new Promise<boolean>((resolve) => {
+    new StateBuild({ ...deps, snapshot, state, onEnd: resolve });
+  });
+  if (isSound) await state.files.close();
+  else await state.remove();
+  return isSound;
+}
+
+function unusableState(path: string, cause: unknown): DataDirectoryError {
+  const message =
+    `the state in ${path} is not usable (${reasonOf(cause)}), it cannot be rebuilt from the log and snapshots ` +
+    `here, and no other member can provide it: ${RESTORE_ADVICE}`;
+  return new DataDirectoryError("damaged", message, { cause });
+}
+
+function reasonOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

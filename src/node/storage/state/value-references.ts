@@ -1,0 +1,124 @@
+import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { FieldReader } from "../../../core/base/layout.ts";
+import { EVENT_ROW_BYTES_MAX } from "../../../core/base/limits.ts";
+import { newCopy } from "../../../core/base/new-bytes.ts";
+import type { Crypto } from "../../../core/base/seams.ts";
+import { EMPTY_ROW_BYTES, ROW_HEADER_BYTES, readEventRecord } from "../../../core/kv/history/event-layout.ts";
+import type { KeyHead, KeyRecord } from "../../../core/kv/key-record.ts";
+import {
+  type ChangePlace,
+  type PackedKeyRow,
+  placeOf,
+  type RowPlaces,
+} from "../../../core/kv/memtable/packed-rows.ts";
+import { decodeKeyRecord, encodeKeyRecord } from "../../../core/kv/row-bodies.ts";
+import type { RowOperation } from "../format/record.ts";
+import { isSoundRecord, makeRecord, RECORD_TYPE, type RecordType, typeOf } from "../format/record.ts";
+import { decodeReference, encodeReference, isReference, type Reference } from "../format/reference-rows.ts";
+import { eventKey, type RowTable, userKey } from "../format/schema.ts";
+import type { StoredRow } from "../format/snapshot-chunks.ts";
+import { unsealedOperation } from "../format/state-operation.ts";
+
+/**
+ * A value is stored once, in the change that wrote it. Its key's row is then a reference to that change. The slice or trim that
+ * removes the change moves the value into the key's row. References never leave a state: snapshots have whole records,
+ * which older members can install.
+ */
+
+/** A shorter value is about as long as the rest of its row, so a second lookup would cost more than the copy. */
+const REFERRED_BYTES_MIN = 64;
+
+/** Whether a key may refer to the change with this record. */
+export function isReferred(record: KeyRecord | undefined): record is KeyRecord {
+  return record !== undefined && record.value.length >= REFERRED_BYTES_MIN;
+}
+
+/** Reads a sealed record of one state. The next read may overwrite its memory. */
+type ReadRecord = (table: RowTable, key: Uint8Array) => Uint8Array | undefined;
+
+/** Reads the rows of one state's keys, and follows their references. Each `key` is that of a row. */
+export class ValueReferences {
+  readonly #crypto: Crypto;
+  readonly #read: ReadRecord;
+  readonly #damaged: (reason: string) => never;
+  /** Keys that were written together are often read together. A row of changes is never rewritten. */
+  #lastRow: { readonly revision: number; readonly part: number; readonly reader: FieldReader } | undefined;
+
+  constructor(crypto: Crypto, read: ReadRecord, damaged: (reason: string) => never) {
+    this.#crypto = crypto;
+    this.#read = read;
+    this.#damaged = damaged;
+  }
+
+  /** Reads no change. */
+  head(key: Uint8Array, sealed: Uint8Array): KeyHead {
+    return isReference(sealed) ? this.#reference(key, sealed) : this.#record(key, sealed);
+  }
+
+  /** The whole record, in new memory. */
+  resolve(key: Uint8Array, sealed: Uint8Array): KeyRecord {
+    const record = this.#record(key, sealed);
+    return { ...record, value: newCopy(record.value) };
+  }
+
+  /** Any row as a snapshot has it. */
+  whole(row: StoredRow): StoredRow {
+    const { table, key, value } = row;
+    if (table !== "keys" || value === undefined || !isReference(value)) return row;
+    const body = encodeKeyRecord(this.#record(key, value));
+    return { table, key, value: makeRecord(this.#crypto, RECORD_TYPE.key, key, body) };
+  }
+
+  /** Whether the key's row refers to the change at this place. */
+  refers(key: Uint8Array, place: ChangePlace): boolean {
+    const sealed = this.#read("keys", key);
+    if (sealed === undefined || !isReference(sealed)) return false;
+    const { revision, part, offset } = this.#reference(key, sealed);
+    return revision === place.revision && part === place.part && offset === place.offset;
+  }
+
+  /** The next read may overwrite its value. */
+  #record(key: Uint8Array, sealed: Uint8Array): KeyRecord {
+    if (!isReference(sealed))
+      return decodeKeyRecord(this.#sound(RECORD_TYPE.key, key, sealed), ROW_HEADER_BYTES);
+    const reference = this.#reference(key, sealed);
+    const row = this.#changeRow(reference);
+    const record = row && readEventRecord(row.seek(reference.offset));
+    return record?.modRevision === reference.modRevision
+      ? record
+      : this.#damaged("the change that holds a value is missing or damaged");
+  }
+
+  /** Undefined when the row is missing or damaged. */
+  #changeRow({ revision, part }: ChangePlace): FieldReader | undefined {
+    const last = this.#lastRow;
+    if (last?.revision === revision && last.part === part) return last.reader;
+    const key = eventKey(GROUP_ZERO, revision, part);
+    const row = this.#read("events", key);
+    if (row === undefined || !isSoundRecord(this.#crypto, RECORD_TYPE.events, key, row)) return undefined;
+    if (row.length > EMPTY_ROW_BYTES + EVENT_ROW_BYTES_MAX) return new FieldReader(row);
+    this.#lastRow = { revision, part, reader: new FieldReader(newCopy(row)) };
+    return this.#lastRow.reader;
+  }
+
+  #reference(key: Uint8Array, sealed: Uint8Array): Reference {
+    return decodeReference(this.#sound(typeOf(sealed) as RecordType, key, sealed));
+  }
+
+  #sound(type: RecordType, key: Uint8Array, sealed: Uint8Array): Uint8Array {
+    return isSoundRecord(this.#crypto, type, key, sealed)
+      ? sealed
+      : this.#damaged("a record fails its checks");
+  }
+}
+
+/** The unsealed row of a key that a slice has changed. It is a reference if the slice also writes its value as a change. */
+export function keyOperation(row: PackedKeyRow, rows: RowPlaces, compacted: number): RowOperation {
+  const { key, record } = row.inPlace();
+  if (isReferred(record)) {
+    const place = placeOf(rows, row.position);
+    if (place !== undefined && place.revision > compacted)
+      return { table: "keys", key: userKey(GROUP_ZERO, key), value: encodeReference(record, place) };
+  }
+  return unsealedOperation(GROUP_ZERO, { table: "keys", key, record });
+}

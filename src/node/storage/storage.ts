@@ -1,0 +1,174 @@
+import type { GroupId, NodeId, Slot } from "../../core/base/ids.ts";
+import type { Principal } from "../../core/kv/access/principal.ts";
+import type { StateSlice } from "../../core/kv/memtable/slice.ts";
+import type { ExecutedRecord } from "../../core/kv/slot-effects.ts";
+import type { AppliedState, ExpiryRows, MachineMeta } from "../../core/kv/state.ts";
+import type { Write } from "../../core/paxos/effects.ts";
+import type { LogReader, RecoveredLog } from "../../core/paxos/log/log-reader.ts";
+import type { Membership } from "../../core/paxos/membership/membership.ts";
+import type { Witness } from "../../core/wire/members/hello-messages.ts";
+import type { SnapshotStorage } from "./snapshot.ts";
+
+/** The identity of a data directory. `init` writes it once, and every start raises `startCount`. */
+export interface Identity {
+  /** 32 bytes: the hash of the genesis record. */
+  readonly clusterId: Uint8Array;
+  readonly node: NodeId;
+  /** 16 random bytes made by `init`. */
+  readonly incarnation: Uint8Array;
+  /** 1 at the first start. Each start raises it on disk before it sends a packet. */
+  readonly startCount: number;
+  readonly genesis: Membership;
+  /** For a node that joined later: the settled membership by which it was added. */
+  readonly joined?: Membership;
+}
+
+/** A member that this node has met. It shows when a wiped or copied disk appears under the same id. */
+export interface PeerRecord {
+  readonly node: NodeId;
+  readonly incarnation: Uint8Array;
+  readonly startCount: number;
+  /** The nonce of the process that had this start count, and what was heard of its disk. Formats below 19 have neither. */
+  readonly heard?: { readonly nonce: Uint8Array; readonly witnesses: readonly Witness[] };
+  /** The URL of its etcd door at that start. It is stored only with `heard`. */
+  readonly doorUrl?: string;
+}
+
+/** What a data directory knows about itself besides its log. */
+export interface DirectoryMarks {
+  /** The log is in another file than at the last start, so it may be an old copy. */
+  readonly isCopy: boolean;
+  /** From the next start on, the log counts as the original. */
+  acceptCopy(): void;
+  /** Returns the reason that `markDisagreement` has stored. The group's log must then stay unchanged. */
+  disagreementOf(group: GroupId): string | undefined;
+  /** On disk when this returns. `reason` is one line. */
+  markDisagreement(group: GroupId, reason: string): void;
+}
+
+/** One part of an atomic commit to the log environment. The parts are in order. */
+export type LogWrite =
+  | { readonly kind: "group"; readonly group: GroupId; readonly writes: readonly Write[] }
+  | { readonly kind: "peer"; readonly peer: PeerRecord };
+
+/** A slice, with the further fields that the state's mark needs. */
+export interface Slice extends StateSlice {
+  /** The chain digest at the watermark. */
+  readonly digest: number;
+  /** The hash of the state at the watermark. */
+  readonly stateHash: number;
+  /** The membership after the slots below the watermark. */
+  readonly membership: Membership;
+}
+
+export interface RecoveredState extends ExpiryRows {
+  /** The state covers every slot below. 1 for a new state. */
+  readonly watermark: Slot;
+  readonly meta: MachineMeta;
+  /** The chain digest at the watermark. */
+  readonly digest: number;
+  /** The hash of the state at the watermark. */
+  readonly stateHash: number;
+  /** The membership at the watermark. */
+  readonly membership: Membership;
+  /** The rows of the exactly-once table, ascending by slot. Consume them once, before the first flush. */
+  executed(): Iterable<{ readonly slot: Slot; readonly records: readonly ExecutedRecord[] }>;
+  principals(): Iterable<{ readonly id: string; readonly principal: Principal }>;
+  /** The rows of the audit trail, ascending by id. */
+  audit(): Iterable<{ readonly id: number; readonly body: Uint8Array }>;
+  /** The same for the side log. */
+  side(): Iterable<{ readonly id: number; readonly body: Uint8Array }>;
+}
+
+/** Verifies the rows of a state that nothing else reads. It treats damage as a read does. */
+export interface Scrub {
+  /** Goes on with the slow pass that runs in the background. */
+  tick(nowMs: number): void;
+  /** Begins a pass that goes as fast as it can, unless one is under way. */
+  hurry(): void;
+  readonly isHurrying: boolean;
+}
+
+export interface StateRoom {
+  /** Free bytes inside the state's file, which only this state can use. */
+  readonly spareBytes: number;
+  /** The old pages that one slice may replace. Deletes need that much room too. */
+  readonly rewrittenBytes: number;
+}
+
+/** Measures each commit of a state. A large slice takes several, with pauses between them. */
+export interface CommitTimer {
+  nowMs(): number;
+  onCommit(elapsedMs: number): void;
+}
+
+/** The applied state of one group on disk. */
+export interface StateStorage extends AppliedState {
+  /**
+   * There is no state, and neither the log nor a snapshot on this disk can make one. This object looks like a
+   * new state, but must be neither read nor flushed.
+   */
+  readonly isLost: boolean;
+  /**
+   * Why an existing state counts as lost, because its content is wrong. Undefined when there is no such
+   * reason.
+   */
+  readonly fence: string | undefined;
+  readonly recovered: RecoveredState;
+  /**
+   * Writes one slice at a time, durably and atomically. `slice.from` must continue the last slice. `done` runs in a turn
+   * of its own. From then on, and not earlier, reads of this object see the slice. The writing leaves most of the disk's
+   * time to the log, unless `isBehind` says that the next slice is waiting.
+   */
+  flush(slice: Slice, done: () => void, isBehind?: () => boolean, timer?: CommitTimer): void;
+  /**
+   * A slice removes only some of the compacted changes. This removes more of them, and counts as a flush until `done`.
+   * False, and `done` never runs, when none are left.
+   */
+  trim?(done: () => void): boolean;
+  /** How much of the slice that is being flushed is on disk, from 0 to 1, if the storage can tell. */
+  readonly flushedPart?: number;
+  /**
+   * A hint that these keys are about to be read, in this order. A state that has left the page cache then fetches
+   * several of their pages at once. Any other state does not call `keys`.
+   */
+  prefetch?(keys: () => readonly Uint8Array[]): void;
+  readonly scrub?: Scrub;
+  readonly room?: StateRoom;
+  /** Bytes in use, for people and quotas. */
+  bytes(): number;
+  /** The room that a snapshot of this state may need. */
+  snapshotBytesMax(): number;
+}
+
+/**
+ * A node's disk. No method returns an error: when a write fails, hangs or does something unexpected, the
+ * injected `fatal` ends the process, so that it says nothing more to anyone.
+ */
+export interface Storage {
+  readonly identity: Identity;
+  readonly peers: readonly PeerRecord[];
+  /** The groups on this disk besides home. The methods below take only these, and home. */
+  readonly groups: readonly GroupId[];
+  /** Makes an empty log and state. `done` runs in a turn of its own once they are on disk. One at a time. */
+  addGroup(group: GroupId, membership: Membership, done: () => void): void;
+  /** Deletes all of a group. None of its log commits or flushes may be under way, and no `addGroup`. */
+  removeGroup(group: GroupId, done: () => void): void;
+  recoverLog(group: GroupId): RecoveredLog;
+  logReader(group: GroupId): LogReader;
+  /**
+   * Makes one durable atomic commit. `done` runs in a turn of its own once it is on disk. At most one is
+   * under way, and the caller collects writes while it waits (group commit). No flush may be under way during
+   * a commit with an `install`.
+   */
+  writeLog(writes: readonly LogWrite[], done: () => void): void;
+  /** Returns a new object once an `install` is durable. The previous one must not be used any more. */
+  state(group: GroupId): StateStorage;
+  snapshots(group: GroupId): SnapshotStorage;
+  /** Bytes in use in the log environment. */
+  logBytes(): number;
+  /** The entries that the group's log holds at and above its learned watermark. */
+  unlearnedEntries(group: GroupId): number;
+  /** Closes the storage cleanly. Nothing may be under way. */
+  close(): Promise<void>;
+}

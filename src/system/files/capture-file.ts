@@ -1,0 +1,93 @@
+import { open, stat } from "node:fs/promises";
+import { crc32 } from "node:zlib";
+import { EXIT_CODES } from "../../core/base/exit-codes.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
+import { type ByTape, CAPTURE_VERSION, type Capture, type Part } from "../../node/recorder/capture.ts";
+import { filePieces, readBytes } from "./text-file.ts";
+
+const MAGIC = "kvd capture ";
+const FIRST_LINE = `${MAGIC}${CAPTURE_VERSION}\n`;
+const CHECKSUM_BYTES = 4;
+const GZIP_MAGIC = "\x1f\x8b";
+const COMPRESSED_ADVICE =
+  "is compressed. If kvadm bundle made it, unpack it with tar xzf, and name kvd-bundle-*/cluster.capture " +
+  "or a file in kvd-bundle-*/faults/; unpack a single file with gunzip";
+
+/** A capture in which each block is replaced by its length. */
+interface Contents extends Omit<Capture, "parts"> {
+  readonly parts: readonly (Omit<Part, "blocks"> & { readonly blocks: ByTape<number> })[];
+}
+
+/** A line that names the format, a line of JSON, all blocks, and the CRC-32 of everything before it. */
+export function encodeCapture(capture: Capture): Uint8Array {
+  const blocks = capture.parts.flatMap(({ blocks }) => [...blocks.protocol, ...blocks.requests]);
+  const parts = capture.parts.map((part) => ({
+    ...part,
+    blocks: mapBlocks(part.blocks, ({ length }) => length),
+  }));
+  const head = Buffer.from(`${FIRST_LINE}${JSON.stringify({ ...capture, parts } satisfies Contents)}\n`);
+  const file = Buffer.concat([head, ...blocks, new Uint8Array(CHECKSUM_BYTES)]);
+  file.writeUInt32LE(crc32(file.subarray(0, -CHECKSUM_BYTES)), file.length - CHECKSUM_BYTES);
+  return file;
+}
+
+/** Rejects with a program error unless the file is a whole capture. */
+export async function readCapture(path: string): Promise<Capture> {
+  const { buffer, byteOffset, length } = await captureBytes(path);
+  const file = Buffer.from(buffer, byteOffset, length);
+  const flaw = flawOf(file);
+  if (flaw !== undefined)
+    throw new ProgramError(`'${path}' ${flaw}`, { exitCode: EXIT_CODES.local, code: "capture" });
+  let at = file.indexOf("\n", FIRST_LINE.length) + 1;
+  const contents: Contents = JSON.parse(file.toString("utf8", FIRST_LINE.length, at));
+  const take = (bytes: number): Uint8Array => {
+    at += bytes;
+    return file.subarray(at - bytes, at);
+  };
+  return {
+    ...contents,
+    parts: contents.parts.map((part) => ({ ...part, blocks: mapBlocks(part.blocks, take) })),
+  };
+}
+
+/** Stops reading if the file does not begin like a capture, because its first bytes are enough for the error message. */
+async function captureBytes(path: string): Promise<Uint8Array> {
+  const isFile = (await stat(path).catch(() => undefined))?.isFile() === true;
+  if (isFile)
+    for await (const piece of filePieces(path)) {
+      if (Buffer.from(piece).toString("latin1", 0, FIRST_LINE.length) !== FIRST_LINE) return piece;
+      break;
+    }
+  return readBytes(path, { name: "a capture", bytesMax: 1024 ** 3 });
+}
+
+/**
+ * Whether the path names a file that begins like a capture, or like a bundle, which `readCapture` refuses with
+ * advice. A pipe is left unread.
+ */
+export async function isCaptureOrBundle(path: string): Promise<boolean> {
+  try {
+    if (!(await stat(path)).isFile()) return false;
+    const file = await open(path);
+    const { buffer } = await file
+      .read(Buffer.alloc(MAGIC.length), 0, MAGIC.length, 0)
+      .finally(() => file.close());
+    return [MAGIC, GZIP_MAGIC].some((magic) => buffer.toString("latin1").startsWith(magic));
+  } catch {
+    return false;
+  }
+}
+
+function flawOf(file: Buffer): string | undefined {
+  const start = file.toString("latin1", 0, FIRST_LINE.length);
+  if (start.startsWith(GZIP_MAGIC)) return COMPRESSED_ADVICE;
+  if (!start.startsWith(MAGIC)) return "is not a capture; kvadm trace capture FILE makes one";
+  if (start !== FIRST_LINE) return "has another format; read it with the version of kvd that made it";
+  const isWhole =
+    crc32(file.subarray(0, -CHECKSUM_BYTES)) === file.readUInt32LE(file.length - CHECKSUM_BYTES);
+  return isWhole ? undefined : "is incomplete or damaged; copy or capture it again";
+}
+
+function mapBlocks<From, To>({ protocol, requests }: ByTape<From>, map: (block: From) => To): ByTape<To> {
+  return { protocol: protocol.map(map), requests: requests.map(map) };
+}

@@ -1,0 +1,91 @@
+import { createReadStream } from "node:fs";
+import { EXIT_CODES, type ExitCode } from "../../core/base/exit-codes.ts";
+import { ProgramError, usageError } from "../../core/base/program-error.ts";
+import { savedText, TextError } from "../../core/base/saved-text.ts";
+
+/** How much of one kind of input may be held in memory. */
+export interface InputKind {
+  /** For messages: `a value`. */
+  readonly name: string;
+  readonly bytesMax: number;
+  /** The status for more than that; by default a usage error. */
+  readonly exitCode?: ExitCode;
+  /** What to do if the file cannot be read. */
+  readonly advice?: string;
+}
+
+/** Files that people write by hand: settings, clusters and contexts. */
+export const HAND_WRITTEN_BYTES_MAX = 256 * 1024;
+
+/** Streams a file. Throws a program error that names the file, why it cannot be read, and `advice`. */
+export async function* filePieces(
+  path: string,
+  advice = "name a readable file",
+): AsyncGenerator<Uint8Array, void, undefined> {
+  try {
+    yield* createReadStream(path);
+  } catch (cause) {
+    const message = `cannot read '${path}': ${(cause as NodeJS.ErrnoException).code ?? "unreadable"}; ${advice}`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause });
+  }
+}
+
+/** A file's bytes. Rejects like `filePieces`, and as soon as it has read more than the limit. */
+export function readBytes(path: string, kind: InputKind): Promise<Uint8Array> {
+  return readWhole(filePieces(path, kind.advice), `'${path}'`, kind);
+}
+
+interface StandardInput {
+  input(): AsyncIterable<Uint8Array>;
+}
+
+/** Like `readBytes`, for standard input. */
+export function readInput(terminal: StandardInput, kind: InputKind): Promise<Uint8Array> {
+  return readWhole(terminal.input(), "standard input", kind);
+}
+
+/** Reads and decodes a text file. Rejects like `readBytes`, and for an unsupported encoding. */
+export async function readText(path: string, kind: InputKind): Promise<string> {
+  return textIn(await readBytes(path, kind), path);
+}
+
+/** Like `readText`, but `-` is standard input. */
+export async function readTextOrInput(
+  terminal: StandardInput,
+  path: string,
+  kind: InputKind,
+): Promise<string> {
+  return path === "-" ? textIn(await readInput(terminal, kind), "standard input") : readText(path, kind);
+}
+
+/** Decodes a file's bytes. Throws a usage error with the file, line and cause. */
+export function textIn(bytes: Uint8Array, name: string): string {
+  try {
+    return savedText(bytes);
+  } catch (error) {
+    if (error instanceof TextError) throw usageError(`${name}:${error.line}: ${error.message}`);
+    throw error;
+  }
+}
+
+function readWhole(pieces: AsyncIterable<Uint8Array>, source: string, kind: InputKind): Promise<Uint8Array> {
+  const { name, bytesMax, exitCode = EXIT_CODES.usage } = kind;
+  const message = `${source} is too large: the limit for ${name} is ${bytesMax} bytes`;
+  return joinedUpTo(pieces, bytesMax, () => new ProgramError(message, { exitCode, code: "too_large" }));
+}
+
+/** Joins the pieces. Rejects with `tooLarge` as soon as they have more than `bytesMax`. */
+export async function joinedUpTo(
+  pieces: AsyncIterable<Uint8Array>,
+  bytesMax: number,
+  tooLarge: () => Error,
+): Promise<Uint8Array> {
+  const parts: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const piece of pieces) {
+    bytes += piece.length;
+    if (bytes > bytesMax) throw tooLarge();
+    parts.push(piece);
+  }
+  return Buffer.concat(parts);
+}

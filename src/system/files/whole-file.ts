@@ -1,0 +1,100 @@
+import { existsSync } from "node:fs";
+import { type FileHandle, open, rename, rm } from "node:fs/promises";
+import { dirname } from "node:path";
+import { EXIT_CODES } from "../../core/base/exit-codes.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
+
+/** Only the owner may read the file, which may hold all the data. */
+const MODE = 0o600;
+
+/**
+ * A file that gets its name only once it is complete and on disk. Until then it is `NAME.PID.part`, which `abandon`
+ * removes. All methods reject with a program error.
+ */
+export class WholeFile {
+  readonly #path: string;
+  readonly #partPath: string;
+  readonly #mayReplace: boolean;
+  readonly #part: FileHandle;
+
+  private constructor(path: string, mayReplace: boolean, part: FileHandle) {
+    this.#path = path;
+    this.#partPath = partPathOf(path);
+    this.#mayReplace = mayReplace;
+    this.#part = part;
+  }
+
+  static async create(path: string, mayReplace: boolean): Promise<WholeFile> {
+    if (!mayReplace) refuseExisting(path);
+    const part = await local(path, () => open(partPathOf(path), "wx", MODE));
+    return new WholeFile(path, mayReplace, part);
+  }
+
+  /** Writes a file whose content is at hand. */
+  static async save(path: string, bytes: Uint8Array, mayReplace: boolean): Promise<void> {
+    const file = await WholeFile.create(path, mayReplace);
+    try {
+      await file.write(bytes);
+      await file.finish();
+    } finally {
+      await file.abandon();
+    }
+  }
+
+  async write(bytes: Uint8Array): Promise<void> {
+    await local(this.#path, () => this.#part.writeFile(bytes));
+  }
+
+  async finish(): Promise<void> {
+    await local(this.#path, async () => {
+      await this.#part.sync();
+      await this.#part.close();
+    });
+    if (!this.#mayReplace) refuseExisting(this.#path);
+    await local(this.#path, async () => {
+      await rename(this.#partPath, this.#path);
+      const directory = await open(dirname(this.#path), "r");
+      await directory.sync();
+      await directory.close();
+    });
+  }
+
+  /** Safe to call after `finish`, whose result it keeps. */
+  async abandon(): Promise<void> {
+    await this.#part.close();
+    await rm(this.#partPath, { force: true });
+  }
+}
+
+function partPathOf(path: string): string {
+  return `${path}.${process.pid}.part`;
+}
+
+/** Throws if the path exists. Long operations call this before they start. */
+export function refuseExisting(path: string): void {
+  if (!existsSync(path)) return;
+  const message = `'${path}' already exists: name another file, or replace it with --force`;
+  throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file_exists" });
+}
+
+/** Runs `act`, and converts its failure to a program error about writing `path`. */
+export async function local<T>(path: string, act: () => Promise<T>): Promise<T> {
+  try {
+    return await act();
+  } catch (error) {
+    const reason = (error as NodeJS.ErrnoException).code ?? "unwritable";
+    throw new ProgramError(
+      `cannot write '${path}': ${reason}; choose a writable location with enough space`,
+      {
+        exitCode: EXIT_CODES.local,
+        code: "file",
+        cause: error,
+      },
+    );
+  }
+}
+
+/** The path itself, or its lowest parent that exists. */
+export function nearestDirectory(path: string): string {
+  return existsSync(path) ? path : nearestDirectory(dirname(path));
+}

@@ -1,0 +1,75 @@
+import { type CipherGCMTypes, createCipheriv, createDecipheriv } from "node:crypto";
+import { copyBytes } from "../../core/base/bytes.ts";
+import { type Aead, type Cipher, TAG_BYTES } from "../../core/base/seams.ts";
+import { sodiumIfBusy } from "./sodium.ts";
+
+/** Without a stated length, a tag cut to four bytes would pass. */
+const OPTIONS = { authTagLength: TAG_BYTES };
+
+/** A cipher from Node, which needs a new object and new memory for each packet. */
+export class NodeAead implements Aead {
+  /** Both ciphers have the same methods, but Node's types know no union of their names. */
+  readonly #name: CipherGCMTypes;
+  readonly #key: Uint8Array;
+
+  constructor(cipher: Cipher, key: Uint8Array) {
+    this.#name = cipher as CipherGCMTypes;
+    this.#key = copyBytes(key);
+  }
+
+  seal(nonce: Uint8Array, associated: Uint8Array, plaintext: Uint8Array, sealed: Uint8Array): void {
+    const cipher = createCipheriv(this.#name, this.#key, nonce, OPTIONS);
+    cipher.setAAD(associated);
+    sealed.set(cipher.update(plaintext));
+    cipher.final();
+    sealed.set(cipher.getAuthTag(), plaintext.length);
+  }
+
+  open(nonce: Uint8Array, associated: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
+    const length = sealed.length - TAG_BYTES;
+    if (length < 0) return undefined;
+    const decipher = createDecipheriv(this.#name, this.#key, nonce, OPTIONS);
+    decipher.setAAD(associated);
+    decipher.setAuthTag(sealed.subarray(length));
+    const plaintext = decipher.update(sealed.subarray(0, length));
+    try {
+      decipher.final();
+    } catch {
+      return undefined;
+    }
+    // Not a Buffer: its `slice` shares the memory, which callers do not expect.
+    return new Uint8Array(plaintext.buffer, plaintext.byteOffset, plaintext.length);
+  }
+}
+
+/** ChaCha20-Poly1305 from libsodium, which works in place and takes a fifth of Node's time for a small packet. */
+export class SodiumChaCha implements Aead {
+  readonly #key: Uint8Array;
+  /** Used until libsodium is loaded, and on systems that cannot load it. It produces the same bytes. */
+  readonly #fallback: Aead;
+
+  constructor(key: Uint8Array) {
+    this.#key = copyBytes(key);
+    this.#fallback = new NodeAead("chacha20-poly1305", key);
+  }
+
+  seal(nonce: Uint8Array, associated: Uint8Array, plaintext: Uint8Array, sealed: Uint8Array): void {
+    const sodium = sodiumIfBusy();
+    if (sodium === undefined) this.#fallback.seal(nonce, associated, plaintext, sealed);
+    else
+      sodium.crypto_aead_chacha20poly1305_ietf_encrypt(sealed, plaintext, associated, null, nonce, this.#key);
+  }
+
+  open(nonce: Uint8Array, associated: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
+    const sodium = sodiumIfBusy();
+    if (sodium === undefined) return this.#fallback.open(nonce, associated, sealed);
+    if (sealed.length < TAG_BYTES) return undefined;
+    const plaintext = sealed.subarray(0, sealed.length - TAG_BYTES);
+    try {
+      sodium.crypto_aead_chacha20poly1305_ietf_decrypt(plaintext, null, sealed, associated, nonce, this.#key);
+      return plaintext;
+    } catch {
+      return undefined;
+    }
+  }
+}

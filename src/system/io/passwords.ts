@@ -1,0 +1,61 @@
+import { once } from "node:events";
+import { Worker } from "node:worker_threads";
+import { unescapedBytes } from "../../core/base/escaped-text.ts";
+import { UNMATCHED_HASH } from "../../core/base/verifier.ts";
+
+// bcrypt takes about a tenth of a second, so it runs in a thread, which starts at the first use.
+
+export type PasswordJob = { readonly password: Uint8Array } & (
+  | { readonly hash: string }
+  | { readonly cost: number }
+);
+
+/** etcd's default. */
+const COST = 10;
+/** bcrypt ignores the rest. */
+const PASSWORD_BYTES_MAX = 72;
+
+let worker: Worker | undefined;
+let lastJob: Promise<unknown> = Promise.resolve();
+
+/** Why this password cannot be chosen. */
+export function passwordProblem(password: string): string | undefined {
+  if (unescapedBytes(password).length <= PASSWORD_BYTES_MAX) return undefined;
+  return `a password may have ${PASSWORD_BYTES_MAX} bytes, because bcrypt ignores the rest`;
+}
+
+/** The password must not be empty, here and in `matchesPassword`. */
+export async function hashPassword(password: string): Promise<string> {
+  return String(await enqueue({ password: bytesOf(password), cost: COST }));
+}
+
+/** Without a hash the answer is false, and its time does not reveal why. */
+export async function matchesPassword(password: string, hash = UNMATCHED_HASH): Promise<boolean> {
+  return (await enqueue({ password: bytesOf(password), hash })) === true;
+}
+
+function bytesOf(password: string): Uint8Array {
+  return unescapedBytes(password).slice(0, PASSWORD_BYTES_MAX);
+}
+
+function enqueue(job: PasswordJob): Promise<unknown> {
+  const done = lastJob.then(() => run(job));
+  lastJob = Promise.allSettled([done]);
+  return done;
+}
+
+async function run(job: PasswordJob): Promise<unknown> {
+  worker ??= new Worker(new URL("./password-worker.js", import.meta.url), { execArgv: [] }).once(
+    "error",
+    () => {
+      worker = undefined;
+    },
+  );
+  worker.ref();
+  worker.postMessage(job);
+  try {
+    return (await once(worker, "message"))[0];
+  } finally {
+    worker?.unref();
+  }
+}

@@ -1,0 +1,75 @@
+import { createHash, hkdfSync, randomBytes, timingSafeEqual } from "node:crypto";
+import type { KeyPair } from "../../core/base/seams.ts";
+import { type KeyFormat, verifierOfKey } from "../../core/base/verifier.ts";
+import { SystemCrypto } from "./system-crypto.ts";
+
+/** A principal's id, with the secret that proves it. */
+export interface Token {
+  readonly id: string;
+  /** 32 random bytes; in format 2, the first six are a mark instead. */
+  readonly secret: Uint8Array;
+}
+
+const SECRET_BYTES = 32;
+const DERIVED_BYTES = 32;
+/** A secret of format 2 begins with these characters. It has the form of format 1, so scripts and scanners match both. */
+const MARK = Buffer.from("kvd2key_", "base64url");
+/**
+ * Binds a verifier to its purpose. Anything else that is ever derived from a secret gets a label of its own.
+ */
+const VERIFIER_LABEL = "kvd principal verifier 1";
+const PRIVATE_KEY_LABEL = "kvd principal private key 2";
+/** 43 characters of base64url hold 32 bytes and two more bits. */
+const TOKEN_PATTERN = /^([\w-][\w.@:-]{0,63})\.([A-Za-z0-9_-]{43})$/;
+
+/** A token for `id` with a new random secret. */
+export function newToken(id: string, format: KeyFormat = 2): Token {
+  const secret = new Uint8Array(randomBytes(SECRET_BYTES));
+  if (format === 2) secret.set(MARK);
+  return { id, secret };
+}
+
+/** `ID.SECRET`, the secret in base64url. */
+export function formatToken({ id, secret }: Token): string {
+  return `${id}.${Buffer.from(secret).toString("base64url")}`;
+}
+
+/** Undefined when the text is not exactly what `formatToken` gives. */
+export function parseToken(text: string): Token | undefined {
+  const [, id, encoded] = TOKEN_PATTERN.exec(text) ?? [];
+  if (id === undefined || encoded === undefined) return undefined;
+  const token = { id, secret: new Uint8Array(Buffer.from(encoded, "base64url")) };
+  return formatToken(token) === text ? token : undefined;
+}
+
+/** The value that a cluster stores instead of a secret, 32 bytes. */
+export function verifierOf(token: Token): Uint8Array {
+  return keysOf(token).verifier;
+}
+
+/** The keys with which a token opens a link. Only format 2 has a pair. */
+export function keysOf(token: Token): { readonly verifier: Uint8Array; readonly pair?: KeyPair } {
+  if (!MARK.equals(token.secret.subarray(0, MARK.length)))
+    return { verifier: derived(token, VERIFIER_LABEL) };
+  const crypto = new SystemCrypto();
+  const pair = crypto.keyPair(derived(token, PRIVATE_KEY_LABEL));
+  return { verifier: verifierOfKey(pair.publicKey, crypto), pair };
+}
+
+/**
+ * HKDF-SHA-256 of the secret without salt, bound to its purpose and to the id. A slow hash would gain nothing, because
+ * secrets have at least 208 random bits, and no list of likely ones exists. Source: RFC 5869.
+ */
+function derived({ id, secret }: Token, label: string): Uint8Array {
+  return new Uint8Array(hkdfSync("sha256", secret, "", `${label} ${id}`, DERIVED_BYTES));
+}
+
+/** Names a token in a table, so that neither the table nor the time of a look-up reveals the secret. */
+export function digestOf({ id, secret }: Token): string {
+  return createHash("sha256").update(secret).update(id).digest("base64");
+}
+
+/** Whether two verifiers are equal. The time that this takes does not tell where they differ. */
+export function equalVerifiers(left: Uint8Array, right: Uint8Array): boolean {
+  return left.length === right.length && timingSafeEqual(left, right);
+}

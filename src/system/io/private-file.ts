@@ -1,0 +1,80 @@
+import { closeSync, fstatSync, openSync, readSync, statSync } from "node:fs";
+import { savedText, TextError, withoutInvisibleEnds } from "../../core/base/saved-text.ts";
+
+const BYTES_MAX = 1024 * 1024;
+const READ_BY_OTHERS = 0o007;
+
+/** The message is one line: which file, what is wrong with it, and what to do. */
+export class PrivateFileError extends Error {
+  override readonly name = "PrivateFileError";
+}
+
+/** A file's text, decoded whatever editor or shell saved it. */
+export interface SavedText {
+  readonly text: string;
+  /** Whether every user of this machine can read it. */
+  readonly isPublic: boolean;
+}
+
+/** Throws a PrivateFileError. */
+export function readSavedText(path: string): SavedText {
+  try {
+    const file = openSync(path, "r");
+    try {
+      const isPublic = (fstatSync(file).mode & READ_BY_OTHERS) !== 0;
+      return { text: withoutInvisibleEnds(savedText(contentOf(file, path))), isPublic };
+    } finally {
+      closeSync(file);
+    }
+  } catch (error) {
+    if (error instanceof PrivateFileError) throw error;
+    if (error instanceof TextError)
+      throw new PrivateFileError(`'${path}': line ${error.line} is ${error.message}`, { cause: error });
+    const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
+    throw new PrivateFileError(`cannot read '${path}': ${explain(code)}`, { cause: error });
+  }
+}
+
+/**
+ * The text of a file that holds a secret. Throws a PrivateFileError, also when every user can read the file.
+ */
+export function readPrivateFile(path: string): string {
+  const { text, isPublic } = readSavedText(path);
+  if (isPublic) throw publicSecret(path);
+  return text;
+}
+
+export function isRegularFile(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isFile() === true;
+}
+
+export function publicSecret(path: string): PrivateFileError {
+  return new PrivateFileError(
+    `every user of this machine can read the secret in '${path}': chmod o= '${path}'`,
+  );
+}
+
+/** Reads to the end, because a pipe does not tell how much it holds. */
+function contentOf(file: number, path: string): Uint8Array {
+  const content = new Uint8Array(BYTES_MAX + 1);
+  let length = 0;
+  for (;;) {
+    const count = readSync(file, content, length, content.length - length, null);
+    if (count === 0) return content.subarray(0, length);
+    length += count;
+    if (length > BYTES_MAX) throw new PrivateFileError(`'${path}' is too large to be a key file`);
+  }
+}
+
+function explain(code: string): string {
+  switch (code) {
+    case "ENOENT":
+      return "there is no such file";
+    case "EACCES":
+      return "permission denied (EACCES)";
+    case "EISDIR":
+      return "it is a directory";
+    default:
+      return code;
+  }
+}

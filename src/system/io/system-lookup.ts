@@ -1,0 +1,50 @@
+import { lookup } from "node:dns";
+import { isIP, SocketAddress } from "node:net";
+import type { Lookup } from "../../core/base/seams.ts";
+
+/** The kinds of addresses that a socket can send to. */
+export type Families = "ipv4" | "ipv6" | "both";
+
+/**
+ * Lookups at the same time. Each keeps one of Node's four threads for as long as a name server is silent, and
+ * the disk needs these threads, too.
+ */
+const LOOKUPS_MAX = 2;
+
+let running = 0;
+const waiting: (() => void)[] = [];
+
+/**
+ * Asks the system's resolver: /etc/hosts, then name servers. The addresses stay in the order that it gives.
+ */
+export function systemLookup(families: Families): Lookup {
+  const family = { ipv4: 4, ipv6: 6, both: 0 }[families];
+  return (host, done) => {
+    const kind = isIP(host);
+    if (kind !== 0) return done([kind === 6 ? usualForm(host) : host]);
+    whenFree(() => {
+      lookup(host, { all: true, family }, (error, found) => {
+        running--;
+        waiting.shift()?.();
+        done(error === null ? found.map(({ address }) => address) : []);
+      });
+    });
+  };
+}
+
+function whenFree(start: () => void): void {
+  const run = (): void => {
+    running++;
+    start();
+  };
+  if (running < LOOKUPS_MAX) run();
+  else waiting.push(run);
+}
+
+/**
+ * The form in which datagrams name their source. An address with a zone, such as fe80::1%eth0, has no other
+ * form.
+ */
+function usualForm(host: string): string {
+  return host.includes("%") ? host : new SocketAddress({ address: host, family: "ipv6" }).address;
+}

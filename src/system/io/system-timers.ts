@@ -1,0 +1,57 @@
+import { readdirSync, readFileSync } from "node:fs";
+import type { Timer, Timers } from "../../core/base/seams.ts";
+
+/** The longest delay of a timer in Node. It runs a timer with a longer one at once. */
+const DELAY_MS_MAX = 2 ** 31 - 1;
+
+/** Timers of the event loop. They keep the process alive until cancelled. */
+export class SystemTimers implements Timers {
+  after(delayMs: number, action: () => void): Timer {
+    let timeout: NodeJS.Timeout;
+    const wait = (leftMs: number): void => {
+      timeout =
+        leftMs <= DELAY_MS_MAX
+          ? setTimeout(action, leftMs)
+          : setTimeout(() => wait(leftMs - DELAY_MS_MAX), DELAY_MS_MAX);
+    };
+    wait(delayMs);
+    return { cancel: () => clearTimeout(timeout) };
+  }
+
+  every(periodMs: number, action: () => void): Timer {
+    const interval = setInterval(action, Math.min(periodMs, DELAY_MS_MAX));
+    return { cancel: () => clearInterval(interval) };
+  }
+
+  soon(action: () => void): void {
+    setImmediate(action);
+  }
+
+  isOtherThreadBusy(): boolean {
+    try {
+      return readdirSync("/proc/self/task").some(
+        (id) =>
+          Number(id) !== process.pid && readFileSync(`/proc/self/task/${id}/stat`, "latin1").includes(") R "),
+      );
+    } catch {
+      // A thread has just ended, or the system has no /proc.
+      return false;
+    }
+  }
+}
+
+/** Resolves after any delay, however long. Rejects with the signal's reason when `signal` ends the wait. */
+export function pause(delayMs: number, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const onAbort = (): void => {
+      timer.cancel();
+      reject(signal?.reason);
+    };
+    const timer = new SystemTimers().after(delayMs, () => {
+      signal?.removeEventListener("abort", onAbort);
+      resolve();
+    });
+    signal?.addEventListener("abort", onAbort, { once: true });
+    if (signal?.aborted === true) onAbort();
+  });
+}

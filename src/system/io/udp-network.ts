@@ -1,0 +1,378 @@
+import { createSocket, type Socket } from "node:dgram";
+import { networkInterfaces } from "node:os";
+import { copyBytes } from "../../core/base/bytes.ts";
+import type { Address, DatagramHandler, Network, Probe } from "../../core/base/seams.ts";
+import { sharePort } from "./kernel/shared-port.ts";
+import { UdpOffload } from "./kernel/udp-offload.ts";
+import type { Families } from "./system-lookup.ts";
+
+/** The size that is asked for. The system grants at most net.core.rmem_max, and does not say so. */
+export const RECEIVE_BUFFER_BYTES = 4 * 1024 * 1024;
+export const SEND_BUFFER_BYTES = 1024 * 1024;
+/**
+ * While the system takes no datagrams, up to this much memory holds them. Further ones are lost instead of
+ * piling up.
+ */
+const SEND_QUEUE_BYTES_MAX = 8 * 1024 * 1024;
+/** More than a datagram can hold. A longer one goes to the system as it is, which refuses it. */
+const OUTGOING_BYTES = 64 * 1024;
+
+/** Offload begins after this many full packets in a process, so that a program with a few requests does not load it. */
+export const FULL_PACKETS_BEFORE_OFFLOAD = 100;
+let fullPackets = 0;
+/** The sizes of a full packet between hosts. Larger ones stay within a host, where nothing is to be gained. */
+const FULL_BYTES = { min: 1000, max: 9000 } as const;
+
+/** Listens at all addresses of this machine, IPv6 and IPv4. */
+export const EVERYWHERE = "::";
+/** The prefix with which a socket for both families writes an IPv4 address. */
+const MAPPED = "::ffff:";
+const LOOPBACK = "127.0.0.1";
+
+/** How often a listener looks for addresses that the machine has gained or lost. */
+const ADDRESSES_MS = 2000;
+/** Further addresses get no socket of their own, and the system chooses the source of their answers. */
+const ADDRESSES_MAX = 256;
+/** How long a probe waits for answers. */
+const PROBE_MS = 400;
+/** Probes of one process at a time. Those of a thousand clients would swamp the node that they ask about. */
+const PROBES_MAX = 32;
+/** Connected sockets of one process. Those of a thousand clients could use up its file descriptors. */
+const CONNECTED_MAX = 256;
+const connected = new Set<Socket>();
+
+/** A socket could not be opened. `code` is the system's (EADDRINUSE, EADDRNOTAVAIL, EACCES, ...). */
+export class BindError extends Error {
+  override readonly name = "BindError";
+  readonly code: string;
+  readonly address: Address;
+
+  constructor(address: Address, code: string, cause: unknown) {
+    super(`cannot listen on ${address.host} port ${address.port}: ${explain(code)}`, { cause });
+    this.code = code;
+    this.address = address;
+  }
+}
+
+export interface UdpNetworkCounters {
+  /** Datagrams that the system refused: unreachable address, too long, no memory. */
+  readonly sendErrors: number;
+  /** Errors that the system reported later, such as a refused port. */
+  readonly socketErrors: number;
+  /** Bytes of datagrams that the system took, and that it delivered, without the headers of IP and UDP. */
+  readonly sentBytes: number;
+  readonly receivedBytes: number;
+}
+
+export interface UdpOptions {
+  /** Set it if the handler can take joined packets apart, as the transport does. */
+  readonly joinsPackets?: boolean;
+}
+
+/**
+ * One UDP port. An error of a single datagram is counted and treated as loss, which the transport handles.
+ */
+export class UdpNetwork implements Network {
+  readonly receiveBufferBytes: number;
+  readonly sendBufferBytes: number;
+  readonly local: Address;
+  /** The kinds of addresses that it can send to. */
+  readonly families: Families;
+  readonly sendJoined: Network["sendJoined"];
+  readonly #socket: Socket;
+  /** Sockets at the same port, by the address of this machine that each is bound to. */
+  readonly #byAddress = new Map<string, Socket>();
+  /** Sockets at the same port that are each connected to one sender. They only receive. */
+  readonly #reserved = new Set<Socket>();
+  /** Undefined for a socket that cannot have it. */
+  readonly #offloads = new WeakMap<Socket, UdpOffload | undefined>();
+  #addressTimer: NodeJS.Timeout | undefined;
+  #handler: DatagramHandler | undefined;
+  /**
+   * Holds the datagram that is being sent. The system may keep this memory for a while, but not the caller's.
+   */
+  #outgoing = new Uint8Array(OUTGOING_BYTES);
+  #state: "open" | "closed" = "open";
+  #sendErrors = 0;
+  #socketErrors = 0;
+  #sentBytes = 0;
+  #receivedBytes = 0;
+
+  /** Takes a bound socket whose errors are handled. Call `openUdpNetwork` to get one. */
+  constructor(socket: Socket, families: Families, { joinsPackets }: UdpOptions = {}) {
+    this.sendJoined = joinsPackets ? this.#sendJoined.bind(this) : undefined;
+    this.#socket = socket;
+    this.families = families;
+    // Linux reports the memory that it really uses: twice the granted size, including its own overhead.
+    this.receiveBufferBytes = socket.getRecvBufferSize();
+    this.sendBufferBytes = socket.getSendBufferSize();
+    const { address, port } = socket.address();
+    this.local = { host: address, port };
+    socket.on("error", this.#onError);
+  }
+
+  get counters(): UdpNetworkCounters {
+    return {
+      sendErrors: this.#sendErrors,
+      socketErrors: this.#socketErrors,
+      sentBytes: this.#sentBytes,
+      receivedBytes: this.#receivedBytes,
+    };
+  }
+
+  send(to: Address, datagram: Uint8Array): void {
+    if (this.#state === "closed") return;
+    const socket = this.#socketFor(to);
+    const isWaiting = socket.getSendQueueCount() > 0;
+    if (isWaiting && socket.getSendQueueSize() + datagram.length > SEND_QUEUE_BYTES_MAX) {
+      this.#sendErrors++;
+      return;
+    }
+    try {
+      // A datagram that has to wait is kept by the socket, so give it no more memory than it needs.
+      const bytes = isWaiting ? copyBytes(datagram) : this.#copyOut(datagram);
+      socket.send(bytes, to.port, to.host, this.#onSent);
+      this.#sentBytes += datagram.length;
+    } catch {
+      // An invalid address, such as one with port 0, is treated as an unreachable one.
+      this.#sendErrors++;
+    }
+    // The kernel did not take the datagram yet, so the socket will send it from this memory later.
+    if (!isWaiting && socket.getSendQueueCount() > 0) this.#outgoing = new Uint8Array(OUTGOING_BYTES);
+  }
+
+  onDatagram(handler: DatagramHandler): void {
+    this.#handler = handler;
+    this.#listen(this.#socket, undefined);
+  }
+
+  /**
+   * The kernel prefers a connected socket to all others at its port. It also reports to that socket the ICMP errors for
+   * what the others send. Where none can be bound, this has no effect.
+   */
+  connectTo({ host, port, via }: Address, onRefused: () => void): () => void {
+    const socket =
+      this.#state === "open" && connected.size < CONNECTED_MAX ? this.#bindBeside(via) : undefined;
+    if (socket === undefined) return () => undefined;
+    const release = (): void => {
+      connected.delete(socket);
+      if (this.#reserved.delete(socket)) socket.close();
+    };
+    connected.add(socket);
+    this.#reserved.add(socket);
+    socket.on("error", ({ code }: NodeJS.ErrnoException) => code === "ECONNREFUSED" && onRefused());
+    socket.connect(port, host, (error?: Error) => error && release());
+    return release;
+  }
+
+  /**
+   * Makes a socket that listens at all addresses answer from the one that was asked, as stateful firewalls demand. Node
+   * tells neither where a datagram went nor lets a sender choose its source, so each address gets a socket of its own.
+   */
+  followAddresses(): void {
+    try {
+      const addresses = ownAddresses(this.families);
+      for (const [address, socket] of this.#byAddress) {
+        if (addresses.includes(address)) continue;
+        this.#byAddress.delete(address);
+        socket.close();
+      }
+      for (const address of addresses) {
+        // A new IPv6 address cannot be bound for a second or two, so failures are left to the next round.
+        const socket = this.#byAddress.has(address) ? undefined : this.#bindBeside(address);
+        if (socket !== undefined) this.#byAddress.set(address, socket.on("error", this.#onError));
+      }
+    } catch {
+      // A sandbox may hide the addresses. The first socket then serves them all.
+    }
+    if (this.#state === "open")
+      this.#addressTimer = setTimeout(() => this.followAddresses(), ADDRESSES_MS).unref();
+  }
+
+  close(): void {
+    if (this.#state === "closed") return;
+    this.#state = "closed";
+    clearTimeout(this.#addressTimer);
+    for (const socket of this.#sockets) socket.close();
+    for (const socket of this.#reserved) connected.delete(socket);
+    this.#reserved.clear();
+  }
+
+  get #sockets(): readonly Socket[] {
+    return [this.#socket, ...this.#byAddress.values(), ...this.#reserved];
+  }
+
+  /** Binds one more socket to the port, at `via` or at the first socket's address. Undefined if the system refuses. */
+  #bindBeside(via: string | undefined): Socket | undefined {
+    const others = this.#sockets;
+    const socket = newSocket(via === undefined ? this.families : familyOf(via), { reuseAddr: true });
+    let isBound = false;
+    // A connected socket gets an error for each datagram that its peer refuses, which says nothing about this machine.
+    socket.on("error", () => undefined);
+    sharePort(others, true);
+    // The socket's `lookup` answers at once, so the bind ends within this call.
+    socket.bind({ address: via ?? this.local.host, port: this.local.port, exclusive: true }, () => {
+      isBound = true;
+    });
+    sharePort([...others, socket], false);
+    if (!isBound) return void socket.close();
+    this.#listen(socket, via);
+    return socket;
+  }
+
+  #listen(socket: Socket, via: string | undefined): void {
+    const isMapping = this.families === "both";
+    socket.on("message", (datagram, { address, port }) => {
+      const host = isMapping && address.startsWith(MAPPED) ? address.slice(MAPPED.length) : address;
+      this.#receivedBytes += datagram.length;
+      if (datagram.length >= FULL_BYTES.min && datagram.length <= FULL_BYTES.max) this.#offloadOf(socket);
+      // A Uint8Array, because each view of a Buffer is another Buffer, which takes several times as long to make.
+      const bytes = new Uint8Array(datagram.buffer, datagram.byteOffset, datagram.length);
+      this.#handler?.(bytes, via === undefined ? { host, port } : { host, port, via });
+    });
+  }
+
+  #sendJoined(to: Address, packets: Uint8Array, packetBytes: number): void {
+    if (this.#state === "closed") return;
+    const socket = this.#socketFor(to);
+    const offload = this.#offloadOf(socket);
+    if (socket.getSendQueueCount() === 0 && offload?.send(to, packets, packetBytes))
+      this.#sentBytes += packets.length;
+    else
+      for (let at = 0; at < packets.length; at += packetBytes)
+        this.send(to, packets.subarray(at, at + packetBytes));
+  }
+
+  #socketFor({ via }: Address): Socket {
+    return (via === undefined ? undefined : this.#byAddress.get(via)) ?? this.#socket;
+  }
+
+  /** Call for each use of full packets. */
+  #offloadOf(socket: Socket): UdpOffload | undefined {
+    if (this.sendJoined === undefined || ++fullPackets <= FULL_PACKETS_BEFORE_OFFLOAD) return undefined;
+    if (!this.#offloads.has(socket)) this.#offloads.set(socket, UdpOffload.start(socket));
+    return this.#offloads.get(socket);
+  }
+
+  readonly #onError = (): void => {
+    this.#socketErrors++;
+  };
+
+  #copyOut(datagram: Uint8Array): Uint8Array {
+    if (datagram.length > OUTGOING_BYTES) return datagram;
+    this.#outgoing.set(datagram);
+    return this.#outgoing.subarray(0, datagram.length);
+  }
+
+  readonly #onSent = (error: Error | null): void => {
+    if (error !== null) this.#sendErrors++;
+  };
+}
+
+/**
+ * Opens a socket at an IP address; port 0 takes a free one. `EVERYWHERE` listens to IPv6 and IPv4, or only to
+ * IPv4 on a machine without IPv6. Rejects with a BindError.
+ */
+export async function openUdpNetwork(bind: Address, options: UdpOptions = {}): Promise<UdpNetwork> {
+  const families: Families = bind.host === EVERYWHERE ? "both" : familyOf(bind.host);
+  if (families === "ipv4" && !/^[0-9.]+$/.test(bind.host)) throw new BindError(bind, "EINVAL", undefined);
+  try {
+    return await openNetwork(bind, families, options);
+  } catch (error) {
+    const hasNoIpv6 = error instanceof BindError && /^(EAFNOSUPPORT|EADDRNOTAVAIL)$/.test(error.code);
+    if (families !== "both" || !hasNoIpv6) throw error;
+    return openNetwork({ host: "0.0.0.0", port: bind.port }, "ipv4", options);
+  }
+}
+
+let probes = 0;
+
+/** Only a connected socket is told of the ICMP errors that its datagrams cause. */
+export const probeUdp: Probe = (to, datagrams, done) => {
+  if (probes >= PROBES_MAX) return done([], undefined);
+  probes++;
+  const socket = newSocket(familyOf(to.host)).unref();
+  const answers: Uint8Array[] = [];
+  let isDone = false;
+  const finish = (error?: NodeJS.ErrnoException): void => {
+    if (isDone) return;
+    isDone = true;
+    probes--;
+    socket.close();
+    done(answers, error?.code);
+  };
+  setTimeout(finish, PROBE_MS).unref();
+  socket.on("error", finish);
+  socket.on("message", (answer) => answers.push(answer) === datagrams.length && finish());
+  socket.on("connect", () => {
+    for (const datagram of datagrams) socket.send(datagram, (error) => error && finish(error));
+  });
+  socket.connect(to.port, to.host);
+};
+
+async function openNetwork(bind: Address, families: Families, options: UdpOptions): Promise<UdpNetwork> {
+  const network = new UdpNetwork(await openSocket(bind, families), families, options);
+  const isListener = bind.port !== 0 && (bind.host === EVERYWHERE || bind.host === "0.0.0.0");
+  if (isListener && process.platform === "linux") network.followAddresses();
+  return network;
+}
+
+/** Leaves out loopback's usual address and link-local ones, for which the system chooses the right source. */
+function ownAddresses(families: Families): readonly string[] {
+  const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+  const served = all.filter(
+    ({ family, scopeid }) => family === "IPv4" || (families === "both" && scopeid === 0),
+  );
+  const addresses = new Set(served.map(({ address }) => address));
+  return [...addresses]
+    .filter((address) => address !== LOOPBACK && address !== "::1")
+    .slice(0, ADDRESSES_MAX);
+}
+
+function familyOf(host: string): Families {
+  return host.includes(":") ? "ipv6" : "ipv4";
+}
+
+function newSocket(families: Families, { reuseAddr = false } = {}): Socket {
+  const isV6 = families !== "ipv4";
+  return createSocket({
+    type: isV6 ? "udp6" : "udp4",
+    ipv6Only: families === "ipv6",
+    reuseAddr,
+    recvBufferSize: RECEIVE_BUFFER_BYTES,
+    sendBufferSize: SEND_BUFFER_BYTES,
+    // Hosts are IP addresses already. The default would look each of them up again for every datagram.
+    lookup: (host, _options, done) => {
+      const isMapped = families === "both" && !host.includes(":");
+      done(null, isMapped ? `${MAPPED}${host}` : host, isV6 ? 6 : 4);
+    },
+  });
+}
+
+async function openSocket(bind: Address, families: Families): Promise<Socket> {
+  const socket = newSocket(families);
+  await new Promise<void>((resolve, reject) => {
+    socket.once("error", (error: NodeJS.ErrnoException) => {
+      socket.close();
+      reject(new BindError(bind, error.code ?? "UNKNOWN", error));
+    });
+    socket.bind(bind.port, bind.host, resolve);
+  });
+  socket.removeAllListeners("error");
+  return socket;
+}
+
+function explain(code: string): string {
+  switch (code) {
+    case "EADDRINUSE":
+      return "another process already uses this port (EADDRINUSE)";
+    case "EADDRNOTAVAIL":
+      return "this machine does not have that address (EADDRNOTAVAIL)";
+    case "EACCES":
+      return "not permitted; ports below 1024 need a privilege (EACCES)";
+    case "EINVAL":
+      return "not an IP address";
+    default:
+      return code;
+  }
+}

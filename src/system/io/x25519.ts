@@ -1,0 +1,48 @@
+import { createPrivateKey, createPublicKey, diffieHellman, type KeyObject } from "node:crypto";
+import { KEY_BYTES } from "../../core/base/seams.ts";
+import { sodiumIfBusy } from "./sodium.ts";
+
+// Node takes ten times as long as libsodium to make a key pair. After an election all clients greet the new leader at once,
+// and the answers to its heartbeats wait behind them.
+
+/** The bytes in front of the 32 bytes of an X25519 private key in PKCS #8. Source: RFC 8410, 7. */
+const PKCS8_PREFIX = Buffer.from("302e020100300506032b656e04220420", "hex");
+
+export function publicKeyOf(privateKey: Uint8Array): Uint8Array {
+  const publicKey = new Uint8Array(KEY_BYTES);
+  const sodium = sodiumIfBusy();
+  if (sodium !== undefined) sodium.crypto_scalarmult_base(publicKey, privateKey);
+  else {
+    const { x } = createPublicKey(parsed(privateKey)).export({ format: "jwk" });
+    publicKey.set(Buffer.from(x as string, "base64url"));
+  }
+  return publicKey;
+}
+
+/** Undefined for a point of low order, whose secret is all zeros. Both libraries refuse it. */
+export function sharedSecret(privateKey: Uint8Array, publicKey: Uint8Array): Uint8Array | undefined {
+  const secret = new Uint8Array(KEY_BYTES);
+  const sodium = sodiumIfBusy();
+  try {
+    if (sodium !== undefined) sodium.crypto_scalarmult(secret, privateKey, publicKey);
+    else {
+      const x = Buffer.from(publicKey).toString("base64url");
+      const remote = createPublicKey({ key: { kty: "OKP", crv: "X25519", x }, format: "jwk" });
+      secret.set(diffieHellman({ privateKey: parsed(privateKey), publicKey: remote }));
+    }
+    return secret;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Parsed private keys, because parsing one takes longer than using it. */
+const privateKeys = new WeakMap<Uint8Array, KeyObject>();
+
+function parsed(bytes: Uint8Array): KeyObject {
+  const known = privateKeys.get(bytes);
+  if (known !== undefined) return known;
+  const key = createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, bytes]), format: "der", type: "pkcs8" });
+  privateKeys.set(bytes, key);
+  return key;
+}

@@ -1,0 +1,153 @@
+import { type ChildProcess, fork, spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { constants } from "node:os";
+import type { ExitCode } from "../../core/base/exit-codes.ts";
+import { EXIT_CODES, passedOn } from "../../core/base/exit-codes.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
+import { bootMs } from "../io/system-clock.ts";
+import { SystemTimers } from "../io/system-timers.ts";
+import type { GuardOrder, GuardReady, GuardReport } from "./held-guard.ts";
+import { MARKS_VARIABLE } from "./held-processes.ts";
+import type { EndSignals } from "./signals.ts";
+
+/** The longest interval between checks of the lease's remaining time. */
+const LOOK_MS_MAX = 1_000;
+const LOOKS_PER_TTL = 30;
+/** The command is stopped when this share of the lease is left, capped at MARGIN_MS_MAX. */
+const MARGIN_SHARE = 0.2;
+const MARGIN_MS_MAX = 5_000;
+
+export interface HeldCommand {
+  /** The program and its arguments; not empty. */
+  readonly words: readonly string[];
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  /** Aborted when the command must stop. */
+  readonly lost: AbortSignal;
+  /** How much longer the lock is certain to be held, in ms. */
+  readonly heldForMs: () => number;
+  readonly interruption: EndSignals;
+  /** Whether the command's children may keep running without the lock after it exits normally. */
+  readonly leavesRunning: boolean;
+}
+
+export interface HeldEnd {
+  /** The command's exit status, as a shell would give it. */
+  readonly status: ExitCode;
+  /** Whether it was ended because its lease was not confirmed in time. */
+  readonly isOverdue: boolean;
+  /** The processes that it left running and that were terminated. */
+  readonly leftovers: readonly string[];
+}
+
+/**
+ * Runs a command on this process's streams, and resolves once it and all its descendants have exited. A guard
+ * process ends them before the lease can expire, even if this process is killed or stopped.
+ */
+export async function runHeld(command: HeldCommand): Promise<HeldEnd> {
+  const mark = randomUUID();
+  const guard = fork(new URL("./held-guard.js", import.meta.url), [mark], {
+    detached: true,
+    execArgv: [],
+    stdio: ["ignore", "ignore", "ignore", "ipc"],
+  });
+  const tell = (order: GuardOrder): void => void guard.send(order, () => undefined);
+  try {
+    await answerOf<GuardReady>(guard, "ready");
+    if (command.lost.aborted || command.interruption.status !== undefined) return notStarted(command);
+    return await runGuarded(command, { guard, mark, tell });
+  } finally {
+    if (guard.connected) guard.disconnect();
+  }
+}
+
+interface Guard {
+  readonly guard: ChildProcess;
+  readonly mark: string;
+  readonly tell: (order: GuardOrder) => void;
+}
+
+async function runGuarded(command: HeldCommand, { guard, mark, tell }: Guard): Promise<HeldEnd> {
+  const report = answerOf<GuardReport>(guard, "ended");
+  // It is awaited once the command has ended.
+  report.catch(() => undefined);
+  // Before the command starts, because this process may be killed or stopped right after that.
+  const stopSending = sendDeadlines(command, tell);
+  const onLost = (): void => tell({ kind: "lost" });
+  command.lost.addEventListener("abort", onLost, { once: true });
+  command.interruption.each((name) => tell({ kind: "signal", name }));
+  try {
+    const child = started(command, mark);
+    if (child.pid !== undefined) tell({ kind: "started", pid: child.pid });
+    const status = await ended(child, command.words[0] ?? "");
+    if (command.leavesRunning && !command.lost.aborted && command.interruption.status === undefined) {
+      guard.kill("SIGKILL");
+      return { status, isOverdue: false, leftovers: [] };
+    }
+    tell({ kind: "finished" });
+    const { isOverdue, leftovers } = await report;
+    return { status, isOverdue, leftovers };
+  } finally {
+    stopSending();
+    command.lost.removeEventListener("abort", onLost);
+  }
+}
+
+function notStarted({ interruption }: HeldCommand): HeldEnd {
+  return { status: interruption.status ?? EXIT_CODES.done, isOverdue: false, leftovers: [] };
+}
+
+function started({ words, environment }: HeldCommand, mark: string): ChildProcess {
+  const [program = "", ...args] = words;
+  const marks = [environment[MARKS_VARIABLE], mark].filter((each) => each !== undefined).join(" ");
+  const env = { ...environment, [MARKS_VARIABLE]: marks };
+  return spawn(program, args, { stdio: "inherit", env });
+}
+
+/** Sends the guard the lease's deadline, now and after each extension, until the returned function is called. */
+function sendDeadlines({ heldForMs }: HeldCommand, tell: (order: GuardOrder) => void): () => void {
+  const ttlMs = heldForMs();
+  const marginMs = Math.min(ttlMs * MARGIN_SHARE, MARGIN_MS_MAX);
+  let toldMs = 0;
+  const look = (): void => {
+    const untilMs = bootMs() + heldForMs();
+    // Ignore rounding noise. A lost lease is reported separately.
+    if (untilMs < toldMs + marginMs / 10) return;
+    toldMs = untilMs;
+    tell({ kind: "held", untilMs, marginMs });
+  };
+  look();
+  const looking = new SystemTimers().every(Math.min(ttlMs / LOOKS_PER_TTL, LOOK_MS_MAX), look);
+  return () => looking.cancel();
+}
+
+function answerOf<Answer extends GuardReady | GuardReport>(
+  guard: ChildProcess,
+  kind: Answer["kind"],
+): Promise<Answer> {
+  return new Promise((resolve, reject) => {
+    guard.on("message", (answer: Answer) => {
+      if (answer.kind === kind) resolve(answer);
+    });
+    const fail = (why: string): void =>
+      reject(
+        new ProgramError(`the command's guard process ended early: ${why}`, {
+          exitCode: EXIT_CODES.local,
+          code: "command",
+        }),
+      );
+    guard.once("error", (error) => fail(error.message));
+    guard.once("exit", (status, signal) => fail(`${signal ?? status}`));
+  });
+}
+
+function ended(child: ChildProcess, program: string): Promise<ExitCode> {
+  return new Promise((resolve, reject) => {
+    child.once("error", (error: NodeJS.ErrnoException) => {
+      const message = `cannot run '${program}': ${error.code ?? error.message}`;
+      reject(new ProgramError(message, { exitCode: EXIT_CODES.local, code: "command", cause: error }));
+    });
+    child.once("exit", (status, signal) => {
+      resolve(passedOn(signal === null ? (status ?? 0) : 128 + constants.signals[signal]));
+    });
+  });
+}

@@ -1,0 +1,137 @@
+import type { Timer } from "../../core/base/seams.ts";
+import { bootMs } from "../io/system-clock.ts";
+import { pause, SystemTimers } from "../io/system-timers.ts";
+import { HeldProcesses, signalPid } from "./held-processes.ts";
+import { END_SIGNALS, onSignals } from "./signals.ts";
+
+/** A message from `kvcli` to its guard. */
+export type GuardOrder =
+  | { readonly kind: "started"; readonly pid: number }
+  /** The lease lasts at least until `untilMs` on the `bootMs` clock. The command gets SIGTERM `marginMs` earlier. */
+  | { readonly kind: "held"; readonly untilMs: number; readonly marginMs: number }
+  | { readonly kind: "signal"; readonly name: NodeJS.Signals }
+  /** The lock is lost: the command has to end now. */
+  | { readonly kind: "lost" }
+  /** The command itself has ended. */
+  | { readonly kind: "finished" };
+
+export interface GuardReady {
+  readonly kind: "ready";
+}
+
+/** The guard's final message. */
+export interface GuardReport {
+  readonly kind: "ended";
+  /** Whether the command was stopped because the lease was about to expire. */
+  readonly isOverdue: boolean;
+  /** Processes that outlived the command and were terminated, such as `sleep (4711)`. */
+  readonly leftovers: readonly string[];
+}
+
+/** The time between SIGTERM and SIGKILL. */
+const GRACE_MS = 5_000;
+/** SIGKILL comes at the latest when this share of the margin is left: on a busy machine it takes time to work. */
+const KILL_SHARE = 0.5;
+/** Leftover processes, such as a `tee` on the command's output, get this long to exit by themselves. */
+const SETTLE_MS = 2_000;
+const LOOK_MS = 50;
+
+/**
+ * Terminates a command and its descendants before its lock can pass to another holder. It is a separate process
+ * because `kvcli` may be killed or stopped; the guard then acts on its silence.
+ */
+class HeldGuard {
+  readonly #processes: HeldProcesses;
+  readonly #timers = new SystemTimers();
+  #untilMs = Number.POSITIVE_INFINITY;
+  #marginMs = 0;
+  #overdue: Timer | undefined;
+  #isOverdue = false;
+  #isEnding = false;
+  #hasStarted = false;
+  #leftovers: readonly string[] = [];
+
+  constructor(mark: string) {
+    this.#processes = new HeldProcesses(mark);
+  }
+
+  take(order: GuardOrder): void {
+    switch (order.kind) {
+      case "started":
+        this.#processes.add(order.pid);
+        this.#hasStarted = true;
+        break;
+      case "held":
+        this.#untilMs = order.untilMs;
+        this.#marginMs = order.marginMs;
+        this.#overdue?.cancel();
+        this.#overdue = this.#timers.after(Math.max(0, order.untilMs - order.marginMs - bootMs()), () =>
+          this.#checkTime(),
+        );
+        break;
+      case "signal":
+        this.#processes.signal(order.name);
+        break;
+      case "lost":
+        void this.end();
+        break;
+      case "finished":
+        void this.#settle();
+        break;
+    }
+  }
+
+  /** Terminates all the processes, reports to the holder, and exits. */
+  async end(): Promise<void> {
+    if (this.#isEnding) return;
+    this.#isEnding = true;
+    const killAtMs = bootMs() + GRACE_MS;
+    const told = new Set<number>();
+    for (;;) {
+      const left = this.#processes.running();
+      // A holder that was stopped just before it started the command will start it when it continues.
+      if (left.length === 0 && (this.#hasStarted || !process.connected)) break;
+      // Give up on processes that cannot be killed, such as another user's: the lock is gone anyway.
+      if (!process.connected && bootMs() > killAtMs + GRACE_MS) break;
+      const graceLeftMs = Math.min(killAtMs, this.#untilMs - this.#marginMs * KILL_SHARE) - bootMs();
+      for (const { pid } of left) {
+        if (graceLeftMs <= 0) signalPid(pid, "SIGKILL");
+        if (told.has(pid)) continue;
+        told.add(pid);
+        signalPid(pid, "SIGTERM");
+        // A stopped process handles SIGTERM only once it continues.
+        signalPid(pid, "SIGCONT");
+      }
+      await pause(graceLeftMs > 0 ? Math.min(graceLeftMs, LOOK_MS) : LOOK_MS);
+    }
+    const report: GuardReport = { kind: "ended", isOverdue: this.#isOverdue, leftovers: this.#leftovers };
+    if (process.connected) process.send?.(report, () => process.exit());
+    else process.exit();
+  }
+
+  /** After a machine pause, newer orders may be queued behind this timer, so they are handled first. */
+  #checkTime(): void {
+    this.#timers.soon(() => {
+      if (this.#isEnding || bootMs() < this.#untilMs - this.#marginMs) return;
+      this.#isOverdue = true;
+      void this.end();
+    });
+  }
+
+  async #settle(): Promise<void> {
+    const endMs = bootMs() + SETTLE_MS;
+    while (!this.#isEnding && bootMs() < endMs && this.#processes.running().length > 0) await pause(LOOK_MS);
+    if (!this.#isEnding)
+      this.#leftovers = this.#processes.running().map(({ name, pid }) => `${name} (${pid})`);
+    await this.end();
+  }
+}
+
+const guard = new HeldGuard(process.argv[2] ?? "");
+// These signals are meant for the command, which the guard must outlive.
+onSignals(END_SIGNALS, () => undefined);
+process.on("message", (order: GuardOrder) => guard.take(order));
+// A command that is just starting shows its mark only a moment later.
+process.on("disconnect", () => void pause(LOOK_MS).then(() => guard.end()));
+// The command starts only after this message, so it is never unguarded.
+process.send?.({ kind: "ready" } satisfies GuardReady);

@@ -1,0 +1,111 @@
+import { constants } from "node:os";
+import { type ExitCode, passedOn } from "../../core/base/exit-codes.ts";
+
+/** The signals that ask a process to exit. A terminal sends SIGHUP when it is closed. */
+export const END_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+
+export type EndSignal = (typeof END_SIGNALS)[number];
+
+/** Handles the signals in place of their default action, until the returned function is called. */
+export function onSignals<Name extends NodeJS.Signals>(
+  names: readonly Name[],
+  handle: (name: Name) => void,
+): () => void {
+  for (const name of names) process.on(name, handle);
+  return () => {
+    for (const name of names) process.off(name, handle);
+  };
+}
+
+/** The exit status that a shell reports for a process killed by this signal. */
+function statusOf(name: NodeJS.Signals): ExitCode {
+  return passedOn(128 + constants.signals[name]);
+}
+
+/**
+ * Catches the end signals from construction until `release`, so that the caller can clean up first.
+ * A second Ctrl-C ends the process at once.
+ */
+export class EndSignals {
+  readonly #over = new AbortController();
+  readonly #listeners: ((name: EndSignal) => void)[] = [];
+  #first: EndSignal | undefined;
+  readonly #onSignal = (name: EndSignal): void => {
+    this.#first ??= name;
+    process.off("SIGINT", this.#onSignal);
+    this.#over.abort();
+    for (const listen of this.#listeners) listen(name);
+  };
+  readonly release = onSignals(END_SIGNALS, this.#onSignal);
+
+  /** Aborted by the first signal. */
+  get signal(): AbortSignal {
+    return this.#over.signal;
+  }
+
+  /** The exit status for the first signal, if one has come. */
+  get status(): ExitCode | undefined {
+    return this.#first === undefined ? undefined : statusOf(this.#first);
+  }
+
+  /** Calls `listen` with each signal that is caught from now on. The next Ctrl-C counts as the first. */
+  each(listen: (name: EndSignal) => void): void {
+    process.off("SIGINT", this.#onSignal);
+    process.on("SIGINT", this.#onSignal);
+    this.#listeners.push(listen);
+  }
+}
+
+/**
+ * Lets signals end this process even if it has pid 1, as in a container. The kernel withholds unhandled signals
+ * from that process, so Ctrl-C would do nothing and every stop would have to be forced.
+ */
+export function obeySignalsAsFirstProcess(): void {
+  if (process.pid !== 1) return;
+  // The prompt emits SIGINT without a name to cancel a command; that is not a real signal.
+  onSignals([...END_SIGNALS, "SIGQUIT"], (name?: NodeJS.Signals) => {
+    if (name !== undefined && process.listenerCount(name) === 1) process.exit(statusOf(name));
+  });
+}
+
+/** Handles Ctrl-Z: calls `before`, stops the process group, and calls `after` once the process continues. */
+export function onSuspend(before: () => void, after: () => void): Suspension {
+  const suspend = (): void => {
+    before();
+    release();
+    // The process stops inside this call. Without a shell that has job control, it continues at once.
+    process.kill(0, "SIGTSTP");
+    process.on("SIGTSTP", suspend);
+    after();
+  };
+  const release = onSignals(["SIGTSTP"], suspend);
+  return { suspend, release };
+}
+
+export interface Suspension {
+  /** For a terminal in raw mode, where Ctrl-Z arrives as a key and not as a signal. */
+  suspend(): void;
+  release(): void;
+}
+
+/** Runs `work` with a promise that Ctrl-C resolves. Returns whether Ctrl-C was pressed. */
+export async function untilInterrupted(
+  work: (interrupt: Promise<"interrupted">) => Promise<void>,
+): Promise<boolean> {
+  let isInterrupted = false;
+  let onSignal: () => void = () => undefined;
+  const interrupt = new Promise<"interrupted">((resolve) => {
+    onSignal = () => {
+      isInterrupted = true;
+      resolve("interrupted");
+    };
+  });
+  // A second Ctrl-C finds no listener and ends the program at once.
+  process.once("SIGINT", onSignal);
+  try {
+    await work(interrupt);
+  } finally {
+    process.off("SIGINT", onSignal);
+  }
+  return isInterrupted;
+}

@@ -1,0 +1,24 @@
+import { sep } from "node:path";
+import { usageError } from "../../core/base/program-error.ts";
+import { withoutInvisibleEnds } from "../../core/base/saved-text.ts";
+
+/** Explains why a path is probably a mistake, before a file or directory with an odd name is created. */
+export function pathFlaw(path: string): string | undefined {
+  if (path === "") return "a path is needed";
+  if (/^~/.test(path)) return "only shells expand ~: write the full path";
+  // Environment files keep their quotes unless a shell reads them, and word processors make quotes curly.
+  if (/^["'“”„‘’«]/.test(path)) return "it begins with a quote: remove the quotes";
+  if (sep === "/" && /^(?:[A-Za-z]:[\\/]|file:)/.test(path))
+    return "this is not a Unix path: write it as /srv/kvd";
+  if (/\$\{?[A-Za-z_]/.test(path)) return "only shells expand variables: write the full path";
+  if (/[\p{Cc}\ufffd]/u.test(path)) return "it contains a control character or a byte that is not UTF-8";
+  return undefined;
+}
+
+/** Trims invisible characters. Throws a usage error that names `where` if `pathFlaw` objects. */
+export function checkedPath(text: string, where: string): string {
+  const path = withoutInvisibleEnds(text);
+  const flaw = pathFlaw(path);
+  if (flaw !== undefined) throw usageError(`${where}: '${path}': ${flaw}`);
+  return path;
+}

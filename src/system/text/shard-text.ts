@@ -1,0 +1,47 @@
+import { GROUP_ZERO, type GroupId } from "../../core/base/ids.ts";
+import { usageError } from "../../core/base/program-error.ts";
+import { groupOf, type ShardMap } from "../../core/kv/shards/map.ts";
+import { type Scope, SHARD_COUNT, type ShardSet, shardBit, shardsIn } from "../../core/kv/shards/shard.ts";
+import { showKey } from "./key-text.ts";
+
+/** Reads `0-99,512`. Throws a usage error. */
+export function parseShards(text: string): ShardSet {
+  let shards = 0n;
+  for (const part of text.split(",")) {
+    const [, from, to = from] = /^(\d+)(?:-(\d+))?$/.exec(part) ?? [];
+    const [first, last] = [Number(from), Number(to)];
+    if (!(first <= last && last < SHARD_COUNT))
+      throw usageError(
+        `--shards: '${part}' is not a shard or range from 0 to ${SHARD_COUNT - 1}; write 0-99,512`,
+      );
+    shards |= shardBit(last + 1) - shardBit(first);
+  }
+  return shards;
+}
+
+/** Writes what `parseShards` reads. */
+export function showShards(shards: ShardSet): string {
+  const lasts = shardsIn(shards & ~(shards >> 1n));
+  return shardsIn(shards & ~(shards << 1n))
+    .map((first, run) => (first === lasts[run] ? `${first}` : `${first}-${lasts[run]}`))
+    .join(",");
+}
+
+/** `256 shards of users/`. */
+export function showScope({ prefix, shards }: Scope): string {
+  const { length } = shardsIn(shards);
+  return `${length} ${length === 1 ? "shard" : "shards"} of ${showKey(prefix)}`;
+}
+
+/** Reads the number of a group, or `home`. Throws a usage error. */
+export function parseGroup(text: string): GroupId {
+  if (text === "home") return GROUP_ZERO;
+  if (/^\d{1,9}$/.test(text)) return Number(text) as GroupId;
+  throw usageError(`'${text}' is not a group: write its number from kvadm shard ls, or home`);
+}
+
+/** Throws a usage error unless the map has this group. */
+export function knownGroup(map: ShardMap, id: GroupId): GroupId {
+  if (id === GROUP_ZERO || groupOf(map, id) !== undefined) return id;
+  throw usageError(`there is no group ${id}: kvadm shard ls lists the groups`);
+}

@@ -1,0 +1,90 @@
+import { FieldReader, FieldWriter, LayoutError } from "../../../core/base/layout.ts";
+import {
+  BYTES,
+  listOf,
+  optional,
+  type Shape,
+  struct,
+  TEXT,
+  variants,
+  WHOLE,
+} from "../../../core/base/shape.ts";
+import type { Author } from "../../../core/kv/history/authors.ts";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
+import { LEASE_IDS } from "../../../core/kv/lease-id.ts";
+import { SIDE_ENTRY, type SideEntry } from "../../../core/kv/side-log.ts";
+
+/** A change as a backup stores it. */
+export interface SavedChange {
+  readonly key: Uint8Array;
+  readonly revision: number;
+  /** The wall-clock time, ms since 1970. */
+  readonly timeMs: number;
+  /** Undefined if the cluster had forgotten the name. */
+  readonly author: Author | undefined;
+  /** Undefined for a delete. */
+  readonly put: SavedPut | undefined;
+}
+
+interface SavedPut extends Omit<KeyRecord, "modRevision"> {
+  /** For how long the key or its lease had to live at the put; undefined for a permanent key. */
+  readonly timeLeftMs: number | undefined;
+}
+
+const STORED_PUT = struct({
+  createRevision: WHOLE,
+  version: WHOLE,
+  lease: LEASE_IDS,
+  timeLeftMs: optional(WHOLE),
+  value: BYTES,
+});
+const PUT: Shape<SavedPut> = {
+  write: (writer, put) => STORED_PUT.write(writer, { ...put, lease: put }),
+  read(reader) {
+    const { lease, ...rest } = STORED_PUT.read(reader);
+    return { ...rest, ...lease };
+  },
+};
+const AUTHOR = variants<Author>({ anonymous: {}, expiry: {}, lease: {}, principal: { id: TEXT } });
+const CHANGES = listOf(
+  struct<SavedChange>({
+    key: BYTES,
+    revision: WHOLE,
+    timeMs: WHOLE,
+    author: optional(AUTHOR),
+    put: optional(PUT),
+  }),
+);
+const SIDE_ENTRIES = listOf(SIDE_ENTRY);
+const LENGTH_BYTES = 4;
+
+/** A file of changes is a series of blocks. */
+export interface Block {
+  readonly changes: readonly SavedChange[];
+  readonly side: readonly SideEntry[];
+}
+
+export function encodeBlock({ changes, side }: Block): Uint8Array {
+  const writer = new FieldWriter(undefined, LENGTH_BYTES);
+  CHANGES.write(writer, changes);
+  SIDE_ENTRIES.write(writer, side);
+  const bytes = writer.finish();
+  new DataView(bytes.buffer, bytes.byteOffset).setUint32(0, bytes.length - LENGTH_BYTES);
+  return bytes;
+}
+
+/** Throws LayoutError. */
+export async function* blocksIn(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Block> {
+  let rest = Buffer.alloc(0);
+  for await (const piece of pieces) {
+    rest = Buffer.concat([rest, piece]);
+    while (rest.length >= LENGTH_BYTES && rest.length >= LENGTH_BYTES + rest.readUInt32BE()) {
+      const end = LENGTH_BYTES + rest.readUInt32BE();
+      const reader = new FieldReader(rest.subarray(LENGTH_BYTES, end));
+      // A block of format 1 ends after its changes.
+      yield { changes: CHANGES.read(reader), side: reader.isAtEnd ? [] : SIDE_ENTRIES.read(reader) };
+      rest = rest.subarray(end);
+    }
+  }
+  if (rest.length > 0) throw new LayoutError("its last block is cut off");
+}

@@ -1,0 +1,71 @@
+import { join } from "node:path";
+import { GROUP_ZERO, type GroupId } from "../../../core/base/ids.ts";
+import type { Job } from "../../../core/base/job.ts";
+import { isInUse } from "../../../core/kv/shards/map.ts";
+import { groupName } from "../../monitor/group-survey.ts";
+import { type Part, type Parts, partOf, partsOf } from "../snapshot/joined-snapshot.ts";
+import { contradictionOf, type Recovering, type Recovery, writeBestPath } from "./best-path.ts";
+import { planRecovery, type RecoveryPlan } from "./recovery-plan.ts";
+import type { StoppedNode } from "./stopped-nodes.ts";
+
+/** A group besides home that has shards, by the map or by its own state. */
+interface RecoveredGroup {
+  readonly id: GroupId;
+  readonly survivors: readonly StoppedNode[];
+  /** Undefined when no state of it is left. */
+  readonly recovery: Recovery | undefined;
+}
+
+/** The content of a sharded cluster's directories. */
+export interface RecoveredGroups {
+  readonly home: Recovery;
+  readonly others: readonly RecoveredGroup[];
+  readonly parts: Parts;
+}
+
+interface Remains {
+  /** The plan for home. */
+  readonly plan: RecoveryPlan;
+  readonly replicas: readonly StoppedNode[];
+  readonly scratch: string;
+}
+
+/** Recovers each group by itself, into a snapshot in the scratch directory. */
+export async function recoverGroups(
+  { plan, replicas, scratch }: Remains,
+  job: Recovering,
+): Promise<RecoveredGroups> {
+  const recoverOne = async (id: GroupId, own: RecoveryPlan) => {
+    const file = join(scratch, `part-${id}`);
+    const onProgress: Job["onProgress"] = (fraction, what) =>
+      job.onProgress(fraction, `${groupName(id)}: ${what}`);
+    const { recovery, manifest } = await writeBestPath(own, file, { ...job, onProgress });
+    return { recovery, part: partOf(id, file, manifest) };
+  };
+  const home = await recoverOne(GROUP_ZERO, plan);
+  const { map } = home.part.ownedShards;
+  const used = map.groups.map(({ id }) => id).filter((id) => isInUse(map, id));
+  const ids = new Set([...used, ...replicas.map(({ log }) => log.group)]);
+  const others: RecoveredGroup[] = [];
+  const parts: Part[] = [];
+  for (const id of [...ids].sort((left, right) => left - right)) {
+    const survivors = replicas.filter(({ log }) => log.group === id);
+    try {
+      const own = survivors.length === 0 ? undefined : planRecovery(survivors);
+      const found = own === undefined || own.paths.length === 0 ? undefined : await recoverOne(id, own);
+      if (used.includes(id) || (found?.part.ownedShards.held.length ?? 0) > 0)
+        others.push({ id, survivors, recovery: found?.recovery });
+      if (found !== undefined) parts.push(found.part);
+    } catch (error) {
+      throw contradictionOf(error, survivors);
+    }
+  }
+  return { home: home.recovery, others, parts: partsOf(home.part, parts, "salvage") };
+}
+
+/** Whether each group with shards has a majority of sound directories. */
+export function haveMajorities({ others, parts }: RecoveredGroups): boolean {
+  return others.every(
+    ({ id, recovery }) => recovery?.plan.majority !== undefined || !isInUse(parts.home.ownedShards.map, id),
+  );
+}

@@ -1,0 +1,157 @@
+import { join, resolve } from "node:path";
+import { equalBytes } from "../../../core/base/bytes.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { GROUP_ZERO, slot } from "../../../core/base/ids.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import type { Crypto } from "../../../core/base/seams.ts";
+import { ownMember } from "../../../node/runtime/members/roster.ts";
+import { DataDirectoryError } from "../../../node/storage/directory/data-directory-error.ts";
+import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
+import {
+  checkDataDirectory,
+  fenceOf,
+  retirementOf,
+} from "../../../node/storage/directory/directory-contents.ts";
+import { DirectoryLock } from "../../../node/storage/directory/directory-lock.ts";
+import { groupPath } from "../../../node/storage/group-directory.ts";
+import { snapshotBase, stateBase } from "../../../node/storage/offline/offline-base.ts";
+import { type GroupLog, type OfflineLog, readLogOffline } from "../../../node/storage/offline/offline-log.ts";
+import { readSnapshotsOffline, readStateOffline } from "../../../node/storage/offline/offline-state.ts";
+import { emptyState, type FoundingState } from "../../../node/storage/state/founding-state.ts";
+
+/** A state that recovery can start from. */
+export interface Base {
+  /** `state-1 of n1`. */
+  readonly title: string;
+  readonly founding: FoundingState;
+}
+
+/** One group in a stopped node's data directory, which is open for reading and locked against a start. */
+export interface StoppedNode {
+  readonly path: string;
+  /** The node's name. */
+  readonly name: string;
+  readonly log: GroupLog;
+  readonly bases: readonly Base[];
+  /** The directory's defects, one line each. */
+  readonly faults: readonly string[];
+}
+
+export interface StoppedNodes {
+  /** Home at each node. */
+  readonly survivors: readonly StoppedNode[];
+  /** The other groups at each node. */
+  readonly replicas: readonly StoppedNode[];
+  close(): Promise<void>;
+}
+
+/** Opens them all, or none. Rejects with ProgramError. */
+export async function openStoppedNodes(paths: readonly string[], crypto: Crypto): Promise<StoppedNodes> {
+  const closing: (() => Promise<void>)[] = [];
+  const close = async (): Promise<void> => {
+    for (const one of closing.splice(0)) await one();
+  };
+  try {
+    const survivors: StoppedNode[] = [];
+    const replicas: StoppedNode[] = [];
+    for (const path of paths.map((one) => resolve(one))) {
+      const log = await openLog(path, crypto, closing);
+      const survivor = await survivorOf(path, log, crypto);
+      for (const other of survivors) requireOneCluster(other, survivor);
+      survivors.push(survivor);
+      for (const other of log.others) replicas.push(await survivorOf(path, other, crypto));
+    }
+    return { survivors, replicas, close };
+  } catch (error) {
+    await close();
+    throw problemOf(error);
+  }
+}
+
+async function openLog(path: string, crypto: Crypto, closing: (() => Promise<void>)[]): Promise<OfflineLog> {
+  checkDataDirectory(path, "read");
+  const lock = await DirectoryLock.takeUnwritten(path);
+  closing.push(() => lock.release());
+  const log = await readLogOffline(path, crypto, "salvage");
+  closing.push(() => log.close());
+  return log;
+}
+
+async function survivorOf(root: string, log: GroupLog, crypto: Crypto): Promise<StoppedNode> {
+  const path = groupPath(root, log.group);
+  const { name } = ownMember(log.identity);
+  const faults: string[] = [];
+  const retirement = retirementOf(root);
+  if (retirement !== undefined) faults.push(`retired: ${retirement}`);
+  if (log.loss !== undefined)
+    faults.push(`it ${log.loss}, so its log may lack the last quarter of a second or more`);
+  const { damaged } = log.recovered;
+  if (damaged.length > 0) {
+    const slots = damaged.length > 10 ? `${damaged.slice(0, 10).join(" ")} ...` : damaged.join(" ");
+    faults.push(`${damaged.length} records of its log are damaged or lost: slots ${slots}`);
+  }
+  const bases = await basesOf({ path, name, log }, crypto, faults);
+  return { path, name, log, bases, faults };
+}
+
+/** The directory's state and snapshots, plus the empty state if its log goes back to the first slot. */
+async function basesOf(
+  { path, name, log }: Pick<StoppedNode, "path" | "name" | "log">,
+  crypto: Crypto,
+  faults: string[],
+): Promise<readonly Base[]> {
+  const { firstKept, learned, digest } = log.recovered;
+  const bases: Base[] = [];
+  const state = await readStateOffline(path, log.stateNumber, crypto);
+  if (state.kind === "unusable") {
+    faults.push(`${state.directory} is unusable: ${state.reason}`);
+  } else {
+    const { mark } = state;
+    // The state may have slots that were lost with the journal.
+    const isOfLog = mark.watermark >= firstKept && (mark.watermark <= learned || log.loss !== undefined);
+    if (!isOfLog || (mark.watermark === learned && mark.digest !== digest)) {
+      faults.push(`${state.directory} is unusable: it does not belong to the log`);
+    } else {
+      const founding = stateBase(join(path, state.directory), mark, crypto);
+      bases.push({ title: `${state.directory} of ${name}`, founding });
+    }
+  }
+  // A fenced node's snapshots come from its wrong state.
+  const snapshots = fenceOf(path) === undefined ? await readSnapshotsOffline(path, crypto) : [];
+  for (const snapshot of snapshots) {
+    const { clusterId, chunks, watermark } = snapshot.manifest;
+    const isOurs = equalBytes(clusterId, log.identity.clusterId) && watermark <= learned;
+    if (!isOurs || chunks !== snapshot.chunks) continue;
+    bases.push({
+      title: `${snapshot.directory} of ${name}`,
+      founding: snapshotBase(path, snapshot, crypto),
+    });
+  }
+  if (firstKept <= slot(1)) {
+    const genesis = log.group === GROUP_ZERO ? log.identity.genesis : log.recovered.membership.membership;
+    bases.push({ title: `the log of ${name} alone`, founding: emptyState(genesis) });
+  }
+  return bases;
+}
+
+/** The directories must belong to different members of one cluster: one of two copies would be stale. */
+function requireOneCluster(one: StoppedNode, other: StoppedNode): void {
+  const [left, right] = [one.log.identity, other.log.identity];
+  if (!equalBytes(left.clusterId, right.clusterId))
+    throw usageError(
+      `${one.path} and ${other.path} belong to different clusters: name directories of only one`,
+    );
+  if (left.node === right.node)
+    throw usageError(`${one.path} and ${other.path} both belong to ${one.name}: name only the newer one`);
+}
+
+function problemOf(error: unknown): unknown {
+  if (error instanceof DataDirectoryError && (error.code === "amnesia" || error.code === "damaged")) {
+    return new ProgramError(
+      `${error.message}; nothing can be recovered from this directory: name those of other members, or ` +
+        "restore the last backup with 'kvadm snapshot restore'",
+      { exitCode: EXIT_CODES.unhealthy, code: error.code, cause: error },
+    );
+  }
+  return dataDirectoryProblem(error);
+}

@@ -1,0 +1,370 @@
+import { createHash } from "node:crypto";
+import { mkdtemp, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
+import { present } from "../../../core/base/assert.ts";
+import { compareBytes, equalBytes } from "../../../core/base/bytes.ts";
+import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { TTL_MS_MIN } from "../../../core/base/limits.ts";
+import { keyTagOf, passwordTagOf } from "../../../core/kv/access/certified.ts";
+import { isPrincipalRow, REVISION_ROW } from "../../../core/kv/access/principals.ts";
+import { dooms } from "../../../core/kv/clearings.ts";
+import { BRIEF_TTL_MS } from "../../../core/kv/expiries.ts";
+import type { KeyInterval, KeyRecord } from "../../../core/kv/key-record.ts";
+import { keyText, textBytes } from "../../../core/kv/key-text.ts";
+import { changedRow, type SideEntry } from "../../../core/kv/side-log.ts";
+import type { Row } from "../../../core/kv/slot-effects.ts";
+import type { Expiry, Lease, StateRow } from "../../../core/kv/state.ts";
+import type { RangeItem } from "../../../core/wire/reply-messages.ts";
+import { type RowTable, readLeaseId, readUserKey, userKey } from "../../../node/storage/format/schema.ts";
+import type { StoredRow } from "../../../node/storage/format/snapshot-chunks.ts";
+import { stateOperation } from "../../../node/storage/format/state-operation.ts";
+import { decodeStoredRow } from "../../../node/storage/format/stored-row.ts";
+import { JoinedRows } from "../../../node/storage/offline/offline-join.ts";
+import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
+import { openSnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
+import { PAST_TABLES } from "../../../node/storage/state/founding-state.ts";
+import { local } from "../../../system/files/whole-file.ts";
+import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import { type BackupRecord, principalTag } from "../format/backup-record.ts";
+import { blocksIn, type SavedChange } from "../format/change-file.ts";
+import { type Reading, withContent } from "../format/file-content.ts";
+import { momentMsOf, type RestorePlan } from "./restore-plan.ts";
+
+const crypto = new SystemCrypto();
+
+export interface Replaying extends Reading {
+  /** A temporary directory, which needs room for the keys. */
+  readonly scratch: string;
+  /** Only these keys are kept; by default all. */
+  readonly interval?: KeyInterval;
+}
+
+/** A state as a snapshot. */
+export interface RestoredSnapshot {
+  readonly manifest: SnapshotManifest;
+  readonly chunks: Iterable<Uint8Array>;
+  /** The principals of that moment that were revoked, or got another key, later. */
+  readonly revoked: readonly string[];
+  /** Whether the snapshot has them. */
+  readonly hasRevoked: boolean;
+  /** How many of the cluster's last principals the snapshot lacks. */
+  readonly lacking: number;
+}
+
+/** A full copy with later changes applied to it, in a temporary directory. Its memory grows only with leases and TTLs. */
+export class ReplayedState {
+  readonly #replaying: Replaying;
+  readonly #path: string;
+  readonly #rows: JoinedRows;
+  readonly #base: SnapshotManifest;
+  /** The cluster time of the moment that is restored. */
+  readonly #nowMs: number;
+  /** False if the cluster had no side log. Its leases are then inferred from the puts. */
+  readonly #hasSideLog: boolean;
+  readonly #copiedLeases = new Set<number>();
+  /** Each key's last touch, by its text. Touches are applied last, because a later file may have an earlier put. */
+  readonly #touches = new Map<string, { readonly revision: number; readonly expiry: Expiry }>();
+
+  private constructor(
+    replaying: Replaying,
+    path: string,
+    base: SnapshotManifest,
+    plan: Omit<RestorePlan, "newest">,
+  ) {
+    this.#replaying = replaying;
+    this.#path = path;
+    this.#rows = new JoinedRows(join(path, "rows"), crypto);
+    this.#base = base;
+    this.#hasSideLog = plan.full.side !== undefined;
+    const nowMs = clusterTimeOf(momentMsOf(plan), plan.changes.at(-1) ?? plan.full);
+    this.#nowMs = Math.max(base.machine.timeMs, nowMs);
+  }
+
+  /** Builds the state of a plan whose full copy is checked. The caller closes it. Rejects with BackupDamage. */
+  static async of(plan: Omit<RestorePlan, "newest">, replaying: Replaying): Promise<ReplayedState> {
+    const { full, changes, atMs } = plan;
+    const { scratch, job } = replaying;
+    const path = await local(scratch, () => mkdtemp(join(scratch, "state-")));
+    let state: ReplayedState | undefined;
+    try {
+      const loaded = await withContent(full, replaying, async (pieces) => {
+        const source = await openSnapshotSource(crypto, pieces);
+        state = new ReplayedState(replaying, path, source.manifest, plan);
+        await state.#load(source.rows());
+        return state;
+      });
+      for (const [index, record] of changes.entries()) {
+        job.onProgress(index / changes.length, `${index} of ${changes.length} files of changes applied`);
+        await replaying.directory.check(record, job.signal);
+        await loaded.apply(record, atMs);
+      }
+      await loaded.#applyTouches();
+      return loaded;
+    } catch (error) {
+      await state?.close();
+      throw error;
+    }
+  }
+
+  get keyCount(): number {
+    return this.#rows.count("keys");
+  }
+
+  /** Applies a checked file's changes up to a moment. */
+  apply(record: BackupRecord, atMs = Number.POSITIVE_INFINITY): Promise<void> {
+    return withContent(record, this.#replaying, async (pieces) => {
+      for await (const { changes, side } of blocksIn(pieces)) {
+        const wanted = changes.filter((one) => one.timeMs <= atMs && this.#wants(one.key) && !this.#has(one));
+        if (this.#touches.size > 0) for (const change of wanted) this.#forgetTouch(change);
+        await this.#put(
+          wanted.flatMap((change) => this.#rowsOf(change, clusterTimeOf(change.timeMs, record))),
+        );
+        if (this.#hasSideLog) await this.#applySide(side.filter(({ wallMs }) => wallMs <= atMs));
+      }
+    });
+  }
+
+  /** A hash of all rows in these tables. */
+  async digest(tables: readonly RowTable[]): Promise<string> {
+    const hash = createHash("sha256");
+    for (const table of tables)
+      for (const page of this.#rows.pages(table)) {
+        for (const { key, value = "" } of page) hash.update(key).update(value);
+        await this.#pause();
+      }
+    return hash.digest("hex");
+  }
+
+  /** Ascending, without the keys of a range delete that was under way during the full copy. */
+  *keys(): Generator<RangeItem> {
+    const { clearings = [] } = this.#base.machine;
+    const expiries = this.#table("expiries");
+    let next = expiries.next().value;
+    for (const { key, record } of this.#table("keys")) {
+      const expiry = next !== undefined && equalBytes(next.key, key) ? next.expiry : undefined;
+      if (expiry !== undefined) next = expiries.next().value;
+      const ttl = expiry?.kind === "ttl" && {
+        timeLeftMs: Math.max(TTL_MS_MIN, Math.ceil(expiry.expiresMs - this.#nowMs)),
+      };
+      const item = { key, record: present(record, "a stored row has a record"), ...ttl };
+      if (!clearings.some((clearing) => dooms(clearing, key, item.record))) yield item;
+    }
+  }
+
+  /** Call it once, after the last change. */
+  async snapshot(plan: RestorePlan, { withoutRevoked = false } = {}): Promise<RestoredSnapshot> {
+    const { full, changes, newest } = plan;
+    await this.#settleLeases();
+    const revoked = this.#principalsBesides(new Set(newest.principals));
+    const present = [...this.#table("principals")].filter(({ id }) => isPrincipalRow(id));
+    const lacking = newest.principals.length - (present.length - revoked.length);
+    // Without a side log, they may have been revoked before the moment.
+    const hasRevoked = this.#hasSideLog && !withoutRevoked;
+    if (!hasRevoked)
+      await this.#put(revoked.map((id) => ({ table: "principals", id, principal: undefined })));
+    if (!this.#hasSideLog)
+      this.#replaying.job.onNote(
+        `${full.folder} is from before the upgrade to 0.4.0: it lacks later principals and audit entries, and its leases are estimates`,
+      );
+    const hasAuthRevision = [...this.#table("principals")].some(({ id }) => id === REVISION_ROW);
+    const revision = Math.max(this.#base.machine.revision, newest.revision);
+    const lastMs = Math.max(this.#base.machine.wall?.lastMs ?? 0, momentMsOf(plan));
+    const machine = {
+      ...this.#base.machine,
+      revision,
+      compacted: revision,
+      timeMs: this.#nowMs,
+      wall: { sinceMs: lastMs, lastMs },
+      leaseCount: this.#rows.count("leases"),
+      principalCount: this.#rows.count("principals"),
+      ...(hasAuthRevision && { hasAuthRevision }),
+      leaderLeaseMs: (changes.at(-1) ?? full).leader_lease_ms,
+    };
+    this.#replaying.job.onProgress(undefined, "making the snapshot");
+    const manifest = await this.#rows.manifest({ ...this.#base, machine }, () => this.#pause());
+    return { manifest, chunks: this.#rows.chunks(manifest), revoked, hasRevoked, lacking };
+  }
+
+  async close(): Promise<void> {
+    await this.#rows.close();
+    await rm(this.#path, { recursive: true, force: true });
+  }
+
+  async #load(pages: AsyncIterable<readonly StoredRow[]>): Promise<void> {
+    let done = 0;
+    for await (const page of pages) {
+      await this.#add(page.flatMap((row) => this.#copied(row) ?? []));
+      this.#replaying.job.onProgress(++done / this.#base.chunks, "reading the full copy");
+    }
+  }
+
+  #copied(stored: StoredRow): StoredRow | undefined {
+    const { table, key } = stored;
+    if (PAST_TABLES.has(table)) return undefined;
+    if ((table === "keys" || table === "expiries") && !this.#wants(readUserKey(key))) return undefined;
+    if (table === "leases" && stored.value !== undefined) this.#copiedLeases.add(readLeaseId(key));
+    const row = table === "expiries" ? decodeStoredRow(crypto, stored) : undefined;
+    if (row?.table !== "expiries" || row.expiry?.kind !== "ttl") return stored;
+    const seenMs = this.#base.machine.timeMs;
+    return encoded({
+      ...row,
+      expiry: this.#ttl(seenMs, row.expiry.expiresMs - seenMs),
+    });
+  }
+
+  /** Whether the full copy has this change already. To apply it again would undo a later touch. */
+  #has({ key, revision, put }: SavedChange): boolean {
+    const record = revision <= this.#base.machine.revision ? this.#recordOf(key) : undefined;
+    if (record === undefined) return false;
+    return (
+      record.modRevision > revision ||
+      (record.modRevision === revision &&
+        put !== undefined &&
+        equalBytes(record.value, put.value) &&
+        record.version === put.version)
+    );
+  }
+
+  #recordOf(key: Uint8Array): KeyRecord | undefined {
+    return decoded([this.#rows.get("keys", userKey(GROUP_ZERO, key))], "keys")[0]?.record;
+  }
+
+  #applySide(entries: readonly SideEntry[]): Promise<void> {
+    const rows: Row[] = [];
+    for (const entry of entries) {
+      const { revision, timeMs } = entry;
+      const row = changedRow(entry);
+      if (row === undefined) continue;
+      if (row.table !== "expiries") rows.push(row);
+      else if (row.expiry?.kind === "ttl" && this.#wants(row.key)) {
+        const text = keyText(row.key);
+        // A key that has moved has touches in the side logs of two groups, and its revisions tell their order.
+        if (revision >= (this.#touches.get(text)?.revision ?? 0))
+          this.#touches.set(text, { revision, expiry: this.#ttl(timeMs, row.expiry.expiresMs - timeMs) });
+      }
+    }
+    return this.#put(rows);
+  }
+
+  #forgetTouch({ key, revision }: SavedChange): void {
+    const text = keyText(key);
+    if ((this.#touches.get(text)?.revision ?? 0) < revision) this.#touches.delete(text);
+  }
+
+  #applyTouches(): Promise<void> {
+    const rows = [...this.#touches].flatMap(([text, { revision, expiry }]): Row[] => {
+      const key = textBytes(text);
+      const record = this.#recordOf(key);
+      return record?.leaseId === 0 && record.modRevision <= revision
+        ? [{ table: "expiries", key, expiry }]
+        : [];
+    });
+    return this.#put(rows);
+  }
+
+  /** `putMs` is the cluster time of the change. */
+  #rowsOf({ key, revision, author, put }: SavedChange, putMs: number): readonly StateRow[] {
+    const record = put && { ...put, modRevision: revision };
+    const rows = (expiry?: Expiry): StateRow[] => [
+      { table: "keys", key, record },
+      { table: "expiries", key, expiry },
+    ];
+    const { leaseId = 0, timeLeftMs } = put ?? {};
+    if (leaseId === 0) return rows(timeLeftMs === undefined ? undefined : this.#ttl(putMs, timeLeftMs));
+    const leased = rows({ kind: "lease", leaseId });
+    if (this.#hasSideLog || this.#copiedLeases.has(leaseId)) return leased;
+    // A grant changes no key, so the backup knows a lease only from its puts. A principal with a prefix can use
+    // only a lease that it owns, and the others ignore the owner.
+    const ttlMs = Math.max(TTL_MS_MIN, timeLeftMs ?? 0);
+    const lease = {
+      ttlMs,
+      expiresMs: putMs + ttlMs,
+      ...(author?.kind === "principal" && { owner: author.id }),
+    };
+    return [...leased, { table: "leases", id: leaseId, lease }];
+  }
+
+  /** If the key has outlived its TTL, the backup has missed a touch. The TTL then starts again. */
+  #ttl(seenMs: number, leftMs: number): Expiry {
+    const fromMs = seenMs + leftMs > this.#nowMs ? seenMs : this.#nowMs;
+    return { kind: "ttl", expiresMs: fromMs + Math.max(0, leftMs) };
+  }
+
+  async #settleLeases(): Promise<void> {
+    const used = new Set<number>();
+    for (const { expiry } of this.#table("expiries")) if (expiry?.kind === "lease") used.add(expiry.leaseId);
+    for (const page of this.#rows.pages("leases")) {
+      const rows = decoded(page, "leases");
+      await this.#put(
+        rows.map((row) => ({ ...row, lease: row.lease && this.#settled(row.lease, used.has(row.id)) })),
+      );
+      for (const { id } of rows) used.delete(id);
+    }
+    // While a wrong clock gives all changes one time, a lease's end may be saved one file before the deletes of its keys.
+    await this.#put(
+      [...used].map((id) => ({ table: "leases", id, lease: { ttlMs: TTL_MS_MIN, expiresMs: 0 } })),
+    );
+  }
+
+  /** Restarts a lease whose last renewal the backup may have missed. */
+  #settled(lease: Lease, hasKeys: boolean): Lease | undefined {
+    // A revoked lease has the end 0 while its last keys are deleted.
+    if (lease.expiresMs === 0) return lease;
+    const renewed = { ...lease, expiresMs: this.#nowMs + lease.ttlMs };
+    if (this.#hasSideLog) return lease.ttlMs <= BRIEF_TTL_MS ? renewed : lease;
+    if (lease.expiresMs > this.#nowMs) return lease;
+    return hasKeys ? renewed : undefined;
+  }
+
+  #principalsBesides(tags: ReadonlySet<string>): readonly string[] {
+    return [...this.#table("principals")].flatMap(({ id, principal: one }) =>
+      one &&
+      isPrincipalRow(id) &&
+      !tags.has(
+        principalTag(id, one.role, one.prefix, keyTagOf(one.verifier) + passwordTagOf(one.passwordHash)),
+      )
+        ? [id]
+        : [],
+    );
+  }
+
+  *#table<Table extends StateRow["table"]>(table: Table): Generator<RowOf<Table>, undefined> {
+    for (const page of this.#rows.pages(table)) yield* decoded(page, table);
+  }
+
+  #wants(key: Uint8Array): boolean {
+    const { start, end } = this.#replaying.interval ?? {};
+    return (!start || compareBytes(key, start) >= 0) && (!end || compareBytes(key, end) < 0);
+  }
+
+  #put(rows: readonly Row[]): Promise<void> {
+    return this.#add(rows.map(encoded));
+  }
+
+  #add(rows: readonly StoredRow[]): Promise<void> {
+    this.#replaying.job.signal.throwIfAborted();
+    return local(this.#path, () => this.#rows.add(rows));
+  }
+
+  #pause(): Promise<void> {
+    return setImmediate(undefined, { signal: this.#replaying.job.signal });
+  }
+}
+
+type RowOf<Table> = Extract<StateRow, { table: Table }>;
+
+function encoded(row: Row): StoredRow {
+  return { ...stateOperation(crypto, GROUP_ZERO, row), table: row.table };
+}
+
+function decoded<Table extends StateRow["table"]>(page: readonly StoredRow[], table: Table): RowOf<Table>[] {
+  return page
+    .map((row) => decodeStoredRow(crypto, row))
+    .filter((row): row is RowOf<Table> => row.table === table);
+}
+
+/** Cluster time stops while a cluster is down, so each record says how far it is from the wall clock. */
+function clusterTimeOf(wallMs: number, record: BackupRecord): number {
+  return wallMs - record.until_ms + record.cluster_time_ms;
+}

@@ -1,0 +1,130 @@
+import { present } from "../../../core/base/assert.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import type { Job } from "../../../core/base/job.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import { asDamage, BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
+import type { BackupRecord } from "../format/backup-record.ts";
+import { continues } from "../format/backup-record.ts";
+import { contentsOf, showSpan } from "./contents.ts";
+
+/** The files that make up the state of one moment. */
+export interface RestorePlan {
+  readonly full: BackupRecord;
+  /** In order. They may begin before the end of the full copy, and go on beyond the moment. They lack the principals. */
+  readonly changes: readonly BackupRecord[];
+  /** Undefined: all changes count. */
+  readonly atMs: number | undefined;
+  /** The last that the backup knows of the cluster. */
+  readonly newest: BackupRecord;
+}
+
+/**
+ * Chooses the files for a moment, by default for the last one. A damaged full copy is replaced by an earlier one, if
+ * the changes in between are there. Rejects with BackupDamage, or if the backup lacks the moment.
+ */
+export async function planRestore(
+  directory: BackupDirectory,
+  atMs: number | undefined,
+  job: Job,
+): Promise<RestorePlan> {
+  let damage: BackupDamage | undefined;
+  for (const folder of directory.folders.toReversed()) {
+    if (atMs !== undefined && folder.begunMs > atMs) continue;
+    const full = orDamage(() => directory.record(folder.name, 0));
+    if (full instanceof BackupDamage) {
+      damage ??= full;
+      continue;
+    }
+    if (atMs !== undefined && full.until_ms > atMs) continue;
+    const changes = await changesFor(directory, full, atMs, job);
+    if (changes === undefined) break;
+    const flaw = await directory.check(full, job.signal).catch(asDamage);
+    if (flaw instanceof BackupDamage) {
+      damage ??= flaw;
+      continue;
+    }
+    if (damage !== undefined)
+      job.onNote(`'${damage.file}' ${damage.flaw}, so an earlier full copy takes its place`);
+    return planOf(directory, { full, changes, atMs }, job);
+  }
+  throw damage ?? uncovered(directory, present(atMs, "the newest full copy reaches the last moment"));
+}
+
+function planOf(
+  directory: BackupDirectory,
+  { full, changes, atMs }: Omit<RestorePlan, "newest">,
+  { onNote }: Job,
+): RestorePlan {
+  const newest = directory.newestRecord(({ file, flaw }) => onNote(`'${file}' ${flaw}, but is not needed`));
+  const last = changes.at(-1);
+  if (last === undefined)
+    onNote(
+      `no changes follow the full copy ${full.folder}, so what was written while it was made may be missing`,
+    );
+  // After the loss of all disks, a scheduled run may have saved the empty cluster that took their place.
+  if (atMs === undefined && full.after_gap === true && full.folder !== directory.folders[0]?.name)
+    onNote(
+      `the last moment follows a gap, because ${full.reason}; kvadm backup ls shows earlier ones for --at`,
+    );
+  // A file also has some changes from after its time. In format 1 these may have been acknowledged before the run.
+  const lastMs = last !== undefined && last.format > 1 ? last.until_ms : undefined;
+  return { full, changes, atMs: atMs ?? lastMs, newest: present(newest, "the full copy has a record") };
+}
+
+/** The moment that a plan restores. */
+export function momentMsOf({ full, changes, atMs }: Omit<RestorePlan, "newest">): number {
+  return atMs ?? (changes.at(-1) ?? full).until_ms;
+}
+
+/** Like `changesUpTo`. For the full copy's own moment it omits missing or damaged changes, so that the copy can still be restored. */
+async function changesFor(
+  directory: BackupDirectory,
+  full: BackupRecord,
+  atMs: number | undefined,
+  { signal }: Job,
+): Promise<readonly BackupRecord[] | undefined> {
+  if (atMs !== full.until_ms) return changesUpTo(directory, full, atMs);
+  try {
+    const changes = changesUpTo(directory, full, atMs) ?? [];
+    for (const record of changes) await directory.check(record, signal);
+    return changes;
+  } catch (error) {
+    if (error instanceof BackupDamage) return [];
+    throw error;
+  }
+}
+
+/**
+ * Undefined if the changes end, or have a gap, before the moment. Even the moment of the full copy needs the first
+ * file, which has what was written while the copy was made.
+ */
+function changesUpTo(
+  directory: BackupDirectory,
+  full: BackupRecord,
+  atMs: number | undefined,
+): readonly BackupRecord[] | undefined {
+  const changes: BackupRecord[] = [];
+  const { folders } = directory;
+  for (const { name, count } of folders.slice(folders.findIndex(({ name }) => name === full.folder))) {
+    for (let index = name === full.folder ? 1 : 0; index < count; index++) {
+      const record = directory.record(name, index);
+      if (!continues(changes.at(-1) ?? full, record)) {
+        if (index === 0) return undefined;
+        throw directory.brokenChain(record);
+      }
+      if (index === 0) continue;
+      // A day has some 30,000 records, and each may list 1,000 principals.
+      changes.push({ ...record, principals: [] });
+      if (atMs !== undefined && record.until_ms >= atMs) return changes;
+    }
+  }
+  return atMs === undefined ? changes : undefined;
+}
+
+function uncovered(directory: BackupDirectory, atMs: number): ProgramError {
+  const { spans } = contentsOf(directory);
+  const nearest = [spans.findLast(({ fromMs }) => fromMs <= atMs), spans.find(({ fromMs }) => fromMs > atMs)];
+  const offer = nearest.flatMap((span) => (span === undefined ? [] : [showSpan(span)])).join(", and ");
+  const message = `the backup lacks ${new Date(atMs).toISOString()}; the nearest that it has is ${offer}: name such a moment, or leave out --at for the last one`;
+  return new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "not_covered" });
+}

@@ -1,0 +1,190 @@
+import { join } from "node:path";
+import { DEFAULT_PORT } from "../../../client/endpoint-text.ts";
+import { present } from "../../../core/base/assert.ts";
+import { planCluster } from "../../../node/settings/cluster-file.ts";
+import { initDataDirectory } from "../../../node/storage/data-directory.ts";
+import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
+import type { FoundingIdentity } from "../../../node/storage/format/identity-record.ts";
+import { openSnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
+import { restoredState } from "../../../node/storage/state/founding-state.ts";
+import { filePieces } from "../../../system/files/text-file.ts";
+import { WholeFile } from "../../../system/files/whole-file.ts";
+import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import { BackupDamage, type Folder } from "../format/backup-directory.ts";
+import type { BackupRecord } from "../format/backup-record.ts";
+import { continues } from "../format/backup-record.ts";
+import { writeSnapshot } from "../snapshot/snapshot-job.ts";
+import { ReplayedState, type Replaying } from "./replayed-state.ts";
+
+export interface Verdict {
+  readonly damages: readonly BackupDamage[];
+  /** For damage that interrupts a series of changes: the time up to which the files before it reach. */
+  readonly reachedMs: ReadonlyMap<BackupDamage, number>;
+  /** The files whose hash is right. */
+  readonly files: number;
+  /** How often a restored state was compared with a later full copy, or with the cluster's count of its keys. */
+  readonly comparisons: number;
+  /** The keys of the last moment, if a data directory was made of it. */
+  readonly restoredKeys: number | undefined;
+}
+
+/** A state, with the records from which it was built. */
+interface Built {
+  readonly state: ReplayedState;
+  readonly full: BackupRecord;
+}
+
+/**
+ * Reads every file of a backup in order. With `restores` it also replays them: where the changes of one folder lead to
+ * the full copy of the next, both must give the same keys.
+ */
+export class Verification {
+  readonly #replaying: Replaying;
+  readonly #restores: boolean;
+  readonly #damages: BackupDamage[] = [];
+  readonly #reachedMs = new Map<BackupDamage, number>();
+  #files = 0;
+  #comparisons = 0;
+  /** Undefined after damage, until the next record. */
+  #last: BackupRecord | undefined;
+  /** Whether all files since the last full copy are sound. */
+  #isWhole = false;
+  /** From the newest full copy. Undefined after damage, until the next one. */
+  #current: Built | undefined;
+  /** From the full copy before it, until the two are compared. */
+  #former: Built | undefined;
+
+  constructor(replaying: Replaying, restores: boolean) {
+    this.#replaying = replaying;
+    this.#restores = restores;
+  }
+
+  async run(): Promise<Verdict> {
+    try {
+      for (const folder of this.#replaying.directory.folders) await this.#verifyFolder(folder);
+      const restoredKeys = await this.#restoreLast();
+      return {
+        damages: this.#damages,
+        reachedMs: this.#reachedMs,
+        files: this.#files,
+        comparisons: this.#comparisons,
+        restoredKeys,
+      };
+    } finally {
+      await this.#dropStates();
+    }
+  }
+
+  async #verifyFolder({ name, count, files }: Folder): Promise<void> {
+    const { directory, job } = this.#replaying;
+    if (files.size === 0) return this.#note(new BackupDamage(join(directory.path, name), "is missing"));
+    for (let index = 0; index < count; index++) {
+      job.onProgress(index / count, `${name}: ${index} of ${count} files verified`);
+      try {
+        await this.#verifyFile(directory.record(name, index));
+      } catch (error) {
+        if (!(error instanceof BackupDamage)) throw error;
+        await this.#note(error);
+      }
+    }
+  }
+
+  async #verifyFile(record: BackupRecord): Promise<void> {
+    const { directory, job } = this.#replaying;
+    await directory.check(record, job.signal);
+    this.#files++;
+    if (this.#last !== undefined && !continues(this.#last, record)) {
+      if (record.index > 0) throw directory.brokenChain(record);
+      await this.#dropStates();
+    }
+    this.#last = record;
+    this.#isWhole ||= record.index === 0;
+    if (!this.#restores) return;
+    if (record.index === 0) await this.#begin(record);
+    else await this.#apply(record);
+    if (this.#current === undefined || record.keys === undefined) return;
+    const { keyCount } = this.#current.state;
+    this.#isWhole &&= keyCount === record.keys;
+    if (keyCount !== record.keys)
+      throw new BackupDamage(
+        directory.pathOf(record),
+        `leads to ${keyCount} keys, but the cluster had ${record.keys}`,
+      );
+    this.#comparisons++;
+  }
+
+  async #begin(full: BackupRecord): Promise<void> {
+    await this.#former?.state.close();
+    [this.#former, this.#current] = [this.#current, undefined];
+    this.#current = {
+      full,
+      state: await ReplayedState.of({ full, changes: [], atMs: undefined }, this.#replaying),
+    };
+  }
+
+  /** The first changes after a full copy end after that copy, so both states then stand for the same moment. */
+  async #apply(record: BackupRecord): Promise<void> {
+    const [current, former] = [this.#current, this.#former];
+    await current?.state.apply(record);
+    if (current === undefined || former === undefined) return;
+    await former.state.apply(record);
+    // Leases are left out, because the side log lacks brief renewals.
+    const tables =
+      former.full.side === undefined ? (["keys"] as const) : (["keys", "principals", "audit"] as const);
+    if ((await former.state.digest(tables)) !== (await current.state.digest(tables))) {
+      const path = this.#replaying.directory.pathOf(current.full);
+      this.#damages.push(
+        new BackupDamage(path, `differs from what the files of ${former.full.folder} lead to`),
+      );
+    }
+    this.#comparisons++;
+    this.#former = undefined;
+    await former.state.close();
+  }
+
+  /** Takes the steps of a real restore: a snapshot, and a node's data directory from it. */
+  async #restoreLast(): Promise<number | undefined> {
+    const { scratch, job } = this.#replaying;
+    if (this.#current === undefined || this.#last === undefined) return undefined;
+    const { state, full } = this.#current;
+    const file = join(scratch, "last.snap");
+    const snapshot = await state.snapshot({
+      full,
+      changes: [this.#last],
+      atMs: undefined,
+      newest: this.#last,
+    });
+    await writeSnapshot(snapshot, await WholeFile.create(file, false), job);
+    await this.#dropStates();
+    job.onProgress(undefined, "making a data directory");
+    const crypto = new SystemCrypto();
+    const identity = trialIdentity();
+    const founding = restoredState(await openSnapshotSource(crypto, filePieces(file)), identity.genesis);
+    await initDataDirectory(join(scratch, "node"), identity, crypto, { founding }).catch((error: unknown) => {
+      throw dataDirectoryProblem(error);
+    });
+    return founding.mark.machine.keyCount;
+  }
+
+  async #note(damage: BackupDamage): Promise<void> {
+    this.#damages.push(damage);
+    if (this.#last !== undefined && this.#isWhole) this.#reachedMs.set(damage, this.#last.until_ms);
+    this.#isWhole = false;
+    this.#last = undefined;
+    await this.#dropStates();
+  }
+
+  async #dropStates(): Promise<void> {
+    const states = [this.#former, this.#current];
+    [this.#former, this.#current] = [undefined, undefined];
+    for (const built of states) await built?.state.close();
+  }
+}
+
+/** The only member of a plain cluster, for a directory that is never started. */
+function trialIdentity(): FoundingIdentity {
+  const member = { name: "n1", host: "127.0.0.1", port: DEFAULT_PORT };
+  const { clusterId, genesis } = planCluster([member], new Uint8Array(32), new SystemCrypto());
+  const node = present(genesis.members[0], "the cluster has one member").id;
+  return { clusterId, genesis, node, incarnation: new Uint8Array(16).fill(1) };
+}

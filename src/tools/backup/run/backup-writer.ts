@@ -1,0 +1,165 @@
+import { createHash } from "node:crypto";
+import { dirname, join } from "node:path";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
+import { local } from "../../../system/files/whole-file.ts";
+import type { BackupDisk } from "../disk.ts";
+import { BackupDirectory, dataName, type Folder, recordName, refuseUrl } from "../format/backup-directory.ts";
+import { BACKUP_FORMAT, type BackupRecord, encodeRecord } from "../format/backup-record.ts";
+import { type ByteOutput, encrypting } from "../format/encryption.ts";
+
+const UNFINISHED_FOLDER = /^\d{6,}-\d{8}T\d{6}Z\.part$/;
+const UNFINISHED_FILE = /^\d{8}\..*\.part$/;
+
+/** What is known of a file before it is written. */
+export type FilePlace = Pick<BackupRecord, "folder" | "index" | "recipients"> & {
+  /** The bytes of the folder's earlier files. */
+  readonly bytesBefore: number;
+};
+
+/** Writes the content of a file, and returns the rest of its record. */
+export type Fill = (
+  write: ByteOutput["write"],
+) => Promise<Omit<BackupRecord, keyof FilePlace | "format" | "bytes" | "sha256" | "folder_bytes">>;
+
+/** The one process that may change a backup's directory. What is unfinished has a name that ends in `.part`. */
+export class BackupWriter {
+  readonly path: string;
+  readonly #disk: BackupDisk;
+  readonly #lock: { release(): void };
+
+  private constructor(path: string, disk: BackupDisk) {
+    this.path = path;
+    this.#disk = disk;
+    this.#lock = locked(path, disk);
+  }
+
+  /** Makes the directory if its parent exists, and locks it. */
+  static async open(path: string, disk: BackupDisk): Promise<BackupWriter> {
+    refuseUrl(path);
+    await local(path, async () => {
+      if (!disk.exists(path)) disk.makeDirectory(path);
+      // An earlier run may have been killed right after it made the directory.
+      if (disk.list(path).length === 0) disk.sync(dirname(path));
+    });
+    return new BackupWriter(path, disk);
+  }
+
+  /** The directory as it is now. */
+  read(): BackupDirectory {
+    return new BackupDirectory(this.path, this.#disk);
+  }
+
+  /** Removes what a killed run has left, and makes durable what it has finished. */
+  async removeUnfinished(): Promise<void> {
+    const { name = "", count = 0, files = [] } = this.read().folders.at(-1) ?? {};
+    for (const folder of this.#disk.list(this.path))
+      if (UNFINISHED_FOLDER.test(folder)) await this.#remove(folder);
+    // The file of an unfinished record goes first, because without that record it would look like damage.
+    const left = [...files].filter((file) => Number.parseInt(file, 10) >= count && file.includes(".changes"));
+    for (const file of [...left, ...[...files].filter((one) => UNFINISHED_FILE.test(one))])
+      await this.#remove(join(name, file));
+    await this.#sync("");
+  }
+
+  /** Adds a folder with a full copy. It gets its name when it is complete. */
+  async addFolder(place: FilePlace, fill: Fill): Promise<BackupRecord> {
+    const unfinished = `${place.folder}.part`;
+    await this.#change(unfinished, (path) => this.#disk.makeDirectory(path));
+    try {
+      const record = await this.#addPair(unfinished, place, fill);
+      await this.#rename(unfinished, place.folder);
+      return record;
+    } finally {
+      await this.#remove(unfinished);
+    }
+  }
+
+  addChanges(place: FilePlace, fill: Fill): Promise<BackupRecord> {
+    return this.#addPair(place.folder, place, fill);
+  }
+
+  /** Removes the records and files of the folders that `kept` does not count. An interruption leaves each folder whole. */
+  async thin(folders: readonly Folder[], kept: Readonly<Record<string, number>>): Promise<void> {
+    for (const { name, files } of folders) {
+      const count = kept[name];
+      if (count === undefined) {
+        await this.#rename(name, `${name}.part`);
+        await this.#remove(`${name}.part`);
+        continue;
+      }
+      // Remove the newest first, and each record before its file, so that a crash leaves no gap.
+      const thinned = [...files].filter(
+        (file) => /^\d{8}\./.test(file) && Number.parseInt(file, 10) >= count,
+      );
+      for (const file of thinned.sort().reverse()) await this.#remove(join(name, file));
+      if (thinned.length > 0) await this.#sync(name);
+    }
+  }
+
+  close(): void {
+    this.#lock.release();
+  }
+
+  /** The record is begun before its file gets its name. So a file with no record at all proves that the record was lost. */
+  async #addPair(folder: string, { bytesBefore, ...place }: FilePlace, fill: Fill): Promise<BackupRecord> {
+    const [data, json] = [join(folder, dataName(place)), join(folder, recordName(place.index))];
+    try {
+      const filled = await this.#fill(`${data}.part`, place.recipients, fill);
+      const record = { format: BACKUP_FORMAT, ...place, ...filled, folder_bytes: bytesBefore + filled.bytes };
+      await this.#change(`${json}.part`, (path) => this.#disk.overwrite(path, [encodeRecord(record)]));
+      for (const name of [data, json]) await this.#sync(`${name}.part`);
+      for (const name of [data, json]) await this.#rename(`${name}.part`, name);
+      return record;
+    } catch (error) {
+      if (!this.#disk.exists(join(this.path, json)))
+        for (const name of [data, `${data}.part`, `${json}.part`]) await this.#remove(name);
+      throw error;
+    }
+  }
+
+  async #fill(name: string, recipients: readonly string[], fill: Fill) {
+    const hash = createHash("sha256");
+    let bytes = 0;
+    await this.#change(name, (path) => this.#disk.overwrite(path, []));
+    const output = await encrypting(recipients, (piece) => {
+      hash.update(piece);
+      bytes += piece.length;
+      return this.#change(name, (path) => this.#disk.append(path, piece));
+    });
+    const facts = await fill(output.write);
+    await output.end();
+    return { ...facts, bytes, sha256: hash.digest("hex") };
+  }
+
+  async #rename(from: string, to: string): Promise<void> {
+    await this.#change(to, (path) => this.#disk.rename(join(this.path, from), path));
+    await this.#sync(dirname(to));
+  }
+
+  #sync(name: string): Promise<void> {
+    return this.#change(name, (path) => this.#disk.syncInBackground(path));
+  }
+
+  #remove(name: string): Promise<void> {
+    return this.#change(name, (path) => this.#disk.removeInBackground(path));
+  }
+
+  /** Gives `act` the path of a name in the directory, and turns its failure into a program error. */
+  #change(name: string, act: (path: string) => void | Promise<void>): Promise<void> {
+    const path = join(this.path, name);
+    return local(path, async () => act(path));
+  }
+}
+
+function locked(path: string, disk: BackupDisk): { release(): void } {
+  try {
+    const lock = disk.tryLock(path);
+    if (lock !== undefined) return lock;
+  } catch (error) {
+    throw dataDirectoryProblem(error);
+  }
+  const message = `another backup is running in '${path}': wait for it, or name another directory`;
+  throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "in_use" });
+}

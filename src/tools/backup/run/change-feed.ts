@@ -1,0 +1,136 @@
+import type { Client } from "../../../client/client.ts";
+import type { KeyChange } from "../../../client/replies.ts";
+import { parseCursor } from "../../../client/watches/watch-cursor.ts";
+import { type Mark, nextRevisionOf, type WatchPosition } from "../../../client/watches/watch-position.ts";
+import { compareBytes, EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
+import { hasCode } from "../../../core/base/errors.ts";
+import type { Job } from "../../../core/base/job.ts";
+import type { Position } from "../format/backup-record.ts";
+import { encodeBlock, type SavedChange } from "../format/change-file.ts";
+
+const ALL_KEYS = { start: EMPTY_BYTES, end: undefined };
+const BLOCK_BYTES = 256 * 1024;
+/** The bytes of a change in a block besides its key and value, roughly. */
+const CHANGE_BYTES = 50;
+/** A cursor is costly to make. So once a group is past its target, the position is only checked after this many changes. */
+const CHANGES_PER_CHECK = 1000;
+
+/** The cluster cannot tell all changes since a position. The message says why. */
+export class HistoryGap extends Error {
+  override readonly name = "HistoryGap";
+}
+
+/** Where a round gets its changes, and where it puts them. */
+export interface Feed {
+  readonly client: Client;
+  readonly job: Job;
+  readonly write: (block: Uint8Array) => Promise<void>;
+  /** Gives the time with which a change is stored. */
+  readonly corrected: (timeMs: number) => number;
+}
+
+/**
+ * Resolves once no further change can get this time. Returns false if the history begins later. A cluster whose clocks
+ * are wrong refuses to wait, and the backup goes on all the same.
+ */
+export async function passTime(client: Client, wallMs: number, signal: AbortSignal): Promise<boolean> {
+  try {
+    await client.revisions({ at: new Date(wallMs), signal });
+  } catch (error) {
+    if (hasCode(error, "compacted")) return false;
+    if (!hasCode(error, "bad_request")) throw error;
+  }
+  return true;
+}
+
+/** A position after every change that is acknowledged by now. */
+export async function presentPosition(client: Client, signal: AbortSignal): Promise<Position> {
+  const watch = client.watch({ signal });
+  try {
+    const revision = await watch.started;
+    return watch.cursor ?? revision;
+  } finally {
+    watch.close();
+  }
+}
+
+/** The highest revision before a position, in any group. */
+export function revisionBefore(position: Position): number {
+  return Math.max(...marksOf(position).map(({ from }) => from)) - 1;
+}
+
+/** Whether every key is at least as far in the position as in the target. A shard's revisions keep rising when it moves. */
+export function hasReached(position: Position, target: Position): boolean {
+  const wanted = marksOf(target);
+  return marksOf(position).every((mark) =>
+    wanted.every((one) => mark.from >= one.from || !overlap(mark, one)),
+  );
+}
+
+/**
+ * Writes the changes from one position up to at least another, in blocks, and returns where they end. Rejects with
+ * HistoryGap, or with a KvdError when the cluster does not answer.
+ */
+export async function copyChanges(
+  from: Position,
+  target: Position,
+  { client, job: { signal, onProgress }, write, corrected }: Feed,
+): Promise<{ readonly to: Position; readonly count: number }> {
+  if (hasReached(from, target)) return { to: from, count: 0 };
+  const start = typeof from === "number" ? { from } : { cursor: from };
+  const watch = client.watch({ ...start, progress: true, signal, onOutage: rethrow });
+  const wanted = marksOf(target);
+  let block: SavedChange[] = [];
+  let [bytes, count, checkedAt] = [0, 0, 0];
+  try {
+    for await (const event of watch) {
+      if (event.kind !== "progress") {
+        const change = savedChange(event, corrected);
+        block.push(change);
+        count++;
+        bytes += CHANGE_BYTES + change.key.length + (change.put?.value.length ?? 0);
+        if (bytes >= BLOCK_BYTES) {
+          await write(encodeBlock({ changes: block, side: [] }));
+          [block, bytes] = [[], 0];
+          onProgress(undefined, `${count} changes copied`);
+        }
+        const beyond = event.endsRevision ? event.revision + 1 - nextRevisionOf(wanted, event.key) : -1;
+        if (beyond < 0 || (beyond > 0 && count < checkedAt + CHANGES_PER_CHECK)) continue;
+        checkedAt = count;
+      }
+      const to = watch.cursor ?? event.revision + 1;
+      if (!hasReached(to, target)) continue;
+      if (block.length > 0) await write(encodeBlock({ changes: block, side: [] }));
+      return { to, count };
+    }
+  } catch (error) {
+    if (!hasCode(error, "compacted")) throw error;
+    throw new HistoryGap("the cluster's history no longer has the changes since the last backup", {
+      cause: error,
+    });
+  }
+  throw signal.reason;
+}
+
+function savedChange(change: KeyChange, corrected: (timeMs: number) => number): SavedChange {
+  const { key, revision, time, author } = change;
+  if (time === undefined) throw new HistoryGap("changes have no time until all members run 0.3.0 or later");
+  const timeMs = corrected(time.getTime());
+  const put = change.kind === "delete" ? undefined : { ...change.record, timeLeftMs: change.timeLeftMs };
+  return { key, revision, timeMs, author, put };
+}
+
+function marksOf(position: Position): WatchPosition {
+  return typeof position === "number" ? [{ ...ALL_KEYS, from: position }] : parseCursor(position, ALL_KEYS);
+}
+
+function overlap(left: Mark, right: Mark): boolean {
+  const beginsBelowEnd = (one: Mark, { end }: Mark): boolean => !end || compareBytes(one.start, end) < 0;
+  if (!beginsBelowEnd(left, right) || !beginsBelowEnd(right, left)) return false;
+  if (!left.scope || !right.scope || !equalBytes(left.scope.prefix, right.scope.prefix)) return true;
+  return (left.scope.shards & right.scope.shards) !== 0n;
+}
+
+function rethrow(error: Error): never {
+  throw error;
+}

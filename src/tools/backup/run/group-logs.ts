@@ -1,0 +1,63 @@
+import { hasCode } from "../../../core/base/errors.ts";
+import type { GroupId } from "../../../core/base/ids.ts";
+import type { ShardMap } from "../../../core/kv/shards/map.ts";
+import type { GroupLogs } from "../format/backup-record.ts";
+import { type Feed, HistoryGap } from "./change-feed.ts";
+import { copySideLog, isQuiet, presentSidePosition, type Reader, sidePageAt } from "./side-feed.ts";
+
+// A touch under a sharded prefix is only in the side log of the key's group. That log begins with a backup's first mark,
+// and ends with the group. So a backup follows the groups that existed at its full copy. Once a group has come or gone, or
+// has forgotten entries, the positions are undefined, and only a new full copy has all TTLs.
+
+/** Turns the groups' side logs on. Call it before the snapshot. */
+export async function presentGroupLogs(map: ShardMap, reader: Reader): Promise<GroupLogs | undefined> {
+  const at: Record<string, string> = {};
+  for (const { id: group } of map.groups.filter(({ isLost }) => !isLost)) {
+    const position = await unlessGone(presentSidePosition({ ...reader, group }));
+    if (position === undefined) return undefined;
+    at[group] = position;
+  }
+  return { next: map.nextGroup, at };
+}
+
+/** Whether the groups are the same, and have no new entries besides marks. */
+export async function areGroupsQuiet(logs: GroupLogs, map: ShardMap, reader: Reader): Promise<boolean> {
+  for (const [group, position] of positionsIn(logs)) {
+    const page = isLiving(group, map)
+      ? await unlessGone(sidePageAt(position, { ...reader, group }))
+      : undefined;
+    if (page === undefined || !isQuiet(page)) return false;
+  }
+  return logs.next === map.nextGroup;
+}
+
+/** Writes the new entries of every group that still has them. */
+export async function copyGroupLogs(
+  logs: GroupLogs,
+  map: ShardMap,
+  feed: Feed,
+): Promise<GroupLogs | undefined> {
+  const at: Record<string, string> = {};
+  let isWhole = logs.next === map.nextGroup;
+  for (const [group, from] of positionsIn(logs)) {
+    const to = isLiving(group, map) ? await unlessGone(copySideLog(from, { ...feed, group })) : undefined;
+    if (to === undefined) isWhole = false;
+    else at[group] = to;
+  }
+  return isWhole ? { ...logs, at } : undefined;
+}
+
+function positionsIn({ at }: GroupLogs): (readonly [GroupId, string])[] {
+  return Object.entries(at).map(([id, position]) => [Number(id) as GroupId, position]);
+}
+
+function isLiving(group: GroupId, { groups }: ShardMap): boolean {
+  return groups.some(({ id, isLost }) => id === group && !isLost);
+}
+
+function unlessGone<Result>(asked: Promise<Result>): Promise<Result | undefined> {
+  return asked.catch((error: unknown) => {
+    if (error instanceof HistoryGap || hasCode(error, "moved")) return undefined;
+    throw error;
+  });
+}

@@ -1,0 +1,41 @@
+import type { Client } from "../../../client/client.ts";
+import type { Revisions } from "../../../client/options.ts";
+import { toHex } from "../../../core/base/bytes.ts";
+import { hasCode } from "../../../core/base/errors.ts";
+import { shareLineage } from "../../../core/base/lineage.ts";
+import type { RangeItem } from "../../../core/wire/reply-messages.ts";
+import type { RestorePlan } from "../restore/restore-plan.ts";
+import { hasOtherHistory } from "./side-feed.ts";
+
+/** Every new cluster counts its leases from 1. Larger ids than this come from chance or from a clock, and do not repeat. */
+const COUNTED_LEASE_MAX = 2 ** 40;
+const ENDED_LEASE = Number.MAX_SAFE_INTEGER;
+
+/**
+ * Whether the cluster is known not to descend from the backup's. A restored cluster does: it has inherited its counted
+ * leases. An equal id is not enough, because a cluster that was created again from its node files keeps it.
+ */
+export async function isOtherCluster(
+  client: Client,
+  now: Revisions,
+  { full, changes }: RestorePlan,
+): Promise<boolean> {
+  const { to, side } = changes.at(-1) ?? full;
+  if (full.cluster_id !== toHex(client.clusterId))
+    return !shareLineage(Buffer.from(full.cluster_id, "hex"), client.clusterId);
+  if (typeof now === "number" && typeof to === "number" && now + 1 < to) return true;
+  try {
+    return side !== undefined && (await hasOtherHistory(client, side.to));
+  } catch (error) {
+    // Only admins may read the side log.
+    if (hasCode(error, "forbidden")) return false;
+    throw error;
+  }
+}
+
+/** Gives a key of another cluster an ended lease, if its lease's id may belong to an unrelated lease here. */
+export function withoutCountedLease(item: RangeItem): RangeItem {
+  const { leaseId } = item.record;
+  const isCounted = leaseId !== 0 && leaseId <= COUNTED_LEASE_MAX;
+  return isCounted ? { ...item, record: { ...item.record, leaseId: ENDED_LEASE } } : item;
+}

@@ -1,0 +1,375 @@
+import { toHex } from "../../../core/base/bytes.ts";
+import { CLUSTER_0_4, CLUSTER_0_5 } from "../../../core/base/cluster-version.ts";
+import { failure, KvdError } from "../../../core/base/errors.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import type { Job } from "../../../core/base/job.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import type { Clock } from "../../../core/base/seams.ts";
+import { EMPTY_MAP, type ShardMap } from "../../../core/kv/shards/map.ts";
+import {
+  leaderOf,
+  NODE_TIMEOUT_MS,
+  type Surveyed,
+  surveyMembers,
+  whyNoLeader,
+} from "../../monitor/survey.ts";
+import { asDamage, type BackupDirectory, type Folder, folderName } from "../format/backup-directory.ts";
+import { type BackupRecord, type Position, principalTag } from "../format/backup-record.ts";
+import type { Chain } from "../restore/contents.ts";
+import type { Source } from "../snapshot/snapshot-fetch.ts";
+import { saveWhole } from "../snapshot/whole-snapshot.ts";
+import type { BackupWriter } from "./backup-writer.ts";
+import {
+  copyChanges,
+  HistoryGap,
+  hasReached,
+  passTime,
+  presentPosition,
+  revisionBefore,
+} from "./change-feed.ts";
+import { believedMs, CLOCK_ERROR_MS, timeCorrection } from "./clocks.ts";
+import { areGroupsQuiet, copyGroupLogs, presentGroupLogs } from "./group-logs.ts";
+import { copySideLog, isQuiet, presentSidePosition, sidePageAt } from "./side-feed.ts";
+import { type KeepRule, keepRuleOf, keptRecords } from "./thinning.ts";
+
+/** While nothing changes, a run that follows writes a record only this often. */
+const IDLE_MS = 60_000;
+/** A run that follows waits this long after a full copy before new principals cause another. */
+const FULL_COPY_PAUSE_MS = 5 * 60_000;
+/** A restore must apply all changes of a folder. So they may not outgrow both this and twice the full copy. */
+const CHANGES_BYTES_MIN = 256 * 2 ** 20;
+/** A run that follows spends at most this share of its time on checking its files again. */
+const CHECK_SHARE = 0.02;
+const FIRST = "it is the first";
+
+export interface BackupSettings {
+  readonly recipients: readonly string[];
+  readonly fullEveryMs: number;
+  /** The parts of the rule that this run changes. The directory remembers the others. */
+  readonly keep: Partial<KeepRule>;
+}
+
+export interface BackupContext extends Source {
+  readonly job: Job;
+  readonly clock: Clock;
+  readonly writer: BackupWriter;
+  readonly settings: BackupSettings;
+}
+
+/** What one round has written. */
+export interface Round {
+  /** The full copy, if it made one. */
+  readonly full: BackupRecord | undefined;
+  readonly last: BackupRecord;
+  readonly changes: number;
+  /** The folders that it has removed, and those of which it has kept only the full copy. */
+  readonly removed: readonly string[];
+  readonly thinned: readonly string[];
+}
+
+/** The fields of a record that describe the cluster at one moment. */
+type Facts = Pick<
+  BackupRecord,
+  "cluster_id" | "until_ms" | "cluster_time_ms" | "principals" | "leader_lease_ms" | "keep"
+>;
+
+/** Brings a directory up to date with a cluster, round by round. */
+export class Rounds {
+  readonly #context: BackupContext;
+  /** The directory's last readable record when the run began. */
+  readonly #found: BackupRecord | undefined;
+  readonly #keep: KeepRule;
+  /** What the next changes continue, or why they cannot. */
+  #chain: Chain | string = FIRST;
+  #isFirstRound = true;
+  /** When the files of the chain are checked next, by the monotonic clock. */
+  #checkDueMs = Number.NEGATIVE_INFINITY;
+  /** The members that answered the last survey. */
+  #answering: readonly Surveyed[] = [];
+  /** The cluster's wall clock at the last survey. */
+  #clockMs = 0;
+  /** Whether all members ran 0.4.0 or later at the last survey. */
+  #hasSideLog = false;
+  /** The shard map at the last survey, if the cluster has ever had groups and all members ran 0.5.0 or later. */
+  #map: ShardMap | undefined;
+  /** The cluster that the directory belongs to, in hex. The client itself would go on with a restored one. */
+  #clusterId: string | undefined;
+  #reportedMs = 0;
+
+  /** Throws if the run would add plain files to an encrypted backup. */
+  constructor(context: BackupContext) {
+    const { writer, settings } = context;
+    this.#context = context;
+    this.#found = writer.read().newestRecord(() => undefined);
+    this.#clusterId = this.#found?.cluster_id;
+    this.#keep = keepRuleOf(this.#found?.keep, settings.keep);
+    if (settings.recipients.length === 0 && (this.#found?.recipients.length ?? 0) > 0)
+      throw usageError(
+        `the backup in '${writer.path}' is encrypted: pass --encrypt-to, or name another directory`,
+      );
+  }
+
+  /** Saves every change that is acknowledged by now, and a full copy if one is due. */
+  async next(): Promise<Round> {
+    const { job, writer } = this.#context;
+    if (this.#isFirstRound) await writer.removeUnfinished();
+    await this.#checkFiles();
+    const saved = await this.#catchUp(this.#isFirstRound);
+    const due = this.#reasonForCopy();
+    if (typeof this.#chain === "string" && due !== FIRST) job.onNote(`the backup has a gap, because ${due}`);
+    const full = due === undefined ? undefined : await this.#copy(due);
+    const changes = full === undefined ? saved : saved + (await this.#catchUp(true));
+    const removals = full === undefined ? { removed: [], thinned: [] } : await this.#thin(full);
+    if (this.#isFirstRound && !this.#hasSideLog)
+      job.onNote(
+        "until all members run 0.4.0, only full copies have the exact leases, principals and audit trail",
+      );
+    this.#isFirstRound = false;
+    if (typeof this.#chain === "string") {
+      const message = `a full copy is saved, but no later change, because ${this.#chain}: see the alert KvdBackupTooOld in TROUBLESHOOTING.md`;
+      throw new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "compacted" });
+    }
+    const { last } = this.#chain;
+    await this.#report(last.until_ms);
+    return { full, last, changes, ...removals };
+  }
+
+  /** Every later moment needs all files of the newest folder, so a run builds only on files that it has checked. */
+  async #checkFiles(): Promise<void> {
+    const { clock, writer, settings, job } = this.#context;
+    const startMs = clock.nowMs();
+    if (startMs < this.#checkDueMs) return;
+    this.#chain = await chainIn(writer.read(), settings.recipients, job);
+    this.#checkDueMs = startMs + (clock.nowMs() - startMs) / CHECK_SHARE;
+  }
+
+  /** Tells the cluster how far the backup reaches. The backup is good even if that fails. */
+  async #report(untilMs: number): Promise<void> {
+    if (untilMs === this.#reportedMs) return;
+    this.#reportedMs = untilMs;
+    const {
+      client,
+      job: { signal },
+    } = this.#context;
+    const until = new Date(untilMs);
+    const limits = { timeoutMs: NODE_TIMEOUT_MS };
+    await Promise.allSettled(
+      this.#hasSideLog
+        ? [client.operator.noteBackup(until, { signal })]
+        : this.#answering.map(({ address }) => client.operator.reportBackup(address, until, limits)),
+    );
+  }
+
+  #reasonForCopy(): string | undefined {
+    if (typeof this.#chain === "string") return this.#chain;
+    const { full, last } = this.#chain;
+    // The times within a folder never fall, so they would stay in the future.
+    if (last.until_ms - this.#clockMs > CLOCK_ERROR_MS) return "the cluster's clocks were set back";
+    const ageMs = last.until_ms - full.until_ms;
+    if (ageMs >= this.#context.settings.fullEveryMs) return "the last one is older than --full-every";
+    if (last.folder_bytes - full.bytes > Math.max(CHANGES_BYTES_MIN, 2 * full.bytes))
+      return "the changes have outgrown the last one";
+    if (this.#hasSideLog && last.side === undefined)
+      return "the last one is from before the upgrade to 0.4.0";
+    if (this.#map && !last.group_logs) return "the changes may lack TTLs under a sharded prefix";
+    if (this.#hasSideLog) return undefined;
+    // Without a side log, only a full copy has the verifiers of the secrets.
+    const hasNewKey = last.principals.some((tag) => !full.principals.includes(tag));
+    if (hasNewKey && (this.#isFirstRound || ageMs >= FULL_COPY_PAUSE_MS))
+      return "a principal is new, or has a new key";
+    return undefined;
+  }
+
+  /** The positions are taken before the snapshot, so the changes that follow overlap with it and none is missed. */
+  async #copy(reason: string): Promise<BackupRecord> {
+    const { client, job, writer, settings } = this.#context;
+    const { facts: before } = await this.#survey();
+    const last = typeof this.#chain === "string" ? undefined : this.#chain.last;
+    const side = this.#hasSideLog && (last?.side?.to ?? (await presentSidePosition(this.#context)));
+    const position = last?.to ?? (await presentPosition(client, job.signal));
+    const logs = this.#map && (await presentGroupLogs(this.#map, this.#context));
+    const start = {
+      from: position,
+      to: position,
+      ...(side && { side: { from: side, to: side } }),
+      ...(logs && { group_logs: logs }),
+      after_gap: last === undefined,
+    };
+    const { folders } = writer.read();
+    const earlier = this.#kept(
+      folders.filter(({ files }) => files.size > 0),
+      before.until_ms,
+    );
+    const folder = folderName((folders.at(-1)?.number ?? 0) + 1, before.until_ms);
+    const place = { folder, index: 0, recipients: [...settings.recipients], bytesBefore: 0 };
+    const full = await writer.addFolder(place, async (write) => {
+      const sink = { write, finish: async () => undefined, abandon: async () => undefined };
+      const { manifest } = await saveWhole(sink, undefined, {
+        ...this.#context,
+        maxAgeMs: 0,
+        needsQuorum: true,
+      });
+      const { revision, keyCount: keys } = manifest.machine;
+      // A principal that was created meanwhile may be missing in the snapshot.
+      const facts = { ...(await this.#survey()).facts, principals: before.principals };
+      return { ...facts, ...start, revision, keys, folder_changes: 0, reason, earlier };
+    });
+    this.#chain = { full, last: full };
+    return full;
+  }
+
+  /** How many records each folder keeps. */
+  #kept(folders: readonly Folder[], clusterMs: number): Record<string, number> {
+    const { clock, job, settings } = this.#context;
+    const isRuleKnown = this.#found?.keep !== undefined || Object.keys(settings.keep).length > 0;
+    // One clock that is far ahead must not make everything look old.
+    if (isRuleKnown || !this.#isFirstRound || folders.length === 0)
+      return keptRecords(folders, this.#keep, Math.min(clusterMs, clock.wallMs()));
+    job.onNote(
+      "the directory does not say what it keeps, so nothing is removed now; the next full copy applies the defaults, unless a run sets --keep, --keep-daily or --keep-weekly",
+    );
+    return Object.fromEntries(folders.map(({ name, count }) => [name, count]));
+  }
+
+  async #thin({ folder, earlier = {} }: BackupRecord): Promise<Pick<Round, "removed" | "thinned">> {
+    const { writer } = this.#context;
+    const older = writer.read().folders.filter(({ name }) => name !== folder);
+    await writer.thin(older, earlier);
+    return {
+      removed: older.filter(({ name }) => earlier[name] === undefined).map(({ name }) => name),
+      thinned: older.filter(({ name, count }) => (earlier[name] ?? count) < count).map(({ name }) => name),
+    };
+  }
+
+  /** Returns the number of changes that it has saved. A gap ends the chain. */
+  async #catchUp(needsRecord: boolean): Promise<number> {
+    if (typeof this.#chain === "string") return 0;
+    const { full, last } = this.#chain;
+    const { facts: surveyed, leader } = await this.#survey();
+    const facts = { ...surveyed, until_ms: Math.max(last.until_ms, surveyed.until_ms) };
+    try {
+      const hasChanged =
+        (await this.#hasChangedSince(last)) || facts.principals.join() !== last.principals.join();
+      if (!hasChanged && !needsRecord && facts.until_ms - last.until_ms < IDLE_MS) return 0;
+      const record = await this.#addChanges(last, facts, leader);
+      this.#chain = { full, last: record };
+      return record.folder_changes - last.folder_changes;
+    } catch (error) {
+      if (!(error instanceof HistoryGap)) throw error;
+      this.#chain = error.message;
+      return 0;
+    }
+  }
+
+  /** Rejects with HistoryGap unless the cluster continues the history of this record. */
+  async #hasChangedSince({ side, group_logs, to, until_ms }: BackupRecord): Promise<boolean> {
+    const { client, job } = this.#context;
+    const now = await presentPosition(client, job.signal);
+    if (side !== undefined && this.#hasSideLog)
+      return (
+        !isQuiet(await sidePageAt(side.to, this.#context)) ||
+        !hasReached(to, now) ||
+        !(await (group_logs && this.#map ? areGroupsQuiet(group_logs, this.#map, this.#context) : true))
+      );
+    // Without a position in the side log, check only that the history reaches back to the record's time. A new cluster's does not.
+    if (side === undefined && hasReached(now, to) && (await passTime(client, until_ms, job.signal)))
+      return !hasReached(to, now);
+    throw new HistoryGap("the cluster's history does not reach back to the last backup");
+  }
+
+  async #addChanges(last: BackupRecord, facts: Facts, leader: Surveyed): Promise<BackupRecord> {
+    const { client, clock, job, writer } = this.#context;
+    const corrected = timeCorrection(facts.until_ms, clock);
+    await passTime(client, facts.until_ms, job.signal);
+    const { target, keys } = await this.#target(leader);
+    const { folder, recipients } = last;
+    const place = { folder, index: last.index + 1, recipients, bytesBefore: last.folder_bytes };
+    return writer.addChanges(place, async (write) => {
+      const feed = { client, job, write, corrected };
+      const { to, count } = await copyChanges(last.to, target, feed);
+      const logs = last.group_logs && this.#map && (await copyGroupLogs(last.group_logs, this.#map, feed));
+      return {
+        ...facts,
+        from: last.to,
+        to,
+        ...(last.side && { side: { from: last.side.to, to: await copySideLog(last.side.to, feed) } }),
+        ...(logs && { group_logs: logs }),
+        revision: Math.max(last.revision, revisionBefore(to)),
+        ...(to === target && keys !== undefined && { keys }),
+        folder_changes: last.folder_changes + count,
+      };
+    });
+  }
+
+  /** Where a round ends. Without shards the leader also tells how many keys there are at that position. */
+  async #target(leader: Surveyed): Promise<{ readonly target: Position; readonly keys?: number }> {
+    const { client, job } = this.#context;
+    const target = await presentPosition(client, job.signal);
+    if (typeof target === "string") return { target };
+    const { revision, keys, groups } = await client.status(leader.address, { signal: job.signal });
+    return groups === undefined && revision + 1 >= target ? { target: revision + 1, keys } : { target };
+  }
+
+  async #survey(): Promise<{ readonly facts: Facts; readonly leader: Surveyed }> {
+    const { client, timeoutMs, job, writer } = this.#context;
+    // This request waits for an election to end.
+    await client.operator.watermark({ signal: job.signal });
+    const members = await surveyMembers(client, timeoutMs);
+    this.#answering = members.filter((member) => member.status !== undefined);
+    const leader = leaderOf(members);
+    const status = leader?.status;
+    if (leader === undefined || status?.measures === undefined)
+      throw new KvdError(failure("no_leader", "not_applied", whyNoLeader(members)));
+    const clusterId = toHex(status.clusterId);
+    this.#clusterId ??= clusterId;
+    if (clusterId !== this.#clusterId) {
+      const message = `'${writer.path}' has the backup of another cluster, and a restored cluster counts as another: name a new directory`;
+      throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "foreign_cluster" });
+    }
+    const { principals } = await client.principals({ signal: job.signal });
+    const clocksMs = members.flatMap((member) => member.status?.measures?.wallMs ?? []);
+    this.#clockMs = believedMs(status.measures.wallMs, clocksMs);
+    this.#hasSideLog = (status.clusterVersion ?? 0) >= CLUSTER_0_4;
+    const { map } = await client.shards.view({ signal: job.signal });
+    const hasGroupLogs = map.nextGroup > EMPTY_MAP.nextGroup && (status.clusterVersion ?? 0) >= CLUSTER_0_5;
+    this.#map = hasGroupLogs ? map : undefined;
+    // An earlier leader, or another group's leader, may have stamped changes with a clock that is a little ahead.
+    const changesMs = members.flatMap(
+      (member) => member.status?.measures?.figures.get("change_time_ms") ?? [],
+    );
+    const facts = {
+      cluster_id: clusterId,
+      until_ms: Math.max(this.#clockMs, ...changesMs.filter((ms) => ms <= this.#clockMs + CLOCK_ERROR_MS)),
+      cluster_time_ms: Math.floor(status.timeMs),
+      principals: principals.map(({ id, role, prefix, keyTag = "", passwordTag = "" }) =>
+        principalTag(id, role, prefix, keyTag + passwordTag),
+      ),
+      leader_lease_ms: status.leaderLeaseMs,
+      keep: this.#keep,
+    };
+    return { facts, leader };
+  }
+}
+
+/** The newest folder's records, or the reason why it cannot be continued. */
+async function chainIn(
+  directory: BackupDirectory,
+  recipients: readonly string[],
+  job: Job,
+): Promise<Chain | string> {
+  const folder = directory.folders.at(-1);
+  if (folder === undefined) return FIRST;
+  try {
+    const full = directory.record(folder.name, 0);
+    if (recipients.join() !== full.recipients.join()) return "the keys of --encrypt-to have changed";
+    let last = full;
+    for (last of directory.records(folder)) {
+      job.onProgress(last.index / folder.count, `${last.index} of ${folder.count} files checked`);
+      await directory.check(last, job.signal);
+    }
+    return { full, last };
+  } catch (error) {
+    const { file, flaw } = asDamage(error);
+    return `'${file}' ${flaw}`;
+  }
+}

@@ -1,0 +1,82 @@
+import type { Operator } from "../../../client/operator.ts";
+import { present } from "../../../core/base/assert.ts";
+import type { GroupId } from "../../../core/base/ids.ts";
+import type { SideEntry, SidePage } from "../../../core/kv/side-log.ts";
+import { encodeBlock } from "../format/change-file.ts";
+import { type Feed, HistoryGap } from "./change-feed.ts";
+
+// A position in the side log is the id, the revision and both times of the last entry that was read. No other history
+// has the same four numbers.
+
+/** Without a group, it reads home's side log. */
+export type Reader = Pick<Feed, "client" | "job"> & { readonly group?: GroupId };
+
+function operatorOf({ client, group }: Reader): Operator {
+  return group === undefined ? client.operator : client.shards.operator(group);
+}
+
+/** Turns the side log on, and returns a position after every change that is acknowledged by now. */
+export async function presentSidePosition(reader: Reader): Promise<string> {
+  const [operator, { signal }] = [operatorOf(reader), reader.job];
+  await operator.markSideLog({ signal });
+  return endOf(await operator.sideLog(0, { signal }));
+}
+
+/** The page that begins with the entry of a position. Rejects with HistoryGap if the cluster lacks that entry. */
+export async function sidePageAt(position: string, reader: Reader): Promise<SidePage> {
+  const id = Number.parseInt(position, 10);
+  const page = await operatorOf(reader).sideLog(id, { signal: reader.job.signal });
+  const found = findIn(page, id, position);
+  if (found === "same") return page;
+  throw new HistoryGap(
+    found === "forgotten"
+      ? "the cluster's history no longer has the changes since the last backup"
+      : "the cluster has another history than at the last backup: it was made anew, or set back",
+  );
+}
+
+/** Whether the cluster never had the entry of a position. False if it may have forgotten that entry. */
+export async function hasOtherHistory(client: Reader["client"], position: string): Promise<boolean> {
+  const id = Number.parseInt(position, 10);
+  return findIn(await client.operator.sideLog(id), id, position) === "other";
+}
+
+function findIn(
+  { entries: [entry], newest }: SidePage,
+  id: number,
+  position: string,
+): "same" | "forgotten" | "other" {
+  if (entry === undefined) return newest > id ? "forgotten" : "other";
+  return positionOf(id, entry) === position ? "same" : "other";
+}
+
+/** Whether only the marks of backups follow the first entry. */
+export function isQuiet({ first, newest, entries }: SidePage): boolean {
+  return first + entries.length > newest && entries.slice(1).every(({ change }) => change.kind === "mark");
+}
+
+/**
+ * Sets a mark, writes the entries from a position up to that mark at least, and returns where they end. Call it after
+ * the keys are copied: a cluster that has the returned entry then has all those changes too.
+ */
+export async function copySideLog(from: string, feed: Feed & Reader): Promise<string> {
+  const { job, write, corrected } = feed;
+  await operatorOf(feed).markSideLog({ signal: job.signal });
+  let page = await sidePageAt(from, feed);
+  for (const { newest } = page; ; page = await sidePageAt(endOf(page), feed)) {
+    const side = page.entries
+      .slice(1)
+      .filter(({ change }) => change.kind !== "mark")
+      .map((entry) => ({ ...entry, wallMs: corrected(entry.wallMs) }));
+    if (side.length > 0) await write(encodeBlock({ changes: [], side }));
+    if (page.first + page.entries.length > newest) return endOf(page);
+  }
+}
+
+function endOf({ first, entries }: SidePage): string {
+  return positionOf(first + entries.length - 1, present(entries.at(-1), "a marked side log has an entry"));
+}
+
+function positionOf(id: number, { revision, wallMs, timeMs }: SideEntry): string {
+  return [id, revision, wallMs, timeMs].join(":");
+}

@@ -1,0 +1,98 @@
+import type { Client } from "../../../client/client.ts";
+import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import { KvdError } from "../../../core/base/errors.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { GROUP_ZERO, type Slot, slot } from "../../../core/base/ids.ts";
+import type { Job } from "../../../core/base/job.ts";
+import { LayoutError } from "../../../core/base/layout.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import type { Address } from "../../../core/base/seams.ts";
+import { decodeManifest } from "../../../node/storage/format/snapshot-manifest.ts";
+import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
+import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import type { AskedGroup } from "../../monitor/group-survey.ts";
+import { leaderOf, type Surveyed } from "../../monitor/survey.ts";
+import type { SnapshotStream } from "./snapshot-job.ts";
+
+/** The default timeout of each request. A chunk may come from a busy disk. */
+const TIMEOUT_MS = 30_000;
+/** Followers that are no further behind than this are up to date. */
+const LAG_SLOTS_MAX = 1000;
+
+/** A running cluster, and how to ask it. */
+export interface Source {
+  readonly client: Client;
+  readonly timeoutMs: number;
+  /** The timeout for each chunk of a snapshot, if the user has set one. */
+  readonly chunkTimeoutMs?: number | undefined;
+  /** The member that sends the snapshot of home; by default a follower. */
+  readonly sender?: Address | undefined;
+}
+
+export interface Fetching extends Source {
+  readonly job: Job;
+  /** An existing snapshot is reused if it has every change older than this. With 0 it must have all changes. */
+  readonly maxAgeMs: number;
+  /** Fails if no quorum answers, instead of taking what one node has. */
+  readonly needsQuorum?: boolean;
+}
+
+/** Asks a member of a group for a snapshot. */
+export async function fetchSnapshot(
+  group: AskedGroup,
+  fetching: Fetching,
+): Promise<SnapshotStream & { readonly node: string }> {
+  const { job, maxAgeMs, sender, chunkTimeoutMs = TIMEOUT_MS } = fetching;
+  const address = group.id === GROUP_ZERO && sender !== undefined ? sender : bestOf(group).address;
+  const least = await watermarkOf(fetching, group, address);
+  job.onProgress(undefined, `a snapshot is being made by ${formatEndpoint(address)}`);
+  const limits = { timeoutMs: chunkTimeoutMs, signal: job.signal };
+  const snapshot = await group.operator.snapshot(address, { least, maxAgeMs, ...limits });
+  return { manifest: manifestOf(snapshot.manifest), chunks: snapshot.chunks(), node: snapshot.servedBy };
+}
+
+/** A slot above all acknowledged changes. If no quorum answers, it warns and takes what the node has applied. */
+async function watermarkOf(
+  { job, timeoutMs, needsQuorum }: Fetching,
+  { id, operator, members }: AskedGroup,
+  address: Address,
+): Promise<Slot> {
+  const limits = { timeoutMs };
+  const reader = leaderOf(members)?.address ?? address;
+  try {
+    return await (id === GROUP_ZERO ? operator.watermark(limits) : operator.watermarkAt(reader, limits));
+  } catch (error) {
+    if (needsQuorum || !(error instanceof KvdError && error.failure.retryable)) throw error;
+    const whose = id === GROUP_ZERO ? "" : ` of group ${id}`;
+    job.onNote(`no quorum${whose} answers: saving one node's state, which may not be the latest`);
+    return members.find(({ endpoint }) => endpoint === formatEndpoint(address))?.status?.applied ?? slot(0);
+  }
+}
+
+/** An up-to-date follower, or else the most advanced member. */
+function bestOf({ id, members }: AskedGroup): Surveyed {
+  const appliedOf = ({ status }: Surveyed): number => status?.applied ?? 0;
+  const answering = members.filter(({ status }) => status !== undefined);
+  const [first] = answering.toSorted((left, right) => appliedOf(right) - appliedOf(left));
+  if (first === undefined) {
+    const message =
+      id === GROUP_ZERO
+        ? "no member answers"
+        : `no member of group ${id} answers, and a snapshot needs its keys: see kvadm status`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "no_answer" });
+  }
+  const leader = leaderOf(members);
+  const least = appliedOf(first) - LAG_SLOTS_MAX;
+  // Prefer a follower, because a snapshot would slow the leader down.
+  return answering.find((member) => member !== leader && appliedOf(member) >= least) ?? first;
+}
+
+function manifestOf(encoded: Uint8Array): SnapshotManifest {
+  try {
+    return decodeManifest(new SystemCrypto(), encoded);
+  } catch (error) {
+    if (!(error instanceof LayoutError)) throw error;
+    const message = `this kvadm cannot read the node's snapshot (${error.message}): use the node's version`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "other_format", cause: error });
+  }
+}

@@ -1,0 +1,37 @@
+import type { Job } from "../../../core/base/job.ts";
+import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
+import { SnapshotFileWriter } from "../../../node/storage/snapshots/snapshot-file.ts";
+import type { WholeFile } from "../../../system/files/whole-file.ts";
+import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+
+/** Where the bytes of a snapshot go. */
+export type Sink = Pick<WholeFile, "write" | "finish" | "abandon">;
+
+/** A manifest with its sealed chunks. */
+export interface SnapshotStream {
+  readonly manifest: SnapshotManifest;
+  readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+}
+
+/** Verifies a snapshot while it writes it, and completes the sink or else abandons it. */
+export async function writeSnapshot(
+  { manifest, chunks }: SnapshotStream,
+  sink: Sink,
+  job: Job,
+): Promise<void> {
+  const writer = new SnapshotFileWriter(new SystemCrypto(), manifest, Date.now());
+  try {
+    await sink.write(writer.header());
+    let written = 0;
+    for await (const chunk of chunks) {
+      job.signal.throwIfAborted();
+      await sink.write(writer.chunk(chunk));
+      written++;
+      job.onProgress(written / manifest.chunks, `${written} of ${manifest.chunks} chunks written`);
+    }
+    await sink.write(writer.trailer());
+    await sink.finish();
+  } finally {
+    await sink.abandon();
+  }
+}

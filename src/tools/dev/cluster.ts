@@ -1,0 +1,420 @@
+import { existsSync, readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import type { Client } from "../../client/client.ts";
+import { parseEndpoint } from "../../client/endpoint-text.ts";
+import { openClient } from "../../client/open.ts";
+import type { ClientOptions } from "../../client/options.ts";
+import { KvdError } from "../../core/base/errors.ts";
+import type { Address } from "../../core/base/seams.ts";
+import { pause } from "../../system/io/system-timers.ts";
+import { makeDirectories } from "./make-directories.ts";
+import { MisuseError } from "./misuse-error.ts";
+import { freePorts } from "./ports.ts";
+import type { ProcessState } from "./process-identity.ts";
+import { signalProcess, stateOf } from "./process-identity.ts";
+import { runToEnd, startDaemon } from "./programs.ts";
+import type { NodeEntry } from "./state-file.ts";
+import { readState, whileLocked, writeState } from "./state-file.ts";
+
+const HOST = "127.0.0.1";
+const CLUSTER_FILE = "cluster.yaml";
+/** Only in an encrypted cluster: the files that `kvadm cluster new --out` writes. */
+const SECRETS_DIRECTORY = "secrets";
+const READY_MS = 30_000;
+/** Handing leadership over takes at most two election time-outs, and closing the disk a little more. */
+const STOP_MS = 10_000;
+const POLL_MS = 20;
+
+/** `kvd-dev` in the temporary directory. */
+export const DEFAULT_DEV_DIR = join(tmpdir(), "kvd-dev");
+
+/** One node, as `kvadm dev ls` shows it. */
+export interface DevNode {
+  /** Its name, such as `n1`. */
+  readonly id: string;
+  /** Undefined when the node is stopped. */
+  readonly pid: number | undefined;
+  readonly endpoint: string;
+  /** The address of its HTTP interface, such as `http://127.0.0.1:7480`. */
+  readonly url: string;
+  /** Its data directory. */
+  readonly dir: string;
+  /** The file that its stderr goes to. */
+  readonly log: string;
+  readonly state: ProcessState;
+}
+
+export interface DevOptions {
+  readonly dir?: string;
+  /** The number of nodes: by default three, or as many as an existing cluster has. */
+  readonly nodes?: number;
+  /** Whether a new cluster is encrypted; by default it is plain. */
+  readonly isEncrypted?: boolean;
+  /** Whether to call `startTracing` before the nodes start. */
+  readonly isTraced?: boolean;
+  /** Whether to call `openDoors`. A cluster that has doors keeps them. */
+  readonly hasDoors?: boolean;
+  /** Further arguments of every `kvd start`. */
+  readonly startArguments?: readonly string[];
+}
+
+export interface NewCluster {
+  readonly dir: string;
+  /** The cluster gets one node for each name. */
+  readonly names: readonly string[];
+  /**
+   * The addresses `HOST:PORT` under which the nodes know each other when a relay stands between them. By
+   * default their own.
+   */
+  readonly advertised?: readonly string[];
+  readonly isEncrypted?: boolean;
+}
+
+/**
+ * A cluster of real `kvd` processes on this host. They outlive this process: a later command finds them again
+ * through the file `dev.json` in the cluster's directory. Each error has a message of one line;
+ * mistakes of the caller are `MisuseError`s.
+ */
+export class DevCluster {
+  readonly dir: string;
+  readonly #startArguments: readonly string[];
+  #entries: readonly NodeEntry[];
+
+  constructor(dir: string, entries: readonly NodeEntry[], startArguments: readonly string[] = []) {
+    this.dir = dir;
+    this.#entries = entries;
+    this.#startArguments = startArguments;
+  }
+
+  /**
+   * Makes the cluster if it does not exist, starts the nodes that are not running, and returns when a leader
+   * serves and each of the started nodes answers.
+   */
+  static async up(options: DevOptions = {}): Promise<DevCluster> {
+    const dir = resolve(options.dir ?? DEFAULT_DEV_DIR);
+    const found = readState(dir);
+    if (found !== undefined && options.nodes !== undefined && options.nodes !== found.length) {
+      throw new MisuseError(
+        `${dir} holds a cluster of ${found.length} nodes: use another directory, or remove it`,
+      );
+    }
+    const { isEncrypted = false, nodes = 3 } = options;
+    const entries = found ?? (await createNodes({ dir, names: numberedNames(nodes), isEncrypted }));
+    const cluster = new DevCluster(dir, entries, options.startArguments);
+    if (isEncrypted && cluster.keyFile === undefined)
+      throw new MisuseError(`${dir} holds a plain cluster: use another directory, or remove it`);
+    if (options.isTraced === true) cluster.startTracing();
+    if (options.hasDoors === true) await cluster.openDoors();
+    const stopped = cluster.list().filter(({ state }) => state === "stopped");
+    for (const { id } of stopped) cluster.start(id);
+    await cluster.waitForLeader();
+    // A majority can have a leader before the last node listens.
+    await Promise.all(stopped.map(({ id }) => cluster.waitForAnswer(id)));
+    if (cluster.doorUrls().length > 0) await cluster.#waitForRevision();
+    return cluster;
+  }
+
+  /** Makes a cluster whose nodes are not started yet. */
+  static async create(options: NewCluster): Promise<DevCluster> {
+    return new DevCluster(options.dir, await createNodes(options));
+  }
+
+  static exists(dir: string): boolean {
+    return readState(resolve(dir)) !== undefined;
+  }
+
+  /** The cluster that `up` made in `dir`. */
+  static open(options: Pick<DevOptions, "dir" | "startArguments"> = {}): DevCluster {
+    const dir = resolve(options.dir ?? DEFAULT_DEV_DIR);
+    const entries = readState(dir);
+    if (entries === undefined) throw new Error(`there is no cluster in ${dir}: start one with kvadm dev up`);
+    return new DevCluster(dir, entries, options.startArguments);
+  }
+
+  /** Adds one more node and starts it. It votes as soon as it has caught up. */
+  async join(id: string): Promise<void> {
+    const [entry] = await newEntries(this.dir, [id]);
+    if (entry === undefined) return;
+    const file = join(this.dir, `${id}.join`);
+    const key = this.keyFile === undefined ? [] : ["--key-file", this.keyFile];
+    const where = ["--endpoints", this.endpoints().join(","), "--timeout", `${READY_MS}ms`, ...key];
+    await runToEnd("kvadm", ["member", "add", id, entry.endpoint, "--file", file, ...where]);
+    await runToEnd("kvd", ["init", "--join", file, "--data-dir", entry.dir]);
+    const doors = this.doorUrls().length > 0 ? await freePorts(1, "tcp") : [];
+    this.#entries = [...this.#entries, { ...entry, ...(doors[0] && { etcd: `${HOST}:${doors[0]}` }) }];
+    this.start(id);
+  }
+
+  /** The path of the admin's key. Undefined for a plain cluster. */
+  get keyFile(): string | undefined {
+    const path = join(this.dir, SECRETS_DIRECTORY, "admin.key");
+    return existsSync(path) ? path : undefined;
+  }
+
+  /** The paths of the authority's certificate, and of the admin's with its key. Undefined if the nodes have no TLS. */
+  get certificateFiles(): { readonly authority: string; readonly admin: string } | undefined {
+    const authority = join(this.dir, SECRETS_DIRECTORY, "ca.crt");
+    return existsSync(authority)
+      ? { authority, admin: join(this.dir, SECRETS_DIRECTORY, "admin.pem") }
+      : undefined;
+  }
+
+  /** Gives each node a port for its etcd door. Running nodes are stopped, because they open it only when they start. */
+  async openDoors(): Promise<void> {
+    if (this.doorUrls().length > 0) return;
+    await this.down();
+    const ports = await freePorts(this.#entries.length, "tcp");
+    this.#entries = this.#entries.map((entry, index) => ({ ...entry, etcd: `${HOST}:${ports[index]}` }));
+    writeState(this.dir, this.#entries);
+  }
+
+  /** The URL of every node's etcd door, such as `http://127.0.0.1:2379`. Empty if the cluster has no doors. */
+  doorUrls(): readonly string[] {
+    const scheme = this.certificateFiles === undefined ? "http" : "https";
+    return this.#entries.flatMap(({ etcd }) => (etcd === undefined ? [] : [`${scheme}://${etcd}`]));
+  }
+
+  /** While this directory exists, each node that starts appends its trace to `NAME.jsonl` in it. */
+  get traceDir(): string {
+    return join(this.dir, "traces");
+  }
+
+  startTracing(): void {
+    if (existsSync(this.traceDir)) return;
+    if (this.pids().length > 0)
+      throw new MisuseError("nodes are running without a trace: stop them first with kvadm dev down");
+    makeDirectories(this.traceDir);
+  }
+
+  /** `HOST:PORT` of every node. */
+  endpoints(): readonly string[] {
+    return this.#entries.map((entry) => entry.endpoint);
+  }
+
+  /** The address of every node's HTTP interface, such as `http://127.0.0.1:7480`. */
+  urls(): readonly string[] {
+    return this.#entries.map((entry) => `http://${entry.http}`);
+  }
+
+  addresses(): readonly Address[] {
+    return this.#entries.map((entry) => addressOf(entry));
+  }
+
+  /** The options that a client of this cluster needs. */
+  get access(): Pick<ClientOptions, "endpoints" | "keyFile"> {
+    const { keyFile } = this;
+    return { endpoints: this.addresses(), ...(keyFile !== undefined && { keyFile }) };
+  }
+
+  /** The process ids of the nodes that run or are paused. */
+  pids(): readonly number[] {
+    return this.list().flatMap(({ pid }) => (pid === undefined ? [] : [pid]));
+  }
+
+  /** The nodes in the order of their names, as they are now. */
+  list(): readonly DevNode[] {
+    return this.#entries.map(({ id, endpoint, http, dir, log, process }) => {
+      const state = stateOf(process);
+      const pid = state === "stopped" ? undefined : process?.pid;
+      return { id, pid, endpoint, url: `http://${http}`, dir, log, state };
+    });
+  }
+
+  /** Sends SIGKILL, and returns when the process is gone. */
+  async kill(id: string): Promise<void> {
+    this.#signal(id, "SIGKILL");
+    await this.#untilStopped([id], STOP_MS);
+  }
+
+  /** Sends SIGSTOP. */
+  pause(id: string): void {
+    this.#signal(id, "SIGSTOP");
+  }
+
+  /** Sends SIGCONT. */
+  resume(id: string): void {
+    this.#signal(id, "SIGCONT");
+  }
+
+  resumeAll(): void {
+    for (const { process } of this.#entries) signalProcess(process, "SIGCONT");
+  }
+
+  /** Starts a node that is not running, and returns at once. */
+  start(id: string): void {
+    whileLocked(this.dir, () => this.#startLocked(id));
+  }
+
+  #startLocked(id: string): void {
+    // Another command may have started nodes since this one read the file.
+    const latest = new Map(readState(this.dir)?.map((entry) => [entry.id, entry]));
+    this.#entries = this.#entries.map((entry) => latest.get(entry.id) ?? entry);
+    const entry = this.#entry(id);
+    if (stateOf(entry.process) !== "stopped") throw new Error(`${id} is running already`);
+    const own = ["--data-dir", entry.dir, "--listen", entry.endpoint, "--security", "auto"];
+    if (existsSync(this.traceDir)) own.push("--trace", join(this.traceDir, `${id}.jsonl`));
+    if (entry.etcd !== undefined) own.push("--etcd-listen", entry.etcd);
+    const args = ["start", ...own, "--http-listen", entry.http, ...this.#startArguments];
+    const process = startDaemon(args, entry.log);
+    this.#entries = this.#entries.map((other) => (other.id === id ? { ...entry, process } : other));
+    writeState(this.dir, this.#entries);
+  }
+
+  /** Stops the node as a service manager does, and returns when the process is gone. */
+  async stop(id: string): Promise<void> {
+    await this.#stop([id]);
+  }
+
+  /**
+   * Stops the node as a service manager does, if it is running, and starts it again. Returns when it answers.
+   */
+  async restart(id: string): Promise<void> {
+    await this.#stop([id]);
+    this.start(id);
+    await this.waitForAnswer(id);
+  }
+
+  /** Stops every node by SIGTERM, and by SIGKILL if it is still there after ten seconds. The data stay. */
+  async down(): Promise<void> {
+    await this.#stop(this.#entries.map((entry) => entry.id));
+  }
+
+  /** Returns when a leader serves. Rejects when a node has ended or the time is up. */
+  async waitForLeader(timeoutMs = READY_MS): Promise<void> {
+    await this.#withClient((client) =>
+      this.#unlessEnded(client.get("kvd-dev-ready", { timeoutMs }).then(() => undefined)),
+    );
+  }
+
+  /** Returns when the node answers, with or without a quorum. */
+  async waitForAnswer(id: string, timeoutMs = READY_MS): Promise<void> {
+    const address = addressOf(this.#entry(id));
+    await this.#withClient((client) =>
+      this.#unlessEnded(
+        client.ping(address, { timeoutMs }).then(() => undefined),
+        [id],
+      ),
+    );
+  }
+
+  /** The doors are about to spend the first revision. Doing it here means that the next write always gets the second. */
+  async #waitForRevision(): Promise<void> {
+    await this.#withClient((client) => client.advanceRevision(1, { timeoutMs: READY_MS }));
+  }
+
+  async #withClient<T>(use: (client: Client) => Promise<T>): Promise<T> {
+    const client = await openClient(this.access);
+    try {
+      return await use(client);
+    } catch (error) {
+      if (!(error instanceof KvdError)) throw error;
+      throw new Error(`the cluster in ${this.dir} is not ready: ${error.message}`, { cause: error });
+    } finally {
+      client.close();
+    }
+  }
+
+  /**
+   * Waits for `ready`. If one of the nodes that it depends on ends first, rejects with the last line of that
+   * node's log.
+   */
+  async #unlessEnded(ready: Promise<void>, ids?: readonly string[]): Promise<void> {
+    let isReady = false;
+    const settled = ready.finally(() => {
+      isReady = true;
+    });
+    settled.catch(() => undefined);
+    const watched = ids ?? this.list().flatMap(({ id, state }) => (state === "stopped" ? [] : [id]));
+    while (!isReady) {
+      const ended = this.list().find((node) => watched.includes(node.id) && node.state === "stopped");
+      if (ended !== undefined)
+        throw new Error(`${ended.id} ended: ${lastLine(ended.log)} (see ${ended.log})`);
+      await Promise.race([settled, pause(POLL_MS)]);
+    }
+    await settled;
+  }
+
+  async #stop(ids: readonly string[]): Promise<void> {
+    const chosen = ids.map((id) => this.#entry(id));
+    for (const { process } of chosen) {
+      signalProcess(process, "SIGTERM");
+      signalProcess(process, "SIGCONT");
+    }
+    if (await this.#areStopped(ids, STOP_MS)) return;
+    for (const { process } of chosen) signalProcess(process, "SIGKILL");
+    await this.#untilStopped(ids, STOP_MS);
+  }
+
+  async #untilStopped(ids: readonly string[], timeoutMs: number): Promise<void> {
+    if (!(await this.#areStopped(ids, timeoutMs))) throw new Error(`${ids.join(", ")} did not stop`);
+  }
+
+  async #areStopped(ids: readonly string[], timeoutMs: number): Promise<boolean> {
+    for (let waitedMs = 0; waitedMs < timeoutMs; waitedMs += POLL_MS) {
+      if (ids.every((id) => stateOf(this.#entry(id).process) === "stopped")) return true;
+      await pause(POLL_MS);
+    }
+    return false;
+  }
+
+  #signal(id: string, signal: NodeJS.Signals): void {
+    if (!signalProcess(this.#entry(id).process, signal)) throw new Error(`${id} is not running`);
+  }
+
+  #entry(id: string): NodeEntry {
+    const entry = this.#entries.find((candidate) => candidate.id === id);
+    if (entry !== undefined) return entry;
+    const names = this.#entries.map((candidate) => candidate.id).join(", ");
+    throw new MisuseError(`there is no node '${id}' in ${this.dir}; the nodes are ${names}`);
+  }
+}
+
+function numberedNames(count: number): readonly string[] {
+  return Array.from({ length: count }, (_, index) => `n${index + 1}`);
+}
+
+async function createNodes(options: NewCluster): Promise<readonly NodeEntry[]> {
+  const { dir, names, advertised, isEncrypted = false } = options;
+  makeDirectories(dir);
+  const entries = await newEntries(dir, names);
+  const members = entries.map(({ id, endpoint }, index) => `${id}=${advertised?.[index] ?? endpoint}`);
+  const [file, secrets] = [join(dir, CLUSTER_FILE), join(dir, SECRETS_DIRECTORY)];
+  const madeOf = (id: string): readonly string[] =>
+    isEncrypted ? [join(secrets, `${id}.node`)] : ["--cluster", file, "--node", id];
+  await runToEnd("kvadm", [
+    "cluster",
+    "new",
+    ...members,
+    ...(isEncrypted ? ["--out", secrets] : ["--file", file]),
+  ]);
+  await Promise.all(
+    entries.map((entry) => runToEnd("kvd", ["init", ...madeOf(entry.id), "--data-dir", entry.dir])),
+  );
+  writeState(dir, entries);
+  return entries;
+}
+
+async function newEntries(dir: string, names: readonly string[]): Promise<readonly NodeEntry[]> {
+  const ports = await freePorts(names.length);
+  const httpPorts = await freePorts(names.length, "tcp");
+  return names.map((id, index): NodeEntry => {
+    const endpoint = `${HOST}:${ports[index]}`;
+    const http = `${HOST}:${httpPorts[index]}`;
+    return { id, endpoint, http, dir: join(dir, id), log: join(dir, `${id}.log`), process: undefined };
+  });
+}
+
+function addressOf(entry: NodeEntry): Address {
+  const address = parseEndpoint(entry.endpoint);
+  if (address === undefined) throw new Error(`'${entry.endpoint}' is not HOST:PORT`);
+  return address;
+}
+
+function lastLine(path: string): string {
+  try {
+    return readFileSync(path, "utf8").trimEnd().split("\n").at(-1) ?? "";
+  } catch {
+    return "it left no log";
+  }
+}

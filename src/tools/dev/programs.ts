@@ -1,0 +1,55 @@
+import { execFile, spawn } from "node:child_process";
+import { closeSync, openSync } from "node:fs";
+import { join } from "node:path";
+import { PACKAGE_ROOT } from "../../system/io/package-root.ts";
+import type { ProcessIdentity } from "./process-identity.ts";
+import { identify } from "./process-identity.ts";
+
+/** The programs of the same build as this file. */
+const BIN = join(PACKAGE_ROOT, "bin");
+
+/** Runs `kvd` or `kvadm` to its end. When it fails, rejects with the explanation that it gave. */
+export function runToEnd(program: "kvd" | "kvadm", args: readonly string[]): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const options = { env: cleanEnvironment() };
+    execFile(process.execPath, [join(BIN, program), ...args], options, (error, _stdout, stderr) => {
+      if (error === null) resolve();
+      else reject(new Error(explanation(program, stderr) ?? error.message, { cause: error }));
+    });
+  });
+}
+
+/** The program's stderr without the program's name in front, because the caller adds its own name. */
+function explanation(program: string, stderr: string): string | undefined {
+  const text = stderr.trim();
+  if (text === "") return undefined;
+  const prefix = `${program}: `;
+  return text.startsWith(prefix) ? text.slice(prefix.length) : text;
+}
+
+/** Starts a program that outlives this process, and appends its stderr to the file `log`. */
+export function startDaemon(
+  args: readonly string[],
+  log: string,
+  program: "kvd" | "kvadm" = "kvd",
+): ProcessIdentity {
+  const descriptor = openSync(log, "a");
+  try {
+    const child = spawn(process.execPath, [join(BIN, program), ...args], {
+      detached: true,
+      stdio: ["ignore", "ignore", descriptor],
+      env: cleanEnvironment(),
+    });
+    child.unref();
+    const identity = child.pid === undefined ? undefined : identify(child.pid);
+    if (identity === undefined) throw new Error(`${program} could not be started; see ${log}`);
+    return identity;
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+/** Leaves out the settings of the caller's own node, which must not affect these nodes. */
+function cleanEnvironment(): NodeJS.ProcessEnv {
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("KVD_")));
+}

@@ -1,0 +1,127 @@
+import { copyBytes } from "../../core/base/bytes.ts";
+import type { Address, Random } from "../../core/base/seams.ts";
+import { openUdpNetwork, type UdpNetwork } from "../../system/io/udp-network.ts";
+
+const HOST = "127.0.0.1";
+
+/** A node's two addresses: its port at the relay, and its real one. */
+interface RelayedNode {
+  readonly name: string;
+  /** The relay's socket to which the other nodes send their datagrams for this node. */
+  readonly outside: UdpNetwork;
+  /** The address at which the node really listens. */
+  inside: Address | undefined;
+}
+
+/** Random loss, for all datagrams alike. */
+export interface Loss {
+  /** The share that is lost, from 0 to 1, for each datagram by itself. */
+  readonly share: number;
+  readonly random: Random;
+}
+
+/**
+ * Stands between nodes on this host, so that their datagrams can be cut off or lost. Each node is
+ * known to the others by a port of the relay. A datagram to that port reaches the node from the sender's own
+ * port of the relay. Clients get through only after `admitClients`, each from a port of its own to each node.
+ */
+export class UdpRelay {
+  readonly #nodes: readonly RelayedNode[];
+  readonly #byPort = new Map<number, RelayedNode>();
+  /** The directions that are cut off, as `FROM>TO` with the nodes' names. */
+  readonly #cut = new Set<string>();
+  #loss: Loss | undefined;
+  /**
+   * The relay's ports by which nodes know clients, by `CLIENT'S PORT>NODE`. Undefined: no client gets
+   * through.
+   */
+  #clients: Map<string, Promise<UdpNetwork>> | undefined;
+
+  private constructor(nodes: readonly RelayedNode[]) {
+    this.#nodes = nodes;
+    for (const node of nodes) {
+      node.outside.onDatagram((datagram, from) => this.#pass(datagram, from, node));
+    }
+  }
+
+  /** Opens a port for each name. */
+  static async open(names: readonly string[]): Promise<UdpRelay> {
+    const nodes: RelayedNode[] = [];
+    for (const name of names) {
+      const outside = await openUdpNetwork({ host: HOST, port: 0 });
+      nodes.push({ name, outside, inside: undefined });
+    }
+    return new UdpRelay(nodes);
+  }
+
+  /** The address `HOST:PORT` by which the others must know each node, in the order of the names. */
+  get advertised(): readonly string[] {
+    return this.#nodes.map(({ outside }) => `${HOST}:${outside.local.port}`);
+  }
+
+  /** Tells where each node really listens, in the same order. Nothing passes before this call. */
+  connect(addresses: readonly Address[]): void {
+    for (const [index, node] of this.#nodes.entries()) {
+      node.inside = addresses[index];
+      if (node.inside !== undefined) this.#byPort.set(node.inside.port, node);
+    }
+  }
+
+  /** Cuts these directions off, and opens all others. */
+  cutOnly(pairs: readonly (readonly [from: string, to: string])[]): void {
+    this.#cut.clear();
+    for (const [from, to] of pairs) this.#cut.add(`${from}>${to}`);
+  }
+
+  /** Loses datagrams from now on. Undefined: no more. */
+  lose(loss: Loss | undefined): void {
+    this.#loss = loss;
+  }
+
+  admitClients(): void {
+    this.#clients ??= new Map();
+  }
+
+  close(): void {
+    for (const { outside } of this.#nodes) outside.close();
+    for (const way of this.#clients?.values() ?? []) void way.then((network) => network.close());
+    this.#clients = undefined;
+  }
+
+  #pass(datagram: Uint8Array, from: Address, to: RelayedNode): void {
+    const sender = this.#byPort.get(from.port);
+    if (to.inside === undefined || this.#isLost()) return;
+    if (sender === undefined) return this.#passClients(datagram, from, to);
+    if (this.#cut.has(`${sender.name}>${to.name}`)) return;
+    sender.outside.send(to.inside, datagram);
+  }
+
+  #passClients(datagram: Uint8Array, from: Address, to: RelayedNode): void {
+    const clients = this.#clients;
+    if (clients === undefined) return;
+    const name = `${from.port}>${to.name}`;
+    let way = clients.get(name);
+    if (way === undefined) {
+      way = this.#openWay(from, to);
+      clients.set(name, way);
+    }
+    // A copy, because the datagram may have to wait until the port is open.
+    const copy = copyBytes(datagram);
+    void way.then((network) => {
+      if (to.inside !== undefined) network.send(to.inside, copy);
+    });
+  }
+
+  async #openWay(client: Address, node: RelayedNode): Promise<UdpNetwork> {
+    const network = await openUdpNetwork({ host: HOST, port: 0 });
+    network.onDatagram((datagram) => {
+      if (!this.#isLost()) node.outside.send(client, datagram);
+    });
+    return network;
+  }
+
+  #isLost(): boolean {
+    const loss = this.#loss;
+    return loss !== undefined && loss.random.below(1_000_000) < loss.share * 1_000_000;
+  }
+}

@@ -1,0 +1,102 @@
+import { usageError } from "../../core/base/program-error.ts";
+import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
+import type { Entry } from "./entry.ts";
+import { entryOfFields, entryOfJson } from "./entry-lines.ts";
+import type { RecordSource } from "./foreign-fields.ts";
+
+type JsonObject = Extract<Json, { kind: "object" }>;
+
+/** What kvcli, HTTP and etcdctl print beside a list of entries, and the form of each value. */
+const BESIDE_LIST: ReadonlyMap<string, RegExp> = new Map([
+  ["kind", /^"records"$/],
+  ["v", /^\d+$/],
+  ["count", /^"?\d+"?$/],
+  ["more", /^(?:true|false)$/],
+  ["revision", /^(?:\d+|null)$/],
+  ["next", /^(?:null$|"\/)/],
+  ["consistency", /^"/],
+  ["staleness_ms", /^\d/],
+]);
+
+/**
+ * Reads a JSON document: an array of entries, an object around one, a single entry, or a map of keys to
+ * values.
+ */
+export function entriesOfDocument(text: string, source: RecordSource): readonly Entry[] {
+  const json = parseJson(new TextEncoder().encode(text), "refused");
+  if (typeof json === "string")
+    throw usageError(
+      `the text is not JSON: ${withLine(json, text)}; is it cut off? If it has several documents, convert them with jq -c .`,
+    );
+  if (json.kind === "array")
+    return json.items.map((item, index) => entryOfJson(item, `entry ${index + 1}`, source));
+  if (json.kind === "scalar") throw usageError("the text is not a JSON object or array");
+  const { members } = json;
+  if (isFromEtcd(json)) return entriesOfEtcd(json, source);
+  for (const name of ["items", "records"]) {
+    const list = members.get(name)?.value;
+    if (list?.kind !== "array") continue;
+    refuseLoss(json, [name], list.items.length);
+    if (list.items.length === 0) source.warn(`'${name}' is read as the list of entries, and is empty`);
+    const origin = source.origin ?? (members.has("kind") ? "kvd" : undefined);
+    return list.items.map((item, index) => entryOfJson(item, `entry ${index + 1}`, { ...source, origin }));
+  }
+  if ([...members.keys()].some((name) => /^key(?:_b64)?$/i.test(name)))
+    return [entryOfJson(json, "the entry", source)];
+  return [...members].map(([key, { value }]) => {
+    if (value.kind !== "scalar" || value.text === "null")
+      throw usageError(`${JSON.stringify(key)} has a value that is not text`);
+    const isString = value.text.startsWith('"');
+    return entryOfFields({ key, value: isString ? JSON.parse(value.text) : value.text }, JSON.stringify(key));
+  });
+}
+
+/** Turns the parser's offset into a line and a column. */
+function withLine(reason: string, text: string): string {
+  return reason.replace(/at character (\d+)$/, (_, offset: string) => {
+    const lines = text.slice(0, Number(offset) - 1).split("\n");
+    return `at line ${lines.length}, character ${(lines.at(-1)?.length ?? 0) + 1}`;
+  });
+}
+
+/** An empty result has only the header. `header` and `kvs` may also be ordinary keys. */
+function isFromEtcd({ members }: JsonObject): boolean {
+  const header = members.get("header")?.value;
+  return (
+    members.get("kvs")?.value.kind === "array" ||
+    (header?.kind === "object" && header.members.has("revision"))
+  );
+}
+
+/** `etcdctl get --prefix '' -w json` */
+function entriesOfEtcd(document: JsonObject, source: RecordSource): readonly Entry[] {
+  const list = document.members.get("kvs")?.value ?? { kind: "array", items: [] };
+  if (list.kind !== "array") throw usageError("kvs is not an array");
+  const hasHeader = document.members.get("header")?.value.kind === "object";
+  refuseLoss(document, hasHeader ? ["kvs", "header"] : ["kvs"], list.items.length);
+  if (list.items.length === 0) source.warn("the text is read as an export of etcd, and has no keys");
+  const hasValues = list.items.some((item) => item.kind === "object" && item.members.has("value"));
+  if (!hasValues && list.items.length > 0)
+    throw usageError("none of the keys has a value: omit --keys-only, as in etcdctl get --prefix '' -w json");
+  return list.items.map((item, index) =>
+    entryOfJson(item, `entry ${index + 1}`, { ...source, origin: "etcd" }),
+  );
+}
+
+/** Refuses a document that has more than its list of `count` entries, or says that it should have. */
+function refuseLoss({ members }: JsonObject, used: readonly string[], count: number): void {
+  for (const [name, { value }] of members) {
+    if (used.includes(name)) continue;
+    const text = value.kind === "scalar" ? value.text : "";
+    if (name === "more" && text === "true")
+      throw usageError("this export is incomplete ('more' is true): export all of it, without a limit");
+    if (BESIDE_LIST.get(name)?.test(text) !== true)
+      throw usageError(
+        `'${name}' would be lost, because '${used[0]}' is read as the list of entries: import only that list (jq .${used[0]}), or make every value text`,
+      );
+    if (name === "count" && Number(JSON.parse(text)) > count)
+      throw usageError(
+        `this export is incomplete: it counts ${text} keys and has ${count}; export all of it`,
+      );
+  }
+}

@@ -1,0 +1,134 @@
+import { unreachable } from "../../core/base/assert.ts";
+import { usageError } from "../../core/base/program-error.ts";
+import { byteLines, utf8Pieces } from "../../system/files/byte-lines.ts";
+import { joinedUpTo, textIn } from "../../system/files/text-file.ts";
+import { entriesOfCsv } from "./csv-entries.ts";
+import { entriesOfDocument } from "./document-entries.ts";
+import type { Entry } from "./entry.ts";
+import { entryOfLine } from "./entry-lines.ts";
+import type { Warn } from "./foreign-fields.ts";
+import { formatOf, type Head, type ImportFormat, LINE_BYTES_MAX } from "./format.ts";
+import { entriesOfEnv, entriesOfRedis } from "./line-entries.ts";
+
+/** The limits for formats that are read into memory whole: all except JSON lines. A field takes far more memory than text. */
+const DOCUMENT_BYTES_MAX = 64 * 1024 * 1024;
+const DOCUMENT_FIELDS_MAX = 4_000_000;
+const STREAM_ADVICE = "only JSON lines are streamed: split it, or convert a JSON array with jq -c '.[]'";
+/** Enough to detect the format, unless the first lines are longer. */
+const HEAD_BYTES = 64 * 1024;
+
+/** An entry and its position in the input. */
+export interface FoundEntry {
+  readonly entry: Entry;
+  /** `line 3`, or `entry 3` of a document. */
+  readonly where: string;
+}
+
+export interface ImportSource {
+  readonly format: ImportFormat;
+  readonly entries: AsyncIterable<FoundEntry> | FoundEntry[];
+}
+
+/**
+ * Reads entries in `format`, or in the detected format. JSON lines are streamed, so their number is
+ * unlimited. Throws usage errors that name the line and the cause.
+ */
+export async function entriesIn(
+  pieces: AsyncIterable<Uint8Array>,
+  warn: Warn,
+  format?: ImportFormat,
+): Promise<ImportSource> {
+  const source = utf8Pieces(pieces);
+  const taken: Uint8Array[] = [];
+  const found = format ?? formatOf(await headOf(source, taken));
+  const all = joined(taken, source);
+  if (found === "jsonl") return { format: found, entries: lineEntries(all, warn) };
+  const entries = await wholeEntries(found, await textOf(all), warn);
+  return { format: found, entries: entries.map((entry, index) => ({ entry, where: `entry ${index + 1}` })) };
+}
+
+/** Moves pieces to `taken` until they hold a whole line that is not blank, and text after it. */
+async function headOf(
+  source: AsyncGenerator<Uint8Array, void, undefined>,
+  taken: Uint8Array[],
+): Promise<Head> {
+  let bytes = 0;
+  for (let wanted = HEAD_BYTES; ; wanted *= 2) {
+    let isWhole = false;
+    while (bytes < wanted && !isWhole) {
+      const next = await source.next();
+      if (next.done === true) isWhole = true;
+      else taken.push(next.value);
+      bytes += next.value?.length ?? 0;
+    }
+    // Decoded leniently, because the head may end in the middle of a character.
+    const text = textIn(Buffer.from(Buffer.concat(taken).toString()), "the text");
+    if (isWhole) return { text, isWhole };
+    if (text.trim().includes("\n")) return { text: text.slice(0, text.lastIndexOf("\n")), isWhole };
+    if (bytes > DOCUMENT_BYTES_MAX) throw tooLarge(`${DOCUMENT_BYTES_MAX} bytes`);
+  }
+}
+
+function tooLarge(limit: string): Error {
+  return usageError(`the text has more than ${limit}, and ${STREAM_ADVICE}`);
+}
+
+async function* joined(
+  head: readonly Uint8Array[],
+  rest: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  yield* head;
+  yield* rest;
+}
+
+async function* lineEntries(
+  pieces: AsyncIterable<Uint8Array>,
+  warn: Warn,
+): AsyncGenerator<FoundEntry, void, undefined> {
+  for await (const line of byteLines(pieces, LINE_BYTES_MAX)) {
+    const entry = entryOfLine(line, warn);
+    if (entry !== undefined) yield { entry, where: `line ${line.number}` };
+  }
+}
+
+async function textOf(pieces: AsyncIterable<Uint8Array>): Promise<string> {
+  const bytes = await joinedUpTo(pieces, DOCUMENT_BYTES_MAX, () => tooLarge(`${DOCUMENT_BYTES_MAX} bytes`));
+  return textIn(bytes, "the text");
+}
+
+/** Counts the separators outside double quotes. */
+function fieldCount(text: string, separators: string): number {
+  let count = 0;
+  let isQuoted = false;
+  for (let at = 0; at < text.length; at++) {
+    const sign = text.charAt(at);
+    if (sign === "\\") at++;
+    else if (sign === '"') isQuoted = !isQuoted;
+    else if (!isQuoted && separators.includes(sign)) count++;
+  }
+  return count;
+}
+
+async function wholeEntries(
+  format: Exclude<ImportFormat, "jsonl">,
+  text: string,
+  warn: Warn,
+): Promise<readonly Entry[]> {
+  if (fieldCount(text, format === "csv" || format === "env" ? ",;|\t\n" : ",") > DOCUMENT_FIELDS_MAX)
+    throw tooLarge(`${DOCUMENT_FIELDS_MAX} fields`);
+  switch (format) {
+    case "json":
+      return entriesOfDocument(text, { origin: undefined, warn });
+    case "consul":
+    case "etcd":
+      return entriesOfDocument(text, { origin: format, warn });
+    case "csv":
+      return entriesOfCsv(text, warn);
+    case "redis":
+      return entriesOfRedis(text);
+    case "env":
+      return entriesOfEnv(text, warn);
+    default:
+      return unreachable(format);
+  }
+}

@@ -1,0 +1,143 @@
+import { usageError } from "../../core/base/program-error.ts";
+import type { Json } from "../../core/kv/arguments/json-text.ts";
+import { printJson } from "../../core/kv/arguments/json-text.ts";
+
+/** Metadata in kvd's own output, which an import ignores. */
+const KVD_METADATA = [
+  "kind",
+  "v",
+  "revision",
+  "create_revision",
+  "mod_revision",
+  "version",
+  "found",
+  "served_by",
+  "consistency",
+  "staleness_ms",
+];
+/** Metadata in the output of `consul kv export` and of Consul's HTTP API. */
+const CONSUL_METADATA = [
+  "flags",
+  "lockindex",
+  "createindex",
+  "modifyindex",
+  "session",
+  "namespace",
+  "partition",
+];
+
+/** Fields of Consul that kvd cannot store, each with its default value and the warning for any other. */
+const LOST_FROM_CONSUL = [
+  ["flags", 0, "Consul's flags are not imported"],
+  ["session", "", "the key is held by a session of Consul, and becomes permanent"],
+  ["namespace", "default", "Consul's namespace is not imported"],
+  ["partition", "default", "Consul's partition is not imported"],
+] as const;
+
+/** Stands for any lease of etcd, whose ids mean nothing here. */
+export const FOREIGN_LEASE = Number.MAX_SAFE_INTEGER;
+
+export type Origin = "kvd" | "consul" | "etcd";
+
+/** Tells the user that something is dropped or may be misread. The import goes on. */
+export type Warn = (warning: string) => void;
+
+export interface RecordSource {
+  /** The program that wrote the record. If it is undefined, the fields decide. */
+  readonly origin: Origin | undefined;
+  readonly warn: Warn;
+}
+
+/**
+ * Converts a record of any supported program to the fields of `kvcli export`. Numeric values keep their exact
+ * digits.
+ */
+export function ownFields(
+  { members }: Extract<Json, { kind: "object" }>,
+  where: string,
+  { origin, warn }: RecordSource,
+): Readonly<Record<string, unknown>> {
+  const fields = new Map([...members].map(([name, { value }]) => [name, value]));
+  const from = origin ?? originOf([...fields.keys()], where);
+  // Consul always writes the flags directly before the value.
+  if (from === "consul" && origin === undefined && !/flags value/i.test([...fields.keys()].join(" ")))
+    warn(`${where} has flags, so it is read as a record of Consul, whose value is base64`);
+  if (from === "consul") return consulFields(fields, (loss) => warn(`${where}: ${loss}`));
+  if (from === "etcd") return etcdFields(fields);
+  if (!isWrittenByKvd(fields))
+    for (const name of KVD_METADATA)
+      if (fields.has(name)) warn(`${where}: the field '${name}' is not imported`);
+  const isLeased = isGiven(fields.get("lease"));
+  const own = [...fields].filter(
+    ([name, value]) =>
+      !KVD_METADATA.includes(name) &&
+      (isGiven(value) || !["lease", "ttl_ms"].includes(name)) &&
+      // A leased key's TTL belongs to its lease.
+      !(name === "ttl_ms" && isLeased && fields.has("version")),
+  );
+  return Object.fromEntries(
+    own.map(([name, value]) => [name, name === "value" ? textOf(value) : nativeOf(value)]),
+  );
+}
+
+/** If not, a field such as `version` or `kind` is the user's data. */
+function isWrittenByKvd(fields: ReadonlyMap<string, Json>): boolean {
+  const numbers = ["revision", "mod_revision", "version"].filter((name) => fields.has(name));
+  return (
+    ["revision", "mod_revision", "found"].some((name) => fields.has(name)) &&
+    numbers.every((name) => Number.isSafeInteger(nativeOf(fields.get(name)))) &&
+    fields.has("kind") === fields.has("v")
+  );
+}
+
+/** Records of kvcli and etcdctl have the same fields, but etcdctl writes base64. Only the order tells them apart. */
+function originOf(names: readonly string[], where: string): Origin {
+  if (names.includes("flags") || names.includes("Flags")) return "consul";
+  if (!names.includes("mod_revision") || names.includes("kind")) return "kvd";
+  const order = names.join(" ");
+  if (order.startsWith("key create_revision mod_revision")) return "etcd";
+  if (/value(?:_b64)? create_revision mod_revision/.test(order)) return "kvd";
+  throw usageError(
+    `${where} may be text from kvcli or base64 from etcdctl: import the output unchanged, remove mod_revision if it is text, or use --format etcd`,
+  );
+}
+
+function consulFields(fields: ReadonlyMap<string, Json>, warn: Warn): Readonly<Record<string, unknown>> {
+  const own = [...fields].map(([name, value]) => [name.toLowerCase(), value] as const);
+  for (const [field, usual, loss] of LOST_FROM_CONSUL)
+    if (own.some(([name, value]) => name === field && (nativeOf(value) || usual) !== usual)) warn(loss);
+  return Object.fromEntries(
+    own
+      .filter(([name]) => !CONSUL_METADATA.includes(name))
+      .map(([name, value]) =>
+        name === "value" ? ["value_b64", isGiven(value) ? nativeOf(value) : ""] : [name, nativeOf(value)],
+      ),
+  );
+}
+
+/** etcd omits empty values. */
+function etcdFields(fields: ReadonlyMap<string, Json>): Readonly<Record<string, unknown>> {
+  const lease = fields.get("lease");
+  const others = [...fields].filter(([name]) => !["key", "value", "lease", ...KVD_METADATA].includes(name));
+  return {
+    ...Object.fromEntries(others.map(([name, value]) => [name, nativeOf(value)])),
+    key_b64: nativeOf(fields.get("key")),
+    value_b64: nativeOf(fields.get("value")) ?? "",
+    ...(isGiven(lease) && Number(nativeOf(lease)) !== 0 ? { lease: FOREIGN_LEASE } : {}),
+  };
+}
+
+function isGiven(value: Json | undefined): boolean {
+  return value !== undefined && !(value.kind === "scalar" && value.text === "null");
+}
+
+/** Converts a value other than a string or null to its JSON text. */
+function textOf(value: Json): unknown {
+  const isString = value.kind === "scalar" && value.text.startsWith('"');
+  if (isString || !isGiven(value)) return nativeOf(value);
+  return Buffer.from(printJson(value)).toString();
+}
+
+function nativeOf(value: Json | undefined): unknown {
+  return value === undefined ? undefined : JSON.parse(Buffer.from(printJson(value)).toString());
+}

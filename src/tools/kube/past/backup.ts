@@ -1,0 +1,228 @@
+// Where the history ends, the cluster's backup goes on. It has full copies and every change in between, but a change
+// lacks the value that it replaced. So a reader starts at a full copy, and remembers the last value of each object.
+import { tmpdir } from "node:os";
+import type { RecordSource } from "../../../client/options.ts";
+import { watchedInterval } from "../../../client/watches/watches.ts";
+import { toHex } from "../../../core/base/bytes.ts";
+import type { Job } from "../../../core/base/job.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import { keyText } from "../../../core/kv/key-text.ts";
+import { decodeStoredRow } from "../../../node/storage/format/stored-row.ts";
+import { openSnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
+import { withScratch } from "../../../system/files/scratch.ts";
+import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import { BackupDamage, BackupDirectory, orDamage } from "../../backup/format/backup-directory.ts";
+import { type BackupRecord, continues } from "../../backup/format/backup-record.ts";
+import { blocksIn, type SavedChange } from "../../backup/format/change-file.ts";
+import { type Reading, withContent } from "../../backup/format/file-content.ts";
+import { ReplayedState } from "../../backup/restore/replayed-state.ts";
+import { momentMsOf, planRestore } from "../../backup/restore/restore-plan.ts";
+import { ScratchFile } from "../../migration/snapshot/scratch-file.ts";
+import type { Backup, OldState, Taker, Window, Write } from "./history.ts";
+import type { Cluster } from "./registry.ts";
+
+/** Returns the private keys of an encrypted backup. */
+export type AskIdentities = (path: string) => Promise<readonly string[]>;
+
+/** Folders whose changes follow each other without a gap. */
+type Stretch = readonly { readonly full: BackupRecord; readonly last: BackupRecord }[];
+
+/** The newest backup of this cluster in these directories, or else why the first has none. */
+export async function findBackup(
+  cluster: Cluster,
+  paths: readonly string[],
+  ask: AskIdentities,
+): Promise<Backup | string> {
+  const revision = await cluster.client.revisions({ prefix: cluster.root, signal: cluster.signal });
+  const open = (path: string): Backup | string => {
+    try {
+      const backup = new DirectoryBackup(path, ask);
+      const isAhead = typeof revision === "number" && backup.next > revision + 1;
+      const isOwn = backup.clusterId === toHex(cluster.client.clusterId) && !isAhead;
+      return isOwn ? backup : `the backup in ${path} is of another cluster`;
+    } catch (error) {
+      if (!(error instanceof ProgramError)) throw error;
+      const { code } = (error.cause ?? {}) as NodeJS.ErrnoException;
+      if (code === "EACCES") return `you may not read the backup in ${path}; try sudo`;
+      return code === "ENOENT" || error.code === "not_a_backup"
+        ? `there is no backup in ${path}`
+        : error.message;
+    }
+  };
+  const found = paths.map(open);
+  const backups = found
+    .filter((one) => typeof one !== "string")
+    .sort((left, right) => right.next - left.next);
+  return backups[0] ?? found[0] ?? "there is no backup";
+}
+
+/** A directory of `kvadm backup run`. */
+export class DirectoryBackup implements Backup {
+  readonly path: string;
+  readonly fromMs: number;
+  readonly copiesMs: readonly number[];
+  readonly untilMs: number;
+  readonly next: number;
+  readonly clusterId: string;
+  readonly #directory: BackupDirectory;
+  readonly #stretches: readonly Stretch[];
+  readonly #ask: AskIdentities;
+
+  /** Throws a ProgramError if the directory has no backup. */
+  constructor(path: string, ask: AskIdentities) {
+    this.path = path;
+    this.#ask = ask;
+    this.#directory = BackupDirectory.existing(path);
+    this.#stretches = stretchesOf(this.#directory);
+    const [first, last] = [this.#stretches.at(-1)?.[0]?.full, this.#stretches.at(-1)?.at(-1)?.last];
+    if (first === undefined || last === undefined)
+      throw new BackupDamage(path, "has no full copy that can be read");
+    this.fromMs = first.until_ms;
+    this.copiesMs = this.#stretches.flat().map(({ full }) => full.until_ms);
+    this.untilMs = last.until_ms;
+    this.next = typeof last.to === "number" ? last.to : last.revision + 1;
+    this.clusterId = last.cluster_id;
+  }
+
+  async stateAt(cluster: Cluster, atMs: number | undefined): Promise<OldState> {
+    const plan = await planRestore(this.#directory, atMs, cluster);
+    const reading = await this.#reading(cluster, [plan.full, ...plan.changes]);
+    const interval = watchedInterval({ prefix: cluster.root });
+    const state = await withScratch(undefined, (scratch) =>
+      ReplayedState.of(plan, { ...reading, interval, scratch }),
+    );
+    async function* from(): ReturnType<RecordSource> {
+      // Only events and heartbeats have leases.
+      for (const item of state.keys()) if (item.record.leaseId === 0) yield item;
+    }
+    const isForeign = plan.full.cluster_id !== toHex(cluster.client.clusterId);
+    return { from, atMs: momentMsOf(plan), isForeign, close: () => state.close() };
+  }
+
+  async visit(cluster: Cluster, window: Window, take: Taker): Promise<void> {
+    const { sinceMs, untilMs = Number.POSITIVE_INFINITY } = window;
+    for (const stretch of this.#stretches) {
+      const folders = stretch.slice(
+        Math.max(
+          0,
+          stretch.findLastIndex(({ full }) => full.until_ms <= sinceMs),
+        ),
+      );
+      const [first, last] = [folders[0]?.full, folders.at(-1)?.last];
+      if (first === undefined || last === undefined || first.until_ms > untilMs || last.until_ms < sinceMs)
+        continue;
+      const reading = await this.#reading(
+        cluster,
+        folders.flatMap(({ full, last }) => [full, last]),
+      );
+      await ScratchFile.during(tmpdir(), async (scratch) => {
+        const replay = new Replay(reading, window, scratch);
+        await replay.load(first);
+        await replay.goThrough(folders, take);
+      });
+    }
+  }
+
+  async #reading(job: Job, records: readonly BackupRecord[]): Promise<Reading> {
+    const isEncrypted = records.some(({ recipients }) => recipients.length > 0);
+    return { directory: this.#directory, identities: isEncrypted ? await this.#ask(this.path) : [], job };
+  }
+}
+
+/** Oldest first. It reads only the first and the last record of each folder, because a week may have 200,000. */
+function stretchesOf(directory: BackupDirectory): readonly Stretch[] {
+  const stretches: Stretch[number][][] = [];
+  for (const { name, count } of directory.folders) {
+    const full = orDamage(() => directory.record(name, 0));
+    if (full instanceof BackupDamage) continue;
+    const end = orDamage(() => directory.record(name, count - 1));
+    const folder = { full, last: end instanceof BackupDamage ? full : end };
+    const before = stretches.at(-1)?.at(-1)?.last;
+    if (before !== undefined && continues(before, full)) stretches.at(-1)?.push(folder);
+    else stretches.push([folder]);
+  }
+  return stretches;
+}
+
+/** Follows the wanted keys through a stretch. Their last values lie in a temporary file, and only the keys in memory. */
+class Replay {
+  readonly #reading: Reading;
+  readonly #window: Window;
+  readonly #scratch: ScratchFile;
+  readonly #spans = new Map<string, readonly [offset: number, length: number, revision: number]>();
+  #flushedBytes = 0;
+
+  constructor(reading: Reading, window: Window, scratch: ScratchFile) {
+    this.#reading = reading;
+    this.#window = window;
+    this.#scratch = scratch;
+  }
+
+  load(full: BackupRecord): Promise<void> {
+    const { signal, onProgress } = this.#reading.job;
+    const crypto = new SystemCrypto();
+    return withContent(full, this.#reading, async (pieces) => {
+      const source = await openSnapshotSource(crypto, pieces);
+      let done = 0;
+      for await (const page of source.rows()) {
+        signal.throwIfAborted();
+        onProgress(done++ / source.manifest.chunks, "reading the full copy");
+        for (const stored of page) {
+          const row = stored.table === "keys" ? decodeStoredRow(crypto, stored) : undefined;
+          if (row?.table === "keys" && this.#window.wants(row.key))
+            await this.#set(row.key, row.record?.modRevision ?? 0, row.record?.value);
+        }
+      }
+    });
+  }
+
+  async goThrough(folders: Stretch, take: Taker): Promise<void> {
+    const { directory, job } = this.#reading;
+    const total = folders.reduce((sum, { last }) => sum + last.index, 0);
+    let done = 0;
+    for (const { last } of folders)
+      for (let index = 1; index <= last.index; index++) {
+        const record = directory.record(last.folder, index);
+        job.onProgress(done++ / total, `reading the backup of ${new Date(record.until_ms).toISOString()}`);
+        await directory.check(record, job.signal);
+        await withContent(record, this.#reading, async (pieces) => {
+          for await (const { changes } of blocksIn(pieces)) await take(await this.#writesOf(changes));
+        });
+        if (record.until_ms > (this.#window.untilMs ?? record.until_ms)) return;
+      }
+  }
+
+  async #writesOf(changes: readonly SavedChange[]): Promise<readonly Write[]> {
+    const { sinceMs, untilMs = Number.POSITIVE_INFINITY, wants } = this.#window;
+    const writes: Write[] = [];
+    for (const { key, revision, timeMs, author, put } of changes.filter(({ key }) => wants(key))) {
+      const [offset, length = 0, known = 0] = this.#spans.get(keyText(key)) ?? [];
+      // The full copy has the changes that were made while it was saved.
+      if (known >= revision) continue;
+      if (timeMs >= sinceMs && timeMs <= untilMs) {
+        const previous = offset === undefined ? undefined : await this.#read(offset, length);
+        writes.push({ key, revision, time: new Date(timeMs), author, value: put?.value, previous });
+      }
+      await this.#set(key, revision, put?.value);
+    }
+    return writes;
+  }
+
+  async #read(offset: number, length: number): Promise<Uint8Array> {
+    if (offset + length > this.#flushedBytes) {
+      await this.#scratch.flush();
+      this.#flushedBytes = this.#scratch.bytes;
+    }
+    return this.#scratch.read(offset, length);
+  }
+
+  async #set(key: Uint8Array, revision: number, value: Uint8Array | undefined): Promise<void> {
+    if (value === undefined) this.#spans.delete(keyText(key));
+    else
+      this.#spans.set(keyText(key), [
+        await this.#scratch.append(new Uint8Array(value)),
+        value.length,
+        revision,
+      ]);
+  }
+}

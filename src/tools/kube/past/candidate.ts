@@ -1,0 +1,206 @@
+import { equalBytes } from "../../../core/base/bytes.ts";
+import { fieldChanges, isNoise } from "../objects/field-changes.ts";
+import { isFixed } from "../objects/fixed-fields.ts";
+import { manifestOf } from "../objects/manifest.ts";
+import { API_SERVICES, isTransient, type ObjectName, SERVICES } from "../objects/names.ts";
+import { firstFieldLines } from "../objects/object-text.ts";
+import { encryptionKeyOf, isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
+import { at, type Fields, listAt, textAt } from "../objects/tree.ts";
+import { restoredValue } from "../objects/update.ts";
+
+/** Why a restore leaves an object as it is. */
+const REASONS = {
+  remade: "Kubernetes makes it anew",
+  exists: "it exists, and keeps its newer state",
+  replaced: "another object has its name now",
+  terminating: "it was already being deleted then",
+  no_owner: "its owner is gone, so Kubernetes would delete it again",
+  no_namespace: "its namespace is deleted; restore that first",
+  no_definition: "the definition of its kind is deleted; restore that first",
+  leased: "it belongs to a lease",
+  changed: "it has changed since the plan",
+  edited: "someone has changed it since that restore",
+  in_use: "it holds objects that were made since that restore",
+} as const;
+
+/** Why the API server might not read or accept an object. `text` has the details and the remedy. */
+export interface Doubt {
+  readonly code:
+    | "unknown_key"
+    | "unknown_version"
+    | "unknown_encoding"
+    | "encrypted"
+    | "fixed_field"
+    | "unknown_owner";
+  readonly text: string;
+}
+
+export type Reason = keyof typeof REASONS | Doubt;
+
+export const NODE_PORT = "node port";
+
+/** These objects record their node or volume, which an older state would make them forget. */
+const BOUND_FOLDERS = ["pods", "persistentvolumeclaims", "persistentvolumes"];
+
+export interface RestoreMode {
+  /** Whether an object that still exists gets its old state too. */
+  readonly rollsBack: boolean;
+  /** Whether the objects go to `kubectl apply`, without their uids and addresses. */
+  readonly asManifests?: boolean;
+}
+
+export interface Owned {
+  /** Undefined if its value cannot be read. */
+  readonly uid: string | undefined;
+  readonly ownerUids: readonly string[];
+}
+
+interface Storage {
+  readonly encryptionKey: string | undefined;
+  /** Undefined if the value cannot be read. */
+  readonly apiVersion: string | undefined;
+  readonly kind: string | undefined;
+  /** Whether its kind is newer than kvd's table of fields. */
+  readonly isOpaque: boolean;
+}
+
+/** What a plan remembers of an object that differs from its past. It holds no value, because there may be many. */
+export interface Candidate extends Owned {
+  readonly name: ObjectName;
+  /** What has become of it since. Only an undo has `created` objects, and deletes them. */
+  readonly fate: "created" | "deleted" | "terminating" | "changed" | "replaced";
+  /** Undefined if it is to be put back. */
+  reason: Reason | undefined;
+  readonly bytes: number;
+  /** The first fields that the restore changes in an object that exists, as lines. */
+  readonly fields: readonly string[];
+  /** The paths of all these fields, and the first one that no update may change. */
+  readonly paths: readonly (readonly string[])[];
+  readonly fixedPath: readonly string[] | undefined;
+  /** How the old value is stored, and how the current one is. */
+  readonly old: Storage;
+  readonly current: Storage | undefined;
+  /** The version that a custom resource gets in place of its old one. */
+  newApiVersion?: string;
+  /** The time of its last change, if the history has it. */
+  readonly changedMs: number | undefined;
+  /** The addresses and ports of a Service. */
+  readonly addresses: readonly string[];
+  /** The volume of a claim. */
+  readonly volume: string | undefined;
+}
+
+interface States extends Readonly<Record<"before" | "after", { readonly value: Uint8Array } | undefined>> {
+  /** Of the last change. */
+  readonly time?: Date | undefined;
+}
+
+/** Undefined if there is nothing to put back: the object is new, or only its status differs. */
+export function candidateOf(name: ObjectName, states: States, mode: RestoreMode): Candidate | undefined {
+  const { before, after } = states;
+  if (before === undefined || (after && equalBytes(before.value, after.value))) return undefined;
+  const one = described(name, states, mode);
+  const old = objectIn(before);
+  const isReadable = old !== undefined && one.current?.apiVersion !== undefined;
+  if (one.fate === "changed" && isReadable && one.paths.length === 0) return undefined;
+  one.reason = reasonToLeave(name, old, one.fate, mode);
+  return one;
+}
+
+/** A candidate that has no reason to be left yet. */
+export function described(name: ObjectName, { before, after, time }: States, mode: RestoreMode): Candidate {
+  const [old, now] = [objectIn(before), objectIn(after)];
+  const fate = before === undefined ? "created" : after === undefined ? "deleted" : fateOf(old, now);
+  const written =
+    before && now && fate === "changed" && objectIn({ value: restoredValue(before.value, after?.value) });
+  // An object that exists keeps its version, or else is in doubt.
+  const changes = (written ? fieldChanges(now, written) : []).filter(
+    (change) => !isNoise(change) && change.path[0] !== "apiVersion",
+  );
+  const paths = changes.map(({ path }) => path);
+  return {
+    name,
+    fate,
+    reason: undefined,
+    ...ownedOf(old ?? (before ? undefined : now)),
+    bytes: (before?.value.length ?? 0) + (after?.value.length ?? 0),
+    fields: firstFieldLines(changes),
+    paths,
+    fixedPath: now && paths.find((path) => isFixed(name.folder, now, path)),
+    old: storageOf(before?.value ?? new Uint8Array(), old),
+    current: after && storageOf(after.value, now),
+    changedMs: time?.getTime(),
+    addresses: name.folder === SERVICES ? addressesOf(old && mode.asManifests ? manifestOf(old) : old) : [],
+    volume: textAt(old, "spec", "volumeName"),
+  };
+}
+
+function storageOf(value: Uint8Array, object: Fields | undefined): Storage {
+  return {
+    encryptionKey: object ? undefined : encryptionKeyOf(value),
+    apiVersion: textAt(object, "apiVersion"),
+    kind: textAt(object, "kind"),
+    isOpaque: at(object, "#2") !== undefined,
+  };
+}
+
+export function actionOf({ fate, reason }: Candidate): "put" | "delete" | "leave" {
+  return reason !== undefined ? "leave" : fate === "created" ? "delete" : "put";
+}
+
+export function reasonText(reason: Reason): string {
+  return typeof reason === "string" ? REASONS[reason] : reason.text;
+}
+
+export function ownedOf(object: Fields | undefined): Owned {
+  const owners = listAt(object, "metadata", "ownerReferences");
+  return { uid: uidOf(object), ownerUids: owners.flatMap((owner) => textAt(owner, "uid") ?? []) };
+}
+
+function fateOf(old: Fields | undefined, now: Fields | undefined): Candidate["fate"] {
+  if (old && now && uidOf(old) !== uidOf(now)) return "replaced";
+  return isTerminating(now) ? "terminating" : "changed";
+}
+
+function reasonToLeave(
+  name: ObjectName,
+  old: Fields | undefined,
+  fate: Candidate["fate"],
+  { rollsBack, asManifests }: RestoreMode,
+): Reason | undefined {
+  if (isRemade(name, old)) return "remade";
+  if (isTerminating(old)) return "terminating";
+  const mayRollBack = rollsBack && !hasController(old) && !BOUND_FOLDERS.includes(name.folder);
+  if (fate === "replaced") return mayRollBack && asManifests ? undefined : fate;
+  return fate === "changed" && !mayRollBack ? "exists" : undefined;
+}
+
+/** Other dependants come back, because they hold something: a ReplicaSet an earlier rollout, a Secret a password. */
+export function isRemade({ folder, name }: ObjectName, object: Fields | undefined): boolean {
+  if (folder === "pods" || folder === "endpointslices") return hasController(object);
+  if (folder === "configmaps") return name === "kube-root-ca.crt";
+  if (folder === API_SERVICES)
+    return at(object, "metadata", "labels", "kube-aggregator.kubernetes.io/automanaged") !== undefined;
+  if (folder !== "services/endpoints") return isTransient(folder);
+  const managers = listAt(object, "metadata", "managedFields").map((entry) => at(entry, "manager"));
+  return managers.includes("kube-controller-manager");
+}
+
+export function hasController(object: Fields | undefined): boolean {
+  return listAt(object, "metadata", "ownerReferences").some((owner) => at(owner, "controller") === true);
+}
+
+/** What no two Services may share, such as `address 10.96.0.7` and `node port 30080`. */
+export function addressesOf(service: Fields | undefined): readonly string[] {
+  const spec = at(service, "spec");
+  const ports = [
+    at(spec, "healthCheckNodePort"),
+    ...listAt(spec, "ports").map((port) => at(port, "nodePort")),
+  ];
+  return [
+    ...listAt(spec, "clusterIPs").flatMap((ip) =>
+      typeof ip === "string" && ip !== "None" ? `address ${ip}` : [],
+    ),
+    ...new Set(ports.flatMap((port) => (typeof port === "number" ? `${NODE_PORT} ${port}` : []))),
+  ];
+}

@@ -1,0 +1,168 @@
+import { misuse } from "../../../client/arguments/misuse.ts";
+import type { RestoreStep } from "../../../client/replies.ts";
+import {
+  DEFINITIONS,
+  definitionOf,
+  hasContents,
+  isPlainData,
+  NAMESPACES,
+  type ObjectName,
+  pathOf,
+} from "../objects/names.ts";
+import { isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
+import { textAt } from "../objects/tree.ts";
+import { type Candidate, candidateOf, type Owned, ownedOf, type RestoreMode } from "./candidate.ts";
+import { Doubts } from "./doubts.ts";
+import { Ownership } from "./ownership.ts";
+import { nameOf, namespacedKinds, objectsOf, type Registry, recordOf } from "./registry.ts";
+import { releaseOfRecord, type Scope } from "./scope.ts";
+
+/** A plan keeps a `Candidate` in memory for each. */
+const CANDIDATES_MAX = 500_000;
+/** The garbage collector deletes the dependants of an object within this time. */
+const COLLECTION_MS = 300_000;
+
+export interface Wish extends RestoreMode {
+  readonly scope: Scope;
+  /** Writes the objects in doubt too. */
+  readonly isForced?: boolean;
+  /** A lower limit for the objects that differ. */
+  readonly objectsMax?: number;
+}
+
+export interface Choice {
+  readonly chosen: readonly Candidate[];
+  /** Whether anything of the scope existed then, and differs now. */
+  readonly hasFound: boolean;
+  /** Finds the reasons to leave objects that depend on the rest of the cluster. A second call finds those that are new. */
+  review(registry: Registry): Promise<void>;
+}
+
+/** Chooses the objects of the scope and their dependants among the steps that would restore all keys. */
+export async function choose(
+  registry: Registry,
+  steps: AsyncIterable<RestoreStep>,
+  wish: Wish,
+): Promise<Choice> {
+  const doubts = new Doubts();
+  const { all, meant } = await candidatesIn(registry, steps, wish, doubts);
+  const ownership = new Ownership(all);
+  const family = ownership.withDependants([
+    ...meant,
+    ...(await livingFamilyOf(registry, wish.scope)).flatMap((uid) => ownership.dependantsOf(uid)),
+  ]);
+  const chosen = [...family, ...possibleDependants(all, family, wish.scope)];
+  const staysGone = (one: Candidate): boolean =>
+    one.fate !== "changed" && (one.reason !== undefined || !family.has(one));
+  const review = async (current: Registry): Promise<void> => {
+    if (!wish.isForced && !wish.asManifests) await doubts.raise(current, chosen);
+    await leaveHomeless(current, chosen);
+    ownership.withDependants(all.filter(staysGone), (one) => {
+      const isOrphan = ownership.ownersOf(one).filter(staysGone).length === one.ownerUids.length;
+      if (isOrphan) one.reason ??= "no_owner";
+      return isOrphan;
+    });
+  };
+  return { chosen, hasFound: meant.length > 0, review };
+}
+
+async function candidatesIn(
+  registry: Registry,
+  steps: AsyncIterable<RestoreStep>,
+  { scope, objectsMax, ...mode }: Wish,
+  doubts: Doubts,
+): Promise<Record<"all" | "meant", readonly Candidate[]>> {
+  const [all, meant]: [Candidate[], Candidate[]] = [[], []];
+  for await (const { action, difference } of steps) {
+    const name = nameOf(registry, difference.key);
+    if (name === undefined) continue;
+    doubts.note(name, difference);
+    // No object owns one in another namespace.
+    if (scope.namespace && name.namespace && name.namespace !== scope.namespace) continue;
+    const rollsBack = mode.rollsBack || isUninstalled(name, difference.after);
+    const candidate = candidateOf(name, difference, { ...mode, rollsBack });
+    if (candidate === undefined) continue;
+    if (action === "leave") candidate.reason ??= "leased";
+    refuseTooMany(all.push(candidate), objectsMax);
+    if (scope.has(name, scope.readsValues ? objectIn(difference.before) : undefined)) meant.push(candidate);
+  }
+  return { all, meant };
+}
+
+export function refuseTooMany(count: number, objectsMax = CANDIDATES_MAX): void {
+  if (count > objectsMax)
+    throw misuse(
+      `more than ${objectsMax} objects differ from then; kvcli kube restore takes ${CANDIDATES_MAX}, and kvcli restore any number`,
+    );
+}
+
+/** `helm uninstall --keep-history` marks the record of a release, instead of deleting it. */
+function isUninstalled(name: ObjectName, record: { readonly value: Uint8Array } | undefined): boolean {
+  return (
+    releaseOfRecord(name) !== undefined &&
+    textAt(objectIn(record), "metadata", "labels", "status") === "uninstalled"
+  );
+}
+
+/** The encrypted objects that were deleted along with the chosen ones. kvd cannot read their owners and labels. */
+function possibleDependants(
+  all: readonly Candidate[],
+  family: ReadonlySet<Candidate>,
+  scope: Scope,
+): readonly Candidate[] {
+  const mayOwn = ({ name: { folder }, fate }: Candidate): boolean =>
+    fate === "deleted" && (scope.readsValues || !(isPlainData(folder) || folder === NAMESPACES));
+  const lastMs = new Map<string | undefined, number>();
+  for (const { name, changedMs = Number.POSITIVE_INFINITY } of [...family].filter(mayOwn))
+    lastMs.set(name.namespace, Math.max(lastMs.get(name.namespace) ?? 0, changedMs + COLLECTION_MS));
+  const suspects = all.filter((one) => {
+    const untilMs = lastMs.get(one.name.namespace) ?? lastMs.get(undefined) ?? -1;
+    const isUnknown = one.old.encryptionKey !== undefined && one.fate === "deleted" && !one.reason;
+    return isUnknown && !family.has(one) && (one.changedMs ?? 0) <= untilMs;
+  });
+  const text =
+    "it was deleted at that time too, but is encrypted, so kvd cannot tell whether it belongs to these; restore it by its name";
+  for (const one of suspects) one.reason = { code: "unknown_owner", text };
+  return suspects;
+}
+
+/**
+ * The uids of the targets and their dependants, as far as they exist. After an interrupted restore they are no candidates,
+ * but they may own some. Only their namespace is searched for them, because the whole cluster would take too long.
+ */
+async function livingFamilyOf(registry: Registry, { targets }: Scope): Promise<readonly string[]> {
+  const owners: Owned[] = [];
+  let namespace: string | undefined;
+  for (const target of targets) {
+    const uid = uidOf(objectIn(await recordOf(registry, target)));
+    if (uid === undefined) continue;
+    owners.push({ uid, ownerUids: [] });
+    namespace ??= target.namespace;
+  }
+  const living: Owned[] = [];
+  for await (const { folder } of namespace === undefined ? [] : namespacedKinds(registry))
+    for await (const { record } of objectsOf(registry, { folder, namespace })) {
+      const owned = ownedOf(objectIn(record));
+      if (owned.ownerUids.length > 0) living.push(owned);
+    }
+  return [...new Ownership(living).withDependants(owners)].flatMap(({ uid }) => uid ?? []);
+}
+
+/** Leaves the objects whose namespace or definition neither exists nor comes back. */
+export async function leaveHomeless(registry: Registry, chosen: readonly Candidate[]): Promise<void> {
+  const homes = chosen.filter(({ name, reason }) => !reason && hasContents(name));
+  const known = new Map(homes.map(({ name }) => [pathOf(name), true]));
+  const lacks = async (folder: string, name: string | undefined): Promise<boolean> => {
+    if (name === undefined) return false;
+    const home = { folder, namespace: undefined, name };
+    if (!known.has(pathOf(home))) {
+      const record = await recordOf(registry, home);
+      known.set(pathOf(home), record !== undefined && !isTerminating(objectIn(record)));
+    }
+    return !known.get(pathOf(home));
+  };
+  for (const one of chosen.filter(({ fate }) => fate !== "created")) {
+    if (await lacks(NAMESPACES, one.name.namespace)) one.reason ??= "no_namespace";
+    else if (await lacks(DEFINITIONS, definitionOf(one.name.folder))) one.reason ??= "no_definition";
+  }
+}

@@ -1,0 +1,219 @@
+// Without a time, a restore takes the state just before the deletion. This file finds that moment.
+
+import { misuse } from "../../../client/arguments/misuse.ts";
+import type { Revisions } from "../../../client/options.ts";
+import { present } from "../../../core/base/assert.ts";
+import { failure, KvdError } from "../../../core/base/errors.ts";
+import { fullLabelOf, hasContents, isTransient, type ObjectName, pathOf } from "../objects/names.ts";
+import { visible } from "../objects/object-text.ts";
+import { isTerminating, objectIn, readStored } from "../objects/stored-object.ts";
+import { textAt } from "../objects/tree.ts";
+import { hasController, isRemade } from "./candidate.ts";
+import { type OldState, type Past, reachText, unlessCompacted, visitWrites, type Write } from "./history.ts";
+import { type Cluster, keyOf, nameOf, recordOf } from "./registry.ts";
+import { releaseOfRecord, type Scope, scopeOfTargets } from "./scope.ts";
+
+/** Deletions that follow each other within this time count as one command. */
+const BURST_MS = 60_000;
+
+/** The state just before a write. Without a revision it is the state at the time, and without both a backup's last. */
+export interface Moment {
+  readonly revision?: number | undefined;
+  readonly timeMs?: number | undefined;
+}
+
+/** The write that began a deletion. */
+interface Deletion extends Moment {
+  /** The revision of the object's write before it. */
+  readonly livedAt?: number | undefined;
+}
+
+export interface Search extends Past {
+  /** Asks only the backup, which the user has named. */
+  readonly skipsHistory?: boolean;
+}
+
+/** A deletion begins with the write that marks the object as terminating. The key goes only after its contents. */
+function isAlive(value: Uint8Array | undefined): boolean {
+  return value !== undefined && !isTerminating(readStored(value)?.object);
+}
+
+/**
+ * Divides a scope into parts that one moment can bring back, in the order in which to restore them. Throws `bad_request`
+ * if it finds no deletion.
+ */
+export async function deletionsOf(
+  cluster: Cluster,
+  scope: Scope,
+  search: Search,
+): Promise<readonly (readonly [Scope, Moment])[]> {
+  if (scope.targets.length === 0) return [[scope, await lastBurst(cluster, scope, search)]];
+  const found = new Map<ObjectName, Deletion>();
+  for (const target of search.skipsHistory ? [] : scope.targets) {
+    const deletion = await lastDeletion(cluster, target);
+    if (deletion !== undefined) found.set(target, deletion);
+  }
+  const older = scope.targets.filter((target) => !found.has(target));
+  for (const [target, deletion] of await deletionsInBackup(cluster, older, search))
+    found.set(target, deletion);
+  const groups: { readonly first: Deletion; readonly targets: ObjectName[] }[] = [];
+  const revisionOf = ({ revision = 0 }: Deletion): number => revision;
+  for (const [target, deletion] of [...found].sort(
+    ([, left], [, right]) => revisionOf(left) - revisionOf(right),
+  )) {
+    const group = groups.at(-1);
+    const isSoon = (deletion.timeMs ?? 0) - (group?.first.timeMs ?? 0) <= BURST_MS;
+    if (group && isSoon && (deletion.livedAt ?? -1) < revisionOf(group.first)) group.targets.push(target);
+    else groups.push({ first: deletion, targets: [target] });
+  }
+  const hasHome = ({ targets }: (typeof groups)[number]): number => Number(targets.some(hasContents));
+  return groups
+    .toReversed()
+    .sort((left, right) => hasHome(right) - hasHome(left))
+    .map(({ first, targets }) => [scopeOfTargets(targets), first]);
+}
+
+/** The start of an object's last deletion below the revision `before`, if the history has the state before it. */
+export async function lastDeletion(
+  cluster: Cluster,
+  target: ObjectName,
+  before = Number.POSITIVE_INFINITY,
+): Promise<Deletion | undefined> {
+  const { client, signal } = cluster;
+  const key = keyOf(cluster, target);
+  let first: Moment | undefined;
+  for await (const change of client.history(key, { signal })) {
+    if (change.revision >= before) continue;
+    const value = change.kind === "put" ? change.record.value : undefined;
+    refuseUnreadable(target, value);
+    if (!isAlive(value)) first = { revision: change.revision, timeMs: change.time?.getTime() };
+    else if (first !== undefined) return { ...first, livedAt: change.revision };
+  }
+  if (first?.revision === undefined) return undefined;
+  const { record } =
+    (await client.get(key, { revision: first.revision - 1, signal }).catch(unlessCompacted)) ?? {};
+  refuseUnreadable(target, record?.value);
+  return isAlive(record?.value) ? { ...first, livedAt: record?.modRevision } : undefined;
+}
+
+function refuseUnreadable(target: ObjectName, value: Uint8Array | undefined): void {
+  if (value !== undefined && hasContents(target) && !objectIn({ value }))
+    throw misuse(
+      `kvd cannot read ${visible(fullLabelOf(target))}, and so cannot tell when its deletion began; name a time with --at`,
+    );
+}
+
+async function deletionsInBackup(
+  cluster: Cluster,
+  targets: readonly ObjectName[],
+  search: Search,
+): Promise<ReadonlyMap<ObjectName, Deletion>> {
+  const { backup, first, skipsHistory } = search;
+  const gone = new Set<ObjectName>();
+  for (const target of targets) if (!isAlive((await recordOf(cluster, target))?.value)) gone.add(target);
+  // An old deletion of an object that exists is hardly meant, unless the user has named the backup.
+  const sought = targets.filter((target) => gone.has(target) || skipsHistory);
+  const byPath = new Map(sought.map((target) => [pathOf(target), target]));
+  const targetAt = (key: Uint8Array) =>
+    byPath.get(pathOf(nameOf(cluster, key) ?? { folder: "", namespace: undefined, name: "" }));
+  const found = new Map<ObjectName, Deletion>();
+  const livedAt = new Map<ObjectName, number>();
+  const canSearch = typeof backup !== "string" && (first > 1 || skipsHistory);
+  // Newest first and one full copy at a time, because most deletions that people look for are recent.
+  let untilMs = Number.POSITIVE_INFINITY;
+  for (const sinceMs of canSearch ? backup.copiesMs.toReversed() : []) {
+    const missing = new Set<ObjectName | undefined>(sought.filter((target) => !found.has(target)));
+    if (missing.size === 0 || typeof backup === "string") break;
+    const window = { sinceMs, untilMs, wants: (key: Uint8Array) => missing.has(targetAt(key)) };
+    await backup.visit(cluster, window, async (writes) => {
+      for (const { key, revision, time, value, previous } of writes) {
+        const target = present(targetAt(key), "only targets are wanted");
+        refuseUnreadable(target, value ?? previous);
+        if (isAlive(value)) livedAt.set(target, Math.max(revision, livedAt.get(target) ?? 0));
+        else if (isAlive(previous))
+          found.set(target, { revision, timeMs: time?.getTime(), livedAt: livedAt.get(target) });
+      }
+    });
+    untilMs = sinceMs - 1;
+  }
+  for (const target of targets) {
+    const isBack = (livedAt.get(target) ?? 0) > (found.get(target)?.revision ?? -1);
+    // The deletion may have come after the backup's end.
+    const isLater =
+      canSearch &&
+      (skipsHistory || backup.next < first) &&
+      isBack &&
+      (gone.has(target) || !found.has(target));
+    if (isLater && byPath.has(pathOf(target))) found.set(target, {});
+    if (found.has(target)) continue;
+    const advice = gone.has(target)
+      ? `check its name and namespace, or name ${canSearch ? "a time with --at" : "a backup with --from"}`
+      : "it exists, and --at TIME puts it back as it was then";
+    throw misuse(`there is no deletion of ${visible(fullLabelOf(target))}: ${reachText(search)}; ${advice}`);
+  }
+  return found;
+}
+
+/** The start of the last command that deleted objects of the scope. */
+async function lastBurst(cluster: Cluster, scope: Scope, search: Search): Promise<Moment> {
+  let burst: { readonly start: Moment; lastMs: number } | undefined;
+  let announcement: Moment | undefined;
+  const take = async (writes: readonly Write[]): Promise<void> => {
+    for (const { key, revision, time, value, previous } of writes) {
+      const name = present(nameOf(cluster, key), "only objects are wanted");
+      const [old, timeMs = 0] = [readStored(previous)?.object, time?.getTime()];
+      if (!isAlive(previous) || !scope.has(name, old) || isRemade(name, old) || hasController(old)) continue;
+      if (releaseOfRecord(name) !== undefined) {
+        // Helm marks its record before it uninstalls. It also deletes old records in an upgrade, which is no such command.
+        const status = textAt(readStored(value)?.object, "metadata", "labels", "status") ?? "uninstalling";
+        if (value !== undefined && status === "uninstalling") announcement = { revision, timeMs };
+      } else if (!isAlive(value)) {
+        const isAnnounced =
+          timeMs - (announcement?.timeMs ?? 0) <= BURST_MS &&
+          (announcement?.revision ?? 0) > (burst?.start.revision ?? 0);
+        if (burst !== undefined && timeMs - burst.lastMs <= BURST_MS && !isAnnounced) burst.lastMs = timeMs;
+        else burst = { start: (isAnnounced && announcement) || { revision, timeMs }, lastMs: timeMs };
+      }
+    }
+  };
+  const wants = (key: Uint8Array): boolean => {
+    const name = nameOf(cluster, key);
+    return (
+      name !== undefined &&
+      !isTransient(name.folder) &&
+      (scope.namespace ?? name.namespace) === (name.namespace ?? scope.namespace)
+    );
+  };
+  const { backup, skipsHistory } = search;
+  if (skipsHistory && typeof backup !== "string") await backup.visit(cluster, { sinceMs: 0, wants }, take);
+  else {
+    await visitWrites(cluster, { ...search, backup: "" }, { sinceMs: 0, wants }, take);
+    if (burst === undefined && typeof backup !== "string")
+      await visitWrites(cluster, search, { sinceMs: 0, wants }, take);
+  }
+  if (burst !== undefined || skipsHistory) return burst?.start ?? {};
+  throw misuse(
+    `there is no deletion of ${scope.label}: ${reachText(search)}; --at TIME puts back the state of a time`,
+  );
+}
+
+/** The state of a moment: from the history if that has it, and else from the backup. */
+export async function stateAt(
+  cluster: Cluster,
+  search: Search,
+  { revision, timeMs }: Moment,
+): Promise<OldState> {
+  const { client, root, signal } = cluster;
+  const { backup, first, skipsHistory } = search;
+  const inHistory = async (): Promise<Revisions | undefined> => {
+    if (revision !== undefined) return revision >= first ? revision - 1 : undefined;
+    if (timeMs === undefined) return undefined;
+    return client.revisions({ prefix: root, at: new Date(timeMs), signal }).catch(unlessCompacted);
+  };
+  const from = skipsHistory ? undefined : await inHistory();
+  if (from !== undefined) return { from, close: async () => undefined };
+  if (typeof backup !== "string")
+    return backup.stateAt(cluster, timeMs !== undefined && revision !== undefined ? timeMs - 1 : timeMs);
+  const message = `that moment is too old: ${reachText(search)}; name a backup with --from`;
+  throw new KvdError({ ...failure("compacted", "not_applied", message), oldest: first });
+}

@@ -1,0 +1,241 @@
+// One object that the API server cannot load makes every list of its kind fail, and a restarted server never gets ready.
+// kvd does not know that server's configuration. So it takes the objects that are stored now as witnesses: the server
+// reads them, and so it has their keys and their versions. An old value without a witness is in doubt. A value tells only
+// the name of its key, and a rotation may keep that name. So the witness of a key must be unchanged since then.
+import type { Difference } from "../../../client/replies.ts";
+import { storageVersionOf, versionsOf } from "../objects/definition.ts";
+import { hasTransitionRule } from "../objects/fixed-fields.ts";
+import {
+  DEFINITIONS,
+  definitionOf,
+  isPlainData,
+  NAMESPACES,
+  type ObjectName,
+  pathOf,
+  SERVICES,
+} from "../objects/names.ts";
+import { pathText, visible } from "../objects/object-text.ts";
+import { encryptionKeyOf, objectIn } from "../objects/stored-object.ts";
+import { at, type Fields, textAt, textsAt } from "../objects/tree.ts";
+import type { Candidate, Doubt } from "./candidate.ts";
+import { objectsOf, type Registry, recordOf } from "./registry.ts";
+
+const BY_MANIFEST = "apply the output of --manifests instead";
+
+/** Finds the doubts about the objects of one plan. */
+export class Doubts {
+  /** The old state of each definition that differs. */
+  readonly #oldDefinitions = new Map<string, Fields | undefined>();
+  /** The paths of the encrypted objects that were written since. */
+  readonly #rewritten = new Set<string>();
+  #answers = new Map<string, Promise<unknown>>();
+
+  /** Takes every difference between then and now, also those of other namespaces. */
+  note(name: ObjectName, { before, after }: Difference): void {
+    if (name.folder === DEFINITIONS) this.#oldDefinitions.set(name.name, objectIn(before));
+    if (after && encryptionKeyOf(after.value) !== undefined) this.#rewritten.add(pathOf(name));
+  }
+
+  /** Gives each object in doubt that reason. It reads the witnesses anew each time. */
+  async raise(registry: Registry, candidates: readonly Candidate[]): Promise<void> {
+    this.#answers = new Map();
+    const wanted = candidates.filter(({ reason, fate }) => reason === undefined && fate !== "created");
+    const plan = new Map(wanted.map((one) => [pathOf(one.name), one]));
+    const isDefinition = ({ name }: Candidate): number => Number(name.folder === DEFINITIONS);
+    // The fate of a definition decides on its objects.
+    for (const one of wanted.toSorted((left, right) => isDefinition(right) - isDefinition(left))) {
+      const doubt = await this.#doubtAbout({ registry, plan }, one);
+      if (doubt !== undefined) one.reason = { ...doubt, text: visible(doubt.text) };
+    }
+  }
+
+  async #doubtAbout(review: Review, one: Candidate): Promise<Doubt | undefined> {
+    const { name, old } = one;
+    if (old.apiVersion === undefined && old.encryptionKey === undefined)
+      return {
+        code: "unknown_encoding",
+        text: "its value is damaged, or in an encoding that kvd does not know; try another moment with --at",
+      };
+    const definition = definitionOf(name.folder);
+    const ofVersion = (): Promise<Doubt | undefined> => {
+      if (definition !== undefined) return this.#ofCustomResource(review, one, definition);
+      return name.folder === DEFINITIONS ? this.#ofDefinition(review, one) : this.#ofBuiltIn(review, one);
+    };
+    return (
+      (await this.#once(`${name.folder} key ${old.encryptionKey}`, () => this.#ofKey(review, one))) ??
+      (await ofVersion()) ??
+      ofUpdate(one)
+    );
+  }
+
+  async #ofKey({ registry }: Review, { name, old }: Candidate): Promise<Doubt | undefined> {
+    const key = old.encryptionKey;
+    const keys = new Set<string | undefined>();
+    // If this kind has no objects, another kind is the witness. A site that encrypts ConfigMaps also encrypts Secrets,
+    // and a site that encrypts namespaces encrypts every kind.
+    for (const folder of [name.folder, name.folder === "secrets" ? "configmaps" : NAMESPACES]) {
+      for await (const witness of objectsOf(registry, { folder })) {
+        const own = encryptionKeyOf(witness.record.value);
+        if (own === key && !this.#rewritten.has(pathOf(witness.name))) return undefined;
+        keys.add(own);
+      }
+      if (keys.size > 0) break;
+    }
+    const doubt = (text: string): Doubt => ({ code: "unknown_key", text });
+    if (key === undefined)
+      return keys.size === 0
+        ? undefined
+        : doubt(
+            `it is not encrypted, but all others are now; ${BY_MANIFEST}, or give the API server the provider identity and add --force`,
+          );
+    const why = keys.has(key)
+      ? "and that name may stand for another key now, because all its objects are newer"
+      : "which no object of its kind uses now";
+    return doubt(
+      `it is encrypted with ${key}, ${why}; make sure that the API server's encryption configuration has that key, and add --force`,
+    );
+  }
+
+  /** Kubernetes removes only versions in alpha and beta. */
+  async #ofBuiltIn(
+    { registry }: Review,
+    { name: { folder }, old, current }: Candidate,
+  ): Promise<Doubt | undefined> {
+    const { apiVersion = "" } = old;
+    const isInUse = async (): Promise<boolean> => {
+      for await (const { record } of objectsOf(registry, { folder }))
+        if (textAt(objectIn(record), "apiVersion") === apiVersion) return true;
+      return false;
+    };
+    const isConverted = old.apiVersion !== undefined && (current?.apiVersion ?? apiVersion) !== apiVersion;
+    if (
+      !isConverted &&
+      (!/alpha|beta/.test(apiVersion) || (await this.#once(`${folder} ${apiVersion}`, isInUse)))
+    )
+      return undefined;
+    return versionDoubt(
+      `it is stored as ${apiVersion}, which the API server no longer writes; ${BY_MANIFEST}`,
+    );
+  }
+
+  async #ofCustomResource(review: Review, one: Candidate, name: string): Promise<Doubt | undefined> {
+    const planned = review.plan.get(`${DEFINITIONS}/${name}`);
+    const then = this.#oldDefinitions.get(name);
+    const now = await this.#definition(review, name);
+    const isPutBack = planned !== undefined && planned.reason === undefined;
+    const definition = isPutBack ? then : now.object;
+    const { apiVersion, kind } = one.old;
+    const versions = versionsOf(definition);
+    if (definition === undefined)
+      return now.exists && !isPutBack && this.#oldDefinitions.has(name)
+        ? versionDoubt(
+            "its definition is encrypted, and has changed since; check its versions, and add --force",
+          )
+        : undefined;
+    if (versions.size === 0) return undefined;
+    const stored = textsAt(now.object ?? definition, "status", "storedVersions");
+    const version = apiVersion?.split("/").at(-1);
+    // An encrypted object has one of the versions that were stored then.
+    const possible = version ? [version] : textsAt(then, "status", "storedVersions");
+    const dropped = possible.find((one) => !versions.has(one));
+    if (dropped !== undefined)
+      return versionDoubt(
+        `it ${version ? "is" : "may be"} stored in version ${dropped}, which its definition no longer has; add that version again, or convert and apply the output of --manifests`,
+      );
+    const isNamespaced = at(definition, "spec", "scope") === "Namespaced";
+    const wantedKind = textAt(definition, "spec", "names", "kind") ?? kind;
+    if ((kind ?? wantedKind) !== wantedKind || isNamespaced !== (one.name.namespace !== undefined))
+      return versionDoubt(
+        "its definition has another kind or scope now; adapt and apply the output of --manifests",
+      );
+    const storage = storageVersionOf(definition);
+    // A version that is not listed as stored may be dropped at any time.
+    const unlisted = possible.find((one) => one !== storage && stored.length > 0 && !stored.includes(one));
+    const differs = version !== undefined && (one.current?.apiVersion ?? apiVersion) !== apiVersion;
+    if (unlisted !== undefined || differs) {
+      if (apiVersion === undefined || at(definition, "spec", "conversion", "strategy") === "Webhook")
+        return versionDoubt(
+          `only the API server can convert it from version ${unlisted ?? version}; ${BY_MANIFEST}`,
+        );
+      one.newApiVersion = apiVersion.replace(/[^/]*$/, storage ?? "$&");
+    }
+    const schema = at(versions.get(version), "schema", "openAPIV3Schema");
+    const guarded = one.paths.find((path) => hasTransitionRule(schema, path));
+    return (
+      guarded && {
+        code: "fixed_field",
+        text: `its definition has a rule for changes of ${pathText(guarded)}; ${BY_MANIFEST}`,
+      }
+    );
+  }
+
+  async #ofDefinition(review: Review, { name: { name } }: Candidate): Promise<Doubt | undefined> {
+    const { registry, plan } = review;
+    const then = this.#oldDefinitions.get(name);
+    const versions = versionsOf(then);
+    if (versions.size === 0) return undefined;
+    const inUse = new Set(textsAt((await this.#definition(review, name)).object, "status", "storedVersions"));
+    for await (const { record } of objectsOf(registry, { folder: name.replace(/^([^.]*)\.(.*)/, "$2/$1") }))
+      for (const version of textAt(objectIn(record), "apiVersion")?.split("/").slice(-1) ?? [])
+        inUse.add(version);
+    const lacking = [...inUse].find((version) => !versions.has(version));
+    if (lacking !== undefined)
+      return versionDoubt(
+        `objects may be stored in version ${lacking}, which it lacked then; add that version to the output of --manifests, and apply that`,
+      );
+    const service = at(then, "spec", "conversion", "webhook", "clientConfig", "service");
+    if (service === undefined || versions.size === 1) return undefined;
+    const webhook = {
+      folder: SERVICES,
+      namespace: textAt(service, "namespace"),
+      name: textAt(service, "name") ?? "",
+    };
+    if (plan.has(pathOf(webhook)) || (await recordOf(registry, webhook))) return undefined;
+    return versionDoubt(
+      `the webhook that converts its versions is gone; restore service/${webhook.name} -n ${webhook.namespace} first`,
+    );
+  }
+
+  #definition({ registry }: Review, name: string) {
+    return this.#once(`definition ${name}`, async () => {
+      const record = await recordOf(registry, { folder: DEFINITIONS, namespace: undefined, name });
+      return { exists: record !== undefined, object: objectIn(record) };
+    });
+  }
+
+  #once<Answer>(question: string, ask: () => Promise<Answer>): Promise<Answer> {
+    const answer = (this.#answers.get(question) as Promise<Answer> | undefined) ?? ask();
+    this.#answers.set(question, answer);
+    return answer;
+  }
+}
+
+interface Review {
+  readonly registry: Registry;
+  /** The objects to put back, by path. */
+  readonly plan: ReadonlyMap<string, Candidate>;
+}
+
+function versionDoubt(text: string): Doubt {
+  return { code: "unknown_version", text };
+}
+
+/** Whether kvd can make the write look like an update by the API server. */
+function ofUpdate({ name, old, current, fixedPath }: Candidate): Doubt | undefined {
+  if (current === undefined) return undefined;
+  if (fixedPath !== undefined)
+    return {
+      code: "fixed_field",
+      text: `${pathText(fixedPath)} cannot change; delete the object, and restore it then`,
+    };
+  if (old.isOpaque)
+    return {
+      code: "unknown_encoding",
+      text: `kvd does not know where its kind has the status; ${BY_MANIFEST}`,
+    };
+  if (isPlainData(name.folder) || (old.apiVersion && current.apiVersion)) return undefined;
+  return {
+    code: "encrypted",
+    text: "it is encrypted, so kvd cannot raise its generation or keep its status; delete the object and restore it then, or add --force",
+  };
+}

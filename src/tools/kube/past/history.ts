@@ -1,0 +1,146 @@
+import { misuse } from "../../../client/arguments/misuse.ts";
+import type { RecordSource, Revisions } from "../../../client/options.ts";
+import type { KeyChange } from "../../../client/replies.ts";
+import { hasCode, KvdError } from "../../../core/base/errors.ts";
+import type { Cluster } from "./registry.ts";
+
+/** One put or delete, from the history or from a backup. */
+export interface Write extends Pick<KeyChange, "key" | "revision" | "time" | "author"> {
+  /** Undefined for a delete. */
+  readonly value: Uint8Array | undefined;
+  readonly previous: Uint8Array | undefined;
+}
+
+/** The writes that a reader wants. The bounds are inclusive. */
+export interface Window {
+  readonly sinceMs: number;
+  /** Only a backup is cut by this time, and only the history by this revision. */
+  readonly untilMs?: number;
+  readonly last?: number;
+  wants(key: Uint8Array): boolean;
+}
+
+/** The past before the history's start. */
+export interface Backup {
+  readonly path: string;
+  /** It has every moment between these times. */
+  readonly fromMs: number;
+  readonly untilMs: number;
+  /** The times of its full copies, oldest first. Before `fromMs` it has gaps. */
+  readonly copiesMs: readonly number[];
+  /** The first revision that it lacks. */
+  readonly next: number;
+  /** Oldest first. Rejects with a ProgramError if a file is damaged, or cannot be decrypted. */
+  visit(cluster: Cluster, window: Window, take: Taker): Promise<void>;
+  /** Kubernetes' keys at a moment, by default at the last one. */
+  stateAt(cluster: Cluster, atMs: number | undefined): Promise<OldState>;
+}
+
+export type Taker = (writes: readonly Write[]) => Promise<void>;
+
+/** A state to restore: a revision, or the records that a backup has for `atMs`. The caller closes it. */
+export interface OldState {
+  readonly from: Revisions | RecordSource;
+  readonly atMs?: number;
+  readonly isForeign?: boolean;
+  close(): Promise<void>;
+}
+
+/** What a cluster knows of its past. */
+export interface Past {
+  /** The oldest revision of the history, and the time of Kubernetes' first write from there on. */
+  readonly first: number;
+  readonly firstMs: number;
+  /** The backup, or why there is none. */
+  readonly backup: Backup | string;
+}
+
+export async function pastOf(cluster: Cluster, backup: Past["backup"], nowMs: number): Promise<Past> {
+  const { client, root, signal } = cluster;
+  const first = await revisionAfter(cluster, 0);
+  // A page is empty if it has passed only other keys.
+  for (let from = first; from > 0; ) {
+    const page = await client.changes({ prefix: root, from, signal }).catch(unlessCompacted);
+    if (page === undefined) break;
+    const [change] = page.changes;
+    if (change !== undefined) return { first, firstMs: change.time?.getTime() ?? 0, backup };
+    if (page.next <= from) break;
+    from = page.next;
+  }
+  return { first, firstMs: nowMs, backup };
+}
+
+/** Whether the history has every change from this time on. */
+function isInHistory({ first, firstMs }: Past, timeMs: number): boolean {
+  return first <= 1 || timeMs >= firstMs;
+}
+
+/** How far back the past reaches, as a sentence. */
+export function reachText(past: Past): string {
+  const { first, firstMs, backup } = past;
+  const time = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, "");
+  const history = `the history reaches back to ${time(firstMs)}`;
+  if (first <= 1) return `${history}, when the cluster began`;
+  if (typeof backup === "string") return `${history}, and ${backup}`;
+  const start = `${history}, and the backup in ${backup.path}`;
+  const earliestMs = Math.min(...backup.copiesMs);
+  const earlier = earliestMs < backup.fromMs ? `, with gaps to ${time(earliestMs)}` : "";
+  const span =
+    backup.next >= first
+      ? `to ${time(backup.fromMs)}`
+      : `has only ${time(backup.fromMs)} to ${time(backup.untilMs)}`;
+  return `${start} ${span}${earlier}`;
+}
+
+/** Hands over the writes of a window in pages, oldest first: those of the backup, and then those of the history. */
+export async function visitWrites(cluster: Cluster, past: Past, window: Window, take: Taker): Promise<void> {
+  const { client, root, signal, onProgress } = cluster;
+  const { backup } = past;
+  const newest = await client.revisions({ prefix: root, signal });
+  if (typeof newest !== "number") throw misuse(`${root} is sharded, so its changes have no single order`);
+  const last = Math.min(newest, window.last ?? newest);
+  let first = 0;
+  if (typeof backup !== "string" && !isInHistory(past, window.sinceMs)) {
+    // The history's start moves on meanwhile, so the backup is read to its end.
+    await backup.visit(cluster, window, (writes) =>
+      take(writes.filter(({ revision }) => revision <= (window.last ?? revision))),
+    );
+    if (backup.next <= newest + 1) first = backup.next;
+  }
+  first = Math.max(first, await revisionAfter(cluster, window.sinceMs - 1));
+  for (let from = first, skip = 0; from <= last; ) {
+    onProgress((from - first) / (last + 1 - first), "reading the history");
+    const page = await client.changes({ prefix: root, from, skip, previous: true, signal });
+    const wanted = page.changes.filter(({ key, revision }) => revision <= last && window.wants(key));
+    await take(
+      wanted.map((change) => {
+        const { key, revision, time, author, previous } = change;
+        return {
+          key,
+          revision,
+          time,
+          author,
+          value: change.kind === "put" ? change.record.value : undefined,
+          previous: previous?.value,
+        };
+      }),
+    );
+    [from, skip] = [page.next, page.skip];
+  }
+}
+
+/** The first revision after a time, or else the oldest that the history has. 0 if the keys are sharded. */
+async function revisionAfter({ client, root, signal }: Cluster, timeMs: number): Promise<number> {
+  try {
+    return (await client.revisionAt(new Date(Math.max(1, timeMs)), { prefix: root, signal })).revision + 1;
+  } catch (error) {
+    if (error instanceof KvdError && error.failure.oldest !== undefined) return error.failure.oldest;
+    if (hasCode(error, "cross_shard")) return 0;
+    throw error;
+  }
+}
+
+export function unlessCompacted(error: unknown): undefined {
+  if (hasCode(error, "compacted")) return undefined;
+  throw error;
+}

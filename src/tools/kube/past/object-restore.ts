@@ -1,0 +1,244 @@
+import { bytesOf, keyAfter } from "../../../client/arguments/key-bytes.ts";
+import { misuse } from "../../../client/arguments/misuse.ts";
+import type { RestoreOptions } from "../../../client/options.ts";
+import type { Restore } from "../../../client/past/restore.ts";
+import type { RestoreStep } from "../../../client/replies.ts";
+import { present } from "../../../core/base/assert.ts";
+import { compareBytes } from "../../../core/base/bytes.ts";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
+import { shownKey } from "../../../core/kv/key-text.ts";
+import { textOf } from "../../../system/text/word-bytes.ts";
+import { fullLabelOf, type ObjectName, pathOf } from "../objects/names.ts";
+import { visible } from "../objects/object-text.ts";
+import { isTerminating, objectIn } from "../objects/stored-object.ts";
+import { restoredValue } from "../objects/update.ts";
+import type { Candidate } from "./candidate.ts";
+import { type Choice, choose, type Wish } from "./choice.ts";
+import { markKeyOf } from "./mark.ts";
+import { HELD_BYTES_MAX, packed, roundsOf } from "./ownership.ts";
+import { type Cluster, keyOf, recordOf } from "./registry.ts";
+import { scopeOfTargets } from "./scope.ts";
+import { chooseUndo, writesOfRestore } from "./undo.ts";
+import { warningsOf } from "./warnings.ts";
+
+const NAMED_OBJECTS_MAX = 10;
+
+export type RestoreWish = Wish & Pick<RestoreOptions, "from" | "seen">;
+
+/** What a restore does with its objects. */
+export interface Outcome {
+  /** The objects to write, in order. An undo deletes those that are `created`. */
+  readonly puts: readonly Candidate[];
+  readonly left: readonly Candidate[];
+  /** Whether something that was asked for does not come back. */
+  readonly isIncomplete: boolean;
+}
+
+/** A restore of Kubernetes' keys, narrowed to some objects with all that belongs to them. */
+export interface ObjectPlan extends Outcome, Pick<Choice, "review"> {
+  readonly wish: RestoreWish;
+  readonly restore: Restore;
+  /** The same objects as `puts`, divided as they are written. */
+  readonly rounds: readonly (readonly Candidate[])[];
+  readonly warnings: readonly string[];
+}
+
+/** Changes nothing. Throws `bad_request` if a target did not exist at `from`, or was already terminating. */
+export async function planObjects(cluster: Cluster, wish: RestoreWish): Promise<ObjectPlan> {
+  const { scope } = wish;
+  const restore = await restoreOf(cluster, wish, true);
+  for (const target of scope.targets) {
+    const old = await oldRecord(cluster, target, restore.from ?? wish.from);
+    if (old !== undefined && !isTerminating(objectIn(old))) continue;
+    const problem = old
+      ? "was already being deleted then;"
+      : "did not exist then; check its name and namespace, or";
+    throw misuse(`${visible(fullLabelOf(target))} ${problem} name a time before its deletion with --at`);
+  }
+  const choice = await choose(cluster, restore.steps(), wish);
+  if (scope.readsValues && !choice.hasFound) cluster.onNote(`nothing of ${scope.label} differs from then`);
+  return planOf(cluster, wish, restore, choice);
+}
+
+/** Plans to take back the restore with this number. It needs no API server. */
+export async function planUndo(
+  cluster: Cluster,
+  number: number,
+  how: Pick<RestoreWish, "seen" | "isForced">,
+): Promise<ObjectPlan> {
+  const written = await writesOfRestore(cluster, number);
+  const scope = { ...scopeOfTargets([]), label: `the state before restore ${number}` };
+  const wish = { ...how, scope, from: number, rollsBack: true };
+  const restore = await restoreOf(cluster, wish, false);
+  return planOf(cluster, wish, restore, await chooseUndo(cluster, restore.steps(), written, how.isForced));
+}
+
+function restoreOf(cluster: Cluster, { from, seen }: RestoreWish, keepNew: boolean): Promise<Restore> {
+  const { client, root, signal } = cluster;
+  const onProgress = (key: Uint8Array): void => cluster.onProgress(undefined, `comparing ${shownKey(key)}`);
+  return client.restore({
+    prefix: root,
+    from,
+    ...(seen !== undefined && { seen }),
+    keepNew,
+    signal,
+    onProgress,
+  });
+}
+
+async function planOf(
+  cluster: Cluster,
+  wish: RestoreWish,
+  restore: Restore,
+  { chosen, review }: Choice,
+): Promise<ObjectPlan> {
+  await review(cluster);
+  const rounds = roundsOf(chosen.filter(({ reason }) => reason === undefined));
+  const outcome = outcomeOf([...rounds.flat(), ...chosen.filter(({ reason }) => reason !== undefined)], wish);
+  return {
+    ...outcome,
+    wish,
+    restore,
+    rounds,
+    review,
+    warnings: await warningsOf(cluster, outcome.puts, wish),
+  };
+}
+
+export function outcomeOf(candidates: readonly Candidate[], { scope, asManifests }: Wish): Outcome {
+  const puts = candidates.filter(({ reason }) => reason === undefined);
+  const left = candidates.filter(({ reason }) => reason !== undefined);
+  const targets = new Set(scope.targets.map(pathOf));
+  const isMissed = ({ name, fate, reason = "remade" }: Candidate): boolean => {
+    if (typeof reason === "object" || ["changed", "edited", "in_use"].includes(reason)) return true;
+    if (scope.readsValues) return reason === "no_namespace" || reason === "no_definition";
+    return fate !== "changed" && targets.has(pathOf(name)) && (puts.length === 0 || targets.size > 1);
+  };
+  const lacksManifest = asManifests === true && puts.some(({ old }) => old.apiVersion === undefined);
+  return { puts, left, isIncomplete: lacksManifest || left.some(isMissed) };
+}
+
+export function countsOf({ puts, left }: Outcome): Readonly<Record<"put" | "deleted" | "leave", number>> {
+  const deleted = puts.filter(({ fate }) => fate === "created").length;
+  return { put: puts.length - deleted, deleted, leave: left.length };
+}
+
+async function oldRecord(
+  cluster: Cluster,
+  target: ObjectName,
+  from: RestoreWish["from"],
+): Promise<KeyRecord | undefined> {
+  const { client, signal } = cluster;
+  for await (const { before } of await client.diff({ key: keyOf(cluster, target), from, signal }))
+    return before;
+  return recordOf(cluster, target);
+}
+
+/** Shortens a plan to a few objects for each kind and outcome, or to one object if Kubernetes recreates them itself. */
+export function firstOfEachKind(candidates: readonly Candidate[]): readonly Candidate[] {
+  const counts = new Map<string, number>();
+  return candidates.filter(({ name, fate, reason }) => {
+    const group = `${name.folder} ${typeof reason === "object" ? reason.text : (reason ?? fate)}`;
+    const count = (counts.get(group) ?? 0) + 1;
+    counts.set(group, count);
+    return count <= (reason === "remade" ? 1 : NAMED_OBJECTS_MAX);
+  });
+}
+
+/** The number by which `planUndo` knows this restore. Undefined if the keys are sharded. */
+export function numberOf({ restore: { seen } }: ObjectPlan): number | undefined {
+  return typeof seen === "number" ? seen : undefined;
+}
+
+/** Writes the objects. In the result, those that have changed or come into doubt since the plan are among those left. */
+export async function applyObjects(cluster: Cluster, plan: ObjectPlan): Promise<Outcome> {
+  const { client, signal } = cluster;
+  // A person may have taken long to confirm the plan.
+  await plan.review(cluster);
+  const number = numberOf(plan);
+  const mark =
+    number === undefined ? undefined : { put: markKeyOf(cluster, number), value: plan.wish.scope.label };
+  for await (const round of roundsWithValues(cluster, plan)) {
+    signal.throwIfAborted();
+    const byStep = new Map(round.map(([one, step]) => [step.difference.key, one]));
+    for await (const { action, difference } of plan.restore.apply(round.map(asUpdate), mark))
+      if (action === "leave") present(byStep.get(difference.key), "a result is of a step").reason = "changed";
+  }
+  // The audit trail keeps every delete of a range, with its principal.
+  if (mark !== undefined) await client.deleteRange({ prefix: mark.put, signal });
+  return outcomeOf([...plan.puts, ...plan.left], plan.wish);
+}
+
+function asUpdate([{ newApiVersion }, step]: Valued): RestoreStep {
+  const { before, after } = step.difference;
+  if (before === undefined) return { ...step, action: "delete" };
+  const value = restoredValue(before.value, after?.value, newApiVersion);
+  return { ...step, difference: { ...step.difference, before: { ...before, value } } };
+}
+
+type Valued = readonly [Candidate, RestoreStep];
+
+/** The old value of each object to put back, in order. */
+export async function* oldValuesOf(
+  cluster: Cluster,
+  plan: ObjectPlan,
+): AsyncGenerator<readonly [Candidate, Uint8Array | undefined]> {
+  for await (const round of roundsWithValues(cluster, plan))
+    for (const [one, { difference }] of round) yield [one, difference.before?.value];
+}
+
+/** Reads the values again, for as many rounds at a time as fit into memory. */
+async function* roundsWithValues(cluster: Cluster, plan: ObjectPlan): AsyncGenerator<readonly Valued[]> {
+  const weightOf = (round: readonly Candidate[]): number => round.reduce((sum, { bytes }) => sum + bytes, 0);
+  const total = plan.puts.length;
+  let done = 0;
+  for (const rounds of packed(plan.rounds, weightOf, HELD_BYTES_MAX)) {
+    const steps = new Map<string, RestoreStep>();
+    for (const names of neighboursIn(rounds.flat(), plan.wish))
+      for await (const [key, step] of stepsOf(cluster, plan, names)) steps.set(key, step);
+    for (const round of rounds) {
+      cluster.onProgress(done / total, `${done} of ${total} objects`);
+      yield round
+        .filter(({ reason }) => reason === undefined)
+        .map((one) => [
+          one,
+          present(steps.get(keyOf(cluster, one.name)), "two fixed states always differ in the same keys"),
+        ]);
+      done += round.length;
+    }
+  }
+}
+
+/** The objects that one read covers. The history is read by folder, which skips the keys in between; a backup cannot skip. */
+function neighboursIn(
+  candidates: readonly Candidate[],
+  { from }: RestoreWish,
+): readonly (readonly ObjectName[])[] {
+  const names = candidates.map(({ name }) => name);
+  if (typeof from === "function") return [names];
+  const folders = new Set(names.map(({ folder }) => folder));
+  return [...folders].map((folder) => names.filter((name) => name.folder === folder));
+}
+
+async function* stepsOf(
+  cluster: Cluster,
+  { wish, restore }: ObjectPlan,
+  names: readonly ObjectName[],
+): AsyncGenerator<readonly [string, RestoreStep]> {
+  const { client, signal } = cluster;
+  const keys = new Set(names.map((name) => keyOf(cluster, name)));
+  const ascending = [...keys].map((key) => bytesOf(key)).sort(compareBytes);
+  const start = present(ascending[0], "no round is empty");
+  const end = keyAfter(ascending.at(-1) ?? start);
+  const diff = await client.diff({ start, end, from: restore.from ?? wish.from, to: restore.seen, signal });
+  // A view would keep the whole page of its value in memory.
+  const copy = (record: KeyRecord | undefined) =>
+    record && { ...record, value: new Uint8Array(record.value) };
+  for await (const found of diff) {
+    const key = textOf(found.key) ?? "";
+    if (!keys.delete(key)) continue;
+    const difference = { ...found, key: bytesOf(key), before: copy(found.before), after: copy(found.after) };
+    yield [key, { action: "put", difference }];
+    if (keys.size === 0) return;
+  }
+}

@@ -1,0 +1,96 @@
+import { BATCH_KEYS_MAX } from "../../../client/past/restore.ts";
+import { hasContents } from "../objects/names.ts";
+import type { Candidate, Owned } from "./candidate.ts";
+
+/** A restore holds about this many bytes of values at a time. */
+export const HELD_BYTES_MAX = 16 * 1024 * 1024;
+
+/** Who owns whom among some objects. */
+export class Ownership<One extends Owned> {
+  readonly #byUid = new Map<string | undefined, One>();
+  readonly #dependants = new Map<string | undefined, One[]>();
+
+  constructor(objects: readonly One[]) {
+    for (const one of objects) {
+      this.#byUid.set(one.uid, one);
+      for (const uid of one.ownerUids)
+        if (!this.#dependants.get(uid)?.push(one)) this.#dependants.set(uid, [one]);
+    }
+  }
+
+  ownersOf({ ownerUids }: One): readonly One[] {
+    return ownerUids.flatMap((uid) => this.#byUid.get(uid) ?? []);
+  }
+
+  dependantsOf(uid: string | undefined): readonly One[] {
+    return this.#dependants.get(uid) ?? [];
+  }
+
+  /** The objects, followed by their dependants at any depth. `admits` is asked again for each owner that joins. */
+  withDependants(owners: readonly One[], admits = (_: One) => true): ReadonlySet<One> {
+    const family = new Set(owners);
+    for (const { uid } of family)
+      for (const dependant of this.dependantsOf(uid)) if (admits(dependant)) family.add(dependant);
+    return family;
+  }
+}
+
+/**
+ * Divides objects into rounds, each of which is written before the next begins. No object precedes its owner, or the
+ * garbage collector would delete it. An owner shares a transaction with its dependants if they fit, or its controller
+ * would make new ones first.
+ */
+export function roundsOf(candidates: readonly Candidate[]): readonly (readonly Candidate[])[] {
+  const ownership = new Ownership(candidates);
+  const placed = new Set<Candidate>();
+  const place = (one: Candidate): boolean => {
+    const isDue = !placed.has(one) && ownership.ownersOf(one).every((owner) => placed.has(owner));
+    if (isDue) placed.add(one);
+    return isDue;
+  };
+  const familyOf = (one: Candidate) => (place(one) ? [[...ownership.withDependants([one], place)]] : []);
+  const isAlone = (one: Candidate): boolean =>
+    ownership.dependantsOf(one.uid).length === 0 && ownership.ownersOf(one).length === 0;
+  const first = candidates
+    .filter((one) => urgencyOf(one) > 0)
+    .sort((left, right) => urgencyOf(right) - urgencyOf(left));
+  return [
+    ...inTransactions(first.flatMap(familyOf)),
+    ...packed(candidates.filter(isAlone).filter(place), ({ bytes }) => bytes, HELD_BYTES_MAX),
+    ...inTransactions(candidates.flatMap(familyOf)),
+    // The rest own each other in a circle.
+    ...inTransactions([candidates.filter((one) => !placed.has(one))]),
+  ];
+}
+
+/** Fills transactions with whole families, and cuts only a family that is larger than one. */
+function inTransactions(families: readonly (readonly Candidate[])[]): readonly (readonly Candidate[])[] {
+  const pieces = families.flatMap((family) => packed(family, () => 1, BATCH_KEYS_MAX));
+  return packed(pieces, ({ length }) => length, BATCH_KEYS_MAX).map((round) => round.flat());
+}
+
+/** Kubernetes gives a namespace a new default account at once, and deletes a token whose account is missing. */
+function urgencyOf({ name }: Candidate): number {
+  if (hasContents(name)) return 3;
+  if (name.folder !== "serviceaccounts") return 0;
+  return name.name === "default" ? 2 : 1;
+}
+
+/** Cuts a list into runs that weigh at most `weightMax`, unless one item alone weighs more. */
+export function packed<Item>(
+  items: readonly Item[],
+  weightOf: (item: Item) => number,
+  weightMax: number,
+): Item[][] {
+  const runs: Item[][] = [];
+  let weight = Number.POSITIVE_INFINITY;
+  for (const item of items) {
+    weight += weightOf(item);
+    if (weight > weightMax) {
+      runs.push([]);
+      weight = weightOf(item);
+    }
+    runs.at(-1)?.push(item);
+  }
+  return runs;
+}

@@ -1,0 +1,140 @@
+import { misuse } from "../../../client/arguments/misuse.ts";
+import type { Client } from "../../../client/client.ts";
+import type { Job } from "../../../core/base/job.ts";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
+import { textOf } from "../../../system/text/word-bytes.ts";
+import {
+  BUILT_IN_KINDS,
+  DEFINITIONS,
+  isTransient,
+  type Kind,
+  nameAt,
+  namespaceOf,
+  type ObjectName,
+  pathOf,
+} from "../objects/names.ts";
+import { visible } from "../objects/object-text.ts";
+import { objectIn } from "../objects/stored-object.ts";
+import { at, listAt, textAt } from "../objects/tree.ts";
+
+const BUILT_IN_GROUP = /^(|apps|batch|policy|autoscaling|.*\.k8s\.io)$/;
+/** As in `deployments.v1.apps`. The name of a custom group may begin like this too. */
+const VERSION = /^v\d+((alpha|beta)\d+)?\./;
+
+/** The reads of a client that a snapshot file can answer too. */
+export interface KeyReader {
+  get(
+    key: string,
+    options: { readonly signal: AbortSignal },
+  ): Promise<{ readonly record?: KeyRecord | undefined }>;
+  /** Ascending. */
+  scan(options: { readonly prefix: string; readonly signal: AbortSignal }): AsyncIterable<StoredKey>;
+}
+
+export interface StoredKey {
+  readonly key: Uint8Array;
+  readonly record: KeyRecord;
+}
+
+/** The keys of one Kubernetes cluster, and the job that reads them. */
+export interface Registry<Reader extends KeyReader = KeyReader> extends Job {
+  readonly client: Reader;
+  /** The prefix of all these keys. It ends in a slash. */
+  readonly root: string;
+}
+
+/** A registry in a running cluster, which has a history and takes writes. */
+export type Cluster = Registry<Client>;
+
+/** Some objects. A part that is undefined matches all. */
+export type Selector = { readonly [Part in keyof ObjectName]: ObjectName[Part] | undefined };
+
+/** As in kubectl: `KIND` or `KIND/NAME`, and the value of `-n`. */
+export type Typed = Readonly<Record<"object" | "namespace", string | undefined>>;
+
+export function keyOf({ root }: Registry, name: ObjectName): string {
+  return root + pathOf(name);
+}
+
+export function nameOf({ root }: Registry, key: Uint8Array): ObjectName | undefined {
+  return nameAt(textOf(key)?.slice(root.length) ?? "");
+}
+
+export async function recordOf(registry: Registry, name: ObjectName): Promise<KeyRecord | undefined> {
+  return (await registry.client.get(keyOf(registry, name), { signal: registry.signal })).record;
+}
+
+/** The objects that a selector matches, in the order of their keys. */
+export async function* objectsOf(
+  registry: Registry,
+  selector: Partial<Selector>,
+): AsyncGenerator<{ readonly name: ObjectName; readonly record: KeyRecord }> {
+  const { client, root, signal } = registry;
+  const { folder, namespace, name: own = "" } = selector;
+  const prefix = folder === undefined ? root : `${root}${folder}/${namespace ? `${namespace}/${own}` : ""}`;
+  for await (const { key, record } of client.scan({ prefix, signal })) {
+    const name = nameOf(registry, key);
+    if (name !== undefined && matches(selector, name)) yield { name, record };
+  }
+}
+
+export function matches({ folder, namespace, name }: Partial<Selector>, found: ObjectName): boolean {
+  return (
+    (folder ?? found.folder) === found.folder &&
+    (name ?? found.name) === found.name &&
+    (namespace === undefined || namespace === namespaceOf(found))
+  );
+}
+
+export async function selectorOf(registry: Registry, typed: Typed): Promise<Selector> {
+  const { object, namespace } = typed;
+  if (object === undefined || object === "all") return { folder: undefined, namespace, name: undefined };
+  const [, word, name] = /^([^/,]+)(?:\/([^/]+))?$/.exec(object) ?? [];
+  if (word === undefined)
+    throw misuse(`'${visible(object)}' is not one KIND or KIND/NAME, such as deployment/web`);
+  const { folder, isNamespaced } = await kindOf(registry, word.toLowerCase());
+  return { folder, name, namespace: isNamespaced ? namespace : undefined };
+}
+
+async function kindOf(registry: Registry, typed: string): Promise<Kind> {
+  const [word = "", suffix = ""] = typed.split(/\.(.*)/);
+  const group = suffix.replace(VERSION, "");
+  const builtIn = [...BUILT_IN_KINDS.values()].find(({ words }) => words.includes(word));
+  if (builtIn !== undefined && group === "") return builtIn;
+  const found: Kind[] = [];
+  for await (const kind of customKinds(registry))
+    if (
+      kind.words.includes(word) &&
+      (group === "" || [group, suffix].some((one) => kind.folder.startsWith(`${one}/`)))
+    )
+      found.push(kind);
+  if (found.length > 1) {
+    const choices = found.map(({ folder }) => `${word}.${folder.split("/")[0]}`).join(" or ");
+    throw misuse(visible(`several groups have the kind '${word}'; write ${choices}`));
+  }
+  const kind = found[0] ?? (BUILT_IN_GROUP.test(group) ? builtIn : undefined);
+  if (kind !== undefined) return kind;
+  if (suffix.includes(".")) return { folder: `${suffix}/${word}`, isNamespaced: true, words: [word] };
+  throw misuse(
+    `no kind is named '${visible(typed)}'; see kubectl api-resources, or write PLURAL.GROUP if its definition was deleted`,
+  );
+}
+
+/** Without events and leases. */
+export async function* namespacedKinds(registry: Registry): AsyncGenerator<Kind> {
+  for (const kinds of [BUILT_IN_KINDS.values(), customKinds(registry)])
+    for await (const kind of kinds) if (kind.isNamespaced && !isTransient(kind.folder)) yield kind;
+}
+
+async function* customKinds({ client, root, signal }: Registry): AsyncGenerator<Kind> {
+  for await (const { record } of client.scan({ prefix: `${root}${DEFINITIONS}/`, signal })) {
+    const spec = at(objectIn(record), "spec");
+    const [singular, plural] = ["singular", "plural"].map((form) => textAt(spec, "names", form));
+    const words = [singular, plural, ...listAt(spec, "names", "shortNames")];
+    yield {
+      folder: `${textAt(spec, "group")}/${plural}`,
+      isNamespaced: at(spec, "scope") === "Namespaced",
+      words: words.filter((word) => typeof word === "string"),
+    };
+  }
+}

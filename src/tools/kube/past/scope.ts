@@ -1,0 +1,113 @@
+import { misuse } from "../../../client/arguments/misuse.ts";
+import { labelTest } from "../objects/labels.ts";
+import { fullLabelOf, homesOf, isPlainData, namespaceOf, type ObjectName, pathOf } from "../objects/names.ts";
+import { visible } from "../objects/object-text.ts";
+import { type Fields, textAt } from "../objects/tree.ts";
+import { matches, type Registry, selectorOf } from "./registry.ts";
+
+const NAMED_TARGETS_MAX = 3;
+
+/** The objects that a restore is asked for. Their dependants come with them. */
+export interface Scope {
+  /** For people. */
+  readonly label: string;
+  /** The objects that are named one by one. A label selector and a release have none. */
+  readonly targets: readonly ObjectName[];
+  /** Undefined unless all namespaced objects lie in one. */
+  readonly namespace: string | undefined;
+  /** Whether it depends on the content of an object. */
+  readonly readsValues: boolean;
+  has(name: ObjectName, object: Fields | undefined): boolean;
+}
+
+/** A command line, as in kubectl and helm. */
+export interface TypedScope {
+  /** `KIND/NAME...` or `KIND NAME...`. With `labels`, at most one `KIND[,KIND...]`. */
+  readonly words: readonly string[];
+  readonly namespace?: string | undefined;
+  readonly labels?: string | undefined;
+  readonly release?: string | undefined;
+}
+
+/** The namespace is `default` unless another is named. Throws `bad_request`. */
+export async function scopeOf(registry: Registry, typed: TypedScope): Promise<Scope> {
+  const { words, namespace = "default", labels, release } = typed;
+  if (release !== undefined) {
+    if (words.length > 0 || labels !== undefined) throw misuse("--release takes no object and no --selector");
+    return releaseScope(release, namespace);
+  }
+  if (labels !== undefined) return labelScope(registry, words, labels, namespace);
+  const [first = "", ...names] = words;
+  const objects = first.includes("/") ? words : names.map((name) => `${first}/${name}`);
+  const targets: ObjectName[] = [];
+  for (const object of objects) {
+    const { folder, name, ...place } = await selectorOf(registry, { object, namespace });
+    if (folder !== undefined && name !== undefined) targets.push({ folder, name, ...place });
+  }
+  if (targets.length > 0 && targets.length === objects.length) return scopeOfTargets(targets);
+  throw misuse(
+    "name one object or more as KIND/NAME, such as namespace/shop or deployment/web, or use --selector or --release",
+  );
+}
+
+export function scopeOfTargets(targets: readonly ObjectName[]): Scope {
+  const paths = new Set(targets.map(pathOf));
+  const [namespace, ...others] = new Set(targets.map(namespaceOf));
+  const labels = targets.slice(0, NAMED_TARGETS_MAX).map(fullLabelOf).join(", ");
+  const more = targets.length - NAMED_TARGETS_MAX;
+  return {
+    label: visible(more > 0 ? `${labels} and ${more} more` : labels),
+    targets,
+    namespace: others.length === 0 ? namespace : undefined,
+    readsValues: false,
+    has: (name) => [pathOf(name), ...homesOf(name)].some((path) => paths.has(path)),
+  };
+}
+
+/** Throws `bad_request`. */
+export function labelTestOf(selector: string): (object: Fields | undefined) => boolean {
+  const test = labelTest(selector);
+  if (test !== undefined) return test;
+  throw misuse(`'${visible(selector)}' is not a label selector, such as app=web,tier!=cache`);
+}
+
+async function labelScope(
+  registry: Registry,
+  words: readonly string[],
+  labels: string,
+  namespace: string,
+): Promise<Scope> {
+  const test = labelTestOf(labels);
+  if (words.length > 1 || words[0]?.includes("/"))
+    throw misuse("--selector takes kinds, such as deployment,service, but no names");
+  const kinds = await Promise.all(
+    (words[0]?.split(",") ?? [undefined]).map((object) => selectorOf(registry, { object, namespace })),
+  );
+  return {
+    label: visible(`${words[0] ?? "objects"} with ${labels} -n ${namespace}`),
+    targets: [],
+    namespace,
+    readsValues: true,
+    has: (name, object) => kinds.some((kind) => matches(kind, name)) && test(object),
+  };
+}
+
+/** Helm annotates the objects of a release, in any namespace, and keeps a record of each revision. */
+function releaseScope(release: string, namespace: string): Scope {
+  const noted = (object: Fields | undefined, what: string) =>
+    textAt(object, "metadata", "annotations", `meta.helm.sh/release-${what}`);
+  return {
+    label: visible(`release ${release} -n ${namespace}`),
+    targets: [],
+    namespace: undefined,
+    readsValues: true,
+    has: (name, object) =>
+      (noted(object, "name") === release && noted(object, "namespace") === namespace) ||
+      (name.namespace === namespace && releaseOfRecord(name) === release),
+  };
+}
+
+/** The name of the release, if this object is one of Helm's records. */
+export function releaseOfRecord({ folder, name }: ObjectName): string | undefined {
+  return isPlainData(folder) ? /^sh\.helm\.release\.v1\.(.+)\.v\d+$/.exec(name)?.[1] : undefined;
+}

@@ -1,0 +1,120 @@
+import { misuse } from "../../../client/arguments/misuse.ts";
+import type { Difference, RestoreStep } from "../../../client/replies.ts";
+import { fieldChanges, isNoise, isSystemManager, managerOf } from "../objects/field-changes.ts";
+import { isPlainDefaultAccount } from "../objects/manifest.ts";
+import { DEFINITIONS, hasContents, homesOf, pathOf } from "../objects/names.ts";
+import { objectIn } from "../objects/stored-object.ts";
+import { type Candidate, described, hasController, isRemade } from "./candidate.ts";
+import { type Choice, leaveHomeless, refuseTooMany } from "./choice.ts";
+import { Doubts } from "./doubts.ts";
+import { markKeyOf } from "./mark.ts";
+import { Ownership } from "./ownership.ts";
+import { type Cluster, nameOf, type Registry } from "./registry.ts";
+
+/** By path, the revisions at which a restore has written its objects. Throws `bad_request` if the history lacks it. */
+export async function writesOfRestore(
+  cluster: Cluster,
+  restore: number,
+): Promise<ReadonlyMap<string, number>> {
+  const { client, root, signal } = cluster;
+  const revisions = new Set<number>();
+  let last = 0;
+  for await (const { kind, revision } of client.history(markKeyOf(cluster, restore), { signal })) {
+    if (kind === "put") revisions.add(revision);
+    last ||= revision;
+  }
+  if (revisions.size === 0)
+    throw misuse(
+      `the history has no restore ${restore}; kvcli kube changes shows the numbers, and --at TIME restores an older state`,
+    );
+  const written = new Map<string, number>();
+  for (let from = restore + 1, skip = 0; from <= last; ) {
+    const page = await client.changes({ prefix: root, from, skip, signal });
+    for (const { key, revision } of page.changes) {
+      const name = revisions.has(revision) ? nameOf(cluster, key) : undefined;
+      if (name !== undefined) written.set(pathOf(name), revision);
+    }
+    [from, skip] = [page.next, page.skip];
+  }
+  return written;
+}
+
+/**
+ * Chooses what takes a restore back, among the steps that would restore all keys to the state before it. The work of
+ * controllers since then does not stand in its way, but a person's change does.
+ */
+export async function chooseUndo(
+  cluster: Cluster,
+  steps: AsyncIterable<RestoreStep>,
+  written: ReadonlyMap<string, number>,
+  isForced = false,
+): Promise<Choice> {
+  const doubts = new Doubts();
+  const chosen: Candidate[] = [];
+  const newcomers: { readonly one: Candidate; readonly isKubernetes: boolean }[] = [];
+  for await (const { action, difference } of steps) {
+    const name = nameOf(cluster, difference.key);
+    if (name === undefined) continue;
+    doubts.note(name, difference);
+    const revision = written.get(pathOf(name));
+    const isNewcomer =
+      difference.before === undefined &&
+      action !== "leave" &&
+      homesOf(name).some((home) => written.has(home));
+    if (revision === undefined && !isNewcomer) continue;
+    const one = described(name, difference, { rollsBack: true });
+    const now = objectIn(difference.after);
+    const isKubernetes =
+      isRemade(name, now) || hasController(now) || (now !== undefined && isPlainDefaultAccount(now));
+    if (revision === undefined) newcomers.push({ one, isKubernetes });
+    else chosen.push(one);
+    if (
+      revision !== undefined &&
+      !isForced &&
+      !hasController(now) &&
+      (await isEdited(cluster, difference, revision))
+    )
+      one.reason = "edited";
+    refuseTooMany(chosen.length + newcomers.length);
+  }
+  const created = chosen.filter(({ fate }) => fate === "created");
+  const staying = [
+    ...created.filter(({ reason }) => reason),
+    ...newcomers.flatMap(({ one, isKubernetes }) => (isKubernetes ? [] : one)),
+  ];
+  const needed = new Set(staying.flatMap(({ name }) => homesOf(name)));
+  for (const one of created)
+    if (hasContents(one.name) && needed.has(pathOf(one.name))) one.reason ??= "in_use";
+  for (const one of new Ownership(created).withDependants(staying)) one.reason ??= "edited";
+  // Nothing would collect these, once their namespace is gone.
+  const gone = new Set(created.flatMap(({ name, reason }) => (reason ? [] : pathOf(name))));
+  chosen.push(
+    ...newcomers.flatMap(({ one }) => (homesOf(one.name).some((home) => gone.has(home)) ? one : [])),
+  );
+  // The other values were in the store just before the restore, and may be all that repairs it.
+  const risky = chosen.filter(({ name, fate }) => fate === "deleted" || name.folder === DEFINITIONS);
+  const review = async (registry: Registry): Promise<void> => {
+    if (!isForced) await doubts.raise(registry, risky);
+    await leaveHomeless(
+      registry,
+      chosen.filter(({ fate }) => fate === "deleted"),
+    );
+  };
+  return { chosen, hasFound: true, review };
+}
+
+async function isEdited(
+  { client, signal }: Cluster,
+  difference: Difference,
+  revision: number,
+): Promise<boolean> {
+  if (difference.revision === revision) return false;
+  const restored = objectIn((await client.get(difference.key, { revision, signal })).record);
+  const now = objectIn(difference.after);
+  if (restored === undefined || now === undefined) return true;
+  const changes = fieldChanges(restored, now).filter(
+    (change) => !isNoise(change) && change.path[1] !== "finalizers",
+  );
+  // Only the owner of a field counts, because a controller's later write of the status renews its entry too.
+  return changes.some((change) => !isSystemManager(managerOf(now, now, [change])));
+}

@@ -1,0 +1,188 @@
+import { createHash } from "node:crypto";
+import { assert, present } from "../../../core/base/assert.ts";
+import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
+import {
+  BRANCH,
+  BUCKET_BYTES,
+  ELEMENT_BYTES,
+  HEADER,
+  LEAF,
+  MAGIC,
+  META,
+  metaChecksum,
+  PAGE_KIND,
+  VERSION,
+} from "./bolt-layout.ts";
+
+const PAGE_BYTES = 4096;
+const FREE_LIST_PAGE = 2;
+/** This many of etcd's revisions fill a branch of one page. */
+const CHILDREN = 120;
+/** bbolt panics when it deletes below a branch that has fewer. */
+const CHILDREN_MIN = 2;
+/** A leaf grows by further pages until it is this full, because unused bytes count against etcd's quota. */
+const FILL_MIN = 7 / 8;
+/** Far below the 4 MiB that a gRPC client takes by default. */
+const PIECE_BYTES = 256 * 1024;
+
+/** The value is read only when its page is written. */
+export interface NewRow {
+  readonly key: Uint8Array;
+  readonly valueBytes: number;
+  value(): Uint8Array;
+}
+
+/** The rows of each bucket, in the order of their keys. They are iterated twice. */
+export type Buckets = Readonly<Record<string, Iterable<NewRow> | AsyncIterable<NewRow>>>;
+
+export interface Piece {
+  readonly blob: Uint8Array;
+  /** As in etcd, this does not count the hash. */
+  readonly remainingBytes: number;
+}
+
+interface Child {
+  /** The first key below it. */
+  readonly key: Uint8Array;
+  readonly id: number;
+}
+
+type Content =
+  | { readonly kind: "leaf"; readonly rows: readonly NewRow[]; readonly hasBuckets?: true }
+  | { readonly kind: "branch"; readonly rows: readonly Child[] };
+
+type TreeNode = Content & { readonly id: number; readonly pages: number };
+
+export function newRow(key: Uint8Array, value: Uint8Array): NewRow {
+  return { key, valueBytes: value.length, value: () => value };
+}
+
+/** Yields a bbolt file, and then its SHA-256. The file begins with its size and its root, so a first pass only places the nodes. */
+export async function* boltSnapshot(buckets: Buckets): AsyncGenerator<Piece> {
+  let last: TreeNode | undefined;
+  for await (const node of new Placement().file(buckets)) last = node;
+  const root = present(last, "a file has a root");
+  const hash = createHash("sha256");
+  let remainingBytes = (root.id + root.pages) * PAGE_BYTES;
+  const waiting = [metaPage(0, root), metaPage(1, root), blankPages(FREE_LIST_PAGE, "freeList")];
+  let waitingBytes = 0;
+  for await (const node of new Placement().file(buckets)) {
+    waiting.push(encodeNode(node));
+    waitingBytes += node.pages * PAGE_BYTES;
+    if (waitingBytes < PIECE_BYTES && node.id !== root.id) continue;
+    const blob = Buffer.concat(waiting.splice(0));
+    waitingBytes = 0;
+    remainingBytes -= blob.length;
+    hash.update(blob);
+    yield { blob, remainingBytes };
+  }
+  assert(remainingBytes === 0 && waiting.length === 0, "both passes get the same rows");
+  yield { blob: hash.digest(), remainingBytes };
+}
+
+/** Builds trees from the bottom up, and yields their nodes in the order of the file. Each node follows its children. */
+class Placement {
+  #nextId = FREE_LIST_PAGE + 1;
+  /** For each level of the current tree, from the leaves up, the nodes that have no parent yet. */
+  #orphans: Child[][] = [];
+
+  async *file(buckets: Buckets): AsyncGenerator<TreeNode> {
+    const roots: NewRow[] = [];
+    for (const [name, rows] of Object.entries(buckets).sort(([one], [other]) => (one < other ? -1 : 1))) {
+      for await (const leaf of leavesOf(rows)) yield* this.#place({ kind: "leaf", rows: leaf }, 0);
+      const value = Buffer.alloc(BUCKET_BYTES);
+      putNumber(value, 0, yield* this.#finishTree());
+      roots.push(newRow(Buffer.from(name), value));
+    }
+    yield* this.#place({ kind: "leaf", rows: roots, hasBuckets: true }, 0);
+  }
+
+  *#place(content: Content, level: number): Generator<TreeNode> {
+    const id = this.#nextId;
+    let bytes = HEADER.bytes;
+    for (const row of content.rows) bytes += rowBytes(row);
+    const pages = Math.ceil(bytes / PAGE_BYTES);
+    this.#nextId += pages;
+    yield { ...content, id, pages };
+    const orphans = this.#orphans[level] ?? [];
+    this.#orphans[level] = orphans;
+    orphans.push({ key: content.rows[0]?.key ?? EMPTY_BYTES, id });
+    if (orphans.length === CHILDREN + CHILDREN_MIN)
+      yield* this.#place({ kind: "branch", rows: orphans.splice(0, CHILDREN) }, level + 1);
+  }
+
+  /** Returns the id of the root. */
+  *#finishTree(): Generator<TreeNode, number> {
+    for (const [level, rows] of this.#orphans.entries())
+      if (rows.length >= CHILDREN_MIN) yield* this.#place({ kind: "branch", rows }, level + 1);
+    const root = present(this.#orphans.at(-1)?.[0], "a tree has a root");
+    this.#orphans = [];
+    return root.id;
+  }
+}
+
+/** An empty bucket has one empty leaf. */
+async function* leavesOf(rows: Buckets[string]): AsyncGenerator<readonly NewRow[]> {
+  const leaf: NewRow[] = [];
+  let bytes = HEADER.bytes;
+  for await (const row of rows) {
+    const room = Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
+    if (bytes + rowBytes(row) > room && bytes >= room * FILL_MIN) {
+      yield leaf.splice(0);
+      bytes = HEADER.bytes;
+    }
+    leaf.push(row);
+    bytes += rowBytes(row);
+  }
+  yield leaf;
+}
+
+function rowBytes(row: NewRow | Child): number {
+  return ELEMENT_BYTES + row.key.length + ("id" in row ? 0 : row.valueBytes);
+}
+
+function encodeNode(node: TreeNode): Buffer {
+  const bytes = blankPages(node.id, node.kind, node.pages);
+  const fields = node.kind === "leaf" ? LEAF : BRANCH;
+  bytes.writeUInt16LE(node.rows.length, HEADER.count);
+  let keyAt = HEADER.bytes + node.rows.length * ELEMENT_BYTES;
+  for (const [index, row] of node.rows.entries()) {
+    const element = HEADER.bytes + index * ELEMENT_BYTES;
+    bytes.writeUInt32LE(keyAt - element, element + fields.keyAt);
+    bytes.writeUInt32LE(row.key.length, element + fields.keyBytes);
+    bytes.set(row.key, keyAt);
+    if ("id" in row) putNumber(bytes, element + BRANCH.child, row.id);
+    else {
+      bytes.writeUInt32LE("hasBuckets" in node ? 1 : 0, element + LEAF.isBucket);
+      bytes.writeUInt32LE(row.valueBytes, element + LEAF.valueBytes);
+      bytes.set(row.value(), keyAt + row.key.length);
+    }
+    keyAt += rowBytes(row) - ELEMENT_BYTES;
+  }
+  return bytes;
+}
+
+function metaPage(id: number, root: TreeNode): Buffer {
+  const page = blankPages(id, "meta");
+  page.writeUInt32LE(MAGIC, META.magic);
+  page.writeUInt32LE(VERSION, META.version);
+  page.writeUInt32LE(PAGE_BYTES, META.pageBytes);
+  putNumber(page, META.root, root.id);
+  putNumber(page, META.freeList, FREE_LIST_PAGE);
+  putNumber(page, META.pages, root.id + root.pages);
+  putNumber(page, META.commit, id);
+  page.writeBigUInt64LE(metaChecksum(page), META.checksum);
+  return page;
+}
+
+function blankPages(id: number, kind: keyof typeof PAGE_KIND, pages = 1): Buffer {
+  const bytes = Buffer.alloc(pages * PAGE_BYTES);
+  putNumber(bytes, HEADER.id, id);
+  bytes.writeUInt16LE(PAGE_KIND[kind], HEADER.kind);
+  bytes.writeUInt32LE(pages - 1, HEADER.extraPages);
+  return bytes;
+}
+
+function putNumber(bytes: Buffer, offset: number, value: number): void {
+  bytes.writeBigUInt64LE(BigInt(value), offset);
+}

@@ -1,0 +1,63 @@
+import { EXIT_CODES } from "../../core/base/exit-codes.ts";
+import { EXPIRIES_MAX, LEASE_KEYS_MAX } from "../../core/base/limits.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
+import { invalidKeyReason, invalidValueReason } from "../../core/kv/arguments/invalid-reasons.ts";
+import { showEtcdLeaseId } from "../../core/kv/lease-id.ts";
+import type { KeyValue } from "../../front/etcd/protocol/messages.generated.ts";
+import { showKey } from "../../system/text/key-text.ts";
+import { shortened } from "../../system/text/shortened.ts";
+
+const SHOWN_MISFITS = 20;
+const SHOWN_KEY_CHARACTERS = 200;
+
+/** Counts the keys of an etcd, and collects what is beyond kvd's limits. */
+export class Census {
+  keys = 0;
+  leasedKeys = 0;
+  /** Of keys and values. */
+  bytes = 0;
+  readonly keysOfLease = new Map<bigint, number>();
+  readonly #shown: string[] = [];
+  #misfits = 0;
+
+  addKey(item: Pick<KeyValue, "key" | "value" | "lease">): void {
+    const { key, value, lease } = item;
+    this.keys++;
+    this.bytes += key.length + value.length;
+    if (lease !== 0n) this.addLease(lease, 1);
+    const reason =
+      this.keysOfLease.get(lease) === LEASE_KEYS_MAX + 1
+        ? `its lease ${showEtcdLeaseId(lease)} has more than ${LEASE_KEYS_MAX} keys, which is the limit`
+        : sizeProblem(item);
+    if (reason !== undefined) this.addMisfit(key, reason);
+  }
+
+  /** Throws at once when there are too many, which bounds the memory. */
+  addLease(lease: bigint, keys = 0): void {
+    this.keysOfLease.set(lease, (this.keysOfLease.get(lease) ?? 0) + keys);
+    this.leasedKeys += keys;
+    if (this.leasedKeys + this.keysOfLease.size > EXPIRIES_MAX)
+      throw misfit([`etcd has more than ${EXPIRIES_MAX} leases and keys with a lease, which is kvd's limit`]);
+  }
+
+  addMisfit(name: Uint8Array, reason: string): void {
+    if (++this.#misfits <= SHOWN_MISFITS)
+      this.#shown.push(`'${shortened(showKey(name), SHOWN_KEY_CHARACTERS)}': ${reason}`);
+  }
+
+  /** Throws a ProgramError that names the misfits, if there are any. */
+  demandFit(): void {
+    const unshown = this.#misfits - this.#shown.length;
+    if (this.#misfits > 0) throw misfit([...this.#shown, ...(unshown > 0 ? [`and ${unshown} more`] : [])]);
+  }
+}
+
+/** Why kvd cannot store this key or value. */
+export function sizeProblem({ key, value }: Pick<KeyValue, "key" | "value">): string | undefined {
+  return (invalidKeyReason(key) ?? invalidValueReason(value))?.message;
+}
+
+function misfit(lines: readonly string[]): ProgramError {
+  const advice = "nothing was copied; delete or change these in etcd, and begin again";
+  return new ProgramError([...lines, advice].join("\n"), { exitCode: EXIT_CODES.refused, code: "too_large" });
+}

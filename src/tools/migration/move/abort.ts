@@ -1,0 +1,95 @@
+import { existsSync } from "node:fs";
+import type { Client } from "../../../client/client.ts";
+import { toHex } from "../../../core/base/bytes.ts";
+import { KvdError } from "../../../core/base/errors.ts";
+import { isBackupPrincipal } from "../../../node/settings/backup-key.ts";
+import { asAdmin, FIRST_SLOT, type Journal, type Move, type Origin, unsafe } from "./machine.ts";
+import { endpointOf, type PlannedMember } from "./plan-file.ts";
+import { startBackup, untilServing } from "./serving.ts";
+
+const ANSWER_MS = 3_000;
+
+export type Aborted =
+  | { readonly outcome: "nothing_begun" | "door_open" }
+  /** `lost` says what etcd lacks, or may lack. */
+  | { readonly outcome: "given_up"; readonly kept: string | undefined; readonly lost: string | undefined };
+
+/** Gives up a half-done move in either direction on this machine. Without `force`, it rejects if writes may be lost. */
+export async function abortMove(move: Move, force: boolean): Promise<Aborted> {
+  const { plan, machine } = move;
+  const journal = machine.journal();
+  const hasEnded = journal?.stage === "returned" && !existsSync(machine.fileForEtcd());
+  if (journal === undefined || hasEnded) return { outcome: "nothing_begun" };
+  if (journal.stage === "returned")
+    throw unsafe(
+      "returned",
+      "etcd has the data on this machine again: finish kvadm move back on the others, and start etcd",
+    );
+  if (journal.stage === "closed") return reopen(move, journal);
+  let lost: string | undefined;
+  if ("origin" in journal) {
+    if (journal.plan !== plan.cluster_id && !force)
+      throw unsafe(
+        "other_move",
+        "this machine has moved with another plan: name that one, so that kvd can be asked for new writes",
+      );
+    lost = await asAdmin(plan, plan.members, (client) =>
+      writesSince(move, client, journal.member, journal.origin),
+    );
+  } else if (await machine.hasAccepted())
+    lost = "this node was started by hand, so it may have writes that etcd's files lack";
+  if (lost !== undefined && !force)
+    throw unsafe(
+      "would_lose_writes",
+      `${lost}: kvadm move back takes all writes to etcd; --force gives them up`,
+    );
+  const kept = await machine.retire(journal);
+  await machine.record(undefined);
+  return { outcome: "given_up", kept, lost };
+}
+
+/** Undefined if kvd certainly has no write that etcd's files lack. */
+async function writesSince(
+  move: Move,
+  client: Client,
+  own: PlannedMember,
+  origin: Origin,
+): Promise<string | undefined> {
+  const { members } = move.plan;
+  const limits = { timeoutMs: ANSWER_MS, signal: move.job.signal };
+  const orSilent = (error: unknown) => (error instanceof KvdError ? undefined : Promise.reject(error));
+  // With a leader, this read makes sure that an answering member has applied every acknowledged write.
+  const audit = await client.operator.audit({ ...limits, what: "key" }).catch(orSilent);
+  const asked = await Promise.all(
+    members.map(({ endpoint }) => client.status(endpointOf(endpoint), limits).catch(orSilent)),
+  );
+  const statuses = asked.flatMap((status) =>
+    status && toHex(status.clusterId) === origin.clusterId ? status : [],
+  );
+  const writes = Math.max(origin.revision, ...statuses.map(({ revision }) => revision)) - origin.revision;
+  if (writes > 0)
+    return `kvd has taken ${writes === 1 ? "a write" : `${writes} writes`} since revision ${origin.revision}, which etcd's files lack`;
+  if (
+    audit?.entries.some(
+      ({ who, detail }) => who !== undefined && !detail.split(/[\s'"]/).some(isBackupPrincipal),
+    )
+  )
+    return "users or roles have changed in kvd, which etcd's files lack";
+  if (audit !== undefined && statuses.length > members.length / 2) return undefined;
+  // Every member must accept the first entry before the cluster takes a write.
+  const isOwnSilent = !statuses.some(({ name }) => name === own.name);
+  if (statuses.some(({ end }) => end <= FIRST_SLOT)) return undefined;
+  if (isOwnSilent && (await move.machine.hasAccepted()) === false) return undefined;
+  return "kvd has served, and no majority answers, so it may have writes that etcd's files lack, unless this command has succeeded on another machine";
+}
+
+async function reopen(move: Move, { open, member }: Extract<Journal, { open: unknown }>): Promise<Aborted> {
+  const { machine } = move;
+  const key = move.plan.is_encrypted ? { backup_key: machine.services.backupKey } : {};
+  await machine.writeSettings(machine.settingsWith(open.settings, key));
+  await machine.services.restartNode();
+  await asAdmin(move.plan, [member], (client) => untilServing(move, client));
+  await startBackup(move, member);
+  await machine.record(open.journal === null ? undefined : JSON.parse(open.journal));
+  return { outcome: "door_open" };
+}

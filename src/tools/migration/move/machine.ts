@@ -1,0 +1,240 @@
+import { lookup } from "node:dns/promises";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { chmod, mkdir, rename, rm } from "node:fs/promises";
+import { hostname, networkInterfaces } from "node:os";
+import { dirname, join } from "node:path";
+import { z } from "zod";
+import { isLoopback } from "../../../client/calls/links.ts";
+import type { Client } from "../../../client/client.ts";
+import { openClient } from "../../../client/open.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import type { Job } from "../../../core/base/job.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { ADMIN_KEY_FILE } from "../../../node/settings/cluster-secrets.ts";
+import { loadConfig } from "../../../node/settings/config.ts";
+import { readLogOffline } from "../../../node/storage/offline/offline-log.ts";
+import { textIn } from "../../../system/files/text-file.ts";
+import { local, WholeFile } from "../../../system/files/whole-file.ts";
+import { readYaml } from "../../../system/files/yaml-file.ts";
+import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import { OFFER } from "./member-file.ts";
+import { endpointOf, PLANNED_MEMBER, type Plan, type PlannedMember } from "./plan-file.ts";
+import { execute, type Services } from "./services.ts";
+
+/** The end of a restored log that has accepted nothing. */
+export const FIRST_SLOT = 2;
+
+/** The file of etcd that a cluster has started from. */
+const ORIGIN = z.object({
+  from: z.string(),
+  hash: z.string(),
+  clusterId: z.string(),
+  revision: z.number(),
+  keys: z.number(),
+  /** Of all keys with their values and revisions. */
+  digest: z.string(),
+});
+export type Origin = z.infer<typeof ORIGIN>;
+
+const BEGUN = z.object({
+  /** The plan's `cluster_id`. */
+  plan: z.string(),
+  member: PLANNED_MEMBER,
+  /** The text of the settings before the move; null if there was no such file. */
+  settingsBefore: z.string().nullable(),
+});
+const JOURNAL = z.discriminatedUnion("stage", [
+  /** The node's files are being made. The move has not started it. */
+  BEGUN.extend({ stage: z.literal("restoring") }),
+  /** It may have run. `moved`: it serves, and has been verified. */
+  BEGUN.extend({ stage: z.literal(["started", "moved"]), offer: OFFER, origin: ORIGIN }),
+  /** On the way back. `revision` was kvd's before the door closed. `returned`: etcd has the data. */
+  BEGUN.extend({
+    stage: z.literal(["closed", "returned"]),
+    members: z.array(PLANNED_MEMBER),
+    revision: z.number(),
+    /** The settings and the journal that open the door again. */
+    open: z.object({ settings: z.string(), journal: z.string().nullable() }),
+  }),
+]);
+/** How far a machine has come. Each stage is recorded before its first step, so a repeated command knows what may exist. */
+export type Journal = z.infer<typeof JOURNAL>;
+
+/** What each of the commands on a machine is given. */
+export interface Move {
+  readonly plan: Plan;
+  readonly machine: Machine;
+  /** The member's name, if the machine's addresses do not tell it. */
+  readonly node: string | undefined;
+  /** This machine's own configuration of etcd. */
+  readonly etcdConfig: string | undefined;
+  /** How long another machine may be silent. */
+  readonly patienceMs: number;
+  readonly job: Job;
+}
+
+/** The files that a move changes on one machine. Methods reject with a ProgramError. */
+export class Machine {
+  readonly services: Services;
+  readonly #settingsPath: string;
+  readonly #journalPath: string;
+
+  constructor(services: Services) {
+    this.services = services;
+    this.#settingsPath = join(services.settingsDirectory, "kvd.yaml");
+    this.#journalPath = join(services.settingsDirectory, "move.json");
+  }
+
+  /** Undefined if no move has begun here. */
+  journal(): Journal | undefined {
+    if (!existsSync(this.#journalPath)) return undefined;
+    try {
+      return JOURNAL.parse(JSON.parse(readFileSync(this.#journalPath, "utf8")));
+    } catch (cause) {
+      const message = `cannot read '${this.#journalPath}': run this as root, and with the kvadm that began the move`;
+      throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause });
+    }
+  }
+
+  record(journal: Journal | undefined): Promise<void> {
+    return this.write(this.#journalPath, journal === undefined ? null : JSON.stringify(journal));
+  }
+
+  /** Null if there is no such file. */
+  settingsText(): string | null {
+    return existsSync(this.#settingsPath)
+      ? textIn(readFileSync(this.#settingsPath), this.#settingsPath)
+      : null;
+  }
+
+  writeSettings(text: string | null): Promise<void> {
+    return this.write(this.#settingsPath, text);
+  }
+
+  dataDirectory(): string {
+    const named = readYaml(this.settingsText() ?? "").document.get("data_dir");
+    return typeof named === "string" ? named : this.services.dataDirectory;
+  }
+
+  /** Whether the node's log has an entry. Undefined if it has no log that can be read. */
+  async hasAccepted(): Promise<boolean | undefined> {
+    const log = await readLogOffline(this.dataDirectory(), new SystemCrypto()).catch(() => undefined);
+    await log?.close();
+    return log && log.recovered.end > FIRST_SLOT;
+  }
+
+  /** The file of the way back. It exists until that has ended. */
+  fileForEtcd(): string {
+    return join(dirname(this.dataDirectory()), "etcd.db");
+  }
+
+  /** `text` with these settings, and with its own others and its comments. Throws if kvd would refuse the result. */
+  settingsWith(text: string | null, settings: Readonly<Record<string, string>>): string {
+    const { document, problems } = readYaml(text ?? "");
+    if (problems.length === 0)
+      for (const [name, value] of Object.entries({ data_dir: this.dataDirectory(), ...settings })) {
+        if (document.has(name)) document.set(name, value);
+        else document.setIn(name.split("."), value);
+      }
+    const merged = problems.length === 0 ? document.toString({ lineWidth: 0 }) : (text ?? "");
+    loadConfig({
+      file: { path: this.#settingsPath, text: merged },
+      environment: {},
+      flags: {},
+      mayHaveCertificate: () => true,
+    });
+    return merged;
+  }
+
+  /** Writes a file that only root changes and the node may read. Null removes it. */
+  async write(path: string, content: string | Uint8Array | null): Promise<void> {
+    if (content === null) return local(path, () => rm(path, { force: true }));
+    await local(path, () => mkdir(dirname(path), { recursive: true, mode: 0o700 }));
+    await WholeFile.save(path, Buffer.from(content), true);
+    const group = this.services.owner?.replace(/.*:/, "");
+    if (group === undefined) return;
+    await execute("chgrp", [group, path], "install kvd's package");
+    await chmod(path, 0o640);
+  }
+
+  /** Gives a directory that root has made to the node. */
+  async handOver(directory: string): Promise<void> {
+    const { owner } = this.services;
+    if (owner !== undefined) await execute("chown", ["-R", owner, directory], "install kvd's package");
+  }
+
+  /** Stops the node for good, and brings back the settings. Returns where its data are now, if it has any. */
+  async retire({ settingsBefore }: Journal): Promise<string | undefined> {
+    const { services } = this;
+    await services.stopBackup();
+    await services.stopNode();
+    await this.write(services.backupKey, null);
+    const data = this.dataDirectory();
+    const kept = await setAside(data, `${data}.${timeStamp()}`);
+    await this.writeSettings(settingsBefore);
+    return kept;
+  }
+}
+
+/** For the names of directories that are set aside. */
+export function timeStamp(): string {
+  return new Date().toISOString().replaceAll(/[-:]|\.\d+/g, "");
+}
+
+export function namesIn(directory: string): readonly string[] {
+  return existsSync(directory) ? readdirSync(directory).filter((name) => name !== "lost+found") : [];
+}
+
+/** Renames a directory unless it is missing or empty, and returns its new path. */
+export async function setAside(directory: string, path: string): Promise<string | undefined> {
+  if (namesIn(directory).length === 0) return undefined;
+  await local(path, () => rename(directory, path));
+  return path;
+}
+
+/** The member that is `named`, or else the one with an address of this machine. Rejects with a usage error. */
+export async function ownMember(
+  members: readonly PlannedMember[],
+  named: string | undefined,
+): Promise<PlannedMember> {
+  const own = Object.values(networkInterfaces()).flatMap((list) => list?.map(({ address }) => address) ?? []);
+  const isHere = async ({ name, etcd_name, endpoint }: PlannedMember): Promise<boolean> => {
+    if (named !== undefined) return named === name || named === etcd_name;
+    const found = await lookup(endpointOf(endpoint).host, { all: true }).catch(() => []);
+    return found.some(({ address }) => own.includes(address) || isLoopback({ host: address, port: 0 }));
+  };
+  const marks = await Promise.all(members.map(isHere));
+  const [member, other] = members.filter((_, index) => marks[index]);
+  if (member !== undefined && other === undefined) return member;
+  const why =
+    named === undefined
+      ? `${member === undefined ? "no member has" : "several members have"} an address of ${hostname()}`
+      : `no member is called '${named}'`;
+  throw usageError(`${why}: name one of ${members.map(({ name }) => name).join(", ")} with --node`);
+}
+
+/** Runs `use` with a client that has the plan's admin key. Given one member, it asks only that one. */
+export async function asAdmin<Value>(
+  plan: Plan,
+  members: readonly PlannedMember[],
+  use: (client: Client) => Promise<Value>,
+): Promise<Value> {
+  const key = plan.is_encrypted && { keyFile: join(plan.directory, ADMIN_KEY_FILE) };
+  const client = await openClient({
+    endpoints: members.map(({ endpoint }) => endpoint),
+    onlyEndpoints: members.length === 1,
+    ...key,
+  });
+  return use(client).finally(() => client.close());
+}
+
+/** Adds to an error's message how the operator goes on. */
+export function withAdvice(error: unknown, advice: string): unknown {
+  if (!(error instanceof ProgramError)) return error;
+  const { message, exitCode, code, details } = error;
+  return new ProgramError(`${message}\n${advice}`, { exitCode, code, details, cause: error });
+}
+
+export function unsafe(code: string, message: string): ProgramError {
+  return new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code });
+}

@@ -1,0 +1,248 @@
+import { once } from "node:events";
+import { createReadStream } from "node:fs";
+import type { IncomingMessage, RequestListener } from "node:http";
+import { createServer, request, type Server } from "node:https";
+import { isIP } from "node:net";
+import { pipeline } from "node:stream/promises";
+import { z } from "zod";
+import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import type { Job } from "../../../core/base/job.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import type { Address } from "../../../core/base/seams.ts";
+import { joinedUpTo } from "../../../system/files/text-file.ts";
+import { pause } from "../../../system/io/system-timers.ts";
+import { showDuration } from "../../../system/text/duration.ts";
+import type { Move } from "./machine.ts";
+import { OFFER } from "./member-file.ts";
+import { type PlannedMember, peerAddress } from "./plan-file.ts";
+
+// The commands of one move meet at the port of etcd's peers, which is free while etcd is stopped, and which the firewalls
+// already let through. Each has a note of how far it is. One that waits sends its note to the others and gets theirs in
+// return, so nobody leads. TLS with the plan's secret as the pre-shared key encrypts all of it, and keeps strangers out.
+
+const NOTE = z.object({
+  name: z.string(),
+  direction: z.enum(["to kvd", "back to etcd"]),
+  offer: OFFER.optional(),
+  /** It has passed the checks of the way back. */
+  isReady: z.boolean().optional(),
+  /** Its door is closed. */
+  isClosed: z.boolean().optional(),
+  /** The revision of the file for etcd that it serves. */
+  fileRevision: z.number().optional(),
+  /** etcd has the data there. */
+  isDone: z.boolean().optional(),
+  /** The hash of the file that it has restored. */
+  restored: z.string().optional(),
+  failure: z.string().optional(),
+});
+type Note = z.infer<typeof NOTE>;
+
+interface MeetingOptions {
+  readonly self: Pick<Note, "name" | "direction">;
+  /** By name, this machine too. */
+  readonly addresses: ReadonlyMap<string, Address>;
+  readonly secret: Uint8Array;
+  /** How long another machine may be silent. */
+  readonly patienceMs: number;
+  readonly job: Job;
+}
+
+/** The meeting of `members`, as `own` takes part in it. */
+export function meetingOf(
+  { plan, patienceMs, job }: Move,
+  members: readonly PlannedMember[],
+  own: PlannedMember,
+  direction: Note["direction"],
+): MeetingOptions {
+  const addresses = new Map(members.map(({ name, peer_url }) => [name, peerAddress(peer_url)]));
+  return {
+    self: { name: own.name, direction },
+    addresses,
+    secret: Buffer.from(plan.secret, "hex"),
+    patienceMs,
+    job,
+  };
+}
+
+/** No certificate can take the place of the key, because this suite has none. */
+const TLS = { ciphers: "ECDHE-PSK-CHACHA20-POLY1305", maxVersion: "TLSv1.2" } as const;
+const ASK_EVERY_MS = 100;
+const ANSWER_MS = 5_000;
+const NOTE_BYTES_MAX = 64 * 1024;
+
+/** One machine's part in the meeting. Methods reject with a ProgramError. */
+export class Meeting {
+  readonly #options: MeetingOptions;
+  readonly #server: Server;
+  readonly #notes = new Map<string, Note>();
+  /** Why a machine did not answer the last time. */
+  readonly #silences = new Map<string, string>();
+  #own: Note;
+  #file: string | undefined;
+
+  private constructor(options: MeetingOptions) {
+    this.#options = options;
+    this.#own = options.self;
+    const answer: RequestListener = (asked, response) => {
+      const answering =
+        asked.method === "GET" && this.#file !== undefined
+          ? pipeline(createReadStream(this.#file), response)
+          : this.#hear(asked).then(() => response.end(JSON.stringify(this.#own)));
+      answering.catch(() => response.destroy());
+    };
+    this.#server = createServer({ ...TLS, pskCallback: () => options.secret }, answer);
+  }
+
+  /** Listens for the duration of `use`. The others learn of its end, and of its failure. */
+  static async during<Value>(
+    options: MeetingOptions,
+    use: (meeting: Meeting) => Promise<Value>,
+  ): Promise<Value> {
+    const meeting = new Meeting(options);
+    await meeting.#listen();
+    try {
+      return await use(meeting);
+    } catch (error) {
+      const isOwn = !(error instanceof ProgramError && error.code === "other_machine");
+      const failure = options.job.signal.aborted ? "it was interrupted" : (error as Error).message;
+      if (isOwn) meeting.tell({ failure });
+      throw error;
+    } finally {
+      await Promise.all(meeting.#others().map((name) => meeting.#exchange(name)));
+      meeting.#server.close();
+      meeting.#server.closeAllConnections();
+    }
+  }
+
+  /** Adds to this machine's note. `file` is what the others may fetch from now on. */
+  tell(news: Partial<Note>, file = this.#file): void {
+    this.#own = { ...this.#own, ...news };
+    this.#file = file;
+  }
+
+  /** Waits until `pick` finds something in the note of each of `names`, and returns that in their order. */
+  async gather<Found>(
+    what: string,
+    pick: (note: Note) => Found | undefined,
+    names: readonly string[] = [...this.#options.addresses.keys()],
+  ): Promise<ReadonlyMap<string, Found>> {
+    const { job, patienceMs } = this.#options;
+    const heardMs = new Map(names.map((name) => [name, performance.now()]));
+    for (;;) {
+      const notes = [this.#own, ...this.#notes.values()];
+      const found = new Map(
+        names.flatMap((name) => {
+          const note = notes.find((one) => one.name === name);
+          const value = note && pick(note);
+          return value === undefined ? [] : [[name, value] as const];
+        }),
+      );
+      const missing = names.filter((name) => !found.has(name));
+      if (missing.length === 0) return found;
+      this.#refuseFailed();
+      job.onProgress(
+        undefined,
+        `waiting until ${missing.join(", ")} ${missing.length === 1 ? "has" : "have"} ${what}`,
+      );
+      const silent = missing.filter((name) => performance.now() - (heardMs.get(name) ?? 0) > patienceMs);
+      if (silent.length > 0) throw this.#silenceOf(silent);
+      await Promise.all(
+        missing.map(async (name) => (await this.#exchange(name)) && heardMs.set(name, performance.now())),
+      );
+      await pause(ASK_EVERY_MS, job.signal);
+    }
+  }
+
+  /** The file that another machine serves. */
+  async *fetch(name: string): AsyncGenerator<Uint8Array> {
+    const { job, patienceMs } = this.#options;
+    let bytes = 0;
+    try {
+      for await (const piece of await this.#ask(name, patienceMs)) {
+        job.signal.throwIfAborted();
+        bytes += piece.length;
+        job.onProgress(undefined, `fetched ${Math.floor(bytes / 2 ** 20)} MiB from ${name}`);
+        yield piece;
+      }
+    } catch (cause) {
+      const message = `${name} stopped sending its file after ${bytes} bytes: repeat the command on all machines`;
+      throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "unreached", cause });
+    }
+  }
+
+  async #listen(): Promise<void> {
+    const { host = "", port = 0 } = this.#options.addresses.get(this.#own.name) ?? {};
+    const listen = (at: string | undefined) => once(this.#server.listen(port, at), "listening");
+    try {
+      // Here a name may mean loopback, and behind a NAT the address is not this machine's own.
+      await listen(isIP(host) === 0 ? undefined : host).catch((error: NodeJS.ErrnoException) =>
+        error.code === "EADDRNOTAVAIL" ? listen(undefined) : Promise.reject(error),
+      );
+    } catch (cause) {
+      const message = `cannot listen at TCP port ${port}: ${(cause as NodeJS.ErrnoException).code}; stop etcd, or the other kvadm move on this machine`;
+      throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "port", cause });
+    }
+  }
+
+  #others(): readonly string[] {
+    return [...this.#options.addresses.keys()].filter((name) => name !== this.#own.name);
+  }
+
+  /** Whether the machine has answered. */
+  async #exchange(name: string): Promise<boolean> {
+    try {
+      if ((await this.#hear(await this.#ask(name, ANSWER_MS, JSON.stringify(this.#own)))) === name)
+        return true;
+      this.#silences.set(name, "another member answers there");
+    } catch (error) {
+      const { code = "no answer" } = error as NodeJS.ErrnoException;
+      this.#silences.set(
+        name,
+        /EPROTO|SSL/.test(code) ? "etcd still runs there, or it has another plan" : code,
+      );
+    }
+    return false;
+  }
+
+  /** Returns the sender's name. */
+  async #hear(message: IncomingMessage): Promise<string> {
+    const bytes = await joinedUpTo(message, NOTE_BYTES_MAX, () => new Error("the note is too long"));
+    const note = NOTE.parse(JSON.parse(Buffer.from(bytes).toString()));
+    if (this.#others().includes(note.name)) this.#notes.set(note.name, note);
+    return note.name;
+  }
+
+  async #ask(name: string, idleMs: number, note?: string): Promise<IncomingMessage> {
+    const { addresses, secret } = this.#options;
+    const keyed = { ...TLS, pskCallback: () => ({ psk: secret, identity: "kvadm move" }) };
+    const method = note === undefined ? "GET" : "POST";
+    const options = { ...addresses.get(name), ...keyed, method, agent: false, timeout: idleMs };
+    const sent = request({ ...options, checkServerIdentity: () => undefined });
+    // An error after the response has begun also ends that response.
+    sent.on("timeout", () => sent.destroy()).on("error", () => undefined);
+    const [response] = await once(sent.end(note), "response");
+    return response;
+  }
+
+  #refuseFailed(): void {
+    for (const { name, direction, failure } of this.#notes.values()) {
+      const reason = direction === this.#own.direction ? failure : `it is moving ${direction}`;
+      if (reason !== undefined)
+        throw new ProgramError(`${name} cannot go on: ${reason}`, {
+          exitCode: EXIT_CODES.notApplied,
+          code: "other_machine",
+        });
+    }
+  }
+
+  #silenceOf(names: readonly string[]): ProgramError {
+    const { addresses, patienceMs } = this.#options;
+    const told = [...addresses]
+      .filter(([name]) => names.includes(name))
+      .map(([name, address]) => `${name} at ${formatEndpoint(address)} (${this.#silences.get(name)})`);
+    const message = `for ${showDuration(patienceMs)} there was no answer from ${told.join(", ")}: the command must run on every machine at once`;
+    return new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "unreached" });
+  }
+}

@@ -1,0 +1,98 @@
+import { join } from "node:path";
+import { stringify } from "yaml";
+import { z } from "zod";
+import { parseEndpoint } from "../../../client/endpoint-text.ts";
+import { present } from "../../../core/base/assert.ts";
+import { toHex } from "../../../core/base/bytes.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import type { Address } from "../../../core/base/seams.ts";
+import { nodeFileName } from "../../../node/settings/cluster-secrets.ts";
+import { type NodePlan, parseNodeFile, plannedMember } from "../../../node/settings/node-file.ts";
+import { HAND_WRITTEN_BYTES_MAX, readText } from "../../../system/files/text-file.ts";
+import { parseYaml } from "../../../system/files/yaml-file.ts";
+import { readPrivateFile } from "../../../system/io/private-file.ts";
+import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import { addressOfUrl } from "./verdicts.ts";
+
+export const PLAN_FILE = "plan.yaml";
+const FORMAT = 1;
+const HEAD =
+  "# SECRET: the plan of a move from etcd. Copy the whole directory to each machine, and keep it.\n";
+const PLAN = {
+  name: "a plan",
+  bytesMax: HAND_WRITTEN_BYTES_MAX,
+  advice: "name the directory that kvadm move plan wrote",
+};
+
+export const PLANNED_MEMBER = z.strictObject({
+  name: z.string(),
+  etcd_name: z.string(),
+  peer_url: z.string().refine((url) => addressOfUrl(url) !== undefined, "a URL with a port is needed"),
+  /** kvd's own UDP address. */
+  endpoint: z.string().refine((text) => parseEndpoint(text) !== undefined, "HOST:PORT is needed"),
+  /** The rest is derived from another member's configuration. */
+  is_assumed: z.boolean(),
+  data_dir: z.string(),
+  wal_dir: z.string().optional(),
+  /** As in `Verdict`. */
+  settings: z.record(z.string(), z.coerce.string()),
+});
+export type PlannedMember = z.infer<typeof PLANNED_MEMBER>;
+
+const BODY = z.strictObject({
+  format: z.number(),
+  /** That of the node files. */
+  cluster_id: z.string(),
+  /** The key of the meeting. */
+  secret: z.string().regex(/^[0-9a-f]{64}$/, "64 hexadecimal digits are needed"),
+  is_encrypted: z.boolean(),
+  /** The file that the plan was made from. The other machines may have theirs at the same path. */
+  source: z.string().optional(),
+  ignored_flags: z.array(z.string()),
+  etcd_member_ids: z.array(z.string()),
+  etcd_revision: z.number(),
+  /** Those that follow from etcd's version, and are the same for all members. */
+  settings: z.record(z.string(), z.coerce.string()),
+  members: z.array(PLANNED_MEMBER).min(1),
+});
+export type PlanBody = Omit<z.infer<typeof BODY>, "format">;
+
+/** A plan as a machine has it. The directory also holds the node files and the admin's key. */
+export interface Plan extends PlanBody {
+  readonly directory: string;
+}
+
+export const peerAddress = (url: string): Address => present(addressOfUrl(url), "a peer URL was checked");
+export const endpointOf = (text: string): Address => present(parseEndpoint(text), "an endpoint was checked");
+
+export function formatPlan(body: PlanBody): string {
+  return HEAD + stringify({ format: FORMAT, ...body }, { lineWidth: 0 });
+}
+
+/** Rejects with a ProgramError. */
+export async function readPlan(directory: string): Promise<Plan> {
+  const path = join(directory, PLAN_FILE);
+  const text = await readText(path, PLAN);
+  return { ...named(path, () => parseYaml(text, BODY, "a plan", [FORMAT])), directory };
+}
+
+/** Throws a ProgramError unless the file is that member's, and of this plan. */
+export function readNodeFile({ directory, cluster_id }: Plan, { name }: PlannedMember): NodePlan {
+  const path = join(directory, nodeFileName({ name }));
+  const text = readPrivateFile(path);
+  const node = named(path, () => parseNodeFile(text, new SystemCrypto()));
+  if (toHex(node.clusterId) === cluster_id && plannedMember(node).name === name) return node;
+  const message = `'${path}' is of another node or another plan: copy the plan's whole directory again`;
+  throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "foreign" });
+}
+
+function named<Value>(path: string, parse: () => Value): Value {
+  try {
+    return parse();
+  } catch (error) {
+    throw usageError(
+      `${path}: ${error instanceof Error ? error.message : String(error)}; copy the plan's directory again`,
+    );
+  }
+}

@@ -1,0 +1,133 @@
+import { execFile } from "node:child_process";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import { pause } from "../../../system/io/system-timers.ts";
+import { type ProcessIdentity, signalProcess, stateOf } from "../../dev/process-identity.ts";
+import { startDaemon } from "../../dev/programs.ts";
+
+/** As in the package's script first-start. */
+export const BACKUP_OPTIONS = "--follow --every 1m --keep 7d --keep-size 20%";
+const BACKUP_VARIABLES = "/etc/kvd/backup.env";
+const BACKUP_UNITS = ["kvd-backup.timer", "kvd-backup.service"];
+
+/** Where a machine keeps its node, and what runs it. Methods can be repeated, and reject with a ProgramError. */
+export interface Services {
+  readonly settingsDirectory: string;
+  /** Unless the settings name another. */
+  readonly dataDirectory: string;
+  readonly backupDirectory: string;
+  /** Where the node writes the key for its backup. */
+  readonly backupKey: string;
+  /** The user and group of the node, unless it runs as this user. */
+  readonly owner: string | undefined;
+  /** How to see the node's log. */
+  readonly logAdvice: string;
+  /** Rejects unless the node can be set up here. */
+  demandUsable(): Promise<void>;
+  /** Whether etcd would start with the machine. */
+  isEtcdEnabled(): Promise<boolean>;
+  startNode(): Promise<void>;
+  restartNode(): Promise<void>;
+  /** `keyFile` is undefined in a plain cluster. */
+  startBackup(endpoint: string, keyFile: string | undefined): Promise<void>;
+  stopBackup(): Promise<void>;
+  stopNode(): Promise<void>;
+}
+
+/** Runs a program to its end. Rejects with a ProgramError that has its last words, and `advice`. */
+export function execute(program: string, words: readonly string[], advice: string): Promise<string> {
+  return new Promise((done, fail) => {
+    // etcdctl refuses a variable that one of its flags shadows.
+    const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("ETCD")));
+    execFile(program, words, { env }, (cause, stdout, stderr) => {
+      if (cause === null) return done(stdout);
+      const why = stderr.trim().split("\n").at(-1) || `status ${cause.code}`;
+      const message = `${[program, ...words].join(" ")} failed: ${why}; ${advice}`;
+      fail(new ProgramError(message, { exitCode: EXIT_CODES.local, code: "command", cause }));
+    });
+  });
+}
+
+/** The Debian package, under systemd. */
+export function packagedServices(): Services {
+  const systemctl = async (...words: string[]): Promise<void> =>
+    void (await execute("systemctl", words, "see journalctl -u kvd -u kvd-backup"));
+  return {
+    settingsDirectory: "/etc/kvd",
+    dataDirectory: "/var/lib/kvd/main",
+    backupDirectory: "/var/backups/kvd",
+    backupKey: "/var/lib/kvd-backup/key",
+    owner: "kvd:kvd",
+    logAdvice: "see journalctl -u kvd",
+    async demandUsable() {
+      const advice =
+        "install kvd's package and run this as root, or name a directory for the node with --dir";
+      if (process.getuid?.() !== 0 || !existsSync("/etc/kvd"))
+        throw new ProgramError(`cannot set up the service kvd: ${advice}`, {
+          exitCode: EXIT_CODES.local,
+          code: "no_package",
+        });
+      await execute("systemctl", ["cat", "kvd.service"], advice);
+    },
+    isEtcdEnabled: () =>
+      execute("systemctl", ["is-enabled", "etcd.service"], "").then(
+        (state) => state.trim() === "enabled",
+        () => false,
+      ),
+    async startNode() {
+      // Otherwise a start without a data directory would make a cluster of one.
+      rmSync("/etc/kvd/first-start", { force: true });
+      await systemctl("enable", "--now", "kvd.service");
+    },
+    restartNode: () => systemctl("restart", "kvd.service"),
+    async startBackup(endpoint, keyFile) {
+      const key = keyFile === undefined ? "" : `KVD_KEY_FILE=${keyFile}\n`;
+      writeFileSync(BACKUP_VARIABLES, `${key}KVD_ENDPOINTS=${endpoint}\nBACKUP_OPTIONS=${BACKUP_OPTIONS}\n`);
+      await systemctl("enable", "--now", "kvd-backup.timer");
+    },
+    async stopBackup() {
+      await systemctl("disable", "--now", ...BACKUP_UNITS);
+      rmSync(BACKUP_VARIABLES, { force: true });
+    },
+    stopNode: () => systemctl("disable", "--now", "kvd.service"),
+  };
+}
+
+/** Everything lies in one directory, and runs in the background as this user. Nothing starts it again. */
+export function directoryServices(given: string): Services {
+  const directory = resolve(given);
+  const at = (name: string): string => join(directory, name);
+  const processOf = (name: string): ProcessIdentity | undefined =>
+    existsSync(at(`${name}.pid`)) ? JSON.parse(readFileSync(at(`${name}.pid`), "utf8")) : undefined;
+  const start = async (name: string, program: "kvd" | "kvadm", words: readonly string[]): Promise<void> => {
+    if (stateOf(processOf(name)) === "stopped")
+      writeFileSync(at(`${name}.pid`), JSON.stringify(startDaemon(words, at(`${name}.log`), program)));
+  };
+  const stop = async (name: string): Promise<void> => {
+    const running = processOf(name);
+    signalProcess(running, "SIGTERM");
+    while (stateOf(running) === "running") await pause(20);
+  };
+  const startNode = () => start("kvd", "kvd", ["start", "--config", at("kvd.yaml")]);
+  return {
+    settingsDirectory: directory,
+    dataDirectory: at("data"),
+    backupDirectory: at("backup"),
+    backupKey: at("backup.key"),
+    owner: undefined,
+    logAdvice: `see ${at("kvd.log")}`,
+    demandUsable: async () => undefined,
+    isEtcdEnabled: async () => false,
+    startNode,
+    restartNode: () => stop("kvd").then(startNode),
+    startBackup: (endpoint, keyFile) =>
+      start("backup", "kvadm", [
+        ...`backup run ${BACKUP_OPTIONS}`.split(" "),
+        ...["--to", at("backup"), "-E", endpoint, ...(keyFile === undefined ? [] : ["--key-file", keyFile])],
+      ]),
+    stopBackup: () => stop("backup"),
+    stopNode: () => stop("kvd"),
+  };
+}

@@ -1,0 +1,108 @@
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { connect } from "node:net";
+import type { Client } from "../../../client/client.ts";
+import { toHex } from "../../../core/base/bytes.ts";
+import { KvdError } from "../../../core/base/errors.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import { pause } from "../../../system/io/system-timers.ts";
+import { showDuration } from "../../../system/text/duration.ts";
+import { type Move, type Origin, unsafe } from "./machine.ts";
+import { endpointOf, type PlannedMember } from "./plan-file.ts";
+
+const LOOK_EVERY_MS = 100;
+const PAGE_MS = 30_000;
+const ANSWER_MS = 1_000;
+
+/** A hash of keys in their order, with their values and revisions. */
+export async function digestOf(
+  items: AsyncIterable<{
+    readonly key: Uint8Array;
+    readonly value: Uint8Array;
+    readonly modRevision: number;
+  }>,
+): Promise<string> {
+  const hash = createHash("sha256");
+  for await (const { key, value, modRevision } of items)
+    hash.update(`${key.length} ${value.length} ${modRevision} `).update(key).update(value);
+  return hash.digest("hex");
+}
+
+/** Repeats `look` until it returns true. Otherwise it returns what is still missing, or rejects with a KvdError. */
+async function until({ job, patienceMs, machine }: Move, look: () => Promise<true | string>): Promise<void> {
+  for (const startMs = performance.now(); ; await pause(LOOK_EVERY_MS, job.signal)) {
+    const missing = await look().catch((error: unknown) =>
+      error instanceof KvdError ? error.message : Promise.reject(error),
+    );
+    if (missing === true) return;
+    job.onProgress(undefined, "waiting until kvd serves");
+    if (performance.now() - startMs < patienceMs) continue;
+    const message = `after ${showDuration(patienceMs)}, ${missing}; ${machine.services.logAdvice}, and let the members reach each other's UDP port`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "not_serving" });
+  }
+}
+
+/** Waits until a linearizable read is answered. */
+export function untilServing(move: Move, client: Client): Promise<void> {
+  const limits = { timeoutMs: ANSWER_MS, signal: move.job.signal };
+  return until(move, () => client.get("kvadm move", limits).then(() => true));
+}
+
+/**
+ * Shows that the node has what etcd's file had, and that its door is open. A cluster is founded only by all of its
+ * members, and its id depends on the file, so this also shows that all have started from that file.
+ */
+export async function verify(
+  move: Move,
+  client: Client,
+  member: PlannedMember,
+  origin: Origin,
+): Promise<void> {
+  const { signal } = move.job;
+  const endpoint = endpointOf(member.endpoint);
+  await untilServing(move, client);
+  const { clusterId } = await client.status(endpoint, { signal });
+  if (toHex(clusterId) !== origin.clusterId)
+    throw unsafe("foreign", `a node of another cluster answers at ${member.endpoint}`);
+  const { host, port } = endpointOf(member.settings["etcd.listen"] ?? "");
+  await until(move, async () => {
+    const socket = connect(port, host);
+    const isOpen = await once(socket, "connect").then(
+      () => true,
+      () => false,
+    );
+    socket.destroy();
+    return isOpen || `the door at port ${port} is closed`;
+  });
+  move.job.onProgress(undefined, "kvd serves; comparing its keys with etcd's");
+  try {
+    // A store that nobody has written to has no revision to read at.
+    if (origin.keys === 0 || (await digestOf(itemsAt(client, origin.revision, signal))) === origin.digest)
+      return;
+  } catch (error) {
+    if (!(error instanceof KvdError && error.failure.code === "compacted")) throw error;
+    return move.job.onNote(
+      `the keys were not compared, because the history no longer has revision ${origin.revision}`,
+    );
+  }
+  const message = `the keys of ${member.name} at revision ${origin.revision} differ from those of etcd's file: check its disk`;
+  throw new ProgramError(message, { exitCode: EXIT_CODES.unhealthy, code: "differs" });
+}
+
+async function* itemsAt(client: Client, revision: number, signal: AbortSignal) {
+  for await (const { key, record } of client.scan({ revision, signal, timeoutMs: PAGE_MS }))
+    yield { key, ...record };
+}
+
+/** An encrypted node writes the backup's key as soon as it serves. */
+export async function startBackup(move: Move, member: PlannedMember): Promise<void> {
+  const { services } = move.machine;
+  const keyFile = move.plan.is_encrypted ? services.backupKey : undefined;
+  await until(
+    move,
+    async () => keyFile === undefined || existsSync(keyFile) || `the node has not written '${keyFile}'`,
+  );
+  await services.startBackup(member.endpoint, keyFile);
+}

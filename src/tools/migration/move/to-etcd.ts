@@ -1,0 +1,304 @@
+import { existsSync, statSync } from "node:fs";
+import { chown, mkdir, rename, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import type { Client } from "../../../client/client.ts";
+import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import { present } from "../../../core/base/assert.ts";
+import { toHex } from "../../../core/base/bytes.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import { local, nearestDirectory, WholeFile } from "../../../system/files/whole-file.ts";
+import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
+import type { Saved } from "../../backup/snapshot/whole-snapshot.ts";
+import { openEtcdFile, verifiedHash } from "../snapshot/etcd-file.ts";
+import { saveForEtcd } from "../snapshot/etcd-save.ts";
+import { NO_CHECKS, WOULD_ADMIT } from "../snapshot/kvd-to-etcd.ts";
+import {
+  asAdmin,
+  type Journal,
+  type Move,
+  ownMember,
+  setAside,
+  timeStamp,
+  unsafe,
+  withAdvice,
+} from "./machine.ts";
+import { Meeting, meetingOf } from "./meeting.ts";
+import { databasePath, lockDatabase, logPath } from "./member-file.ts";
+import { renamed, withOwnFlags } from "./member-setup.ts";
+import { endpointOf, type Plan, type PlannedMember, peerAddress } from "./plan-file.ts";
+import { execute } from "./services.ts";
+import { untilServing } from "./serving.ts";
+
+// Once all machines are there, each closes its door. The first member then saves the cluster as a file of etcd, and each
+// restores that with etcd's own tool. A machine stops its node only when etcd's directory is ready.
+
+const REQUEST_MS = 30_000;
+
+type Returning = Extract<Journal, { open: unknown }>;
+
+export interface Returned {
+  readonly member: PlannedMember;
+  /** Where kvd's data directory is now; undefined if an earlier run has set it aside, or after a dry run. */
+  readonly kept: string | undefined;
+}
+
+interface BackOptions {
+  /** etcdutl, if it is not on the PATH. */
+  readonly tool: string | undefined;
+  readonly isDryRun: boolean;
+  /** Go on even if etcd would let in someone whom kvd refuses. */
+  readonly force: boolean;
+}
+
+/** This machine's part in the way back. Rejects with a ProgramError. */
+export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOptions): Promise<Returned> {
+  const { machine } = move;
+  await machine.services.demandUsable();
+  const restorer = await restorerOf(tool);
+  const begun = machine.journal();
+  const journal = begun !== undefined && "open" in begun ? begun : await returningOf(move, begun);
+  const { member, members } = journal;
+  if (journal.stage === "closed" && existsSync(databasePath(member))) {
+    const unlock = lockDatabase(member);
+    if (unlock === undefined)
+      throw unsafe("etcd_runs", "etcd runs on this machine, with its old data: stop it first");
+    unlock();
+  }
+  const path = machine.fileForEtcd();
+  const saver = present(members[0], "a cluster has a member").name;
+  const saves = saver === member.name;
+  const check = () =>
+    journal === begun ? undefined : refuseLooser(move, journal, { tries: saves || isDryRun, force });
+  if (isDryRun) await check();
+  if (isDryRun || (journal.stage === "returned" && !existsSync(path))) return { member, kept: undefined };
+  try {
+    return await Meeting.during(meetingOf(move, members, member, "back to etcd"), async (meeting) => {
+      let { revision } = journal;
+      if (journal.stage === "closed") {
+        await check();
+        meeting.tell({ isReady: true });
+        await closeDoor(move, meeting, journal);
+        revision = saves ? await save(move, meeting, journal, path) : await fetch(meeting, saver, path);
+        if (revision < journal.revision)
+          throw unsafe(
+            "old_file",
+            `the file of ${saver} ends at revision ${revision}, but kvd has gone on to ${journal.revision}`,
+          );
+        await restore(move, journal, { restorer, path });
+        await machine.record({ ...journal, stage: "returned", revision });
+      }
+      meeting.tell({ isReady: true, isClosed: true, isDone: true, fileRevision: revision }, path);
+      const kept = await machine.retire(journal);
+      if (saves) await meeting.gather("restored the file", (note) => note.isDone);
+      await rm(path);
+      return { member, kept };
+    });
+  } catch (error) {
+    throw withAdvice(error, adviceAt(machine.journal()?.stage));
+  }
+}
+
+function adviceAt(stage: Journal["stage"] | undefined): string {
+  if (stage === "returned")
+    return "etcd has the data here; before you start it, repeat this command here and on the machines that lack them";
+  if (stage === "closed")
+    return "the door is closed: repeat this command on all machines, or open it again with kvadm move abort";
+  return "nothing was changed here; if a machine is gone for good, run kvadm member remove first";
+}
+
+async function restorerOf(named: string | undefined): Promise<string> {
+  // Before 3.5, etcdctl did this.
+  for (const tool of named === undefined ? ["etcdutl", "etcdctl"] : [named]) {
+    const help = await execute(tool, ["snapshot", "restore", "--help"], "").catch(() => "");
+    if (help.includes("--initial-cluster")) return tool;
+  }
+  const message = `${named ?? "etcdutl"} cannot be run, and it makes etcd's data directory: install that of your etcd's release, or name it with --etcdutl`;
+  throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "no_etcdutl" });
+}
+
+/** Asks the running cluster for its members, which may have changed since the plan. */
+async function returningOf(move: Move, begun: Journal | undefined): Promise<Returning> {
+  const { plan, machine, node, job } = move;
+  const settings = machine.settingsText();
+  if (settings === null || (begun?.stage === "restoring" && !(await machine.hasAccepted())))
+    throw unsafe(
+      "not_moved",
+      "kvd does not serve on this machine: to give up a half-done move, run kvadm move abort",
+    );
+  const { members, revision } = await asAdmin(plan, plan.members, async (client) => {
+    const { membership } = await client.operator.members({ signal: job.signal });
+    const { revision, groups } = await client.status(
+      present(membership.members[0], "it has a member").address,
+    );
+    if (groups !== undefined)
+      throw unsafe("sharded", "etcd has no shards: merge them first, as SHARDING.md says");
+    const members = membership.members.map(({ name, address }) =>
+      returningMember(plan, name, formatEndpoint(address)),
+    );
+    return { members, revision };
+  });
+  const own = await ownMember(members, node ?? begun?.member.name).catch(() => ownMember(members, node));
+  // The members know each other by these.
+  const { name, endpoint, etcd_name, peer_url } = own;
+  const { member } = await withOwnFlags(move, {
+    ...(begun?.member ?? own),
+    name,
+    endpoint,
+    etcd_name,
+    peer_url,
+  });
+  return {
+    stage: "closed",
+    plan: plan.cluster_id,
+    member,
+    members,
+    revision,
+    settingsBefore: begun === undefined ? settings : begun.settingsBefore,
+    open: { settings, journal: begun === undefined ? null : JSON.stringify(begun) },
+  };
+}
+
+/** The member of etcd that a node becomes: the one that it was, or one like the first. */
+function returningMember({ members }: Plan, name: string, endpoint: string): PlannedMember {
+  const planned = members.find((one) => one.endpoint === endpoint);
+  if (planned !== undefined) return { ...planned, name };
+  const like = present(members[0], "a plan has a member");
+  const peer = formatEndpoint({ host: endpointOf(endpoint).host, port: peerAddress(like.peer_url).port });
+  return {
+    ...like,
+    name,
+    etcd_name: name,
+    endpoint,
+    peer_url: `${like.peer_url.split(":")[0]}://${peer}`,
+    is_assumed: true,
+    data_dir: renamed(like.data_dir, like.etcd_name, name),
+    wal_dir: like.wal_dir && renamed(like.wal_dir, like.etcd_name, name),
+  };
+}
+
+/** Rejects if etcd would let in someone whom kvd refuses. If it `tries` a file, it also reports what the conversion has to say. */
+async function refuseLooser(
+  move: Move,
+  { member, members }: Returning,
+  { tries, force }: { readonly tries: boolean; readonly force: boolean },
+): Promise<void> {
+  const reasons: string[] = [];
+  await asAdmin(move.plan, members, async (client) => {
+    const { measures } = await client.status(endpointOf(member.endpoint));
+    const checks = [
+      ["tls.crl", "--client-crl-file", Boolean(measures?.figures.get("revocations_checksum"))],
+      [
+        "tls.allowed_hosts",
+        "--client-cert-allowed-hostname",
+        (measures?.settings.get("tls.allowed_hosts") ?? "none") !== "none",
+      ],
+      [
+        "etcd.client_cert",
+        "--client-cert-auth",
+        (measures?.settings.get("etcd.client_cert") ?? "optional") !== "optional",
+      ],
+    ] as const;
+    for (const [setting, flag, isOn] of checks)
+      if (isOn && member.settings[setting] === undefined)
+        reasons.push(
+          `kvd has ${setting}, and etcd has no ${flag}: add it, and name that configuration with --etcd-config`,
+        );
+    const isChecking = measures?.settings.get("etcd.trust_authority") === "off" && move.plan.is_encrypted;
+    const onNote = (note: string) =>
+      note.includes(WOULD_ADMIT) || (isChecking && note === NO_CHECKS)
+        ? reasons.push(note)
+        : move.job.onNote(note);
+    const nowhere = {
+      write: async () => undefined,
+      finish: async () => undefined,
+      abandon: async () => undefined,
+    };
+    if (tries) await saveTo(nowhere, client, { ...move, job: { ...move.job, onNote } });
+  });
+  if (reasons.length > 0 && !force)
+    throw unsafe("looser", [...reasons, "to go back all the same, add --force"].join("\n"));
+  for (const reason of reasons) move.job.onNote(reason);
+}
+
+function saveTo(sink: Sink, client: Client, { machine, job }: Move): Promise<Saved> {
+  const limits = { timeoutMs: REQUEST_MS, chunkTimeoutMs: undefined, maxAgeMs: 0 };
+  const fetching = { client, sender: undefined, ...limits, needsQuorum: true, job };
+  return saveForEtcd(sink, dirname(machine.fileForEtcd()), fetching);
+}
+
+async function closeDoor({ machine }: Move, meeting: Meeting, journal: Returning): Promise<void> {
+  await meeting.gather("begun the way back", (note) => note.isReady);
+  await machine.record(journal);
+  await machine.services.stopBackup();
+  await machine.writeSettings(
+    machine.settingsWith(journal.open.settings, { "etcd.listen": "off", "http.listen": "off" }),
+  );
+  await machine.services.restartNode();
+  meeting.tell({ isClosed: true });
+}
+
+/** Returns the file's revision. */
+async function save(move: Move, meeting: Meeting, { members }: Returning, path: string): Promise<number> {
+  await meeting.gather("closed the door", (note) => note.isClosed);
+  const sink = await WholeFile.create(path, true);
+  const saving = asAdmin(move.plan, members, async (client) => {
+    await untilServing(move, client);
+    // The trial has shown the notes.
+    return saveTo(sink, client, { ...move, job: { ...move.job, onNote: () => undefined } });
+  });
+  const { revision } = (await saving.finally(() => sink.abandon())).manifest.machine;
+  meeting.tell({ fileRevision: revision }, path);
+  return revision;
+}
+
+/** Returns the file's revision. */
+async function fetch(meeting: Meeting, saver: string, path: string): Promise<number> {
+  const revisions = await meeting.gather("saved the data for etcd", (note) => note.fileRevision, [saver]);
+  const file = await WholeFile.create(path, true);
+  try {
+    for await (const piece of meeting.fetch(saver)) await file.write(piece);
+    await file.finish();
+  } finally {
+    await file.abandon();
+  }
+  return present(revisions.get(saver), "it has answered");
+}
+
+/** Replaces the member's data. The old ones stay beside them, and each directory itself may be a mounted disk. */
+async function restore(
+  { job }: Move,
+  { member, members }: Returning,
+  { restorer, path }: { readonly restorer: string; readonly path: string },
+): Promise<void> {
+  const file = await openEtcdFile(path);
+  const hash = await verifiedHash(file, job).finally(() => file.close());
+  const [data, log, stamp] = [member.data_dir, logPath(member), timeStamp()];
+  const fresh = { data: join(data, "from-kvd"), log: member.wal_dir && `${log}.from-kvd` };
+  const { uid, gid } = statSync(nearestDirectory(data));
+  await local(data, () => mkdir(data, { recursive: true, mode: 0o700 }));
+  for (const left of Object.values(fresh)) if (left) await rm(left, { recursive: true, force: true });
+  job.onProgress(undefined, "etcd's data directory is being made");
+  await execute(
+    restorer,
+    [
+      ...["snapshot", "restore", path, `--name=${member.etcd_name}`, `--data-dir=${fresh.data}`],
+      ...(fresh.log ? [`--wal-dir=${fresh.log}`] : []),
+      `--initial-advertise-peer-urls=${member.peer_url}`,
+      `--initial-cluster=${members.map(({ etcd_name, peer_url }) => `${etcd_name}=${peer_url}`)}`,
+      // Members of another file, and those with the data from before the move, then belong to another cluster.
+      `--initial-cluster-token=kvd-${toHex(hash).slice(0, 16)}`,
+    ],
+    "see that its disk has space",
+  );
+  const replace = async (directory: string, by: string): Promise<void> => {
+    await execute("chown", ["-R", `${uid}:${gid}`, by], "run this as root");
+    await setAside(directory, `${directory}.before-${stamp}`);
+    await local(directory, () => rename(by, directory));
+  };
+  await replace(join(data, "member"), join(fresh.data, "member"));
+  if (fresh.log) await replace(log, fresh.log);
+  await chown(data, uid, gid);
+  await rm(fresh.data, { recursive: true });
+  await execute("sync", ["-f", data], "check its disk");
+}

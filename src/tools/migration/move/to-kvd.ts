@@ -1,0 +1,293 @@
+import { existsSync, statSync } from "node:fs";
+import { mkdir, rename, rm } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { toHex } from "../../../core/base/bytes.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import type { NodePlan } from "../../../node/settings/node-file.ts";
+import { formatNodeKeys } from "../../../node/settings/node-keys-text.ts";
+import { initDataDirectory } from "../../../node/storage/data-directory.ts";
+import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
+import { SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
+import { restoredClusterId } from "../../../node/storage/state/founding-state.ts";
+import { local, nearestDirectory } from "../../../system/files/whole-file.ts";
+import { diskSpace } from "../../../system/io/disk-space.ts";
+import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import { SystemRandom } from "../../../system/io/system-random.ts";
+import { pause } from "../../../system/io/system-timers.ts";
+import { formatBytes } from "../../monitor/status-table.ts";
+import { openEtcdFile, receiveEtcdFile } from "../snapshot/etcd-file.ts";
+import { type EtcdStore, readEtcdStore } from "../snapshot/etcd-store.ts";
+import { stateFromEtcd } from "../snapshot/etcd-to-kvd.ts";
+import { ScratchFile } from "../snapshot/scratch-file.ts";
+import {
+  asAdmin,
+  type Journal,
+  type Move,
+  namesIn,
+  type Origin,
+  ownMember,
+  timeStamp,
+  unsafe,
+  withAdvice,
+} from "./machine.ts";
+import { Meeting, meetingOf } from "./meeting.ts";
+import { databasePath, lockDatabase, newestOf, type Offer, offerOf } from "./member-file.ts";
+import { withOwnFlags } from "./member-setup.ts";
+import { endpointOf, type PlannedMember, readNodeFile } from "./plan-file.ts";
+import { digestOf, startBackup, verify } from "./serving.ts";
+import { type TlsSetup, tlsSetupOf } from "./tls-setup.ts";
+
+// Every machine offers the raft index of its member's file, and restores the newest file. No node starts before all have
+// restored a file with the same hash, and the cluster takes no write before all have started. etcd's files are only read.
+
+/** Of etcd's file: a fetched copy, the index of its keys, and a data directory of twice its size. */
+const SPACE_FACTOR = 4;
+const INCARNATION_BYTES = 16;
+const BACKUP_FOLDER = /^\d{6,}-/;
+
+export interface Moved {
+  readonly member: PlannedMember;
+  /** Undefined after a dry run. */
+  readonly origin: Origin | undefined;
+}
+
+/** A machine that has passed its checks. */
+interface Prepared {
+  readonly member: PlannedMember;
+  readonly node: NodePlan;
+  readonly tls: TlsSetup;
+  readonly settings: string;
+  readonly settingsBefore: string | null;
+}
+
+type Started = Extract<Journal, { stage: "started" | "moved" }>;
+
+/** This machine's part in the move. A `dry-run` only checks it; `wait` first waits for etcd to stop. Rejects with a ProgramError. */
+export async function moveToKvd(move: Move, mode: "now" | "wait" | "dry-run"): Promise<Moved> {
+  const { plan, machine } = move;
+  await machine.services.demandUsable();
+  const journal = resumable(move);
+  const member =
+    journal !== undefined && journal.stage !== "restoring" ? journal.member : await memberOf(move);
+  if (journal?.stage === "moved")
+    return mode === "dry-run" ? { member, origin: undefined } : finish(move, journal);
+  const next = journal?.stage === "started" ? journal : await prepare(move, member, journal);
+  if (mode === "dry-run") return { member, origin: undefined };
+  const unlock = await lockStopped(move, member, mode === "wait");
+  try {
+    return await Meeting.during(meetingOf(move, plan.members, member, "to kvd"), async (meeting) => {
+      const offer = await naming(databasePath(member), () => offerOf(member, plan.etcd_member_ids));
+      if ("stage" in next && offer.raftIndex !== next.offer.raftIndex)
+        throw unsafe(
+          "old_file",
+          "etcd has run on this machine since its node was made, so the node's data are old",
+        );
+      meeting.tell({ offer, ...("stage" in next && { restored: next.origin.hash }) }, databasePath(member));
+      return finish(move, "stage" in next ? next : await restoreTogether(move, meeting, next, offer));
+    });
+  } catch (error) {
+    const advice =
+      machine.journal() === undefined
+        ? "nothing was changed here; etcd can start again, unless a machine needs kvadm move abort"
+        : "repeat this command on all machines, or run kvadm move abort on all and start etcd again";
+    throw withAdvice(error, advice);
+  } finally {
+    unlock();
+  }
+}
+
+async function memberOf(move: Move): Promise<PlannedMember> {
+  const { member, blocking } = await withOwnFlags(move, await ownMember(move.plan.members, move.node));
+  if (blocking.length > 0) {
+    const advice = "nothing was changed; mend that, or name a copy without it with --etcd-config";
+    throw new ProgramError([...blocking, advice].join("\n"), {
+      exitCode: EXIT_CODES.refused,
+      code: "blocked",
+    });
+  }
+  if (member.is_assumed)
+    move.job.onNote(
+      `no configuration of ${member.etcd_name} was found here, so it gets another member's checks of clients; if its own differ, name them with --etcd-config`,
+    );
+  return member;
+}
+
+function resumable({ plan, machine }: Move): Extract<Journal, { stage: "restoring" }> | Started | undefined {
+  const journal = machine.journal();
+  if (journal === undefined || journal.stage === "returned") return undefined;
+  if ("open" in journal)
+    throw unsafe(
+      "other_move",
+      "this machine is on its way back to etcd: finish with kvadm move back, or run kvadm move abort",
+    );
+  if (journal.plan === plan.cluster_id) return journal;
+  throw unsafe(
+    "other_move",
+    "this machine has begun a move with another plan: name that plan, or give it up with kvadm move abort",
+  );
+}
+
+/** Checks all that can be checked while etcd runs, and changes nothing. */
+async function prepare(
+  { plan, machine }: Move,
+  member: PlannedMember,
+  begun: Journal | undefined,
+): Promise<Prepared> {
+  const { owner, settingsDirectory, backupKey } = machine.services;
+  const node = readNodeFile(plan, member);
+  const directory = machine.dataDirectory();
+  if (begun === undefined ? namesIn(directory).length > 0 : await machine.hasAccepted())
+    throw unsafe("not_empty", `kvd has run on this machine: stop it, and move '${directory}' away`);
+  lockDatabase(member)?.();
+  const neededBytes = SPACE_FACTOR * statSync(databasePath(member)).size;
+  if (diskSpace(nearestDirectory(directory)).freeBytes < neededBytes) {
+    const message = `the move needs ${formatBytes(neededBytes)} of free space for '${directory}': free some, or defragment etcd`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "no_space" });
+  }
+  const tls = await tlsSetupOf(member.settings, owner && settingsDirectory);
+  const isAlone = plan.members.every((one) => one.name === member.name || !sharesLoopback(one, member));
+  const settingsBefore = begun === undefined ? machine.settingsText() : begun.settingsBefore;
+  const settings = machine.settingsWith(settingsBefore, {
+    ...(plan.is_encrypted ? { security: "encrypted", backup_key: backupKey } : { security: "plain" }),
+    ...(!isAlone && { "http.listen": "off" }),
+    ...plan.settings,
+    ...tls.settings,
+  });
+  return { member, node, tls, settings, settingsBefore };
+}
+
+/** Members on one machine cannot all have the usual port for HTTP. */
+function sharesLoopback(one: PlannedMember, other: PlannedMember): boolean {
+  const hostOf = ({ endpoint }: PlannedMember): string =>
+    endpointOf(endpoint).host.replace(/^127\..*/, "127");
+  return hostOf(one) === hostOf(other);
+}
+
+/** Locks the member's file once etcd has ended, and nothing would start it again. */
+async function lockStopped(
+  { plan, machine, job }: Move,
+  member: PlannedMember,
+  waits: boolean,
+): Promise<() => void> {
+  const { source = "" } = plan;
+  const obstacle = async (): Promise<string | undefined> => {
+    if (basename(dirname(source)) === "manifests" && existsSync(source))
+      return `the kubelet runs etcd: mv ${source} ${dirname(dirname(source))}/`;
+    const isEnabled = await machine.services.isEtcdEnabled();
+    return isEnabled ? "etcd starts with this machine: systemctl disable --now etcd" : undefined;
+  };
+  for (; ; await pause(100, job.signal)) {
+    const reason = await obstacle();
+    const unlock = reason === undefined ? lockDatabase(member) : undefined;
+    if (unlock !== undefined) return unlock;
+    const why = reason ?? "etcd runs on this machine: stop it with SIGTERM";
+    if (!waits) throw unsafe("etcd_runs", `${why}; then repeat the command, or wait for that with --wait`);
+    job.onProgress(undefined, `waiting, because ${why}`);
+  }
+}
+
+async function restoreTogether(
+  move: Move,
+  meeting: Meeting,
+  prepared: Prepared,
+  offer: Offer,
+): Promise<Started> {
+  const { plan, machine, job } = move;
+  const { member, settingsBefore } = prepared;
+  const from = newestOf(await meeting.gather("stopped etcd and begun the move", (note) => note.offer));
+  const scratchDirectory = nearestDirectory(dirname(machine.dataDirectory()));
+  const begun = { plan: plan.cluster_id, member, settingsBefore };
+  const origin = await naming(`the file of ${from}`, async () => {
+    const file = await (from === member.name
+      ? openEtcdFile(databasePath(member))
+      : receiveEtcdFile(meeting.fetch(from), scratchDirectory));
+    return ScratchFile.during(scratchDirectory, async (scratch) => {
+      const store = await readEtcdStore(file, scratch, job);
+      store.census.demandFit();
+      if (store.keys.revision < plan.etcd_revision)
+        throw unsafe(
+          "old_file",
+          `the newest file, that of ${from}, ends at revision ${store.keys.revision}, but etcd had ${plan.etcd_revision} ` +
+            "when the plan was made: these are old copies of its directories",
+        );
+      await machine.record({ ...begun, stage: "restoring" });
+      return { from, ...(await createNode(move, prepared, store)) };
+    }).finally(() => file.close());
+  });
+  meeting.tell({ restored: origin.hash });
+  const hashes = await meeting.gather("restored the file", (note) => note.restored);
+  const others = [...hashes].flatMap(([name, hash]) => (hash === origin.hash ? [] : name));
+  if (others.length > 0)
+    throw unsafe("other_file", `${others.join(", ")} restored another file than the newest, that of ${from}`);
+  const started = { ...begun, stage: "started", offer, origin } as const;
+  await machine.record(started);
+  return started;
+}
+
+async function createNode(
+  { machine, job }: Move,
+  prepared: Prepared,
+  store: EtcdStore,
+): Promise<Omit<Origin, "from">> {
+  const { keys, genesis, node } = prepared.node;
+  const crypto = new SystemCrypto();
+  const directory = machine.dataDirectory();
+  const clusterId = restoredClusterId(crypto, prepared.node.clusterId, store);
+  const founding = stateFromEtcd(store, genesis, crypto, keys?.founder?.id);
+  // Only an earlier attempt can have left these, and its node has never run.
+  for (const name of namesIn(directory)) await rm(join(directory, name), { recursive: true });
+  await initDataDirectory(
+    directory,
+    { genesis, node, clusterId, incarnation: new SystemRandom().bytes(INCARNATION_BYTES) },
+    crypto,
+    { founding, secrets: keys && formatNodeKeys(keys), tls: prepared.tls.pem },
+  ).catch((error: unknown) => Promise.reject(dataDirectoryProblem(error)));
+  await machine.handOver(directory);
+  for (const [path, { original, content }] of prepared.tls.copies) {
+    await machine.write(path, content);
+    job.onNote(`the user kvd gets a copy of '${original}'; whenever that changes, copy it to '${path}'`);
+  }
+  await machine.writeSettings(prepared.settings);
+  await setAsideBackup(machine.services.backupDirectory);
+  return {
+    hash: toHex(store.hash),
+    clusterId: toHex(clusterId),
+    revision: store.keys.revision,
+    keys: store.census.keys,
+    digest: await digestOf(store.keys.current("hashed")),
+  };
+}
+
+/** A backup continues only its own cluster. The directory itself may be a mounted disk. */
+async function setAsideBackup(directory: string): Promise<void> {
+  const earlier = join(directory, `before-${timeStamp()}`);
+  for (const name of namesIn(directory).filter((one) => BACKUP_FOLDER.test(one)))
+    await local(earlier, async () => {
+      await mkdir(earlier, { recursive: true });
+      await rename(join(directory, name), join(earlier, name));
+    });
+}
+
+async function finish(move: Move, journal: Started): Promise<Moved> {
+  const { member, origin } = journal;
+  await move.machine.services.startNode();
+  await asAdmin(move.plan, [member], (client) => verify(move, client, member, origin));
+  await startBackup(move, member);
+  await move.machine.record({ ...journal, stage: "moved" });
+  return { member, origin };
+}
+
+/** Says which file a damage is in. */
+async function naming<Value>(file: string, read: () => Promise<Value>): Promise<Value> {
+  try {
+    return await read();
+  } catch (error) {
+    if (!(error instanceof SnapshotFileError)) throw error;
+    throw new ProgramError(`${file}: ${error.message}`, {
+      exitCode: EXIT_CODES.unhealthy,
+      code: error.code,
+      cause: error,
+    });
+  }
+}

@@ -1,0 +1,272 @@
+import { isIP } from "node:net";
+import { isLoopback } from "../../../client/calls/links.ts";
+import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import { durationMs } from "../../../core/base/duration.ts";
+import { ELECTION_TIMEOUT_MS, TXN_OPERATIONS_MAX, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
+import { nearestName } from "../../../core/base/nearest.ts";
+import type { Address } from "../../../core/base/seams.ts";
+import { withoutLocalhost } from "../../../system/text/listen-address.ts";
+import type { EtcdFlags } from "./etcd-flags.ts";
+
+/** What becomes of one flag of etcd 3.4 to 3.7. */
+export interface Verdict {
+  readonly flag: string;
+  readonly value: string;
+  /** `ignored` is a blocking flag that the operator has given up. */
+  readonly verdict: "carried over" | "not needed" | "blocking" | "ignored";
+  /** What it becomes, or why it does not; for a blocking flag also the remedy. */
+  readonly note: string;
+  /** The settings of kvd that it gives. Those of `tls` name etcd's own files. */
+  readonly settings: Readonly<Record<string, string>>;
+}
+
+type Outcome = Omit<Verdict, "flag" | "value">;
+type Rule = (value: string, flags: EtcdFlags) => Outcome;
+
+export const DEFAULT_CLIENT_URL = "http://localhost:2379";
+const MIB = 2 ** 20;
+/** kvd's quota also counts its log, which is this large at most. */
+const LOG_MIB = 512;
+/** What kvd keeps without a setting. */
+const HISTORY = { ms: 3_600_000, revisions: 1_000_000 };
+
+const notNeeded = (note: string): Outcome => ({ verdict: "not needed", note, settings: {} });
+const blocking = (note: string, settings = {}): Outcome => ({ verdict: "blocking", note, settings });
+const used = (note: string): Outcome => ({ verdict: "carried over", note, settings: {} });
+
+function carried(settings: Outcome["settings"], remark = ""): Outcome {
+  const lines = Object.entries(settings).map(([name, value]) => `${name}: ${value}`);
+  return { verdict: "carried over", note: `${lines.join(", ")}${remark}`, settings };
+}
+
+/** As Go reads a boolean. */
+const isOn = (value = ""): boolean => /^(?:1|t|true)$/i.test(value);
+const blockingIfOn =
+  (note: string): Rule =>
+  (value) =>
+    isOn(value) ? blocking(note) : notNeeded("it is off");
+
+/** etcd ignores its options for TLS unless it listens with it. */
+const withTls =
+  (rule: Rule): Rule =>
+  (value, flags) =>
+    /https:/.test(flags.get("listen-client-urls") ?? "")
+      ? rule(value, flags)
+      : notNeeded("etcd serves no TLS");
+
+/** These concern only the certificates that etcd checks. */
+const withAuthority = (rule: Rule): Rule =>
+  withTls((value, flags) =>
+    flags.has("trusted-ca-file") ? rule(value, flags) : notNeeded("etcd asks for no client certificate"),
+  );
+
+const RULES: Readonly<Record<string, Rule>> = {
+  name: () => used("the member's name"),
+  "data-dir": () => used("the data are read from there"),
+  "wal-dir": () => used("the log there shows whether the data are complete"),
+  "initial-advertise-peer-urls": () => used("the member's host"),
+  "listen-client-urls": clientUrls,
+  "advertise-client-urls": (value) => {
+    const addresses = value.split(",").flatMap((url) => addressOfUrl(url) ?? []);
+    const address = addresses.find((one) => !isLoopback(one)) ?? addresses[0];
+    return address === undefined
+      ? notNeeded("it names no port")
+      : carried({ "etcd.advertise": formatEndpoint(address) });
+  },
+  "listen-client-http-urls": () => blocking("kvd serves JSON on the port of gRPC: point those clients there"),
+  "listen-metrics-urls": (value) =>
+    /https:/.test(value)
+      ? blocking("kvd's port for metrics has no TLS: scrape /metrics at the clients' port instead")
+      : listening("etcd.metrics_listen", value.split(",")),
+  "cert-file": withTls((value) => carried({ "tls.cert": value })),
+  "key-file": withTls((value) => carried({ "tls.key": value })),
+  "trusted-ca-file": withTls((value, flags) =>
+    carried({
+      "tls.ca": value,
+      "etcd.trust_authority": "on",
+      // With an authority, etcd demands a certificate even without --client-cert-auth.
+      ...(!isOn(flags.get("client-cert-auth")) && { "etcd.client_cert": "unnamed" }),
+    }),
+  ),
+  "client-cert-auth": withTls((value, flags) => {
+    if (!isOn(value)) return notNeeded("it is off");
+    if (flags.has("trusted-ca-file")) return carried({ "etcd.client_cert": "required" });
+    return blocking("kvd does not trust the system's authorities: add --trusted-ca-file");
+  }),
+  "client-crl-file": withAuthority((value) => carried({ "tls.crl": value })),
+  "client-cert-allowed-hostname": withAuthority((value) => carried({ "tls.allowed_hosts": value })),
+  "client-cert-allowed-cn": withAuthority(() =>
+    blocking("kvd has no list of names: make them users, and run etcdctl auth enable"),
+  ),
+  "auto-tls": withTls((value, flags) =>
+    isOn(value) && !flags.has("cert-file")
+      ? blocking("name etcd's files in DATA-DIR/fixtures/client with --cert-file and --key-file")
+      : notNeeded("the files are named"),
+  ),
+  "cipher-suites": withTls(() => blocking("kvd offers the ciphers of Node, and has no setting for them")),
+  "tls-min-version": withTls((value) =>
+    value === "TLS1.2" ? notNeeded("kvd's too") : blocking("kvd also accepts TLS 1.2"),
+  ),
+  "tls-max-version": () => notNeeded("each client chooses TLS 1.2 or 1.3"),
+  cors: (value) =>
+    value === "*"
+      ? notNeeded("it is etcd's default")
+      : blocking("the door refuses browsers: give them kvd's HTTP"),
+  "quota-backend-bytes": numbered((bytes) =>
+    bytes <= 0
+      ? notNeeded("without a quota, kvd uses what the disk has")
+      : carried(
+          { "disk.quota": `${2 * Math.ceil(bytes / MIB) + LOG_MIB}MiB` },
+          "; kvd's files can be twice as large, and its log counts too",
+        ),
+  ),
+  "max-txn-ops": numbered((count) =>
+    count <= TXN_OPERATIONS_MAX
+      ? carried({ "etcd.max_txn_ops": `${count}` })
+      : blocking(`kvd allows ${TXN_OPERATIONS_MAX}: see that no client needs more`, {
+          "etcd.max_txn_ops": `${TXN_OPERATIONS_MAX}`,
+        }),
+  ),
+  "max-request-bytes": numbered((bytes) =>
+    bytes <= VALUE_BYTES_MAX
+      ? notNeeded(`kvd takes values of ${VALUE_BYTES_MAX} bytes`)
+      : blocking(`kvd takes values of ${VALUE_BYTES_MAX} bytes: see that no client writes larger ones`),
+  ),
+  "election-timeout": numbered((ms) =>
+    ms > ELECTION_TIMEOUT_MS
+      ? carried({ election_timeout: `${ms}ms` })
+      : notNeeded("kvd bears a second of silence"),
+  ),
+  "auto-compaction-mode": () => used("see --auto-compaction-retention"),
+  "auto-compaction-retention": retention,
+  "log-level": (value) => carried({ log_level: ["debug", "info", "warn"].includes(value) ? value : "error" }),
+  "enable-v2": blockingIfOn("kvd has no v2 API: move its clients to v3"),
+  "enable-v2v3": () => blocking("kvd has no v2 API: move its clients to v3"),
+  proxy: (value) => (value === "off" ? notNeeded("it is off") : blocking("this is a proxy: name a member")),
+  "force-new-cluster": blockingIfOn("etcd drops its other members at each start: remove it"),
+};
+
+/** The flags without a counterpart, by their reason. Many also exist with `experimental-` in front. */
+const NOT_NEEDED: Readonly<Record<string, string>> = {
+  "kvd asks etcd for the members": `
+    initial-cluster initial-cluster-state initial-cluster-token discovery discovery-fallback
+    discovery-proxy discovery-srv discovery-srv-name discovery-cacert discovery-cert discovery-key
+    discovery-config discovery-dial-timeout discovery-endpoints discovery-insecure-skip-tls-verify
+    discovery-insecure-transport discovery-keepalive-time discovery-keepalive-timeout discovery-password
+    discovery-request-timeout discovery-token discovery-user strict-reconfig-check max-learners`,
+  "kvd's members have their own keys and port": `
+    listen-peer-urls peer-auto-tls peer-cert-file peer-key-file peer-client-cert-auth
+    peer-client-cert-file peer-client-key-file peer-trusted-ca-file peer-crl-file peer-cert-allowed-cn
+    peer-cert-allowed-hostname peer-skip-client-san-verification client-cert-file client-key-file
+    self-signed-cert-validity`,
+  "kvd times its elections itself": `
+    heartbeat-interval initial-election-tick-advance pre-vote raft-read-timeout raft-write-timeout`,
+  "it tunes etcd's storage": `
+    snapshot-count snapshot-catchup-entries snapshot-catch-up-entries max-snapshots max-wals
+    backend-batch-interval backend-batch-limit backend-bbolt-freelist-type
+    bootstrap-defrag-threshold-megabytes compaction-batch-limit compaction-sleep-interval memory-mlock
+    stop-grpc-service-on-defrag unsafe-no-fsync txn-mode-write-with-shared-buffer downgrade-check-time
+    feature-gates v2-deprecation`,
+  "kvd's members always compare their data": `
+    initial-corrupt-check corrupt-check-time compact-hash-check-enabled compact-hash-check-time`,
+  "kvd always stores what is left of a lease": "enable-lease-checkpoint enable-lease-checkpoint-persist",
+  "the door sends progress every 5 seconds": "watch-progress-notify-interval",
+  "the door has its own limits for connections": `
+    max-concurrent-streams grpc-keepalive-min-time grpc-keepalive-interval grpc-keepalive-timeout
+    socket-reuse-address socket-reuse-port socket-options`,
+  "the door always serves JSON, and refuses browsers": "enable-grpc-gateway host-whitelist",
+  "passwords stay, and clients log in again": "auth-token auth-token-ttl bcrypt-cost",
+  "kvd has its own log, metrics and traces": `
+    logger log-outputs log-output log-format log-package-levels debug enable-log-rotation
+    log-rotation-config-json metrics enable-pprof warning-apply-duration warning-unary-request-duration
+    enable-distributed-tracing distributed-tracing-address distributed-tracing-instance-id
+    distributed-tracing-sampling-rate distributed-tracing-service-name`,
+  "only a proxy uses it":
+    "proxy-failure-wait proxy-refresh-interval proxy-dial-timeout proxy-write-timeout proxy-read-timeout",
+  "etcd ignores it, too": `
+    cluster-active-size cluster-remove-delay cluster-sync-interval config force max-result-buffer
+    max-retry-attempts peer-heartbeat-interval peer-election-timeout retry-interval snapshot v vv`,
+};
+
+const ALL_RULES = new Map<string, Rule>([
+  ...Object.entries(RULES),
+  ...Object.entries(NOT_NEEDED).flatMap(([note, names]) =>
+    names
+      .trim()
+      .split(/\s+/)
+      .map((name) => [name, () => notNeeded(note)] as const),
+  ),
+]);
+
+/** Judges each flag, and the clients' address even if it is the default. `ignored` names flags that may not block. */
+export function verdictsOf(given: EtcdFlags, ignored: readonly string[]): readonly Verdict[] {
+  const flags = new Map([["listen-client-urls", DEFAULT_CLIENT_URL], ...given]);
+  return [...flags].map(([flag, value]) => {
+    const outcome = ALL_RULES.get(flag.replace(/^experimental-/, ""))?.(value, flags) ?? unknown(flag);
+    const verdict = outcome.verdict === "blocking" && ignored.includes(flag) ? "ignored" : outcome.verdict;
+    return { flag, value: flag.endsWith("password") ? "(hidden)" : value, ...outcome, verdict };
+  });
+}
+
+/** Since 3.5.28 and 3.6.9, etcd lists its members only after a login. */
+export function settingsOfVersion(version: string): Verdict["settings"] {
+  const [, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
+  const isOpen = minor < 5 || (minor === 5 && patch < 28) || (minor === 6 && patch < 9);
+  return isOpen ? {} : { "etcd.open_member_list": "off" };
+}
+
+function unknown(flag: string): Outcome {
+  const nearest = nearestName(flag, [...ALL_RULES.keys()]);
+  const hint = nearest === undefined ? "" : `; did you mean --${nearest}?`;
+  return blocking(`etcd 3.4 to 3.7 have no such flag, so its effect is unknown${hint}`);
+}
+
+/** Undefined for a socket file, and for what is no URL with a port. */
+export function addressOfUrl(url: string): Address | undefined {
+  const [, host, port] = /^https?:\/\/\[?([^/\]]*?)\]?:(\d+)\/?$/.exec(url.trim()) ?? [];
+  return host === undefined ? undefined : withoutLocalhost({ host: host || "0.0.0.0", port: Number(port) });
+}
+
+function clientUrls(value: string): Outcome {
+  const urls = value.split(",");
+  const secure = urls.filter((url) => url.includes("https:"));
+  if (secure.length > 0 && secure.length < urls.length) {
+    const { settings } = listening("etcd.listen", secure);
+    return blocking("the door has one port, with TLS: move the clients of the other URLs there", settings);
+  }
+  if (secure.length > 0 || urls.map(addressOfUrl).every((one) => one === undefined || isLoopback(one)))
+    return listening("etcd.listen", urls);
+  return blocking(
+    "beyond loopback, kvd serves only with TLS: give etcd a certificate and its clients https first",
+  );
+}
+
+/** kvd listens at one address, or at all. */
+function listening(setting: string, urls: readonly string[]): Outcome {
+  const addresses = urls.flatMap((url) => addressOfUrl(url) ?? []).filter(({ host }) => isIP(host) !== 0);
+  const [first] = addresses;
+  if (first === undefined) return blocking("kvd listens only at an IP address with a port: add such a URL");
+  const hosts = new Set(addresses.map(({ host }) => host));
+  const all = [...hosts].some((host) => isIP(host) === 6) ? "::" : "0.0.0.0";
+  const isOne = hosts.size === 1 || addresses.every(isLoopback);
+  const settings = { [setting]: formatEndpoint(isOne ? first : { host: all, port: first.port }) };
+  if (addresses.length < urls.length || addresses.some(({ port }) => port !== first.port))
+    return blocking(
+      `kvd listens only at ${settings[setting]}: move the clients of the other URLs there`,
+      settings,
+    );
+  return carried(settings, isOne ? "" : "; that is every address of the machine");
+}
+
+function numbered(rule: (count: number) => Outcome): Rule {
+  return (value) =>
+    Number.isSafeInteger(Number(value)) ? rule(Number(value)) : blocking("a whole number is needed");
+}
+
+function retention(value: string, flags: EtcdFlags): Outcome {
+  const enough = notNeeded("kvd keeps a million revisions, unless a client compacts them");
+  if (flags.get("auto-compaction-mode") === "revision")
+    return Number(value) > HISTORY.revisions ? carried({ "history.revisions": value }) : enough;
+  const age = /^\d+$/.test(value) ? `${value}h` : value;
+  return (durationMs(age) ?? 0) > HISTORY.ms ? carried({ "history.age": age }) : enough;
+}

@@ -1,0 +1,54 @@
+import { decode, encodeFrame, type MessageName, PREFIX_BYTES } from "../../../front/etcd/protocol/codec.ts";
+import { EtcdError } from "../../../front/etcd/protocol/errors.ts";
+import type { Messages } from "../../../front/etcd/protocol/messages.generated.ts";
+import type { Sparse } from "../../../front/etcd/protocol/schema.ts";
+import { damaged } from "../../../node/storage/snapshots/snapshot-file.ts";
+import type { FoundRow } from "../bolt/bolt-reader.ts";
+
+// The rows of etcd's buckets. The README lists the buckets.
+
+/** The rows of `meta` with the revision of the last compaction that has ended, and of the last that has begun. */
+export const COMPACTION_ROWS = ["finishedCompactRev", "scheduledCompactRev"] as const;
+
+const REVISION_KEY_BYTES = 17;
+
+/** The revision, `_`, and the place of a change within that revision. A `t` at the end marks a delete. */
+export function revisionKey(revision: number, place = 0, isDelete = false): Buffer {
+  const key = Buffer.allocUnsafe(REVISION_KEY_BYTES + (isDelete ? 1 : 0));
+  key.writeBigInt64BE(BigInt(revision));
+  key.write("_", 8);
+  key.writeBigInt64BE(BigInt(place), 9);
+  if (isDelete) key.write("t", REVISION_KEY_BYTES);
+  return key;
+}
+
+/** Throws SnapshotFileError. */
+export function readRevisionKey(key: Buffer): { readonly revision: number; readonly isDelete: boolean } {
+  const isDelete = key.toString("latin1", REVISION_KEY_BYTES) === "t";
+  const revision = isDelete || key.length === REVISION_KEY_BYTES ? Number(key.readBigUInt64BE()) : Number.NaN;
+  if (!Number.isSafeInteger(revision))
+    throw damaged(`${key.toString("hex", 0, REVISION_KEY_BYTES)} is not a revision`);
+  return { revision, isDelete };
+}
+
+export function bigEndian(number: bigint): Buffer {
+  const bytes = Buffer.allocUnsafe(8);
+  bytes.writeBigInt64BE(number);
+  return bytes;
+}
+
+/** Throws SnapshotFileError. */
+export function decodeRow<Name extends MessageName>(
+  name: Name,
+  { value, offset }: Omit<FoundRow, "key">,
+): Messages[Name] {
+  try {
+    return decode(name, value);
+  } catch (error) {
+    throw error instanceof EtcdError ? damaged(`the row at byte ${offset} cannot be decoded`) : error;
+  }
+}
+
+export function encodeRow<Name extends MessageName>(name: Name, message: Sparse<Messages[Name]>): Uint8Array {
+  return encodeFrame(name, message).subarray(PREFIX_BYTES);
+}

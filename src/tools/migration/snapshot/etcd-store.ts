@@ -1,0 +1,127 @@
+import type { Job } from "../../../core/base/job.ts";
+import { TTL_MS_MAX } from "../../../core/base/limits.ts";
+import { ROOT } from "../../../core/kv/access/principal.ts";
+import { leaseIdsOf, showEtcdLeaseId, wideIdOf } from "../../../core/kv/lease-id.ts";
+import type { Lease, PrincipalRow } from "../../../core/kv/state.ts";
+import { type AuthStore, rowsOfAuthStore } from "../../../front/etcd/services/auth-store.ts";
+import { FOUNDER } from "../../../node/settings/cluster-secrets.ts";
+import { damaged, SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
+import { BoltReader, type FoundRow } from "../bolt/bolt-reader.ts";
+import { Census } from "../census.ts";
+import { readAuthBuckets } from "./auth-buckets.ts";
+import { COMPACTION_ROWS, decodeRow, readRevisionKey } from "./buckets.ts";
+import { type EtcdFile, verifiedHash } from "./etcd-file.ts";
+import { EtcdKeys } from "./etcd-keys.ts";
+import type { ScratchFile } from "./scratch-file.ts";
+
+/** What a file of etcd holds. It is valid while the file and the scratch file are open. */
+export interface EtcdStore {
+  readonly file: EtcdFile;
+  /** Of the file without the hash at its end. */
+  readonly hash: Buffer;
+  readonly hasHash: boolean;
+  /** The last entry of etcd's log that the file includes. It is 0 in a file that kvd wrote. */
+  readonly raftIndex: number;
+  /** The revision of etcd's last compaction. */
+  readonly floor: number;
+  readonly keys: EtcdKeys;
+  /** Their time counts from 0, as in a cluster whose time has not begun. */
+  readonly leases: ReadonlyMap<number, Lease>;
+  readonly auth: AuthStore;
+  readonly principals: readonly PrincipalRow[];
+  readonly census: Census;
+}
+
+/** Reads and checks the whole file. Rejects with SnapshotFileError, and with a ProgramError if it has far too many leases. */
+export async function readEtcdStore(file: EtcdFile, scratch: ScratchFile, job: Job): Promise<EtcdStore> {
+  const hash = await verifiedHash(file, job);
+  const bolt = new BoltReader(file);
+  const [meta, changes] = [bolt.bucket("meta"), bolt.bucket("key")];
+  if (meta === undefined || changes === undefined)
+    throw new SnapshotFileError(
+      "not_a_snapshot",
+      "this is a bbolt file without etcd's buckets: name a snapshot of etcd",
+    );
+  const { floor, raftIndex } = readMeta(meta);
+  const census = new Census();
+  const leases = readLeases(bolt.bucket("lease") ?? [], census);
+  const keys = new EtcdKeys(file, scratch, job);
+  await keys.read(changes, floor);
+  let orphans = 0;
+  for await (const item of keys.current("checked")) {
+    const isOrphan = item.lease !== 0n && !census.keysOfLease.has(item.lease);
+    if (isOrphan) orphans++;
+    census.addKey(isOrphan ? { ...item, lease: 0n } : item);
+  }
+  if (orphans > 0)
+    job.onNote(`${orphans} keys name a lease that the file lacks; as in etcd, they never expire`);
+  const auth = readAuthBuckets(bolt);
+  const principals = rowsOfAuthStore(auth, (name, reason) => census.addMisfit(Buffer.from(name), reason));
+  noteAccess(auth, job);
+  noteCorruption(bolt, job);
+  return { file, hash, hasHash: bolt.hasHash, raftIndex, floor, keys, leases, auth, principals, census };
+}
+
+/** Why the first admin of an encrypted cluster cannot have this id. */
+export function founderConflict({ users }: AuthStore, id: string): string | undefined {
+  if (!users.some(({ name, roles }) => name === id && !roles.includes(ROOT))) return undefined;
+  return (
+    `kvadm cluster new names its own admin "${id}", and etcd's user of that name would get all rights; ` +
+    "make the node files with kvadm move plan, which chooses another name, or rename the user in etcd"
+  );
+}
+
+function noteAccess(auth: AuthStore, job: Job): void {
+  const conflict = founderConflict(auth, FOUNDER);
+  if (conflict !== undefined) job.onNote(conflict);
+  for (const { name, permissions } of auth.roles)
+    if (permissions.some(({ key }) => key.length === 0))
+      job.onNote(
+        `the role ${JSON.stringify(name)} has a permission with an empty key, which allows nothing and stays behind`,
+      );
+}
+
+/** Every member's file has the alarms of the whole cluster. */
+function noteCorruption(bolt: BoltReader, job: Job): void {
+  for (const { key, offset } of bolt.bucket("alarm") ?? []) {
+    const { alarm, memberID } = decodeRow("AlarmMember", { value: key, offset });
+    const member =
+      memberID === 0n ? "a member that it could not identify" : `the member ${memberID.toString(16)}`;
+    if (alarm === "CORRUPT")
+      job.onNote(
+        `etcd has raised the alarm CORRUPT against ${member}, whose keys differ from the others'; ` +
+          "do not use that member's file (etcdctl member list and endpoint hashkv --cluster tell which it is)",
+      );
+  }
+}
+
+function readMeta(rows: Iterable<FoundRow>): Pick<EtcdStore, "floor" | "raftIndex"> {
+  let [floor, raftIndex] = [0, 0];
+  for (const { key, value } of rows) {
+    const name = key.toString();
+    if (COMPACTION_ROWS.some((row) => row === name)) floor = Math.max(floor, readRevisionKey(value).revision);
+    if (name === "consistent_index" && value.length === 8) raftIndex = Number(value.readBigUInt64BE());
+  }
+  return { floor, raftIndex };
+}
+
+function readLeases(rows: Iterable<FoundRow>, census: Census): EtcdStore["leases"] {
+  const leases = new Map<number, Lease>();
+  for (const row of rows) {
+    const { ID, TTL, RemainingTTL } = decodeRow("StoredLease", row);
+    if (ID === 0n) throw damaged(`the lease at byte ${row.offset} has no id`);
+    const ids = leaseIdsOf(ID);
+    if (leases.has(ids.leaseId))
+      census.addMisfit(
+        Buffer.from(showEtcdLeaseId(ID)),
+        `this lease and another would both be kvd's lease ${ids.leaseId}`,
+      );
+    census.addLease(ID);
+    leases.set(ids.leaseId, { ttlMs: msOf(TTL), expiresMs: msOf(RemainingTTL || TTL), ...wideIdOf(ids) });
+  }
+  return leases;
+}
+
+function msOf(seconds: number): number {
+  return Math.min(Math.max(seconds, 1) * 1000, TTL_MS_MAX);
+}

@@ -1,0 +1,148 @@
+import { equalBytes } from "../../../core/base/bytes.ts";
+import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
+import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import type { Job } from "../../../core/base/job.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import { decodeShape } from "../../../core/base/shape.ts";
+import { isKeyless } from "../../../core/base/verifier.ts";
+import type { Principal } from "../../../core/kv/access/principal.ts";
+import { AUDIT_ENTRY } from "../../../core/kv/audit/entry.ts";
+import type { AuditRow } from "../../../core/kv/audit/trail.ts";
+import { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
+import type { Row } from "../../../core/kv/slot-effects.ts";
+import type { ReplacedRow } from "../../../core/kv/state.ts";
+import { type AuthStore, authStoreOf } from "../../../front/etcd/services/auth-store.ts";
+import { isBackupPrincipal } from "../../../node/settings/backup-key.ts";
+import { FOUNDER } from "../../../node/settings/cluster-secrets.ts";
+import type { RowTable } from "../../../node/storage/format/schema.ts";
+import { STREAM_START } from "../../../node/storage/format/snapshot-chunks.ts";
+import { decodeStoredRow } from "../../../node/storage/format/stored-row.ts";
+import { damaged } from "../../../node/storage/snapshots/snapshot-file.ts";
+import { joinChunks } from "../../../node/storage/snapshots/state-build.ts";
+import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import type { SnapshotStream } from "../../backup/snapshot/snapshot-job.ts";
+import { type Buckets, type NewRow, newRow } from "../bolt/bolt-writer.ts";
+import { authBuckets } from "./auth-buckets.ts";
+import { COMPACTION_ROWS, revisionKey } from "./buckets.ts";
+import { KeyBucket } from "./key-bucket.ts";
+import { LeaseBucket } from "./lease-bucket.ts";
+import type { ScratchFile } from "./scratch-file.ts";
+
+/** The way back stops at notes with these words. */
+export const NO_CHECKS =
+  "etcd will not check the users' passwords and rights until you run etcdctl auth enable";
+export const WOULD_ADMIT = "etcd would admit any former one of";
+
+const TABLES: readonly RowTable[] = [
+  "keys",
+  "events",
+  "replaced",
+  "leases",
+  "expiries",
+  "principals",
+  "audit",
+];
+
+/** etcd's tools expect these, and fill them when they restore the file. */
+const EMPTY_BUCKETS = { alarm: [], cluster: [], members: [], members_removed: [] };
+
+/** Converts a snapshot of home. The buckets are valid while the scratch file is open, which grows to about the snapshot's size. */
+export async function etcdBuckets(
+  snapshot: SnapshotStream,
+  scratch: ScratchFile,
+  job: Job,
+): Promise<Buckets> {
+  const { machine } = snapshot.manifest;
+  if (!new OwnedShards(GROUP_ZERO, machine.sharding).isWhole) {
+    const message =
+      "etcd's file has one series of revisions, and this cluster has shards in groups with their own; save kvd's own format with kvadm snapshot save";
+    throw new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "sharded" });
+  }
+  if (machine.clearings !== undefined) {
+    const message = "this snapshot was made in the middle of a large range delete; save it again in a minute";
+    throw new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "deleting" });
+  }
+  const keys = new KeyBucket(machine, scratch, job.signal);
+  const leases = new LeaseBucket(machine.timeMs);
+  const principals = new Map<string, Principal | undefined>();
+  const withdrawn = new Set<string>();
+  for await (const row of rowsOf(snapshot, job)) {
+    if (row.table === "principals") principals.set(row.id, row.principal);
+    else if (row.table === "audit") withdrawn.add(withdrawnIn(row) ?? "");
+    else if (row.table === "leases" || row.table === "expiries") leases.add(row);
+    else if (row.table === "keys" || row.table === "events" || row.table === "replaced") await keys.add(row);
+  }
+  job.onProgress(undefined, "the keys are being sorted");
+  await keys.finish((key, leaseId) => leases.newLeaseOf(key, leaseId));
+  const auth = authStoreOf(
+    // The nodes' own backups end with kvd. In etcd they would be users who may read everything.
+    [...principals].flatMap(([id, principal]) =>
+      principal && !isBackupPrincipal(id) ? { id, principal } : [],
+    ),
+  );
+  noteChangedAccess(auth, job);
+  if ([...principals.values()].some((one) => one && !isKeyless(one.verifier)))
+    noteWithdrawn(auth, withdrawn, job);
+  return {
+    ...EMPTY_BUCKETS,
+    ...authBuckets(auth),
+    key: keys,
+    lease: leases,
+    meta: { [Symbol.iterator]: () => metaRows(keys) },
+  };
+}
+
+function noteChangedAccess({ isEnabled, users }: AuthStore, job: Job): void {
+  if (!isEnabled && users.length > 0) job.onNote(NO_CHECKS);
+  // Every encrypted cluster has the founder, whose key is meant for kvadm.
+  const names = users
+    .filter((user) => user.passwordHash === "" && user.name !== FOUNDER)
+    .map(({ name }) => name);
+  if (names.length > 0)
+    job.onNote(
+      `etcd cannot check kvd's keys, so these users will need a certificate: ${names.join(", ")}; ` +
+        "to let one log in with a password, run kvadm key update ID --password-file FILE, and save again",
+    );
+}
+
+/** The principal whose key and certificates this entry of the audit trail has ended. */
+function withdrawnIn({ id, body }: AuditRow): string | undefined {
+  const entry = id > 0 && body ? decodeShape(AUDIT_ENTRY, body) : "";
+  if (typeof entry === "string" || entry.what !== "key") return undefined;
+  return /^(?:rotated the key of|revoked) (.+)$/.exec(entry.detail)?.[1];
+}
+
+/** kvadm keeps no list of the certificates that it has issued, so it cannot write a revocation list. */
+function noteWithdrawn({ isEnabled, users }: AuthStore, withdrawn: ReadonlySet<string>, job: Job): void {
+  const names = [...withdrawn].filter(
+    (id) => id !== "" && !isBackupPrincipal(id) && (!isEnabled || users.some(({ name }) => name === id)),
+  );
+  const outcome = names.length === 0 ? "the audit trail shows none" : `${WOULD_ADMIT} ${names.join(", ")}`;
+  job.onNote(
+    `etcd reads only a certificate's name, so it cannot tell one that kvadm key rotate or revoke has withdrawn: ${outcome}; ` +
+      "list such certificates, and those of tls.crl, in etcd's --client-crl-file, or give etcd and its clients a new authority",
+  );
+}
+
+/** The writer reads this bucket after `key`. */
+function* metaRows({ compacted }: KeyBucket): Generator<NewRow> {
+  if (compacted > 0)
+    for (const name of COMPACTION_ROWS) yield newRow(Buffer.from(name), revisionKey(compacted));
+}
+
+async function* rowsOf({ manifest, chunks }: SnapshotStream, job: Job): AsyncGenerator<Row | ReplacedRow> {
+  const crypto = new SystemCrypto();
+  let progress = STREAM_START;
+  for await (const chunk of chunks) {
+    job.signal.throwIfAborted();
+    const joined = joinChunks(crypto, { progress, chunks: [chunk] });
+    if (joined === undefined) throw damaged(`chunk ${progress.chunks} fails its check`);
+    progress = joined.progress;
+    // Only compacted changes are ever removed, and those do no harm.
+    for (const row of joined.rows)
+      if (TABLES.includes(row.table) && (row.table !== "events" || row.value !== undefined))
+        yield decodeStoredRow(crypto, row);
+    job.onProgress(progress.chunks / manifest.chunks, `${progress.chunks} of ${manifest.chunks} chunks read`);
+  }
+  if (!equalBytes(progress.chain, manifest.chain)) throw damaged("its hash does not match its content");
+}

@@ -1,0 +1,63 @@
+import { present } from "../../../core/base/assert.ts";
+import { keyText } from "../../../core/kv/key-text.ts";
+import { etcdLeaseId, leaseIdsOf } from "../../../core/kv/lease-id.ts";
+import type { ExpiryRow, Lease, LeaseRow } from "../../../core/kv/state.ts";
+import { randomLeaseId } from "../../../front/etcd/services/key-value.ts";
+import { type NewRow, newRow } from "../bolt/bolt-writer.ts";
+import { bigEndian, encodeRow } from "./buckets.ts";
+
+/** Makes etcd's bucket `lease` from the leases and expiries of a kvd snapshot. */
+export class LeaseBucket {
+  readonly #timeMs: number;
+  /** Only those that have not ended. */
+  readonly #leases = new Map<number, Omit<Lease, "expiresMs">>();
+  /** When each key with a TTL of its own expires. */
+  readonly #expiries = new Map<string, number>();
+  readonly #newLeasesBySeconds = new Map<number, number>();
+
+  /** `timeMs` is the cluster time of the snapshot. */
+  constructor(timeMs: number) {
+    this.#timeMs = timeMs;
+  }
+
+  add(row: LeaseRow | ExpiryRow): void {
+    if (row.table === "leases") {
+      if (row.lease !== undefined && row.lease.expiresMs > this.#timeMs) this.#leases.set(row.id, row.lease);
+      else this.#leases.delete(row.id);
+    } else if (row.expiry?.kind === "ttl") this.#expiries.set(keyText(row.key), row.expiry.expiresMs);
+    else this.#expiries.delete(keyText(row.key));
+  }
+
+  /**
+   * In etcd only leases expire, so a key with a TTL of its own gets a lease for the time that it has left. So does a key that is
+   * still to be deleted after the end of its lease, which can no longer be renewed. Undefined for all other keys.
+   */
+  newLeaseOf(key: Uint8Array, leaseId: number): bigint | undefined {
+    const expiresMs = leaseId === 0 ? this.#expiries.get(keyText(key)) : this.#timeMs;
+    if (expiresMs === undefined || this.#leases.has(leaseId)) return undefined;
+    const seconds = Math.max(1, Math.ceil((expiresMs - this.#timeMs) / 1000));
+    return BigInt(this.#newLeasesBySeconds.get(seconds) ?? this.#grant(seconds));
+  }
+
+  /** The rows have no remaining time. By default etcd would take that for the TTL of every renewal. */
+  *[Symbol.iterator](): Generator<NewRow> {
+    const ids = BigUint64Array.from(this.#leases, ([leaseId, lease]) =>
+      etcdLeaseId({ ...lease, leaseId }),
+    ).sort();
+    for (const ID of new BigInt64Array(ids.buffer)) {
+      const { ttlMs } = present(
+        this.#leases.get(leaseIdsOf(ID).leaseId),
+        "a lease's number follows from its id",
+      );
+      yield newRow(bigEndian(ID), encodeRow("StoredLease", { ID, TTL: Math.ceil(ttlMs / 1000) }));
+    }
+  }
+
+  #grant(seconds: number): number {
+    const id = randomLeaseId();
+    if (this.#leases.has(id)) return this.#grant(seconds);
+    this.#leases.set(id, { ttlMs: seconds * 1000 });
+    this.#newLeasesBySeconds.set(seconds, id);
+    return id;
+  }
+}

@@ -1,0 +1,185 @@
+import { CLUSTER_0_4 } from "../../core/base/cluster-version.ts";
+import { SKEW_MS_MAX } from "../../core/kv/history/revision-at.ts";
+import { showDuration } from "../../system/text/duration.ts";
+import type { Answered, Finding } from "./findings.ts";
+
+/** The tolerated clock skew, beyond the measurement error. */
+const CLOCK_MS_MAX = 500;
+/** Changes of the leader within ten minutes. */
+const LEADERS_MAX = 4;
+/** As in the alert KvdBackupTooOld. */
+const BACKUP_AGE_MS_MAX = 30 * 60_000;
+
+/** Finds problems by comparing the members with each other. */
+export function clusterFindings(answered: readonly Answered[]): readonly Finding[] {
+  return [
+    ...clocks(answered),
+    ...changeTime(answered),
+    ...drift(answered),
+    ...trust(answered),
+    ...elections(answered),
+    ...backups(answered),
+  ];
+}
+
+/** Compares each clock with the median, because this host's clock may be wrong too. */
+function clocks(answered: readonly Answered[]): readonly Finding[] {
+  const read = answered.flatMap(({ name, clock }) => (clock === undefined ? [] : [{ name, ...clock }]));
+  const sorted = read.toSorted((left, right) => left.offsetMs - right.offsetMs);
+  const middle = sorted[Math.floor((sorted.length - 1) / 2)];
+  if (middle === undefined) return [];
+  return read.flatMap(({ name, offsetMs, boundMs }): readonly Finding[] => {
+    const apartMs = offsetMs - middle.offsetMs;
+    const doubtMs = boundMs + middle.boundMs;
+    if (Math.abs(apartMs) - doubtMs <= CLOCK_MS_MAX) return [];
+    const way = apartMs > 0 ? "ahead of" : "behind";
+    return [
+      {
+        severity: "warning",
+        subject: name,
+        evidence: `its wall clock is ${seconds(Math.abs(apartMs))} (within ${seconds(doubtMs)}) ${way} that of ${middle.name}`,
+        consequence:
+          "no data is at risk, but journal times do not match, and TTLs run too fast or too slowly while it leads",
+        remedy: "on its host: timedatectl; chronyc tracking, or whatever sets the clock there",
+      },
+    ];
+  });
+}
+
+/** How far the time of changes is ahead of most members' clocks. Undefined if it is not far ahead. */
+export function timeAheadMs(answered: readonly Answered[]): number | undefined {
+  const aheads = answered.flatMap(({ status: { measures } }) => {
+    const changeMs = measures?.figures.get("change_time_ms");
+    return measures === undefined || changeMs === undefined ? [] : [changeMs - measures.wallMs];
+  });
+  const middle = aheads.sort((left, right) => left - right)[Math.floor((aheads.length - 1) / 2)];
+  return middle !== undefined && middle > SKEW_MS_MAX ? middle : undefined;
+}
+
+function changeTime(answered: readonly Answered[]): readonly Finding[] {
+  const aheadMs = timeAheadMs(answered);
+  if (aheadMs === undefined) return [];
+  return [
+    {
+      severity: "warning",
+      subject: "cluster",
+      evidence: `the time of changes is ${showDuration(aheadMs)} ahead of the members' clocks`,
+      consequence: "new changes get a wrong time, so --at cannot find them; revisions still work",
+      remedy:
+        "correct all clocks; then wait that long, or run kvadm compact --reset-time, which discards the history",
+    },
+  ];
+}
+
+/** The figures by which members with an etcd door compare their files for TLS. */
+const TRUST_FIGURES = {
+  issuer_checksum: "the issuer of the door's certificate",
+  client_authorities_checksum: "the file tls.ca",
+  revocations_checksum: "the file tls.crl",
+};
+const SERVED_DIFFERENTLY = "a client that one member serves may be refused by another, or find no door there";
+
+function drift(answered: readonly Answered[]): readonly Finding[] {
+  const names = new Set(answered.flatMap(({ status }) => [...(status.measures?.settings.keys() ?? [])]));
+  return [...names].flatMap((setting): readonly Finding[] => {
+    const values = differences(answered, ({ measures }) => measures?.settings.get(setting));
+    if (values === undefined) return [];
+    return [
+      {
+        severity: "warning",
+        subject: "cluster",
+        evidence: `the setting ${setting} is ${values}`,
+        consequence: /^(?:etcd|tls)\./.test(setting)
+          ? SERVED_DIFFERENTLY
+          : "behaviour depends on which member leads, and one member reaches its limits first",
+        remedy:
+          "kvd --print-config on each host shows where it comes from; make them equal, restart one by one",
+      },
+    ];
+  });
+}
+
+function trust(answered: readonly Answered[]): readonly Finding[] {
+  const doors = answered.filter(({ status }) => status.doorUrl !== undefined);
+  return Object.entries(TRUST_FIGURES).flatMap(([figure, what]): readonly Finding[] => {
+    const values = differences(doors, ({ measures }) => {
+      const checksum = measures?.figures.get(figure);
+      return checksum === 0 ? "none" : checksum?.toString(16);
+    });
+    if (values === undefined) return [];
+    return [
+      {
+        severity: "warning",
+        subject: "cluster",
+        evidence: `${what} differs between the members; its checksum is ${values}`,
+        consequence: SERVED_DIFFERENTLY,
+        remedy: "kvd --print-config on each host names the files; a node loads a replaced one within seconds",
+      },
+    ];
+  });
+}
+
+/** Which members have which value. Undefined if all that tell one have the same. */
+function differences(
+  answered: readonly Answered[],
+  pick: (status: Answered["status"]) => string | undefined,
+): string | undefined {
+  const membersBy = new Map<string, string[]>();
+  for (const { name, status } of answered) {
+    const value = pick(status);
+    if (value !== undefined) membersBy.set(value, [...(membersBy.get(value) ?? []), name]);
+  }
+  const values = [...membersBy].map(([value, members]) => `${value} at ${members.join(", ")}`);
+  return values.length < 2 ? undefined : values.join("; ");
+}
+
+function elections(answered: readonly Answered[]): readonly Finding[] {
+  const most = Math.max(
+    0,
+    ...answered.map(({ status }) => status.measures?.figures.get("leaders_lately") ?? 0),
+  );
+  if (most <= LEADERS_MAX) return [];
+  return [
+    {
+      severity: "warning",
+      subject: "cluster",
+      evidence: `the leader changed ${most} times within ten minutes`,
+      consequence: "each change stalls writes for about a second",
+      remedy:
+        "see the reason of stepped_down in journalctl -u kvd: packet loss or delay, a busy host, or a slow disk; raise election_timeout if that cannot be mended",
+    },
+  ];
+}
+
+const NO_BACKUP: Finding = {
+  severity: "advice",
+  subject: "cluster",
+  evidence: "kvadm backup run has never saved this cluster",
+  consequence: "unless you save snapshots, nothing can be restored after the loss of all disks",
+  remedy: "kvadm backup run --to DIR, or systemctl enable --now kvd-backup.timer",
+};
+
+function backups(answered: readonly Answered[]): readonly Finding[] {
+  const ages = answered.flatMap(({ status: { measures } }) => {
+    const untilMs = measures?.figures.get("backup_until_ms");
+    return measures === undefined || untilMs === undefined ? [] : [measures.wallMs - untilMs];
+  });
+  // A cluster of an earlier version forgets its last backup in a restart.
+  if (ages.length === 0)
+    return answered.some(({ status }) => (status.clusterVersion ?? 0) >= CLUSTER_0_4) ? [NO_BACKUP] : [];
+  if (Math.min(...ages) <= BACKUP_AGE_MS_MAX) return [];
+  return [
+    {
+      severity: "warning",
+      subject: "cluster",
+      evidence: `the last good backup is ${showDuration(Math.min(...ages))} old`,
+      consequence:
+        "later changes cannot be restored, and the backup gets a gap once the history has dropped them",
+      remedy: "on the backup's host: journalctl -u kvd-backup; systemctl status kvd-backup.timer",
+    },
+  ];
+}
+
+function seconds(ms: number): string {
+  return ms < 1_000 ? `${ms.toFixed(0)} ms` : `${(ms / 1_000).toFixed(1)} s`;
+}

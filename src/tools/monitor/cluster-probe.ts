@@ -1,0 +1,145 @@
+import type { Client } from "../../client/client.ts";
+import { formatEndpoint } from "../../client/endpoint-text.ts";
+import { KvdError } from "../../core/base/errors.ts";
+import { pause } from "../../system/io/system-timers.ts";
+import { clusterFindings } from "./cluster-findings.ts";
+import { answeredOf, diagnose, type Finding, worstFirst } from "./findings.ts";
+import { groupFindings } from "./group-findings.ts";
+import { type GroupSurvey, surveyGroups } from "./group-survey.ts";
+import { nodeFindings } from "./node-findings.ts";
+import { hasDoubtfulPath, leaderPathFindings, pathFindings } from "./path-findings.ts";
+import { MEASURING_MS, NODE_TIMEOUT_MS, type Surveyed, surveyAgain, surveyMembers } from "./survey.ts";
+
+/** This key exists from the first write of `kvadm import-etcd` until its copy is final. */
+export const IMPORT_MARKER = "kvadm-import-etcd";
+
+export interface ClusterProbe {
+  readonly members: readonly Surveyed[];
+  readonly groups: GroupSurvey | undefined;
+  /** The worst first. */
+  readonly findings: readonly Finding[];
+}
+
+/** The check of `kvadm health`. It surveys a second time only if a path of the leader is in doubt. */
+export async function checkCluster(client: Client, timeoutMs: number): Promise<ClusterProbe> {
+  const members = await surveyMembers(client, timeoutMs);
+  const groups = await surveyGroups(client, members);
+  const findings = [
+    ...diagnose(members),
+    ...(await doubtfulPathFindings(client, members)),
+    ...groupFindings(groups),
+    ...(await endpointFindings(client)).filter(({ severity }) => severity !== "advice"),
+  ];
+  return { members, groups, findings: worstFirst(findings) };
+}
+
+async function doubtfulPathFindings(
+  client: Client,
+  members: readonly Surveyed[],
+): Promise<readonly Finding[]> {
+  if (!hasDoubtfulPath(members)) return [];
+  await measurePaths(client, members, MEASURING_MS);
+  return leaderPathFindings(members, await surveyAgain(client, members));
+}
+
+/**
+ * Has the members send test packets, because an idle link measures nothing, and waits for those. An older member refuses,
+ * and so does any for a caller that is no admin.
+ */
+async function measurePaths(
+  client: Client,
+  members: readonly Surveyed[],
+  timeoutMs: number,
+): Promise<PromiseSettledResult<void>[]> {
+  const limits = { timeoutMs: Math.min(timeoutMs, MEASURING_MS) };
+  const measuring = answeredOf(members).map(({ address }) => client.operator.measurePaths(address, limits));
+  const measured = await Promise.allSettled(measuring);
+  await pause(MEASURING_MS);
+  return measured;
+}
+
+/** Surveys the members twice, and has them probe their paths in between. */
+export async function probeCluster(client: Client, timeoutMs: number): Promise<ClusterProbe> {
+  const before = await surveyMembers(client, timeoutMs);
+  const measured = await measurePaths(client, before, timeoutMs);
+  const members = await surveyAgain(client, before);
+  const groups = await surveyGroups(client, members);
+  const findings = [
+    ...findingsOf(before, members),
+    ...groupFindings(groups),
+    ...unmeasured(measured),
+    ...(await endpointFindings(client)),
+    ...(await importFindings(client)),
+  ];
+  return { members, groups, findings: worstFirst(findings) };
+}
+
+/** Everything that two successive surveys show, worst first. */
+export function findingsOf(before: readonly Surveyed[], members: readonly Surveyed[]): readonly Finding[] {
+  const answered = answeredOf(members);
+  return worstFirst([
+    ...diagnose(members),
+    ...leaderPathFindings(before, members),
+    ...answered.flatMap(nodeFindings),
+    ...clusterFindings(answered),
+    ...pathFindings(before, members),
+  ]);
+}
+
+/** The problems of the endpoints at which no member is known. */
+async function endpointFindings(client: Client): Promise<readonly Finding[]> {
+  const own = client.members.map(formatEndpoint);
+  const others = () => client.contacts.filter(({ endpoint, isGiven }) => isGiven && !own.includes(endpoint));
+  const unknown = others().filter(({ obstacle }) => obstacle === undefined);
+  await Promise.allSettled(
+    unknown.map(({ address }) => client.ping(address, { timeoutMs: NODE_TIMEOUT_MS })),
+  );
+  return others().flatMap(({ endpoint, obstacle }): readonly Finding[] => {
+    if (obstacle === undefined) return [];
+    const isRefusal = obstacle.kind === "refusal";
+    return [
+      {
+        severity: isRefusal ? "warning" : "advice",
+        subject: "endpoints",
+        evidence: `${endpoint} ${obstacle.text}`,
+        consequence: isRefusal
+          ? "if the endpoints name two clusters, a command goes to the first one that lets it in"
+          : "a command may lose time on this endpoint before it tries the next",
+        remedy: "name only members of one cluster in --endpoints, KVD_ENDPOINTS or the context",
+      },
+    ];
+  });
+}
+
+async function importFindings(client: Client): Promise<readonly Finding[]> {
+  // Without a quorum or the right to read the key, the other findings still count.
+  const reply = await client.get(IMPORT_MARKER, { timeoutMs: NODE_TIMEOUT_MS }).catch(() => undefined);
+  if (reply?.record === undefined) return [];
+  return [
+    {
+      severity: "warning",
+      subject: "cluster",
+      evidence: `an import from etcd was interrupted or is still running: the key ${IMPORT_MARKER} exists`,
+      consequence: "some of etcd's keys may be missing or outdated",
+      remedy: `stop etcd's clients and repeat kvadm import-etcd, or accept the copy with kvcli del ${IMPORT_MARKER}`,
+    },
+  ];
+}
+
+function unmeasured(measured: readonly PromiseSettledResult<unknown>[]): readonly Finding[] {
+  for (const outcome of measured) {
+    if (outcome.status === "fulfilled" || !(outcome.reason instanceof KvdError)) continue;
+    const { code, message } = outcome.reason.failure;
+    if (code !== "forbidden") continue;
+    return [
+      {
+        severity: "advice",
+        subject: "cluster",
+        evidence: `the paths between members were not measured: ${message}`,
+        consequence: "loss, and paths that drop large packets, are found only by chance",
+        remedy: "repeat it with an admin's --key-file",
+      },
+    ];
+  }
+  return [];
+}

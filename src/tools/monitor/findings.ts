@@ -1,0 +1,284 @@
+import { equalBytes } from "../../core/base/bytes.ts";
+import { IN_FLIGHT_SLOTS_MAX } from "../../core/base/limits.ts";
+import type { NodeStatus } from "../../core/wire/status-messages.ts";
+import { hasMajority, linkOf, outageOf, type Surveyed } from "./survey.ts";
+
+/**
+ * `critical`: data or service is at risk now. `warning`: the next fault may do more harm than it should. `advice`:
+ * nothing is wrong, but something could be better.
+ */
+export type Severity = "critical" | "warning" | "advice";
+
+/** Something that an operator should look at. */
+export interface Finding {
+  readonly severity: Severity;
+  /** A node's name, `group N`, or `cluster`. */
+  readonly subject: string;
+  /** The observation, with its figures. */
+  readonly evidence: string;
+  readonly consequence: string;
+  /** The action to take, as a command if possible. */
+  readonly remedy: string;
+}
+
+export interface Answered extends Surveyed {
+  readonly status: NodeStatus;
+}
+
+/** The tolerated lag. A busy group chooses several thousand slots a second. */
+export const LAG_SLOTS_MAX = 10_000;
+
+/** The alarm of a node that has found another's log to differ from its own. */
+const DISAGREEMENT = /^(group \d+: )?disagreement: ([^;]*)/;
+
+/** Finds the problems that the members' statuses show, worst first. */
+export function diagnose(members: readonly Surveyed[]): readonly Finding[] {
+  const answered = answeredOf(members);
+  const isEnough = hasMajority(members);
+  const found = [
+    ...serviceFindings(members, isEnough),
+    ...members.filter(({ status }) => status === undefined).map((member) => silent(member, isEnough)),
+    ...strangers(answered),
+    ...disagreements(answered),
+    ...answered.flatMap((member) => ownFindings(member, answered)),
+    ...mixedVersions(answered),
+  ];
+  return worstFirst(found);
+}
+
+export function answeredOf(members: readonly Surveyed[]): readonly Answered[] {
+  return members.filter((member): member is Answered => member.status !== undefined);
+}
+
+const RANK: Readonly<Record<Severity, number>> = { critical: 0, warning: 1, advice: 2 };
+
+export function worstFirst(findings: readonly Finding[]): readonly Finding[] {
+  return findings.toSorted((left, right) => RANK[left.severity] - RANK[right.severity]);
+}
+
+/** Formats findings for `kvadm doctor`. */
+export function doctorText(findings: readonly Finding[]): string {
+  if (findings.length === 0) return "nothing is wrong\n";
+  const paragraphs = findings.map(({ severity, subject, evidence, consequence, remedy }) => {
+    return `${severity}  ${subject}: ${evidence}\n  so:  ${consequence}\n  do:  ${remedy}\n`;
+  });
+  return paragraphs.join("\n");
+}
+
+function serviceFindings(members: readonly Surveyed[], isEnough: boolean): readonly Finding[] {
+  const outage = outageOf(members);
+  if (outage === undefined) return [];
+  if (answeredOf(members).length === 0) {
+    const consequence = "the cluster may still be serving other clients";
+    const remedy = "repeat it on a member's host, or with a longer --timeout";
+    return [{ severity: "warning", subject: "cluster", evidence: outage, consequence, remedy }];
+  }
+  // A member that does not answer this host still counts as running if another member has a link to it.
+  const isLinked = members.some(({ name, status }) => !status && members.some((one) => linkOf(one, name)));
+  const start = "start the members that do not answer: systemctl status kvd; journalctl -u kvd";
+  const recover = "if the disks of a majority are lost for good, kvadm recover salvages the remaining data";
+  return [
+    {
+      severity: "critical",
+      subject: "cluster",
+      evidence: outage,
+      consequence: "all writes and linearizable reads fail",
+      remedy: isEnough || isLinked ? start : `${start}; ${recover}`,
+    },
+  ];
+}
+
+function silent(member: Surveyed, isEnough: boolean): Finding {
+  const { name, endpoint, cause, reachedBy } = member;
+  const evidence = `no answer from ${endpoint}${cause === undefined ? "" : `, which ${cause}`}`;
+  if (reachedBy !== undefined)
+    return {
+      severity: "warning",
+      subject: name,
+      evidence: `it runs and answers ${reachedBy}, but this host gets ${evidence}`,
+      consequence: "it takes part in the cluster, but its own state cannot be checked from here",
+      remedy:
+        "add to --endpoints an address at which this host can reach it, or repeat this on a member's host",
+    };
+  return {
+    severity: "warning",
+    subject: name,
+    evidence,
+    consequence: isEnough
+      ? "the cluster may become unavailable if another member fails"
+      : "the cluster is unavailable until a majority answers",
+    remedy: `on its host: systemctl status kvd; journalctl -u kvd; check that the firewall allows ${endpoint}/udp`,
+  };
+}
+
+function strangers(answered: readonly Answered[]): readonly Finding[] {
+  const [first] = answered;
+  return answered
+    .filter(({ status }) => first !== undefined && !equalBytes(status.clusterId, first.status.clusterId))
+    .map(({ name }) => ({
+      severity: "critical",
+      subject: name,
+      evidence: `it belongs to a different cluster than ${first?.name ?? ""}`,
+      consequence: "it takes no part in this one",
+      remedy: "look at the endpoints; kvadm status -o json shows each node's cluster_id",
+    }));
+}
+
+/** The members that hold different values in a chosen slot, by their own alarms or by their digests. */
+export function disagreements(members: readonly Surveyed[]): readonly Finding[] {
+  const answered = answeredOf(members);
+  return answered.flatMap(({ name, status }, index) => {
+    const told = status.alarms.flatMap((text) => DISAGREEMENT.exec(text)?.slice(1).join("") ?? []);
+    const other = answered.slice(0, index).find((one) => one.status.chosen === status.chosen);
+    const isOfCluster = other !== undefined && equalBytes(other.status.clusterId, status.clusterId);
+    if (told.length === 0 && isOfCluster && other.status.digest !== status.digest)
+      told.push(
+        `${name} and ${other.name} hold different values in a chosen slot below ${status.chosen}: their digests are ${status.digest} and ${other.status.digest}`,
+      );
+    return told.map((evidence) => ({
+      severity: "critical",
+      subject: name,
+      evidence,
+      consequence: "each may hold acknowledged writes that the other lacks, whichever is in the majority",
+      remedy:
+        "stop both, and save each one's data with kvadm recover DIR --out FILE --unsafe before you change anything; then see 'Members disagree' in docs/TROUBLESHOOTING.md",
+    }));
+  });
+}
+
+function ownFindings(member: Answered, answered: readonly Answered[]): readonly Finding[] {
+  return [...alarms(member), ...damage(member), ...lag(member, answered), ...partitions(member, answered)];
+}
+
+function alarms({ name, status }: Answered): readonly Finding[] {
+  const others = status.alarms.filter((text) => !DISAGREEMENT.test(text));
+  return others.map((text) => {
+    if (text.startsWith("overloaded by ")) return overloaded(name, text);
+    const fence = /^(?:group (\d+): )?fenced: /.exec(text);
+    return fence === null ? alarm(name, text) : fenced(name, text, fence[1]);
+  });
+}
+
+function overloaded(subject: string, evidence: string): Finding {
+  return {
+    severity: "warning",
+    subject,
+    evidence,
+    consequence:
+      "that sender's requests wait or are refused; other senders keep their share, and leases are renewed",
+    remedy:
+      "kvadm top shows what it sends; have it send fewer requests at once, or give the nodes faster machines",
+  };
+}
+
+function fenced(subject: string, evidence: string, group: string | undefined): Finding {
+  return {
+    severity: "critical",
+    subject,
+    evidence,
+    consequence: "it votes but serves no clients: reads may fail if another member goes down",
+    remedy: `keep a copy of its data directory for investigation, then: kvadm refetch ${subject}${group === undefined ? "" : ` --group ${group}`}`,
+  };
+}
+
+function alarm(subject: string, text: string): Finding {
+  return {
+    severity: "warning",
+    subject,
+    evidence: text,
+    consequence: "the node raised this alarm and keeps it until the cause is gone",
+    remedy: "docs/TROUBLESHOOTING.md; journalctl -u kvd shows when it began",
+  };
+}
+
+function damage({ name, status }: Answered): readonly Finding[] {
+  if (status.damaged === 0) return [];
+  const evidence = `${status.damaged} slots of its log cannot be read`;
+  if (status.voters.length === 1)
+    return [
+      {
+        severity: "critical",
+        subject: name,
+        evidence,
+        consequence: "no other member has them, so no later slot can be served",
+        remedy:
+          "restore the last backup (kvadm snapshot restore), or stop the node and see what can be salvaged: kvadm recover DIR --dry-run",
+      },
+    ];
+  return [
+    {
+      severity: "warning",
+      subject: name,
+      evidence,
+      consequence: "it fetches them from the others; until then it does not count as holding them",
+      remedy: "look at its disk: smartctl -H, dmesg; replace the member when it happens again",
+    },
+  ];
+}
+
+type Position = Pick<NodeStatus, "chosen" | "stateDurable" | "firstKept">;
+
+/**
+ * Whether a member lacks data that is not recent. The statuses are from slightly different moments, so it is compared
+ * with what another member has already written to its state, or dropped from its log.
+ */
+export function lacksOldData({ chosen }: Position, others: readonly (Position | undefined)[]): boolean {
+  return others.some(
+    (other) => other && chosen < Math.max(other.stateDurable - IN_FLIGHT_SLOTS_MAX, other.firstKept),
+  );
+}
+
+/** `where` names the group, unless it is home. */
+export function fewerCopies(subject: string, slots: number, where = ""): Finding {
+  return {
+    severity: "warning",
+    subject,
+    evidence: `it lacks ${slots} slots${where}, so old data has fewer copies than usual`,
+    consequence:
+      "it votes on new writes, but serves no current reads, and cannot take the place of a member that fails",
+    remedy: "restart no other member until it has caught up; kvadm status -w shows its lag",
+  };
+}
+
+function lag({ name, status }: Answered, answered: readonly Answered[]): readonly Finding[] {
+  const statuses = answered.map((other) => other.status);
+  const newest = Math.max(...statuses.map(({ chosen }) => chosen));
+  if (lacksOldData(status, statuses)) return [fewerCopies(name, newest - status.chosen)];
+  const behind = newest - status.applied;
+  if (behind <= LAG_SLOTS_MAX) return [];
+  return [
+    {
+      severity: "warning",
+      subject: name,
+      evidence: `it is ${behind} slots behind (applied ${status.applied} of ${newest})`,
+      consequence: "its sequential and stale reads are old, and it cannot take the lead soon",
+      remedy: "kvadm status -w: a lag that does not shrink means a slow disk or a lossy path",
+    },
+  ];
+}
+
+function partitions({ name, status }: Answered, answered: readonly Answered[]): readonly Finding[] {
+  return status.peers
+    .filter((peer) => !peer.up && answered.some((other) => other.name === peer.name))
+    .map((peer) => ({
+      severity: "warning",
+      subject: name,
+      evidence: `no link to ${peer.name}, which answers others`,
+      consequence: "a partition between the two: elections may take longer",
+      remedy: `look at the path between the hosts of ${name} and ${peer.name}, in both directions`,
+    }));
+}
+
+function mixedVersions(answered: readonly Answered[]): readonly Finding[] {
+  const versions = [...new Set(answered.map(({ status }) => status.version))].sort();
+  if (versions.length < 2) return [];
+  return [
+    {
+      severity: "warning",
+      subject: "cluster",
+      evidence: `members run versions ${versions.join(" and ")}`,
+      consequence: "this is fine during an upgrade, but should not be permanent",
+      remedy: "upgrade the others, one at a time",
+    },
+  ];
+}

@@ -1,0 +1,71 @@
+import { CANDIDATE_LAG_SLOTS_MAX } from "../../core/base/limits.ts";
+import { isLost, type ShardMap } from "../../core/kv/shards/map.ts";
+import { type Finding, fewerCopies, LAG_SLOTS_MAX } from "./findings.ts";
+import {
+  awayNames,
+  type GroupSurvey,
+  groupName,
+  groupsInUse,
+  lostMajorityAdvice,
+  type SurveyedGroup,
+} from "./group-survey.ts";
+import { shardCount } from "./group-table.ts";
+
+/** The problems of the groups that serve shards. A silent node has its own finding. */
+export function groupFindings(survey: GroupSurvey | undefined): readonly Finding[] {
+  if (survey === undefined) return [];
+  return groupsInUse(survey).flatMap((group) => [
+    ...outage(survey.map, group),
+    ...lostCopy(group),
+    ...lag(group),
+  ]);
+}
+
+function outage(map: ShardMap, group: SurveyedGroup): readonly Finding[] {
+  const { id, hasMajority, leader } = group;
+  // If no member reported on the group, they are running but this host cannot reach them.
+  const isUnseen = hasMajority && group.best === undefined;
+  if ((leader !== undefined || isUnseen) && !isLost(map, id)) return [];
+  const [evidence, remedy] = !hasMajority
+    ? [`no majority: no answer from ${awayNames(group)}`, lostMajorityAdvice(map, group)]
+    : isLost(map, id)
+      ? ["it was declared lost", "the cluster moves its shards by itself; kvadm shard ls shows the move"]
+      : [
+          "no leader",
+          `a majority elects a leader within seconds; if it lasts: kvadm failover --group ${id} --force`,
+        ];
+  const consequence = `requests for its ${shardCount(map, id)} shards fail, and its moves hold up all others`;
+  return [{ severity: "critical", subject: groupName(id), evidence, consequence, remedy }];
+}
+
+function lostCopy({ id, replicas }: SurveyedGroup): readonly Finding[] {
+  if (!replicas.some(({ isRemoved }) => isRemoved)) return [];
+  return [
+    {
+      severity: "warning",
+      subject: groupName(id),
+      evidence: "one of its members has left the cluster",
+      consequence: "its keys have one copy fewer until a new group has taken them",
+      remedy: "the cluster replaces the group by itself; kvadm shard ls shows the move",
+    },
+  ];
+}
+
+function lag({ id, replicas, best }: SurveyedGroup): readonly Finding[] {
+  return replicas.flatMap(({ name, status }): readonly Finding[] => {
+    if (status === undefined || best === undefined) return [];
+    const lacked = best.chosen - status.chosen;
+    if (lacked > CANDIDATE_LAG_SLOTS_MAX) return [fewerCopies(name, lacked, ` in group ${id}`)];
+    const behind = best.chosen - status.applied;
+    if (behind <= LAG_SLOTS_MAX) return [];
+    return [
+      {
+        severity: "warning",
+        subject: name,
+        evidence: `it is ${behind} slots behind in group ${id}`,
+        consequence: "it cannot take the lead of that group soon",
+        remedy: `kvadm status --group ${id} -w: a lag that does not shrink means a slow disk or a lossy path`,
+      },
+    ];
+  });
+}

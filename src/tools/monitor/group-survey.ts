@@ -1,0 +1,163 @@
+import type { Client } from "../../client/client.ts";
+import type { Operator } from "../../client/operator.ts";
+import type { RequestOptions } from "../../client/options.ts";
+import { KvdError } from "../../core/base/errors.ts";
+import { GROUP_ZERO, type GroupId, type NodeId } from "../../core/base/ids.ts";
+import { groupOf, isInUse, type ShardMap } from "../../core/kv/shards/map.ts";
+import type { ShardView } from "../../core/wire/clients/shard-codec.ts";
+import type { GroupStatus } from "../../core/wire/status-messages.ts";
+import { isRunning, outageOf, type Surveyed, surveyAgain, votersOf } from "./survey.ts";
+
+/** A member of a group, and its report on that group. */
+export interface Replica {
+  readonly name: string;
+  /** Whether the node has left the cluster. */
+  readonly isRemoved: boolean;
+  /** Undefined when the node does not answer, or has not opened the group yet. */
+  readonly status: GroupStatus | undefined;
+}
+
+/** One group, as the statuses of the nodes show it. */
+export interface SurveyedGroup {
+  readonly id: GroupId;
+  /** For home, its voters. */
+  readonly replicas: readonly Replica[];
+  /** A group that was declared lost needs only its survivor, if it has one. */
+  readonly hasMajority: boolean;
+  /** The member that answers and that a majority follows. */
+  readonly leader: string | undefined;
+  /** The report of the member that has applied most. */
+  readonly best: GroupStatus | undefined;
+}
+
+/** The map, and its groups with home first. */
+export interface GroupSurvey {
+  readonly map: ShardMap;
+  readonly groups: readonly SurveyedGroup[];
+}
+
+/** A group whose members were asked about it, so that their statuses have its roles and slots. */
+export interface AskedGroup {
+  readonly id: GroupId;
+  readonly operator: Operator;
+  readonly members: readonly Surveyed[];
+}
+
+/** `home` or `group 3`. */
+export function groupName(id: GroupId): string {
+  return id === GROUP_ZERO ? "home" : `group ${id}`;
+}
+
+/** `home` or `3`, for a table. */
+export function groupCell(id: GroupId): string {
+  return id === GROUP_ZERO ? "home" : `${id}`;
+}
+
+/** The members of a group that do not answer and could be started. */
+export function awayNames({ replicas }: SurveyedGroup): string {
+  return replicas.flatMap(({ name, status, isRemoved }) => (status || isRemoved ? [] : [name])).join(", ");
+}
+
+/** What an operator can do about a group besides home that has no majority. */
+export function lostMajorityAdvice(map: ShardMap, group: SurveyedGroup): string {
+  const { id, best } = group;
+  const away = awayNames(group);
+  const isCancellable = dueTo(map, id) && groupOf(map, id)?.isLost !== true;
+  const isEmpty = map.prefixes.every(({ owners }) => !owners.includes(id));
+  const verb = best === undefined && !isEmpty ? "abandon" : "recover";
+  return [
+    away === "" ? "" : `start ${away}; `,
+    isCancellable ? "or cancel the moves with kvadm shard cancel; " : "",
+    `if the members are gone for good, kvadm group ${verb} ${id} shows what would be lost, and asks`,
+  ].join("");
+}
+
+function dueTo({ prefixes }: ShardMap, id: GroupId): boolean {
+  return prefixes.some(({ owners, targets }) =>
+    targets.some((to, shard) => to === id && owners[shard] !== id),
+  );
+}
+
+/** The groups besides home that have shards or are to get some. */
+export function groupsInUse({ map, groups }: GroupSurvey): readonly SurveyedGroup[] {
+  return groups.filter(({ id }) => id !== GROUP_ZERO && isInUse(map, id));
+}
+
+/** A group may still list a node that was removed from the cluster, and whose name is forgotten. */
+export function nodeName({ nodes }: Pick<ShardView, "nodes">, id: NodeId): string {
+  return nodes.find((node) => node.id === id)?.name ?? `removed-${id}`;
+}
+
+/** Whether any node knows of a group besides home. */
+export function isSharded(members: readonly Surveyed[]): boolean {
+  return members.some(({ status }) => status?.groups !== undefined);
+}
+
+/** Surveys the groups without waking idle ones. Undefined when there is only home, or when home cannot serve the map. */
+export async function surveyGroups(
+  client: Client,
+  members: readonly Surveyed[],
+  options: RequestOptions = {},
+): Promise<GroupSurvey | undefined> {
+  if (!isSharded(members) || outageOf(members) !== undefined) return undefined;
+  try {
+    return groupSurvey(await client.shards.view(options), members);
+  } catch (error) {
+    if (error instanceof KvdError && error.failure.retryable) return undefined;
+    throw error;
+  }
+}
+
+/** Joins the map with the statuses of the nodes. */
+export function groupSurvey(view: ShardView, members: readonly Surveyed[]): GroupSurvey {
+  const { map } = view;
+  const home = { id: GROUP_ZERO, names: votersOf(members).map(({ name }) => name) };
+  const others = map.groups.map(({ id, members: ids }) => ({
+    id,
+    names: ids.map((node) => nodeName(view, node)),
+  }));
+  return { map, groups: [home, ...others].map(({ id, names }) => surveyedGroup(id, names, members)) };
+}
+
+function surveyedGroup(id: GroupId, names: readonly string[], members: readonly Surveyed[]): SurveyedGroup {
+  const nodeOf = (name: string) => members.find((member) => member.name === name)?.status;
+  const running = members.filter((member) => names.includes(member.name) && isRunning(member));
+  const hidden = running.filter(({ status }) => status === undefined);
+  const replicas = names.map((name) => ({
+    name,
+    isRemoved: members.every((member) => member.name !== name),
+    status: nodeOf(name)?.groups?.find((one) => one.id === id),
+  }));
+  const reports = replicas.flatMap(({ status }) => status ?? []);
+  const isMajority = ({ length }: readonly unknown[]): boolean => 2 * length > names.length;
+  // A member that only this host cannot reach is taken to follow the leader that the others name.
+  const leader = running.find(({ name, status }) => {
+    const followers = reports.filter((one) => one.leader === name);
+    const own = replicas.find((one) => one.name === name)?.status;
+    const claims = status === undefined ? followers.length > 0 : own?.leader === name;
+    return claims && isMajority([...followers, ...hidden]);
+  });
+  return {
+    id,
+    replicas,
+    hasMajority: (id !== GROUP_ZERO && names.length === 0) || isMajority(running),
+    leader: leader?.name,
+    best: reports.toSorted((left, right) => right.applied - left.applied)[0],
+  };
+}
+
+/** Asks the members of a group about it, which wakes it. `all` is a survey of the whole cluster. */
+export async function askGroup(
+  client: Client,
+  { id, replicas }: Pick<SurveyedGroup, "id" | "replicas">,
+  all: readonly Surveyed[],
+): Promise<AskedGroup> {
+  if (id === GROUP_ZERO) return { id, operator: client.operator, members: all };
+  const operator = client.shards.operator(id);
+  const own = all.filter(({ name }) => replicas.some((replica) => replica.name === name));
+  // A node that has not opened the group yet passes the request on to another member.
+  const members = (await surveyAgain(operator, own)).map((member) =>
+    member.status?.name === member.name ? member : { ...member, status: undefined },
+  );
+  return { id, operator, members };
+}

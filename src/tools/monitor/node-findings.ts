@@ -1,0 +1,260 @@
+import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
+import { firstClientExpiry } from "../../core/kv/access/certified.ts";
+import type { NodeMeasures } from "../../core/wire/status-messages.ts";
+import type { Answered, Finding } from "./findings.ts";
+import { formatBytes } from "./status-table.ts";
+
+/** A leader hands over at 75 ms. A third of that already deserves advice. */
+const SLOW_COMMIT_MS = 75;
+const DULL_COMMIT_MS = 25;
+/** A quantile of fewer commits is not meaningful. */
+const COMMITS_MIN = 20;
+/** Half the shortest election timeout: a longer stall comes close to triggering an election. */
+const LOOP_DELAY_MS_MAX = 150;
+/** The minimum free space, as a multiple of the reserve. */
+const RESERVES_MIN = 2;
+/** The shortest observation from which a fill rate is estimated. */
+const FILLING_MS_MIN = 10 * 60_000;
+/** A trend is extrapolated to at most this multiple of the observed time. */
+const FILLING_TIMES_MAX = 24;
+/** Long enough to cover a weekend, and still leave time to act. */
+const FULL_SOON_MS = 72 * 3_600_000;
+/** A snapshot is due every period. After this many, and outside of a pause, something is preventing it. */
+const SNAPSHOT_PERIODS_MAX = 20;
+/** A log longer than this many tails is being retained for a lagging member. */
+const LOG_TAILS_MAX = 3;
+const DAY_MS = 24 * 3_600_000;
+const EXPIRES_SOON_MS = 30 * DAY_MS;
+/** The warning about an authority comes earlier, because every client needs its new certificate. */
+const EXPIRIES = [
+  {
+    figure: "certificate_expiry_ms",
+    what: "its certificate",
+    soonMs: EXPIRES_SOON_MS,
+    remedy: "kvadm cert renew; or replace the files that its settings name",
+  },
+  {
+    figure: "authority_expiry_ms",
+    what: "the certificate of its authority",
+    soonMs: 90 * DAY_MS,
+    remedy: "kvadm cert renew-authority, and the steps that it prints; or renew your own authority",
+  },
+];
+
+/** Finds the problems that a node's measurements show, if it reports any. */
+export function nodeFindings(member: Answered): readonly Finding[] {
+  const { measures } = member.status;
+  if (measures === undefined) return [];
+  return [
+    ...slowDisk(member, measures),
+    ...stalls(member, measures),
+    ...smallBuffers(member, measures),
+    ...littleRoom(member, measures),
+    ...filling(member, measures),
+    ...oldSnapshot(member, measures),
+    ...longLog(member, measures),
+    ...clientExpiry(member, measures),
+    ...frozenDoor(member, measures),
+    ...endedDoor(member, measures),
+    ...expiries(member, measures),
+  ];
+}
+
+function slowDisk({ name }: Answered, { timings }: NodeMeasures): readonly Finding[] {
+  const counts = timings.get("log_commit_lately") ?? [];
+  const commits = countOf(counts);
+  const p99 = quantileMs(counts, 0.99) ?? 0;
+  if (commits < COMMITS_MIN || p99 <= DULL_COMMIT_MS) return [];
+  const p50 = quantileMs(counts, 0.5) ?? 0;
+  return [
+    {
+      severity: p99 > SLOW_COMMIT_MS ? "warning" : "advice",
+      subject: name,
+      evidence: `its ${commits} recent commits took ${shown(p50)} ms at p50 and ${shown(p99)} ms at p99`,
+      consequence: `a leader hands over at ${SLOW_COMMIT_MS} ms; a majority of slow disks slows every write`,
+      remedy:
+        "on its host: iostat -x 1 shows other load on the disk; kvadm doctor --data-dir DIR measures it",
+    },
+  ];
+}
+
+function stalls({ name }: Answered, { figures }: NodeMeasures): readonly Finding[] {
+  const delayMs = figures.get("loop_delay_ms") ?? 0;
+  if (delayMs <= LOOP_DELAY_MS_MAX) return [];
+  const load = figures.get("host_load") ?? 0;
+  const processors = figures.get("host_processors") ?? 0;
+  return [
+    {
+      severity: "advice",
+      subject: name,
+      evidence: `it recently stalled for ${delayMs.toFixed(0)} ms (load ${load.toFixed(1)}, ${processors} processors)`,
+      consequence: "after a stall as long as their election_timeout, the others may elect a new leader",
+      remedy:
+        "on its host: vmstat 1; add processors, reduce other load, and avoid swapping and VM suspension",
+    },
+  ];
+}
+
+function smallBuffers({ name }: Answered, { figures }: NodeMeasures): readonly Finding[] {
+  const of = (way: string, setting: string): readonly Finding[] => {
+    const granted = figures.get(`${way}_buffer_bytes`) ?? 0;
+    const wanted = figures.get(`${way}_buffer_wanted_bytes`) ?? 0;
+    if (granted >= wanted) return [];
+    return [
+      {
+        severity: "advice",
+        subject: name,
+        evidence: `its socket's ${way} buffer is ${formatBytes(granted)}, but it asked for ${formatBytes(wanted)}`,
+        consequence: "bursts are lost sooner and sent again; snapshots travel more slowly",
+        remedy: `on its host: sysctl -w net.core.${setting}=${wanted}, and the same in /etc/sysctl.d; then restart kvd`,
+      },
+    ];
+  };
+  return [...of("receive", "rmem_max"), ...of("send", "wmem_max")];
+}
+
+function littleRoom({ name }: Answered, { figures }: NodeMeasures): readonly Finding[] {
+  const free = figures.get("disk_free_bytes");
+  const reserve = figures.get("disk_reserve_bytes") ?? 0;
+  // Below the reserve the node raises an alarm by itself.
+  if (free === undefined || free < reserve || free >= RESERVES_MIN * reserve) return [];
+  return [
+    {
+      severity: "warning",
+      subject: name,
+      evidence: `${formatBytes(free)} are free on its disk; at ${formatBytes(reserve)} it refuses writes while it leads`,
+      consequence: "soon only reads and deletes are served",
+      remedy: "free space on its disk or enlarge it; kvadm compact --history 10m frees deleted data",
+    },
+  ];
+}
+
+function filling({ name }: Answered, { figures }: NodeMeasures): readonly Finding[] {
+  const free = figures.get("disk_free_bytes") ?? 0;
+  const reserve = figures.get("disk_reserve_bytes") ?? 0;
+  if (free < reserve) return [];
+  const [soonest] = ["hour", "day"]
+    .flatMap((span) => {
+      const before = figures.get(`disk_free_${span}_bytes`) ?? 0;
+      const ageMs = figures.get(`disk_free_${span}_age_ms`) ?? 0;
+      const leftMs = ((free - reserve) / (before - free)) * ageMs;
+      const isKnown = before > free && ageMs >= FILLING_MS_MIN && leftMs <= FILLING_TIMES_MAX * ageMs;
+      return isKnown ? [{ before, ageMs, leftMs }] : [];
+    })
+    .toSorted((left, right) => left.leftMs - right.leftMs);
+  if (soonest === undefined) return [];
+  const { before, ageMs, leftMs } = soonest;
+  return [
+    {
+      severity: leftMs < FULL_SOON_MS ? "warning" : "advice",
+      subject: name,
+      evidence: `within ${roughly(ageMs)} its free disk space fell from ${formatBytes(before)} to ${formatBytes(free)}`,
+      consequence: `at this rate it reaches its reserve of ${formatBytes(reserve)} in ${roughly(leftMs)}, and then refuses writes while it leads`,
+      remedy:
+        "check the growth of log and state with kvadm top, and of other files with du -x; run kvadm compact --history 10m, or enlarge the disk",
+    },
+  ];
+}
+
+function oldSnapshot({ name, status }: Answered, { figures, settings }: NodeMeasures): readonly Finding[] {
+  const period = Number(settings.get("snapshot.slots"));
+  const slot = figures.get("snapshot_slot") ?? 0;
+  const age = status.stateDurable - slot;
+  if (figures.has("snapshot_paused") || !(age > SNAPSHOT_PERIODS_MAX * period)) return [];
+  return [
+    {
+      severity: "advice",
+      subject: name,
+      evidence: `its last snapshot is ${age} slots old, ${Math.floor(age / period)} periods of ${period}`,
+      consequence:
+        "a damaged state takes longer to rebuild, and a lagging member must wait for a new snapshot",
+      remedy: "see journalctl -u kvd on its host; kvadm snapshot save FILE creates a snapshot now",
+    },
+  ];
+}
+
+function longLog({ name, status }: Answered, { settings }: NodeMeasures): readonly Finding[] {
+  const tail = Number(settings.get("tail.slots"));
+  const kept = status.chosen - status.firstKept;
+  if (!(kept > LOG_TAILS_MAX * tail)) return [];
+  return [
+    {
+      severity: "advice",
+      subject: name,
+      evidence: `its log keeps ${kept} slots (${formatBytes(status.logBytes)}) that are chosen; its tail is ${tail}`,
+      consequence:
+        "the log is kept until every member has it on disk, so an absent or slow member makes it grow",
+      remedy:
+        "find the lagging member with kvadm status and start it; or run kvadm compact, and it will get a snapshot",
+    },
+  ];
+}
+
+function expiries({ name }: Answered, { figures, wallMs }: NodeMeasures): readonly Finding[] {
+  return EXPIRIES.flatMap(({ figure, what, soonMs, remedy }): readonly Finding[] => {
+    const leftMs = (figures.get(figure) ?? Number.POSITIVE_INFINITY) - wallMs;
+    if (leftMs > soonMs) return [];
+    const when = expiryText(leftMs);
+    const consequence =
+      "after that date, clients cannot connect over TLS; members, kvcli and the library are not affected";
+    return [{ severity: "warning", subject: name, evidence: `${what} ${when}`, consequence, remedy }];
+  });
+}
+
+function clientExpiry({ name }: Answered, { figures, wallMs }: NodeMeasures): readonly Finding[] {
+  const first = firstClientExpiry(figures);
+  if (first === undefined || first.expiryMs - wallMs > EXPIRES_SOON_MS) return [];
+  return [
+    {
+      severity: "warning",
+      subject: name,
+      evidence: `the certificate of its client ${JSON.stringify(first.name)} ${expiryText(first.expiryMs - wallMs)}`,
+      consequence: "after that date, the node refuses that client",
+      remedy:
+        "renew it with kvadm cert issue or your own authority, and restart the client; with etcd.external, kubeadm does not",
+    },
+  ];
+}
+
+function expiryText(leftMs: number): string {
+  return leftMs < 0 ? `expired ${roughly(-leftMs)} ago` : `expires in ${roughly(leftMs)}`;
+}
+
+function frozenDoor({ name }: Answered, { figures }: NodeMeasures): readonly Finding[] {
+  if (figures.get("etcd_frozen") !== 1) return [];
+  return [
+    {
+      severity: "warning",
+      subject: name,
+      evidence: "its etcd door is frozen: the process exists, but has not answered for several seconds",
+      consequence: "etcd's clients get no answer there; the node replaces the door after 30 s of silence",
+      remedy:
+        "on its host: see whether the process kvd-etcd-door is stopped, or lacks memory or processor time",
+    },
+  ];
+}
+
+function endedDoor({ name }: Answered, { figures }: NodeMeasures): readonly Finding[] {
+  const restarts = figures.get("etcd_restarts") ?? 0;
+  if (restarts === 0) return [];
+  const isUp = figures.get("etcd_up") === 1;
+  const times = restarts === 1 ? "once" : `${restarts} times`;
+  return [
+    {
+      severity: isUp ? "advice" : "warning",
+      subject: name,
+      evidence: `its etcd door has ended ${times} since the node started, and is ${isUp ? "up again" : "down"}`,
+      consequence:
+        "etcd's clients lose their connections, and have to use another member until the door is back",
+      remedy: "on its host: journalctl -u kvd | grep etcd_ended gives the reason",
+    },
+  ];
+}
+
+const shown = (ms: number): string => (ms >= 10 ? ms.toFixed(0) : ms.toFixed(1));
+
+function roughly(ms: number): string {
+  const hours = ms / 3_600_000;
+  if (hours < 2) return `${Math.round(hours * 60)} minutes`;
+  return hours < 48 ? `${Math.round(hours)} hours` : `${Math.round(hours / 24)} days`;
+}

@@ -1,0 +1,120 @@
+import type { PathStatus, PeerStatus } from "../../core/wire/status-messages.ts";
+import { type Answered, answeredOf, type Finding } from "./findings.ts";
+import { leaderOf, linkOf, type Surveyed } from "./survey.ts";
+
+/** A loss rate from fewer packets is not meaningful. */
+const PACKETS_MIN = 20;
+const LOSS_MAX = 0.1;
+/** Losing this many large packets in a row is not chance if small ones get through. */
+const LARGE_LOST_MIN = 10;
+/** Writes wait for the leader's paths, so less loss is tolerated there. */
+const LEADER_LOSS_MAX = 0.01;
+/** A third of the shortest election timeout. Above it, heartbeats risk being late. */
+const RTT_MS_MAX = 100;
+/** Between two surveys, an idle link sends at most this many keep-alives. */
+const IDLE_PACKETS_MAX = 1;
+/** One fast sample takes an eighth off a smoothed round trip. The jitter of a slow path takes off less than this. */
+const RTT_FALL_MAX = 0.1;
+
+/** Finds problems on the paths between members, from the packets sent between two surveys. */
+export function pathFindings(before: readonly Surveyed[], after: readonly Surveyed[]): readonly Finding[] {
+  return answeredOf(after).flatMap((member) => {
+    const earlier = before.find(({ name }) => name === member.name);
+    return member.status.peers.flatMap((peer): readonly Finding[] => {
+      if (!peer.up || peer.path === undefined) return [];
+      const was = linkOf(earlier, peer.name);
+      const way = { member, to: peer.name, path: peer.path };
+      return [
+        ...smallMtu(way),
+        ...loss(way, was?.path),
+        ...(isStillSlow(was, peer) ? [slow(way, peer)] : []),
+      ];
+    });
+  });
+}
+
+/** Whether a path of the leader looks slow or lossy. Only a second survey tells whether it still is. */
+export function hasDoubtfulPath(members: readonly Surveyed[]): boolean {
+  const peers = leaderOf(members)?.status?.peers ?? [];
+  return peers.some(({ rttMs, loss }) => rttMs > RTT_MS_MAX || loss > LEADER_LOSS_MAX);
+}
+
+/** The leader's paths that were slow or lossy between two surveys. */
+export function leaderPathFindings(
+  before: readonly Surveyed[],
+  after: readonly Surveyed[],
+): readonly Finding[] {
+  const leader = leaderOf(after);
+  if (leader === undefined) return [];
+  const earlier = before.find(({ name }) => name === leader.name);
+  return answeredOf(after).flatMap(({ name }): readonly Finding[] => {
+    const [was, peer] = [linkOf(earlier, name), linkOf(leader, name)];
+    if (peer === undefined || !(isStillSlow(was, peer) || isStillLossy(was, peer))) return [];
+    return [
+      {
+        severity: "warning",
+        subject: leader.name,
+        evidence: `to ${name}: round trip ${peer.rttMs.toFixed(1)} ms, loss ${(peer.loss * 100).toFixed(1)} %`,
+        consequence: "writes wait for it, and heartbeats may come late",
+        remedy: `ping and mtr between the hosts of ${leader.name} and ${name}; is a host or a switch overloaded?`,
+      },
+    ];
+  });
+}
+
+/** A link's figures change only with its traffic, so an idle link keeps those of a stall that is long over. */
+function isStillSlow(was: PeerStatus | undefined, now: PeerStatus): boolean {
+  const isUsed = (now.path?.acked ?? 0) - (was?.path?.acked ?? 0) > IDLE_PACKETS_MAX;
+  return isUsed && now.rttMs > Math.max(RTT_MS_MAX, (1 - RTT_FALL_MAX) * (was?.rttMs ?? 0));
+}
+
+function isStillLossy(was: PeerStatus | undefined, now: PeerStatus): boolean {
+  return now.loss > LEADER_LOSS_MAX && (now.path?.lost ?? 0) > (was?.path?.lost ?? 0);
+}
+
+interface Way {
+  readonly member: Answered;
+  readonly to: string;
+  readonly path: PathStatus;
+}
+
+function smallMtu({ member, to, path }: Way): readonly Finding[] {
+  if (path.largeLost < LARGE_LOST_MIN) return [];
+  return [
+    {
+      severity: "warning",
+      subject: member.name,
+      evidence: `to ${to}: small packets arrive, the last ${path.largeLost} of 900 to 1200 bytes did not`,
+      consequence: "heartbeats pass, but values and snapshots do not: writes stall when they need this path",
+      remedy: `from the host of ${member.name}: ping -M do -s 1172 to that of ${to}; its path has to carry 1228 bytes`,
+    },
+  ];
+}
+
+/** A new link restarts its counters at 0. */
+function loss({ member, to, path }: Way, was: PathStatus | undefined): readonly Finding[] {
+  const since = was !== undefined && was.acked <= path.acked && was.lost <= path.lost ? was : undefined;
+  const acked = path.acked - (since?.acked ?? 0);
+  const lost = path.lost - (since?.lost ?? 0);
+  if (path.largeLost >= LARGE_LOST_MIN || acked + lost < PACKETS_MIN) return [];
+  if (lost / (acked + lost) <= LOSS_MAX) return [];
+  return [
+    {
+      severity: "warning",
+      subject: member.name,
+      evidence: `to ${to}: ${lost} of ${acked + lost} packets were lost just now`,
+      consequence: "lost packets are resent: writes take longer, and heartbeats may be missed",
+      remedy: `mtr between the hosts of ${member.name} and ${to}; errors and drops of their interfaces: ip -s link`,
+    },
+  ];
+}
+
+function slow({ member, to }: Way, { rttMs }: PeerStatus): Finding {
+  return {
+    severity: "warning",
+    subject: member.name,
+    evidence: `to ${to}: a round trip takes ${rttMs.toFixed(0)} ms`,
+    consequence: "heartbeats arrive late and elections take longer when they depend on this path",
+    remedy: `ping and mtr between the hosts of ${member.name} and ${to}; is a host or a switch overloaded?`,
+  };
+}

@@ -1,0 +1,89 @@
+import type { NodeStatus } from "../../core/wire/status-messages.ts";
+import { showDuration } from "../../system/text/duration.ts";
+import { formatTable } from "../../system/text/table.ts";
+import { absenceOf, leaderOf, type Surveyed } from "./survey.ts";
+
+const HEADER = [
+  "NODE",
+  "ADDR",
+  "ROLE",
+  "LEADER",
+  "BALLOT",
+  "CHOSEN",
+  "APPLIED",
+  "LAG",
+  "LEASE",
+  "KEYS",
+  "LOG",
+  "STATE",
+  "RTT",
+  "LOSS",
+  "VERSION",
+  "ALARMS",
+];
+
+/** One row for each member. Each reports its own leader, lease and ballot; RTT and loss are measured by the leader. */
+export function statusTable(members: readonly Surveyed[], columns?: number): string {
+  const leader = leaderOf(members)?.status;
+  const newest = Math.max(0, ...members.map(({ status }) => status?.chosen ?? 0));
+  const rows = members.map((member) => row(member, leader, newest));
+  const doors = members.map(({ status }) => status && doorOf(status));
+  if (doors.every((door) => door === undefined)) return formatTable(HEADER, rows, columns);
+  const withDoors = rows.map((cells, index) => cells.toSpliced(-1, 0, doors[index] ?? "-"));
+  return formatTable(HEADER.toSpliced(-1, 0, "ETCD"), withDoors, columns);
+}
+
+/** The URL of a node's etcd door, or `down`. Undefined if it has none. */
+export function doorOf({ doorUrl, measures }: NodeStatus): string | undefined {
+  return measures?.figures.get("etcd_up") === 0 ? "down" : doorUrl;
+}
+
+function row(member: Surveyed, leader: NodeStatus | undefined, newest: number): readonly string[] {
+  const { name, endpoint, status } = member;
+  const path = leader?.peers.find((peer) => peer.name === name);
+  const rtt = path?.up === true && path.rttMs > 0 ? `${path.rttMs.toFixed(1)}ms` : "-";
+  const loss = path?.up === true ? `${(path.loss * 100).toFixed(1)}%` : "-";
+  if (status === undefined)
+    return [name, endpoint, absenceOf(member), ...HEADER.slice(3, -4).map(() => "-"), rtt, loss, "-", "-"];
+  return [
+    name,
+    endpoint,
+    roleOf(status),
+    status.leader?.name ?? "-",
+    status.ballot,
+    `${status.chosen}`,
+    `${status.applied}`,
+    `${Math.max(0, newest - status.applied)}`,
+    leaseOf(status),
+    `${status.keys}`,
+    formatBytes(status.logBytes),
+    formatBytes(status.stateBytes),
+    rtt,
+    loss,
+    status.version,
+    status.alarms.length === 0 ? "-" : status.alarms.join(","),
+  ];
+}
+
+/** The length of the leader's lease, or `none` if leases are enabled but it holds none. */
+function leaseOf({ role, leased, leaderLeaseMs }: NodeStatus): string {
+  if (role !== "leader" || leaderLeaseMs === 0) return "-";
+  return leased ? showDuration(leaderLeaseMs) : "none";
+}
+
+export function roleOf({ name, role, serving, voters }: NodeStatus): string {
+  if (role === "leader" && !serving) return "leader?";
+  return role === "follower" && !voters.includes(name) ? "learner" : role;
+}
+
+/** `512B`, `1.5K`, `64M`: powers of 1,024. */
+export function formatBytes(bytes: number): string {
+  const units = ["B", "K", "M", "G", "T"];
+  let value = bytes;
+  let unit = 0;
+  while (value >= 1024 && unit < units.length - 1) {
+    value /= 1024;
+    unit += 1;
+  }
+  return `${unit === 0 || value >= 10 ? Math.round(value) : value.toFixed(1)}${units[unit] ?? ""}`;
+}

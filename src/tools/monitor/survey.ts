@@ -1,0 +1,253 @@
+import type { Client } from "../../client/client.ts";
+import { formatEndpoint } from "../../client/endpoint-text.ts";
+import { EMPTY_BYTES, equalBytes } from "../../core/base/bytes.ts";
+import { KvdError } from "../../core/base/errors.ts";
+import { usageError } from "../../core/base/program-error.ts";
+import type { Address } from "../../core/base/seams.ts";
+import type { NodeStatus, PeerStatus } from "../../core/wire/status-messages.ts";
+import { pause } from "../../system/io/system-timers.ts";
+
+/** A member and its status, which is undefined if it did not answer in time. */
+export interface Surveyed {
+  readonly name: string;
+  /** Where this host reaches it, which may be a forwarded port. */
+  readonly address: Address;
+  readonly endpoint: string;
+  readonly status: NodeStatus | undefined;
+  /** Why it did not answer, if that is known. The text follows its address in a sentence. */
+  readonly cause?: string | undefined;
+  /** It did not answer this host, but has just answered this other member. */
+  readonly reachedBy?: string | undefined;
+  /** Its wall clock relative to this host's, if it reported one. */
+  readonly clock?: ClockReading;
+}
+
+/** A clock is ahead by `offsetMs` (behind if negative), with an error of at most `boundMs`. */
+export interface ClockReading {
+  readonly offsetMs: number;
+  readonly boundMs: number;
+}
+
+/** A live member answers at once, so a dead one is not given the command's whole timeout. */
+export const NODE_TIMEOUT_MS = 1_000;
+/** Long enough for packets to return over a slow path, and for losses to be detected. */
+export const MEASURING_MS = 600;
+/** A leader does not serve while it takes over, or after a stall until it hears its followers. Neither lasts this long. */
+const SETTLING_MS = 500;
+/** Both clocks are read in whole milliseconds. */
+const CLOCK_STEP_MS = 1;
+
+/** Asks every member for its status. Ascending by name; rejects when no node answers at all. */
+export async function surveyMembers(client: Client, timeoutMs: number): Promise<readonly Surveyed[]> {
+  await client.ping(undefined, { timeoutMs });
+  const members = await askMembers(client, Math.min(timeoutMs, NODE_TIMEOUT_MS));
+  const isSettling =
+    leaderOf(members) === undefined && members.some(({ status }) => status?.role === "leader");
+  if (!isSettling) return askWitnesses(client, members);
+  await pause(SETTLING_MS);
+  return askWitnesses(client, await surveyAgain(client, members));
+}
+
+/**
+ * Like `surveyMembers`, for a client that already knows the members. Never rejects. A member that is silent at its own
+ * address may answer at one of the client's endpoints, such as a published port.
+ */
+export async function askMembers(client: Client, nodeTimeoutMs: number): Promise<readonly Surveyed[]> {
+  const { members, contacts } = client;
+  const own = members.map(formatEndpoint);
+  const elsewhere = contacts
+    .filter(({ endpoint, isGiven }) => isGiven && !own.includes(endpoint))
+    .map(({ address }) => ask(client, "", address, nodeTimeoutMs));
+  const all = await Promise.all(
+    members.map(async ({ name, host, port }): Promise<Surveyed> => {
+      const direct = await ask(client, name, { host, port }, nodeTimeoutMs);
+      if (direct.status?.name === name) return direct;
+      const forwarded = (await Promise.all(elsewhere)).find(({ status }) => status?.name === name);
+      if (forwarded !== undefined) return { ...forwarded, name };
+      const { address, endpoint, status } = direct;
+      const obstacle = client.contacts.find((contact) => contact.endpoint === endpoint)?.obstacle;
+      const cause = status === undefined ? obstacle?.text : `leads to ${status.name} from here`;
+      return { name, address, endpoint, status: undefined, cause };
+    }),
+  );
+  const others = all.every(({ status }) => status !== undefined) ? [] : await Promise.all(elsewhere);
+  return currentMembers(all, others).toSorted((left, right) => compareNames(left.name, right.name));
+}
+
+/**
+ * The client may have its list of members from a node that is far behind, and has missed changes. So the node that has
+ * learned most says who is a member, even if the list lacks it.
+ */
+function currentMembers(listed: readonly Surveyed[], others: readonly Surveyed[]): readonly Surveyed[] {
+  const clusterId = bestInformed(listed)?.clusterId ?? EMPTY_BYTES;
+  const unlisted = others.flatMap(({ status, ...one }) => {
+    const isNew = status !== undefined && !listed.some(({ name }) => name === status.name);
+    return isNew && equalBytes(status.clusterId, clusterId) ? [{ ...one, name: status.name, status }] : [];
+  });
+  const all = [...listed, ...unlisted];
+  const best = bestInformed(all);
+  if (best === undefined || unlisted.length === 0) return listed;
+  return all.filter(({ name }) => name === best.name || best.peers.some((peer) => peer.name === name));
+}
+
+/**
+ * Finds out which silent members only this host cannot reach. A link outlives its peer by seconds, so another member's link
+ * counts only if packets on it are acknowledged now.
+ */
+async function askWitnesses(client: Client, members: readonly Surveyed[]): Promise<readonly Surveyed[]> {
+  const silent = members.filter(({ status }) => status === undefined);
+  const witnesses = members.filter((one) => silent.some(({ name }) => linkOf(one, name) !== undefined));
+  if (witnesses.length === 0) return members;
+  const limits = { timeoutMs: MEASURING_MS };
+  const measured = await Promise.allSettled(
+    witnesses.map(({ address }) => client.operator.measurePaths(address, limits)),
+  );
+  // Only an admin may have paths measured. For other users, rely on whether the links are up.
+  const isForbidden = measured.some(
+    (one) =>
+      one.status === "rejected" && one.reason instanceof KvdError && one.reason.failure.code === "forbidden",
+  );
+  await pause(MEASURING_MS);
+  const later = await surveyAgain(client, witnesses);
+  return members.map((member) => {
+    if (member.status !== undefined) return member;
+    const witness = later.find((one, index) => {
+      const [before, now] = [witnesses[index], one].map((seen) => linkOf(seen, member.name)?.path?.acked);
+      return now !== undefined && (isForbidden || now !== before);
+    });
+    return witness === undefined ? member : { ...member, reachedBy: witness.name };
+  });
+}
+
+/** The member's link to another, if it is up. */
+export function linkOf(member: Surveyed | undefined, to: string): PeerStatus | undefined {
+  return member?.status?.peers.find(({ name, up }) => up && name === to);
+}
+
+/** Whether the member answers this host or another member. */
+export function isRunning({ status, reachedBy }: Surveyed): boolean {
+  return status !== undefined || reachedBy !== undefined;
+}
+
+/** What a table shows for a member without a status. */
+export function absenceOf({ reachedBy }: Pick<Surveyed, "reachedBy">): string {
+  return reachedBy === undefined ? "no answer" : "no path";
+}
+
+/** n2 before n10. */
+export function compareNames(left: string, right: string): number {
+  return left.localeCompare(right, "en", { numeric: true });
+}
+
+/** Repeats a survey, asking only the members that answered before. */
+export function surveyAgain(
+  client: Pick<Client, "status">,
+  before: readonly Surveyed[],
+): Promise<readonly Surveyed[]> {
+  return Promise.all(
+    before.map((member) =>
+      member.status === undefined ? member : ask(client, member.name, member.address, NODE_TIMEOUT_MS),
+    ),
+  );
+}
+
+async function ask(
+  client: Pick<Client, "status">,
+  name: string,
+  address: Address,
+  timeoutMs: number,
+): Promise<Surveyed> {
+  const sentMs = performance.now();
+  const status = await client.status(address, { timeoutMs }).catch(() => undefined);
+  const clock = clockReading(status, performance.now() - sentMs, Date.now());
+  const said = { name, address, endpoint: formatEndpoint(address), status };
+  return clock === undefined ? said : { ...said, clock };
+}
+
+/** The node read its clock at some point within the round trip. */
+function clockReading(
+  status: NodeStatus | undefined,
+  roundTripMs: number,
+  hereMs: number,
+): ClockReading | undefined {
+  if (status?.measures === undefined) return undefined;
+  const boundMs = roundTripMs / 2;
+  return { offsetMs: status.measures.wallMs - (hereMs - boundMs), boundMs: boundMs + CLOCK_STEP_MS };
+}
+
+/** Throws a usage error if there is no such member. */
+export function memberNamed<Member extends Pick<Surveyed, "name">>(
+  members: readonly Member[],
+  name: string,
+): Member {
+  const found = members.find((member) => member.name === name);
+  if (found !== undefined) return found;
+  throw usageError(
+    `no member is called '${name}'; the members are ${members.map((one) => one.name).join(", ")}`,
+  );
+}
+
+/** The serving leader. If two members claim to lead, the higher ballot wins. */
+export function leaderOf(members: readonly Surveyed[]): Surveyed | undefined {
+  const leaders = members.filter(({ status }) => status?.role === "leader" && status.serving);
+  return leaders.toSorted((left, right) => roundOf(right) - roundOf(left))[0];
+}
+
+/** The leader's name. If this host cannot reach the leader, its followers supply the name. */
+export function leaderNameOf(members: readonly Surveyed[]): string | undefined {
+  const isFollowed = (name: string): boolean => members.some(({ status }) => status?.leader?.name === name);
+  return (
+    leaderOf(members) ?? members.find(({ name, reachedBy }) => reachedBy !== undefined && isFollowed(name))
+  )?.name;
+}
+
+/** Why no leader has answered. */
+export function whyNoLeader(members: readonly Surveyed[]): string {
+  const name = leaderNameOf(members);
+  return (
+    outageOf(members) ??
+    `${name} leads, but this host cannot reach it: add a reachable address for it to --endpoints`
+  );
+}
+
+/** The voters according to the most advanced member, or all members if none answered. */
+export function votersOf(members: readonly Surveyed[]): readonly Surveyed[] {
+  const best = bestInformed(members);
+  return best === undefined ? members : members.filter(({ name }) => best.voters.includes(name));
+}
+
+/** The status of the member that has learned the most slots, if any answered. */
+export function bestInformed(members: readonly Surveyed[]): NodeStatus | undefined {
+  const answers = members.flatMap(({ status }) => (status === undefined ? [] : [status]));
+  return answers.toSorted((left, right) => right.chosen - left.chosen)[0];
+}
+
+/** Whether a majority of the voters is running. */
+export function hasMajority(members: readonly Surveyed[]): boolean {
+  const voters = votersOf(members);
+  return 2 * voters.filter(isRunning).length > voters.length;
+}
+
+/** The reason the cluster is unavailable, or undefined if it is serving. */
+export function outageOf(members: readonly Surveyed[]): string | undefined {
+  const voters = votersOf(members);
+  const answered = voters.filter(isRunning).length;
+  if (members.every(({ status }) => status === undefined))
+    return "no member sent its status in time, so this host cannot tell the cluster's state";
+  const answering = `${answered} of ${voters.length} voters answer`;
+  const isNew = members.every(({ status }) => status?.measures?.figures.get("founded") !== 1);
+  if (isNew && members.some(({ status }) => status?.measures?.figures.get("founded") === 0)) {
+    return `the cluster is not founded yet: ${answering}, and all must meet once before it serves`;
+  }
+  const majority = Math.floor(voters.length / 2) + 1;
+  if (!hasMajority(members)) return `no majority: ${answering}, and ${majority} are needed`;
+  if (leaderNameOf(members) !== undefined) return undefined;
+  const copy = members.find(({ status }) => status?.alarms.some((text) => text.startsWith("copied: ")));
+  if (copy !== undefined)
+    return `no leader: ${copy.name} runs from a copy and does not vote yet; see its alarm`;
+  return `no leader: ${answering}; a majority elects a leader once the election_timeout of each has passed`;
+}
+
+function roundOf(member: Surveyed): number {
+  return Number.parseFloat(member.status?.ballot ?? "0");
+}

@@ -1,0 +1,19 @@
+import { strictEqual } from "node:assert/strict";
+import { crc32 } from "node:zlib";
+import fc from "fast-check";
+import t from "tap";
+import { crc32Within } from "../../../src/core/base/crc32.ts";
+
+t.test("the checksum of a part is that of zlib", async () => {
+  fc.assert(
+    fc.property(
+      fc.uint8Array({ minLength: 8, maxLength: 200 }),
+      fc.nat(4),
+      fc.nat(4),
+      (bytes, start, rest) => {
+        const end = bytes.length - rest;
+        strictEqual(crc32Within(new DataView(bytes.buffer), start, end), crc32(bytes.subarray(start, end)));
+      },
+    ),
+  );
+});

@@ -1,0 +1,23 @@
+import { deepStrictEqual } from "node:assert/strict";
+import fc from "fast-check";
+import t from "tap";
+import { Heap } from "../../../src/core/kv/heap.ts";
+
+t.test("the lowest comes out first, whatever went in between", async () => {
+  fc.assert(
+    fc.property(fc.array(fc.option(fc.nat(50)), { maxLength: 80 }), (steps) => {
+      const heap = new Heap<{ at: number }>((left, right) => left.at < right.at);
+      const model: number[] = [];
+      for (const step of steps) {
+        if (step === null) {
+          deepStrictEqual(heap.pop()?.at, model.sort((left, right) => left - right).shift());
+        } else {
+          heap.push({ at: step });
+          model.push(step);
+        }
+        deepStrictEqual(heap.size, model.length);
+        deepStrictEqual(heap.first?.at, model.length === 0 ? undefined : Math.min(...model));
+      }
+    }),
+  );
+});

@@ -1,0 +1,80 @@
+import { deepStrictEqual } from "node:assert/strict";
+import fc from "fast-check";
+import t from "tap";
+import type { ChangeRecord } from "../../../../src/core/kv/history/change-record.ts";
+import { NextChange } from "../../../../src/core/kv/history/next-change.ts";
+import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
+import { Recorded } from "../recorded.ts";
+import { someSlot } from "../some-slots.ts";
+import { put, putAll, text } from "../test-state.ts";
+
+t.test("a key's next change is found however often its search is interrupted by more of them", async () => {
+  fc.assert(
+    fc.property(
+      fc.array(someSlot, { minLength: 2, maxLength: 25 }),
+      fc.nat(),
+      fc.nat(),
+      (slots, split, at) => {
+        const recorded = new Recorded();
+        const later = slots.splice(1 + (split % (slots.length - 1)));
+        for (const { operations } of slots) recorded.apply(operations);
+        const { events, all } = recorded;
+        const revision = at % (events.revision + 1);
+        const key = text("a");
+        const expected = all.find((event) => Buffer.from(event.key).equals(key) && event.revision > revision);
+        const search = new NextChange(events, key, revision);
+        let found: ChangeRecord | "none" | undefined;
+        for (let run = 0; found === undefined; run++) {
+          found = search.run(new WorkBudget(1));
+          const next = later.shift();
+          if (next !== undefined) recorded.apply(next.operations);
+          if (run > 1000) throw new Error("it never ends");
+        }
+        deepStrictEqual(found, expected ?? "none");
+      },
+    ),
+    { numRuns: 300 },
+  );
+});
+
+t.test("the past of a key is found without a walk over all of it", async (t) => {
+  const recorded = new Recorded();
+  for (let slot = 1; slot <= 1000; slot++)
+    recorded.apply([put(slot === 200 || slot === 900 ? "cold" : "hot", "x")]);
+  const next = (key: string, revision: number) => {
+    const budget = new WorkBudget(Number.POSITIVE_INFINITY);
+    const found = new NextChange(recorded.events, text(key), revision).run(budget);
+    return { found: typeof found === "object" ? found.revision : found, spent: budget.spent };
+  };
+  t.match(next("hot", 500), { found: 501 });
+  t.ok(next("hot", 500).spent < 30, "one that changes often is met on the way up");
+  t.match(next("cold", 500), { found: 900 });
+  t.ok(next("cold", 500).spent < 60, "one that changes rarely is down soon");
+  t.match(next("cold", 900), { found: "none" });
+});
+
+t.test("a key that has changed only once since needs no forward search", async (t) => {
+  const recorded = new Recorded();
+  for (const key of ["a", "b", "a"]) recorded.apply([put(key, "x")]);
+  const events = t.capture(recorded.events, "rows", recorded.events.rows);
+  t.match(new NextChange(recorded.events, text("a"), 1).run(new WorkBudget(100)), { revision: 3 });
+  t.same(events(), []);
+});
+
+t.test("the forward search pauses inside a revision of many changes, and goes on from there", async (t) => {
+  const recorded = new Recorded();
+  recorded.apply([
+    putAll(Object.fromEntries(Array.from({ length: 2000 }, (_, index) => [`k${index}`, "x"]))),
+  ]);
+  for (let slot = 0; slot < 1000; slot++) recorded.apply([put("hot", "x")]);
+  const search = new NextChange(recorded.events, text("hot"), 0);
+  const spent: number[] = [];
+  let found: ChangeRecord | "none" | undefined;
+  while (found === undefined) {
+    const budget = new WorkBudget(100);
+    found = search.run(budget);
+    spent.push(budget.spent);
+  }
+  t.match(found, { revision: 2 });
+  t.ok(Math.max(...spent) < 500 && spent.length < 50, `${spent}`);
+});

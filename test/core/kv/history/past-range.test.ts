@@ -1,0 +1,116 @@
+import { deepStrictEqual, equal } from "node:assert/strict";
+import fc from "fast-check";
+import t from "tap";
+import { PastRange } from "../../../../src/core/kv/history/past-range.ts";
+import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
+import { keyText } from "../../../../src/core/kv/key-text.ts";
+import { Recorded } from "../recorded.ts";
+import { someSlot } from "../some-slots.ts";
+import { del, delRange, put, putAll, text } from "../test-state.ts";
+
+const NO_VALUE = new Uint8Array(0);
+const ALL = { start: text(""), end: undefined, limit: 100, bytesMax: 1_000_000, keysOnly: false };
+
+/** Runs something over turns of little budget; `between` is what happens meanwhile. */
+function overTurns<Found>(
+  search: { run(budget: WorkBudget): Found | undefined },
+  between: () => void,
+): Found {
+  for (let turn = 0; turn < 10_000; turn++) {
+    const found = search.run(new WorkBudget(1));
+    if (found !== undefined) return found;
+    between();
+  }
+  throw new Error("it never ends");
+}
+
+const someQuery = fc.record({
+  start: fc.constantFrom("", "a", "b", "c"),
+  end: fc.constantFrom(undefined, "b", "c", "d"),
+  limit: fc.integer({ min: 1, max: 5 }),
+  keysOnly: fc.boolean(),
+  revision: fc.nat(),
+  compacted: fc.option(fc.nat(), { freq: 3 }),
+});
+
+t.test("an interval is as it was at any revision that is kept, while more is changed", async () => {
+  const someSlots = fc.array(someSlot, { minLength: 1, maxLength: 20 });
+  fc.assert(
+    fc.property(someSlots, someSlots, someQuery, (slots, laterSlots, query) => {
+      const recorded = new Recorded();
+      const step = ({ operations, seals, flushes }: (typeof slots)[number]): void => {
+        recorded.apply(operations);
+        if (seals) recorded.seal();
+        if (flushes) recorded.flush();
+      };
+      for (const slot of slots) step(slot);
+      const compacted = (query.compacted ?? 0) % (recorded.events.revision + 1);
+      recorded.apply([{ kind: "compact", revision: compacted }]);
+      const kept = recorded.events.revision - compacted;
+      const revision = compacted + (query.revision % (kept + 1));
+      const end = query.end === undefined ? undefined : text(query.end);
+      const { limit, keysOnly } = query;
+      const asked = { ...ALL, start: text(query.start), end, limit, keysOnly, revision };
+      const later = [...laterSlots];
+      const search = new PastRange(recorded, asked);
+      const answer = overTurns(search, () => {
+        const slot = later.shift();
+        if (slot !== undefined) step(slot);
+      });
+      const inside = recorded
+        .contentAt(revision)
+        .filter(([key]) => key >= query.start && (query.end === undefined || key < query.end));
+      if (answer.kind === "forgotten") throw new Error(`forgotten until ${answer.since}`);
+      equal(answer.more, inside.length > limit);
+      deepStrictEqual(
+        answer.items.map(({ key, record }) => [keyText(key), record]),
+        inside
+          .slice(0, limit)
+          .map(([key, record]) => [key, keysOnly ? { ...record, value: NO_VALUE } : record]),
+      );
+    }),
+    { numRuns: 600 },
+  );
+});
+
+t.test("a page ends where it is full, and says whether anything follows that was there then", async (t) => {
+  const recorded = new Recorded();
+  recorded.apply([putAll({ a: "1", b: "22", c: "3" })]);
+  recorded.apply([del("b"), del("c"), put("bb", "later"), put("d", "later")]);
+  const page = (revision: number, limits: { readonly limit?: number; readonly bytesMax?: number }) => {
+    const found = new PastRange(recorded, { ...ALL, ...limits, revision }).run(new WorkBudget(1000));
+    if (found?.kind !== "page") return found?.kind;
+    return found.items.map(({ key }) => keyText(key)).join(" ") + (found.more ? " ..." : "");
+  };
+  t.equal(page(1, {}), "a b c");
+  t.equal(page(1, { limit: 2 }), "a b ...");
+  t.equal(page(1, { limit: 3 }), "a b c", "what was made later is nothing that follows");
+  t.equal(page(1, { bytesMax: 1 }), "a ...", "one at least");
+  t.equal(page(1, { bytesMax: 110 }), "a b ...");
+  t.equal(page(2, {}), "a c");
+  t.equal(page(5, {}), "a bb d");
+});
+
+t.test(
+  "ten thousand keys that were deleted at once cost some budget for each, and a turn's at most in a turn",
+  async (t) => {
+    const recorded = new Recorded();
+    const keys = Array.from({ length: 10_000 }, (_, index) => `k${10_000 + index}`);
+    for (let from = 0; from < keys.length; from += 500)
+      recorded.apply([putAll(Object.fromEntries(keys.slice(from, from + 500).map((key) => [key, "x"])))]);
+    recorded.apply([delRange("", undefined, { kind: "exactly", keys: 10_000 })]);
+    const search = new PastRange(recorded, { ...ALL, limit: 10_000, revision: 20 });
+    let total = 0;
+    let most = 0;
+    let found: ReturnType<PastRange["run"]>;
+    while (found === undefined) {
+      const budget = new WorkBudget(1000);
+      found = search.run(budget);
+      total += budget.spent;
+      most = Math.max(most, budget.spent);
+    }
+    t.equal(found.kind === "page" && found.items.length, 10_000);
+    t.ok(total < 150_000, `${total} in all`);
+    t.ok(most < 25_000, `${most} in a turn: a revision is looked at as a whole`);
+  },
+);

@@ -1,0 +1,37 @@
+import t from "tap";
+import { operationRefusal } from "../../../../src/core/kv/access/rights.ts";
+import { firstUnusedAt } from "../../../../src/core/kv/operations/advance-revision.ts";
+import { Asker, code } from "../test-bench.ts";
+import { put, text } from "../test-state.ts";
+
+const advance = (to: number) => ({ kind: "advance-revision", to }) as const;
+
+t.test("the revision only rises, and the next change follows it", async (t) => {
+  const asker = new Asker();
+  t.match(asker.ask(advance(0)), { result: { revision: 0 } });
+  t.match(asker.ask(advance(1)), { result: { revision: 1 } });
+  t.match(asker.ask(advance(1)), { result: { revision: 1 } });
+  t.match(asker.ask(advance(2 ** 48)), { result: { revision: 2 ** 48 } });
+  t.equal(code(asker.ask(advance(2 ** 48 + 1))), "bad_request not_applied");
+  t.same(asker.bench.state.events, []);
+  t.match(asker.ask(put("a", "1")), { result: { revision: 2 ** 48 + 1 } });
+  t.match(asker.ask(advance(5)), { result: { revision: 2 ** 48 + 1 } });
+});
+
+t.test(
+  "a revision of a restored cluster can be reached, but none that a later restore would reuse",
+  async (t) => {
+    const asker = new Asker();
+    const to = firstUnusedAt(Date.UTC(2027, 0));
+    const at = (wallMs: number) => code(asker.askUpgraded(advance(to), undefined, wallMs));
+    t.equal(at(Date.UTC(2026, 0)), "bad_request not_applied");
+    t.equal(at(Date.UTC(2028, 0)), "result");
+  },
+);
+
+t.test("whoever may write may advance to 1, and only an admin further", async (t) => {
+  const writer = { id: "ada", role: "read-write", prefix: text("app/") } as const;
+  t.equal(operationRefusal(writer, advance(1)), undefined);
+  t.match(operationRefusal({ ...writer, role: "read-only" }, advance(1)), /read-only/);
+  t.match(operationRefusal({ ...writer, prefix: text("") }, advance(2)), /role admin/);
+});

@@ -1,0 +1,78 @@
+import fc from "fast-check";
+import t from "tap";
+import { assert } from "../../../../src/core/base/assert.ts";
+import { type NodeId, nodeId } from "../../../../src/core/base/ids.ts";
+import { EMPTY_MAP, type ShardMap } from "../../../../src/core/kv/shards/map.ts";
+import { placementPlan, preferredLeaders } from "../../../../src/core/kv/shards/placement.ts";
+import { areLeadersEven } from "../../../../src/lab/shards/map-rules.ts";
+import { changed, nodesUpTo, settled, spread } from "./maps.ts";
+
+function mapOf(groups: readonly (readonly number[])[], isPinned = false): ShardMap {
+  return changed(
+    EMPTY_MAP,
+    groups.map((members) => ({ kind: "add-group", members: members.map(nodeId), isPinned })),
+  );
+}
+
+/** Follows the plans until there is none. */
+function placed(map: ShardMap, nodes: readonly NodeId[], roundsLeft = 100): ShardMap {
+  const plan = placementPlan(map, { members: nodes, available: nodes });
+  assert(roundsLeft > 0, "placement comes to an end");
+  return plan.length === 0 ? map : placed(settled(changed(map, plan)), nodes, roundsLeft - 1);
+}
+
+t.test("after nodes have joined or one has left, all hold equally many groups", async () => {
+  fc.assert(
+    fc.property(
+      fc.integer({ min: 1, max: 12 }),
+      fc.integer({ min: 4, max: 9 }),
+      fc.integer({ min: -1, max: 3 }),
+      (count, before, more) => {
+        const nodes = nodesUpTo(before + more);
+        const seats = placed(settled(spread(EMPTY_MAP, count, before)), nodes).groups.flatMap(
+          ({ members }) => members,
+        );
+        const loads = nodes.map((node) => seats.filter((seat) => seat === node).length);
+        return (
+          loads.reduce((sum, load) => sum + load) === 3 * count &&
+          Math.max(...loads) - Math.min(...loads) <= 1
+        );
+      },
+    ),
+    { numRuns: 40 },
+  );
+});
+
+t.test("groups stay while a node is only down, and pinned ones until a member leaves", async (t) => {
+  const crowded = [nodesUpTo(3), nodesUpTo(3)];
+  t.same(placementPlan(mapOf(crowded), { members: nodesUpTo(5), available: nodesUpTo(5).slice(1) }), []);
+  t.same(placed(mapOf(crowded, true), nodesUpTo(5)), mapOf(crowded, true));
+  t.match(placed(mapOf([[1, 2, 4]], true), nodesUpTo(3)).groups, [{ members: [1, 2, 3], isPinned: true }]);
+});
+
+t.test("with as many groups as nodes, each node leads one", async (t) => {
+  for (let count = 3; count <= 30; count++) {
+    const leaders = preferredLeaders(spread(EMPTY_MAP, count, count), nodesUpTo(count));
+    t.equal(new Set(leaders.values()).size, count);
+  }
+});
+
+t.test("leaders are living members, and no hand-overs would spread them better", async () => {
+  const some = (minLength: number, maxLength: number) =>
+    fc.subarray([...nodesUpTo(7)], { minLength, maxLength });
+  fc.assert(
+    fc.property(fc.array(some(3, 3)), some(5, 7), (memberships, alive) => {
+      const map = mapOf(memberships);
+      const leaders = preferredLeaders(map, alive);
+      const groups = map.groups.map((group) => ({
+        ...group,
+        members: group.members.filter((node) => alive.includes(node)),
+      }));
+      return (
+        groups.every(({ id, members }) => members.some((node) => node === leaders.get(id))) &&
+        areLeadersEven(groups, leaders)
+      );
+    }),
+    { numRuns: 300 },
+  );
+});

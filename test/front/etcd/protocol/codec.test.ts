@@ -1,0 +1,117 @@
+import { readFileSync } from "node:fs";
+import fc from "fast-check";
+import protobuf from "protobufjs";
+import t from "tap";
+import {
+  decode,
+  emptyMessage,
+  encodeFrame,
+  type Fields,
+  type MessageField,
+  type MessageName,
+  PREFIX_BYTES,
+  setField,
+} from "../../../../src/front/etcd/protocol/codec.ts";
+import { EtcdError } from "../../../../src/front/etcd/protocol/errors.ts";
+import { fromJson, toJson } from "../../../../src/front/etcd/protocol/json-codec.ts";
+import { FIELDS, type TxnRequest } from "../../../../src/front/etcd/protocol/messages.generated.ts";
+import type { Sparse } from "../../../../src/front/etcd/protocol/schema.ts";
+
+const NAMES = Object.keys(FIELDS) as MessageName[];
+const { root } = protobuf.parse(readFileSync("src/front/etcd/protocol/etcd.proto", "utf8"), {
+  keepCase: true,
+});
+const encode = (name: MessageName, message: object): Buffer =>
+  encodeFrame(name, message).subarray(PREFIX_BYTES);
+
+function drawOf(field: MessageField, depth: number): fc.Arbitrary<unknown> {
+  switch (field.kind) {
+    case "bool":
+      return fc.boolean();
+    case "bytes":
+      return fc.uint8Array().map((bytes) => Buffer.from(bytes));
+    case "string":
+      return fc.string({ unit: "grapheme" });
+    case "number":
+      if (field.is32Bits) return fc.integer({ min: 0, max: 2 ** 32 - 1 });
+      return field.isSigned ? fc.maxSafeInteger() : fc.maxSafeNat();
+    case "bigint":
+      return field.isSigned ? fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n) : fc.bigInt(0n, 2n ** 64n - 1n);
+    case "enum":
+      return fc.constantFrom(...field.names);
+    case "message":
+      return messageOf(field.type, depth + 1);
+  }
+}
+
+function messageOf(name: MessageName, depth = 0): fc.Arbitrary<Fields> {
+  const fields = FIELDS[name].filter(({ kind }) => kind !== "message" || depth < 3);
+  const values = fields.map((field) => fc.array(drawOf(field, depth), { maxLength: 2 }));
+  return fc.tuple(...values).map((drawn) => {
+    const message = emptyMessage(name);
+    for (const [index, field] of fields.entries())
+      for (const value of drawn[index]!) setField(name, message, field, value);
+    return message;
+  });
+}
+
+t.test("every message survives both codecs, and protobufjs reads the same from its bytes", async (t) => {
+  for (const name of NAMES) {
+    const type = root.lookupType(name);
+    const property = fc.property(messageOf(name), (message) => {
+      const bytes = encode(name, message);
+      const read = type.decode(bytes);
+      const theirJson = type.toObject(read, { longs: String, enums: String, bytes: String });
+      return [
+        decode(name, bytes),
+        decode(name, type.encode(read).finish()),
+        fromJson(name, JSON.parse(JSON.stringify(toJson(name, message))), 1000),
+        fromJson(name, theirJson, 1000),
+      ].every((copy) => encode(name, copy).equals(bytes));
+    });
+    t.doesNotThrow(() => fc.assert(property, { numRuns: 10 }), name);
+  }
+});
+
+t.test("damaged bytes are decoded, or refused as an invalid argument", async (t) => {
+  const property = fc.property(messageOf("TxnRequest"), fc.nat(), fc.nat(255), (message, place, byte) => {
+    const bytes = encode("TxnRequest", message);
+    bytes[place % (bytes.length || 1)] = byte;
+    try {
+      return Array.isArray(decode("TxnRequest", bytes).compare);
+    } catch (error) {
+      return error instanceof EtcdError && error.code === "InvalidArgument";
+    }
+  });
+  t.doesNotThrow(() => fc.assert(property));
+});
+
+t.test("a transaction with too many parts or levels is refused", async (t) => {
+  const wide = { compare: Array.from({ length: 11 }, () => ({})) };
+  let deep: Sparse<TxnRequest> = {};
+  for (let level = 0; level < 40; level++) deep = { success: [{ requestTxn: deep }] };
+  const tooMany = { message: "etcdserver: too many operations in txn request" };
+  t.equal(decode("TxnRequest", encode("TxnRequest", wide), 11).compare.length, 11);
+  t.throws(() => decode("TxnRequest", encode("TxnRequest", wide), 10), tooMany);
+  t.throws(() => decode("TxnRequest", encode("TxnRequest", deep)), tooMany);
+  t.throws(() => fromJson("TxnRequest", wide, 10), tooMany);
+  t.throws(() => fromJson("TxnRequest", deep, 1000), tooMany);
+});
+
+t.test("JSON may use either spelling and numbers, but never text in place of base64", async (t) => {
+  const given = { key: "YQ==", rangeEnd: "Yg==", limit: 2 ** 63, sort_order: 2, sortTarget: "MOD", other: 1 };
+  t.match(fromJson("RangeRequest", given, 1), {
+    rangeEnd: Buffer.from("b"),
+    limit: 2 ** 63,
+    sortOrder: "DESCEND",
+    sortTarget: "MOD",
+  });
+  for (const [json, message] of [
+    [{ key: "hello" }, "kvd: key must be a string in base64"],
+    [{ limit: "1.5" }, "kvd: limit must be a 64-bit integer"],
+    [{ limit: "9223372036854775808" }, "kvd: limit must be a 64-bit integer"],
+    [{ keys_only: "yes" }, "kvd: keys_only must be true or false"],
+    [{ sort_order: 7 }, "etcdserver: invalid sort option"],
+  ] as const)
+    t.throws(() => fromJson("RangeRequest", json, 1), { code: "InvalidArgument", message });
+});

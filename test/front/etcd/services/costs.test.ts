@@ -1,0 +1,190 @@
+// What Kubernetes' calls cost, counted at the door of a follower in an encrypted cluster.
+import t, { type Test } from "tap";
+import { present } from "../../../../src/core/base/assert.ts";
+import { UNSENT_BYTES_MAX } from "../../../../src/core/transport/stream-transport.ts";
+import type { RequestOf } from "../../../../src/front/etcd/protocol/grpc-client.ts";
+import type { WatchResponse } from "../../../../src/front/etcd/protocol/messages.generated.ts";
+import { ListCounts } from "../../../../src/front/etcd/services/list-counts.ts";
+import { range } from "../../../../src/front/etcd/services/range.ts";
+import { txn } from "../../../../src/front/etcd/services/txn.ts";
+import { watchService } from "../../../../src/front/etcd/services/watch-service.ts";
+import { ValueReferences } from "../../../../src/node/storage/state/value-references.ts";
+import { newToken } from "../../../../src/system/io/principal-token.ts";
+import { KeyedCluster } from "../../../node/runtime/access/keyed-cluster.ts";
+import { bytes, callOf, sent } from "./simulated-door.ts";
+import { under } from "./watcher.ts";
+
+const VALUE = new Uint8Array(4096).fill(7);
+const KEYS = Array.from({ length: 64 }, (_, index) => `pods/${100 + index}`);
+
+async function openDoor(t: Test) {
+  const cluster = new KeyedCluster();
+  const { revision } = await cluster.ended(cluster.admin.putAll(KEYS.map((key) => [key, VALUE] as const)));
+  const follower = cluster.nodes.findIndex((node) => node.status().role !== "leader");
+  const [node, stream] = [
+    present(cluster.nodes[follower], "one follows"),
+    present(cluster.doorStreams[follower], "one follows"),
+  ];
+  const client = cluster.door(follower);
+  const over = new AbortController();
+  t.teardown(() => over.abort());
+  await cluster.ended(client.floor());
+  const call = { ...callOf(client), signal: over.signal };
+  const lists = new ListCounts();
+  return {
+    cluster,
+    follower,
+    client,
+    stream,
+    revision,
+    list: (request: RequestOf<"KV.Range">) =>
+      range(sent("RangeRequest", { ...under("pods"), ...request }), call, lists),
+    update(name: string, modRevision = revision) {
+      const key = bytes(name);
+      const branches = {
+        success: [{ requestPut: { key, value: VALUE } }],
+        failure: [{ requestRange: { key } }],
+      };
+      return txn(sent("TxnRequest", { compare: [{ key, target: "MOD", modRevision }], ...branches }), call);
+    },
+    /** Returns the list to which the events will be added. */
+    async watch() {
+      const events: WatchResponse["events"][number][] = [];
+      async function* requests() {
+        yield sent("WatchRequest", { createRequest: { ...under("pods"), prevKv: true } });
+      }
+      const { Watch } = watchService({ client, ...cluster.seams() });
+      void (async () => {
+        for await (const response of Watch(requests(), call))
+          events.push(...sent("WatchResponse", response).events);
+      })();
+      await cluster.runFor(100);
+      return events;
+    },
+    /** The size of each message on the stream, and of all on the network together, in whole values. */
+    async costOf<Answer>(act: () => Promise<Answer>) {
+      const { applied } = node.status();
+      for (const way of [stream, stream.other, cluster]) way.sent.length = 0;
+      const answer = await cluster.ended(act());
+      await cluster.runFor(40);
+      const values = (length: number): number => Math.floor(length / VALUE.length);
+      const cost = {
+        slots: node.status().applied - applied,
+        toNode: stream.sent.map(values),
+        toDoor: stream.other.sent.map(values),
+        onNetwork: values(cluster.sent.reduce((sum, length) => sum + length, 0)),
+      };
+      return { answer, cost };
+    },
+  };
+}
+
+t.test(
+  "an update is one slot and one message each way, and its value crosses the network three times",
+  async (t) => {
+    const door = await openDoor(t);
+    const { answer, cost } = await door.costOf(() => door.update("pods/100"));
+    t.ok(answer.succeeded);
+    t.same(cost, { slots: 1, toNode: [1], toDoor: [0], onNetwork: 3 });
+    const conflict = await door.costOf(() => door.update("pods/100"));
+    t.equal(conflict.answer.responses?.[0]?.responseRange?.kvs?.[0]?.modRevision, door.revision + 1);
+    t.same(
+      conflict.cost,
+      { slots: 1, toNode: [1, 0], toDoor: [0, 1], onNetwork: 3 },
+      "a conflict adds a local read",
+    );
+  },
+);
+
+t.test("updates share slots as puts do", async (t) => {
+  const door = await openDoor(t);
+  const { answer, cost } = await door.costOf(() => Promise.all(KEYS.map((key) => door.update(key))));
+  t.ok(answer.every(({ succeeded }) => succeeded));
+  t.ok(cost.slots <= KEYS.length / 4, `${cost.slots} slots`);
+});
+
+t.test("a page with its count is one message each way, also after a page from another door", async (t) => {
+  const door = await openDoor(t);
+  const { revision } = door;
+  const pages = [
+    [{}, 64],
+    [{ key: bytes("pods/109\0"), revision }, 54],
+    [{ key: bytes("pods/129\0"), revision }, 34],
+  ] as const;
+  for (const [request, count] of pages) {
+    const { answer, cost } = await door.costOf(() => door.list({ ...request, limit: 10 }));
+    t.same([answer.kvs.length, answer.count, answer.more], [10, count, true]);
+    t.same(cost, { slots: 0, toNode: [0], toDoor: [10], onNetwork: 0 });
+  }
+});
+
+t.test("a compare of revisions and a list of keys read no value from the disk", async (t) => {
+  const door = await openDoor(t);
+  const { cluster, client } = door;
+  const { leaseId } = await cluster.ended(client.grantLease({ ttlMs: 600_000 }));
+  // The last slice that was written stays in memory, so another one has to follow it.
+  for (const key of ["pods/leased", "other"]) {
+    await cluster.ended(client.put(key, VALUE, { leaseId }));
+    await cluster.runFor(8000);
+  }
+  const reads = t.capture(ValueReferences.prototype, "resolve", ValueReferences.prototype.resolve);
+  const { kvs } = await cluster.ended(door.list({ keysOnly: true }));
+  t.same(
+    kvs.map(({ lease }) => lease),
+    [...KEYS.map(() => 0n), BigInt(leaseId)],
+  );
+  await cluster.ended(client.range({ keysOnly: true }));
+  await cluster.ended(door.update("pods/100"));
+  t.equal(reads().length, 0);
+  await cluster.ended(client.get("pods/101"));
+  t.equal(reads().length, 1, "a get does read one");
+});
+
+t.test("an event is one message with both values, and the door does not ask for it", async (t) => {
+  const door = await openDoor(t);
+  const events = await door.watch();
+  for (const key of KEYS.slice(0, 3)) {
+    const { cost } = await door.costOf(() => door.cluster.admin.put(key, VALUE));
+    t.same(cost, { slots: 1, toNode: [], toDoor: [2], onNetwork: 3 });
+  }
+  t.same(
+    events.map(({ prevKv }) => prevKv?.value.length),
+    [4096, 4096, 4096],
+  );
+});
+
+t.test("a watch gets each change once, although pages fill and a full stream refuses parts", async (t) => {
+  const { cluster, stream, watch } = await openDoor(t);
+  const events = await watch();
+  const revisions: number[] = [];
+  for (let turn = 0; turn < 20; turn++) {
+    stream.other.unsentBytes = turn === 2 || turn === 12 ? UNSENT_BYTES_MAX : 0;
+    revisions.push((await cluster.ended(cluster.admin.put("pods/large", new Uint8Array(100_000)))).revision);
+    await cluster.runFor(40);
+  }
+  await cluster.runFor(20_000, () => events.length >= revisions.length);
+  t.same(
+    events.map(({ kv }) => kv?.modRevision),
+    revisions,
+  );
+});
+
+t.test(
+  "the node checks the rights of the door's callers, also after the door has started again",
+  async (t) => {
+    const { cluster, follower } = await openDoor(t);
+    await cluster.principal(newToken("app"), "app/");
+    const stored = present(cluster.nodes[follower]?.principals().get("app"), "it was created");
+    // This door believes that the principal may do everything.
+    const client = cluster.door(follower).onBehalfOf({ rights: { ...stored, id: "app", prefix: bytes("") } });
+    const own = { start: bytes("app/"), end: bytes("app0"), limit: 1, keysOnly: false };
+    t.equal(await cluster.codeOf(client.put("app/a", "")), "done");
+    t.equal(await cluster.codeOf(client.listPage({ ...own, alsoCounts: own })), "done");
+    t.equal(await cluster.codeOf(client.put("pods/100", "")), "forbidden");
+    t.equal(await cluster.codeOf(client.get("pods/100")), "forbidden");
+    t.equal(
+      await cluster.codeOf(client.listPage({ ...own, alsoCounts: { ...own, end: undefined } })),
+      "forbidden",
+    );
+  },
+);

@@ -1,0 +1,103 @@
+import { Readable } from "node:stream";
+import t from "tap";
+import { prefixGrant } from "../../../../src/core/kv/access/grants.ts";
+import { bytes, SimulatedDoor } from "./simulated-door.ts";
+
+/** Sends the ids on one stream, and returns each answer as `ID:TTL`. */
+async function renew(door: SimulatedDoor, ids: readonly bigint[]): Promise<string[]> {
+  const responses = door.leases.LeaseKeepAlive(Readable.from(ids.map((ID) => ({ ID }))), door.call());
+  return (await door.wait(Readable.from(responses).toArray())).map(({ ID, TTL }) => `${ID}:${TTL}`);
+}
+
+t.test("a grant reports the time to live that it got, and picks an id with large low bits", async (t) => {
+  const door = await SimulatedDoor.with(t);
+  const { ID, TTL } = await door.ask("Lease.LeaseGrant", { TTL: -5 });
+  t.equal(TTL, 2);
+  t.ok(BigInt.asIntN(32, ID) >= 2 ** 24, `CoreDNS may take ${ID} as a TTL`);
+  await door.ask("Lease.LeaseGrant", { ID: ID + 1n });
+  t.equal(
+    (await door.ask("Lease.LeaseGrant", {})).ID,
+    ID + 2n,
+    "ids ascend, and pass over one that is taken",
+  );
+  t.match(await door.ask("Lease.LeaseGrant", { ID: 5n, TTL: 9e9 }), { ID: 5n, TTL: 3650 * 86_400 });
+  await t.rejects(door.ask("Lease.LeaseGrant", { ID: 5n }), /lease already exists/);
+  await t.rejects(door.ask("Lease.LeaseGrant", { TTL: 9e9 + 1 }), /too large lease TTL/);
+});
+
+t.test("an id keeps all 64 bits in lists, keys, compares and the history", async (t) => {
+  const door = await SimulatedDoor.with(t);
+  const key = bytes("a");
+  for (const ID of [-1n, 1n - 2n ** 63n, 2n ** 53n - 1n, 2n ** 53n, 2n ** 63n - 1n]) {
+    t.equal((await door.ask("Lease.LeaseGrant", { ID, TTL: 60 })).ID, ID);
+    t.same((await door.ask("Lease.LeaseLeases", {})).leases, [{ ID }]);
+    t.same(await renew(door, [ID, ID - 1n]), [`${ID}:60`, `${ID - 1n}:0`]);
+    const { header } = await door.ask("KV.Put", { key, lease: ID });
+    const compare = [
+      { key, target: "LEASE", result: "EQUAL", lease: ID },
+      { key, target: "LEASE", result: "GREATER", lease: ID - 1n },
+      { key, target: "LEASE", result: ID < 0n ? "LESS" : "GREATER", lease: 0n },
+    ] as const;
+    t.ok((await door.ask("KV.Txn", { compare })).succeeded);
+    t.equal((await door.ask("KV.Range", { key })).kvs[0]?.lease, ID);
+    await door.ask("Lease.LeaseRevoke", { ID });
+    t.equal((await door.ask("KV.Range", { key, revision: header?.revision })).kvs[0]?.lease, ID);
+  }
+});
+
+t.test("a lease lives while it is renewed, and is unknown once it has ended", async (t) => {
+  const door = await SimulatedDoor.with(t);
+  await door.ask("Lease.LeaseGrant", { ID: 5n, TTL: 10 });
+  await door.ask("KV.Put", { key: bytes("a"), lease: 5n });
+  await door.store.world.run(6000);
+  const left = await door.ask("Lease.LeaseTimeToLive", { ID: 5n, keys: true });
+  t.same([left.TTL, left.grantedTTL, `${left.keys}`], [3, 10, "a"]);
+  t.same(await renew(door, [-1n, 6n, 5n, 0n]), ["-1:0", "6:0", "5:10", "0:0"], "answers keep their order");
+  t.equal((await door.ask("Lease.LeaseTimeToLive", { ID: 5n })).TTL, 9);
+  t.match(await door.ask("Lease.LeaseRevoke", { ID: 5n }), { header: { revision: 3 } });
+  t.same(await door.contents(), []);
+  for (const ID of [5n, 2n ** 60n]) {
+    t.match(await door.ask("Lease.LeaseTimeToLive", { ID }), { ID, TTL: -1, header: { revision: 3 } });
+    await t.rejects(door.ask("Lease.LeaseRevoke", { ID }), /requested lease not found/);
+  }
+});
+
+t.test("the list has every lease, also beyond one page", async (t) => {
+  const door = await SimulatedDoor.with(t);
+  for (const ID of [1n, 2n, 3n]) await door.ask("Lease.LeaseGrant", { ID, TTL: 600 });
+  const leases = door.client.leases.bind(door.client);
+  door.client.leases = (options) => leases({ ...options, limit: 2 });
+  t.same((await door.ask("Lease.LeaseLeases", {})).leases, [{ ID: 1n }, { ID: 2n }, { ID: 3n }]);
+});
+
+t.test("a principal with a prefix reaches only its own leases", async (t) => {
+  const door = await SimulatedDoor.with(t);
+  await door.ask("Lease.LeaseGrant", { ID: 1n, TTL: 600 });
+  door.caller = door.client.limitedTo({ id: "app", role: "read-write", prefix: bytes("app/") });
+  await door.ask("Lease.LeaseGrant", { ID: 2n, TTL: 600 });
+  t.same(await renew(door, [1n, 2n]), ["1:0", "2:600"]);
+  t.equal((await door.ask("Lease.LeaseTimeToLive", { ID: 1n })).TTL, -1);
+  await t.rejects(door.ask("Lease.LeaseRevoke", { ID: 1n }), /lease not found/);
+  await t.rejects(door.ask("KV.Put", { key: bytes("app/a"), lease: 1n }), /lease not found/);
+  await t.rejects(door.ask("Lease.LeaseLeases", {}), /permission denied/);
+});
+
+t.test("a user gets the list, and a lease's keys, only if it may read them all", async (t) => {
+  const door = await SimulatedDoor.with(t);
+  for (const [lease, key] of [
+    [1n, "app/a"],
+    [2n, "other"],
+  ] as const) {
+    await door.ask("Lease.LeaseGrant", { ID: lease, TTL: 600 });
+    await door.ask("KV.Put", { key: bytes(key), lease });
+  }
+  const grants = [prefixGrant("read", bytes("app/"))];
+  door.rights = { id: "ada", role: "none", prefix: bytes(""), grants };
+  door.caller = door.client.limitedTo(door.rights);
+  await t.rejects(door.ask("Lease.LeaseLeases", {}), /permission denied/);
+  await t.rejects(door.wait(door.caller.leases()), /cannot list all leases/);
+  await t.rejects(door.ask("Lease.LeaseTimeToLive", { ID: 2n, keys: true }), /permission denied/);
+  t.equal((await door.ask("Lease.LeaseTimeToLive", { ID: 2n })).grantedTTL, 600);
+  await door.wait(door.client.revokeLease(2));
+  t.same((await door.ask("Lease.LeaseLeases", {})).leases, [{ ID: 1n }]);
+});

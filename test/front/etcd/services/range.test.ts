@@ -1,0 +1,161 @@
+import { Readable } from "node:stream";
+import t from "tap";
+import type { RequestOf } from "../../../../src/front/etcd/protocol/grpc-client.ts";
+import { ListCounts } from "../../../../src/front/etcd/services/list-counts.ts";
+import { rangeParts } from "../../../../src/front/etcd/services/range-stream.ts";
+import { select } from "../../../../src/front/etcd/services/selection.ts";
+import { ALL_KEYS, bytes, pairs, SimulatedDoor, sent } from "./simulated-door.ts";
+
+/** Makes the store answer in pages of two keys, and calls `between` after each. */
+function shortenPages({ client }: SimulatedDoor, between = async (): Promise<unknown> => undefined): void {
+  const range = client.range.bind(client);
+  client.range = async (options) => {
+    const page = await range({ ...options, limit: Math.min(options?.limit ?? 2, 2) });
+    await between();
+    return page;
+  };
+  const listPage = client.listPage.bind(client);
+  client.listPage = async (query, options) => {
+    const page = await listPage({ ...query, limit: Math.min(query.limit, 2) }, options);
+    await between();
+    return page;
+  };
+}
+
+t.test("a range is filtered, sorted and cut, and its count ignores all three", async (t) => {
+  const door = await SimulatedDoor.with(t, "c=1", "a=4", "e=2", "b=5", "d=3", "c=9");
+  shortenPages(door);
+  const cases: [RequestOf<"KV.Range">, string, more: boolean][] = [
+    [{ limit: 3 }, "a=4 b=5 c=9", true],
+    [{ limit: 5, keysOnly: true }, "a= b= c= d= e=", false],
+    [{ countOnly: true, limit: 1 }, "", false],
+    [{ sortOrder: "DESCEND", limit: 2 }, "e=2 d=3", true],
+    [{ sortTarget: "CREATE", limit: 1 }, "c=9", true],
+    [{ sortTarget: "VERSION", sortOrder: "DESCEND" }, "c=9 a=4 b=5 d=3 e=2", false],
+    [{ sortTarget: "VALUE", sortOrder: "ASCEND", keysOnly: true }, "e= d= a= b= c=", false],
+    [{ minModRevision: 5, limit: 1 }, "b=5", true],
+    [{ maxCreateRevision: 4, minModRevision: 4, sortTarget: "MOD" }, "e=2 c=9", false],
+  ];
+  for (const [request, expected, more] of cases) {
+    const reply = await door.ask("KV.Range", { ...ALL_KEYS, ...request });
+    t.same(
+      [pairs(reply.kvs).join(" "), reply.more, reply.count],
+      [expected, more, 5],
+      JSON.stringify(request),
+    );
+  }
+  const inverted = await door.ask("KV.Range", { key: bytes("e"), rangeEnd: bytes("a") });
+  t.match(inverted, { count: 0, header: { revision: 7 } });
+});
+
+t.test(
+  "all pages of a range and its count have one revision, whatever is written between them",
+  async (t) => {
+    const door = await SimulatedDoor.with(t, "a=1", "b=1", "c=1", "d=1", "e=1");
+    shortenPages(door, () => door.client.deleteRange({ start: "c" }));
+    const { kvs, count, header } = await door.ask("KV.Range", { ...ALL_KEYS, limit: 3 });
+    t.same([pairs(kvs), count, header?.revision], [["a=1", "b=1", "c=1"], 5, 6]);
+    t.ok(door.heldBytes > 0, "the reply counts against the door's memory");
+  },
+);
+
+t.test(
+  "a list in pages is counted once, and after that only the keys that another door has served",
+  async (t) => {
+    const door = await SimulatedDoor.with(t, ...[..."abcdefg"].map((key) => `${key}=1`));
+    const listPage = door.client.listPage.bind(door.client);
+    const counted: number[] = [];
+    door.client.listPage = async (query, options) => {
+      const reply = await listPage(query, options);
+      counted.push(reply.count);
+      return reply;
+    };
+    const leftFrom = async (start: string, revision: number): Promise<number> =>
+      (await door.ask("KV.Range", { ...ALL_KEYS, key: bytes(start), limit: 1, revision })).count;
+    t.equal(await leftFrom("\0", 0), 7);
+    await door.ask("KV.Put", { key: bytes("z") });
+    t.same([await leftFrom("a\0", 8), await leftFrom("d\0", 8)], [6, 3]);
+    t.same(counted, [7, 0, 2]);
+    t.same([await leftFrom("b", 8), await leftFrom("c", 0)], [6, 6], "an earlier page, and another revision");
+  },
+);
+
+t.test("only the latest lists are remembered", async (t) => {
+  const [lists, reader] = [new ListCounts(), {}];
+  const rest = (revision: number) => ({ start: bytes("a"), end: undefined, revision });
+  for (let revision = 1; revision <= 1025; revision++) lists.remember(rest(revision), reader, revision);
+  t.equal(lists.plan(rest(2), reader).total(0), 2);
+  t.same(lists.plan(rest(1), reader).counted, rest(1));
+  t.same(lists.plan(rest(2), {}).counted, rest(2), "and only for the caller that has read them");
+});
+
+t.test("a range beyond its bound is refused, and a sorted one holds only what it returns", async (t) => {
+  const value = new Uint8Array(2 ** 20);
+  let [pages, heldBytes] = [0, 0];
+  const view = {
+    count: async () => 1000,
+    async *pages() {
+      for (pages = 1; pages <= 1000; pages++) {
+        const record = { value, createRevision: pages, modRevision: pages, version: 1, leaseId: 0 };
+        yield [{ key: bytes(`${pages}`), record }];
+      }
+    },
+  };
+  const call = {
+    hold(count: number) {
+      heldBytes += count;
+    },
+  };
+  const request = (limit: number) => sent("RangeRequest", { sortTarget: "MOD", sortOrder: "DESCEND", limit });
+  t.match(await select(request(2), view, call), {
+    kvs: [{ modRevision: 1000 }, { modRevision: 999 }],
+    more: true,
+  });
+  t.equal(Math.round(heldBytes / 2 ** 20), 3);
+  await t.rejects(select(request(0), view, call), { code: "ResourceExhausted", message: /at most 64 MiB/ });
+  t.equal(pages, 64, "the rest is not read");
+  await t.rejects(select(sent("RangeRequest", {}), view, call), /a range may return at most 256 MiB/);
+});
+
+t.test("the parts of a stream make up the reply to a range, and show one revision", async (t) => {
+  const door = await SimulatedDoor.with(t, "c=1", "a=4", "e=2", "b=5", "d=3");
+  const partsOf = (request: RequestOf<"KV.Range">) => {
+    const parts = rangeParts(
+      sent("RangeRequest", { ...ALL_KEYS, ...request }),
+      door.call(),
+      new ListCounts(),
+    );
+    return door.wait(
+      Readable.from(parts)
+        .map((part) => sent("RangeResponse", part))
+        .toArray(),
+    );
+  };
+  let between = async (): Promise<unknown> => undefined;
+  shortenPages(door, () => between());
+  const requests = [
+    {},
+    { limit: 4 },
+    { limit: 5, keysOnly: true },
+    { revision: 4, limit: 1 },
+    { countOnly: true },
+    { key: bytes("x") },
+  ];
+  for (const request of requests) {
+    const parts = await partsOf(request);
+    const merged = { ...parts.at(-1), kvs: parts.flatMap(({ kvs }) => kvs) };
+    t.same(merged, await door.ask("KV.Range", { ...ALL_KEYS, ...request }), JSON.stringify(request));
+  }
+  between = () => door.client.put("e", "later");
+  t.same(
+    (await partsOf({})).map(({ header, kvs }) => [header?.revision, ...pairs(kvs)]),
+    [
+      [undefined, "a=4", "b=5"],
+      [undefined, "c=1", "d=3"],
+      [6, "e=2"],
+    ],
+  );
+  await door.ask("KV.Compact", { revision: 5 });
+  await t.rejects(partsOf({ revision: 4 }), /compacted/);
+  await t.rejects(partsOf({ sortOrder: "DESCEND" }), { code: "Unimplemented" });
+});

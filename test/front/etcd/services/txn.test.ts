@@ -1,0 +1,120 @@
+import t from "tap";
+import type { RequestOf } from "../../../../src/front/etcd/protocol/grpc-client.ts";
+import type { Compare, RequestOp } from "../../../../src/front/etcd/protocol/messages.generated.ts";
+import type { Sparse } from "../../../../src/front/etcd/protocol/schema.ts";
+import { refusal } from "../../../client/world.ts";
+import { ALL_KEYS, bytes, pairs, SimulatedDoor } from "./simulated-door.ts";
+
+type Operation = Sparse<RequestOp>;
+
+const put = (key: string, value = "new"): Operation => ({
+  requestPut: { key: bytes(key), value: bytes(value), prevKv: true },
+});
+const remove = (key: string, end = ""): Operation => ({
+  requestDeleteRange: { key: bytes(key), rangeEnd: bytes(end), prevKv: true },
+});
+const nested = (requestTxn: RequestOf<"KV.Txn">): Operation => ({ requestTxn });
+const LIST: Operation = { requestRange: ALL_KEYS };
+const NEVER: Sparse<Compare> = { key: bytes("a"), target: "VERSION", result: "LESS", version: 0 };
+
+t.test("each range sees the writes before it, and none after it", async (t) => {
+  const door = await SimulatedDoor.with(t, "a=1", "b=2", "c=3", "d=4");
+  const success = [LIST, put("b"), LIST, remove("c"), remove("c", "e"), LIST, put("aa"), LIST];
+  const { responses, header } = await door.ask("KV.Txn", { success });
+  const lists = responses.flatMap(({ responseRange }) => responseRange ?? []);
+  t.same(
+    lists.map(({ kvs, count, header }) => `${pairs(kvs).join(" ")}, ${count} at ${header?.revision}`),
+    ["a=1 b=2 c=3 d=4, 4 at 5", "a=1 b=new c=3 d=4, 4 at 6", "a=1 b=new, 2 at 6", "a=1 aa=new b=new, 3 at 6"],
+  );
+  t.same(pairs([responses[1]?.responsePut?.prevKv, responses[6]?.responsePut?.prevKv]), ["b=2", "none"]);
+  t.same(
+    pairs(responses[4]?.responseDeleteRange?.prevKvs),
+    ["d=4"],
+    "a key that is deleted twice counts once",
+  );
+  t.equal(header?.revision, 6);
+});
+
+t.test(
+  "compares follow etcd for absent keys, empty ranges and numbers that kvd cannot represent",
+  async (t) => {
+    const door = await SimulatedDoor.with(t, "a=1", "b=2");
+    const cases: [Sparse<Compare>, boolean][] = [
+      [{ key: bytes("a"), target: "VALUE", result: "NOT_EQUAL", value: bytes("2") }, true],
+      [{ key: bytes("none"), target: "VALUE", result: "NOT_EQUAL", value: bytes("2") }, false],
+      [{ ...ALL_KEYS, target: "MOD", result: "LESS", modRevision: 3 }, false],
+      [{ ...ALL_KEYS, target: "CREATE", result: "GREATER", createRevision: 1 }, true],
+      [{ key: bytes("b"), rangeEnd: bytes("a"), target: "VERSION" }, true],
+      [{ key: bytes("b"), rangeEnd: bytes("a"), target: "VALUE" }, false],
+      [{ key: bytes("a"), target: "MOD", result: "GREATER", modRevision: -1 }, true],
+      [{ key: bytes("a"), target: "LEASE", lease: 2n ** 62n }, false],
+      [{ key: bytes("a"), target: "LEASE" }, true],
+    ];
+    for (const [index, [compare, holds]] of cases.entries())
+      t.equal((await door.ask("KV.Txn", { compare: [compare] })).succeeded, holds, `case ${index}`);
+    const empty = await door.ask("KV.Txn", { success: [nested({})] });
+    t.match(empty, {
+      succeeded: true,
+      header: { revision: 3 },
+      responses: [{ responseTxn: { succeeded: true } }],
+    });
+  },
+);
+
+t.test("a transaction with a fault is refused, and writes nothing", async (t) => {
+  const door = await SimulatedDoor.with(t, "a=1");
+  const future: Operation = { requestRange: { key: bytes("a"), revision: 9 } };
+  const foreignLease: Operation = { requestPut: { key: bytes("c"), lease: -1n } };
+  const lists = (count: number): Operation[] => Array.from({ length: count }, () => LIST);
+  const cases: [Operation[], RegExp][] = [
+    [lists(128), /too many operations/],
+    [[nested({ success: lists(127) })], /too many operations/],
+    [Array.from({ length: 20 }, () => nested({ success: lists(60) })), /too many operations/],
+    [[{}], /key not found/],
+    [[put("b")], /duplicate key/],
+    [[nested({ failure: [remove("a", "\0")] })], /duplicate key/],
+    [[{ requestPut: { key: bytes("c"), ignoreValue: true } }], /key not found/],
+    [[foreignLease], /lease not found/],
+    [[nested({ success: [future] })], /future revision/],
+  ];
+  for (const [operations, error] of cases)
+    await t.rejects(door.ask("KV.Txn", { success: [put("b"), ...operations] }), error);
+  t.same(await door.contents(), ["a=1"]);
+  const branches = { compare: [NEVER], success: [put("b", "x"), future, foreignLease], failure: [put("b")] };
+  await door.ask("KV.Txn", { success: [nested(branches)] });
+  t.same(await door.contents(), ["a=1", "b=new"], "a branch that does not run may have these faults");
+});
+
+t.test("a large reply is whole although the store's first answer was lost", async (t) => {
+  const old = `a=${"x".repeat(10_000)}`;
+  const door = await SimulatedDoor.with(t, old);
+  let writes = 0;
+  for (const node of door.store.nodes)
+    node.intercept = ({ kind }) => (kind === "mutate" && writes++ === 0 ? "execute-and-drop" : undefined);
+  const get: Operation = { requestRange: { key: bytes("a") } };
+  const { responses, header } = await door.ask("KV.Txn", { success: [get, put("a")] });
+  t.ok(writes > 1, "the write was sent again");
+  t.same(pairs([responses[0]?.responseRange?.kvs[0], responses[1]?.responsePut?.prevKv]), [old, old]);
+  t.same([header?.revision, door.store.world.revision], [3, 3]);
+});
+
+t.test("if the reply cannot be read after a write, the outcome is unknown", async (t) => {
+  const door = await SimulatedDoor.with(t, "a=1");
+  for (const node of door.store.nodes)
+    node.intercept = ({ kind }) =>
+      kind === "range" ? refusal("compacted", "not_applied", "gone") : undefined;
+  await t.rejects(door.ask("KV.Txn", { success: [put("a")] }), { code: "Unavailable", message: /timed out/ });
+  await t.rejects(door.ask("KV.Txn", { success: [LIST] }), /has been compacted/);
+});
+
+t.test("a principal's transaction that reads beyond its prefix writes nothing", async (t) => {
+  const door = await SimulatedDoor.with(t, "secret=1");
+  door.caller = door.client.limitedTo({ id: "app", role: "read-write", prefix: bytes("app/") });
+  await t.rejects(door.ask("KV.Txn", { success: [put("app/a"), LIST] }), /permission denied/);
+  await t.rejects(door.ask("KV.Range", { ...ALL_KEYS, countOnly: true }), /permission denied/);
+  await t.rejects(door.ask("KV.Compact", { revision: 2 }), /permission denied/);
+  t.same(await door.contents(), ["secret=1"]);
+  const own: Operation = { requestRange: { key: bytes("app/"), rangeEnd: bytes("app0") } };
+  const { responses } = await door.ask("KV.Txn", { success: [put("app/a"), own] });
+  t.same(pairs(responses[1]?.responseRange?.kvs), ["app/a=new"]);
+});

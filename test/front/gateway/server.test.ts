@@ -1,0 +1,36 @@
+import { once } from "node:events";
+import { type AddressInfo, connect, type Socket } from "node:net";
+import { connect as connectTls } from "node:tls";
+import t from "tap";
+import { PASS_HANDSHAKES } from "../../../src/front/gateway/intake.ts";
+import { boundedServer } from "../../../src/front/gateway/server.ts";
+import { threeNodes } from "../../client/world.ts";
+import { TEST_CERT, TEST_KEY } from "./certificate.ts";
+
+t.test("a pass begins only a few TLS handshakes, and a silent connection takes no turn", async (t) => {
+  const { world } = threeNodes();
+  const tls = { cert: TEST_CERT, key: TEST_KEY };
+  const server = boundedServer(() => {}, { connectionsMax: 99, tls }, world);
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { address: host, port } = server.address() as AddressInfo;
+  const accepted: Socket[] = [];
+  let secured = 0;
+  server.on("connection", (socket: Socket) => accepted.push(socket)).on("secureConnection", () => secured++);
+  const silent = Array.from({ length: PASS_HANDSHAKES }, () => connect({ host, port }));
+  const clients = Array.from({ length: 10 }, () => connectTls({ host, port, ca: TEST_CERT }));
+  t.teardown(() => {
+    for (const socket of [...silent, ...clients, ...accepted]) socket.destroy();
+    server.close();
+  });
+  const unread = () => accepted.filter((socket) => socket.readableLength > 0).length;
+  while (secured < PASS_HANDSHAKES || secured + unread() < clients.length) await new Promise(setImmediate);
+  t.equal(secured, PASS_HANDSHAKES);
+  await world.run(1);
+  while (secured < clients.length) await once(server, "secureConnection");
+  await world.run(60_000);
+  t.equal(
+    accepted.filter((socket) => socket.destroyed).length,
+    silent.length,
+    "only the silent ones are closed",
+  );
+});

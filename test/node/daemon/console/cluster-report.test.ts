@@ -1,0 +1,41 @@
+import t from "tap";
+import { slot } from "../../../../src/core/base/ids.ts";
+import { clusterReport, loneReport } from "../../../../src/node/daemon/console/cluster-report.ts";
+import { surveyed } from "../../../tools/monitor/surveyed.ts";
+
+const FOLLOWER = {
+  role: "follower",
+  leader: { name: "n1", host: "127.0.0.1", port: 7400 },
+  voters: ["n1", "n2", "n3"],
+  clusterId: Uint8Array.of(1),
+  chosen: slot(20_000),
+  applied: slot(20_000),
+  alarms: [],
+  damaged: 0,
+} as const;
+const MEMBERS = surveyed([
+  { status: { ...FOLLOWER, role: "leader", serving: true } },
+  { status: { ...FOLLOWER, alarms: ["fenced: its state differs"] } },
+  { status: { ...FOLLOWER, applied: slot(5) } },
+  { status: FOLLOWER },
+]);
+
+t.test("the report says who is behind and what helps, and counts no learner as a spare voter", async (t) => {
+  const later = MEMBERS.map((member) => (member.name === "n1" ? { ...member, status: undefined } : member));
+  t.equal(clusterReport({ earlier: later, later }).spareVoters, 0);
+  t.match(clusterReport({ earlier: MEMBERS, later: MEMBERS }), {
+    leader: "n1",
+    spareVoters: 1,
+    members: [{ role: "leader" }, {}, { figures: { lagSlots: 19_995 } }, { role: "learner" }],
+    findings: [{ remedy: /kvadm refetch n2/ }, { subject: "n3", evidence: /behind/ }],
+  });
+});
+
+t.test("a follower that cannot ask the others reports its own alarms and no outage", async (t) => {
+  const { leader, outage, findings } = loneReport(MEMBERS[1]!.status, MEMBERS[1]!.address);
+  t.strictSame([leader, outage], ["n1", undefined]);
+  t.strictSame(
+    findings.map(({ subject }) => subject),
+    ["n2", "console"],
+  );
+});

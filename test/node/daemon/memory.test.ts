@@ -1,0 +1,31 @@
+import { execFileSync } from "node:child_process";
+import t from "tap";
+
+/** Runs the timer's checks by hand, in a process of its own, and prints what has happened after each. */
+const SCRIPT = `
+  import { setTimeout as sleep } from "node:timers/promises";
+  import { paceCollections } from "${new URL("../../../src/node/daemon/memory.js", import.meta.url)}";
+  import { libc } from "${new URL("../../../src/system/io/kernel/libc.js", import.meta.url)}";
+  let [check, trims, isCollected] = [undefined, 0, false];
+  globalThis.setInterval = (action) => ({ unref: () => (check = action) });
+  const trim = libc().malloc_trim;
+  libc().malloc_trim = (kept) => [trim?.(kept), trims++];
+  const registry = new FinalizationRegistry(() => (isCollected = true));
+  paceCollections();
+  for (const _ of [1, 2]) check();
+  console.log("at rest: trims " + trims);
+  let garbage = Buffer.alloc(8_000_000);
+  registry.register(garbage, 0);
+  for (const _ of [1, 2]) gc();
+  garbage = undefined;
+  check();
+  for (let turn = 0; turn < 2000 && !isCollected; turn++) await sleep(10);
+  check();
+  console.log("after growth: trims " + trims + ", collected " + isCollected);
+  registry.unregister(check);`;
+
+t.test("old garbage far below the heap's limit is collected, and its pages are returned", async (t) => {
+  const flags = ["--expose-gc", "--no-memory-reducer", "--input-type=module", "--eval", SCRIPT];
+  const printed = execFileSync(process.execPath, flags, { encoding: "utf8" });
+  t.equal(printed, "at rest: trims 0\nafter growth: trims 1, collected true\n");
+});

@@ -1,0 +1,41 @@
+import t from "tap";
+import type { KeyChange } from "../../../../src/core/wire/request-messages.ts";
+import { changedKeys } from "../../../../src/node/runtime/access/node-keyring.ts";
+import type { NodeKeys } from "../../../../src/node/runtime/access/node-keys.ts";
+
+const key = (fill: number): Uint8Array => new Uint8Array(32).fill(fill);
+const pair = (fill: number) => ({ publicKey: key(fill), privateKey: key(fill) });
+const first = pair(1);
+const START: NodeKeys = { pairs: [first], clusterKeys: [key(1)], founder: undefined };
+const fills = (keys: readonly Uint8Array[]): readonly (number | undefined)[] => keys.map(([fill]) => fill);
+
+function after(...changes: readonly KeyChange[]): NodeKeys {
+  let made = 1;
+  const deps = { known: first, newPair: () => pair(++made) };
+  return changes.reduce((keys, change) => changedKeys(keys, change, deps), START);
+}
+
+t.test("a cluster key is taken, then used, then the only one, however often each step is made", async (t) => {
+  const [add, use, keep] = (["add-cluster-key", "use-cluster-key", "keep-cluster-key"] as const).map(
+    (kind): KeyChange => ({ kind, key: key(2) }),
+  ) as [KeyChange, KeyChange, KeyChange];
+  t.same(fills(after(add).clusterKeys), [1, 2]);
+  t.same(fills(after(add, add).clusterKeys), [1, 2]);
+  t.same(fills(after(add, use).clusterKeys), [2, 1]);
+  t.same(fills(after(add, use, add, use).clusterKeys), [2, 1]);
+  t.same(fills(after(add, use, keep).clusterKeys), [2]);
+  t.same(fills(after(add, use, keep, add, use, keep).clusterKeys), [2]);
+});
+
+t.test("a rotation that was interrupted at any step is followed by another", async (t) => {
+  const another = { kind: "add-cluster-key", key: key(3) } as const;
+  t.same(fills(after({ kind: "add-cluster-key", key: key(2) }, another).clusterKeys), [1, 2, 3]);
+  t.same(fills(after({ kind: "use-cluster-key", key: key(2) }, another).clusterKeys), [2, 1, 3]);
+});
+
+t.test("the pair that the others know stays, however many are made after it", async (t) => {
+  const many = after(...Array.from({ length: 40 }, () => ({ kind: "new-pair" }) as const));
+  t.equal(many.pairs[0], first);
+  t.equal(many.pairs.at(-1)?.publicKey[0], 41);
+  t.ok(many.pairs.length <= 16, "as many as the file of keys takes");
+});

@@ -1,0 +1,85 @@
+import t from "tap";
+import { nodeId } from "../../../../src/core/base/ids.ts";
+import { HOME_AGE_MS_MAX } from "../../../../src/core/base/limits.ts";
+import { awaitMoves, awaitOrder } from "../../../../src/lab/shards/recovery.ts";
+import { Groups } from "../../../../src/node/runtime/groups/groups.ts";
+import { virtualCluster } from "../virtual-cluster.ts";
+
+/** A cluster without faults in virtual time, with `p/` spread over some groups. */
+async function spreadCluster(members: number, groups: number) {
+  const { cluster, client, ended, node } = virtualCluster(members);
+  await ended(client.shards.spread("p/", groups));
+  await awaitMoves(cluster);
+  return { cluster, client, ended, node };
+}
+
+t.test("resting groups outlive their leader, and it gets its share back", async (t) => {
+  const { cluster, client, ended, node } = await spreadCluster(3, 6);
+  const ledCounts = (): readonly number[] =>
+    cluster.members.map(({ groups }) => groups.slice(1).filter(({ isLeading }) => isLeading).length);
+  await awaitOrder(cluster);
+  node(1).kill();
+  await t.resolves(ended(Promise.all(Array.from({ length: 30 }, (_, tag) => client.put(`p/{${tag}}`, "v")))));
+  node(1).start();
+  await awaitOrder(cluster);
+  t.same(ledCounts(), [2, 2, 2]);
+});
+
+t.test("a group stops serving when its nodes cannot learn of revoked principals", async (t) => {
+  const { cluster, client, ended, node } = await spreadCluster(4, 1);
+  t.same(cluster.ledger.map.groups[0]?.members, [1, 2, 3]);
+  await ended(client.put("p/{1}", "v"));
+  for (const id of [3, 4]) node(id).kill();
+  await t.resolves(ended(client.put("p/{1}", "w")), "the group has a majority, though home has none");
+  await cluster.runFor(HOME_AGE_MS_MAX);
+  await t.rejects(ended(client.get("p/{1}", { timeoutMs: 2000 })), /not heard from home/);
+  await t.rejects(ended(client.put("p/{1}", "x", { timeoutMs: 2000 })), /not heard from home/);
+});
+
+t.test("a read that waits for a revision follows its key to the next owner", async (t) => {
+  const { cluster, client, ended } = await spreadCluster(3, 1);
+  const { revision } = await ended(client.put("p/{1}", "old"));
+  // The release and the adoption each take a revision.
+  const read = client.get("p/{1}", { minRevision: revision + 3, timeoutMs: 1500 });
+  await ended(client.shards.spread("p/", 0));
+  await awaitMoves(cluster);
+  const put = await ended(client.put("p/{1}", "new"));
+  t.equal((await ended(read)).record?.modRevision, put.revision);
+});
+
+t.test("an empty group keeps its majority when nodes leave, because a later spread takes it", async (t) => {
+  const { cluster, client, ended } = await spreadCluster(5, 0);
+  const remove = (name: string) =>
+    ended(client.operator.changeMembers({ epoch: cluster.membership.epoch, step: { kind: "remove", name } }));
+  await ended(
+    client.shards.change(() => [{ kind: "add-group", members: [3, 4, 5].map(nodeId), isPinned: false }]),
+  );
+  await remove("n5");
+  await t.rejects(remove("n4"), /without n4, no majority of group 1/);
+  await ended(client.shards.spread("p/", 1));
+  await t.resolves(awaitMoves(cluster));
+});
+
+t.test(
+  "after a start the groups share each turn, so that the node answers while it applies its log",
+  async (t) => {
+    const { cluster, client, ended, node } = await spreadCluster(3, 6);
+    // With more rounds the states would be flushed, and leave little to apply.
+    for (let round = 0; round < 30; round++)
+      await ended(Promise.all(Array.from({ length: 20 }, (_, tag) => client.put(`p/{${tag}}`, "v"))));
+    node(1).kill();
+    const { endTurn } = Groups.prototype;
+    const turns: number[] = [];
+    t.capture(Groups.prototype, "endTurn", function (this: Groups) {
+      const applied = () => this.all.slice(1).reduce((sum, { state }) => sum + state.applied, 0);
+      const before = applied();
+      const hasMore = endTurn.call(this);
+      turns.push(applied() - before);
+      return hasMore;
+    });
+    node(1).start();
+    await cluster.runFor(500);
+    t.ok(turns.reduce((sum, slots) => sum + slots) > 64 + 6, "the log has more than one turn may apply");
+    t.ok(Math.max(...turns) <= 64 + 6, `a turn applied ${Math.max(...turns)} slots`);
+  },
+);

@@ -1,0 +1,190 @@
+import t from "tap";
+import { GROUP_ZERO, type GroupId } from "../../../../src/core/base/ids.ts";
+import { Alarms } from "../../../../src/node/runtime/health/alarms.ts";
+import { type GroupSpace, Space, type SpaceLimits } from "../../../../src/node/runtime/health/space.ts";
+
+const MIB = 2 ** 20;
+
+function watched(limits: Partial<SpaceLimits>, totalBytes = 100_000 * MIB) {
+  const lines: string[] = [];
+  const alarms = new Alarms((_level, _event, fields) => lines.push(String(fields["text"])));
+  const now = {
+    freeBytes: totalBytes,
+    usedBytes: 0,
+    logPart: 1 / 4,
+    logFileBytes: 0,
+    stateFileBytes: 0,
+    ms: 0,
+  };
+  const space = new Space(
+    { reserveBytes: undefined, quotaBytes: undefined, ...limits },
+    { nowMs: () => now.ms, wallMs: () => 0 },
+    alarms,
+    () => ({ ...now, totalBytes }),
+  );
+  const idle = {
+    rewrittenBytes: 0,
+    proposedBytes: 0,
+    unflushedBytes: 0,
+    snapshotBytes: 0,
+    reclaimer: { canFree: false },
+  };
+  const home: { -readonly [Name in keyof GroupSpace]?: GroupSpace[Name] } = {};
+  const others: Pick<GroupSpace, "group" | "spareBytes">[] = [];
+  space.watch(() => [
+    {
+      ...idle,
+      group: GROUP_ZERO,
+      spareBytes: Math.max(0, now.stateFileBytes - now.usedBytes * (1 - now.logPart)),
+      ...home,
+    },
+    ...others.map((other) => ({ ...idle, ...other })),
+  ]);
+  const tick = (): void => {
+    if (space.isDue)
+      space.look({ logBytes: now.usedBytes * now.logPart, stateBytes: now.usedBytes * (1 - now.logPart) });
+  };
+  const look = (change: Partial<typeof now>) => {
+    Object.assign(now, { ms: now.ms + 1_000 }, change);
+    tick();
+    return {
+      code: space.refusal(GROUP_ZERO)?.code,
+      exhausted: space.isExhausted,
+      alarms: alarms.texts.length,
+    };
+  };
+  return { look, tick, lines, space, now, home, others };
+}
+
+t.test("below the reserve writes are refused, above it they are taken again", async (t) => {
+  const { look, lines } = watched({ reserveBytes: 100 * MIB });
+  t.same(look({}), { code: undefined, exhausted: false, alarms: 0 });
+  t.same(look({ freeBytes: 100 * MIB - 1 }), { code: "no_space", exhausted: false, alarms: 1 });
+  t.match(look({ freeBytes: 100 * MIB }), { code: undefined, alarms: 1 }, "the alarm does not flap");
+  t.same(look({ freeBytes: 24 * MIB }), { code: "no_space", exhausted: true, alarms: 1 });
+  t.same(look({ freeBytes: 28 * MIB }).exhausted, true);
+  t.same(look({ freeBytes: 40 * MIB }).exhausted, false);
+  t.same(look({ freeBytes: 100 * MIB, ms: 10_000 }), { code: undefined, exhausted: false, alarms: 0 });
+  t.match(
+    lines,
+    [/less than 100 MiB .* refused/, /accepts no more log entries/, /refused/],
+    "each change is one line",
+  );
+});
+
+t.test(
+  "without a setting the reserve is a twentieth of a small disk, and 256 MiB of a large one",
+  async (t) => {
+    const small = watched({}, 1_000 * MIB);
+    t.equal(small.look({ freeBytes: 51 * MIB }).code, undefined);
+    t.equal(small.look({ freeBytes: 49 * MIB }).code, "no_space");
+    const large = watched({});
+    t.equal(large.look({ freeBytes: 257 * MIB }).code, undefined);
+    t.equal(large.look({ freeBytes: 255 * MIB }).code, "no_space");
+  },
+);
+
+t.test("the quota warns twice before it refuses", async (t) => {
+  const { look, lines, space } = watched({ quotaBytes: 1_000 * MIB });
+  const used = (part: number) => look({ usedBytes: part * 1_000 * MIB, logPart: 0 });
+  t.same(used(0.69), { code: undefined, exhausted: false, alarms: 0 });
+  t.match(used(0.7), { code: undefined, alarms: 1 });
+  t.match(used(0.85), { code: undefined, alarms: 1 });
+  t.match(used(1), { code: "no_space", alarms: 1 });
+  t.match(space.refusal(GROUP_ZERO)?.message, /disk\.quota/);
+  for (let second = 0; second < 3; second++) t.match(used(0.99), { code: undefined, alarms: 1 });
+  t.match(used(0.1), { code: undefined, alarms: 0 });
+  t.match(lines, [/70 %/, /85 %/, /used up/, /85 %/]);
+});
+
+t.test("a write waits while history or log can be freed, but not for ever", async (t) => {
+  for (const canFree of [true, false]) {
+    const { look, home, lines } = watched({ quotaBytes: 100 * MIB });
+    home.reclaimer = { canFree };
+    t.equal(look({ usedBytes: 110 * MIB, logPart: canFree ? 0 : 0.5 }).code, "overloaded");
+    t.equal(look({ usedBytes: 105 * MIB, ms: 20_000 }).code, "overloaded", "it makes progress");
+    t.notMatch(lines.join(), /refused/);
+    t.equal(look({ ms: 30_000 }).code, "no_space");
+  }
+});
+
+t.test("a full node goes on refusing while it writes snapshots, until a client compacts", async (t) => {
+  const { look, home, space } = watched({ reserveBytes: 100 * MIB });
+  t.equal(look({ freeBytes: 90 * MIB }).code, "no_space");
+  home.snapshotBytes = MIB;
+  t.equal(look({}).code, "no_space");
+  home.reclaimer = { canFree: true };
+  t.equal(space.refusal(GROUP_ZERO)?.code, "overloaded", "even before the next look");
+});
+
+t.test("free pages in both files count as room", async (t) => {
+  const { look } = watched({ reserveBytes: 100 * MIB });
+  const files = { logFileBytes: 500 * MIB, stateFileBytes: 700 * MIB };
+  t.equal(look({ freeBytes: MIB, usedBytes: 804 * MIB, ...files }).code, "no_space", "97 MiB in the state");
+  t.equal(look({ usedBytes: 700 * MIB }).code, undefined);
+  t.equal(
+    look({ usedBytes: 700 * MIB, logFileBytes: 175 * MIB }).code,
+    "overloaded",
+    "the log must be truncated first",
+  );
+  t.equal(
+    look({ logFileBytes: 0, stateFileBytes: 0, freeBytes: 101 * MIB * 2 }).code,
+    undefined,
+    "never below nothing",
+  );
+});
+
+t.test("writes that are still on their way to the disk take their room at once", async (t) => {
+  for (const pending of ["proposedBytes", "unflushedBytes", "snapshotBytes"] as const) {
+    const { look, home } = watched({}, 200 * MIB);
+    t.equal(look({ freeBytes: 30 * MIB }).code, undefined);
+    home[pending] = 21 * MIB;
+    t.equal(look({}).code, "overloaded", pending);
+  }
+  const { look, space } = watched({}, 200 * MIB);
+  look({ freeBytes: 30 * MIB });
+  space.onAdmitted(7 * MIB);
+  t.equal(space.refusal(GROUP_ZERO)?.code, "overloaded", "also between two looks");
+  t.ok(space.isDue);
+});
+
+t.test(
+  "room in the state brings writes back while the log has none, and a small snapshot fits",
+  async (t) => {
+    const { look, space, home } = watched({}, 200 * MIB);
+    t.equal(look({ freeBytes: 9 * MIB }).code, "no_space");
+    t.notOk(space.isLogInTheWay(GROUP_ZERO), "a shorter log would not help");
+    home.spareBytes = 90 * MIB;
+    t.equal(look({}).code, undefined);
+    t.ok(space.isLogInTheWay(GROUP_ZERO));
+    t.same([space.hasRoomFor(MIB), space.hasRoomFor(5 * MIB)], [true, false]);
+  },
+);
+
+t.test("the free pages of one group are no room for another", async (t) => {
+  const { look, space, others } = watched({ reserveBytes: 100 * MIB });
+  const group = 1 as GroupId;
+  others.push({ group, spareBytes: 900 * MIB });
+  t.equal(look({ freeBytes: 40 * MIB, logFileBytes: 900 * MIB }).code, "no_space");
+  t.equal(space.refusal(group), undefined);
+});
+
+t.test("the disk is looked at once a second", async (t) => {
+  const { look, tick, space, now } = watched({ reserveBytes: MIB });
+  look({});
+  now.freeBytes = 0;
+  now.ms += 999;
+  tick();
+  t.equal(space.refusal(GROUP_ZERO), undefined);
+  now.ms += 1;
+  tick();
+  t.equal(space.refusal(GROUP_ZERO)?.code, "no_space");
+});
+
+t.test("samples of free space are kept for a day", async (t) => {
+  const { look, space } = watched({ reserveBytes: MIB });
+  t.equal(space.freeBefore(60_000), undefined);
+  look({ freeBytes: 500 * MIB });
+  look({ freeBytes: 400 * MIB, ms: 600_000 });
+  t.same(space.freeBefore(3_600_000), { freeBytes: 500 * MIB, ageMs: 599_000 });
+});

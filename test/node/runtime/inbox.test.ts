@@ -1,0 +1,53 @@
+import t from "tap";
+import { GROUP_ZERO } from "../../../src/core/base/ids.ts";
+import { UNLEARNED_ENTRIES_MAX, WINDOW_SLOTS } from "../../../src/core/base/limits.ts";
+import type { LinkId } from "../../../src/core/transport/service.ts";
+import { encodePeer } from "../../../src/core/wire/members/peer-codec.ts";
+import { Inbox } from "../../../src/node/runtime/inbox.ts";
+import { b, batch, s } from "../../core/paxos/fixtures.ts";
+
+const CHOSEN = 10;
+const NOTHING = () => undefined;
+
+/** Whether an Accept for each of a near and a far slot reaches the protocol. */
+function taken({ entries = 0, isLogOversized = false, isExhausted = false }): boolean[] {
+  let isTaken = false;
+  const home = {
+    id: GROUP_ZERO,
+    consensus: { view: { chosen: CHOSEN } },
+    receive: () => {
+      isTaken = true;
+    },
+  };
+  const context = {
+    space: { isLogOversized, isExhausted },
+    storage: { unlearnedEntries: () => entries },
+    counters: { add: NOTHING, trafficWith: () => ({ receivedBytes: 0 }) },
+    homeRest: { onReceived: NOTHING },
+  };
+  const members = {
+    peers: { followRoster: NOTHING, memberOf: () => 2, hears: () => true },
+    founding: { allows: () => true },
+    disks: { witness: NOTHING },
+  };
+  const inbox = new Inbox(context as never, { home, touch: NOTHING } as never, {} as never, members as never);
+  return [CHOSEN + WINDOW_SLOTS - 1, 5_000_000].map((at) => {
+    isTaken = false;
+    const accept = {
+      kind: "accept",
+      ballot: b(1, 2),
+      slot: s(at),
+      chosen: s(at),
+      value: batch("v"),
+    } as const;
+    inbox.take(1 as LinkId, encodePeer(GROUP_ZERO, accept));
+    return isTaken;
+  });
+}
+
+t.test("votes far above a gap are bounded by their number, and by the free space", async (t) => {
+  t.same(taken({ entries: UNLEARNED_ENTRIES_MAX - 1 }), [true, true]);
+  t.same(taken({ entries: UNLEARNED_ENTRIES_MAX }), [true, false]);
+  t.same(taken({ isLogOversized: true }), [true, false]);
+  t.same(taken({ isExhausted: true }), [false, false]);
+});

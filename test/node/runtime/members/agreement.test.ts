@@ -1,0 +1,99 @@
+import t from "tap";
+import { nodeId, slot } from "../../../../src/core/base/ids.ts";
+import type { StatePoint } from "../../../../src/core/wire/members/received.ts";
+import { Agreement } from "../../../../src/node/runtime/members/agreement.ts";
+import { membershipOf } from "../../../core/paxos/fixtures.ts";
+import { fakeContext } from "../fake-context.ts";
+
+const SELF = nodeId(1);
+/** The hash of a correct state. */
+const hashAt = (at: number): number => at * 31;
+const point = (at: number, hash = hashAt(at)): StatePoint => ({ at: slot(at), hash });
+
+/** One of `voters` voters that has applied up to `watermark`, and knows the hashes from `from` on. */
+function member(voters: number, watermark: number, from = 1) {
+  const alarms = new Map<string, string>();
+  const fenced: string[] = [];
+  const agreement = new Agreement(
+    fakeContext({
+      self: SELF,
+      alarms: {
+        raise: (subject, text) => void alarms.set(subject, text),
+        clear: (subject) => void alarms.delete(subject),
+      },
+      fence: (reason) => {
+        fenced.push(reason);
+        throw new Error("fenced");
+      },
+      groupRoster: { members: membershipOf(voters).members, nameOf: (node) => `n${node}` },
+      state: {
+        hashes: {
+          watermark: slot(watermark),
+          last: hashAt(watermark),
+          at: (at) => (at >= from && at <= watermark ? { hash: hashAt(at), keys: 0 } : undefined),
+        },
+      },
+    }),
+  );
+  return { agreement, alarms, fenced };
+}
+
+t.test("a leader says up to where a majority has the hash that it has", async (t) => {
+  const { agreement } = member(5, 100);
+  t.equal(agreement.agreed, undefined, "one node is not a majority");
+  agreement.onTold(nodeId(2), point(90), 0);
+  t.equal(agreement.agreed, undefined);
+  agreement.onTold(nodeId(3), point(80), 0);
+  t.strictSame(agreement.agreed, point(80));
+  agreement.onTold(nodeId(4), point(95), 0);
+  t.strictSame(agreement.agreed, point(90));
+  agreement.onTold(nodeId(9), point(100), 0);
+  t.strictSame(agreement.agreed, point(90), "a non-voter does not count");
+  t.strictSame(member(1, 7).agreement.agreed, point(7), "the only voter is a majority");
+  const even = member(4, 50).agreement;
+  even.onTold(nodeId(2), point(50), 0);
+  t.equal(even.agreed, undefined, "half of the voters are not a majority");
+});
+
+t.test("a member whose hash is another than a majority's fences itself", async (t) => {
+  const { agreement, fenced } = member(3, 100, 20);
+  agreement.onAgreed(point(100));
+  agreement.onAgreed(point(10, 7));
+  agreement.onAgreed(point(101, 7));
+  t.same(fenced, [], "what is not known any more, or not yet, proves nothing");
+  t.throws(() => agreement.onHeard(nodeId(2), "heartbeat", point(60, 7), 0), /fenced/);
+  t.match(fenced, [/slots below 60: its hash is 00000000000744 instead of 00000000000007/]);
+});
+
+t.test("a leader raises an alarm for a member that differs, and does not count it", async (t) => {
+  const { agreement, alarms } = member(3, 100);
+  agreement.onHeard(nodeId(2), "heartbeat-ack", point(50), 0);
+  t.equal(agreement.onTold(nodeId(3), point(60, 7), 0), false);
+  t.match(alarms.get("state of n3"), /state of n3 differs .* kvadm check/);
+  t.strictSame(agreement.agreed, point(50));
+  agreement.onTold(nodeId(3), point(70), 0);
+  t.equal(alarms.size, 0, "it has fetched the state of the others");
+});
+
+t.test("a leader that most voters differ from hands over, once a minute", async (t) => {
+  const { agreement, fenced } = member(3, 100);
+  const differs = (node: number, at: number, nowMs: number): boolean =>
+    agreement.onHeard(nodeId(node), "heartbeat-ack", point(at, 7), nowMs);
+  t.equal(differs(2, 50, 1_000), false, "one of two is not most");
+  t.equal(differs(3, 50, 1_000), true);
+  t.equal(differs(3, 60, 60_000), false);
+  t.equal(differs(3, 60, 61_000), true);
+  t.equal(agreement.agreed, undefined);
+  t.same(fenced, [], "which of them is wrong the next leader will find");
+});
+
+t.test("followers send their hash, leaders the agreed one, and neither sends an empty one", async (t) => {
+  const { agreement } = member(3, 100);
+  t.strictSame(agreement.toTell("heartbeat-ack"), point(100));
+  t.equal(agreement.toTell("heartbeat"), undefined);
+  agreement.onTold(nodeId(2), point(9), 0);
+  t.strictSame(agreement.toTell("heartbeat"), point(9));
+  t.equal(agreement.toTell("accepted"), undefined);
+  t.equal(member(3, 1).agreement.toTell("heartbeat-ack"), undefined, "without a state");
+  t.equal(member(1, 1).agreement.toTell("heartbeat"), undefined);
+});

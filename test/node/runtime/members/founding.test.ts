@@ -1,0 +1,114 @@
+import t from "tap";
+import { EMPTY_BYTES } from "../../../../src/core/base/bytes.ts";
+import { nodeId } from "../../../../src/core/base/ids.ts";
+import { withDisks } from "../../../../src/core/paxos/membership/founding.ts";
+import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
+import type { LinkId } from "../../../../src/core/transport/service.ts";
+import { Alarms } from "../../../../src/node/runtime/health/alarms.ts";
+import { Founding } from "../../../../src/node/runtime/members/founding.ts";
+import { entryFor, membershipOf, unfounded } from "../../../core/paxos/fixtures.ts";
+import { fakeContext } from "../fake-context.ts";
+import { FakeLeader } from "../requests/fake-leader.ts";
+
+const GENESIS = unfounded(membershipOf(3));
+const diskOf = (node: number) => new Uint8Array(16).fill(node);
+const NAMED = withDisks(GENESIS, diskOf) as Membership;
+
+/** n1 of three, which has met `met`. */
+function world(met: readonly number[], joined?: Membership) {
+  const linked = new Set(met);
+  const leader = new FakeLeader(GENESIS);
+  leader.isFounded = false;
+  const { roster } = leader;
+  const retired: string[] = [];
+  const logged: unknown[] = [];
+  const alarms = new Alarms(() => undefined);
+  const identity = {
+    clusterId: EMPTY_BYTES,
+    node: nodeId(1),
+    incarnation: diskOf(1),
+    startCount: 1,
+    genesis: GENESIS,
+  };
+  const founding = new Founding(
+    fakeContext({
+      identity: joined === undefined ? identity : { ...identity, joined },
+      clock: { nowMs: () => leader.nowMs, wallMs: () => 0 },
+      roster,
+      alarms,
+      log: (...line) => void logged.push(line),
+      retire: (_why, reason) => {
+        retired.push(reason);
+        throw new Error("ended");
+      },
+    }),
+    leader,
+    {
+      linkTo: (node) => (linked.has(node) ? (node as number as LinkId) : undefined),
+    },
+    {
+      incarnationOf: (node) => (node === 1 || met.includes(node) ? diskOf(node) : undefined),
+    },
+  );
+  return { leader, linked, founding, roster, alarms, logged, retired };
+}
+
+t.test("the leader proposes the disks of all members once it has met them", async (t) => {
+  const { leader, founding } = world([2, 3]);
+  leader.role = "follower";
+  t.equal(founding.tick(), undefined);
+  leader.role = "leader";
+  t.same(founding.tick(), NAMED);
+  leader.refusal = "busy";
+  t.equal(founding.tick(), undefined);
+  leader.isFounded = true;
+  t.equal(founding.tick(), undefined);
+  t.equal(founding.reason, undefined);
+});
+
+t.test("a waiting node names the missing member once, without a warning", async (t) => {
+  const { leader, linked, founding, alarms, logged } = world([2]);
+  founding.tick();
+  t.same(logged, [], "the others may be about to start");
+  leader.nowMs = 10_000;
+  founding.tick();
+  t.match(logged, [
+    ["info", "waiting_for_founders", { missing: "n3", advice: /never run kvd init on them/ }],
+  ]);
+  t.same(alarms.texts, []);
+  t.match(founding.reason, /not founded yet: .* n3 did not answer/);
+  t.equal(founding.tick(), undefined);
+  linked.add(3);
+  founding.tick();
+  t.equal(logged.length, 1);
+  t.match(founding.reason, /about to be founded/);
+});
+
+t.test("nothing is accepted that names another disk than this node has met", async (t) => {
+  const { founding, alarms } = world([2]);
+  t.equal(founding.allows(entryFor(NAMED)), true, "n3 was never met");
+  t.equal(
+    founding.allows(entryFor(withDisks(GENESIS, (id) => diskOf(id === 2 ? 9 : id)) as Membership)),
+    false,
+  );
+  t.match(alarms.texts, [/a different disk for n2/]);
+  t.equal(
+    founding.allows(entryFor(withDisks(GENESIS, (id) => diskOf(id === 1 ? 9 : id)) as Membership)),
+    false,
+  );
+});
+
+t.test("a node whose former disk founded the cluster ends", async (t) => {
+  const { leader, founding, roster, retired } = world([2, 3]);
+  roster.update(withDisks(GENESIS, (id) => diskOf(id === 1 ? 9 : id)) as Membership, true);
+  leader.isFounded = true;
+  t.throws(() => founding.tick(), /ended/);
+  t.match(retired, [/a different disk of n1/]);
+});
+
+t.test("a node that joins waits for no founder", async (t) => {
+  const { leader, founding, alarms } = world([], NAMED);
+  leader.nowMs = 10_000;
+  founding.tick();
+  t.same([founding.tick(), alarms.texts, founding.reason], [undefined, [], undefined]);
+});

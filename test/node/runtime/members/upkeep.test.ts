@@ -1,0 +1,71 @@
+import t from "tap";
+import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
+import { withLearner } from "../../../../src/core/paxos/membership/membership-step.ts";
+import { MembershipUpkeep } from "../../../../src/node/runtime/members/upkeep.ts";
+import { joining, membershipOf } from "../../../core/paxos/fixtures.ts";
+import { fakeContext } from "../fake-context.ts";
+import { FakeLeader } from "../requests/fake-leader.ts";
+
+const JOINING = withLearner(membershipOf(3), joining(4), "joining");
+
+function harness(membership: Membership = JOINING) {
+  const leader = new FakeLeader(membership);
+  const upkeep = new MembershipUpkeep(
+    fakeContext({ clock: { nowMs: () => leader.nowMs }, roster: leader.roster }),
+    leader,
+  );
+  const run = (ms: number): void => {
+    for (const endMs = leader.nowMs + ms; leader.nowMs < endMs; ) {
+      leader.nowMs += 10;
+      const membership = upkeep.tick();
+      if (membership !== undefined) leader.step({ kind: "change", membership });
+    }
+  };
+  return { leader, run };
+}
+
+t.test("a joining node gets its vote after keeping up for a while", async (t) => {
+  const { leader, run } = harness();
+  leader.refusal = "behind";
+  run(5_000);
+  t.equal(leader.begun, undefined);
+  leader.refusal = undefined;
+  run(900);
+  t.equal(leader.begun, undefined, "it was met at a good moment, perhaps");
+  run(200);
+  t.match(leader.begun, { members: { 3: { name: "n4", role: "voter" } } });
+});
+
+t.test("the wait restarts if it falls behind", async (t) => {
+  const { leader, run } = harness();
+  run(900);
+  leader.refusal = "behind";
+  run(20);
+  leader.refusal = undefined;
+  run(900);
+  t.equal(leader.begun, undefined);
+});
+
+t.test("a learner stays one, and only the leader promotes", async (t) => {
+  const learner = harness(withLearner(membershipOf(3), joining(4)));
+  learner.run(5_000);
+  t.equal(learner.leader.begun, undefined);
+  const follower = harness();
+  follower.leader.role = "follower";
+  follower.run(5_000);
+  t.equal(follower.leader.begun, undefined);
+});
+
+t.test("two joining nodes get their votes one at a time", async (t) => {
+  const { leader, run } = harness(withLearner(JOINING, joining(5), "joining"));
+  run(1_100);
+  t.match(
+    leader.begun?.members.map(({ role }) => role),
+    ["voter", "voter", "voter", "voter", "joining"],
+  );
+  leader.choose(true);
+  run(900);
+  t.equal(leader.begun, undefined, "the other waits its own while");
+  run(200);
+  t.match(leader.begun?.members.at(-1), { name: "n5", role: "voter" });
+});

@@ -1,0 +1,139 @@
+import t from "tap";
+import { WINDOW_COST_MIN } from "../../../../src/core/admission/window.ts";
+import { slot } from "../../../../src/core/base/ids.ts";
+import type { LinkId } from "../../../../src/core/transport/service.ts";
+import { decodeReply } from "../../../../src/core/wire/client-codec.ts";
+import type { Reply } from "../../../../src/core/wire/reply-messages.ts";
+import { Alarms } from "../../../../src/node/runtime/health/alarms.ts";
+import { type Origin, Replies } from "../../../../src/node/runtime/replies.ts";
+import { Entrance } from "../../../../src/node/runtime/requests/entrance.ts";
+import { PastReads } from "../../../../src/node/runtime/requests/reads/past-reads.ts";
+import { encodedCommand } from "../../../../src/node/runtime/requests/writes/encoded-command.ts";
+import { text } from "../../../core/kv/test-state.ts";
+import { fakeContext } from "../fake-context.ts";
+import { virtualCluster } from "../virtual-cluster.ts";
+
+/** An entrance whose window takes one put at a time. */
+function setUp() {
+  const sent: Reply[] = [];
+  const started: number[] = [];
+  const waits: unknown[] = [];
+  const sendMessage = (_link: LinkId, payload: Uint8Array) => sent.push(decodeReply(payload) as Reply) > 0;
+  const context = fakeContext({
+    name: "n1",
+    transport: { sendMessage },
+    alarms: new Alarms(() => undefined),
+  });
+  const replies = new Replies(context, { applied: slot(1), revision: 1, leader: undefined });
+  const entrance = new Entrance(
+    context,
+    { replies, refuse: (origin, _request, reason) => replies.refuse(origin, reason) },
+    { start: ({ origin }) => started.push(origin.id), onWait: (...wait) => waits.push(wait) },
+  );
+  const put = (id: number, { link = 1, sequence = id, author = "web", value = "v" } = {}): Origin => {
+    const identity = { client: new Uint8Array(16), sequence, acknowledged: 0, deadlineMs: 9 };
+    const { bytes, command } = encodedCommand(identity, {
+      kind: "put",
+      key: text("k"),
+      value: text(value),
+      previous: false,
+    });
+    const origin = { link: link as LinkId, id };
+    const request = { kind: "mutate", id, timeoutMs: 9000, command: bytes, forwarded: false } as const;
+    const job = {
+      sender: author,
+      connection: link,
+      isUrgent: false,
+      cost: 4 * WINDOW_COST_MIN,
+      bytes: 0,
+      deadlineMs: 9000,
+    };
+    if (entrance.enter({ ...job, origin, request, command, author }, 0)) started.push(id);
+    return origin;
+  };
+  const answer = (origin: Origin): void => {
+    replies.answer(origin, {
+      kind: "result",
+      result: { kind: "put", revision: 1, version: 1, createRevision: 1, previous: undefined },
+    });
+    entrance.run();
+  };
+  return { context, entrance, put, answer, sent, started, waits };
+}
+
+t.test("a repeat shares the answer of its first attempt, also over a new link", async (t) => {
+  const { entrance, put, answer, sent, started } = setUp();
+  const first = put(1);
+  entrance.onLinkDown(first.link);
+  put(2, { sequence: 1, link: 2 });
+  answer(first);
+  t.same(started, [1]);
+  t.match(sent, [{ id: 1 }, { id: 2, body: { kind: "result", repeated: true } }]);
+});
+
+t.test("the same id from another principal, or with other content, is no repeat", async (t) => {
+  for (const other of [{ author: "eye" }, { value: "w" }]) {
+    const { put, answer, sent, started } = setUp();
+    const first = put(1);
+    put(2, { sequence: 1, ...other });
+    answer(first);
+    t.same([started, sent.length], [[1, 2], 1]);
+  }
+});
+
+t.test("a waiting request never starts after its caller or its link has gone", async (t) => {
+  const { entrance, put, answer, started } = setUp();
+  const first = put(1);
+  entrance.cancel(put(2));
+  entrance.onLinkDown(put(3, { link: 2 }).link);
+  put(4);
+  t.equal(entrance.heldFrom(first.link), 1);
+  answer(first);
+  t.same([started, entrance.heldFrom(first.link)], [[1, 4], 4]);
+});
+
+t.test("the wait of a request is guessed from the last answers and the work ahead of it", async (t) => {
+  const { context, put, answer, waits } = setUp();
+  const first = put(1);
+  context.clock.nowMs = () => 160;
+  answer(first);
+  for (const link of [2, 3, 4]) put(link, { link });
+  t.same(waits, [
+    [3, 40],
+    [4, 80],
+  ]);
+});
+
+t.test("an overload raises an alarm while it lasts, and its seconds are counted by sender", async (t) => {
+  const { context, entrance, put } = setUp();
+  const origins = [put(1), put(2)];
+  for (const nowMs of [1000, 2000]) entrance.tick(nowMs);
+  t.same(context.alarms.texts, ["overloaded by web"]);
+  for (const origin of origins) entrance.cancel(origin);
+  entrance.tick(5000);
+  t.same(context.alarms.texts, []);
+  t.equal(context.counters.withDrops(new Map()).get("overloaded_seconds_web"), 2);
+});
+
+t.test("a burst outlasts the leader's death, and each write is executed once", async (t) => {
+  const { cluster, client, ended, leader } = virtualCluster(3);
+  const { revision } = await ended(client.put("k", "v"));
+  const puts = Array.from({ length: 1000 }, () => client.put("k", "v", { timeoutMs: 1500 }));
+  await cluster.runFor(1);
+  leader().scrap();
+  const revisions = (await ended(Promise.all(puts))).map((answer) => answer.revision);
+  t.same([new Set(revisions).size, Math.max(...revisions)], [1000, revision + 1000]);
+});
+
+t.test("a read is not sent again while its node searches for the answer", async (t) => {
+  const { cluster, client, ended } = virtualCluster(3);
+  const { revision } = await ended(client.put("k", "v"));
+  await ended(client.put("k", "w"));
+  const searches = t.capture(PastReads.prototype, "add", PastReads.prototype.add);
+  const run = t.capture(PastReads.prototype, "run", () => false);
+  const read = client.get("k", { revision, timeoutMs: 20_000 });
+  await cluster.runFor(8_000);
+  run.restore();
+  t.same((await ended(read)).record?.value, text("v"));
+  t.equal(searches().length, 1);
+});

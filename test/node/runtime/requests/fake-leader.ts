@@ -1,0 +1,49 @@
+import { nodeId } from "../../../../src/core/base/ids.ts";
+import type { Input, ReplicaView } from "../../../../src/core/paxos/effects.ts";
+import type { ChangeRefusal } from "../../../../src/core/paxos/membership/change-refusal.ts";
+import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
+import { Roster } from "../../../../src/node/runtime/members/roster.ts";
+
+/** A group whose membership changes when the test says so. */
+export class FakeLeader {
+  readonly roster: Roster;
+  readonly node = nodeId(1);
+  nowMs = 0;
+  role: ReplicaView["role"] = "leader";
+  serving = true;
+  isFounded = true;
+  refusal: ChangeRefusal | undefined;
+  handedOver = 0;
+  begun: Membership | undefined;
+
+  constructor(membership: Membership) {
+    this.roster = new Roster({}, membership);
+    this.roster.update(membership, true);
+  }
+
+  get consensus(): this {
+    return this;
+  }
+
+  get view(): ReplicaView {
+    return { role: this.role, serving: this.serving } as ReplicaView;
+  }
+
+  changeRefusal(): ChangeRefusal | undefined {
+    return this.begun === undefined ? this.refusal : "busy";
+  }
+
+  step(input: Input): void {
+    if (input.kind === "change") this.begun = input.membership;
+  }
+
+  handOver(): void {
+    this.handedOver++;
+  }
+
+  /** Chooses the pending change, and optionally settles it. */
+  choose(isSettled: boolean): void {
+    if (this.begun !== undefined) this.roster.update(this.begun, isSettled);
+    if (isSettled) this.begun = undefined;
+  }
+}

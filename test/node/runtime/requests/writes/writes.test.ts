@@ -1,0 +1,122 @@
+import t from "tap";
+import { txnOperation } from "../../../../../src/client/arguments/txn.ts";
+import { CLUSTER_0_2, CLUSTER_LATEST } from "../../../../../src/core/base/cluster-version.ts";
+import { failure } from "../../../../../src/core/base/errors.ts";
+import { slot } from "../../../../../src/core/base/ids.ts";
+import {
+  DEADLINE_AHEAD_MS_MAX,
+  EXPIRIES_MAX,
+  ITEM_BYTES,
+  MESSAGE_BYTES_MAX,
+  PRINCIPALS_MAX,
+  SLOT_KEYS_MAX,
+  TXN_BYTES_MAX,
+} from "../../../../../src/core/base/limits.ts";
+import type { Command, Operation } from "../../../../../src/core/kv/command.ts";
+import { encodeCommand } from "../../../../../src/core/wire/commands/command-codec.ts";
+import {
+  admissionRefusal,
+  EmptyBatchPacer,
+  type Load,
+} from "../../../../../src/node/runtime/requests/writes/writes.ts";
+
+t.test("the next empty batch waits for the last one, and a tenth of a second", async (t) => {
+  const pace = new EmptyBatchPacer();
+  t.equal(pace.isTime(0, slot(5)), true);
+  pace.proposed(slot(5), 0);
+  t.equal(pace.isTime(500, slot(5)), false, "not applied yet");
+  t.equal(pace.isTime(99, slot(6)), false, "too soon");
+  t.equal(pace.isTime(100, slot(6)), true);
+  pace.proposed(slot(6), 100);
+  pace.forget();
+  t.equal(pace.isTime(200, slot(6)), true, "in a later leadership");
+});
+
+const IDLE: Load = {
+  commandBytes: 50,
+  timeMs: 1000,
+  isFull: false,
+  results: 0,
+  expiries: 0,
+  principals: 0,
+  clusterVersion: CLUSTER_LATEST,
+  noSpace: undefined,
+};
+const PUT = {
+  kind: "put",
+  key: Uint8Array.of(1),
+  value: Uint8Array.of(2),
+  previous: false,
+} as const;
+const DELETE = { kind: "delete", key: Uint8Array.of(1), previous: false } as const;
+const GRANT: Operation = { kind: "lease-grant", leaseId: 7, ttlMs: 1000 };
+
+function command(operation: Operation, deadlineMs = 2000): Command {
+  const client = new Uint8Array(16);
+  const identity = { client, sequence: 1, acknowledged: 0, deadlineMs };
+  return { identity, operation, payload: new Uint8Array(0) };
+}
+
+t.test("a valid command is admitted, and a refused one is not applied", async (t) => {
+  t.equal(admissionRefusal(command(PUT), IDLE), undefined);
+  const refused = (one: Command, load: Partial<Load>) => admissionRefusal(one, { ...IDLE, ...load });
+  const far = IDLE.timeMs + DEADLINE_AHEAD_MS_MAX;
+  t.equal(refused(command(PUT, far), {}), undefined);
+  t.match(refused(command(PUT, far + 1), {}), { code: "deadline_too_far", outcome: "not_applied" });
+  t.match(refused(command(DELETE), { isFull: true }), { code: "overloaded", outcome: "not_applied" });
+  t.match(refused(command(DELETE), { results: 2_000_000 }), { code: "overloaded" });
+  t.match(refused(command(GRANT), { expiries: EXPIRIES_MAX }), { code: "overloaded" });
+  t.equal(refused(command(DELETE), { expiries: EXPIRIES_MAX }), undefined, "it adds none");
+  t.equal(refused(command(PUT), { principals: PRINCIPALS_MAX }), undefined);
+  const noSpace = failure("no_space", "not_applied", "the disk is full");
+  t.equal(refused(command(PUT), { noSpace }), noSpace);
+  t.equal(refused(command(DELETE), { noSpace }), undefined, "it makes room");
+  const empty: Operation = { ...DELETE, key: new Uint8Array(0) };
+  t.match(refused(command(empty), {}), { outcome: "not_applied" }, "an invalid key");
+});
+
+t.test("a command that no Accept could carry is refused, and the largest valid one is not", async (t) => {
+  t.match(admissionRefusal(command(PUT), { ...IDLE, commandBytes: MESSAGE_BYTES_MAX - 30 }), {
+    code: "too_large",
+  });
+  const value = new Uint8Array(Math.floor(TXN_BYTES_MAX / SLOT_KEYS_MAX) - 2 * ITEM_BYTES - 200);
+  const entries = Array.from({ length: SLOT_KEYS_MAX }, (_, index) => ({
+    key: Buffer.from(`${index}`.padStart(200)),
+    value,
+    lifetime: { kind: "ttl", ttlMs: 1000 } as const,
+  }));
+  const full = command({ kind: "put-all", entries });
+  t.equal(
+    admissionRefusal(full, { ...IDLE, commandBytes: encodeCommand(full.identity, full.operation).length }),
+    undefined,
+  );
+});
+
+t.test("what a member of 0.2.0 does not understand is refused until all are upgraded", async (t) => {
+  const [old, large] = [new Uint8Array(2 ** 20), new Uint8Array(2 ** 20 + 1)];
+  const range = { prefix: "p" };
+  const fresh: readonly Operation[] = [
+    { kind: "advance-revision", to: 1 },
+    { kind: "raise-floor", revision: 1 },
+    { ...PUT, value: large },
+    { ...DELETE, condition: { kind: "value", value: large } },
+    { kind: "put-all", entries: [{ key: PUT.key, value: large }] },
+    txnOperation({ if: [{ key: "a", value: large }] }),
+    txnOperation({ if: [{ range, version: 0 }] }),
+    txnOperation({ if: [{ key: "a", leaseId: 0 }] }),
+    txnOperation({ do: [{ range }] }),
+    txnOperation({ else: [{ put: "a", keepValue: true }] }),
+    txnOperation({ do: [{ txn: { do: [{ get: "a" }] } }] }),
+  ];
+  const before: Load = { ...IDLE, clusterVersion: CLUSTER_0_2 };
+  for (const operation of fresh) {
+    const refusal = admissionRefusal(command(operation), before);
+    t.match(refusal, { code: "bad_request", outcome: "not_applied", message: /finish the upgrade/ });
+    t.equal(admissionRefusal(command(operation), IDLE), undefined);
+  }
+  const known = txnOperation({
+    if: [{ key: "a", value: old }],
+    do: [{ put: "a", value: old, keepTtl: true }],
+  });
+  t.equal(admissionRefusal(command(known), before), undefined);
+});

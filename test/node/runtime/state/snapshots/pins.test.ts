@@ -1,0 +1,31 @@
+import t from "tap";
+import { nodeId, slot } from "../../../../../src/core/base/ids.ts";
+import { LOG_PIN_MS, Pins } from "../../../../../src/node/runtime/state/snapshots/pins.ts";
+import { fakeContext } from "../../fake-context.ts";
+
+const N2 = nodeId(2);
+
+function setUp() {
+  const space = { isLogCheap: true };
+  return { space, pins: new Pins(fakeContext({ consensus: { view: { firstKept: slot(30) } }, space })) };
+}
+
+t.test("the log is kept under a member that reads it, while that is cheaper than a snapshot", async (t) => {
+  const { pins, space } = setUp();
+  pins.onLogFetch(N2, slot(29), 0);
+  t.equal(pins.neededFrom(0), undefined, "that slot is gone already");
+  pins.onLogFetch(N2, slot(30), 0);
+  pins.onLogFetch(N2, slot(35), 100);
+  t.equal(pins.neededFrom(100 + LOG_PIN_MS - 1), 35);
+  space.isLogCheap = false;
+  pins.onLogFetch(N2, slot(36), 100 + LOG_PIN_MS - 1);
+  t.equal(pins.neededFrom(100 + LOG_PIN_MS), undefined);
+});
+
+t.test("a member that has its snapshot gives the log after it up as it reads", async (t) => {
+  const { pins, space } = setUp();
+  space.isLogCheap = false;
+  pins.onServed(N2, slot(40), 0);
+  pins.onLogFetch(N2, slot(70), 20_000);
+  t.equal(pins.neededFrom(50_000), 70);
+});

@@ -1,0 +1,35 @@
+import t from "tap";
+import { Client } from "../../../../../src/client/client.ts";
+import { virtualCluster } from "../../virtual-cluster.ts";
+
+const PUTS = 20;
+
+t.test("a watch at a member that installs a snapshot gets every change once, in order", async (t) => {
+  const { cluster, client, ended, node, leader } = virtualCluster(3);
+  const { network, trace } = cluster;
+  await cluster.runFor(2000);
+  const behind = node((leader().id % 3) + 1);
+  const others = cluster.members.filter((member) => member !== behind);
+  const host = cluster.newHost("c2");
+  host.start(() => undefined);
+  for (const { name } of others) network.cut("c2", name);
+  const watch = new Client({ endpoints: [behind.address] }, cluster.seams(host)).watch({ prefix: "k" });
+  await ended(watch.started);
+  const seen: number[] = [];
+  void (async () => {
+    for await (const event of watch) if (event.kind === "put") seen.push(event.revision);
+  })();
+
+  for (const { name } of others) network.cut(name, behind.name);
+  const written: number[] = [];
+  for (let count = 0; count < PUTS; count++)
+    written.push((await ended(client.put(`k${count % 7}`, "v"))).revision);
+  await cluster.runFor(6000);
+  for (const { address } of others) await ended(client.operator.shortenLog(address, 0));
+  await cluster.runFor(100);
+  for (const { name } of others) network.mend(name, behind.name);
+  await cluster.runFor(5000, () => seen.length >= PUTS);
+  t.equal(trace.counts.get("situation:install-under-watch"), 1);
+  t.same(seen, written);
+  watch.close();
+});

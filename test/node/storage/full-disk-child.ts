@@ -1,0 +1,81 @@
+import { cpSync, readdirSync, rmSync, statfsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { present } from "../../../src/core/base/assert.ts";
+import { GROUP_ZERO } from "../../../src/core/base/ids.ts";
+import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
+import type { SnapshotRoom } from "../../../src/node/storage/snapshot.ts";
+import { deps } from "../../contract/storage-fixture.ts";
+
+/**
+ * Lets snapshots run out of room on a small disk, and prints what became of each:
+ * `full-disk-child.js SOURCE TARGET DISK`. SOURCE has keys, and TARGET has none.
+ */
+const [source = "", target = "", disk = ""] = process.argv.slice(2);
+const [from, to, ballast] = [join(disk, "from"), join(disk, "to"), join(disk, "ballast")];
+/** Enough to open an environment, and too little for the keys. */
+const LITTLE_BYTES = 300 * 1024;
+
+function fill(leftBytes: number): void {
+  rmSync(ballast, { force: true });
+  const { bavail, bsize } = statfsSync(disk);
+  writeFileSync(ballast, new Uint8Array(bavail * bsize - leftBytes));
+}
+
+const snapshotsIn = (path: string): number =>
+  readdirSync(path).filter((name) => /^snapshot-/.test(name)).length;
+
+/** Runs `work`, and waits until the files of a dropped snapshot are gone. */
+async function attempt(
+  name: string,
+  path: string,
+  fits: boolean,
+  work: (room: SnapshotRoom, done: () => void) => void,
+): Promise<void> {
+  const before = readdirSync(path).length;
+  const end = await new Promise((resolve) =>
+    work({ fits: () => fits, onDropped: () => resolve("dropped") }, () => resolve("done")),
+  );
+  while (end === "dropped" && readdirSync(path).length > before) await setTimeout(10);
+  console.log(`${name}: ${end}`);
+  rmSync(ballast, { force: true });
+}
+
+cpSync(source, from, { recursive: true });
+cpSync(target, to, { recursive: true });
+const [maker, taker] = [await openDataDirectory(from, deps), await openDataDirectory(to, deps)];
+const made = maker.snapshots(GROUP_ZERO);
+
+function receive(room: SnapshotRoom, done: () => void): void {
+  const receiver = taker.snapshots(GROUP_ZERO).receive(present(made.latest, "a snapshot was made"), room);
+  const index = receiver.nextMissing(0);
+  if (index === receiver.manifest?.chunks) done();
+  else receiver.add(index, present(made.readChunk(index), "it is whole"), () => receive(room, done));
+}
+
+await attempt("made, told to stop", from, false, (room, done) => made.write(done, room));
+fill(LITTLE_BYTES);
+await attempt("made, disk full", from, true, (room, done) => made.write(done, room));
+await attempt("made", from, true, (room, done) => made.write(done, room));
+await attempt("received, told to stop", to, false, receive);
+fill(LITTLE_BYTES);
+await attempt("received, disk full", to, true, receive);
+await attempt("built, disk full", to, true, (room, done) =>
+  receive(room, () => {
+    fill(LITTLE_BYTES);
+    taker.snapshots(GROUP_ZERO).receiving?.build(done);
+  }),
+);
+await attempt("received", to, true, receive);
+await maker.close();
+await taker.close();
+
+// The snapshot in `to` was not installed, so it is unfinished. The one in `from` is whole.
+for (const path of [from, to]) {
+  fill(0);
+  const start = await openDataDirectory(path, deps).then(
+    (storage) => storage.close().then(() => "starts"),
+    () => "refuses",
+  );
+  console.log(`${start} with ${snapshotsIn(path)} snapshots`);
+}

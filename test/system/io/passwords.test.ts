@@ -1,0 +1,11 @@
+import t from "tap";
+import { escapedText } from "../../../src/core/base/escaped-text.ts";
+import { hashPassword, matchesPassword } from "../../../src/system/io/passwords.ts";
+
+t.test("a password is its bytes, whether they are UTF-8 or not", async (t) => {
+  const latin1 = (text: string): string => escapedText(Buffer.from(text, "latin1"));
+  const hash = await hashPassword(latin1("café"));
+  t.ok(await matchesPassword(latin1("café"), hash));
+  t.notOk(await matchesPassword(latin1("cafè"), hash));
+  t.notOk(await matchesPassword("café", hash));
+});

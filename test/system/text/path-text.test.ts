@@ -1,0 +1,18 @@
+import t from "tap";
+import { checkedPath } from "../../../src/system/text/path-text.ts";
+
+t.test("paths with shell syntax or invisible characters are refused", async (t) => {
+  t.equal(checkedPath("/srv/my kvd\u00a0\r", "--dir"), "/srv/my kvd");
+  t.equal(checkedPath("./1", "--dir"), "./1");
+  for (const [path, says] of [
+    ["~/kvd", /--dir: '~\/kvd': only shells expand ~/],
+    ["$HOME/kvd", /only shells expand variables/],
+    ["/srv/donn\ufffdes", /not UTF-8/],
+    ["/srv/a\tb", /control character/],
+    ["\u200b", /a path is needed/],
+    ['"/srv/kvd"', /remove the quotes/],
+    ["“/srv/kvd”", /remove the quotes/],
+    ["C:\\kvd", /write it as \/srv\/kvd/],
+  ] as const)
+    t.throws(() => checkedPath(path, "--dir"), { exitCode: 2, message: says }, path);
+});

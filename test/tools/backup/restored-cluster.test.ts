@@ -1,0 +1,34 @@
+import t from "tap";
+import { ADVANCED_REVISION_MAX } from "../../../src/core/base/limits.ts";
+import { Volume } from "../../../src/lab/disk/volume.ts";
+import { DATA_DIRECTORY } from "../../../src/lab/world/member-disk.ts";
+import { initDataDirectory } from "../../../src/node/storage/data-directory.ts";
+import { STREAM_START } from "../../../src/node/storage/format/snapshot-chunks.ts";
+import { makeManifest } from "../../../src/node/storage/format/snapshot-manifest.ts";
+import { emptyState, restoredState } from "../../../src/node/storage/state/founding-state.ts";
+import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import { virtualCluster } from "../../node/runtime/virtual-cluster.ts";
+import { TrialDisk } from "./trial-disk.ts";
+
+t.test("a restored node shows no revision or lease id that the lost cluster may have used", async (t) => {
+  const { cluster, client, ended, node } = virtualCluster(3);
+  const crypto = new SystemCrypto();
+  for (const {
+    disk: { identity },
+    storage,
+  } of cluster.members) {
+    const { clusterId, genesis } = identity;
+    const manifest = makeManifest(crypto, { ...emptyState(genesis).mark, ...STREAM_START, clusterId });
+    const founding = restoredState({ manifest, async *rows() {} }, genesis);
+    const volume = new Volume();
+    await initDataDirectory(DATA_DIRECTORY, identity, crypto, { disk: new TrialDisk(volume), founding });
+    storage.replace({ volume });
+  }
+  node(3).isInvited = false;
+  const read = client.get("k", { consistency: "stale", timeoutMs: 30_000 });
+  await cluster.runFor(5_000);
+  node(3).isInvited = true;
+  node(3).start();
+  t.ok((await ended(read)).revision > ADVANCED_REVISION_MAX, "even a stale read waits for the first batch");
+  t.ok((await ended(client.grantLease({ ttlMs: 10_000 }))).leaseId > ADVANCED_REVISION_MAX);
+});

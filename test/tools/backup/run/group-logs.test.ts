@@ -1,0 +1,75 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import t from "tap";
+import { keyText } from "../../../../src/core/kv/key-text.ts";
+import { Volume } from "../../../../src/lab/disk/volume.ts";
+import { withScratch } from "../../../../src/system/files/scratch.ts";
+import { BackupDirectory } from "../../../../src/tools/backup/format/backup-directory.ts";
+import { ReplayedState } from "../../../../src/tools/backup/restore/replayed-state.ts";
+import { planRestore } from "../../../../src/tools/backup/restore/restore-plan.ts";
+import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
+import { Rounds } from "../../../../src/tools/backup/run/rounds.ts";
+import { virtualCluster } from "../../../node/runtime/virtual-cluster.ts";
+import { QUIET_JOB as job, TrialDisk } from "../trial-disk.ts";
+
+const HOUR_MS = 3_600_000;
+
+t.test(
+  "a backup has the TTLs that touches gave under a sharded prefix, while groups come and go",
+  async (t) => {
+    const { cluster, client, ended, node } = virtualCluster(3);
+    const disk = new TrialDisk(new Volume());
+    const writer = await BackupWriter.open("/backup", disk);
+    const settings = { recipients: [], fullEveryMs: HOUR_MS, keep: {} };
+    const rounds = new Rounds({ client, timeoutMs: 10_000, clock: node(1).host, job, writer, settings });
+    const keys = ["s/a", "s/b", "s/c", "s/d"];
+    const touch = (hours: number) =>
+      ended(Promise.all(keys.map((key) => client.touch(key, hours * HOUR_MS))));
+    const spread = (prefix: string, groups: number) =>
+      ended(client.shards.spread(prefix, groups).then(() => client.shards.settled()));
+    const check = async (hours: number, atMs?: number): Promise<void> => {
+      const directory = new BackupDirectory("/backup", disk);
+      const plan = await planRestore(directory, atMs, job);
+      await withScratch(undefined, async (scratch) => {
+        const state = await ReplayedState.of(plan, { directory, identities: [], job, scratch });
+        const found = [...state.keys()].map(({ key, timeLeftMs = 0 }) => [
+          keyText(key),
+          Math.round(timeLeftMs / HOUR_MS),
+        ]);
+        await state.close();
+        t.same(
+          found,
+          keys.map((key) => [key, hours]),
+        );
+      });
+    };
+    const backUp = async (hours: number) => {
+      // Groups are joined on the real disk, so virtual time must not run away meanwhile.
+      let isOver = false;
+      const round = rounds.next().finally(() => {
+        isOver = true;
+      });
+      while (!isOver) await cluster.runFor(20).then(() => sleep(1));
+      await check(hours);
+      return round;
+    };
+
+    await ended(Promise.all(keys.map((key) => client.put(key, "v"))));
+    await backUp(0);
+    await spread("s/", 2);
+    await touch(1);
+    await backUp(1);
+    await touch(2);
+    const { full, last } = await backUp(2);
+    t.equal(full, undefined, "a touch alone is saved as a change");
+    await cluster.runFor(10);
+    await touch(3);
+    await backUp(3);
+    await check(2, last.until_ms);
+    await touch(4);
+    await spread("s/", 0);
+    await backUp(4);
+    await cluster.runFor(5_000);
+    await touch(5);
+    await backUp(5);
+  },
+);

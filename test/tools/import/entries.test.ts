@@ -1,0 +1,175 @@
+import t from "tap";
+import { entriesIn } from "../../../src/tools/import/entries.ts";
+import type { ImportFormat } from "../../../src/tools/import/format.ts";
+
+/** Those of the last read. */
+const warnings: string[] = [];
+
+async function read(text: string | Uint8Array, format?: ImportFormat) {
+  async function* pieces(): AsyncGenerator<Uint8Array> {
+    const bytes = Buffer.from(text as string);
+    yield bytes.subarray(0, 5);
+    for (let at = 5; at < bytes.length; at += 50_000) yield bytes.subarray(at, at + 50_000);
+  }
+  warnings.length = 0;
+  const source = await entriesIn(pieces(), (warning) => warnings.push(warning), format);
+  const found: string[] = [];
+  for await (const { entry } of source.entries)
+    found.push(`${Buffer.from(entry[0])}=${Buffer.from(entry[1])}`);
+  return { format: source.format, found };
+}
+
+const ETCD = `{"header":{"revision":4},"kvs":[{"key":"YQ==","create_revision":2,"mod_revision":2,"version":1,"value":"MQ=="}],"count":1}`;
+/** The output of `kvcli range -o json`. Key and value happen to be valid base64. */
+const RECORD = '{"key":"mode","value":"true","create_revision":2,"mod_revision":2,"version":1}';
+const CONSUL = '[\n\t{\n\t\t"key": "a",\n\t\t"flags": 0,\n\t\t"value": "MQ=="\n\t}\n]\n';
+
+t.test("a text is known by its beginning, and read as it is meant", async (t) => {
+  for (const [format, text, found] of [
+    ["jsonl", '{"key":"a","value":"1"}\n\n{"key":"b","value":"2"}\n', ["a=1", "b=2"]],
+    ["json", '[\n  {"key":"a","value":"1"}\n]\n', ["a=1"]],
+    ["json", '{"items":[{"key":"a","value":"1"}],"count":1,"more":false,"next":null}', ["a=1"]],
+    ["json", '{"kind":"records","v":1,"records":[{"key":"a","value":"1"}]}', ["a=1"]],
+    ["json", '{"a":"1","b":2}', ["a=1", "b=2"]],
+    ["json", '{\n  "a": "1"\n}', ["a=1"]],
+    ["json", `{"kind":"records","v":1,"records":[${RECORD}]}`, ["mode=true"]],
+    ["jsonl", `${RECORD}\n`, ["mode=true"]],
+    ["json", JSON.stringify(JSON.parse(ETCD).kvs), ["a=1"]],
+    ["json", '{"header":"top","kvs":"2"}', ["header=top", "kvs=2"]],
+    ["csv", 'key,value\na,"[\n{}]"\n', ["a=[\n{}]"]],
+    ["csv", "key,value\n\u200ba,1\u200b\n\x1a", ["a=1"]],
+    ["env", 'A="1" # one\nB=2\u00a0\n', ["A=1", "B=2"]],
+    ["env", String.raw`DIR="C:\\new"`, [String.raw`DIR=C:\new`]],
+    ["env", "PORT=80 # web\nNONE= # unset\nLAST=", ["PORT=80", "NONE=", "LAST="]],
+    ["env", `A="one\n\ntwo" # c\nB='\n{"a": "#"}\n'\nC=3`, ["A=one\n\ntwo", 'B=\n{"a": "#"}\n', "C=3"]],
+    ["redis", '"a","1","b","2"\u200b\n', ["a=1", "b=2"]],
+    ["json", CONSUL, ["a=1"]],
+    ["json", ETCD, ["a=1"]],
+    ["csv", "key,value\na,1\n", ["a=1"]],
+    ["csv", "a,1\nb,2\n", ["a=1", "b=2"]],
+    ["csv", 'Key;Value\r\na;"1;5 ""x"""\r\n\r\nb;\r\n', ['a=1;5 "x"', "b="]],
+    ["csv", "Settings of app,\n,\nkey,value,\na,1,\n", ["a=1"]],
+    ["csv", "sep=;\nkey;value\na;1,5\n", ["a=1,5"]],
+    ["csv", "key, value\na, 1\nb, two words\n", ["a=1", "b=two words"]],
+    ["csv", "value\tkey\n1\ta\n", ["a=1"]],
+    ["csv", 'key, value, TTL ms\na,"x, ""y""", 100\nb, 2,\n', ['a=x, "y"', "b=2"]],
+    ["csv", 'a, "1,5"\nb, " 2"\n', ["a=1,5", "b= 2"]],
+    ["csv", "colour , green\nlevel  , 3\n", ["colour=green", "level=3"]],
+    ["csv", '"key","value","ttl_ms"\n"a","1",""\n', ["a=1"]],
+    ["csv", "a,1\n   \nb,2\n", ["a=1", "b=2"]],
+    ["csv", "constructor,1\nname,Ada\n", ["constructor=1", "name=Ada"]],
+    ["redis", '"a","1","b","line\\nend \\"x\\" \\xc3\\xa9"\n', ["a=1", 'b=line\nend "x" é']],
+    [
+      "env",
+      "# settings\nexport A=1\nB='two words'\nurl=http://x/?a=b\n",
+      ["A=1", "B=two words", "url=http://x/?a=b"],
+    ],
+  ] as const) {
+    t.same(await read(text), { format, found }, text);
+    const saved = Buffer.from(`\ufeff${text.replaceAll(/\r?\n/g, "\r\n")}`, "utf16le");
+    t.same(await read(saved), { format, found }, `as UTF-16: ${text}`);
+  }
+});
+
+t.test("ambiguous input is refused with its position and advice", async (t) => {
+  for (const [text, says] of [
+    ['```\n{"key":"a","value":"1"}\n```\n', /line 1 is not JSON, but a later line is/],
+    ['{"key":"a","value":"1",}\n', /line 1 is not JSON: .*at character 2\d/],
+    ['{"key":"a","value":"1"}\n{"key":"b","value":NaN}\n', /line 2 is not JSON: .*character/],
+    ['[\n{"key":"a","value":"1"},\n]', /not JSON: .*at line 3, character 1/],
+    ["hello\n", /line 1 is not JSON.*--format.*etcdctl needs -w json/],
+    ['[{"key":"a","value":"1"}', /not JSON: an array is not closed.*cut off/],
+    ['{"items":[{"key":"a","value":"1"}],"more":true}', /export is incomplete/],
+    ['{"header":{},"kvs":[{"key":"YQ=="}],"count":1}', /none of the keys has a value: omit --keys-only/],
+    ["a,1\nb\n", /cannot find the key and value columns|a key and a value are needed/],
+    ["a;1,5\nb;2,5\n", /separated by ',' or by ';'/],
+    ["key,value,owner\na,1,ops\n", /line 2: the column 'owner' is not one of/],
+    ["```\nkey,value\na,1\n```\n", /line 4 has 1 field: a key and a value are needed/],
+    ["Report,\n,\na,1\n", /line 1: 'Report' has no value, and may be a title/],
+    ["a,1\nb, 2\n", /line 2: the spaces around '2' may be padding or data/],
+    ["key,value\na,1\nb,2 \n", /line 3: the spaces around '2'/],
+    ["key,ttl_ms\na,100\n", /line 1 names a column 'key' but no column 'value'/],
+    ["setting,value\na,1\n", /line 1 names a column 'value' but no column 'key'/],
+    ["Details,,Values\nkey,value,ttl_ms\na,1,\n", /line 1 is above the header.*in line 2/],
+    ["key,value\na,1\nTotal,1\n", /line 3: 'Total' may be a sum/],
+    ['key,value\na,"1\nb,2\n', /not valid CSV.*is a quote missing/],
+    ['"a","1","b"\n', /3 fields: expected alternating names and values/],
+    ['"a",NULL,"b","2"\n', /a value is NULL/],
+    ["A=1\nB=x#y\n", /line 2: a # may begin a comment/],
+    ["A=1\nB='x\n", /line 2: a quote is not closed/],
+    ['A="say \\"hi\\""\n', /line 1: text follows the closing quote/],
+    ['{"key":"mode","mod_revision":2,"value":"true"}\n', /line 1 may be text from kvcli or base64/],
+    ['"a","\\xc3\\xa9"\n', /--format redis or --format csv/],
+    ["key,name,value\na,Ada,1\n", /both 'key' and 'name' may be the key column/],
+    ["key,value\na,1\n\ufeffkey,value\nb,2\n", /line 3 repeats the header/],
+    ["key;value;ttl_ms\na;1;60.000\n", /line 2 has a ttl_ms that is not a whole number/],
+    ["key,value\na\u00a0,1\n", /line 2: the spaces around 'a'/],
+    ['A="1\n2"\n\nB=#3\n', /line 4: a # may begin a comment/],
+    ['A="x\nB="y"\n', /line 1: text follows the closing quote/],
+    ['{"host":"db","port":"5432","items":[]}', /'host' would be lost/],
+    ['{"records":[{"key":"a","value":"1"}],"items":[]}', /'records' would be lost/],
+    ['{"header":"top","kvs":[]}', /'header' would be lost/],
+    ['{"kind":"List","items":[]}', /'kind' would be lost/],
+    ['{"header":{"revision":4},"count":5}', /counts 5 keys and has 0/],
+    ['{"key":"a","value":"1","value":"2"}\n{"key":"b","value":""}\n', /line 1 is not JSON: .*value/],
+    [`[${"1,".repeat(4_000_001)}1]`, /more than 4000000 fields/],
+    ["A=1\nB\n", /line 2 is not NAME=VALUE/],
+  ] as const)
+    await t.rejects(read(text), { exitCode: 2, message: says }, text.slice(0, 80));
+});
+
+t.test("a format can be insisted on", async (t) => {
+  t.same((await read('[{"key":"a","value":"MQ=="}]', "consul")).found, ["a=1"]);
+  t.same((await read('"a","1\\n"\n', "redis")).found, ["a=1\n"]);
+  await t.rejects(read("a,1\n", "jsonl"), /line 1 is not JSON/);
+});
+
+t.test("what is dropped, made permanent or read differently by a shell is told", async (t) => {
+  for (const [text, found, says] of [
+    ['[{"Key":"a","Flags":7,"Value":"MQ=="}]', ["a=1"], /^entry 1: Consul's flags are not/],
+    [
+      '[{"Key":"a","Flags":0,"Value":"MQ==","Session":"4c-a1"}]',
+      ["a=1"],
+      /session of Consul, and becomes permanent/,
+    ],
+    ['{"key":"a","value":"1","version":"2.4"}', ["a=1"], /^line 1: the field 'version' is not imported/],
+    ["b,\nkey,value\na,1\n", ["a=1"], /^line 1 is above the header/],
+    ["A=1\nA=2\n", ["A=2"], /^line 2: A is set again/],
+    ["A=$HOME/x\n", ["A=$HOME/x"], /^line 1: a shell would read A differently/],
+    ["A= b\n", ["A=b"], /a shell would read/],
+    ['A="a\\"\n', ["A=a\\"], /a shell would read/],
+    ['{"key":"a","value":"MQ==","flags":0}', ["a=1"], /is read as a record of Consul/],
+    ['{"key":"a","value":"1","revision":"beta"}', ["a=1"], /'revision' is not imported/],
+    ['{"header":{"revision":"5","title":"x"}}', [], /export of etcd, and has no keys/],
+    ['{"records":[],"revision":7}', [], /'records' is read as the list of entries, and is empty/],
+    ["A=two words\n", ["A=two words"], /a shell would read/],
+    ['A="one\\ntwo"\n', ["A=one\ntwo"], /a shell would read/],
+  ] as const) {
+    t.same((await read(text)).found, found, text);
+    t.match(warnings, { length: 1, 0: says }, text);
+  }
+  for (const text of [CONSUL, ETCD, RECORD, `A='$x \\n'\nB="a b" # c\nC=1 # d\n`]) {
+    await read(text);
+    t.same(warnings, [], text);
+  }
+});
+
+t.test("a format is recognised whatever the length of its first line", async (t) => {
+  const long = "1,".repeat(100_000);
+  for (const [format, text] of [
+    ["jsonl", `{"key":"a","value":"${long}"}\n{"key":"b","value":"2"}\n`],
+    ["jsonl", `{"key":"a","value":"1${long}"}\n{"key":"b","value":"2"}\n`],
+    ["json", `{"a":"${long}","b":"2"}`],
+    ["redis", `"a","${long}","b","2"\n`],
+    ["csv", `a,"${long}"\nb,2\n`],
+  ] as const)
+    t.match(await read(text), { format, found: { length: 2, 1: "b=2" } }, format);
+});
+
+// With quadratic time each of these would take hours, and the test would never end.
+t.test("long runs of odd characters are read or refused", async (t) => {
+  const run = " ".repeat(3_000_000);
+  t.equal((await read(`key,value\na, x${run}y\nb, 1\n`)).found[0]?.length, run.length + 4);
+  t.equal((await read(`A=x${run}y${run}\n`)).found[0]?.length, run.length + 4);
+  await t.rejects(read(`"a",${run}x${run}"`, "redis"), /not what redis-cli --csv prints/);
+});

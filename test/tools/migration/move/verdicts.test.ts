@@ -1,0 +1,96 @@
+import { spawnSync } from "node:child_process";
+import t from "tap";
+import { isInstalled } from "../../../../bench/systems/processes.ts";
+import { assumedFlags, setupOf } from "../../../../src/tools/migration/move/member-setup.ts";
+import { verdictsOf } from "../../../../src/tools/migration/move/verdicts.ts";
+
+const TLS = {
+  "listen-client-urls": "https://127.0.0.1:2379,https://10.0.0.1:2379",
+  "cert-file": "/pki/n1.crt",
+  "key-file": "/pki/n1.key",
+  "trusted-ca-file": "/pki/ca.crt",
+};
+
+const judged = (flags: object, ignored: readonly string[] = []) =>
+  verdictsOf(new Map(Object.entries(flags)), ignored);
+const settingsOf = (flags: object) => setupOf(new Map(), judged(flags)).settings;
+const blockingOf = (flags: object, ignored: readonly string[] = []) =>
+  judged(flags, ignored).flatMap(({ flag, verdict }) => (verdict === "blocking" ? flag : []));
+
+t.test("whatever decides who gets in is carried over", async (t) => {
+  const checks = {
+    "client-cert-auth": "true",
+    "client-crl-file": "/pki/crl",
+    "client-cert-allowed-hostname": "app",
+  };
+  t.strictSame(settingsOf({ ...TLS, ...checks }), {
+    "etcd.listen": "0.0.0.0:2379",
+    "tls.cert": "/pki/n1.crt",
+    "tls.key": "/pki/n1.key",
+    "tls.ca": "/pki/ca.crt",
+    "etcd.trust_authority": "on",
+    "etcd.client_cert": "required",
+    "tls.crl": "/pki/crl",
+    "tls.allowed_hosts": "app",
+  });
+  t.match(settingsOf(TLS), { "etcd.client_cert": "unnamed" }, "an authority alone demands a certificate");
+  const unused = { ...TLS, ...checks, "listen-client-urls": "http://localhost:2379" };
+  t.strictSame(settingsOf(unused), { "etcd.listen": "127.0.0.1:2379" }, "without https, etcd checks nothing");
+});
+
+t.test("a flag that kvd cannot keep blocks, until the operator gives it up", async (t) => {
+  const flags = [
+    ["listen-client-urls", "https://10.0.0.1:2379,http://127.0.0.1:2379"],
+    ["listen-client-urls", "https://10.0.0.1:2379,https://10.0.0.1:4001"],
+    ["listen-client-urls", "http://10.0.0.1:2379"],
+    ["listen-metrics-urls", "https://10.0.0.1:2381"],
+    ["tls-min-version", "TLS1.3"],
+    ["max-txn-ops", "1001"],
+    ["max-request-bytes", "10485760"],
+    ["quota-backend-bytes", "8GB"],
+    ["enable-v2", "1"],
+    ["experimental-enable-v2v3", "/v2"],
+    ["client-crl-fil", "/pki/crl"],
+    ["constructor", "x"],
+  ] as const;
+  for (const [flag, value] of flags) {
+    t.strictSame(blockingOf({ ...TLS, [flag]: value }), [flag], value);
+    t.strictSame(blockingOf({ ...TLS, [flag]: value }, [flag]), []);
+  }
+  t.match(judged({ "client-crl-fil": "x" }).at(-1)?.note, "did you mean --client-crl-file?");
+});
+
+t.test(
+  "every flag of the installed etcd is known",
+  { skip: !isInstalled("etcd") && "needs etcd" },
+  async (t) => {
+    const { stdout, stderr } = spawnSync("etcd", ["--help"], { encoding: "utf8" });
+    const names = [...(stdout + stderr).matchAll(/^\s+--([a-z0-9-]+)/gm)].map(([, name]) => [name, "1"]);
+    t.ok(names.length > 70);
+    t.strictSame(
+      judged(Object.fromEntries(names)).filter(({ note }) => note.includes("no such flag")),
+      [],
+    );
+  },
+);
+
+t.test("another member is assumed to have the same flags, with its own name and addresses", async (t) => {
+  const member = (name: string, host: string) => ({
+    name,
+    peerURLs: [`https://${host}:2380`],
+    clientURLs: [`https://${host}:2379`],
+  });
+  const flags = new Map(Object.entries({ ...TLS, "data-dir": "/srv/n10/n1.etcd" }));
+  t.match(Object.fromEntries(assumedFlags(flags, member("n1", "10.0.0.1"), member("n2", "10.0.0.2"))), {
+    "listen-client-urls": "https://127.0.0.1:2379,https://10.0.0.2:2379",
+    "advertise-client-urls": "https://10.0.0.2:2379",
+    "cert-file": "/pki/n2.crt",
+    "data-dir": "/srv/n10/n2.etcd",
+  });
+  const named = assumedFlags(flags, member("n1", "a.example"), member("n2", "b.example"));
+  t.equal(
+    named.get("listen-client-urls"),
+    "https://127.0.0.1:2379,https://0.0.0.0:2379",
+    "never at the first one's address",
+  );
+});

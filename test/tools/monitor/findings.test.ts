@@ -1,0 +1,125 @@
+import t from "tap";
+import type { NodeStatus } from "../../../src/core/wire/status-messages.ts";
+import { diagnose } from "../../../src/tools/monitor/findings.ts";
+import type { Surveyed } from "../../../src/tools/monitor/survey.ts";
+
+const WELL: Partial<NodeStatus> = {
+  clusterId: new Uint8Array(32),
+  role: "follower",
+  serving: false,
+  ballot: "3.1",
+  chosen: 50_000 as NodeStatus["chosen"],
+  applied: 50_000 as NodeStatus["applied"],
+  digest: 7,
+  damaged: 0,
+  alarms: [],
+  voters: ["n1", "n2", "n3"],
+  peers: [],
+  version: "1.0.0",
+};
+
+/** Three members that are well, n1 leading, but for what is said of each. */
+function members(...different: readonly (Partial<NodeStatus> | undefined)[]): readonly Surveyed[] {
+  const leading: Partial<NodeStatus> = { role: "leader", serving: true };
+  return [0, 1, 2].map((index) => {
+    const own = index in different ? different[index] : {};
+    const status = own && { ...WELL, ...(index === 0 ? leading : {}), ...own };
+    const address = { host: "127.0.0.1", port: 7400 + index };
+    return {
+      name: `n${index + 1}`,
+      address,
+      endpoint: `127.0.0.1:${address.port}`,
+      status: status as NodeStatus | undefined,
+    };
+  });
+}
+
+const path = (name: string, rest: object = {}) => ({ name, up: true, rttMs: 1, loss: 0, ...rest });
+
+t.test("a cluster that is well has no finding", async (t) => {
+  t.same(diagnose(members()), []);
+  t.same(diagnose(members({ peers: [path("n2"), path("n3")] }, { peers: [path("n1", { rttMs: 900 })] })), []);
+});
+
+t.test("each thing that is wrong is found where it is, the worst first", async (t) => {
+  const slot = (value: number) => value as NodeStatus["chosen"];
+  const cases: readonly [string, readonly Surveyed[], object][] = [
+    [
+      "a silent member",
+      members({}, undefined),
+      { severity: "warning", subject: "n2", evidence: /no answer/, consequence: /if another member fails$/ },
+    ],
+    [
+      "another cluster",
+      members({}, {}, { clusterId: new Uint8Array(32).fill(1) }),
+      { severity: "critical", subject: "n3" },
+    ],
+    [
+      "two digests at one slot",
+      members({}, { digest: 8 }),
+      { severity: "critical", evidence: /50000.* 8.* 7$/ },
+    ],
+    [
+      "a fenced member",
+      members({}, { alarms: ["fenced: its hash is 7"] }),
+      { severity: "critical", subject: "n2", evidence: /^fenced/, remedy: /kvadm refetch n2$/ },
+    ],
+    [
+      "an alarm",
+      members({}, { alarms: ["the clock jumped"] }),
+      { subject: "n2", evidence: "the clock jumped" },
+    ],
+    ["damage", members({}, {}, { damaged: 2 }), { subject: "n3", evidence: /^2 slots/ }],
+    [
+      "damage that no other member can mend",
+      members({ damaged: 1, voters: ["n1"] }).slice(0, 1),
+      { severity: "critical", subject: "n1", remedy: /kvadm snapshot restore/ },
+    ],
+    [
+      "lag",
+      members({}, { chosen: slot(9), applied: slot(9) }),
+      { subject: "n2", evidence: /49991 slots behind/ },
+    ],
+    [
+      "a member without what another has flushed",
+      members(
+        { stateDurable: slot(49_900), firstKept: slot(1) },
+        { chosen: slot(49_800), applied: slot(49_800) },
+      ),
+      { severity: "warning", subject: "n2", evidence: /lacks 200 slots, so old data has fewer copies/ },
+    ],
+    [
+      "a member without what another has truncated",
+      members({ stateDurable: slot(50_000), firstKept: slot(49_999) }, { chosen: slot(49_998) }),
+      { subject: "n2", evidence: /lacks 2 slots/ },
+    ],
+    [
+      "no link",
+      members({}, { peers: [path("n3", { up: false })] }),
+      { subject: "n2", evidence: /no link to n3/ },
+    ],
+    ["two versions", members({ version: "1.1.0" }), { subject: "cluster", evidence: /1\.0\.0 and 1\.1\.0/ }],
+  ];
+  for (const [what, input, expected] of cases) {
+    const findings = diagnose(input);
+    t.equal(findings.length, 1, what);
+    t.match(findings[0], expected, what);
+  }
+  const outage = diagnose(members({ alarms: ["early"] }, undefined, undefined));
+  t.match(outage, [
+    { severity: "critical", subject: "cluster", remedy: /^start the members.*kvadm recover/ },
+    { subject: "n2", consequence: /^the cluster is unavailable/ },
+    { subject: "n3", consequence: /^the cluster is unavailable/ },
+    { evidence: "early" },
+  ]);
+});
+
+t.test("different digests at different slots are not reported", async (t) => {
+  t.same(diagnose(members({}, { digest: 8, chosen: 49_999 as NodeStatus["chosen"] })), []);
+});
+
+t.test("an overload is reported with its sender, and with the command that shows its requests", async (t) => {
+  t.match(diagnose(members({}, { alarms: ["overloaded by web"] })), [
+    { severity: "warning", evidence: "overloaded by web", remedy: /^kvadm top/ },
+  ]);
+});
