@@ -16,6 +16,11 @@ export function invalidAddressReason(address: unknown): string | undefined {
   return isPort ? undefined : `the port of ${host} must be a whole number from 1 to 65535`;
 }
 
+/** A loopback address: datagrams to it never touch a wire, and may be large. */
+export function isLoopback(address: Address): boolean {
+  return address.host.startsWith("127.") || address.host === "::1";
+}
+
 /** `HOST:PORT`, an IPv6 host in brackets: the form that people and scripts see. */
 export function formatEndpoint(address: Address): string {
   return address.host.includes(":") ? `[${address.host}]:${address.port}` : `${address.host}:${address.port}`;

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { isLoopback } from "../../src/client/calls/links.ts";
+import { isLoopback } from "../../src/client/endpoint-text.ts";
 import { slot } from "../../src/core/base/ids.ts";
 import { MESSAGE_BYTES_MAX, TICK_MS } from "../../src/core/base/limits.ts";
 import type { Address } from "../../src/core/base/seams.ts";

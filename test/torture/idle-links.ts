@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { IDLE_TIMEOUT_MS, isLoopback } from "../../src/client/calls/links.ts";
+import { IDLE_TIMEOUT_MS } from "../../src/client/calls/links.ts";
+import { isLoopback } from "../../src/client/endpoint-text.ts";
 import { openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { EMPTY_BYTES } from "../../src/core/base/bytes.ts";

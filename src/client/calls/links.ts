@@ -19,6 +19,7 @@ import { isStreamLink } from "../../core/transport/stream-transport.ts";
 import { decodeReply, encodeRequest } from "../../core/wire/client-codec.ts";
 import { decodeHelloReply, encodeHello } from "../../core/wire/members/hello-codec.ts";
 import type { AnswerOf, Reply } from "../../core/wire/reply-messages.ts";
+import { isLoopback } from "../endpoint-text.ts";
 import type { ClusterTime } from "./cluster-time.ts";
 import type { Directory, KnownNode } from "./directory.ts";
 import { OwnCluster, type Welcome } from "./own-cluster.ts";
@@ -513,11 +514,6 @@ export class Links implements LinkHandler {
     this.#directory.depose(node);
     this.#handler.onLost(node);
   }
-}
-
-/** A loopback address: datagrams to it never touch a wire, and may be large. */
-export function isLoopback(address: Address): boolean {
-  return address.host.startsWith("127.") || address.host === "::1";
 }
 
 function refusalText(detail: Uint8Array): string {

@@ -1,4 +1,4 @@
-import { isLoopback } from "../../client/calls/links.ts";
+import { isLoopback } from "../../client/endpoint-text.ts";
 import { AssertionError } from "../../core/base/assert.ts";
 import { copyBytes, EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { type NodeId, nodeId } from "../../core/base/ids.ts";

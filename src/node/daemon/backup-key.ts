@@ -1,24 +1,17 @@
 import { basename, dirname } from "node:path";
-import { openClient } from "../../client/open.ts";
-import { hasCode, KvdError } from "../../core/base/errors.ts";
-import type { Address } from "../../core/base/seams.ts";
+import { EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { readKeyFileAgain } from "../../system/io/key-file.ts";
 import { formatToken, newToken, verifierOf } from "../../system/io/principal-token.ts";
 import { pause } from "../../system/io/system-timers.ts";
 import type { Log } from "../runtime/log.ts";
+import type { KvdNode } from "../runtime/node.ts";
 import { backupPrincipalOf } from "../settings/backup-key.ts";
 import type { Config } from "../settings/config.ts";
 import { replaceFile } from "../storage/directory/text-files.ts";
 import type { Identity } from "../storage/storage.ts";
 
 const RETRY_MS = 250;
-
-interface LocalNode {
-  readonly address: Address;
-  /** The token of its local principal; undefined in a plain cluster. */
-  readonly key: string | undefined;
-  readonly log: Log;
-}
+const ATTEMPT_MS = 5_000;
 
 /**
  * Creates a principal for the backup once the cluster serves, and writes its key, so that no admin's key has to come to this machine.
@@ -27,28 +20,14 @@ interface LocalNode {
 export async function provideBackupKey(
   { backupKey: path }: Pick<Config, "backupKey">,
   identity: Identity,
-  { address, key, log }: LocalNode,
+  { node, log }: { readonly node: KvdNode; readonly log: Log },
 ): Promise<void> {
-  if (path === undefined || key === undefined) return;
+  if (path === undefined) return;
   const id = backupPrincipalOf(identity);
   if (readKeyFileAgain(path)?.id === id) return;
   const token = newToken(id);
-  const verifier = verifierOf(token);
   try {
-    const client = await openClient({ endpoints: [address], key, onlyEndpoints: true });
-    const register = () =>
-      client
-        .createPrincipal(id, { role: "backup", verifier })
-        .catch((error: unknown) =>
-          hasCode(error, "principal_exists")
-            ? client.rotatePrincipal(id, { verifier })
-            : Promise.reject(error),
-        );
-    try {
-      while ((await register().catch(unlessPassing)) === undefined) await pause(RETRY_MS);
-    } finally {
-      client.close();
-    }
+    await register(node, id, verifierOf(token));
     replaceFile(dirname(path), basename(path), `${formatToken(token)}\n`);
     log("info", "backup_key_written", { file: path, principal: id });
   } catch (error) {
@@ -59,8 +38,17 @@ export async function provideBackupKey(
   }
 }
 
-function unlessPassing(error: unknown): undefined {
-  if (error instanceof KvdError && (error.failure.retryable || error.failure.outcome === "unknown"))
-    return undefined;
-  throw error;
+/** The principal may exist, from an earlier start or from an attempt whose answer was lost. */
+async function register(node: KvdNode, id: string, verifier: Uint8Array): Promise<void> {
+  const create = { kind: "principal-create", id, role: "backup", prefix: EMPTY_BYTES, verifier } as const;
+  for (;;) {
+    let reply = await node.execute(create, ATTEMPT_MS);
+    if (reply.kind === "failure" && reply.failure.code === "principal_exists")
+      reply = await node.execute({ kind: "principal-rotate", id, verifier, graceMs: 0 }, ATTEMPT_MS);
+    if (reply.kind !== "failure") return;
+    const { retryable, outcome, code, message } = reply.failure;
+    // A node that has just started may not know the cluster's time yet, so its deadline may have passed.
+    if (!retryable && outcome !== "unknown" && code !== "expired") throw new Error(message);
+    await pause(RETRY_MS);
+  }
 }

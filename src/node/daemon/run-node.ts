@@ -1,5 +1,4 @@
-import { isLoopback } from "../../client/calls/links.ts";
-import { formatEndpoint } from "../../client/endpoint-text.ts";
+import { formatEndpoint, isLoopback } from "../../client/endpoint-text.ts";
 import { toHex } from "../../core/base/bytes.ts";
 import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import { GROUP_ZERO } from "../../core/base/ids.ts";
@@ -151,7 +150,7 @@ export async function runNode(config: Config, terminal: Surroundings): Promise<n
   door?.attach(node);
   report?.listening(() => node.status());
   tellStart(log, ownMember(storage.identity), network.local);
-  void provideBackupKey(config, storage.identity, { address: reachable(network.local), key, log });
+  if (keys !== undefined) void provideBackupKey(config, storage.identity, { node, log });
   log("info", "stopping", { signal: await stop });
   report?.stopping();
   await Promise.all([http?.close(), door?.close()]);

@@ -1,4 +1,4 @@
-import { isLoopback } from "../../client/calls/links.ts";
+import { isLoopback } from "../../client/endpoint-text.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import type { NodeKeys } from "../runtime/access/node-keys.ts";

@@ -29,6 +29,7 @@ export class Applier {
   /** Set by a long run, and cleared by the next tick. Otherwise each of several datagrams could begin one before a heartbeat. */
   isPaused = false;
   #pauseAtMs = 0;
+  #principalChanges = 0;
   readonly #mustPause = (): boolean => this.#context.clock.nowMs() >= this.#pauseAtMs;
 
   constructor(context: GroupContext, queries: Queries, snapshots: Snapshots) {
@@ -95,10 +96,12 @@ export class Applier {
     }
   }
 
-  /** Updates the slot and the revision that replies carry. */
+  /** Updates the slot and the revision that replies carry, and reports a change of the principals. */
   #noteState(): void {
     const { replies, state } = this.#context;
-    const { ownedShards, revision } = state.machine;
+    const { ownedShards, revision, principals } = state.machine;
+    if (principals.changes !== this.#principalChanges) this.#context.onPrincipalsChanged?.();
+    this.#principalChanges = principals.changes;
     if (ownedShards.group === GROUP_ZERO) replies.head.applied = state.applied;
     replies.head.revision = revision;
   }

@@ -3,12 +3,15 @@ import { MESSAGE_BYTES_MAX, TICK_MS } from "../../core/base/limits.ts";
 import type { Address } from "../../core/base/seams.ts";
 import type { PrincipalTable } from "../../core/kv/access/principal.ts";
 import type { Principals } from "../../core/kv/access/principals.ts";
+import { CLIENT_BYTES, type Operation } from "../../core/kv/command.ts";
 import { HAND_OVER_MS_MAX } from "../../core/paxos/leader/hand-over.ts";
 import type { ChangeRefusal } from "../../core/paxos/membership/change-refusal.ts";
 import type { Member, Membership } from "../../core/paxos/membership/membership.ts";
 import { type Keyring, type Remote, UNPROVEN } from "../../core/transport/handshake/keyring.ts";
 import type { TransportFactory, TransportService } from "../../core/transport/service.ts";
 import { StreamTransport } from "../../core/transport/stream-transport.ts";
+import { encodeCommand } from "../../core/wire/commands/command-codec.ts";
+import type { ReplyBody } from "../../core/wire/reply-messages.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { KnownPrincipals, PrincipalsCopy } from "./access/known-principals.ts";
 import { LinkLifetimes } from "./access/link-lifetimes.ts";
@@ -54,6 +57,7 @@ export class KvdNode {
   readonly #members: Members;
   readonly #groups: Groups;
   readonly #status: Status;
+  readonly #router: Router;
   readonly #loop: Loop;
 
   /** Builds from the bottom up: home's log and state, the links, the members, the groups, and last the loop. */
@@ -103,6 +107,7 @@ export class KvdNode {
     this.#groups = groups;
     this.#status = new Status(context, groups);
     const router = new Router(context, groups, new Relay(context, groups), this.#status);
+    this.#router = router;
     this.#lifetimes = keyring && new LinkLifetimes(keyring, transport, peers, options.linkAgeMsMax);
     this.#loop = new Loop(context, { groups, router, members, principalsCopy, lifetimes: this.#lifetimes });
   }
@@ -156,6 +161,18 @@ export class KvdNode {
     if (refusal === undefined) this.#loop.change(membership);
     this.#loop.scheduleTurn();
     return refusal;
+  }
+
+  /** Tries once to execute an operation of this node itself, which has all rights. */
+  execute(operation: Operation, timeoutMs: number): Promise<ReplyBody> {
+    const client = this.#context.random.bytes(CLIENT_BYTES);
+    const deadlineMs = Math.ceil(this.#groups.home.time.timeMs) + timeoutMs;
+    const command = encodeCommand({ client, sequence: 1, acknowledged: 0, deadlineMs }, operation);
+    return new Promise((resolve) => {
+      this.#loop.wake();
+      this.#router.ask({ kind: "mutate", id: 0, timeoutMs, command, forwarded: false }, resolve);
+      this.#loop.scheduleTurn();
+    });
   }
 
   /** Who may use the cluster, with their secrets: for other parts of this process only. */

@@ -1,8 +1,7 @@
 import { resolve } from "node:path";
 import { isMap, isScalar, type Scalar, type YAMLMap } from "yaml";
 import { z } from "zod";
-import { isLoopback } from "../../client/calls/links.ts";
-import { formatEndpoint, parseEndpoint } from "../../client/endpoint-text.ts";
+import { formatEndpoint, isLoopback, parseEndpoint } from "../../client/endpoint-text.ts";
 import { choiceOf } from "../../core/base/choice.ts";
 import { durationMs } from "../../core/base/duration.ts";
 import { EXIT_CODES } from "../../core/base/exit-codes.ts";

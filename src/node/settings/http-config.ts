@@ -1,5 +1,4 @@
-import { isLoopback } from "../../client/calls/links.ts";
-import { parseEndpoint } from "../../client/endpoint-text.ts";
+import { isLoopback, parseEndpoint } from "../../client/endpoint-text.ts";
 import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address } from "../../core/base/seams.ts";

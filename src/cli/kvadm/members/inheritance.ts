@@ -1,8 +1,7 @@
 import { createPrivateKey, type X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
-import { isLoopback } from "../../../client/calls/links.ts";
 import type { Client } from "../../../client/client.ts";
-import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import { formatEndpoint, isLoopback } from "../../../client/endpoint-text.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import type { Member } from "../../../core/paxos/membership/membership.ts";

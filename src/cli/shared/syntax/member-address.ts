@@ -1,7 +1,6 @@
 import { lookup } from "node:dns/promises";
 import { isIP, isIPv6 } from "node:net";
-import { isLoopback } from "../../../client/calls/links.ts";
-import { formatEndpoint, parseEndpoint } from "../../../client/endpoint-text.ts";
+import { formatEndpoint, isLoopback, parseEndpoint } from "../../../client/endpoint-text.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { withoutLocalhost } from "../../../system/text/listen-address.ts";

@@ -1,8 +1,7 @@
 import { existsSync } from "node:fs";
 import { isIP } from "node:net";
 import { basename, dirname, join, resolve } from "node:path";
-import { isLoopback } from "../../../client/calls/links.ts";
-import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import { formatEndpoint, isLoopback } from "../../../client/endpoint-text.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import type { Member } from "../../../front/etcd/protocol/messages.generated.ts";
 import {

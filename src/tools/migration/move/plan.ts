@@ -1,8 +1,7 @@
 import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import { isLoopback } from "../../../client/calls/links.ts";
-import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import { formatEndpoint, isLoopback } from "../../../client/endpoint-text.ts";
 import { present } from "../../../core/base/assert.ts";
 import { toHex } from "../../../core/base/bytes.ts";
 import { EXIT_CODES } from "../../../core/base/exit-codes.ts";

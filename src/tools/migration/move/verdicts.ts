@@ -1,6 +1,5 @@
 import { isIP } from "node:net";
-import { isLoopback } from "../../../client/calls/links.ts";
-import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import { formatEndpoint, isLoopback } from "../../../client/endpoint-text.ts";
 import { durationMs } from "../../../core/base/duration.ts";
 import { ELECTION_TIMEOUT_MS, TXN_OPERATIONS_MAX, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import { nearestName } from "../../../core/base/nearest.ts";
