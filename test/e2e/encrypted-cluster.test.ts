@@ -18,16 +18,15 @@ t.teardown(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-/** The commands of the README, with an address of this machine for each of the three, and directories of the test. */
-const [port] = await freePorts(1);
-const README = readFileSync(join(REPOSITORY, "README.md"), "utf8");
-const section = /## Three machines\n([\s\S]*?)\n## /.exec(README)?.[1] ?? "";
-const [create = "", init = "", start = "", put = ""] = statementsOf(section)
+/** The commands of the manual, with directories of the test. */
+const GUIDE = readFileSync(join(REPOSITORY, "docs/OPERATIONS.md"), "utf8");
+const section = /### Without systemd\n([\s\S]*?)\n#/.exec(GUIDE)?.[1] ?? "";
+const [init = "", start = ""] = statementsOf(section)
   .filter(({ kind }) => kind === "block")
-  .map(({ text }) => text.replaceAll(/\bdb(\d)\.example/g, `127.0.0.$1:${port}`))
-  .map((text) => text.replace(" n1.node", ` ${dir}/secrets/n1.node`).replace(/ (?=secrets)/, ` ${dir}/`))
+  .map(({ text }) => text.replace(" n1.node", ` ${dir}/secrets/n1.node`))
   .map((text) => text.replace("/var/lib/kvd/main", `${dir}/data/n1`));
 
+const [port] = await freePorts(1);
 const ADDRESSES = [1, 2, 3].map((host) => `127.0.0.${host}:${port}`);
 const KEY_FILE = join(dir, "secrets", "admin.key");
 
@@ -42,10 +41,11 @@ const kvcli = (words: string, ...more: readonly string[]) =>
 const kvadm = (words: string) => line(`kvadm -E ${ADDRESSES[0]} --key-file ${KEY_FILE} ${words}`);
 
 t.test(
-  "three encrypted nodes are made and used with the commands of the README",
+  "three encrypted nodes are made and used with the manual's commands for a machine without systemd",
   { timeout: 300_000 },
   async (t) => {
-    t.match(await line(create), { status: 0 });
+    const members = ADDRESSES.map((address, index) => `n${index + 1}=${address}`).join(" ");
+    t.match(await line(`kvadm cluster new ${members} --out ${dir}/secrets`), { status: 0 });
     for (const id of ["n1", "n2", "n3"]) {
       t.match(await line(init.replaceAll("n1", id)), {
         status: 0,
@@ -56,7 +56,8 @@ t.test(
       const own = [join(REPOSITORY, "bin", "kvd"), ...words, "--http-listen", "off"];
       daemons.push(spawn(process.execPath, own, { stdio: "ignore" }));
     }
-    t.match(await line(put, ["--timeout", "60s"]), { status: 0, stdout: /^a {2}rev=1 / });
+    const put = `kvcli -E ${ADDRESSES[0]} --key-file ${KEY_FILE} --timeout 60s put a 1`;
+    t.match(await line(put), { status: 0, stdout: /^a {2}rev=1 / });
     for (const address of ADDRESSES) {
       const read = await line(`kvcli -E ${address} --key-file ${KEY_FILE} get a -o value`);
       t.match(read, { status: 0, stdout: "1" }, address);

@@ -155,6 +155,11 @@ function inside(as: string): Treatment {
 }
 
 const RUNS: Treatment = { kind: "runs" };
+const WITHOUT_SYSTEMD: Treatment = {
+  kind: "seen",
+  by: "test/e2e/encrypted-cluster.test.ts",
+  as: "### Without systemd",
+};
 /** These go on until a key is pressed. */
 const LIVE = /^kvadm (?:status -w|top)(?: |$)/;
 /** Any other command might change the machine that runs the test. */
@@ -211,12 +216,8 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "apt purge kvd": inside("dpkg -P kvd"),
   "KVD_PURGE_DATA=yes apt purge kvd": inside("KVD_PURGE_DATA=yes dpkg -P kvd"),
 
-  // Install from a clone, and under systemd.
-  "ln -s /opt/kvd/bin/kvd ...": inBlock("Install from a clone"),
-  "install -D -m 0644 -t /etc/systemd/system/kvd.service.d ...": inBlock("Under systemd"),
+  // Under systemd.
   "install ...": inBlock("Install from a clone"),
-  "runuser -u kvd ...": inBlock("Install from a clone"),
-  "systemctl daemon-reload": inBlock("Install from a clone"),
   "systemctl enable --now kvd": inBlock("Install from a clone"),
   "systemd-analyze security": inside("systemd-analyze security"),
   "for i in 1 2 3; do ...": inBlock("Several nodes on one host"),
@@ -227,17 +228,10 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm member update ...": { kind: "seen", by: "test/e2e/moved-members.test.ts", as: '"member", "update"' },
   "kvd move ...": { kind: "seen", by: "test/e2e/moved-members.test.ts", as: '"kvd", ["move"' },
 
-  "docker compose ...": {
-    kind: "untried",
-    why: "an engine is needed: npm run containers has one",
-  },
-  "curl --cacert ca.crt ...": {
-    kind: "untried",
-    why: "the containers' interface: test/containers/requests.sh",
-  },
-
-  "kvd start --init FILE": { kind: "seen", by: "test/cli/kvd/start.test.ts", as: '"--init"' },
-  "docker run --init": { kind: "untried", why: "it is one way of many to start a container" },
+  "npm pack": { kind: "seen", by: "test/e2e/package.test.ts", as: '"pack"' },
+  "npm install -g ...": { kind: "seen", by: "test/e2e/package.test.ts", as: '"install"' },
+  "kvd init n1.node --data-dir ...": WITHOUT_SYSTEMD,
+  "kvd start --data-dir /var/lib/kvd/main": WITHOUT_SYSTEMD,
 
   // Everyday.
   "kvadm is-leader n2 -q": { kind: "runs", statuses: [0, 1] },

@@ -332,8 +332,8 @@ step "a clone"
 [ -x /usr/bin/node ] || ln -s /opt/node/bin/node /usr/local/bin/node
 cd /opt/kvd || exit 2
 bin/kvadm cluster new n1=127.0.0.1:7400
-documented "Install from a clone" 1 > /kvd-test/clone
-documented "Under systemd" 1 > /kvd-test/back-off
+documented "Install from a clone" 1 README.md > /kvd-test/clone
+documented "Install from a clone" 2 README.md > /kvd-test/back-off
 check "the document has the commands" grep -q '^systemctl enable --now kvd$' /kvd-test/clone
 check "which install a clone, and start it" bash -e /kvd-test/clone
 check "it leads" until_true 30 has_property kvd StatusText "n1 leads, in step"

@@ -4,7 +4,9 @@ import t from "tap";
 import { GROUPS, REPOSITORY, type SourceFile, sourceFiles } from "./source-files.ts";
 
 const DOCUMENTS: readonly SourceFile[] = [
-  ...["docs", "src", "test", "bench", "examples"].flatMap((folder) => sourceFiles(folder, [".md"])),
+  ...["docs", "src", "test", "bench", "examples", "conf", "systemd"].flatMap((folder) =>
+    sourceFiles(folder, [".md"]),
+  ),
   ...["README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md"].map((path) => ({
     path,
     text: readFileSync(join(REPOSITORY, path), "utf8"),
@@ -42,6 +44,27 @@ t.test("every file that a document names exists", async (t) => {
   for (const path of ["docs/internals/PROTOCOL.md", "src/core/paxos/README.md", "bench/README.md"])
     t.ok(paths.includes(path), `${path} is checked`);
   t.strictSame(DOCUMENTS.flatMap(missingPaths), []);
+});
+
+t.test("every link to a heading finds it", async (t) => {
+  const anchorOf = (heading: string) =>
+    heading
+      .toLowerCase()
+      .replace(/[^\w -]/g, "")
+      .replaceAll(" ", "-");
+  const anchors = DOCUMENTS.flatMap(({ path, text }) =>
+    [...text.matchAll(/^#+ (.*)$/gm)].map(([, heading = ""]) => `${path}#${anchorOf(heading)}`),
+  );
+  const targets = DOCUMENTS.flatMap(({ path, text }) =>
+    [...text.matchAll(/\]\(([\w./-]*)(#[\w-]+)\)/g)].map(
+      ([, file = "", anchor]) => `${file === "" ? path : join(dirname(path), file)}${anchor}`,
+    ),
+  );
+  t.ok(targets.length > 100, "the links were found");
+  t.strictSame(
+    targets.filter((target) => !anchors.includes(target)),
+    [],
+  );
 });
 
 t.test("a name that leads nowhere is found", async (t) => {

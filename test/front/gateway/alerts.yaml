@@ -1,6 +1,6 @@
 # For `promtool test rules`: series as Prometheus records them, and the alerts that fire. `stale` is what a scrape that
 # fails leaves behind.
-rule_files: [../../conf/prometheus-alerts.yaml]
+rule_files: [../../../conf/prometheus-alerts.yaml]
 evaluation_interval: 1m
 tests:
   - name: all nodes go down
