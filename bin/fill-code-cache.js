@@ -6,3 +6,4 @@ const { compile } = require("./code-cache.js");
 
 const folder = join(__dirname, "..", "build", "programs", "cli");
 for (const name of readdirSync(folder)) compile(join(folder, name));
+compile(require.resolve("protobufjs/dist/minimal/protobuf.js"));

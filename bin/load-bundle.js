@@ -17,11 +17,11 @@ function requireOutside(name) {
   return new Proxy({}, traps);
 }
 
-/** Like `require`, but takes the file and the other files of its bundle through the code cache. */
+/** Like `require`, but takes the file and those that it names by a relative path through the code cache. */
 module.exports = function loadBundle(file) {
   if (!modules.has(file)) {
     const folder = dirname(file);
-    const requirePart = (name) => (name.startsWith("./") ? loadBundle(join(folder, name)) : requireOutside(name));
+    const requirePart = (name) => (name.startsWith(".") ? loadBundle(join(folder, name)) : requireOutside(name));
     const loaded = { exports: {} };
     modules.set(file, loaded);
     compile(file)(loaded.exports, Object.assign(requirePart, require), loaded, file, folder);

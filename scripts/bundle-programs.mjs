@@ -1,7 +1,16 @@
-// Bundles kvd, kvcli and kvadm with their dependencies into a few files in build/programs: loading a thousand files
-// one by one takes most of a second. The output is CommonJS, because Node 20 cannot cache the bytecode of ES modules
-// (see bin/code-cache.js).
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+// Bundles the programs into a few files in build/programs: loading a thousand files one by one takes most of a second.
+// The output is CommonJS, because Node 20 cannot cache the bytecode of ES modules (see bin/code-cache.js).
+// The bundles contain the `devDependencies` that the programs import. They load the `dependencies` from node_modules.
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, join, parse, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { rolldown } from "rolldown";
@@ -13,6 +22,8 @@ const ENTRIES = [
   "cli/kvd",
   "cli/kvcli",
   "cli/kvadm",
+  "cli/kvlab",
+  "cli/kvlab/seed-worker",
   "node/daemon/state-worker",
   "node/daemon/door-process",
   "node/daemon/console/kube-process",
@@ -52,11 +63,24 @@ const lazyStringWidth = {
   },
 };
 
-/** protobufjs needs this package only for 64-bit integers, which kvd.proto does not use. It compiles WebAssembly. */
-const withoutLong = {
-  name: "without-long",
-  load: { filter: { id: /node_modules\/long\// }, handler: () => "module.exports = null;" },
-};
+/**
+ * The client library needs protobufjs in node_modules, so the programs load it from there too. This build of it is one
+ * file, and leaves out the package `long`, which compiles WebAssembly.
+ */
+const PROTOBUF = { "protobufjs/minimal.js": "../../../node_modules/protobufjs/dist/minimal/protobuf.js" };
+
+/** The name, version and licence text of each package that has code in `chunks`. */
+function licences(chunks) {
+  const ids = chunks.flatMap(({ moduleIds }) => moduleIds);
+  const folders = new Set(ids.flatMap((id) => /^\/.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id) ?? []));
+  const notices = [...folders].map((folder) => {
+    const read = (file) => readFileSync(join(folder, file), "utf8").trim();
+    const { name, version, license } = JSON.parse(read("package.json"));
+    const files = readdirSync(folder).filter((file) => /^(?:licen[cs]e|notice|copying)/i.test(file));
+    return [`==== ${name} ${version}: ${license}`, ...files.map(read)].join("\n\n");
+  });
+  return `The programs contain these packages.\n\n${[...new Set(notices)].sort().join("\n\n")}\n`;
+}
 
 /** Replaces the file in one step, because programs may be starting from it. */
 function place(path, content) {
@@ -68,15 +92,16 @@ const bundle = await rolldown({
   input: ENTRIES.map((name) => join(ROOT, "build/src", `${name}.js`)),
   platform: "node",
   // lmdb looks for its native part at run time.
-  external: ["lmdb"],
+  external: ["lmdb", ...Object.keys(PROTOBUF)],
   resolve: { symlinks: false },
   // yargs uses `import.meta.resolve` only for configuration files, which these programs do not give it.
   checks: { emptyImportMeta: false },
-  plugins: [originalDirname, lazyStringWidth, withoutLong],
+  plugins: [originalDirname, lazyStringWidth],
 });
 const { output } = await bundle.generate({
   format: "cjs",
   strict: true,
+  paths: PROTOBUF,
   // One character beyond Latin-1 would double the size of the source in memory.
   charset: "ascii",
   dynamicImportInCjs: false,
@@ -87,6 +112,7 @@ await bundle.close();
 
 mkdirSync(TARGET, { recursive: true });
 place(join(TARGET, "../package.json"), '{ "type": "commonjs" }\n');
+place(join(TARGET, "../LICENSES.txt"), licences(output));
 // Entries come last, so that the parts they name exist.
 for (const { fileName, code } of output.toSorted((a, b) => a.isEntry - b.isEntry))
   place(join(TARGET, fileName), code);

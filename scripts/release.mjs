@@ -1,4 +1,5 @@
-// Builds the tarball, the Debian package and their checksums into build/release: `npm run release -- [TAG]`.
+// Builds the tarballs of kvd and of its client, the Debian package and their checksums into build/release:
+// `npm run release -- [TAG]`.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -29,8 +30,9 @@ if (tag !== undefined) {
 
 rmSync(TARGET, { recursive: true, force: true });
 mkdirSync(TARGET, { recursive: true });
-console.error("building the tarball");
-outputOf("npm", ["pack", "--loglevel=warn", "--pack-destination", TARGET]);
+console.error("building the tarballs");
+for (const folder of [".", "./build/client"])
+  outputOf("npm", ["pack", folder, "--loglevel=warn", "--pack-destination", TARGET]);
 console.error("building the Debian package");
 const debian = outputOf(process.execPath, ["scripts/deb/make.mjs"]).trim();
 renameSync(debian, join(TARGET, basename(debian)));

@@ -14,9 +14,9 @@ FROM ${NODE_IMAGE}
 # The number is for those who say that no container may run as root.
 RUN useradd --system --uid 7400 --user-group --home-dir /var/lib/kvd --shell /usr/sbin/nologin kvd \
   && install -d -m 0700 -o kvd -g kvd /var/lib/kvd /run/secrets/kvd
-COPY --from=build /kvd/package.json /usr/lib/kvd/
+COPY --from=build /kvd/package.json /kvd/LICENSE /usr/lib/kvd/
 COPY --from=build /kvd/bin /usr/lib/kvd/bin
-COPY --from=build /kvd/build/src /usr/lib/kvd/build/src
+COPY --from=build /kvd/build/client/src /usr/lib/kvd/build/src
 COPY --from=build /kvd/build/programs /usr/lib/kvd/build/programs
 COPY --from=build /kvd/node_modules /usr/lib/kvd/node_modules
 RUN ln -s /usr/lib/kvd/bin/kvd /usr/lib/kvd/bin/kvadm /usr/lib/kvd/bin/kvcli /usr/lib/kvd/bin/kvlab /usr/local/bin/

@@ -55,10 +55,10 @@ function putPrograms() {
   fs.symlinkSync("launch", join(STAGE, "usr/lib/kvd/fill-code-cache"));
   const { name, version, type, exports } = PACKAGE;
   put("usr/lib/kvd/package.json", `${JSON.stringify({ name, version, type, exports }, undefined, 2)}\n`);
-  for (const folder of ["build/src", "build/programs"])
-    fs.cpSync(join(ROOT, folder), join(STAGE, "usr/lib/kvd", folder), {
+  for (const [from, to] of Object.entries({ programs: "programs", "client/src": "src" }))
+    fs.cpSync(join(ROOT, "build", from), join(STAGE, "usr/lib/kvd/build", to), {
       recursive: true,
-      filter: (from) => !from.endsWith(".map"),
+      filter: (path) => !path.endsWith(".map"),
     });
 }
 
@@ -119,6 +119,7 @@ function putCopyright(modules) {
     source("LICENSE").toString().trimEnd(),
     "/usr/lib/kvd contains these third-party packages, each with the text of its licence:",
     rows.join("\n"),
+    "/usr/lib/kvd/build/programs/LICENSES.txt has the licences of the packages inside the programs.",
     "The text of the Apache License 2.0 is also in /usr/share/common-licenses/Apache-2.0.",
   ];
   put("usr/share/doc/kvd/copyright", `${notes.join("\n\n")}\n`);
@@ -134,20 +135,14 @@ function entries(at = STAGE) {
     .sort();
 }
 
-/** Checks that every packaged program starts, and that the HTTP server finds the modules that it loads lazily. */
+/** Checks that every packaged program starts, and that the client library loads. */
 async function tryPrograms() {
   for (const program of PROGRAMS) {
     const words = [join(STAGE, "usr/lib/kvd/bin", program), "--version"];
     const version = execFileSync(process.execPath, words, { encoding: "utf8" });
     if (!version.includes(PACKAGE.version)) throw new Error(`${program} --version says ${version}`);
   }
-  const load = async (path) => (await import(join(STAGE, "usr/lib/kvd/node_modules", path))).default;
-  const server = (await load("fastify/fastify.js"))();
-  await server.register(await load("@fastify/swagger/index.js"));
-  await server.register(await load("@fastify/swagger-ui/index.js"), { routePrefix: "/docs" });
-  const { statusCode } = await server.inject("/docs/");
-  if (statusCode !== 200) throw new Error(`the page of the HTTP interface answers ${statusCode}`);
-  await server.close();
+  await import(join(STAGE, "usr/lib/kvd", PACKAGE.exports["./client"].default));
 }
 
 /** Normalizes modes and times, so that they do not depend on who builds the package, or when. */

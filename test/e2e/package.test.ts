@@ -1,17 +1,18 @@
-import { execFile, execFileSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
-import t from "tap";
+import t, { type Test } from "tap";
 import { withDirectory } from "./with-cluster.ts";
 
 const PROGRAM = `
 import { type Client, KvdError, openClient } from "kvd/client";
 const [host = "", port] = (process.env["KVD_ENDPOINTS"] ?? "").split(":");
 const client: Client = await openClient({ endpoints: [{ host, port: Number(port) }] });
+await client.put("large", new Uint8Array(500_000));
 await client.put("colour", "green");
 const { record } = await client.get("colour");
 if (record !== undefined) console.log(new TextDecoder().decode(record.value));
@@ -42,60 +43,79 @@ function emptyMaps(folder: string): readonly string[] {
   });
 }
 
-t.test("the npm package works in an empty folder, without a registry", { timeout: 600_000 }, async (t) => {
-  await withDirectory(async (folder) => {
-    const inherited = Object.entries(process.env).filter(
-      ([name]) => !/^(?:npm_|KVD_|TAP|NODE_OPTIONS)/i.test(name),
-    );
-    // npm may warn of the settings in this user's own file.
-    const settings = {
-      npm_config_cache: join(folder, "cache"),
-      npm_config_userconfig: join(folder, "npmrc"),
-    };
-    const env = { ...Object.fromEntries(inherited), ...settings };
-    const run = (program: string, args: readonly string[], more = {}) =>
-      execFileSync(program, args, { cwd: folder, env: { ...env, ...more }, encoding: "utf8" });
-    // No scripts: the build that runs this test is up to date.
-    const packed = run("npm", ["pack", process.cwd(), "--ignore-scripts", "--silent"]).trim();
-    const asked: string[] = [];
-    const registry = createServer(({ url = "" }, response) => {
-      asked.push(url);
-      response.writeHead(404).end();
-    }).listen(0, "127.0.0.1");
-    t.teardown(() => void registry.close());
-    await once(registry, "listening");
-    const flags = [
-      "--no-audit",
-      "--no-update-notifier",
-      "--registry",
-      `http://127.0.0.1:${(registry.address() as AddressInfo).port}`,
-    ];
-    const installed = await promisify(execFile)("npm", ["install", ...flags, packed], { cwd: folder, env });
-    t.strictSame(asked, [], "nothing is asked of a registry");
-    t.equal(installed.stderr, "", "no warning");
-    const bin = join(folder, "node_modules/.bin");
-    for (const program of ["kvd", "kvadm", "kvcli", "kvlab"])
-      t.match(run(join(bin, program), ["--version"]), /^\d+\.\d+\.\d+/, program);
-    t.ok(existsSync(join(folder, "node_modules/kvd/build/programs/view/page.js")), "the debugger");
-    t.strictSame(emptyMaps(join(folder, "node_modules/kvd/build")), []);
-    t.notOk(existsSync(join(folder, "node_modules/kvd/build/test")));
+/** Runs programs in `folder`, without this user's settings for npm and kvd. */
+function shellIn(folder: string) {
+  mkdirSync(folder);
+  const inherited = Object.entries(process.env).filter(
+    ([name]) => !/^(?:npm_|KVD_|TAP|NODE_OPTIONS)/i.test(name),
+  );
+  const settings = { npm_config_cache: join(folder, "cache"), npm_config_userconfig: join(folder, "npmrc") };
+  const env = { ...Object.fromEntries(inherited), ...settings };
+  return (program: string, args: readonly string[], more = {}) =>
+    promisify(execFile)(program, args, { cwd: folder, env: { ...env, ...more } });
+}
 
-    writeFileSync(join(folder, "program.ts"), PROGRAM);
-    writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(STRICT));
-    const manifest = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
-    writeFileSync(join(folder, "package.json"), JSON.stringify({ ...manifest, type: "module" }));
-    run(process.execPath, [resolve("node_modules/typescript/bin/tsc"), "-p", "."]);
-    const up = run(join(bin, "kvadm"), ["dev", "up", "-n", "1", "--dir", "nodes"]);
+/** Packs the folders, installs them in a new project, and compiles PROGRAM there with `library` as its import. */
+async function project(t: Test, folder: string, packages: readonly string[], library: string) {
+  const run = shellIn(folder);
+  writeFileSync(join(folder, "package.json"), JSON.stringify({ type: "module" }));
+  // No scripts: the build that runs this test is up to date.
+  const packed = await run("npm", [
+    "pack",
+    ...packages.map((path) => resolve(path)),
+    "--ignore-scripts",
+    "--silent",
+  ]);
+  const asked: string[] = [];
+  const registry = createServer(({ url = "" }, response) => {
+    asked.push(url);
+    response.writeHead(404).end();
+  }).listen(0, "127.0.0.1");
+  t.teardown(() => void registry.close());
+  await once(registry, "listening");
+  const url = `http://127.0.0.1:${(registry.address() as AddressInfo).port}`;
+  const flags = ["--no-audit", "--no-update-notifier", "--registry", url];
+  const installed = await run("npm", ["install", ...flags, ...packed.stdout.trim().split("\n")]);
+  t.strictSame(asked, [], "nothing is asked of a registry");
+  t.equal(installed.stderr, "", "no warning");
+  writeFileSync(join(folder, "program.ts"), PROGRAM.replace("kvd/client", library));
+  writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(STRICT));
+  await run(process.execPath, [resolve("node_modules/typescript/bin/tsc"), "-p", "."]);
+  return async (program: string, args: readonly string[], more = {}) =>
+    (await run(program, args, more)).stdout;
+}
+
+t.test("both npm packages work in an empty folder, without a registry", { timeout: 600_000 }, async (t) => {
+  await withDirectory(async (folder) => {
+    const whole = await project(t, join(folder, "whole"), ["."], "kvd/client");
+    const needed = ["build/client", "node_modules/protobufjs", "node_modules/long"];
+    const alone = await project(t, join(folder, "alone"), needed, "kvd-client");
+    const run = (program: string, ...args: string[]) => whole(`node_modules/.bin/${program}`, args);
+    for (const program of ["kvd", "kvadm", "kvcli", "kvlab"])
+      t.match(await run(program, "--version"), /^\d+\.\d+\.\d+/, program);
+    const build = join(folder, "whole/node_modules/kvd/build");
+    t.strictSame(emptyMaps(build), []);
+    t.notOk(existsSync(join(build, "test")));
+    await run("kvlab", "chi", resolve("examples/basic-test.chi"), "--html", "run.html");
+    t.match(
+      readFileSync(join(folder, "whole/run.html"), "utf8"),
+      /This page contains preact/,
+      "the debugger",
+    );
+
+    const up = await run("kvadm", "dev", "up", "-n", "1", "--dir", "nodes");
     try {
-      const script = await fetch(`${/KVD_URL=(\S+)/.exec(up)?.[1]}/console/page.js`);
-      t.match(await script.text(), /This page contains preact/, "the console");
-      const [, endpoints = ""] = /KVD_ENDPOINTS=(\S+)/.exec(up) ?? [];
-      t.equal(
-        run(process.execPath, ["program.js"], { KVD_ENDPOINTS: endpoints }),
-        "green\ncondition_failed\n",
-      );
+      const page = async (path: string) => (await fetch(`${/KVD_URL=(\S+)/.exec(up)?.[1]}${path}`)).text();
+      t.match(await page("/console/page.js"), /This page contains preact/, "the console");
+      t.match(await page("/docs/"), /swagger-ui/, "the page of the HTTP routes");
+      const [, KVD_ENDPOINTS] = /KVD_ENDPOINTS=(\S+)/.exec(up) ?? [];
+      for (const inProject of [whole, alone])
+        t.equal(
+          await inProject(process.execPath, ["program.js"], { KVD_ENDPOINTS }),
+          "green\ncondition_failed\n",
+        );
     } finally {
-      run(join(bin, "kvadm"), ["dev", "down", "--dir", "nodes"]);
+      await run("kvadm", "dev", "down", "--dir", "nodes");
     }
   });
 });

@@ -9,11 +9,12 @@ import { usageError } from "../../core/base/program-error.ts";
 import type { Execution } from "../../lab/debugger/execution.ts";
 import { Recording } from "../../lab/view/recording.ts";
 import { local, WholeFile } from "../../system/files/whole-file.ts";
+import { PACKAGE_ROOT } from "../../system/io/package-root.ts";
 import type { Run } from "../shared/program/command.ts";
 import { formatOf } from "../shared/program/output.ts";
 
 /** scripts/bundle-page.mjs writes the script and the style sheet here. */
-const ASSETS = new URL("../../../programs/view/", import.meta.url);
+const ASSETS = `${PACKAGE_ROOT}/build/programs/view`;
 
 /** The option `--html`, for a verb that can show `what` in the debugger. */
 export function htmlOption(what: string): Readonly<Record<string, Options>> {
@@ -90,8 +91,8 @@ export class PageFile {
  * as markup. The policy allows the one script and the one style sheet, and no request at all.
  */
 export function pageHtml(execution: Execution): string {
-  const script = readFileSync(new URL("page.js", ASSETS), "utf8");
-  const style = readFileSync(new URL("page.css", ASSETS), "utf8");
+  const script = readFileSync(`${ASSETS}/page.js`, "utf8");
+  const style = readFileSync(`${ASSETS}/page.css`, "utf8");
   const policy = [
     "default-src 'none'",
     `script-src ${hashOf(script)}`,

@@ -9,6 +9,9 @@ export const SEED_MS_MAX = 10 * 60_000;
 /** The rule that a run breaks if its thread hangs or dies. */
 export const UNFINISHED = "every seed finishes";
 
+/** The module of the threads that run seeds. */
+export const SEED_WORKER = new URL("./seed-worker.js", import.meta.url);
+
 /** The message that asks a worker to run one seed. */
 export interface SeedTask {
   readonly seed: number;

@@ -9,7 +9,15 @@ import { type BlameReport, barOf, blameResult } from "../blame-report.ts";
 import { labRecorder } from "../lab-recorder.ts";
 import { JOBS_OPTION, jobsOf, SEED_POSITIONAL, seedOf, WITHOUT_OPTION, withoutOf } from "../options.ts";
 import { htmlOption, PageFile } from "../page-file.ts";
-import { runSeed, SEED_MS_MAX, type SeedOutcome, type SeedTask, titleOf, UNFINISHED } from "../seed.ts";
+import {
+  runSeed,
+  SEED_MS_MAX,
+  SEED_WORKER,
+  type SeedOutcome,
+  type SeedTask,
+  titleOf,
+  UNFINISHED,
+} from "../seed.ts";
 import { WorkerPool } from "../worker-pool.ts";
 
 const MARKER = "blame:";
@@ -77,8 +85,11 @@ async function investigate(
   let decisiveMs: number | undefined;
   if (failure === undefined || outcome.events === 0)
     return { outcome, samples, decisiveMs, isInterrupted: false };
-  const module = new URL("../worker.js", import.meta.url);
-  const pool = new WorkerPool<SeedTask, SeedOutcome>({ module, threads, taskMsMax: SEED_MS_MAX });
+  const pool = new WorkerPool<SeedTask, SeedOutcome>({
+    module: SEED_WORKER,
+    threads,
+    taskMsMax: SEED_MS_MAX,
+  });
   const progress = new ProgressLine(run.terminal, () => performance.now());
   const log = progressLog(run);
   log(`seed ${seed} fails at ${virtualMs.toFixed(0)} ms; branching from earlier times`);

@@ -9,6 +9,7 @@ import { failureText, type LabFailure } from "../failure.ts";
 import { LESSON_OPTION, lessonOf } from "../lesson.ts";
 import { JOBS_OPTION, jobsOf, parseSeedRange, SHARDS_OPTION, WITHOUT_OPTION, withoutOf } from "../options.ts";
 import { LabRun, type LabRunPlan } from "../run.ts";
+import { SEED_WORKER } from "../seed.ts";
 import { coverageText, progressText, summaryText } from "../summary.ts";
 
 const SEEDS = "1..100";
@@ -49,7 +50,7 @@ async function run(run: Run): Promise<ExitCode> {
   namedFormat(run);
   const progress = new ProgressLine(run.terminal, () => performance.now());
   const labRun = new LabRun(plan, {
-    worker: new URL("../worker.js", import.meta.url),
+    worker: SEED_WORKER,
     nowMs: () => performance.now(),
     onSeed: ({ fraction, tally, realMs }) => {
       if (!run.args.flag("quiet")) progress.show(fraction, progressText(tally, realMs));
