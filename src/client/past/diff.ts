@@ -2,7 +2,7 @@ import { compareBytes } from "../../core/base/bytes.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
 import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
 import { haveSameValue } from "../../core/kv/history/past-differences.ts";
-import type { KeyInterval, KeyRecord } from "../../core/kv/key-record.ts";
+import { isInInterval, type KeyInterval, type KeyRecord } from "../../core/kv/key-record.ts";
 import { shownKey } from "../../core/kv/key-text.ts";
 import type { EventItem, RangeItem } from "../../core/wire/reply-messages.ts";
 import { LINEARIZABLE, type Request } from "../../core/wire/request-messages.ts";
@@ -153,7 +153,7 @@ async function* merged(
 /** The records of the interval. Throws for a key that is out of order, because a merge would take it for absent. */
 async function* inOrder(
   records: AsyncIterable<RangeItem>,
-  { start, end }: KeyInterval,
+  interval: KeyInterval,
 ): AsyncGenerator<RangeItem, void> {
   let previous: Uint8Array | undefined;
   for await (const item of records) {
@@ -161,7 +161,7 @@ async function* inOrder(
     if (previous !== undefined && compareBytes(previous, key) >= 0)
       throw misuse(`the source has ${shownKey(key)} after ${shownKey(previous)}; its keys must be ascending`);
     previous = key;
-    if (compareBytes(start, key) <= 0 && (end === undefined || compareBytes(key, end) < 0)) yield item;
+    if (isInInterval(key, interval)) yield item;
   }
 }
 

@@ -1,6 +1,6 @@
 import { compareBytes } from "../base/bytes.ts";
 import { BYTES, listOf, optional, struct, TEXT, WHOLE } from "../base/shape.ts";
-import type { KeyHead, KeyInterval } from "./key-record.ts";
+import { isInInterval, type KeyHead, type KeyInterval } from "./key-record.ts";
 import { isInScope, SCOPE, type Scope } from "./shards/shard.ts";
 
 /**
@@ -24,7 +24,7 @@ export interface Clearing extends KeyInterval {
   readonly author: string;
 }
 
-/** Every slice of state stores all clearings, and every request is compared with them. */
+/** Every flush stores all clearings, and every request is compared with them. */
 export const CLEARINGS_MAX = 16;
 
 export const CLEARINGS = listOf(
@@ -38,13 +38,14 @@ export const CLEARINGS = listOf(
   }),
 );
 
-export function dooms(
-  { start, end, revision, scope }: Clearing,
-  key: Uint8Array,
-  head: Pick<KeyHead, "modRevision">,
-): boolean {
-  const isInside = compareBytes(start, key) <= 0 && compareBytes(key, end) < 0;
-  return isInside && head.modRevision <= revision && (scope === undefined || isInScope(key, scope));
+export function dooms(clearing: Clearing, key: Uint8Array, head: Pick<KeyHead, "modRevision">): boolean {
+  const { revision, scope } = clearing;
+  if (head.modRevision > revision || !isInInterval(key, clearing)) return false;
+  return scope === undefined || isInScope(key, scope);
+}
+
+export function isDoomed(clearings: readonly Clearing[], key: Uint8Array, head: KeyHead): boolean {
+  return clearings.some((clearing) => dooms(clearing, key, head));
 }
 
 /** Whether the interval may have a doomed key. */

@@ -1,3 +1,4 @@
+import { compareBytes } from "../base/bytes.ts";
 import type { LeaseIds } from "./lease-id.ts";
 
 /** A key's current state. Revisions count from 1. */
@@ -19,4 +20,8 @@ export type ListedHead = KeyHead & Partial<Pick<KeyRecord, "value">>;
 export interface KeyInterval {
   readonly start: Uint8Array;
   readonly end: Uint8Array | undefined;
+}
+
+export function isInInterval(key: Uint8Array, { start, end }: KeyInterval): boolean {
+  return compareBytes(start, key) <= 0 && (end === undefined || compareBytes(key, end) < 0);
 }

@@ -481,7 +481,7 @@ export class Machine {
       expiryCount: this.#expiries.keyCount,
       leaseCount: this.#expiries.leaseCount,
       lastLeaseId: this.#lastLeaseId,
-      principalCount: this.#principals.size,
+      ...this.#principals.meta,
       compacted: this.#compacted,
       leaderLeaseMs: this.#leaderLeaseMs,
       ...(this.#clusterVersion > CLUSTER_0_2 && { clusterVersion: this.#clusterVersion }),
@@ -489,7 +489,7 @@ export class Machine {
       ...(this.#wallMs > 0 && { wall: { sinceMs: this.#sinceMs, lastMs: this.#wallMs } }),
       ...(authors && { authors }),
       ...(this.#mustSkip && { mustSkip: true }),
-      ...(this.#principals.used < this.#principals.size && { hasAuthRevision: true }),
+
       ...(this.#clearings.length > 0 && { clearings: this.#clearings }),
     };
     const sharding = this.ownedShards.encoded;

@@ -1,6 +1,6 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { KEYLESS_VERIFIER } from "../../base/verifier.ts";
-import type { PrincipalRow } from "../state.ts";
+import type { MachineMeta, PrincipalRow } from "../state.ts";
 import { type Grant, sortedGrants } from "./grants.ts";
 import { extended, ownGrants, type Principal } from "./principal.ts";
 
@@ -9,7 +9,7 @@ import { extended, ownGrants, type Principal } from "./principal.ts";
 const RESERVED = "#";
 const ROLE_ROW = "#role ";
 const AUTH_ROW = "#auth";
-export const REVISION_ROW = "#revision";
+const REVISION_ROW = "#revision";
 const NOBODY: Principal = {
   role: "none",
   prefix: EMPTY_BYTES,
@@ -29,6 +29,13 @@ export function isPrincipalRow(id: string): boolean {
   return !id.startsWith(RESERVED);
 }
 
+type PrincipalsMeta = Pick<MachineMeta, "principalCount" | "hasAuthRevision">;
+
+/** What the mark of a state says about a table with these rows. Each copy of the state is checked against it. */
+export function principalsMeta(ids: Pick<ReadonlySet<string>, "size" | "has">): PrincipalsMeta {
+  return { principalCount: ids.size, ...(ids.has(REVISION_ROW) && { hasAuthRevision: true }) };
+}
+
 /** All principals and named roles, in memory: they are few, and each request may ask for one. */
 export class Principals {
   readonly #rows = new Map<string, Principal>();
@@ -40,9 +47,8 @@ export class Principals {
     for (const { id, principal } of recovered) this.#rows.set(id, principal);
   }
 
-  /** The number of rows. The mark of a state has it, and each copy of the state is checked against it. */
-  get size(): number {
-    return this.#rows.size;
+  get meta(): PrincipalsMeta {
+    return principalsMeta(this.#rows);
   }
 
   /** The rows that count against PRINCIPALS_MAX. */

@@ -1,4 +1,4 @@
-import { compareBytes } from "../../base/bytes.ts";
+import { isInInterval } from "../key-record.ts";
 import type { ChangeReader, Counted, StoredCount } from "../state.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import type { HeadLists } from "./known-keys.ts";
@@ -68,6 +68,7 @@ export class RecentCount {
     const { events } = this.#source;
     if (correction.next > correction.last) return "done";
     if (correction.next <= events.compacted) return "given-up";
+    const counted = { start: this.query.start, end: correction.stored.nextKey ?? this.query.end };
     let revisionWork = 0;
     for (const change of events.events(correction.next)) {
       if (change.revision > correction.last) break;
@@ -81,13 +82,9 @@ export class RecentCount {
       revisionWork += work;
       correction.workLeft -= work;
       if (revisionWork > REVISION_WORK_MAX || correction.workLeft < 0) return "given-up";
-      if (this.#isCounted(change.key, correction.stored)) correction.growth += growthBy(change);
+      if (isInInterval(change.key, counted)) correction.growth += growthBy(change);
     }
     return "done";
-  }
-
-  #isCounted(key: Uint8Array, { nextKey: end = this.query.end }: StoredCount): boolean {
-    return compareBytes(this.query.start, key) <= 0 && (end === undefined || compareBytes(key, end) < 0);
   }
 }
 

@@ -1,5 +1,5 @@
 import { compareBytes } from "../../base/bytes.ts";
-import type { KeyInterval } from "../key-record.ts";
+import { isInInterval, type KeyInterval } from "../key-record.ts";
 import { keyText, textBytes } from "../key-text.ts";
 import type { AppliedState } from "../state.ts";
 import type { ChangeRecord } from "./change-record.ts";
@@ -23,7 +23,7 @@ export interface UsageQuery extends KeyInterval, Folding {
 }
 
 /**
- * Computes one step of the space that an interval takes, by folder, over several turns. It reads the history in the
+ * Computes one step of the space that an interval takes, by folder, over several iterations. It reads the history in the
  * order of revisions, because following each key's own changes would cost a search for each of them.
  */
 export class UsageSum {
@@ -131,9 +131,7 @@ export class UsageSum {
   }
 
   #includes(key: Uint8Array): boolean {
-    const { start, end, includes } = this.#query;
-    const isInside = compareBytes(key, start) >= 0 && (end === undefined || compareBytes(key, end) < 0);
-    return isInside && (includes?.(key) ?? true);
+    return isInInterval(key, this.#query) && (this.#query.includes?.(key) ?? true);
   }
 
   #addOld(key: Uint8Array, value: Uint8Array): void {

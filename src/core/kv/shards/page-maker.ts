@@ -1,6 +1,6 @@
 import { assert } from "../../base/assert.ts";
 import { prefixEnd } from "../../base/bytes.ts";
-import { dooms } from "../clearings.ts";
+import { isDoomed } from "../clearings.ts";
 import { encodeExecuted } from "../exactly-once/executed-layout.ts";
 import { touchedKey } from "../history/change-record.ts";
 import type { KeyRecord } from "../key-record.ts";
@@ -154,8 +154,8 @@ export class PageMaker {
     const { clearings, expiries } = this.#source.machine;
     const text = keyText(key);
     // A lost group never finishes its range deletes.
-    const isDoomed = stored !== undefined && clearings.some((one) => dooms(one, key, stored));
-    const [record, expiry] = isDoomed ? [] : [stored, expiries.of(text)];
+    const isGone = stored !== undefined && isDoomed(clearings, key, stored);
+    const [record, expiry] = isGone ? [] : [stored, expiries.of(text)];
     assert(expiry?.kind !== "lease", "a sharded key has no lease");
     this.#rows.set(text, { key, record, expiresMs: expiry?.expiresMs });
     this.#bytes += key.length + (record?.value.length ?? 0);

@@ -7,8 +7,8 @@ import { compareBytes, equalBytes } from "../../../core/base/bytes.ts";
 import { GROUP_ZERO } from "../../../core/base/ids.ts";
 import { TTL_MS_MIN } from "../../../core/base/limits.ts";
 import { keyTagOf, passwordTagOf } from "../../../core/kv/access/certified.ts";
-import { isPrincipalRow, REVISION_ROW } from "../../../core/kv/access/principals.ts";
-import { dooms } from "../../../core/kv/clearings.ts";
+import { isPrincipalRow, principalsMeta } from "../../../core/kv/access/principals.ts";
+import { isDoomed } from "../../../core/kv/clearings.ts";
 import { BRIEF_TTL_MS } from "../../../core/kv/expiries.ts";
 import type { KeyInterval, KeyRecord } from "../../../core/kv/key-record.ts";
 import { keyText, textBytes } from "../../../core/kv/key-text.ts";
@@ -148,7 +148,7 @@ export class ReplayedState {
         timeLeftMs: Math.max(TTL_MS_MIN, Math.ceil(expiry.expiresMs - this.#nowMs)),
       };
       const item = { key, record: present(record, "a stored row has a record"), ...ttl };
-      if (!clearings.some((clearing) => dooms(clearing, key, item.record))) yield item;
+      if (!isDoomed(clearings, key, item.record)) yield item;
     }
   }
 
@@ -167,7 +167,7 @@ export class ReplayedState {
       this.#replaying.job.onNote(
         `${full.folder} is from before the upgrade to 0.4.0: it lacks later principals and audit entries, and its leases are estimates`,
       );
-    const hasAuthRevision = [...this.#table("principals")].some(({ id }) => id === REVISION_ROW);
+
     const revision = Math.max(this.#base.machine.revision, newest.revision);
     const lastMs = Math.max(this.#base.machine.wall?.lastMs ?? 0, momentMsOf(plan));
     const machine = {
@@ -177,8 +177,7 @@ export class ReplayedState {
       timeMs: this.#nowMs,
       wall: { sinceMs: lastMs, lastMs },
       leaseCount: this.#rows.count("leases"),
-      principalCount: this.#rows.count("principals"),
-      ...(hasAuthRevision && { hasAuthRevision }),
+      ...principalsMeta(new Set(Array.from(this.#table("principals"), ({ id }) => id))),
       leaderLeaseMs: (changes.at(-1) ?? full).leader_lease_ms,
     };
     this.#replaying.job.onProgress(undefined, "making the snapshot");

@@ -1,7 +1,7 @@
 import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import type { Job } from "../../../core/base/job.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
-import { dooms } from "../../../core/kv/clearings.ts";
+import { isDoomed } from "../../../core/kv/clearings.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { keyText, textBytes } from "../../../core/kv/key-text.ts";
 import { decodeStoredRow } from "../../../node/storage/format/stored-row.ts";
@@ -79,7 +79,7 @@ export class SnapshotKeys implements KeyReader {
         const { key, record } = row;
         await index.set(
           key,
-          record?.leaseId === 0 && !clearings.some((clearing) => dooms(clearing, key, record))
+          record?.leaseId === 0 && !isDoomed(clearings, key, record)
             ? [await scratch.append(record.value), record.value.length, record.modRevision]
             : undefined,
         );

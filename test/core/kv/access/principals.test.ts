@@ -20,5 +20,5 @@ t.test("only what was changed becomes a row, once, as it stands last", async (t)
     { table: "principals", id: "ada", principal: { ...ADA, role: "read-only" } },
   ]);
   t.same(principals.takeRows(), []);
-  t.equal(principals.size, 1);
+  t.equal(principals.meta.principalCount, 1);
 });

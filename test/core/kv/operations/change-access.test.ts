@@ -87,7 +87,11 @@ t.test("from 0.5.0 on, the changes of users and roles are counted as etcd counts
   change({ kind: "set-auth", isEnabled: false });
   ask({ kind: "principal-revoke", id: "ada" });
   t.same([principals.revision, principals.used], [7, 1]);
-  t.equal(principals.size, principals.rows().length, "a snapshot is checked against this count");
+  t.equal(
+    principals.meta.principalCount,
+    principals.rows().length,
+    "a snapshot is checked against this count",
+  );
 });
 
 t.test("a role is stored like a principal, but nobody can treat it as one", async (t) => {

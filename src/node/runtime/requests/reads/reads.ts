@@ -2,7 +2,7 @@ import { type Failure, failure } from "../../../../core/base/errors.ts";
 import { GROUP_ZERO, type Slot } from "../../../../core/base/ids.ts";
 import { CANDIDATE_LAG_SLOTS_MAX } from "../../../../core/base/limits.ts";
 import { SuspensionClock } from "../../../../core/base/suspension-clock.ts";
-import { dooms, meetsClearing } from "../../../../core/kv/clearings.ts";
+import { isDoomed, meetsClearing } from "../../../../core/kv/clearings.ts";
 import type { Freshness } from "../../../../core/wire/reply-messages.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { Origin } from "../../replies.ts";
@@ -189,7 +189,7 @@ export class Reads {
       return !isPast(request) && state.isSlowToWalk(request);
     }
     const head = clearings.length === 0 ? undefined : state.reader.head(request.key);
-    return head !== undefined && clearings.some((one) => dooms(one, request.key, head));
+    return head !== undefined && isDoomed(clearings, request.key, head);
   }
 
   /** Checks the age here, right before the state is read: the read may have waited, or the whole node paused. */
