@@ -13,7 +13,7 @@ const OVERLOADED = /^overloaded by /;
 /** Expected alarm while faults keep a member from catching up. It must have ended by the end of the run. */
 const BEHIND = /^behind: /;
 /** Expected alarms of a member whose disk was filled. */
-const NO_ROOM = /free on the disk|no room/;
+const NO_SPACE = /free on the disk|no room/;
 /**
  * Expected alarm: a hello that was under way while its sender was killed and started again looks like one
  * from a copied disk.
@@ -161,7 +161,7 @@ function judge(world: SwarmWorld, size: RunSize): void {
         !(BEHIND.test(text) && !member.status()?.alarms.includes(text)) &&
         !STALE_HELLO.test(text) &&
         !isAboutReplaced(world, text) &&
-        !(member.storage.wasFilled && NO_ROOM.test(text)) &&
+        !(member.storage.wasFilled && NO_SPACE.test(text)) &&
         !(member.storage.isStateDamaged && STATE_LOST.test(text)),
     );
     demand(alarm === undefined, "no alarm", () => `${member.name}: ${alarm}`);

@@ -27,13 +27,13 @@ const PROCESSES = 12;
 const PROCESS_MS_MAX = 300;
 /** Some processes then finish their work. This is shorter than a storage waits before it blames its disk. */
 const ENDING_MS_MAX = 8000;
-/** The chance that a process ends at a crash point. It is highest where half a slice is on the disk. */
+/** The chance that a process ends at a crash point. It is highest where half a flush is on the disk. */
 const KILL_CHANCES: Partial<Record<CrashPoint, number>> = { "piece-committed": 0.04, "rollback-step": 0.1 };
 const KILL_CHANCE = 0.002;
 
 /**
  * Runs one storage without a node, and ends its process again and again. The trial aims at what a cluster rarely
- * produces: entries that replace each other at once, pieces of a single row, and damage to half a slice.
+ * produces: entries that replace each other at once, pieces of a single row, and damage to half a flush.
  */
 export class StorageTrial {
   readonly #options: SeededRun;
@@ -112,7 +112,7 @@ export class StorageTrial {
     const lost = disk.record.stateWatermark - storage.state(GROUP_ZERO).recovered.watermark;
     demand(
       lost <= 0 || disk.isStateDamaged,
-      "I18 a flushed slice is durable",
+      "I18 a flushed batch is durable",
       () => `${lost} slots are lost`,
     );
     disk.isStateDamaged = disk.environments().some(([, file]) => file.isDamaged);
@@ -168,11 +168,11 @@ export class StorageTrial {
     const right = this.#work.rowsAt(this.#disk.record.stateWatermark);
     const key = this.#random.pick(KEYS);
     this.#compare(`the record of ${keyText(key)}`, state.get(key), right.get(key));
-    // A walk would find any damage at once, so most checks leave it to the next slices.
+    // A walk would find any damage at once, so most checks leave it to the next flushes.
     if (!this.#random.isLucky(walkChance)) return;
     this.#compare("a walk", retained(StateRows.of(state, right.watermark, right.meta)), retained(right));
     if (this.#disk.isStateDamaged || !(state instanceof PinnedState)) return;
-    // A reader without a process, such as a recovery, must not see half a slice either.
+    // A reader without a process, such as a recovery, must not see half a flush either.
     const offline = asRolledBack(this.#disk.openState(), this.#options.crypto);
     for (const name of ROW_TABLES)
       this.#compare(

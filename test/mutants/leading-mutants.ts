@@ -126,8 +126,8 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
       silence("I40");
       override(
         PhaseTwo.prototype,
-        "hasRoom",
-        (hasRoom, phase) => (bytes) => hasRoom(bytes) || phase.inFlight === IN_FLIGHT_SLOTS_MAX,
+        "hasCapacity",
+        (hasCapacity, phase) => (bytes) => hasCapacity(bytes) || phase.inFlight === IN_FLIGHT_SLOTS_MAX,
       );
     },
   },

@@ -21,7 +21,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     detectors: [explorer("remove")],
     apply() {
       silence("I10");
-      override(PhaseTwo.prototype, "hasRoom", () => () => true);
+      override(PhaseTwo.prototype, "hasCapacity", () => () => true);
       overrideGetter(MembershipChange.prototype, "isUnderWay", () => false);
     },
   },

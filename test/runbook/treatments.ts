@@ -217,8 +217,8 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "KVD_PURGE_DATA=yes apt purge kvd": inside("KVD_PURGE_DATA=yes dpkg -P kvd"),
 
   // Under systemd.
-  "install ...": inBlock("Install from a clone"),
-  "systemctl enable --now kvd": inBlock("Install from a clone"),
+
+  "systemctl enable --now kvd": inside("systemctl enable --now kvd"),
   "systemd-analyze security": inside("systemd-analyze security"),
   "for i in 1 2 3; do ...": inBlock("Several nodes on one host"),
   "chgrp kvd ...": inBlock("Several nodes on one host"),

@@ -68,10 +68,10 @@ export class FieldWriter {
   #view: DataView;
   #length: number;
 
-  /** `room`: the memory to write into, or how many bytes to begin with. */
-  constructor(room: Uint8Array | number = 128, start = 0) {
+  /** `memory`: where to write, or how many bytes to begin with. */
+  constructor(memory: Uint8Array | number = 128, start = 0) {
     this.#length = start;
-    this.#bytes = typeof room === "number" ? newBytes(Math.max(room, start)) : room;
+    this.#bytes = typeof memory === "number" ? newBytes(Math.max(memory, start)) : memory;
     this.#view = viewOf(this.#bytes);
   }
 
@@ -147,7 +147,7 @@ export class FieldWriter {
     return this.#length === this.#bytes.length ? this.#bytes : this.#bytes.subarray(0, this.#length);
   }
 
-  /** Makes room for `count` bytes and returns their offset. Replaces the memory when it has to grow. */
+  /** Reserves `count` bytes and returns their offset. Replaces the memory when it has to grow. */
   #reserve(count: number): number {
     const offset = this.#length;
     this.#length += count;

@@ -3,7 +3,7 @@ import { assert } from "./assert.ts";
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** An LMDB key holds 1,978 bytes; the rest is room for kvd's own prefixes. */
+/** An LMDB key holds 1,978 bytes; kvd's own prefixes take the rest. */
 export const KEY_BYTES_MAX = 1920;
 /** The limit of 0.3.0, which holds until every member runs a later release. */
 export const KEY_BYTES_MAX_BEFORE_0_4 = 1024;
@@ -22,8 +22,7 @@ export const TXN_DEPTH_MAX = 16;
 /** The greatest revision that a request may jump to. A million writes a second stay safe integers for 270 years. */
 export const ADVANCED_REVISION_MAX = 2 ** 48;
 /**
- * Keys that one slot may change. Reads and later slots wait for it, and its rows go to disk in one slice
- * of state.
+ * Keys that one slot may change. Reads and later slots wait for it, and its rows go to disk in one flush.
  */
 export const SLOT_KEYS_MAX = 10_000;
 /**
@@ -145,8 +144,8 @@ export const LOG_ROW_BYTES_MAX = 2000;
 export const EVENT_ROW_BYTES_MAX = 1900;
 
 /**
- * A slice of state, which reaches the disk whole or not at all, closes at the first slot boundary past either bound.
- * Slices are large because a row that is overwritten before its slice closes is never written: with slices of
+ * A flush, which reaches the disk whole or not at all, closes at the first slot boundary past either bound.
+ * Flushes are large because a row that is overwritten before its flush closes is never written: with flushes of
  * a thousand rows, random writes to ten thousand keys were measured to dirty twenty times the pages.
  */
 export const SLICE_ROWS_MAX = 16_384;

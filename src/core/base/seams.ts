@@ -14,7 +14,7 @@ export interface Timers {
   after(delayMs: number, action: () => void): Timer;
   every(periodMs: number, action: () => void): Timer;
   /**
-   * Runs `action` at the end of this turn of the event loop, after all datagrams and disk completions that
+   * Runs `action` at the end of this pass of the event loop, after all datagrams and disk completions that
    * are already waiting.
    */
   soon(action: () => void): void;
@@ -131,7 +131,7 @@ export interface Network {
 export interface MessageStream {
   /** Queues the message that has these two parts. `rest` must not change afterwards. */
   send(firstByte: number, rest: Uint8Array): void;
-  /** Nothing leaves before this, so the messages of a turn share one system call. */
+  /** Nothing leaves before this, so the messages of an iteration share one system call. */
   flush(): void;
   readonly unsentBytes: number;
   /** Messages wait until there is a handler, which owns their memory. An empty one says that the other process has ended. */

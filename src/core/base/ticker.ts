@@ -11,7 +11,7 @@ export interface TickerDeps {
   readonly timers: Pick<Timers, "after" | "every">;
 }
 
-/** Ticks every TICK_MS while something happens, and less often at rest: an idle process pays mostly for waking up. */
+/** Ticks every TICK_MS while something happens, and less often in quiescence: an idle process pays mostly for waking up. */
 export class Ticker {
   readonly #deps: TickerDeps;
   readonly #onTick: (lateMs: number) => void;
@@ -57,7 +57,7 @@ export class Ticker {
   }
 
   /**
-   * Call for a regular event that wakes the process anyway. At rest the event replaces the timer, which fires only if
+   * Call for a regular event that wakes the process anyway. In quiescence the event replaces the timer, which fires only if
    * no further event comes within `delayMs`.
    */
   follow(delayMs: number): void {
@@ -79,7 +79,7 @@ export class Ticker {
     this.#dueMs = nowMs + TICK_MS;
     this.#quietTicks++;
     this.#onTick(lateMs);
-    // A rest lasts for one tick, unless the owner has asked for another.
+    // Quiescence lasts for one tick, unless the owner has renewed it.
     if (this.#state === "resting" && this.#timer === ended) this.start();
   };
 }

@@ -97,7 +97,7 @@ export function isFastPut({ condition, lifetime, owner, fence }: OperationOf<"pu
   return condition === undefined && lifetime === undefined && owner === undefined && fence === undefined;
 }
 
-/** Why an operation is invalid, whatever the store holds. Admission and the state machine both make this check. */
+/** Why an operation is invalid, whatever the store holds. The leader and the state machine both make this check. */
 export function invalidReason(operation: Operation): Failure | undefined {
   if (operation.kind === "put" && isFastPut(operation))
     return invalidKeyReason(operation.key) ?? invalidValueReason(operation.value);

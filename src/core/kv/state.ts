@@ -83,7 +83,7 @@ export interface EventRow {
   readonly encoded?: Uint8Array;
 }
 
-/** The machine's state apart from its rows. Every slice writes it. */
+/** The machine's state apart from its rows. Every flush writes it. */
 export interface MachineMeta {
   readonly revision: number;
   readonly timeMs: number;
@@ -157,7 +157,7 @@ export interface ExpiryRows {
 export interface StateReader {
   /** `hash`: the result of `keyHash`, for a caller that has it already. */
   get(key: Uint8Array, hash?: number): KeyRecord | undefined;
-  /** Keys in [start, end), ascending; `end` undefined: to the last one. Consume it within the turn. */
+  /** Keys in [start, end), ascending; `end` undefined: to the last one. Consume it within the iteration. */
   range(start: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, KeyRecord]>;
 }
 
@@ -174,7 +174,7 @@ export interface ChangeReader {
   replaced(key: Uint8Array): Iterable<KeyRecord>;
   /** The revision at which an absent key was deleted; undefined when that is not known any more. */
   tombstone(key: Uint8Array): number | undefined;
-  /** The tombstones in [start, end), ascending. Consume them within the turn. */
+  /** The tombstones in [start, end), ascending. Consume them within the iteration. */
   tombstones(start: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, number]>;
   /**
    * `heads` merged with `tombstones`, and `range` merged with them. A reader has these two if its separate lists can be
@@ -184,7 +184,7 @@ export interface ChangeReader {
   knownRecords?(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<KeyRecord>;
   /** Counts the first keys of an interval on disk, without reading them. */
   countStored?(interval: KeyInterval, keysMax: number): StoredCount | undefined;
-  /** Rows of revision `from` and later, ascending. Those of `from` below `part` may be left out. Consume it within the turn. */
+  /** Rows of revision `from` and later, ascending. Those of `from` below `part` may be left out. Consume it within the iteration. */
   eventRows(from: number, part?: number): Iterable<EventRow>;
 }
 

@@ -13,7 +13,7 @@ interface Peer {
  */
 export class Peers {
   private _peers: readonly Peer[] = [];
-  private _turn = 0;
+  private _cursor = 0;
 
   /**
    * Accepts reports from any node, because the sender may have joined through an entry that this node has not learned
@@ -56,7 +56,7 @@ export class Peers {
   }
 
   /**
-   * A member that should have the chosen value of `slot`: `preferred` if it does, else each of them in turn.
+   * A member that should have the chosen value of `slot`: `preferred` if it does, else the holders round-robin.
    * `avoid` is asked only when there is no other.
    */
   holderOf(slot: Slot, preferred: NodeId, avoid: NodeId): NodeId | undefined {
@@ -64,12 +64,12 @@ export class Peers {
     const others = holders.filter((peer) => peer.id !== avoid);
     const choice = others.length > 0 ? others : holders;
     if (choice.some((peer) => peer.id === preferred)) return preferred;
-    return choice[this._turn++ % choice.length]?.id;
+    return choice[this._cursor++ % choice.length]?.id;
   }
 
   private _add(id: NodeId): Peer {
     const peer = { id, learned: 0, firstKept: 0 };
-    // Sorted by id, so that the turn does not depend on which member was heard first.
+    // Sorted by id, so that the order does not depend on which member was heard first.
     this._peers = [...this._peers, peer].sort((left, right) => left.id - right.id);
     return peer;
   }

@@ -9,7 +9,7 @@ import { withLeaseLeft } from "../report/lease-left.ts";
 /** All clients share a lane, because each run of a program is a new one. */
 const CLIENTS = "clients";
 /** A group that misses this many of its node's ticks rests. The debugger must not take that for a pause. */
-const REST_TICKS = 3;
+const QUIESCENT_TICKS = 3;
 
 /** The steps and events of a part as lines of a trace, on the capture's time axis. */
 export function* protocolLines(
@@ -19,7 +19,7 @@ export function* protocolLines(
 ): Generator<StepLine | EventLine> {
   const { node } = part.head;
   const steps = new StepTrace({ node, crypto });
-  let otherTicks = REST_TICKS;
+  let otherTicks = QUIESCENT_TICKS;
   for (const record of recordsOf(part, "protocol")) {
     const at = captureTime(part, record.nowMs);
     if (at > capture.toMs) return;
@@ -37,7 +37,7 @@ export function* protocolLines(
         yield withLeaseLeft({ ...line, at, input: { ...line.input, ...named } }, replicaMs);
       otherTicks = 0;
     } else if (record.type === "step" && record.group === GROUP_ZERO && record.input.kind === "tick") {
-      if (++otherTicks === REST_TICKS) yield { type: "event", at, who: node, kind: "rests", detail: "" };
+      if (++otherTicks === QUIESCENT_TICKS) yield { type: "event", at, who: node, kind: "rests", detail: "" };
     }
   }
 }

@@ -12,23 +12,23 @@ const SECONDS_MAX = 86_400;
 const FLAGS: Readonly<Record<string, string>> = { n: "NODE", k: "KEY", v: "VALUE", t: "SECONDS" };
 
 /**
- * How each command is written: `flags` are its options, each of which takes the next word, `rest` is what
+ * How each command is written: `flags` are its options, each of which takes the next word, `operands` is what
  * follows.
  */
-const FORMS: Readonly<Record<Command["kind"], { readonly flags: string; readonly rest: string }>> = {
-  start: { flags: "n", rest: "" },
-  fail: { flags: "n", rest: "" },
-  recover: { flags: "n", rest: "" },
-  pause: { flags: "n", rest: "" },
-  resume: { flags: "n", rest: "" },
-  failover: { flags: "n", rest: "" },
-  wait: { flags: "t", rest: "" },
-  set: { flags: "nkv", rest: "" },
-  get: { flags: "nk", rest: "" },
-  delete: { flags: "nk", rest: "" },
-  partition: { flags: "", rest: "NODE... | NODE..." },
-  heal: { flags: "", rest: "" },
-  expect: { flags: "", rest: "WHAT" },
+const FORMS: Readonly<Record<Command["kind"], { readonly flags: string; readonly operands: string }>> = {
+  start: { flags: "n", operands: "" },
+  fail: { flags: "n", operands: "" },
+  recover: { flags: "n", operands: "" },
+  pause: { flags: "n", operands: "" },
+  resume: { flags: "n", operands: "" },
+  failover: { flags: "n", operands: "" },
+  wait: { flags: "t", operands: "" },
+  set: { flags: "nkv", operands: "" },
+  get: { flags: "nk", operands: "" },
+  delete: { flags: "nk", operands: "" },
+  partition: { flags: "", operands: "NODE... | NODE..." },
+  heal: { flags: "", operands: "" },
+  expect: { flags: "", operands: "WHAT" },
 };
 
 export const COMMAND_NAMES = Object.keys(FORMS) as readonly Command["kind"][];
@@ -58,7 +58,7 @@ export function parseScript(file: string, text: string): Script {
 function parseLine(content: string): Command | undefined {
   const words = splitWords(content);
   if ("message" in words) throw problem(words.column, words.message);
-  const [first, ...rest] = words;
+  const [first, ...operands] = words;
   if (first === undefined) return undefined;
   const name = COMMAND_NAMES.find((candidate) => candidate === first.text);
   if (name === undefined) {
@@ -67,13 +67,13 @@ function parseLine(content: string): Command | undefined {
       nearest === undefined ? `the commands are ${COMMAND_NAMES.join(", ")}` : `did you mean ${nearest}?`;
     throw problem(first.column, `unknown command '${first.text}'; ${hint}`);
   }
-  return parseCommand(name, rest, first);
+  return parseCommand(name, operands, first);
 }
 
-function parseCommand(name: Command["kind"], rest: readonly Word[], first: Word): Command {
-  if (name === "partition") return { kind: name, groups: parseGroups(rest, first) };
-  if (name === "expect") return { kind: name, expectation: parseExpectation(rest, first, checkNode) };
-  const flags = parseFlags(name, rest, first);
+function parseCommand(name: Command["kind"], operands: readonly Word[], first: Word): Command {
+  if (name === "partition") return { kind: name, groups: parseGroups(operands, first) };
+  if (name === "expect") return { kind: name, expectation: parseExpectation(operands, first, checkNode) };
+  const flags = parseFlags(name, operands, first);
   switch (name) {
     case "heal":
       return { kind: name };
@@ -111,8 +111,8 @@ function parseFlags(name: Command["kind"], words: readonly Word[], first: Word):
 }
 
 function usageOf(name: Command["kind"]): string {
-  const { flags, rest } = FORMS[name];
-  return [name, ...[...flags].map((flag) => `-${flag} ${FLAGS[flag]}`), rest].join(" ").trim();
+  const { flags, operands } = FORMS[name];
+  return [name, ...[...flags].map((flag) => `-${flag} ${FLAGS[flag]}`), operands].join(" ").trim();
 }
 
 function parseSeconds(word: Word): number {

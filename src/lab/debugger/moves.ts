@@ -1,5 +1,5 @@
+import type { Bookmark } from "./bookmark.ts";
 import type { Mark } from "./execution.ts";
-import type { Place } from "./place.ts";
 import { neighbour } from "./sorted.ts";
 import type { Timeline } from "./timeline.ts";
 
@@ -8,7 +8,7 @@ const PAGE_ROWS = 15;
 /** The marks that the user can jump to. The first letter jumps forward, its capital back. */
 export const JUMPS = ["election", "loss", "fault", "violation"] as const satisfies readonly Mark[];
 
-export interface Position extends Place {
+export interface Position extends Bookmark {
   readonly timeline: Timeline;
   /** The visible moments, ascending. */
   readonly rows: readonly number[];
@@ -26,7 +26,7 @@ const ROWS_BY_KEY = new Map([
 ]);
 
 /** The change of place that a key causes; undefined when it causes none. Each button stands for a key. */
-export function moveOf(key: string, position: Position): Partial<Place> | undefined {
+export function moveOf(key: string, position: Position): Partial<Bookmark> | undefined {
   const { cursor, why, filter } = position;
   if (key === "w") return { why: cursor };
   if (key === "Escape") return why === undefined ? undefined : { why: undefined };

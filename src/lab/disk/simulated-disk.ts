@@ -16,13 +16,13 @@ import { EnvironmentFile, indexOf } from "./environment-file.ts";
 import { SimulatedEnvironment } from "./simulated-environment.ts";
 import { Directory, PlainFile, type Volume } from "./volume.ts";
 
-/** A disk with less room counts as full, as the real one does. */
+/** A disk with less free space counts as full, as the real one does. */
 const FULL_BYTES = 256 * 1024;
 
 /** Decides how long the disk's work takes, and which of it goes wrong. */
 export interface Drive {
   readonly sizes: Sizes;
-  /** Calls `finish` in a turn of its own, or never. */
+  /** Calls `finish` in an iteration of its own, or never. */
   later(finish: () => void): void;
   /** Resolves after as long as `later` takes, or never. */
   wait(): Promise<void>;

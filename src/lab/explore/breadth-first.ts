@@ -29,7 +29,7 @@ export interface Searched<Found> extends Progress {
 /** A search that runs in slices: each `next` runs one slice, and `next(true)` ends the search early. */
 export type Slices<Result> = Generator<Progress, Result, boolean>;
 
-const SLICE_STATES = 2_048;
+const TIME_SLICE_STATES = 2_048;
 
 /** Expands a space that holds only its initial state. The first counter-example is a shortest one. */
 export function* breadthFirst<Found>(space: StateSpace<Found>, bounds: Bounds): Slices<Searched<Found>> {
@@ -42,7 +42,7 @@ export function* breadthFirst<Found>(space: StateSpace<Found>, bounds: Bounds): 
       levelEnd = space.size();
       if (depth >= bounds.depthMax) return ended({ kind: "depth-reached" });
     }
-    if (index % SLICE_STATES === 0) {
+    if (index % TIME_SLICE_STATES === 0) {
       const isInterrupted = yield { states: space.size(), depth };
       if (isInterrupted) return ended({ kind: "interrupted" });
     }

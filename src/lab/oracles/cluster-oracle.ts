@@ -97,7 +97,7 @@ export class ClusterOracle {
     this.#stamps.onDeposed(index);
   }
 
-  /** Checks the status that a member reports between two turns. */
+  /** Checks the status that a member reports between two iterations. */
   onStatus({ name, applied, revision, keys }: NodeStatus): void {
     const right = this.#model.metaAt(applied);
     demand(

@@ -1,9 +1,9 @@
-/** Room for the time, in ms with three decimals, and a blank. */
+/** The columns for the time, in ms with three decimals, and a blank. */
 const MARGIN = 12;
 const WORLD_MIN = 14;
 const WORLD_MAX = 26;
 const NODE_MAX = 64;
-/** A narrower column has hardly room for a word. */
+/** A narrower column hardly holds a word. */
 const NODE_MIN = 21;
 /** Continued lines are indented by this much more. */
 const HANGING = 2;
@@ -24,14 +24,14 @@ export interface Layout {
 }
 
 /**
- * Each name gets a column when `width` has room for them, else a lane of two characters with the text beside
+ * Each name gets a column when `width` is enough for them, else a lane of two characters with the text beside
  * all lanes.
  */
 export function layoutOf(names: readonly string[], width: number): Layout {
   const nodes = Math.max(1, names.length - 1);
-  const room = width - MARGIN - nodes;
-  const world = Math.min(WORLD_MAX, Math.max(WORLD_MIN, Math.floor(room * 0.16)));
-  const node = Math.min(NODE_MAX, Math.floor((room - world) / nodes));
+  const available = width - MARGIN - nodes;
+  const world = Math.min(WORLD_MAX, Math.max(WORLD_MIN, Math.floor(available * 0.16)));
+  const node = Math.min(NODE_MAX, Math.floor((available - world) / nodes));
   return node >= NODE_MIN ? columns(names, [...Array<number>(nodes).fill(node), world]) : lanes(names, width);
 }
 
@@ -61,14 +61,14 @@ function columns(names: readonly string[], widths: readonly number[]): Layout {
 
 function lanes(names: readonly string[], width: number): Layout {
   const nameColumns = Math.max(...names.map((name) => name.length));
-  const room = Math.max(20, width - MARGIN - 2 * names.length - nameColumns - 2);
+  const available = Math.max(20, width - MARGIN - 2 * names.length - nameColumns - 2);
   const row = (time: string, marks: string, text: string): string =>
     `${time.padStart(MARGIN - 1)} ${marks} ${text}`.trimEnd();
   return {
     header: () => [row("ms", names.map(() => "│ ").join(""), names.join(" "))],
     rows: (index, lines, time) =>
       lines
-        .flatMap((line) => wrap(line, room))
+        .flatMap((line) => wrap(line, available))
         .map((text, at) => {
           const marks = names.map((_, other) => (other === index && at === 0 ? "● " : "│ ")).join("");
           const name = at === 0 ? (names[index] ?? "") : "";

@@ -26,7 +26,7 @@ export interface ShardedClusterOptions extends Pick<SwarmWorldOptions, "crypto" 
   readonly plan: SwarmPlan;
   readonly random: SeededRandom;
   readonly onDown?: (member: Member) => void;
-  /** Called when a group has taken a step of a move, after the turn of the node that learned it. */
+  /** Called when a group has taken a step of a move, after the iteration of the node that learned it. */
   readonly onPart?: (group: GroupId, part: MovePart) => void;
 }
 

@@ -139,9 +139,9 @@ export class Ledger {
       .filter((key) => machine.ownedShards.serves(textBytes(key)));
     const { effects, outcomes } = replica.apply(batch);
     const { timeMs } = machine;
-    const hasRoom =
+    const fits =
       batch.commands.reduce((keys, { operation }) => keys + changedKeysMax(operation), 0) < SLOT_KEYS_MAX;
-    const ended = this.reference.dueKeys(timeMs).filter((key) => hasRoom && mayEnd.includes(key));
+    const ended = this.reference.dueKeys(timeMs).filter((key) => fits && mayEnd.includes(key));
     const events = effects.rows.flatMap((row) => (row.table === "events" ? row.events : []));
     // The arrival of shards may raise the time within a slot.
     const nextWallMs = (): number | undefined => events.find((event) => event.revision > revision)?.wallMs;

@@ -27,7 +27,7 @@ export const REQUESTS = [
 export type RequestKind = (typeof REQUESTS)[number];
 
 const TTLS_MS = [100, 400, 3000, 8000] as const;
-/** Few enough that the slot of a range delete has room for expiries. */
+/** Few enough that the slot of a range delete can also take expiries. */
 const DELETED_MAX = 500;
 /** Range deletes take this prefix, so it has no registers. */
 const DELETED_PREFIX = PREFIXES[1];

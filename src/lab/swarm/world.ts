@@ -38,7 +38,7 @@ const LAST_ANSWERS_MS = 500;
 /** A silence ends after this time even if the cluster does not rest, as when a member is away. */
 const SILENCE_MS_MAX = 10_000;
 /** The longest time from when the cluster goes idle until the fault, and from the fault until the silence ends. */
-const REST_MS_MAX = 2000;
+const QUIESCENT_MS_MAX = 2000;
 /** The longest time from the end of a silence to the fault that follows it. */
 const WAKING_MS_MAX = 500;
 
@@ -270,24 +270,24 @@ export class SwarmWorld {
     this.#unlessHealed(this.random.between(...BUSY_MS), () => {
       this.#setSilent(true);
       this.#unlessHealed(LAST_ANSWERS_MS, () => {
-        // A cluster does not rest while it has a watch, a lease, or history that ages.
+        // A cluster does not quiesce while it has a watch, a lease, or history that ages.
         this.clients.interruptWatches();
         if (this.plan.hasLeases) this.clients.setLease(0);
         this.clients.compactAll();
-        this.#awaitRest(SILENCE_MS_MAX);
+        this.#awaitQuiescence(SILENCE_MS_MAX);
       });
     });
   }
 
   /** Waits until the cluster rests, and causes a fault in the rest. */
-  #awaitRest(leftMs: number): void {
+  #awaitQuiescence(leftMs: number): void {
     if (leftMs <= 0) return this.#endSilence();
     if (!this.remaining.every(({ isResting }) => isResting))
-      return this.#unlessHealed(INSPECT_EVERY_MS, () => this.#awaitRest(leftMs - INSPECT_EVERY_MS));
+      return this.#unlessHealed(INSPECT_EVERY_MS, () => this.#awaitQuiescence(leftMs - INSPECT_EVERY_MS));
     this.trace.count("situation:cluster-rests");
-    this.#unlessHealed(this.random.below(REST_MS_MAX), () => {
+    this.#unlessHealed(this.random.below(QUIESCENT_MS_MAX), () => {
       if (this.random.isLucky(0.7)) this.#strike("situation:fault-while-resting");
-      this.#unlessHealed(this.random.below(REST_MS_MAX), () => {
+      this.#unlessHealed(this.random.below(QUIESCENT_MS_MAX), () => {
         this.#endSilence();
         this.#unlessHealed(this.random.below(WAKING_MS_MAX), () =>
           this.#strike("situation:fault-after-resting"),

@@ -88,7 +88,7 @@ export class Causes {
 
   #ofInput(entry: Entry, step: StepLine): readonly Cause[] {
     const { received, requests, rose, timedOut, fault, decided } = this.#memory(entry.who);
-    const asked = this.#cause(inTurnOf(entry, received), "asked for it");
+    const asked = this.#cause(inIterationOf(entry, received), "asked for it");
     switch (step.input["kind"]) {
       case "tick":
       case "refused":
@@ -108,7 +108,7 @@ export class Causes {
       case "change":
         return asked.length > 0 ? asked : this.#cause(rose, "made it leader");
       case "lease":
-        return this.#cause(inTurnOf(entry, decided), "learned the setting");
+        return this.#cause(inIterationOf(entry, decided), "learned the setting");
       case "hand-over":
         return fault?.line.type === "event" && fault.line.kind === "stopping"
           ? this.#cause(fault, "made it hand over")
@@ -194,11 +194,11 @@ export class Causes {
     if (payload["kind"] === "request")
       return ids.flatMap((id) => this.#cause(memory.requests.get(id), "is passed on"));
     const request = this.requestOf(entry);
-    // Time passes within the turn of a real node, so a capture says which replies waited for the protocol.
+    // Time passes within the iteration of a real node, so a capture says which replies waited for the protocol.
     const hasWaited = payload["isDecided"] === true && (memory.decided?.at ?? 0) > (request ?? entry).at;
     const trigger = hasWaited
       ? memory.decided
-      : (inTurnOf(entry, memory.decided) ?? inTurnOf(entry, memory.received));
+      : (inIterationOf(entry, memory.decided) ?? inIterationOf(entry, memory.received));
     return [
       ...this.#cause(trigger === request ? undefined : trigger, "allowed the answer"),
       ...this.#cause(request, "asked for it"),
@@ -215,7 +215,7 @@ export class Causes {
     }
     // A power cut is told after the end of its process.
     if (isFault(event) && event.kind !== "power-cut") memory.fault = entry;
-    return statusAfter(event) === "down" ? this.#cause(inTurnOf(entry, fault), "ended the process") : [];
+    return statusAfter(event) === "down" ? this.#cause(inIterationOf(entry, fault), "ended the process") : [];
   }
 
   #faults(node: string, peer: string | undefined, since: Entry): readonly Cause[] {
@@ -249,8 +249,8 @@ export function isTimeOut({ line, departures }: Entry): boolean {
   );
 }
 
-/** Returns `earlier` if it belongs to the same turn of a simulated process, during which time stands still. */
-function inTurnOf(entry: Entry, earlier: Entry | undefined): Entry | undefined {
+/** Returns `earlier` if it belongs to the same iteration of a simulated process, during which time stands still. */
+function inIterationOf(entry: Entry, earlier: Entry | undefined): Entry | undefined {
   return earlier?.at === entry.at ? earlier : undefined;
 }
 

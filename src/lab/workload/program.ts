@@ -74,7 +74,7 @@ export class Program {
   #calls = 0;
   #puts = 0;
 
-  /** To be called within a turn of the host's process. */
+  /** To be called within an iteration of the host's process. */
   constructor(context: ProgramContext) {
     this.context = context;
     this.#echoes = new RepeatedChanges(context.listener);

@@ -31,7 +31,7 @@ export async function requestWithRetries<Answer>(
   const repeats = isImpatient || random.isLucky(CHANCE.repeat) ? REPEATS_MAX : 0;
   let refusal: KvdError;
   try {
-    return { kind: "answered", answer: await ask(program.client, patience(program, isImpatient)) };
+    return { kind: "answered", answer: await ask(program.client, timeoutOf(program, isImpatient)) };
   } catch (thrown) {
     refusal = asRefusal(thrown);
   }
@@ -39,7 +39,7 @@ export async function requestWithRetries<Answer>(
   for (let left = repeats; left > 0 && requestId && refusal.failure.outcome === "unknown"; left--) {
     // A hasty repeat through a new client may end before it has sent anything.
     const isHasty = random.isLucky(CHANCE.hastyRepeat);
-    const options = { ...patience(program, isHasty), requestId };
+    const options = { ...timeoutOf(program, isHasty), requestId };
     count("situation:repeat-under-its-id");
     try {
       const isHere = !isHasty && !random.isLucky(CHANCE.elsewhere);
@@ -54,7 +54,7 @@ export async function requestWithRetries<Answer>(
 }
 
 /** How long a call may take. A hasty caller aborts it, because a client checks its time-outs only now and then. */
-function patience({ context: { random, host } }: Program, isHasty: boolean): ChangeOptions {
+function timeoutOf({ context: { random, host } }: Program, isHasty: boolean): ChangeOptions {
   if (!isHasty) return { timeoutMs: random.isLucky(CHANCE.short) ? SHORT_TIMEOUT_MS : TIMEOUT_MS };
   const caller = new AbortController();
   host.after(HASTY_TIMEOUT_MS_MAX * random.fraction() ** 3, () => caller.abort("too late"));

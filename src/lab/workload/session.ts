@@ -44,7 +44,7 @@ export class Session {
   #isStopping = false;
   #isHurried = false;
 
-  /** To be called within a turn of the host's process. */
+  /** To be called within an iteration of the host's process. */
   constructor(context: ProgramContext) {
     this.#program = new Program(context);
     this.#reads = new Reads(this.#program);

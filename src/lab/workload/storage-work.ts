@@ -22,7 +22,7 @@ const OPEN_SLOTS = 3;
 const PAUSES_MS = [0, 2, 40];
 
 /**
- * Writes entries, slices and snapshots at the same time, as a node does. The storage never looks into an entry, so
+ * Writes entries, flushes and snapshots at the same time, as a node does. The storage never looks into an entry, so
  * entries are arbitrary bytes, and the effects of each slot come from a state machine beside the log.
  */
 export class StorageWork {
@@ -92,7 +92,7 @@ export class StorageWork {
     const overlay = new Overlay(state, from);
     for (const { effects } of this.#slots.slice(from - 1, to - 1)) overlay.add(effects);
     overlay.seal();
-    const slice = present(overlay.nextSlice(to), "a sealed slice can be flushed");
+    const slice = present(overlay.nextSlice(to), "a sealed batch can be flushed");
     state.flush({ ...state.recovered, ...slice }, done, () => this.#random.isLucky(0.5));
   }
 

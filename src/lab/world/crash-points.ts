@@ -40,9 +40,9 @@ const MOMENTS = [
   "send-client",
   /** Readers see a commit of an environment, which a power cut can still undo. */
   "commit-unsynced",
-  /** A piece of a slice is durable, and more are to come. */
+  /** A piece of a flush is durable, and more are to come. */
   "piece-committed",
-  /** A start is about to make the next of the commits that take half a slice back. */
+  /** A start is about to make the next of the commits that take half a flush back. */
   "rollback-step",
   /** The storage is being opened, and is about to change something on the disk. */
   "start-recovering",

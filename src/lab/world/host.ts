@@ -50,7 +50,7 @@ export interface HostOptions {
   readonly clockRate: number;
   /** Called when a ProcessKilled has ended the process; the host is down by then. */
   readonly onKilled: (how: string) => void;
-  /** Whether a turn of this process may settle a promise that its own work waits for. */
+  /** Whether an iteration of this process may settle a promise that its own work waits for. */
   readonly usesPromises?: () => boolean;
 }
 
@@ -120,7 +120,7 @@ export class Host implements Clock, Timers {
     this.#leaptMs += byMs;
   }
 
-  /** Starts a process; `main` is its first turn. */
+  /** Starts a process; `main` is its first iteration. */
   start(main: () => void): void {
     this.#state = "running";
     this.#life++;
@@ -188,12 +188,12 @@ export class Host implements Clock, Timers {
     this.#options.scheduler.after(0, this.#inThisLife(action));
   }
 
-  /** Runs `action` as a turn of this process after `delayMs`, unless the process has ended by then. */
+  /** Runs `action` as an iteration of this process after `delayMs`, unless the process has ended by then. */
   deliver(delayMs: number, action: () => void): void {
     this.#options.scheduler.after(delayMs, this.#inThisLife(action));
   }
 
-  /** Runs `action` as a turn of this process now, or once it goes on. */
+  /** Runs `action` as an iteration of this process now, or once it goes on. */
   turn(action: () => void, kind: "input" | "callback" = "input"): void {
     if (this.#state === "paused") this.#held.push(action);
     else if (this.processor.isBusy) {

@@ -93,7 +93,7 @@ export class MemberDisk {
     return all.filter(([path]) => path.startsWith(`${DATA_DIRECTORY}/${start}`));
   }
 
-  /** What the node sees of the room on its disk. */
+  /** What the node sees of the free space on its disk. */
   space(): DiskSpace {
     const logFileBytes = this.volume?.find(`${DATA_DIRECTORY}/${LOG_DIRECTORY}/${DATA_FILE}`)?.bytes ?? 0;
     const freeBytes = this.volume?.freeBytes ?? 0;

@@ -51,7 +51,7 @@ export interface MemberOptions extends WorldContext {
   /** How much of the log a node keeps for others, and how often it makes a snapshot. */
   readonly keeping?: Pick<NodeOptions, "tail" | "snapshotPeriod" | "windowSlots">;
   readonly sizes?: Sizes;
-  /** Called when a process has opened its disk, and after each piece of a slice, which readers must not see yet. */
+  /** Called when a process has opened its disk, and after each piece of a flush, which readers must not see yet. */
   readonly checkState?: () => void;
   /** Called when the process is gone, whatever ended it. */
   readonly onDown: (member: Member) => void;
@@ -172,7 +172,7 @@ export class Member {
     });
   }
 
-  /** Kills the process as `kill -9` does, between two of its turns. */
+  /** Kills the process as `kill -9` does, between two of its iterations. */
   kill(): void {
     if (!this.isUp || this.isSpared) return;
     this.host.kill();

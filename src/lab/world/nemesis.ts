@@ -179,9 +179,9 @@ export class Nemesis {
    */
   #pauseMs(drawnMs: number): number {
     const { scheduler, plan } = this.#options;
-    const { spellMs, restMs } = plan;
-    const intoMs = (scheduler.nowMs + drawnMs) % (spellMs + restMs);
-    return intoMs < spellMs ? drawnMs : drawnMs + spellMs + restMs - intoMs;
+    const { spellMs, calmMs } = plan;
+    const intoMs = (scheduler.nowMs + drawnMs) % (spellMs + calmMs);
+    return intoMs < spellMs ? drawnMs : drawnMs + spellMs + calmMs - intoMs;
   }
 
   #pick(): Incident {

@@ -48,10 +48,10 @@ export function observeStorage(storage: Storage, observer: StorageObserver): voi
     wrap(
       snapshots,
       "write",
-      (write) => (done, room) => passing(pass, ["snapshot"], done, (passed) => write(passed, room)),
+      (write) => (done, space) => passing(pass, ["snapshot"], done, (passed) => write(passed, space)),
     );
-    wrap(snapshots, "receive", (receive) => (manifest, room) => {
-      const receiver = receive(manifest, room);
+    wrap(snapshots, "receive", (receive) => (manifest, space) => {
+      const receiver = receive(manifest, space);
       if (isNew(receiver)) observeReceiver(receiver, pass);
       return receiver;
     });

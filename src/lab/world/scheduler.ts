@@ -5,7 +5,7 @@ import type { Crypto, Timer } from "../../core/base/seams.ts";
 export interface SeededRun {
   readonly seed: number;
   readonly crypto: Crypto;
-  /** Resolves after one turn of the real event loop, when all pending promise callbacks have run. */
+  /** Resolves after one pass of the real event loop, when all pending promise callbacks have run. */
   readonly settle: () => Promise<void>;
 }
 

@@ -250,8 +250,8 @@ export class SimulatedNetwork {
     if (latest?.sentMs !== this.#scheduler.nowMs) return false;
     const { packets } = latest;
     const bytes = packets[0]?.length ?? 0;
-    const hasRoom = bytes <= JOINED_PACKET_BYTES_MAX && (packets.length + 1) * bytes <= DATAGRAM_BYTES_MAX;
-    if (!hasRoom || packets.at(-1)?.length !== bytes || packet.length > bytes) return false;
+    const fits = bytes <= JOINED_PACKET_BYTES_MAX && (packets.length + 1) * bytes <= DATAGRAM_BYTES_MAX;
+    if (!fits || packets.at(-1)?.length !== bytes || packet.length > bytes) return false;
     if (!this.#random.isLucky(JOIN_CHANCE)) return false;
     this.#trace.count("situation:packets-joined");
     packets.push(packet);

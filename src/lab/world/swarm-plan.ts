@@ -37,7 +37,7 @@ export const DISK_FAULTS = [
   "stuck-disk", // commits take seconds, but not long enough to be given up
   "hanging-disk", // commits take longer than any process waits for its disk
   "failing-write", // a commit fails
-  "full-disk", // other programs take all or most of the room for a while
+  "full-disk", // other programs take all or most of the free space for a while
   "damage", // a bit flips in an entry of the log
   "damage-state", // a bit flips in a key or a value of a state or a snapshot
   "flipped-bit", // a bit flips anywhere in the log or its journal
@@ -161,9 +161,9 @@ export interface SwarmPlan {
   readonly faultEveryMs: number;
   /** The longest that a single fault lasts. */
   readonly faultMsMax: number;
-  /** Incidents happen for `spellMs`, then no new ones for `restMs`, and so on. */
+  /** Incidents happen for `spellMs`, then no new ones for `calmMs`, and so on. */
   readonly spellMs: number;
-  readonly restMs: number;
+  readonly calmMs: number;
   readonly faultsForMs: number;
   /** The rates of the members' monotonic clocks, followed by those of the nodes that may join. */
   readonly clockRates: readonly number[];
@@ -245,7 +245,7 @@ export function drawPlan(
     faultEveryMs: random.pick([500, 1000, 2000, 4000]),
     faultMsMax: random.pick([300, 1000, 3000]),
     spellMs: random.pick([2000, 5000, 10_000]),
-    restMs: random.pick([1000, 2000, 4000]),
+    calmMs: random.pick([1000, 2000, 4000]),
     faultsForMs,
     tailSlots: random.pick([5, 50, 50, 10_000]),
     snapshotSlots: random.pick([100, 400, 100_000]),
@@ -298,7 +298,7 @@ function drawFaults(
   return FAULTS.filter((fault) => drawn.has(fault));
 }
 
-/** So small that a run of a minute fills the journal, cuts its slices into pieces, and has snapshots of many chunks. */
+/** So small that a run of a minute fills the journal, cuts its flushes into pieces, and has snapshots of many chunks. */
 export function drawSizes(random: SeededRandom): Sizes {
   const ringSectors = random.pick([16, 32, 256, 1024]);
   const piecePagesMin = random.pick([1, 1, 4, 64]);

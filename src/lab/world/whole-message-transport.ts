@@ -179,7 +179,7 @@ export class WholeMessageTransport implements TransportService {
   }
 
   expectDelay(): void {
-    // These links never share a processor with a crowd.
+    // These links are never overloaded.
   }
 
   measure(): void {

@@ -1,8 +1,8 @@
 import t from "tap";
 import { bandsOf } from "../../../src/lab/debugger/bands.ts";
+import { bookmarkOf, fragmentOf } from "../../../src/lab/debugger/bookmark.ts";
 import { type Filter, filtered, including, NO_FILTER } from "../../../src/lab/debugger/filter.ts";
 import { moveOf } from "../../../src/lab/debugger/moves.ts";
-import { fragmentOf, placeOf } from "../../../src/lab/debugger/place.ts";
 import { stateTable } from "../../../src/lab/debugger/state-table.ts";
 import { storyOf, summaryOf } from "../../../src/lab/debugger/summary.ts";
 import { Timeline } from "../../../src/lab/debugger/timeline.ts";
@@ -89,9 +89,13 @@ t.test("a link restores the place, and a bad one opens at the violation", async 
     why: 0,
     filter: { node: "n1", slot: "#3", key: `${HOSTILE_KEY}&at=1%`, kind: "accept", showsRoutine: true },
   };
-  t.strictSame(placeOf(fragmentOf(place), timeline), place);
+  t.strictSame(bookmarkOf(fragmentOf(place), timeline), place);
   for (const fragment of ["", "#at=-1&why=1.5", "#at=99999999&%"])
-    t.strictSame(placeOf(fragment, timeline), { cursor: timeline.last, why: undefined, filter: NO_FILTER });
+    t.strictSame(bookmarkOf(fragment, timeline), {
+      cursor: timeline.last,
+      why: undefined,
+      filter: NO_FILTER,
+    });
 });
 
 t.test("a long chain of causes is cut, and says so", async (t) => {
@@ -121,7 +125,7 @@ t.test("the page opens on what happened, and tells it in a sentence", async (t) 
     }));
     return new Timeline({ ...execution, moments });
   };
-  t.equal(placeOf("", without("violation")).cursor, election);
+  t.equal(bookmarkOf("", without("violation")).cursor, election);
   t.match(storyOf(without("violation")).text, /^n[23] became leader at .* That goes back to .*: n1 pause/);
   t.match(storyOf(without("violation", "election")).text, /The first fault came at .*: n1 pause/);
   t.match(storyOf(without("violation", "election", "fault")).text, /^n[23] was leader.* No fault/);

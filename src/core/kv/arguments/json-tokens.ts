@@ -62,7 +62,7 @@ export function jsonTokens(bytes: Uint8Array, twiceNamed?: TwiceNamed): JsonToke
   return runToEnd(readJson(bytes, NEVER, twiceNamed));
 }
 
-/** Why the bytes are not JSON. Admission cannot pause, so it gets this loop, which is several times faster than an index. */
+/** Why the bytes are not JSON. The leader's check of a request cannot pause, so it gets this loop, which is several times faster than an index. */
 export function invalidJsonReason(bytes: Uint8Array): string | undefined {
   if (utf8Text(bytes) !== undefined && isJson(bytes)) return undefined;
   const tokens = jsonTokens(bytes);

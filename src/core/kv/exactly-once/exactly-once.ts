@@ -1,3 +1,14 @@
+/**
+ * Exactly-once execution. A client that gets no answer cannot know whether its write was chosen, so it sends it again, and the
+ * log may then hold it twice. The state machine therefore stores the result of each write under the client's id and sequence
+ * number. A repeat gets that result, and is not executed. The table is replicated state, so this holds at every node, under
+ * every leader, and after a restart.
+ *
+ * The table must also forget, and a forgotten request must never run again. Two rules allow that. Each request acknowledges
+ * the results that its client has received, and an acknowledged sequence number is refused. And each request has a deadline,
+ * after which it is refused, so its result can go a little later. Clients thus need no sessions, and a dead one leaves nothing
+ * behind. Deadlines are in cluster time, which comes from the log, so all replicas decide alike.
+ */
 import { assert } from "../../base/assert.ts";
 import { copyBytes, equalBytes } from "../../base/bytes.ts";
 import { failure, type Outcome } from "../../base/errors.ts";

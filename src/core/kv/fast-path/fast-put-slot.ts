@@ -65,7 +65,7 @@ export class FastPutSlot {
   readonly #overlay: Overlay;
   readonly #packed: PackedChanges;
   /** The length of the changes of all puts that are still to come. */
-  #restBytes = 0;
+  #remainingBytes = 0;
   /** The rows of changes so far, and the length of the changes in the last one. */
   #rowCount = 0;
   #rowBytes = 0;
@@ -84,12 +84,12 @@ export class FastPutSlot {
   run(): CommandOutcome[] {
     const { bytes, puts } = this.#batch;
     const { wallMs } = this.#start;
-    for (const put of puts) this.#restBytes += fastChangeBytes(put, wallMs);
+    for (const put of puts) this.#remainingBytes += fastChangeBytes(put, wallMs);
     const outcomes: CommandOutcome[] = [];
     for (const put of puts) {
       const hash = keyHash(bytes, put.keyStart, put.keyEnd);
       outcomes.push(this.#answer(put, hash, this.#start.bindings[outcomes.length]));
-      this.#restBytes -= fastChangeBytes(put, wallMs);
+      this.#remainingBytes -= fastChangeBytes(put, wallMs);
     }
     return outcomes;
   }
@@ -134,7 +134,7 @@ export class FastPutSlot {
       author: this.#author,
     };
     if (expiries.keyCount > 0) expiries.set(keyText(key ?? this.#keyOf(put)), undefined);
-    this.#makeRoom(fastChangeBytes(put, wallMs));
+    this.#reserve(fastChangeBytes(put, wallMs));
     const position = packed.append(view, change, value);
     packed.point(key === undefined ? number : packed.enter(key, hash, position), position, change);
     this.changes.push(change);
@@ -152,12 +152,12 @@ export class FastPutSlot {
   }
 
   /** Cuts the rows as `cutEvents` does. */
-  #makeRoom(changeBytes: number): void {
+  #reserve(changeBytes: number): void {
     this.#rowBytes += changeBytes;
     if (this.#rowCount > 0 && this.#rowBytes <= EVENT_ROW_BYTES_MAX) return;
     this.#rowBytes = changeBytes;
-    const roomBytes = Math.max(changeBytes, Math.min(this.#restBytes, EVENT_ROW_BYTES_MAX));
-    this.#packed.beginRow(this.#rowCount++, roomBytes);
+    const capacityBytes = Math.max(changeBytes, Math.min(this.#remainingBytes, EVENT_ROW_BYTES_MAX));
+    this.#packed.beginRow(this.#rowCount++, capacityBytes);
   }
 
   #keyOf({ keyStart, keyEnd }: FastPut): Uint8Array {

@@ -28,8 +28,8 @@ export interface ChangeRow {
 }
 
 /**
- * The changes of the retained window, as of the last applied slot. Nothing may be applied during an iteration, so
- * finish or abandon it within the turn.
+ * The changes of the retained window, as of the last applied slot. Nothing may be applied while a caller walks them,
+ * so finish or abandon a walk within one iteration of the loop.
  */
 export interface EventReader {
   /** The store's revision: that of the last change. */
@@ -44,7 +44,7 @@ export interface EventReader {
   at(key: Uint8Array, revision: number, budget?: WorkBudget): ChangeRecord;
   /**
    * The record that a retained change replaced or deleted; undefined when the key was absent. It is "forgotten" only if
-   * this node never had it, or had no room for it.
+   * this node never had it, or had no free space for it.
    */
   replacedBy(change: ChangeRecord, budget?: WorkBudget): KeyRecord | undefined | "forgotten";
   /** The revision of a key's last change; 0 when none is known. */

@@ -1,3 +1,14 @@
+/**
+ * The history: the recent past of the store, for watches, reads at a revision and undo.
+ *
+ * The state holds only the present record of each key. Beside it lies the list of changes, in the order of their revisions. A
+ * change has its key, the new record, and the revision of that key's previous change. So the list can be read in two ways. A
+ * watch reads it forwards from a revision. A read of the past follows one key's chain: the first change above revision R leads
+ * to the record that the key had at R, and a key without such a change still has it.
+ *
+ * Compaction raises the lowest readable revision through the log, so all replicas agree on what can be read. Each node removes
+ * the rows below it later, at its own pace, and no answer depends on when.
+ */
 import { assert, present } from "../../base/assert.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";

@@ -7,7 +7,7 @@ import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
 const STEPS_UP = 8;
 
 /**
- * Finds a key's first change above a revision, over several turns. It alternates between two searches: backwards
+ * Finds a key's first change above a revision, over several iterations. It alternates between two searches: backwards
  * through the key's own changes, and forwards through all changes from the revision. The first is fast for a key that
  * rarely changes, the second for one that changes often.
  */

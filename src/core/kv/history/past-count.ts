@@ -16,7 +16,7 @@ export interface CountQuery extends KeyInterval {
 }
 
 /**
- * Counts the keys of an interval as of a revision, over several turns. It needs no old record: a key's first change above
+ * Counts the keys of an interval as of a revision, over several iterations. It needs no old record: a key's first change above
  * the revision tells whether the key existed.
  */
 export class PastCount {
@@ -24,7 +24,7 @@ export class PastCount {
   readonly #source: PastSource<HeadLists>;
   /** The keys below are done. */
   #start: Uint8Array;
-  /** The search for the key at `#start`, if it takes more than one turn. */
+  /** The search for the key at `#start`, if it takes more than one iteration. */
   #search: NextChange | undefined;
   #keys = 0;
   #work = 0;

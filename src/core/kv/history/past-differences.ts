@@ -39,7 +39,7 @@ export interface DifferencesPage {
 type Source = PastSource<Pick<StateReader, "get"> & HeadLists>;
 type Forgotten = Extract<FoundRecord, { kind: "forgotten" }>;
 
-/** The searches in the history of one key, which may take several turns. */
+/** The searches in the history of one key, which may take several iterations. */
 interface Searches {
   readonly later: NextChange;
   readonly before: PastRecord;
@@ -47,7 +47,7 @@ interface Searches {
 }
 
 /**
- * Finds one page of the keys whose values differ between two revisions, over several turns. It reads no value of a key
+ * Finds one page of the keys whose values differ between two revisions, over several iterations. It reads no value of a key
  * that has not changed. Compared with the empty store, the page also has the keys whose last change is a retained delete.
  */
 export class PastDifferences {

@@ -21,9 +21,9 @@ export interface PastRangeQuery extends RangeQuery {
 type Source = PastSource<StateReader & RecordLists>;
 
 /**
- * Computes one page of an interval as of a past revision, over several turns. It walks the present keys and the
+ * Computes one page of an interval as of a past revision, over several iterations. It walks the present keys and the
  * tombstones. A key that has not changed since the revision is taken as it is; any other is looked up in its history.
- * The past does not change, so writes between two turns cannot affect the page.
+ * The past does not change, so writes between two iterations cannot affect the page.
  */
 export class PastRange {
   readonly #source: Source;
@@ -31,7 +31,7 @@ export class PastRange {
   readonly #page: RangePage;
   /** The keys below are done. */
   #start: Uint8Array;
-  /** The search for the key at `#start`, if it takes more than one turn. */
+  /** The search for the key at `#start`, if it takes more than one iteration. */
   #search: PastRecord | undefined;
 
   constructor(source: Source, query: PastRangeQuery) {

@@ -112,7 +112,7 @@ export class Generation {
 
   slice(): StateSlice {
     const meta = this.#meta;
-    assert(meta !== undefined, "I14: a slice holds at least one slot");
+    assert(meta !== undefined, "I14: a flush holds at least one slot");
     const rows: Row[] = this.#executed.values().map(({ row }) => row);
     for (const table of [this.#leases, this.#expiries, this.#principals, this.#audit, this.#side])
       for (const row of table.values()) rows.push(row);

@@ -30,7 +30,7 @@ export class KeyIndex {
   readonly #hashes: number[] = [];
   /** Probed linearly, and at most half full. Its length is a power of two. */
   #cells: number[];
-  #crowded: Map<string, number> | undefined;
+  #overflow: Map<string, number> | undefined;
 
   /** The index need not grow for the first `expected` keys. */
   constructor(keys: NumberedKeys, expected = 0) {
@@ -41,7 +41,7 @@ export class KeyIndex {
   /** NOWHERE for a key that was not added. */
   numberOf(key: Uint8Array, hash: number): number {
     const cell = this.#cellOf(key, hash);
-    if (cell === NOWHERE) return this.#crowded?.get(keyText(key)) ?? NOWHERE;
+    if (cell === NOWHERE) return this.#overflow?.get(keyText(key)) ?? NOWHERE;
     return ((this.#cells[cell] as number) & NUMBER_MASK) - 1;
   }
 
@@ -70,7 +70,7 @@ export class KeyIndex {
   removeLast(): void {
     const key = this.#keys.keyOf(this.#hashes.length - 1);
     const cell = this.#cellOf(key, this.#hashes.pop() as number);
-    if (cell === NOWHERE) this.#crowded?.delete(keyText(key));
+    if (cell === NOWHERE) this.#overflow?.delete(keyText(key));
     else this.#cells[cell] = 0;
   }
 
@@ -94,13 +94,13 @@ export class KeyIndex {
       this.#cells[cell] = (hash & ~NUMBER_MASK) | (number + 1);
       return;
     }
-    this.#crowded ??= new Map();
-    this.#crowded.set(keyText(this.#keys.keyOf(number)), number);
+    this.#overflow ??= new Map();
+    this.#overflow.set(keyText(this.#keys.keyOf(number)), number);
   }
 
   #grow(): void {
     this.#cells = emptyCells(2 * this.#cells.length);
-    this.#crowded = undefined;
+    this.#overflow = undefined;
     for (let number = 0; number < this.#hashes.length; number++) this.#place(number);
   }
 }

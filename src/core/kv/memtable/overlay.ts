@@ -98,7 +98,7 @@ export class Overlay implements AppliedState, Scanner {
     if (generation.isFull || adding.mustSeal) this.seal();
   }
 
-  /** Where the changes of the next slot may be written directly. Its other effects must be added in the same turn. */
+  /** Where the changes of the next slot may be written directly. Its other effects must be added in the same iteration. */
   nextChanges(): PackedChanges {
     return this.#opened().changes;
   }
@@ -177,7 +177,7 @@ export class Overlay implements AppliedState, Scanner {
 
   /**
    * After a large delete, `heads` passes over all unflushed rows before it finds its next key, and `tombstones` does so
-   * after many puts. A read that continues in each turn would repeat that work. In one list, every row is an item.
+   * after many puts. A read that continues in each iteration would repeat that work. In one list, every row is an item.
    */
   knownHeads(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<ListedHead> {
     const contentOf = (row: PackedKeyRow) => row.inPlace().record ?? this.tombstone(row.key) ?? 0;
@@ -198,7 +198,7 @@ export class Overlay implements AppliedState, Scanner {
   }
 
   /**
-   * The next slice to flush: the oldest generation, once it is sealed and all of its slots are below `limit`, up to
+   * The next batch to flush: the oldest generation, once it is sealed and all of its slots are below `limit`, up to
    * which the log is durable. Changes nothing.
    */
   nextSlice(limit: Slot): StateSlice | undefined {
@@ -208,14 +208,14 @@ export class Overlay implements AppliedState, Scanner {
       : oldest.slice();
   }
 
-  /** Call when the slice up to `watermark` is durable in the base, and the base's reads see it. */
+  /** Call when the batch up to `watermark` is durable in the base, and the base's reads see it. */
   flushed(watermark: Slot): void {
     const generation = this.#generations.shift();
     assert(
       generation !== this.#open && generation?.watermark === watermark,
       `I18: flushed up to ${watermark}, which was not sealed`,
     );
-    // The storage may still read the blocks of this slice for a snapshot, but no longer those of the one before.
+    // The storage may still read the blocks of this batch for a snapshot, but no longer those of the one before.
     for (const { blocks } of this.#searched.splice(this.#generations.length + 1)) releaseBlocks(blocks);
     this.#bytes -= generation.bytes;
     this.#watermark = watermark;

@@ -90,9 +90,9 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     this.#firstRevision ??= events[0]?.revision;
   }
 
-  /** Begins a row for `append`, whose changes will take at most `roomBytes`. */
-  beginRow(part: number, roomBytes: number): void {
-    const writer = this.#writerFor(EMPTY_ROW_BYTES + roomBytes);
+  /** Begins a row for `append`, whose changes will take at most `capacityBytes`. */
+  beginRow(part: number, capacityBytes: number): void {
+    const writer = this.#writerFor(EMPTY_ROW_BYTES + capacityBytes);
     this.#addRow(0, part, this.#position(writer), EMPTY_ROW_BYTES);
     writeRowHead(writer, []);
   }

@@ -36,7 +36,7 @@ export interface ChangeBlocks {
   readonly arrived: readonly Position[];
 }
 
-/** For a slice that has all of its rows as objects. */
+/** For a flush that has all of its rows as objects. */
 export const NO_CHANGES: ChangeBlocks = {
   blocks: [],
   rows: { revisions: [], parts: [], positions: [], lengths: [] },

@@ -16,7 +16,7 @@ export interface StateSlice {
   readonly meta: MachineMeta;
 }
 
-/** All rows that a slice writes. Changes that are compacted already are left out. */
+/** All rows that a flush writes. Changes that are compacted already are left out. */
 export function sliceRows({ rows, changes, meta }: StateSlice): Row[] {
   return [...rows, ...packedEventRows(changes, meta.compacted + 1), ...packedKeyRows(changes)];
 }

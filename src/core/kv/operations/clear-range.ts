@@ -55,7 +55,7 @@ export const clearRange = operation({
     const scope = operation.scope && decodeShape(SCOPE, copyBytes(operation.scope));
     if (typeof scope === "string")
       return { kind: "failure", failure: badRequest(`the shards are malformed: ${scope}`) };
-    const { first, count, last, more } = yield* survey({ ...operation, scope }, draft);
+    const { first, count, last, more } = yield* countKeys({ ...operation, scope }, draft);
     const isWhole = first.length === count;
     // Every other request waits for this slot, so it takes no more than a later step.
     const now = isWhole ? first : first.slice(0, SLOT_KEYS_MAX);
@@ -79,7 +79,7 @@ interface Asked extends KeyInterval {
 }
 
 /** Counts the keys to delete, and keeps as many of the first ones as one revision may take. */
-function* survey({ limit, stepKeys, scope, ...interval }: Asked, draft: Draft) {
+function* countKeys({ limit, stepKeys, scope, ...interval }: Asked, draft: Draft) {
   const found = { first: [] as FoundKey[], count: 0, last: undefined as Uint8Array | undefined, more: false };
   let keyBytes = 0;
   for (const item of draft.scanHeads(interval)) {

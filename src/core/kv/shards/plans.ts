@@ -14,7 +14,7 @@ export const GROUP_SIZE = 3;
 export function balanced(current: readonly GroupId[], groups: readonly GroupId[]): readonly GroupId[] {
   const share = Math.floor(SHARD_COUNT / groups.length);
   // When the shards do not divide evenly, the largest groups keep the extra ones, which saves moves.
-  const room = new Map(
+  const vacancies = new Map(
     largestFirst(current, groups).map((id, rank) => [
       id,
       share + (rank < SHARD_COUNT % groups.length ? 1 : 0),
@@ -22,14 +22,14 @@ export function balanced(current: readonly GroupId[], groups: readonly GroupId[]
   );
   const surplus: { readonly shard: number; readonly from: GroupId }[] = [];
   for (const [shard, from] of current.entries()) {
-    const left = room.get(from) ?? 0;
-    if (left > 0) room.set(from, left - 1);
+    const left = vacancies.get(from) ?? 0;
+    if (left > 0) vacancies.set(from, left - 1);
     else surplus.push({ shard, from });
   }
   // Keeps the pairs of source and target groups few, because each pair costs a scan of the source group's keys.
   surplus.sort((left, right) => left.from - right.from);
   const targets = [...current];
-  for (const [id, left] of room) for (const { shard } of surplus.splice(0, left)) targets[shard] = id;
+  for (const [id, left] of vacancies) for (const { shard } of surplus.splice(0, left)) targets[shard] = id;
   return targets;
 }
 

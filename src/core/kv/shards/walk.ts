@@ -2,7 +2,7 @@ import type { KeyRecord } from "../key-record.ts";
 import type { Scope } from "./shard.ts";
 import { isInScope } from "./shard.ts";
 
-/** The bounds of one turn's walk: the rows looked at, and their bytes. */
+/** The bounds of one iteration's walk: the rows looked at, and their bytes. */
 const SEEN_ROWS_MAX = 4_000;
 const SEEN_BYTES_MAX = 8 * 1024 * 1024;
 

@@ -1,3 +1,15 @@
+/**
+ * The election. Paxos is safe whoever prepares a ballot, and whenever. But each new ballot stops the leader, so the task is
+ * to prepare one soon after the leader has failed, and seldom otherwise.
+ *
+ * A node waits until its failure detector suspects the leader. It then asks the voters whether they do too. This *pre-vote*
+ * changes nothing at any node, so a member that is cut off, or has just come back, cannot depose a leader that the others
+ * still hear. Only with a quorum of grants does the node prepare its ballot (`proposer.ts`).
+ *
+ * Two nodes may stand at once, and then the higher ballot wins. A random part of each wait makes that rare, and a node whose
+ * ballot has failed backs off. A node that is far behind gives way to one that can serve sooner. All of this affects only
+ * liveness. Source: Ongaro 2014, 3.4 (random time-outs), 9.6 (pre-vote).
+ */
 import { BALLOT_ZERO, type Ballot, NOBODY, type NodeId, nodeOf } from "../../base/ids.ts";
 import { ELECTION_TIMEOUT_MS_MIN, HEARTBEAT_MS } from "../../base/limits.ts";
 import type { Random } from "../../base/seams.ts";
@@ -23,9 +35,7 @@ interface PreVote {
 }
 
 /**
- * Decides when this node should prepare a ballot. This affects liveness only, never safety. A node stands
- * when its failure detector suspects the leader, and those of a quorum do too (pre-vote). Source:
- * Ongaro 2014, 3.4 (random time-outs), 9.6 (pre-vote).
+ * Decides when this node should prepare a ballot, and whether it grants the pre-vote of another.
  */
 export class Election {
   private readonly _configuration: Pick<Configuration, "quorum">;

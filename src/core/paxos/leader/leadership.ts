@@ -148,7 +148,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
    */
   isOpen(bytes: number): boolean {
     if (!this._phaseTwo.isSettled || this._handOver.isUnderWay || this._change.isUnderWay) return false;
-    return this._phaseTwo.hasRoom(bytes);
+    return this._phaseTwo.hasCapacity(bytes);
   }
 
   propose(value: Value): Slot {

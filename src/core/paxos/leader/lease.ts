@@ -1,3 +1,14 @@
+/**
+ * The leader lease: time in place of messages. Without it, the leader asks a quorum before each read whether it still leads
+ * (`read-index.ts`). With it, the voters say so in advance. Each voter that grants a lease answers no other node's Prepare
+ * for its length. Any two quorums share a voter, so nobody else can lead while a quorum's grants last.
+ *
+ * No clocks are compared. A voter counts from the moment it receives the heartbeat, and the leader from the moment it sent
+ * it, which is earlier. The leader also takes off what the two clocks may drift. So its lease ends before any of the grants.
+ * A clock that errs by more can make a read stale, but never affects a write.
+ *
+ * Source: Gray and Cheriton 1989, "Leases"; Chandra, Griesemer, Redstone 2007, "Paxos Made Live", 5.2.
+ */
 import { BALLOT_ZERO, type Ballot, type NodeId } from "../../base/ids.ts";
 import { LEASE_MS_MAX } from "../../base/limits.ts";
 import type { QuorumSystem } from "../membership/quorum.ts";
@@ -25,8 +36,7 @@ interface Grant {
 /**
  * The leases that this acceptor has granted. While one lasts, no Prepare of another node is answered. Grants
  * are not on disk, so a restarted process assumes that an earlier one had just granted the longest lease to
- * an unknown node. Source: Gray and Cheriton 1989, "Leases"; Chandra, Griesemer, Redstone 2007, "Paxos Made
- * Live", 5.2.
+ * an unknown node.
  */
 export class LeaseGrants {
   private readonly _startedUntilMs: number;

@@ -125,7 +125,7 @@ export class PhaseTwo {
   }
 
   /** Whether `bytes` more fit the window, and the previous value is chosen or on this node's disk. */
-  hasRoom(bytes: number): boolean {
+  hasCapacity(bytes: number): boolean {
     return (
       this._fits(bytes) && (this._open.size === 0 || this._lastSequence <= this._deps.log.durableSequence)
     );

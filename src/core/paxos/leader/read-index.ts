@@ -1,3 +1,15 @@
+/**
+ * The read index: a linearizable read without an entry in the log.
+ *
+ * A read must see every write that was acknowledged before it began. The leader's chosen watermark covers all of these, but
+ * only if no later leader has been elected, and a deposed leader may not know yet. So the leader notes its watermark as the
+ * read's *index*, and then sends a round of heartbeats. If a quorum answers at its ballot, no later leader existed when the
+ * read arrived. Any node that has applied up to the index may then answer the read from its own state.
+ *
+ * One round is under way at a time. A read that arrives meanwhile must wait for the next one, and shares it with all others
+ * that wait. A follower asks the leader for an index (`remote-read.ts`), and a lease replaces the round (`lease.ts`).
+ * Source: Ongaro 2014, 6.4.
+ */
 import { assert } from "../../base/assert.ts";
 import type { NodeId, Slot } from "../../base/ids.ts";
 import type { Outbox } from "../outbox.ts";
@@ -30,9 +42,7 @@ export interface LeaderPosition {
 }
 
 /**
- * Linearizable reads at the leader. The index of a read is the chosen watermark after the read arrived. It is
- * valid once a quorum has answered a heartbeat round that was sent after that. One round is under way at a
- * time, and all reads that waited for it share it. Source: Ongaro 2014, 6.4.
+ * The reads that wait at the leader for a confirmed index.
  */
 export class ReadIndex {
   private readonly _self: NodeId;

@@ -1,3 +1,17 @@
+/**
+ * Catch-up: how a member that lags gets the slots that were chosen without it.
+ *
+ * The leader does not push the slots that a member has missed. Messages between members say how far their sender has learned
+ * (`peers.ts`), so a member sees for itself that it lags. It waits one tick, because the slots may be on their way. Then it
+ * *fetches* a page of chosen values from a member that has them, by preference the leader. If much more is missing, it keeps a
+ * window of such requests in flight (`page-window.ts`). If a member does not answer, it asks the next. A damaged record of its
+ * own log is fetched in the same way.
+ *
+ * A chosen value never changes. So any member may serve it, no ballot is involved, and a late or repeated page does no harm.
+ *
+ * Logs are truncated. If no member has a missing slot any more, `needsSnapshotFor` says so, and the node gets the state
+ * instead (`node/runtime/state/snapshots/snapshots.ts`). Catch-up then continues from that snapshot's watermark.
+ */
 import { NOBODY, type NodeId, offsetSlot, type Slot } from "../../base/ids.ts";
 import { PAGE_BYTES_MAX, PAGE_SLOTS_MAX } from "../../base/limits.ts";
 import type { Configuration } from "../membership/configuration.ts";
@@ -14,7 +28,7 @@ const ANSWER_MS = 200;
 /** After this many requests in a row without an answer the members that hold the slot count as gone. */
 const UNANSWERED_MAX = 5;
 /** A page of a window may take this many times as long as the one before the window, and at least twice ANSWER_MS. */
-const PATIENCE_FACTOR = 4;
+const TIMEOUT_FACTOR = 4;
 
 interface Streaming {
   readonly kind: "streaming";
@@ -38,9 +52,7 @@ export interface CatchUpDeps {
 }
 
 /**
- * Fetches chosen values that this node missed, and serves them to other members. It asks for one page, and for a window of
- * pages if that leaves much more to fetch. A chosen value never changes, so any member may serve it, and a late or repeated
- * page does no harm.
+ * Fetches chosen values that this node missed, and serves them to other members.
  */
 export class CatchUp {
   private readonly _deps: CatchUpDeps;
@@ -127,9 +139,9 @@ export class CatchUp {
     this._state = IDLE;
     if (!isHelpful) return;
     this._unanswered = 0;
-    if (log.isCrowded) return;
+    if (log.isBacklogged) return;
     if (tookMs >= UNANSWERED_MAX * ANSWER_MS) return this._ask(leader, nowMs);
-    const window = new PageWindow(message, Math.max(2 * ANSWER_MS, PATIENCE_FACTOR * tookMs));
+    const window = new PageWindow(message, Math.max(2 * ANSWER_MS, TIMEOUT_FACTOR * tookMs));
     this._state = { kind: "streaming", peer: from, window };
     this._stream(this._state, leader, nowMs);
   }
@@ -138,7 +150,7 @@ export class CatchUp {
   private _stream({ peer, window }: Streaming, leader: NodeId, nowMs: number): void {
     const { log, peers, outbox } = this._deps;
     for (let page = window.next(log.learned); page && this._take(page); page = window.next(log.learned));
-    if (log.isCrowded) return;
+    if (log.isBacklogged) return;
     const damaged = log.damagedBelowLearned();
     const available = damaged === undefined ? peers.learned(peer) : 0;
     for (const range of window.fill(log.learned, available, nowMs))

@@ -90,7 +90,7 @@ export class Log {
   }
 
   /** Whether memory holds far more than the tail, because the disk is slower than the network. */
-  get isCrowded(): boolean {
+  get isBacklogged(): boolean {
     return this._heldBytes - this._aheadBytes > UNWRITTEN_BYTES_MAX + PAGE_BYTES_MAX;
   }
 

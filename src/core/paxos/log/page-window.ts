@@ -26,11 +26,11 @@ export class PageWindow {
   private _asked: Asked[] = [];
   private _pages = PAGES_MIN;
   private _rangeSlots = 1;
-  private readonly _patienceMs: number;
+  private readonly _timeoutMs: number;
 
-  /** `first` is the page before the window. A later one that takes `patienceMs` counts as lost. */
-  constructor(first: ChosenMessage, patienceMs: number) {
-    this._patienceMs = patienceMs;
+  /** `first` is the page before the window. A later one that takes `timeoutMs` counts as lost. */
+  constructor(first: ChosenMessage, timeoutMs: number) {
+    this._timeoutMs = timeoutMs;
     this._fitTo(first);
   }
 
@@ -39,7 +39,7 @@ export class PageWindow {
   }
 
   isLate(nowMs: number): boolean {
-    return this._asked.some(({ page, sentMs }) => page === undefined && nowMs - sentMs >= this._patienceMs);
+    return this._asked.some(({ page, sentMs }) => page === undefined && nowMs - sentMs >= this._timeoutMs);
   }
 
   /** Keeps the page if its range is waiting for it. It must have values. */
@@ -47,7 +47,7 @@ export class PageWindow {
     const asked = this._asked.find(({ start }) => start === page.from);
     if (asked === undefined) return;
     asked.page = page;
-    this._pages += nowMs - asked.sentMs < this._patienceMs / 2 ? 1 : -1;
+    this._pages += nowMs - asked.sentMs < this._timeoutMs / 2 ? 1 : -1;
     this._fitTo(page);
   }
 

@@ -25,7 +25,7 @@ export function Diagram({ session }: SessionProps): VNode {
   const lanePx = Math.min(76, Math.floor((width * (isNarrow ? 0.34 : 0.45)) / lanes.length));
   const columns = (width - lanes.length * lanePx - (isNarrow ? 0 : TIME_PX)) / CHARACTER_PX;
   // A narrow row wraps its title and effects into three lines. A wide one has two, and a long title takes both.
-  const roomAfter = (title: string): number => {
+  const widthAfter = (title: string): number => {
     if (isNarrow) return 2.7 * columns - title.length;
     return title.length > columns ? 0 : columns;
   };
@@ -56,7 +56,7 @@ export function Diagram({ session }: SessionProps): VNode {
         <div style={{ height: `${rows.length * rowPx}px` }}>
           <div class="frame" style={{ top: `${first * rowPx}px` }}>
             {visible.map((index) => (
-              <Row key={index} session={session} index={index} roomAfter={roomAfter} />
+              <Row key={index} session={session} index={index} widthAfter={widthAfter} />
             ))}
             <Lanes session={session} frame={frame} />
           </div>
@@ -67,19 +67,19 @@ export function Diagram({ session }: SessionProps): VNode {
 }
 
 /** The scroll position that shows a row: a step scrolls as little as it can, a jump centres the row. */
-function revealing(rowTop: number, scrollTop: number, room: number): number {
-  const margin = room / 8;
-  const nearest = Math.min(rowTop - margin, Math.max(scrollTop, rowTop + margin - room));
-  return Math.abs(nearest - scrollTop) > 2 * margin ? rowTop - room / 2 : nearest;
+function revealing(rowTop: number, scrollTop: number, available: number): number {
+  const margin = available / 8;
+  const nearest = Math.min(rowTop - margin, Math.max(scrollTop, rowTop + margin - available));
+  return Math.abs(nearest - scrollTop) > 2 * margin ? rowTop - available / 2 : nearest;
 }
 
 interface RowProps extends SessionProps {
   readonly index: number;
   /** The characters that a title leaves for the effects. */
-  readonly roomAfter: (title: string) => number;
+  readonly widthAfter: (title: string) => number;
 }
 
-function Row({ session, index, roomAfter }: RowProps): VNode {
+function Row({ session, index, widthAfter }: RowProps): VNode {
   const { timeline, cursor, highlighted, change } = session;
   const { title, effects, marks } = timeline.moment(index);
   return (
@@ -96,7 +96,7 @@ function Row({ session, index, roomAfter }: RowProps): VNode {
         <span class="title">
           <b>{timeline.who(index)}</b> {title}{" "}
         </span>
-        <span class="muted">{summaryOf(effects, roomAfter(`${timeline.who(index)} ${title}`))}</span>
+        <span class="muted">{summaryOf(effects, widthAfter(`${timeline.who(index)} ${title}`))}</span>
       </span>
       <span class="time muted">{timeline.when(index)}</span>
     </button>

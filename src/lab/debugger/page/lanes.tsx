@@ -17,7 +17,7 @@ interface LanesProps extends SessionProps {
   readonly frame: Frame;
 }
 
-/** Narrower lanes leave no room for labels. The text of the row says the same. */
+/** Labels do not fit into narrower lanes. The text of the row says the same. */
 const LABELLED_LANE_PX_MIN = 56;
 /** The far end of a longer arrow is moved closer, because a browser computes even its invisible dashes. */
 const ARROW_ROWS_MAX = 100;

@@ -1,7 +1,7 @@
 import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { type Bookmark, bookmarkOf, fragmentOf } from "../bookmark.ts";
 import { filtered, including } from "../filter.ts";
 import type { Position } from "../moves.ts";
-import { fragmentOf, type Place, placeOf } from "../place.ts";
 import type { Timeline } from "../timeline.ts";
 import { type Explanation, explain } from "../why.ts";
 
@@ -15,7 +15,7 @@ export interface Session extends Position {
   readonly explanation: Explanation | undefined;
   /** The explained moment and its causes; empty without an explanation. */
   readonly highlighted: readonly number[];
-  readonly change: (place: Partial<Place>) => void;
+  readonly change: (bookmark: Partial<Bookmark>) => void;
 }
 
 export interface SessionProps {
@@ -24,17 +24,18 @@ export interface SessionProps {
 
 /** Keeps the place, and mirrors it in the address of the page. */
 export function useSession(timeline: Timeline): Session {
-  const [place, setPlace] = useState(() => placeOf(location.hash, timeline));
-  const { cursor, why, filter } = place;
+  const [bookmark, setBookmark] = useState(() => bookmarkOf(location.hash, timeline));
+  const { cursor, why, filter } = bookmark;
   useLayoutEffect(() => {
-    const follow = (event: HashChangeEvent): void => setPlace(placeOf(new URL(event.newURL).hash, timeline));
+    const follow = (event: HashChangeEvent): void =>
+      setBookmark(bookmarkOf(new URL(event.newURL).hash, timeline));
     addEventListener("hashchange", follow);
     return () => removeEventListener("hashchange", follow);
   }, [timeline]);
   useEffect(() => {
-    const timer = setTimeout(() => history.replaceState(null, "", fragmentOf(place)), ADDRESS_DELAY_MS);
+    const timer = setTimeout(() => history.replaceState(null, "", fragmentOf(bookmark)), ADDRESS_DELAY_MS);
     return () => clearTimeout(timer);
-  }, [place]);
+  }, [bookmark]);
   const matches = useMemo(() => filtered(timeline.execution, filter), [timeline, filter]);
   const explained = useMemo(() => {
     if (why === undefined) return { explanation: undefined, highlighted: [] };
@@ -43,6 +44,6 @@ export function useSession(timeline: Timeline): Session {
   }, [timeline, why]);
   const steady = useMemo(() => including(matches, explained.highlighted), [matches, explained]);
   const rows = useMemo(() => including(steady, [cursor]), [steady, cursor]);
-  const change = (next: Partial<Place>): void => setPlace((before) => ({ ...before, ...next }));
-  return { ...place, ...explained, timeline, matches, rows, change };
+  const change = (next: Partial<Bookmark>): void => setBookmark((before) => ({ ...before, ...next }));
+  return { ...bookmark, ...explained, timeline, matches, rows, change };
 }

@@ -1,7 +1,7 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
+import { fragmentOf } from "../bookmark.ts";
 import { JUMPS, moveOf } from "../moves.ts";
-import { fragmentOf } from "../place.ts";
 import { storyOf } from "../summary.ts";
 import type { SessionProps } from "./session.tsx";
 

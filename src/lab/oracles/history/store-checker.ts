@@ -184,7 +184,7 @@ function performAt(
 }
 
 /**
- * A key whose time is over may still be there, when its slot had no room to end it. A touch does not revive
+ * A key whose time is over may still be there, when its slot was too full to end it. A touch does not revive
  * it.
  */
 function isTooLateToTouch(store: ReferenceStore, operation: Operation, answer: StoreAnswer): boolean {

@@ -54,7 +54,7 @@ export class SlotOracle {
     this.#onDigest(node, watermark, digest);
   }
 
-  /** Checks the status that a node reports between two turns. */
+  /** Checks the status that a node reports between two iterations. */
   onStatus(status: NodeStatus): void {
     const { name, chosen, applied, digest, stateDurable, firstKept, end } = status;
     // While a snapshot is being installed, the log begins above everything that is applied.

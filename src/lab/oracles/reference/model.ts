@@ -25,7 +25,7 @@ import { equalData } from "../equal-data.ts";
 import { demand } from "../violation.ts";
 import { afterStep, mustWait, withoutNamed } from "./reference-clearing.ts";
 import { withoutEnded } from "./reference-expiry.ts";
-import { perform, roomOf } from "./reference-operations.ts";
+import { capacityOf, perform } from "./reference-operations.ts";
 import type { ReferenceOutcome } from "./reference-refusal.ts";
 import { ReferenceStore } from "./reference-store.ts";
 
@@ -258,7 +258,7 @@ export class Model {
     if (this.#clusterVersion >= CLUSTER_0_3) this.#followWall(Math.floor(batch.wallMs), isFirst);
     this.#store.clusterVersion = this.#clusterVersion;
     // Expiry comes first, so that no command of the slot sees an expired key.
-    const rest = withoutEnded(this.#store, roomOf(batch));
+    const rest = withoutEnded(this.#store, capacityOf(batch));
     const { ends } = this.#store;
     this.#end(slot, rest, (key) => ({ kind: ends.get(key)?.kind === "lease" ? "lease" : "expiry" }));
     const [oldest] = this.#store.clearings;

@@ -7,13 +7,13 @@ type Due =
 
 /**
  * The store without its expired keys and leases. The earliest expiry goes first; on a tie, leases go before keys, in
- * the order of their ids. At most `room` go, and the rest wait for the next slot.
+ * the order of their ids. At most `capacity` go, and the rest wait for the next slot.
  */
-export function withoutEnded(store: ReferenceStore, room: number): ReferenceStore {
+export function withoutEnded(store: ReferenceStore, capacity: number): ReferenceStore {
   const due = dueIn(store);
   if (due.length === 0) return store;
   const after = new ReferenceStore(store);
-  let left = room;
+  let left = capacity;
   for (const one of due) {
     if (left <= 0) break;
     if (one.kind === "lease") left -= endLease(after, one.id, left);
@@ -30,10 +30,10 @@ export function withoutEnded(store: ReferenceStore, room: number): ReferenceStor
  * Returns how many it has removed.
  */
 export function endLease(store: ReferenceStore, id: number, allowed: number): number {
-  const room = store.clusterVersion >= CLUSTER_0_5 ? Number.POSITIVE_INFINITY : allowed;
+  const capacity = store.clusterVersion >= CLUSTER_0_5 ? Number.POSITIVE_INFINITY : allowed;
   const keys = store.keysOf(id);
-  for (const key of keys.slice(0, room)) store.remove(key);
-  if (keys.length >= room) return room;
+  for (const key of keys.slice(0, capacity)) store.remove(key);
+  if (keys.length >= capacity) return capacity;
   store.setLease(id, undefined);
   return keys.length + 1;
 }

@@ -122,8 +122,8 @@ function resultOf(store: ReferenceStore, operation: Operation): Result {
 }
 
 /** How many keys may expire in a slot, besides those that its commands may change. */
-export function roomOf(batch: Batch): number {
-  return batch.commands.reduce((room, { operation }) => room - keysMaxOf(operation), SLOT_KEYS_MAX);
+export function capacityOf(batch: Batch): number {
+  return batch.commands.reduce((capacity, { operation }) => capacity - keysMaxOf(operation), SLOT_KEYS_MAX);
 }
 
 /** How many keys an operation changes at most. */

@@ -228,13 +228,13 @@ export class MoveModel implements ModelScenario<World, Event> {
     const { state, outcome } = this.#groups.apply(before, entry);
     world.groups = world.groups.with(group - 1, state);
     // No node passes a client's request to a lost group.
-    const isFenced = this.#scenario.repair === "isTargetLost" && world.repair !== "none";
-    if (state === before || !state.serves || (isFenced && group === MOVES[0].to)) return outcome;
+    const isWrittenOff = this.#scenario.repair === "isTargetLost" && world.repair !== "none";
+    if (state === before || !state.serves || (isWrittenOff && group === MOVES[0].to)) return outcome;
     const { content, replica } = world.served;
     world.served = state;
     if (before.serves) return outcome;
     demandRule(
-      isFenced || !world.groups.every(({ serves }) => serves),
+      isWrittenOff || !world.groups.every(({ serves }) => serves),
       "at most one group serves a shard",
       () => "both answer reads",
     );
@@ -244,7 +244,7 @@ export class MoveModel implements ModelScenario<World, Event> {
       () => `'${content}' became '${state.content}'`,
     );
     demandRule(
-      isFenced || state.replica.machine.revision > replica.machine.revision,
+      isWrittenOff || state.replica.machine.revision > replica.machine.revision,
       "the revisions of a key rise",
       () => "the target group is behind the source group",
     );

@@ -2,8 +2,8 @@ import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { KVLAB } from "../../../../src/cli/kvlab.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
+import { bookmarkOf } from "../../../../src/lab/debugger/bookmark.ts";
 import type { Execution, Moment } from "../../../../src/lab/debugger/execution.ts";
-import { placeOf } from "../../../../src/lab/debugger/place.ts";
 import { Timeline } from "../../../../src/lab/debugger/timeline.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 
@@ -23,5 +23,5 @@ export function openingMoment(path: string): Moment {
   const timeline = new Timeline(
     JSON.parse(gunzipSync(Buffer.from(packed, "base64")).toString()) as Execution,
   );
-  return timeline.moment(placeOf("", timeline).cursor);
+  return timeline.moment(bookmarkOf("", timeline).cursor);
 }

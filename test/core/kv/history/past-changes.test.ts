@@ -7,7 +7,7 @@ import { Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";
 import { text } from "../test-state.ts";
 
-t.test("a key's changes come newest first, each once, however little is done in a turn", async () => {
+t.test("a key's changes come newest first, each once, however little is done in an iteration", async () => {
   fc.assert(
     fc.property(
       fc.array(someSlot, { minLength: 1, maxLength: 20 }),

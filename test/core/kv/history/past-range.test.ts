@@ -11,7 +11,7 @@ import { del, delRange, put, putAll, text } from "../test-state.ts";
 const NO_VALUE = new Uint8Array(0);
 const ALL = { start: text(""), end: undefined, limit: 100, bytesMax: 1_000_000, keysOnly: false };
 
-/** Runs something over turns of little budget; `between` is what happens meanwhile. */
+/** Runs something over iterations of little budget; `between` is what happens meanwhile. */
 function overTurns<Found>(
   search: { run(budget: WorkBudget): Found | undefined },
   between: () => void,
@@ -92,7 +92,7 @@ t.test("a page ends where it is full, and says whether anything follows that was
 });
 
 t.test(
-  "ten thousand keys that were deleted at once cost some budget for each, and a turn's at most in a turn",
+  "ten thousand keys that were deleted at once cost some budget for each, and an iteration's at most in an iteration",
   async (t) => {
     const recorded = new Recorded();
     const keys = Array.from({ length: 10_000 }, (_, index) => `k${10_000 + index}`);

@@ -16,7 +16,7 @@ const QUERY = {
   listsKeys: false,
 };
 
-t.test("a revision of many changes is summed in short turns, from any cursor in it", async (t) => {
+t.test("a revision of many changes is summed in short iterations, from any cursor in it", async (t) => {
   const recorded = new Recorded();
   const keys = Array.from({ length: KEYS }, (_, index) => `k${index}`);
   const write = (some: readonly string[]) =>

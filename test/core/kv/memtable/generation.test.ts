@@ -12,7 +12,7 @@ const keyRowsOf = (slice?: StateSlice) =>
   );
 
 t.test(
-  "a slice holds each row as it stood after its last slot, though a later slot changed it",
+  "a flush holds each row as it stood after its last slot, though a later slot changed it",
   async (t) => {
     const overlay = new Overlay(new TestState(), at(1));
     overlay.add(effects(1, ...changeRows("a", record(1)), ...changeRows("b", record(2))));
@@ -35,7 +35,7 @@ t.test(
   },
 );
 
-t.test("a slice closes at the first slot boundary past 16,384 rows or 16 MiB", async (t) => {
+t.test("a flush closes at the first slot boundary past 16,384 rows or 16 MiB", async (t) => {
   const rows = new Overlay(new TestState(), at(1));
   const large = new Overlay(new TestState(), at(1));
   for (let slot = 1; slot <= 40; slot++) {
@@ -49,14 +49,14 @@ t.test("a slice closes at the first slot boundary past 16,384 rows or 16 MiB", a
   t.match(large.nextSlice(at(100)), { watermark: 17 }, "overwritten rows count: their changes are kept");
 });
 
-t.test("a row that is overwritten before its slice closes is written once", async (t) => {
+t.test("a row that is overwritten before its flush closes is written once", async (t) => {
   const overlay = new Overlay(new TestState(), at(1));
   for (let slot = 1; slot <= 1000; slot++) overlay.add(effects(slot, ...changeRows("same", record(slot))));
   overlay.seal();
   t.same(keyRowsOf(overlay.nextSlice(at(2000))), [keyRow("same", record(1000))]);
 });
 
-t.test("an exactly-once row dropped within its slice never reaches the disk", async (t) => {
+t.test("an exactly-once row dropped within its flush never reaches the disk", async (t) => {
   const overlay = new Overlay(new TestState(), at(3));
   overlay.add(
     effects(

@@ -101,7 +101,7 @@ t.test("slots that leave a gap, and flushes of what was never applied, are bugs"
   t.throws(() => overlay.flushed(at(3)), /I18/);
 });
 
-t.test("there is a slice once slots are sealed, and all of them lie below the limit", async (t) => {
+t.test("there is a flush once slots are sealed, and all of them lie below the limit", async (t) => {
   const overlay = new Overlay(new TestState(), at(5));
   overlay.seal();
   t.equal(overlay.nextSlice(at(9)), undefined, "nothing to seal");
@@ -115,7 +115,7 @@ t.test("there is a slice once slots are sealed, and all of them lie below the li
   t.match(overlay.nextSlice(at(100)), { from: 5, watermark: 7 });
 });
 
-t.test("slices are flushed one by one, oldest first", async (t) => {
+t.test("batches are flushed one by one, oldest first", async (t) => {
   const overlay = new Overlay(new TestState(), at(1));
   overlay.add(effects(1, ...changeRows("a", record(1))));
   overlay.seal();

@@ -7,7 +7,7 @@ import { releaseBlocks, takeBlock } from "../../../../src/core/kv/memtable/spare
 import { at, changeRows, effects, record } from "../test-rows.ts";
 import { TestState, text } from "../test-state.ts";
 
-t.test("spare blocks take at most the memory of two slices", async (t) => {
+t.test("spare blocks take at most the memory of two flushes", async (t) => {
   const bound = (2 * SLICE_BYTES_MAX) / BLOCK_BYTES_MAX;
   const blocks = new Set(Array.from({ length: bound + 10 }, takeBlock));
   releaseBlocks([new Uint8Array(8), ...blocks]);

@@ -3,7 +3,7 @@ import { storyOf } from "./summary.ts";
 import type { Timeline } from "./timeline.ts";
 
 /** Everything that a link to the page restores. */
-export interface Place {
+export interface Bookmark {
   readonly cursor: number;
   /** The moment whose causes are shown. */
   readonly why: number | undefined;
@@ -11,14 +11,14 @@ export interface Place {
 }
 
 /** The fragment of a link, such as `#at=120&node=n2`. */
-export function fragmentOf({ cursor, why, filter }: Place): string {
+export function fragmentOf({ cursor, why, filter }: Bookmark): string {
   const { showsRoutine, ...texts } = filter;
   const fields = { at: `${cursor}`, why: `${why ?? ""}`, ...texts, routine: showsRoutine ? "1" : "" };
   return `#${new URLSearchParams(Object.entries(fields).filter(([, value]) => value !== ""))}`;
 }
 
 /** Reads a fragment. Without a valid moment the cursor is at `opensAt`, or at the moment that the summary describes. */
-export function placeOf(fragment: string, timeline: Timeline): Place {
+export function bookmarkOf(fragment: string, timeline: Timeline): Bookmark {
   const fields = new URLSearchParams(fragment.replace(/^#/, ""));
   const text = (name: string): string => fields.get(name) ?? "";
   const moment = (name: string): number | undefined =>
