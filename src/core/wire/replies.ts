@@ -8,14 +8,13 @@ import {
   type ReplyHead,
   withHead,
 } from "./clients/common-fields.ts";
-import { floorField, floorReplyBody } from "./clients/floor-fields.ts";
 import { eventsBody, eventsField, historyField, historyReplyBody } from "./clients/history-fields.ts";
 import { rangeField, rangeReplyBody, recordAnswerField, recordBody } from "./clients/key-fields.ts";
 import { leasesField, leasesReplyBody } from "./clients/lease-fields.ts";
 import { membersBody, membersField } from "./clients/member-fields.ts";
 import { principalsField, principalsReplyBody } from "./clients/principal-fields.ts";
 import { type FreshnessBody, freshnessBody, withFreshness } from "./clients/read-fields.ts";
-import { pongBody, pongField, statusBody, statusField } from "./clients/status-fields.ts";
+import { pongBody, pongField, STATUS } from "./clients/status-fields.ts";
 import {
   chunkBody,
   chunkField,
@@ -115,7 +114,16 @@ export const REPLIES: { readonly [Kind in ReplyBody["kind"]]: Declaration<Answer
   ),
   record: freshReply(TYPE.recordReply, kvd.RecordReply, recordBody, recordAnswerField),
   range: freshReply(TYPE.rangeReply, kvd.RangeReply, rangeReplyBody, rangeField),
-  floor: freshReply(TYPE.floorReply, kvd.FloorReply, floorReplyBody, floorField),
+  floor: freshReply(
+    TYPE.floorReply,
+    kvd.FloorReply,
+    (head, { floor, compacted }, freshness) => ({ ...head, ...freshness, floor, compacted }),
+    ({ floor, compacted }) => ({
+      kind: "floor",
+      floor: countField(floor, "floor"),
+      compacted: countField(compacted, "revision"),
+    }),
+  ),
   leases: bounded(
     LEASES_PAGE_MAX + OTHER_FIELDS_MAX.read,
     freshReply(TYPE.leasesReply, kvd.LeasesReply, leasesReplyBody, leasesField),
@@ -144,8 +152,8 @@ export const REPLIES: { readonly [Kind in ReplyBody["kind"]]: Declaration<Answer
   status: reply(
     TYPE.statusReply,
     kvd.StatusReply,
-    (head, { status }) => ({ ...head, ...statusBody(status) }),
-    (body) => ({ kind: "status", status: statusField(body) }),
+    (head, { status }) => ({ ...STATUS.write(status), ...head }),
+    (body) => ({ kind: "status", status: Object.assign({ leader: undefined }, STATUS.read(body)) }),
   ),
   shards: reply(
     TYPE.shardsReply,

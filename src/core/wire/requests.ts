@@ -1,4 +1,5 @@
 import type protobuf from "protobufjs/minimal.js";
+import { SNAPSHOT_HASH_BYTES } from "../base/limits.ts";
 import { keyAccess } from "../kv/access/key-access.ts";
 import {
   adminRefusal,
@@ -7,40 +8,31 @@ import {
   type Rights,
   strangerRefusal,
 } from "../kv/access/rights.ts";
+import { AUDIT_QUESTION } from "../kv/audit/page.ts";
 import type { KeyInterval } from "../kv/key-record.ts";
-import { readIdOnly, readTimed } from "./clients/common-fields.ts";
-import { floorBody, readFloor } from "./clients/floor-fields.ts";
-import { historyBody, readAge, readHistory, readWatch, watchBody } from "./clients/history-fields.ts";
+import { COPY_CURSOR } from "../kv/shards/page.ts";
+import {
+  amount,
+  type Checks,
+  converted,
+  count,
+  declaredMessage,
+  positive,
+  shaped,
+  slot,
+  text,
+  unchecked,
+} from "./clients/declared-message.ts";
+import { readWatch, watchBody } from "./clients/history-fields.ts";
 import { getBody, rangeBody, readGet, readMutate, readRangeRequest } from "./clients/key-fields.ts";
-import { leasesBody, readLeases } from "./clients/lease-fields.ts";
-import { changeMembersBody, readChangeMembers, readHandOver } from "./clients/member-fields.ts";
-import {
-  changeKeysBody,
-  principalsBody,
-  readChangeKeys,
-  readPrincipals,
-} from "./clients/principal-fields.ts";
-import {
-  auditBody,
-  loadBody,
-  readAudit,
-  readLoad,
-  readSideLog,
-  sideLogBody,
-} from "./clients/report-codec.ts";
-import { copyPageBody, readCopyPageRequest, readMapRequest } from "./clients/shard-codec.ts";
+import { changeMembersBody, readChangeMembers } from "./clients/member-fields.ts";
+import { keyChangeBody, keyChangeField } from "./clients/principal-fields.ts";
+import { consistencyBody, consistencyField } from "./clients/read-fields.ts";
+import { LOAD_QUESTION, SIDE_QUESTION } from "./clients/report-codec.ts";
 import { pingBody, readPing } from "./clients/status-fields.ts";
-import {
-  readBackupRequest,
-  readChunkRequest,
-  readLogRequest,
-  readRecording,
-  readShortenLog,
-  readSnapshotRequest,
-  readStateHash,
-} from "./clients/storage-fields.ts";
+import { bytesField, sizedField } from "./fields.ts";
 import { type Body, encodePayload, MESSAGE_TYPE } from "./payload.ts";
-import type { Request, RequestOf } from "./request-messages.ts";
+import { LINEARIZABLE, type Request, type RequestOf, type Routing } from "./request-messages.ts";
 import { kvd } from "./schema.generated.js";
 
 /** How one kind of request is written and read, and which rights it needs. */
@@ -57,18 +49,8 @@ interface Declaration<Asked> {
 type Refusal<Asked> = Declaration<Asked>["refusal"];
 type Read = Declaration<never>["read"];
 
-/** Declares a request that has the same fields as its message. */
-function direct<Asked>(
-  type: number,
-  body: Body<Asked>,
-  read: Read,
-  refusal: Refusal<Asked>,
-): Declaration<Asked> {
-  return { type, encode: (request) => encodePayload(type, body, request), read, refusal };
-}
-
-/** Declares a request that `toBody` converts to its message. */
-function converted<Asked, Properties>(
+/** Declares a request that `toBody` converts to its message, and `read` back. */
+function handWritten<Asked, Properties>(
   type: number,
   [body, toBody]: readonly [Body<Properties>, (request: Asked) => Properties],
   read: Read,
@@ -76,6 +58,22 @@ function converted<Asked, Properties>(
 ): Declaration<Asked> {
   return { type, encode: (request) => encodePayload(type, body, toBody(request)), read, refusal };
 }
+
+/** Declares a request by a check for each of its fields. */
+function declared<Asked extends Request, Properties extends object>(
+  type: number,
+  message: Body<Properties> & { decode(reader: protobuf.Reader): NoInfer<Properties> },
+  refusal: Refusal<NoInfer<Asked>>,
+  checks: NoInfer<Checks<Properties, Omit<Asked, keyof Routing>>>,
+): Declaration<Asked> {
+  const { read, write } = declaredMessage(checks);
+  return handWritten(type, [message, write], (reader) => read(message.decode(reader)) as Asked, refusal);
+}
+
+// The fields that requests have in common.
+const untimed = <Kind extends string>(kind: Kind) => ({ kind: () => kind, id: count("id") });
+const timed = <Kind extends string>(kind: Kind) => ({ ...untimed(kind), timeoutMs: amount("time-out") });
+const CONSISTENCY = converted(consistencyField, consistencyBody);
 
 const allowed = (): undefined => undefined;
 
@@ -90,64 +88,119 @@ const TYPE = MESSAGE_TYPE;
 /** The codec of each request and the rights that it needs. Nodes and clients both use this table. */
 export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<RequestOf<Kind>> } = {
   // The rights depend on the operation, which is decoded later: see `forbiddenChange`.
-  mutate: direct(TYPE.mutateRequest, kvd.MutateRequest, readMutate, allowed),
-  get: converted(TYPE.getRequest, [kvd.GetRequest, getBody], readGet, readsKey),
-  history: converted(TYPE.historyRequest, [kvd.HistoryRequest, historyBody], readHistory, readsKey),
-  range: converted(
+  mutate: handWritten(TYPE.mutateRequest, [kvd.MutateRequest, (request) => request], readMutate, allowed),
+  get: handWritten(TYPE.getRequest, [kvd.GetRequest, getBody], readGet, readsKey),
+  history: declared(TYPE.historyRequest, kvd.HistoryRequest, readsKey, {
+    ...timed("history"),
+    key: bytesField,
+    before: count("upper bound"),
+    limit: positive("limit"),
+    bytesMax: positive("limit in bytes"),
+    consistency: CONSISTENCY,
+  }),
+  range: handWritten(
     TYPE.rangeRequest,
     [kvd.RangeRequest, rangeBody],
     readRangeRequest,
     (rights, range) =>
       readsInterval(rights, range) ?? (range.alsoCounts && readsInterval(rights, range.alsoCounts)),
   ),
-  watch: converted(TYPE.watchRequest, [kvd.WatchRequest, watchBody], readWatch, readsInterval),
+  watch: handWritten(TYPE.watchRequest, [kvd.WatchRequest, watchBody], readWatch, readsInterval),
   // A principal with a prefix sees only its own leases: see `leaseOwner`.
-  leases: converted(TYPE.leasesRequest, [kvd.LeasesRequest, leasesBody], readLeases, strangerRefusal),
-  floor: converted(TYPE.floorRequest, [kvd.FloorRequest, floorBody], readFloor, strangerRefusal),
-  status: direct(TYPE.statusRequest, kvd.StatusRequest, readIdOnly("status"), strangerRefusal),
-  map: direct(TYPE.mapRequest, kvd.MapRequest, readMapRequest, strangerRefusal),
-  "copy-page": converted(
-    TYPE.copyPageRequest,
-    [kvd.CopyPageRequest, copyPageBody],
-    readCopyPageRequest,
-    adminRefusal,
-  ),
-  ping: converted(TYPE.pingRequest, [kvd.PingRequest, pingBody], readPing, allowed),
-  cancel: direct(TYPE.cancelRequest, kvd.CancelRequest, readIdOnly("cancel"), allowed),
-  principals: converted(
-    TYPE.principalsRequest,
-    [kvd.PrincipalsRequest, principalsBody],
-    readPrincipals,
-    backupRefusal,
-  ),
-  audit: converted(TYPE.auditRequest, [kvd.ReportRequest, auditBody], readAudit, adminRefusal),
-  "side-log": converted(TYPE.sideLogRequest, [kvd.ReportRequest, sideLogBody], readSideLog, backupRefusal),
-  load: converted(TYPE.loadRequest, [kvd.ReportRequest, loadBody], readLoad, adminRefusal),
-  measure: direct(TYPE.measureRequest, kvd.MeasureRequest, readIdOnly("measure"), adminRefusal),
-  members: direct(TYPE.membersRequest, kvd.MembersRequest, readTimed("members"), adminRefusal),
-  "change-members": converted(
+  leases: declared(TYPE.leasesRequest, kvd.LeasesRequest, strangerRefusal, {
+    ...timed("leases"),
+    from: count("first lease"),
+    limit: positive("limit"),
+    keysMax: count("limit of keys"),
+    consistency: CONSISTENCY,
+  }),
+  floor: declared(TYPE.floorRequest, kvd.FloorRequest, strangerRefusal, {
+    ...timed("floor"),
+    consistency: CONSISTENCY,
+  }),
+  status: declared(TYPE.statusRequest, kvd.StatusRequest, strangerRefusal, untimed("status")),
+  map: declared(TYPE.mapRequest, kvd.MapRequest, strangerRefusal, {
+    ...timed("map"),
+    known: count("epoch"),
+    consistency: () => LINEARIZABLE,
+  }),
+  "copy-page": declared(TYPE.copyPageRequest, kvd.CopyPageRequest, adminRefusal, {
+    ...timed("copy-page"),
+    epoch: count("epoch"),
+    cursor: shaped(COPY_CURSOR),
+    consistency: () => LINEARIZABLE,
+  }),
+  ping: handWritten(TYPE.pingRequest, [kvd.PingRequest, pingBody], readPing, allowed),
+  cancel: declared(TYPE.cancelRequest, kvd.CancelRequest, allowed, untimed("cancel")),
+  principals: declared(TYPE.principalsRequest, kvd.PrincipalsRequest, backupRefusal, {
+    ...timed("principals"),
+    consistency: CONSISTENCY,
+  }),
+  audit: declared(TYPE.auditRequest, kvd.ReportRequest, adminRefusal, {
+    ...timed("audit"),
+    question: shaped(AUDIT_QUESTION),
+    consistency: () => LINEARIZABLE,
+  }),
+  "side-log": declared(TYPE.sideLogRequest, kvd.ReportRequest, backupRefusal, {
+    ...timed("side-log"),
+    question: shaped(SIDE_QUESTION),
+    consistency: () => LINEARIZABLE,
+  }),
+  load: declared(TYPE.loadRequest, kvd.ReportRequest, adminRefusal, {
+    ...timed("load"),
+    question: shaped(LOAD_QUESTION),
+  }),
+  measure: declared(TYPE.measureRequest, kvd.MeasureRequest, adminRefusal, untimed("measure")),
+  members: declared(TYPE.membersRequest, kvd.MembersRequest, adminRefusal, timed("members")),
+  "change-members": handWritten(
     TYPE.changeMembersRequest,
     [kvd.ChangeMembersRequest, changeMembersBody],
     readChangeMembers,
     adminRefusal,
   ),
-  "hand-over": direct(TYPE.handOverRequest, kvd.HandOverRequest, readHandOver, adminRefusal),
-  stand: direct(TYPE.standRequest, kvd.StandRequest, readTimed("stand"), adminRefusal),
-  "shorten-log": direct(TYPE.shortenLogRequest, kvd.ShortenLogRequest, readShortenLog, adminRefusal),
-  age: direct(TYPE.ageRequest, kvd.AgeRequest, readAge, adminRefusal),
-  log: direct(TYPE.logRequest, kvd.LogRequest, readLogRequest, adminRefusal),
-  "state-hash": direct(TYPE.stateHashRequest, kvd.StateHashRequest, readStateHash, adminRefusal),
-  backup: direct(TYPE.backupRequest, kvd.BackupRequest, readBackupRequest, backupRefusal),
-  refetch: direct(TYPE.refetchRequest, kvd.RefetchRequest, readTimed("refetch"), adminRefusal),
-  "change-keys": converted(
-    TYPE.changeKeysRequest,
-    [kvd.ChangeKeysRequest, changeKeysBody],
-    readChangeKeys,
-    adminRefusal,
-  ),
-  recording: direct(TYPE.recordingRequest, kvd.RecordingRequest, readRecording, adminRefusal),
-  snapshot: direct(TYPE.snapshotRequest, kvd.SnapshotRequest, readSnapshotRequest, backupRefusal),
-  chunk: direct(TYPE.chunkRequest, kvd.ChunkRequest, readChunkRequest, backupRefusal),
+  "hand-over": declared(TYPE.handOverRequest, kvd.HandOverRequest, adminRefusal, {
+    ...timed("hand-over"),
+    to: text("name"),
+  }),
+  stand: declared(TYPE.standRequest, kvd.StandRequest, adminRefusal, timed("stand")),
+  "shorten-log": declared(TYPE.shortenLogRequest, kvd.ShortenLogRequest, adminRefusal, {
+    ...timed("shorten-log"),
+    keep: count("keep"),
+  }),
+  age: declared(TYPE.ageRequest, kvd.AgeRequest, adminRefusal, { ...timed("age"), ageMs: amount("age") }),
+  log: declared(TYPE.logRequest, kvd.LogRequest, adminRefusal, {
+    ...timed("log"),
+    from: slot("first slot"),
+    limit: positive("limit"),
+  }),
+  "state-hash": declared(TYPE.stateHashRequest, kvd.StateHashRequest, adminRefusal, {
+    ...timed("state-hash"),
+    at: slot("watermark"),
+    scrub: (scrub) => scrub || undefined,
+  }),
+  backup: declared(TYPE.backupRequest, kvd.BackupRequest, backupRefusal, {
+    ...untimed("backup"),
+    untilMs: count("time"),
+  }),
+  refetch: declared(TYPE.refetchRequest, kvd.RefetchRequest, adminRefusal, timed("refetch")),
+  "change-keys": declared(TYPE.changeKeysRequest, kvd.ChangeKeysRequest, adminRefusal, {
+    ...timed("change-keys"),
+    change: converted(keyChangeField, keyChangeBody),
+  }),
+  recording: declared(TYPE.recordingRequest, kvd.RecordingRequest, adminRefusal, {
+    ...timed("recording"),
+    page: count("page"),
+  }),
+  snapshot: declared(TYPE.snapshotRequest, kvd.SnapshotRequest, backupRefusal, {
+    ...timed("snapshot"),
+    least: slot("least"),
+    maxAgeMs: amount("age"),
+  }),
+  chunk: declared(TYPE.chunkRequest, kvd.ChunkRequest, backupRefusal, {
+    ...timed("chunk"),
+    hash: (hash) => sizedField(hash, SNAPSHOT_HASH_BYTES, "hash"),
+    index: unchecked,
+  }),
 };
 
 /** The declaration of a request's kind. */

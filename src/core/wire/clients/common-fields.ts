@@ -1,7 +1,5 @@
-import type protobuf from "protobufjs/minimal.js";
 import { type Conflict, ERROR_CODES, type Failure, type Outcome } from "../../base/errors.ts";
 import {
-  amountField,
   countField,
   isWord,
   malformed,
@@ -13,8 +11,7 @@ import {
 } from "../fields.ts";
 import { leaderHintField, NAME_CHARACTERS_MAX } from "../leader-hint.ts";
 import type { Reply, ReplyBody } from "../reply-messages.ts";
-import type { Request } from "../request-messages.ts";
-import { kvd } from "../schema.generated.js";
+import type { kvd } from "../schema.generated.js";
 import type { LeaderHint } from "../status-messages.ts";
 
 // What all requests and replies have in common, and the reply to a request that fails.
@@ -45,24 +42,6 @@ export function withHead(head: HeadRead, body: ReplyBody): Reply {
     revision: countField(head.revision, "revision"),
     leader: leaderHintField(head.leader),
     servedBy: textField(head.servedBy, NAME_CHARACTERS_MAX, "served by"),
-  };
-}
-
-/** Reads a request that has only an id. */
-export function readIdOnly<Kind extends "status" | "cancel" | "measure">(
-  kind: Kind,
-): (reader: protobuf.Reader) => Request {
-  // These requests have the same fields, so one decoder reads them all.
-  return (reader) => ({ kind, id: countField(kvd.StatusRequest.decode(reader).id, "id") });
-}
-
-/** Reads a request that has only an id and a time-out. */
-export function readTimed<Kind extends "members" | "stand" | "refetch">(
-  kind: Kind,
-): (reader: protobuf.Reader) => Request {
-  return (reader) => {
-    const body = kvd.MembersRequest.decode(reader);
-    return { kind, id: countField(body.id, "id"), timeoutMs: amountField(body.timeoutMs, "time-out") };
   };
 }
 

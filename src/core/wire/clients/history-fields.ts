@@ -11,14 +11,14 @@ import {
   wordNumber,
 } from "../fields.ts";
 import type { AnswerOf, EventItem } from "../reply-messages.ts";
-import type { Request, RequestOf, WatchRequest } from "../request-messages.ts";
+import type { Request, WatchRequest } from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
 import type { ReplyHead } from "./common-fields.ts";
 import { recordField } from "./key-fields.ts";
 import { principalIdField } from "./principal-fields.ts";
 import { consistencyBody, consistencyField, intervalBody } from "./read-fields.ts";
 
-// Watches, the history of a key, and the age of revisions.
+// Watches, and the history of a key.
 
 const AUTHOR_KINDS: readonly Author["kind"][] = ["principal", "anonymous", "expiry", "lease"];
 
@@ -66,41 +66,12 @@ export function eventsField(body: kvd.EventsReply): AnswerOf<"events"> {
   };
 }
 
-export function historyBody(request: RequestOf<"history">): kvd.HistoryRequest.$Properties {
-  const { id, timeoutMs, key, before, limit, bytesMax, consistency } = request;
-  return { id, timeoutMs, key, before, limit, bytesMax, ...consistencyBody(consistency) };
-}
-
-export function readHistory(reader: protobuf.Reader): Request {
-  const body = kvd.HistoryRequest.decode(reader);
-  return {
-    kind: "history",
-    id: countField(body.id, "id"),
-    timeoutMs: amountField(body.timeoutMs, "time-out"),
-    key: bytesField(body.key),
-    before: countField(body.before, "upper bound"),
-    limit: positiveField(body.limit, "limit"),
-    bytesMax: positiveField(body.bytesMax, "limit in bytes"),
-    consistency: consistencyField(body),
-  };
-}
-
 export function historyReplyBody(head: ReplyHead, body: AnswerOf<"history">): kvd.HistoryReply.$Properties {
   return { ...head, more: body.more, events: body.events.map(eventBody), nextKey: body.nextKey ?? null };
 }
 
 export function historyField({ events, more, nextKey }: kvd.HistoryReply): AnswerOf<"history"> {
   return { kind: "history", events: events.map(eventField), more, ...(nextKey.length > 0 && { nextKey }) };
-}
-
-export function readAge(reader: protobuf.Reader): Request {
-  const body = kvd.AgeRequest.decode(reader);
-  return {
-    kind: "age",
-    id: countField(body.id, "id"),
-    timeoutMs: amountField(body.timeoutMs, "time-out"),
-    ageMs: amountField(body.ageMs, "age"),
-  };
 }
 
 function eventBody(event: EventItem): kvd.Event.$Properties {

@@ -1,12 +1,10 @@
-import type protobuf from "protobufjs/minimal.js";
 import type { Lifetime } from "../../kv/arguments/operation-parts.ts";
 import { isWideLeaseId, wideIdOf } from "../../kv/lease-id.ts";
-import { amountField, bytesField, countField, malformed, positiveField, textField } from "../fields.ts";
+import { bytesField, countField, malformed, positiveField, textField } from "../fields.ts";
 import type { AnswerOf, LeaseItem } from "../reply-messages.ts";
-import type { Request, RequestOf } from "../request-messages.ts";
-import { kvd } from "../schema.generated.js";
+import type { kvd } from "../schema.generated.js";
 import type { ReplyHead } from "./common-fields.ts";
-import { consistencyBody, consistencyField, type FreshnessBody } from "./read-fields.ts";
+import type { FreshnessBody } from "./read-fields.ts";
 
 // Lists of leases, and the lifetimes of keys.
 
@@ -21,24 +19,6 @@ const STAYS = {};
 const NO_OWNER = {};
 /** More than any principal's id may have. */
 const OWNER_CHARACTERS_MAX = 256;
-
-export function leasesBody(request: RequestOf<"leases">): kvd.LeasesRequest.$Properties {
-  const { id, timeoutMs, from, limit, keysMax, consistency } = request;
-  return { id, timeoutMs, from, limit, keysMax, ...consistencyBody(consistency) };
-}
-
-export function readLeases(reader: protobuf.Reader): Request {
-  const body = kvd.LeasesRequest.decode(reader);
-  return {
-    kind: "leases",
-    id: countField(body.id, "id"),
-    timeoutMs: amountField(body.timeoutMs, "time-out"),
-    from: countField(body.from, "first lease"),
-    limit: positiveField(body.limit, "limit"),
-    keysMax: countField(body.keysMax, "limit of keys"),
-    consistency: consistencyField(body),
-  };
-}
 
 export function leasesReplyBody(
   head: ReplyHead,

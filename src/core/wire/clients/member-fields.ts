@@ -15,17 +15,16 @@ import { NAME_CHARACTERS_MAX } from "../leader-hint.ts";
 import type { ChangeMembersRequest, MemberStep } from "../member-messages.ts";
 import { keyField, membershipBody, membershipField } from "../members/membership-codec.ts";
 import type { AnswerOf } from "../reply-messages.ts";
-import type { Request } from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
 import type { ReplyHead } from "./common-fields.ts";
 
-// Lists and changes of the members, and the transfer of leadership.
+// Lists and changes of the members.
 
 const STEPS: readonly MemberStep["kind"][] = ["add", "promote", "remove", "update"];
 const CLUSTER_ID_BYTES = 32;
 
 /** A member's address and public key. */
-interface Place {
+interface MemberContact {
   readonly address?: Address;
   readonly key?: Uint8Array;
 }
@@ -38,15 +37,15 @@ export function changeMembersBody(request: ChangeMembersRequest): kvd.ChangeMemb
     case "remove":
       return head;
     case "add":
-      return { ...head, ...placeBody(step), vote: step.vote };
+      return { ...head, ...contactBody(step), vote: step.vote };
     case "update":
-      return { ...head, ...placeBody(step) };
+      return { ...head, ...contactBody(step) };
     default:
       return unreachable(step);
   }
 }
 
-function placeBody({ address, key }: Place): kvd.ChangeMembersRequest.$Properties {
+function contactBody({ address, key }: MemberContact): kvd.ChangeMembersRequest.$Properties {
   return { ...(address && { host: address.host, port: address.port }), ...(key && { key }) };
 }
 
@@ -70,17 +69,17 @@ function stepField(body: kvd.ChangeMembersRequest): MemberStep {
     case "remove":
       return { kind, name };
     case "add": {
-      const { address, ...key } = placeField(body);
+      const { address, ...key } = contactField(body);
       return { kind, name, address: address ?? malformed("a host is missing"), vote: body.vote, ...key };
     }
     case "update":
-      return { kind, name, ...placeField(body) };
+      return { kind, name, ...contactField(body) };
     default:
       return unreachable(kind);
   }
 }
 
-function placeField({ host, port, key }: kvd.ChangeMembersRequest): Place {
+function contactField({ host, port, key }: kvd.ChangeMembersRequest): MemberContact {
   const name = textField(host, NAME_CHARACTERS_MAX, "host");
   return {
     ...(name !== "" && { address: { host: name, port: portField(port, "port") } }),
@@ -114,15 +113,5 @@ export function membersField(body: kvd.MembersReply): AnswerOf<"members"> {
       settled,
       ...(clusterKeys.length > 0 && { clusterKeys: clusterKeys.map(keyField) }),
     },
-  };
-}
-
-export function readHandOver(reader: protobuf.Reader): Request {
-  const body = kvd.HandOverRequest.decode(reader);
-  return {
-    kind: "hand-over",
-    id: countField(body.id, "id"),
-    timeoutMs: amountField(body.timeoutMs, "time-out"),
-    to: textField(body.to, NAME_CHARACTERS_MAX, "name"),
   };
 }

@@ -1,11 +1,9 @@
-import type protobuf from "protobufjs/minimal.js";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { KEY_BYTES } from "../../base/seams.ts";
 import { decodeShape, encodeShape, listOf, oneOf, struct, TEXT } from "../../base/shape.ts";
 import { GRANTS } from "../../kv/access/grants.ts";
 import { ROLES, ROLES_BEFORE_0_4 } from "../../kv/access/principal.ts";
 import {
-  amountField,
   bytesField,
   countField,
   malformed,
@@ -15,10 +13,10 @@ import {
   wordNumber,
 } from "../fields.ts";
 import type { AnswerOf, PrincipalItem } from "../reply-messages.ts";
-import type { ChangeKeysRequest, Request, RequestOf } from "../request-messages.ts";
-import { kvd } from "../schema.generated.js";
+import type { ChangeKeysRequest } from "../request-messages.ts";
+import type { kvd } from "../schema.generated.js";
 import type { ReplyHead } from "./common-fields.ts";
-import { consistencyBody, consistencyField, type FreshnessBody } from "./read-fields.ts";
+import type { FreshnessBody } from "./read-fields.ts";
 
 // Lists of principals, and changes of a node's own keys.
 
@@ -41,24 +39,6 @@ const KEY_CHANGES: readonly ChangeKeysRequest["change"]["kind"][] = [
   "keep-cluster-key",
   "certificate",
 ];
-
-export function principalsBody({
-  id,
-  timeoutMs,
-  consistency,
-}: RequestOf<"principals">): kvd.PrincipalsRequest.$Properties {
-  return { id, timeoutMs, ...consistencyBody(consistency) };
-}
-
-export function readPrincipals(reader: protobuf.Reader): Request {
-  const body = kvd.PrincipalsRequest.decode(reader);
-  return {
-    kind: "principals",
-    id: countField(body.id, "id"),
-    timeoutMs: amountField(body.timeoutMs, "time-out"),
-    consistency: consistencyField(body),
-  };
-}
 
 export function principalsReplyBody(
   head: ReplyHead,
@@ -115,24 +95,19 @@ export function principalIdField(id: string): string {
   return textField(id, ID_CHARACTERS_MAX, "principal's id");
 }
 
-export function changeKeysBody(request: ChangeKeysRequest): kvd.ChangeKeysRequest.$Properties {
-  const { id, timeoutMs, change } = request;
+type KeyChange = ChangeKeysRequest["change"];
+
+export function keyChangeBody(change: KeyChange): kvd.ChangeKeysRequest.$Properties {
   const key = "key" in change ? change.key : EMPTY_BYTES;
   const pem = change.kind === "certificate" ? change.text : "";
-  return { id, timeoutMs, change: wordNumber(KEY_CHANGES, change.kind), key, pem };
+  return { change: wordNumber(KEY_CHANGES, change.kind), key, pem };
 }
 
-export function readChangeKeys(reader: protobuf.Reader): Request {
-  const body = kvd.ChangeKeysRequest.decode(reader);
-  return {
-    kind: "change-keys",
-    id: countField(body.id, "id"),
-    timeoutMs: amountField(body.timeoutMs, "time-out"),
-    change: changeField(body),
-  };
-}
-
-function changeField({ change, key, pem }: kvd.ChangeKeysRequest): ChangeKeysRequest["change"] {
+export function keyChangeField({
+  change,
+  key,
+  pem,
+}: Pick<kvd.ChangeKeysRequest, "change" | "key" | "pem">): KeyChange {
   const kind = wordField(KEY_CHANGES, change, "change of keys");
   if (kind === "certificate") return { kind, text: pem };
   return kind === "new-pair" ? { kind } : { kind, key: sizedField(key, KEY_BYTES, "key") };

@@ -9,7 +9,7 @@ import { type HeadRead, withHead } from "./common-fields.ts";
 
 const READ_LEVELS: readonly ReadLevel[] = ["linearizable", "sequential", "stale"];
 
-interface ConsistencyBody {
+export interface ConsistencyBody {
   readonly level: number;
   readonly token: number;
   readonly minRevision: number;

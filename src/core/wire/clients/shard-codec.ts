@@ -3,11 +3,10 @@ import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { GROUP_ZERO, type GroupId, type NodeId } from "../../base/ids.ts";
 import { decodeShape, encodeShape, listOf, type Shape, struct, TEXT, WHOLE } from "../../base/shape.ts";
 import { NODE_ID, SHARD_MAP, type ShardMap } from "../../kv/shards/map.ts";
-import { COPY_CURSOR } from "../../kv/shards/page.ts";
 import { SCOPE } from "../../kv/shards/shard.ts";
-import { amountField, bytesField, countField, malformed } from "../fields.ts";
+import { bytesField, malformed } from "../fields.ts";
 import { decodeBytes, encodePayload, MESSAGE_TYPE } from "../payload.ts";
-import { LINEARIZABLE, type Request, type RequestOf, type Routing } from "../request-messages.ts";
+import type { Request, Routing } from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
 import type { LeaderHint } from "../status-messages.ts";
 import { principalIdField } from "./principal-fields.ts";
@@ -51,33 +50,6 @@ export function readRouted(reader: protobuf.Reader, read: (reader: protobuf.Read
   if (request.kind !== "range" && request.kind !== "watch")
     return malformed("only ranges and watches take shards");
   return Object.assign(request, { group, scope: shapeField(SCOPE, body.scope) });
-}
-
-export function readMapRequest(reader: protobuf.Reader): Request {
-  const body = kvd.MapRequest.decode(reader);
-  return {
-    kind: "map",
-    id: countField(body.id, "id"),
-    timeoutMs: amountField(body.timeoutMs, "time-out"),
-    known: countField(body.known, "epoch"),
-    consistency: LINEARIZABLE,
-  };
-}
-
-export function copyPageBody(request: RequestOf<"copy-page">): kvd.CopyPageRequest.$Properties {
-  return { ...request, cursor: encodeShape(COPY_CURSOR, request.cursor) };
-}
-
-export function readCopyPageRequest(reader: protobuf.Reader): Request {
-  const body = kvd.CopyPageRequest.decode(reader);
-  return {
-    kind: "copy-page",
-    id: countField(body.id, "id"),
-    timeoutMs: amountField(body.timeoutMs, "time-out"),
-    epoch: countField(body.epoch, "epoch"),
-    cursor: shapeField(COPY_CURSOR, body.cursor),
-    consistency: LINEARIZABLE,
-  };
 }
 
 export function shapeField<Value extends object>(shape: Shape<Value>, bytes: Uint8Array): Value {

@@ -1,14 +1,13 @@
 import type protobuf from "protobufjs/minimal.js";
 import { CLUSTER_0_2, sharedVersion } from "../../base/cluster-version.ts";
-import type { GroupId } from "../../base/ids.ts";
 import { TIME_BUCKETS } from "../../base/time-buckets.ts";
 import {
   amountField,
   bytesField,
   countField,
+  groupField,
   malformed,
   nodeField,
-  positiveField,
   slotField,
   textField,
   usedBallotField,
@@ -21,6 +20,16 @@ import type { Request, RequestOf } from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
 import type { GroupStatus, NodeMeasures, NodeStatus, PathStatus, PeerStatus } from "../status-messages.ts";
 import type { ReplyHead } from "./common-fields.ts";
+import {
+  amount,
+  converted,
+  count,
+  declaredMessage,
+  positive,
+  slot,
+  text,
+  unchecked,
+} from "./declared-message.ts";
 
 // Pings, and a node's status with its measures.
 
@@ -29,8 +38,6 @@ const CLUSTER_ID_BYTES = 32;
 const TEXT_CHARACTERS_MAX = 4096;
 const LIST_MAX = 1024;
 const MEASURES_LIST_MAX = 256;
-
-type StatusBody = Omit<kvd.StatusReply.$Properties, "id" | "applied" | "revision" | "servedBy" | "leader">;
 
 /** It appears in an alarm and in the name of a counter. */
 const SENDER = /^[ -~]{0,96}$/;
@@ -74,123 +81,96 @@ export function pongField(body: kvd.PongReply): AnswerOf<"pong"> {
   return { kind: "pong", vote: { ballot, epoch: countField(body.epoch, "epoch"), index } };
 }
 
-/** The body of a status reply without the common head. */
-export function statusBody(status: NodeStatus): StatusBody {
-  const { id, role, leader, applied, revision, alarms, voters, peers, counters, measures, ...same } = status;
-  return {
-    ...same,
-    node: id,
-    role: wordNumber(ROLES, role),
-    nodeLeader: leader ?? null,
-    nodeApplied: applied,
-    nodeRevision: revision,
-    alarms: [...alarms],
-    voters: [...voters],
-    peers: [...peers],
-    groups: [...(status.groups ?? [])],
-    counters: [...counters].map(([name, value]) => ({ name, value })),
-    measures: measures === undefined ? null : measuresBody(measures),
-  };
-}
+const PATH = declaredMessage<kvd.PathStatus.$Properties, PathStatus>({
+  datagramBytes: count("datagram bytes"),
+  acked: count("acknowledged packets"),
+  lost: count("lost packets"),
+  largeLost: count("lost packets"),
+  windowBytes: amount("window"),
+  queuedBytes: count("queued bytes"),
+  keysAgeMs: (ms) => (ms ? amountField(ms, "age of keys") : undefined),
+});
 
-export function statusField(body: kvd.StatusReply): NodeStatus {
-  const { measures } = body;
-  return {
-    ...identityPart(body),
-    ...logPart(body),
-    ...healthPart(body),
-    ...(body.clusterVersion > CLUSTER_0_2 && { clusterVersion: sharedVersion(body.clusterVersion) }),
-    ...(body.doorUrl !== "" && { doorUrl: textField(body.doorUrl, TEXT_CHARACTERS_MAX, "URL") }),
-    ...(body.groups.length === 0 ? {} : { groups: body.groups.map(groupStatusField) }),
-    ...(measures === null || measures === undefined ? {} : { measures: measuresField(measures) }),
-  };
-}
+const PEER = declaredMessage<kvd.PeerStatus.$Properties, PeerStatus>({
+  name: text("name"),
+  up: unchecked,
+  rttMs: amount("rtt"),
+  loss: amount("loss"),
+  path: (path) => (path ? PATH.read(path) : undefined),
+});
 
-function identityPart(body: kvd.StatusReply) {
-  if (body.clusterId.length !== CLUSTER_ID_BYTES) malformed(`a cluster id of ${body.clusterId.length} bytes`);
-  return {
-    id: nodeField(body.node, "node"),
-    name: textField(body.name, NAME_CHARACTERS_MAX, "name"),
-    endpoint: textField(body.endpoint, NAME_CHARACTERS_MAX + 6, "endpoint"),
-    clusterId: body.clusterId,
-    role: wordField(ROLES, body.role, "role"),
-    serving: body.serving,
-    ballot: textField(body.ballot, NAME_CHARACTERS_MAX, "ballot"),
-    leader: leaderHintField(body.nodeLeader),
-    version: textField(body.version, NAME_CHARACTERS_MAX, "version"),
-    startCount: positiveField(body.startCount, "start count"),
-  };
-}
+const GROUP = declaredMessage<kvd.GroupStatus.$Properties, GroupStatus>({
+  id: groupField,
+  leader: text("name"),
+  resting: unchecked,
+  chosen: count("chosen"),
+  applied: count("applied"),
+  keys: count("keys"),
+  stateBytes: count("bytes"),
+  requests: count("requests"),
+  copiedKeys: count("keys"),
+});
 
-function logPart(body: kvd.StatusReply) {
-  return {
-    chosen: slotField(body.chosen, "chosen"),
-    applied: slotField(body.nodeApplied, "applied"),
-    stateDurable: slotField(body.stateDurable, "state durable"),
-    firstKept: slotField(body.firstKept, "first kept"),
-    end: slotField(body.end, "end"),
-    digest: body.digest,
-    stateHash: countField(body.stateHash, "state hash"),
-    damaged: countField(body.damaged, "damaged"),
-  };
-}
+/** The head of the reply has an `id`, `leader`, `applied` and `revision` too, so the node's own have other names there. */
+export const STATUS = declaredMessage<kvd.StatusReply.$Properties, NodeStatus>({
+  clusterId: (id) => (id.length === CLUSTER_ID_BYTES ? id : malformed(`a cluster id of ${id.length} bytes`)),
+  id: converted(
+    ({ node }) => nodeField(node, "node"),
+    (node) => ({ node }),
+  ),
+  name: text("name"),
+  endpoint: text("endpoint", NAME_CHARACTERS_MAX + 6),
+  role: converted(
+    ({ role }) => wordField(ROLES, role, "role"),
+    (role) => ({ role: wordNumber(ROLES, role) }),
+  ),
+  serving: unchecked,
+  ballot: text("ballot"),
+  leader: converted(
+    ({ nodeLeader }) => leaderHintField(nodeLeader),
+    (nodeLeader) => ({ nodeLeader }),
+  ),
+  version: text("version"),
+  startCount: positive("start count"),
+  chosen: slot("chosen"),
+  applied: converted(
+    ({ nodeApplied }) => slotField(nodeApplied, "applied"),
+    (nodeApplied) => ({ nodeApplied }),
+  ),
+  stateDurable: slot("state durable"),
+  firstKept: slot("first kept"),
+  end: slot("end"),
+  digest: unchecked,
+  stateHash: count("state hash"),
+  damaged: count("damaged"),
+  counters: converted(
+    ({ counters }) => new Map(listed(counters, LIST_MAX).map(counterField)),
+    (counters) => ({ counters: [...counters].map(([name, value]) => ({ name, value })) }),
+  ),
+  revision: converted(
+    ({ nodeRevision }) => countField(nodeRevision, "revision"),
+    (nodeRevision) => ({ nodeRevision }),
+  ),
+  keys: count("keys"),
+  leaderLeaseMs: count("lease"),
+  leased: unchecked,
+  timeMs: amount("cluster time"),
+  logBytes: count("log bytes"),
+  stateBytes: count("state bytes"),
+  alarms: (alarms) => listed(alarms, LIST_MAX).map(text("alarm", TEXT_CHARACTERS_MAX)),
+  voters: (voters) => listed(voters, LIST_MAX).map(text("voter")),
+  peers: (peers) => listed(peers, LIST_MAX).map(PEER.read),
+  clusterVersion: (version) => (version > CLUSTER_0_2 ? sharedVersion(version) : undefined),
+  doorUrl: (url) => textField(url, TEXT_CHARACTERS_MAX, "URL") || undefined,
+  groups: (groups) => (groups.length > 0 ? groups.map(GROUP.read) : undefined),
+  measures: converted(
+    ({ measures }) => (measures ? measuresField(measures) : undefined),
+    (measures) => ({ measures: measuresBody(measures) }),
+  ),
+});
 
-function healthPart(body: kvd.StatusReply) {
-  const longest = Math.max(body.alarms.length, body.voters.length, body.peers.length, body.counters.length);
-  if (longest > LIST_MAX) malformed(`a list has too many items: ${longest}`);
-  const counters = new Map<string, number>();
-  for (const { name, value } of body.counters) {
-    counters.set(textField(name ?? "", NAME_CHARACTERS_MAX, "counter"), amountField(value ?? 0, "counter"));
-  }
-  return {
-    revision: countField(body.nodeRevision, "revision"),
-    keys: countField(body.keys, "keys"),
-    leaderLeaseMs: countField(body.leaderLeaseMs, "lease"),
-    leased: body.leased,
-    timeMs: amountField(body.timeMs, "cluster time"),
-    logBytes: countField(body.logBytes, "log bytes"),
-    stateBytes: countField(body.stateBytes, "state bytes"),
-    alarms: body.alarms.map((alarm) => textField(alarm, TEXT_CHARACTERS_MAX, "alarm")),
-    voters: body.voters.map((voter) => textField(voter, NAME_CHARACTERS_MAX, "voter")),
-    peers: body.peers.map(peerField),
-    counters,
-  };
-}
-
-function peerField(body: kvd.PeerStatus.$Properties): PeerStatus {
-  return {
-    name: textField(body.name ?? "", NAME_CHARACTERS_MAX, "name"),
-    up: body.up ?? false,
-    rttMs: amountField(body.rttMs ?? 0, "rtt"),
-    loss: amountField(body.loss ?? 0, "loss"),
-    ...(body.path === null || body.path === undefined ? {} : { path: pathField(body.path) }),
-  };
-}
-
-function pathField(body: kvd.PathStatus.$Properties): PathStatus {
-  return {
-    datagramBytes: countField(body.datagramBytes ?? 0, "datagram bytes"),
-    acked: countField(body.acked ?? 0, "acknowledged packets"),
-    lost: countField(body.lost ?? 0, "lost packets"),
-    largeLost: countField(body.largeLost ?? 0, "lost packets"),
-    windowBytes: amountField(body.windowBytes ?? 0, "window"),
-    queuedBytes: countField(body.queuedBytes ?? 0, "queued bytes"),
-    ...(body.keysAgeMs ? { keysAgeMs: amountField(body.keysAgeMs, "age of keys") } : {}),
-  };
-}
-
-function groupStatusField(body: kvd.GroupStatus.$Properties): GroupStatus {
-  return {
-    id: (body.id ?? 0) as GroupId,
-    leader: textField(body.leader ?? "", NAME_CHARACTERS_MAX, "name"),
-    resting: body.resting === true,
-    chosen: countField(body.chosen ?? 0, "chosen"),
-    applied: countField(body.applied ?? 0, "applied"),
-    keys: countField(body.keys ?? 0, "keys"),
-    stateBytes: countField(body.stateBytes ?? 0, "bytes"),
-    requests: countField(body.requests ?? 0, "requests"),
-    copiedKeys: countField(body.copiedKeys ?? 0, "keys"),
-  };
+function counterField({ name, value }: kvd.Counter.$Properties): [string, number] {
+  return [textField(name ?? "", NAME_CHARACTERS_MAX, "counter"), amountField(value ?? 0, "counter")];
 }
 
 export function measuresBody({
@@ -222,9 +202,9 @@ export function measuresField(body: kvd.NodeMeasures.$Properties): NodeMeasures 
   };
 }
 
-function listed<T>(list: readonly T[] | null | undefined): readonly T[] {
+function listed<T>(list: readonly T[] | null | undefined, lengthMax = MEASURES_LIST_MAX): readonly T[] {
   if (list === null || list === undefined) return [];
-  return list.length <= MEASURES_LIST_MAX ? list : malformed(`a list has too many items: ${list.length}`);
+  return list.length <= lengthMax ? list : malformed(`a list has too many items: ${list.length}`);
 }
 
 function nameField(name: string | null | undefined): string {

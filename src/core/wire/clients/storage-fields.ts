@@ -1,7 +1,5 @@
-import type protobuf from "protobufjs/minimal.js";
 import { CHUNK_BYTES_MAX, SNAPSHOT_HASH_BYTES } from "../../base/limits.ts";
 import {
-  amountField,
   ballotField,
   bytesField,
   countField,
@@ -15,26 +13,14 @@ import {
 } from "../fields.ts";
 import { NAME_CHARACTERS_MAX } from "../leader-hint.ts";
 import type { AnswerOf, SlotItem } from "../reply-messages.ts";
-import type { Request } from "../request-messages.ts";
-import { kvd } from "../schema.generated.js";
+import type { kvd } from "../schema.generated.js";
 import type { ReplyHead } from "./common-fields.ts";
 
-// What a node stores: its log, the hash of its state, its snapshots and its recording.
+// What a node stores: its log, the hash of its state, and its snapshots.
 
 const SLOT_KINDS: readonly SlotItem["kind"][] = ["noop", "batch", "membership", "genesis", "damaged"];
 /** More than the number of kinds of operation. */
 const OPERATION_NAMES_MAX = 64;
-
-export function readLogRequest(reader: protobuf.Reader): Request {
-  const body = kvd.LogRequest.decode(reader);
-  return {
-    kind: "log",
-    id: countField(body.id, "id"),
-    timeoutMs: amountField(body.timeoutMs, "time-out"),
-    from: slotField(body.from, "first slot"),
-    limit: positiveField(body.limit, "limit"),
-  };
-}
 
 export function logBody(head: ReplyHead, body: AnswerOf<"log">): kvd.LogReply.$Properties {
   const { firstKept, chosen, end, next, slots } = body;
@@ -77,27 +63,6 @@ function slotItemField(body: kvd.SlotItem.$Properties): SlotItem {
   };
 }
 
-export function readShortenLog(reader: protobuf.Reader): Request {
-  const body = kvd.ShortenLogRequest.decode(reader);
-  return {
-    kind: "shorten-log",
-    id: countField(body.id, "id"),
-    timeoutMs: amountField(body.timeoutMs, "time-out"),
-    keep: countField(body.keep, "keep"),
-  };
-}
-
-export function readStateHash(reader: protobuf.Reader): Request {
-  const body = kvd.StateHashRequest.decode(reader);
-  return {
-    kind: "state-hash",
-    id: countField(body.id, "id"),
-    timeoutMs: amountField(body.timeoutMs, "time-out"),
-    at: slotField(body.at, "watermark"),
-    ...(body.scrub && { scrub: true }),
-  };
-}
-
 export function hashBody(head: ReplyHead, body: AnswerOf<"state-hash">): kvd.StateHashReply.$Properties {
   const { watermark, at, state, isScrubbing = false } = body;
   return { ...head, watermark, at, isScrubbing, known: state !== undefined, ...(state ?? {}) };
@@ -112,22 +77,6 @@ export function hashField(body: kvd.StateHashReply): AnswerOf<"state-hash"> {
     state: body.known ? state : undefined,
     ...(body.isScrubbing && { isScrubbing: true }),
   };
-}
-
-export function readSnapshotRequest(reader: protobuf.Reader): Request {
-  const body = kvd.SnapshotRequest.decode(reader);
-  return {
-    kind: "snapshot",
-    id: countField(body.id, "id"),
-    timeoutMs: amountField(body.timeoutMs, "time-out"),
-    least: slotField(body.least, "least"),
-    maxAgeMs: amountField(body.maxAgeMs, "age"),
-  };
-}
-
-export function readBackupRequest(reader: protobuf.Reader): Request {
-  const body = kvd.BackupRequest.decode(reader);
-  return { kind: "backup", id: countField(body.id, "id"), untilMs: countField(body.untilMs, "time") };
 }
 
 export function snapshotBody(
@@ -145,17 +94,6 @@ export function snapshotField(body: kvd.SnapshotReply): AnswerOf<"snapshot"> {
   return { kind: "snapshot", offered: { manifest: body.manifest, hash, chunks } };
 }
 
-export function readChunkRequest(reader: protobuf.Reader): Request {
-  const body = kvd.ChunkRequest.decode(reader);
-  return {
-    kind: "chunk",
-    id: countField(body.id, "id"),
-    timeoutMs: amountField(body.timeoutMs, "time-out"),
-    hash: sizedField(body.hash, SNAPSHOT_HASH_BYTES, "hash"),
-    index: body.index,
-  };
-}
-
 export function chunkBody(head: ReplyHead, { content }: AnswerOf<"chunk">): kvd.ChunkReply.$Properties {
   return { ...head, gone: content === undefined, content: content ?? null };
 }
@@ -163,14 +101,4 @@ export function chunkBody(head: ReplyHead, { content }: AnswerOf<"chunk">): kvd.
 export function chunkField({ gone, content }: kvd.ChunkReply): AnswerOf<"chunk"> {
   if (content.length > CHUNK_BYTES_MAX) malformed(`a chunk of ${content.length} bytes is too large`);
   return { kind: "chunk", content: gone ? undefined : bytesField(content) };
-}
-
-export function readRecording(reader: protobuf.Reader): Request {
-  const body = kvd.RecordingRequest.decode(reader);
-  return {
-    kind: "recording",
-    id: countField(body.id, "id"),
-    timeoutMs: amountField(body.timeoutMs, "time-out"),
-    page: countField(body.page, "page"),
-  };
 }
