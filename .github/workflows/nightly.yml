@@ -1,3 +1,4 @@
+# Every long check but kube-storage-tests, which needs Kubernetes' sources from Debian unstable.
 name: Long checks
 on:
   schedule:
@@ -16,10 +17,23 @@ jobs:
           - sh -c '.ci/install-programs && npm test -- --all --no-skips'
           - bin/kvlab run --seeds 1..500
           - npm run check -- torture
-          - npm run check -- rolling
+          - npm run check -- failover
+          - npm run check -- hardship catch-up
+          - npm run check -- hardship datagrams
+          - npm run check -- hardship connections
+          - npm run check -- hardship crowd
+          - npm run check -- hardship links
           - npm run check -- disk-faults
+          - npm run check -- power-cut
+          - npm run check -- paths
           - npm run check -- soak
+          - npm run check -- rolling
+          - npm run check -- transfer
+          - npm run check -- reshard
+          - npm run check -- undo
+          - npm run check -- undo --kube
           - npm run check -- mutants
+          - npm run check -- seeds
           - npm run check -- fuzz
     steps:
       - uses: actions/checkout@v5
@@ -28,6 +42,21 @@ jobs:
           node-version: 24
       - run: npm ci
       - run: sudo env "PATH=$PATH" ${{ matrix.command }}
+  installed:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        check: [systemd, hosts, containers]
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - run: sudo .ci/install-programs --systems
+      - run: npm ci
+      - run: sudo env "PATH=$PATH" npm run check -- ${{ matrix.check }}
   etcd:
     runs-on: ubuntu-24.04
     # These checks expect Debian's packages of etcd and Patroni.
