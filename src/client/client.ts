@@ -27,6 +27,7 @@ import type { TxnRequest } from "./arguments/txn.ts";
 import { txnOperation } from "./arguments/txn.ts";
 import type { CallOptions } from "./calls/call.ts";
 import { Caller, type Proxied } from "./calls/caller.ts";
+import type { Calls } from "./calls/calls.ts";
 import type { Contact } from "./calls/directory.ts";
 import { Dispatcher } from "./calls/dispatcher.ts";
 import { expectBody } from "./calls/exchange.ts";
@@ -126,9 +127,13 @@ import { Watches } from "./watches/watches.ts";
 interface Restriction {
   readonly rights: Rights | undefined;
   readonly proxy?: Proxied;
-  readonly dispatcher: Dispatcher;
+  readonly calls: Calls;
   readonly writer: Writer;
 }
+
+export type Seams = Pick<ClientSystem, "clock" | "timers" | "random">;
+/** A client reaches the cluster over a network, unless it is given another way for its calls. */
+type System = ClientSystem | (Seams & { readonly calls: Calls });
 
 const REPLICA: Target = { kind: "replica" };
 
@@ -138,12 +143,12 @@ const REPLICA: Target = { kind: "replica" };
  * with a KvdError, whose outcome is `not_applied` only when that is certain.
  */
 export class Client {
-  readonly #dispatcher: Dispatcher;
+  readonly #calls: Calls;
   readonly #writer: Writer;
   readonly #caller: Caller;
   readonly #clock: Clock;
   readonly #options: ClientOptions;
-  readonly #system: ClientSystem;
+  readonly #system: System;
   /** Undefined unless this is a view of another client. */
   readonly #view: Restriction | undefined;
   readonly #lockRequests: LockRequests & ObserveRequests;
@@ -158,18 +163,20 @@ export class Client {
   readonly shards: Shards;
 
   /** Takes ownership of `system.network`. */
-  constructor(options: ClientOptions, system: ClientSystem, limits?: Restriction) {
+  constructor(options: ClientOptions, system: System, limits?: Restriction) {
     assert(options.endpoints.length > 0, "a client needs at least one endpoint");
     this.#options = options;
     this.#system = system;
     this.#clock = system.clock;
     this.#view = limits;
-    this.#dispatcher = limits?.dispatcher ?? new Dispatcher(options.endpoints, system, options);
-    this.#writer = limits?.writer ?? new Writer(system.random.bytes(16), this.#dispatcher.time, system.clock);
+    this.#calls =
+      limits?.calls ??
+      ("calls" in system ? system.calls : new Dispatcher(options.endpoints, system, options));
+    this.#writer = limits?.writer ?? new Writer(system.random.bytes(16), this.#calls.time, system.clock);
     const { clock } = system;
-    const [dispatcher, writer] = [this.#dispatcher, this.#writer];
+    const [calls, writer] = [this.#calls, this.#writer];
     this.#caller = new Caller({
-      dispatcher,
+      calls,
       writer,
       clock,
       options,
@@ -177,21 +184,21 @@ export class Client {
       proxy: limits?.proxy,
     });
     this.operator = new Operator(this.#caller, system.timers);
-    this.shards = new Shards(this.#caller, dispatcher.directory, system);
-    this.#ranges = new Ranges({ ...system, caller: this.#caller, dispatcher });
+    this.shards = new Shards(this.#caller, calls.directory, system);
+    this.#ranges = new Ranges({ ...system, caller: this.#caller, calls });
     this.#watches = new Watches({
       ask: async ({ request, routing, ...poll }) =>
         expectBody(await this.#ask({ ...REPLICA, ...routing }, request, poll), "events"),
-      map: () => dispatcher.directory.shards.map,
+      map: () => calls.directory.shards.map,
       timers: system.timers,
-      token: () => this.#dispatcher.token,
+      token: () => this.#calls.token,
       timeoutMs: this.#caller.timeoutMs,
     });
     const { timers } = system;
-    const token = (): Slot => dispatcher.token;
+    const token = (): Slot => calls.token;
     this.#leases = new Leases({
       caller: this.#caller,
-      restoreListeners: dispatcher.restoreListeners,
+      restoreListeners: calls.restoreListeners,
       token,
       rights: limits?.rights,
       clock,
@@ -199,7 +206,7 @@ export class Client {
     });
     this.#past = {
       caller: this.#caller,
-      dispatcher,
+      calls,
       shards: this.shards,
       leases: this.#leases,
       clock,
@@ -219,7 +226,7 @@ export class Client {
    * client open.
    */
   limitedTo(rights: Rights): Client {
-    const limits = { rights, dispatcher: this.#dispatcher, writer: this.#writer };
+    const limits = { rights, calls: this.#calls, writer: this.#writer };
     return new Client(this.#options, this.#system, limits);
   }
 
@@ -228,7 +235,7 @@ export class Client {
    * writes `source` into the audit trail. A view of a restricted view keeps that one's rights.
    */
   onBehalfOf({ rights, source }: Proxied & { readonly rights?: Rights | undefined }): Client {
-    const shared = { dispatcher: this.#dispatcher, writer: this.#writer };
+    const shared = { calls: this.#calls, writer: this.#writer };
     return new Client(this.#options, this.#system, {
       ...shared,
       rights: this.#view?.rights ?? rights,
@@ -238,14 +245,14 @@ export class Client {
 
   /** The members as last reported by a node; empty before the first reply. */
   get members(): readonly LeaderHint[] {
-    return this.#dispatcher.directory.members;
+    return this.#calls.directory.members;
   }
 
   /**
    * The addresses that this client was given or has learned, each with the reason why it is unusable, if one is known.
    */
   get contacts(): readonly Contact[] {
-    const { directory } = this.#dispatcher;
+    const { directory } = this.#calls;
     return [...directory.nodes()].map((node) => {
       const { address, endpoint, obstacle } = node;
       return { address, endpoint, obstacle, isGiven: directory.seeds.includes(node) };
@@ -254,12 +261,12 @@ export class Client {
 
   /** 32 bytes; empty before the first reply. */
   get clusterId(): Uint8Array {
-    return this.#dispatcher.links.clusterId;
+    return this.#calls.clusterId;
   }
 
   /** The name of the last known leader, or its `HOST:PORT` while the name is unknown. */
   get leader(): string | undefined {
-    const { leader } = this.#dispatcher.directory;
+    const { leader } = this.#calls.directory;
     if (leader === undefined) return undefined;
     const { host, port } = leader.address;
     return (
@@ -366,7 +373,7 @@ export class Client {
   async floor(options: ReadOptions = {}): Promise<FloorReply> {
     const consistency = consistencyOf(options, READ_NAMES.floor);
     const request = (id: number, timeoutMs: number): Request => {
-      return { kind: "floor", id, timeoutMs, consistency: consistency(this.#dispatcher.token) };
+      return { kind: "floor", id, timeoutMs, consistency: consistency(this.#calls.token) };
     };
     const reply = await this.#ask(readTarget(options), request, options);
     const { floor, compacted } = expectBody(reply, "floor");
@@ -412,7 +419,7 @@ export class Client {
   async principals(options: PrincipalsOptions = {}): Promise<PrincipalsReply> {
     const consistency = consistencyOf(options, READ_NAMES.principals);
     const request = (id: number, timeoutMs: number): Request => {
-      return { kind: "principals", id, timeoutMs, consistency: consistency(this.#dispatcher.token) };
+      return { kind: "principals", id, timeoutMs, consistency: consistency(this.#calls.token) };
     };
     const { endpoint } = options;
     const target = endpoint === undefined ? readTarget(options) : nodeAt(endpoint);
@@ -433,12 +440,12 @@ export class Client {
         id,
         timeoutMs,
         key: keyBytes,
-        consistency: consistency(this.#dispatcher.token),
+        consistency: consistency(this.#calls.token),
       } as const;
       return isCurrent ? current : { ...current, ...past };
     };
     const target = atKey(readTarget(options), keyBytes);
-    const isCurrentLinearizable = isCurrent && consistency(this.#dispatcher.token) === LINEARIZABLE;
+    const isCurrentLinearizable = isCurrent && consistency(this.#calls.token) === LINEARIZABLE;
     const reply = await (isCurrentLinearizable
       ? this.#caller.get(target, keyBytes, options)
       : this.#ask(target, request, options));
@@ -454,17 +461,17 @@ export class Client {
 
   /** For a gateway: call when a request of `sender` has waited `waitedMs` before it reached this client. */
   noteWait(sender: string, waitedMs: number): void {
-    this.#dispatcher.noteWait(sender, waitedMs);
+    this.#calls.noteWait(sender, waitedMs);
   }
 
   /** For the etcd door: a page of unsharded keys, together with a count and the revisions that may be read. */
   listPage(query: ListQuery, options: ReadOptions = {}): Promise<ListPage> {
-    return listPage({ ...this.#system, caller: this.#caller, dispatcher: this.#dispatcher }, query, options);
+    return listPage({ ...this.#system, caller: this.#caller, calls: this.#calls }, query, options);
   }
 
   /** Counts the keys of a range at one revision, without fetching them. */
   count(options: CountOptions = {}): Promise<CountReply> {
-    return countKeys({ ...this.#system, caller: this.#caller, dispatcher: this.#dispatcher }, options);
+    return countKeys({ ...this.#system, caller: this.#caller, calls: this.#calls }, options);
   }
 
   /**
@@ -472,7 +479,7 @@ export class Client {
    * It reads in steps, so it may see only some of the changes that are made meanwhile. `timeoutMs` applies to each step.
    */
   usage(options: UsageOptions = {}): Promise<UsageReply> {
-    return measureUsage({ ...this.#system, caller: this.#caller, dispatcher: this.#dispatcher }, options);
+    return measureUsage({ ...this.#system, caller: this.#caller, calls: this.#calls }, options);
   }
 
   /** Iterates over all keys of a range. `limit` and `bytesMax` apply to each page. */
@@ -517,7 +524,7 @@ export class Client {
    * reach back so far, and with `cross_shard` for a range over several tags of a sharded prefix.
    */
   revisionAt(time: Date, options: RevisionAtOptions = {}): Promise<RevisionAtReply> {
-    return revisionAt(this.#caller, this.#dispatcher.directory, time, options);
+    return revisionAt(this.#caller, this.#calls.directory, time, options);
   }
 
   /** A key's changes in the retained window, newest first. */
@@ -525,7 +532,7 @@ export class Client {
     const consistency = consistencyOf(options, READ_NAMES.history);
     const question = {
       key: bytesOf(key),
-      consistency: () => consistency(this.#dispatcher.token),
+      consistency: () => consistency(this.#calls.token),
       revisionAt: (time: Date, how: RequestOptions) => this.revisionAt(time, { ...how, key }),
     };
     return walkHistory(question, options, async (request) => {
@@ -609,7 +616,7 @@ export class Client {
   close(): void {
     this.#leases.stopAll();
     this.#watches.failAll();
-    if (this.#view === undefined) this.#dispatcher.close();
+    if (this.#view === undefined) this.#calls.close();
   }
 
   #ask(target: Target, request: CallOptions["request"], options: RequestOptions): Promise<Reply> {

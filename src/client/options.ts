@@ -42,20 +42,22 @@ export interface RequestOptions {
   readonly timeoutMs?: number;
   /** Ends the wait; a change under way may still be executed. */
   readonly signal?: AbortSignal;
-  /** Only for a gateway or a door, which asks for others. */
+  /** Only for kvd's front process, which asks for others. */
   readonly requester?: Requester | undefined;
 }
 
-/** The caller for which a gateway or a door asks. Callers share a busy client fairly. */
+/** The caller for which the front asks. Its node shares a busy cluster fairly among them. */
 export interface Requester {
   /** Its principal, or else its address. */
   readonly sender: string;
-  /** Any value that is the same for all calls on one connection. */
-  readonly connection: unknown;
+  /** The same object for all calls on one connection. */
+  readonly connection: object;
   /** A stream has no end that would be worth hurrying to. */
   readonly isStream?: boolean;
-  /** Whether it has stopped waiting. A request that still waits for its turn is then dropped. */
+  /** Whether it has stopped waiting. A request that is still queued is then dropped. */
   readonly isOver: boolean;
+  /** When it had its first answer. The client sets this. */
+  begunMs?: number;
 }
 
 /** `requestId` and `identity` are mutually exclusive. */

@@ -1,4 +1,3 @@
-import { Links } from "../../src/client/calls/links.ts";
 import * as cost from "../../src/core/admission/cost.ts";
 import { FairQueue } from "../../src/core/admission/fair-queue.ts";
 import { Share } from "../../src/core/admission/share.ts";
@@ -6,6 +5,7 @@ import { Window } from "../../src/core/admission/window.ts";
 import { SlowDisk } from "../../src/core/paxos/leader/slow-disk.ts";
 import { LateAccepts } from "../../src/node/runtime/members/late-accepts.ts";
 import { Entrance } from "../../src/node/runtime/requests/entrance.ts";
+import { FrontCall } from "../../src/node/runtime/requests/front-calls.ts";
 import { Reads } from "../../src/node/runtime/requests/reads/reads.ts";
 import { WaitNotices } from "../../src/node/runtime/requests/wait-notices.ts";
 import { type Mutant, testFile } from "./mutant.ts";
@@ -81,10 +81,10 @@ const RULES: readonly Omit<Mutant, "invariants">[] = [
     apply: () => override(LateAccepts.prototype, "firstInGrace", () => () => undefined),
   },
   {
-    name: "backlog-stays-secret",
-    breaks: "a gateway does not tell its node that its callers wait",
-    detectors: [TRIAL],
-    apply: () => override(Links.prototype, "reportOverload", () => () => {}),
+    name: "front-call-is-tried-once",
+    breaks: "a node passes a refusal on to its front, although a repeat could succeed",
+    detectors: [testFile("client/calls/call-stream")],
+    apply: () => override(FrontCall.prototype, "onRefusal", () => (refusal) => refusal),
   },
   {
     name: "crowd-is-not-told",

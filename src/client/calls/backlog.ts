@@ -1,17 +1,10 @@
-import { costOf, isUrgent, proxiedCostOf } from "../../core/admission/cost.ts";
+import { costOf, isUrgent } from "../../core/admission/cost.ts";
 import { FairQueue, type JobHandler } from "../../core/admission/fair-queue.ts";
-import { FIRST } from "../../core/admission/share.ts";
 import type { Failure } from "../../core/base/errors.ts";
 import { GROUP_ZERO, type GroupId } from "../../core/base/ids.ts";
 import type { Clock } from "../../core/base/seams.ts";
 import type { Request } from "../../core/wire/request-messages.ts";
-import type { Requester } from "../options.ts";
 import type { Attempt, Call } from "./call.ts";
-
-/** A gateway or a door has room for no more calls, so the queue must turn a heavy sender away before that. */
-const PROXIED_CALLS_MAX = 16_384;
-/** A caller goes first for this long after its first answer. One that takes longer must not hold up the others. */
-const FIRST_MS = 5_000;
 
 /**
  * The calls that wait until earlier ones are answered. This is how a sender feels back pressure, and it keeps the links
@@ -22,8 +15,6 @@ export class Backlog {
   readonly #clock: Clock;
   readonly #handler: JobHandler<Attempt>;
   readonly #queues = new Map<GroupId, FairQueue<Attempt>>();
-  /** When each requester first had an answer while others waited. */
-  readonly #begunMs = new WeakMap<Requester, number>();
 
   constructor(clock: Clock, handler: JobHandler<Call>) {
     this.#clock = clock;
@@ -40,23 +31,12 @@ export class Backlog {
   enter(call: Call, request: Request, nowMs: number): "now" | "later" | Failure {
     if (call.place !== undefined) return "now";
     const { group, options } = call;
-    const { requester, giveUpMs: deadlineMs } = options;
-    const cost = (requester === undefined ? costOf : proxiedCostOf)(request, options.operation);
+    const { operation, giveUpMs: deadlineMs } = options;
+    const cost = costOf(request, operation);
     if (cost === undefined) return "now";
-    const sender = requester?.sender ?? "";
     const bytes = request.kind === "mutate" ? request.command.length : 0;
-    const connection = requester && this.#lineOf(requester, nowMs);
-    const attempt = {
-      call,
-      group,
-      sender,
-      connection,
-      isUrgent: isUrgent(options.operation),
-      cost,
-      bytes,
-      deadlineMs,
-    };
-    const place = this.#queueOf(group).add(attempt, nowMs, requester && PROXIED_CALLS_MAX);
+    const job = { sender: "", connection: undefined, isUrgent: isUrgent(operation), cost, bytes, deadlineMs };
+    const place = this.#queueOf(group).add({ call, group, ...job }, nowMs);
     if ("code" in place) return place;
     call.place = place;
     if (place.state === "started") return "now";
@@ -70,9 +50,6 @@ export class Backlog {
     if (place === undefined) return;
     call.place = undefined;
     if (place.state !== "started") this.calls.delete(call);
-    const { requester } = call.options;
-    if (requester && answerBytes !== undefined && this.calls.size > 0 && !this.#begunMs.has(requester))
-      this.#begunMs.set(requester, this.#clock.nowMs());
     this.#queueOf(place.job.group).end(place, answerBytes);
   }
 
@@ -92,16 +69,6 @@ export class Backlog {
       if (heaviest !== undefined) onOverload(heaviest);
     }
     this.run();
-  }
-
-  /**
-   * A call that has begun is finished before its sender's next one begins. If thirty long lists took turns page by page,
-   * all of them would end too late.
-   */
-  #lineOf(requester: Requester, nowMs: number): unknown {
-    const begunMs = this.#begunMs.get(requester);
-    if (begunMs === undefined || requester.isStream) return requester.connection;
-    return nowMs - begunMs < FIRST_MS ? FIRST : requester;
   }
 
   #queueOf(group: GroupId): FairQueue<Attempt> {

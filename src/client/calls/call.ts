@@ -1,6 +1,12 @@
 import type { Job, Place } from "../../core/admission/fair-queue.ts";
 import { assert } from "../../core/base/assert.ts";
-import { type ErrorCode, type Failure, failure } from "../../core/base/errors.ts";
+import {
+  ANSWERS_OF_THE_LOG,
+  afterDoubt,
+  type ErrorCode,
+  type Failure,
+  failure,
+} from "../../core/base/errors.ts";
 import { GROUP_ZERO, type GroupId, type Slot } from "../../core/base/ids.ts";
 import type { Random } from "../../core/base/seams.ts";
 import type { Operation } from "../../core/kv/command.ts";
@@ -14,6 +20,11 @@ import type { IdOptions } from "./writer.ts";
 const BACK_OFF_BASE_MS = 10;
 /** Elections take a few hundred ms: waiting longer than this would only add to an outage. */
 const BACK_OFF_MS_MAX = 250;
+
+export const CLOSED = failure("unavailable", "not_applied", "the client is closed");
+export const SHARDED =
+  "this request touches a sharded prefix, and only unsharded keys are served here; " +
+  "narrow it, or use kvcli for those keys (kvadm shard ls lists the prefixes)";
 
 export type CallPhase =
   /** Waits for a link to a suitable node. */
@@ -106,20 +117,6 @@ export function newCall(options: CallOptions): Call {
   };
 }
 
-/** These refusals come from applying the log, so they hold for all attempts of a request. */
-const ANSWERS_OF_THE_LOG: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
-  "sequence_reused",
-  "expired",
-  "bad_value",
-  "condition_failed",
-  "fenced",
-  "lease_not_found",
-  "lease_exists",
-  "principal_not_found",
-  "principal_exists",
-  "result_too_large",
-]);
-
 /**
  * The final failure of a call that `refusal` ends. A change is `not_applied` only if every attempt was refused with
  * that outcome, or if the answer from the log says so.
@@ -127,8 +124,16 @@ const ANSWERS_OF_THE_LOG: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 export function verdict(call: Call, refusal: Failure): Failure {
   // A read changes nothing, so its outcome is never unknown.
   if (!call.options.changes) return { ...refusal, outcome: "not_applied" };
-  if (ANSWERS_OF_THE_LOG.has(refusal.code) || !call.isDoubtful) return refusal;
-  return { ...refusal, outcome: "unknown" };
+  return call.isDoubtful ? afterDoubt(refusal) : refusal;
+}
+
+/** The final failure of a call whose caller has lost interest. */
+export function givenUp(call: Call, reason: string, isSent = call.phase.kind === "sent"): Failure {
+  return failure(
+    "timeout",
+    call.options.changes && (call.isDoubtful || isSent) ? "unknown" : "not_applied",
+    reason,
+  );
 }
 
 /** These refusals depend only on the request's content, so every attempt was refused in the same way. */
@@ -152,8 +157,8 @@ export function verdictOnRepeat(final: Failure, { requestId, identity }: IdOptio
 const SIGNS_OF_NO_MAJORITY = new Set<ErrorCode>(["timeout", "no_leader", "not_leader", "lost_leadership"]);
 
 /** The final failure of a call that has timed out. `reason` says why no answer came. */
-export function timeUp(call: Call, reason: string): Failure {
-  const isDoubtful = call.isDoubtful || call.phase.kind === "sent";
+export function timeUp(call: Call, reason: string, isSent = call.phase.kind === "sent"): Failure {
+  const isDoubtful = call.isDoubtful || isSent;
   const within = `within ${Math.round(call.options.timeoutMs)} ms`;
   const last = call.lastFailure;
   const isGroupSilent = call.group !== GROUP_ZERO && SIGNS_OF_NO_MAJORITY.has(last?.code ?? "timeout");

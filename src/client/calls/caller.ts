@@ -12,7 +12,7 @@ import { refuseUnfitChangeOptions } from "../arguments/option-names.ts";
 import type { ChangeOptions, ClientOptions } from "../options.ts";
 import type { Answered } from "../replies.ts";
 import { type CallOptions, verdictOnRepeat } from "./call.ts";
-import type { Dispatcher } from "./dispatcher.ts";
+import type { Calls } from "./calls.ts";
 import { type AskOptions, Change, type ExchangeContext, expectBody, Get, Question } from "./exchange.ts";
 import type { Target } from "./target.ts";
 import { executorOf } from "./target.ts";
@@ -32,7 +32,7 @@ export interface Proxied {
 }
 
 export interface ClientSession {
-  readonly dispatcher: Dispatcher;
+  readonly calls: Calls;
   readonly writer: Writer;
   readonly clock: Clock;
   readonly options: ClientOptions;
@@ -55,9 +55,9 @@ export class Caller {
   constructor(session: ClientSession) {
     this.#session = session;
     this.timeoutMs = session.options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
-    const { dispatcher, writer } = session;
+    const { calls, writer } = session;
     this.#exchangeDeps = {
-      dispatcher,
+      calls,
       writer,
       principal: session.rights && senderName(session.rights).slice(0, NAME_CHARACTERS_MAX),
       reader: session.proxy && session.rights && senderName(session.rights),
@@ -108,13 +108,13 @@ export class Caller {
 
   /** Throws for an invalid or forbidden operation. */
   #change(wanted: Operation, options: ChangeOptions): Promise<Result & Answered> {
-    const { rights, dispatcher, clock } = this.#session;
+    const { rights, calls, clock } = this.#session;
     refuseUnfitChangeOptions(options, wanted.kind);
     const operation = rights === undefined ? wanted : narrowed(rights, wanted);
     const refused = invalidReason(operation) ?? (rights && forbiddenChange(rights, operation));
     if (refused !== undefined) throw new KvdError(verdictOnRepeat(refused, options));
     const nowMs = clock.nowMs();
-    const isTimeOld = dispatcher.time.isKnown && dispatcher.time.ageMs(nowMs) > TIME_AGE_MS_MAX;
+    const isTimeOld = calls.time.isKnown && calls.time.ageMs(nowMs) > TIME_AGE_MS_MAX;
     return isTimeOld ? this.#runWithNewTime(operation, options) : this.#run(operation, options, nowMs);
   }
 
@@ -142,7 +142,7 @@ export class Caller {
       .then((reply) => {
         const { status } = expectBody(reply, "status");
         // A node that knows a leader has that leader's time.
-        this.#session.dispatcher.time.learn(
+        this.#session.calls.time.learn(
           status.timeMs,
           this.#session.clock.nowMs(),
           status.leader !== undefined,

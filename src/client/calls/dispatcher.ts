@@ -10,19 +10,33 @@ import type { LinkId } from "../../core/transport/service.ts";
 import { encodeRequest } from "../../core/wire/client-codec.ts";
 import { routedPayload } from "../../core/wire/clients/shard-codec.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";
-import { LINEARIZABLE } from "../../core/wire/request-messages.ts";
 import type { ClientOptions } from "../options.ts";
-import { ATTEMPT_TIMEOUT_MS, AttemptTimeouts } from "./attempt-timeouts.ts";
+import { AttemptTimeouts } from "./attempt-timeouts.ts";
 import { Backlog } from "./backlog.ts";
 import type { Call, CallOptions } from "./call.ts";
-import { backOffMs, endAttempt, newCall, PARKED, QUEUED, SETTLED, timeUp, verdict } from "./call.ts";
+import {
+  backOffMs,
+  CLOSED,
+  endAttempt,
+  givenUp,
+  newCall,
+  PARKED,
+  QUEUED,
+  SETTLED,
+  SHARDED,
+  timeUp,
+  verdict,
+} from "./call.ts";
+import type { Calls } from "./calls.ts";
 import { ClusterTime } from "./cluster-time.ts";
 import type { KnownNode } from "./directory.ts";
 import { Directory } from "./directory.ts";
 import type { ClientSystem, LinksHandler } from "./links.ts";
 import { Links } from "./links.ts";
+import { MapFetcher } from "./map-fetcher.ts";
 import { QuorumReads } from "./quorum-reads.ts";
 import { MOVED_RETRY_MS } from "./sections.ts";
+import { groupOfTarget } from "./target.ts";
 import { TickTimer } from "./tick-timer.ts";
 
 /** Requests that may wait for an answer at once; more are refused here, before they cost memory. */
@@ -44,18 +58,12 @@ const REDIRECTS_MAX = 2;
 /** With this many replica reads in one sweep, it is worth opening a link to every member. */
 const SPREAD_READS_MIN = 4;
 
-const GONE = "the caller has gone";
-const SHARDED =
-  "this request touches a sharded prefix, and only unsharded keys are served here; " +
-  "narrow it, or use kvcli for those keys (kvadm shard ls lists the prefixes)";
-
 type Reach = Pick<ClientOptions, "onlyEndpoints" | "onlyUnsharded">;
 
 /** Sends each call to a node that can answer it, and retries until it is answered or times out. */
-export class Dispatcher implements LinksHandler {
+export class Dispatcher implements Calls, LinksHandler {
   readonly directory: Directory;
   readonly time = new ClusterTime();
-  /** Each is called when a restored cluster has replaced the one that this client has used. */
   readonly restoreListeners = new Set<() => void>();
   readonly links: Links;
   readonly quorumReads: QuorumReads;
@@ -67,6 +75,7 @@ export class Dispatcher implements LinksHandler {
   readonly #attempts = new SerialMap<Call>();
   readonly #timeouts: AttemptTimeouts;
   readonly #backlog: Backlog;
+  readonly #maps = new MapFetcher(this, () => this.#onNewMap());
   #parked: Call[] = [];
   #backingOff: Call[] = [];
   #lastId = 0;
@@ -77,10 +86,8 @@ export class Dispatcher implements LinksHandler {
   /** No call times out before this. */
   #giveUpMs = Number.POSITIVE_INFINITY;
   #isClosed = false;
-  #isFetchingMap = false;
   /** Replica reads since the last sweep. With enough of them, the client opens links to more members. */
   #replicaReads = 0;
-  /** The session's token: the highest applied slot in any answer. */
   token = 0 as Slot;
 
   constructor(seeds: readonly Address[], system: ClientSystem, reach: Reach = {}) {
@@ -93,12 +100,16 @@ export class Dispatcher implements LinksHandler {
     this.#timeouts = new AttemptTimeouts(directory, this.links);
     this.quorumReads = new QuorumReads({ clock: system.clock, directory, start: (call) => this.start(call) });
     this.#backlog = new Backlog(system.clock, {
-      start: (call) => this.#onTurn(call),
+      start: (call) => this.#dispatch(call, system.clock.nowMs()),
       refuse: (call, reason) => this.#onBacklogRefusal(call, reason),
     });
     this.#lastSweepMs = system.clock.nowMs();
     this.#timer = new TickTimer(system, (lateMs) => this.#tick(lateMs));
     this.planTick(Number.POSITIVE_INFINITY, this.#lastSweepMs);
+  }
+
+  get clusterId(): Uint8Array {
+    return this.links.clusterId;
   }
 
   start(options: CallOptions): Call {
@@ -107,7 +118,7 @@ export class Dispatcher implements LinksHandler {
       call.phase = SETTLED;
       options.fail(
         this.#isClosed
-          ? failure("unavailable", "not_applied", "the client is closed")
+          ? CLOSED
           : failure("overloaded", "not_applied", `${OUTSTANDING_MAX} requests are outstanding already`),
       );
       return call;
@@ -127,12 +138,10 @@ export class Dispatcher implements LinksHandler {
     this.#backlog.noteWait(sender, waitedMs);
   }
 
-  /** Ends a call whose caller has lost interest; `reason` goes into the message. */
   abandon(call: Call, reason: string): void {
     if (call.phase.kind === "settled") return;
-    const isDoubtful = call.options.changes && (call.isDoubtful || call.phase.kind === "sent");
     this.#cancel(call);
-    this.#fail(call, failure("timeout", isDoubtful ? "unknown" : "not_applied", reason));
+    this.#fail(call, givenUp(call, reason));
   }
 
   close(): void {
@@ -214,8 +223,7 @@ export class Dispatcher implements LinksHandler {
   }
 
   #dispatch(call: Call, nowMs: number): void {
-    const { group = GROUP_ZERO } = call.options.target;
-    call.group = typeof group === "number" ? group : group(this.directory.shards.map);
+    call.group = groupOfTarget(call.options.target, this.directory.shards.map);
     const choice = this.directory.choose(call.options.target, call.avoid, nowMs, call.group);
     switch (choice.kind) {
       case "send":
@@ -233,17 +241,9 @@ export class Dispatcher implements LinksHandler {
     }
   }
 
-  /** The call has waited in the backlog, and may be sent now. */
-  #onTurn(call: Call): void {
-    if (call.options.requester?.isOver) this.abandon(call, GONE);
-    else this.#dispatch(call, this.#system.clock.nowMs());
-  }
-
-  /** A gateway or a door passes the refusal on at once. Any other caller has asked this client to keep trying. */
   #onBacklogRefusal(call: Call, refusal: Failure): void {
     this.#backlog.leave(call);
-    if (call.options.requester === undefined) this.#retryLater(call, refusal);
-    else this.#fail(call, verdict(call, refusal));
+    this.#retryLater(call, refusal);
   }
 
   /** After `overloaded` a call keeps its place, or the whole backlog would follow it and be refused too. */
@@ -344,7 +344,7 @@ export class Dispatcher implements LinksHandler {
       return this.#fail(call, verdict(call, failure("bad_request", refusal.outcome, SHARDED)));
     const nowMs = this.#system.clock.nowMs();
     if (call.options.canAskAnew?.(refusal)) return this.#dispatch(call, nowMs);
-    if (isMoved) this.#fetchMap(nowMs);
+    if (isMoved) this.#maps.fetch(nowMs);
     if (
       !refusal.retryable ||
       (isMoved && typeof call.options.target.group !== "function") ||
@@ -359,7 +359,7 @@ export class Dispatcher implements LinksHandler {
     if (refusal.code === "overloaded") return this.#retryLater(call, refusal);
     if (isMoved) return this.#backOff(call, nowMs + MOVED_RETRY_MS);
     // If no node reaches the group, the map may have changed, so fetch it again.
-    if (call.group !== GROUP_ZERO && call.retries > 0) this.#fetchMap(nowMs);
+    if (call.group !== GROUP_ZERO && call.retries > 0) this.#maps.fetch(nowMs);
     const leader = this.directory.leaderOf(call.group);
     if (
       refusal.code === "not_leader" &&
@@ -376,31 +376,11 @@ export class Dispatcher implements LinksHandler {
     this.#backOff(call, nowMs + backOffMs(call.retries, this.#random));
   }
 
-  /** One request for the map serves all calls that wait for a move. */
-  #fetchMap(nowMs: number): void {
-    if (this.#isFetchingMap) return;
-    this.#isFetchingMap = true;
-    const known = this.directory.shards.map.epoch;
-    this.start({
-      target: { kind: "leader" },
-      changes: false,
-      timeoutMs: ATTEMPT_TIMEOUT_MS,
-      giveUpMs: nowMs + ATTEMPT_TIMEOUT_MS,
-      request: (id, timeoutMs) => ({ kind: "map", id, timeoutMs, known, consistency: LINEARIZABLE }),
-      settle: ({ body }) => {
-        this.#isFetchingMap = false;
-        if (body.kind !== "shards" || body.content.length === 0) return;
-        this.directory.learnMap(body.content);
-        if (this.directory.shards.map.epoch === known) return;
-        for (const call of this.#backingOff)
-          if (call.phase.kind === "backing-off" && call.lastFailure?.code === "moved")
-            call.phase = { kind: "backing-off", untilMs: 0 };
-        this.#wakeBackedOff(this.#system.clock.nowMs());
-      },
-      fail: () => {
-        this.#isFetchingMap = false;
-      },
-    });
+  #onNewMap(): void {
+    for (const call of this.#backingOff)
+      if (call.phase.kind === "backing-off" && call.lastFailure?.code === "moved")
+        call.phase = { kind: "backing-off", untilMs: 0 };
+    this.#wakeBackedOff(this.#system.clock.nowMs());
   }
 
   #finish(call: Call): void {
@@ -484,7 +464,6 @@ export class Dispatcher implements LinksHandler {
       if (nowMs >= call.options.giveUpMs) this.#timeOut(call);
       else if (call.phase.kind === "sent" && this.#timeouts.isLost(call, call.phase, nowMs))
         this.#tryElsewhere(call, call.phase.node, nowMs);
-      else if (call.phase.kind === "queued" && call.options.requester?.isOver) this.abandon(call, GONE);
     }
     this.links.watchSilence(nowMs);
     this.#dispatchParked(nowMs);

@@ -6,7 +6,7 @@ import { LINEARIZABLE, STALE } from "../../core/wire/request-messages.ts";
 import type { Requester, RequestOptions } from "../options.ts";
 import type { Answered } from "../replies.ts";
 import { type Call, type CallOptions, verdictOnRepeat } from "./call.ts";
-import type { Dispatcher } from "./dispatcher.ts";
+import type { Calls } from "./calls.ts";
 import type { Round } from "./quorum-reads.ts";
 import type { Target } from "./target.ts";
 import type { IdOptions, Mutation, Writer } from "./writer.ts";
@@ -20,7 +20,7 @@ export interface AskOptions extends RequestOptions, Pick<CallOptions, "takesPart
 
 /** The parts of a client that its exchanges use. */
 export interface ExchangeContext {
-  readonly dispatcher: Dispatcher;
+  readonly calls: Calls;
   readonly writer: Writer;
   /** The principal for which a restricted view writes. A node accepts this only from its own HTTP gateway. */
   readonly principal: string | undefined;
@@ -82,11 +82,11 @@ abstract class Exchange<Answer> implements CallOptions {
 
   protected start(): void {
     if (this.#signal?.aborted === true) this.fail(failure("timeout", "not_applied", ABORTED));
-    else this.#call = this.context.dispatcher.start(this);
+    else this.#call = this.context.calls.start(this);
   }
 
   protected abort(): void {
-    if (this.#call !== undefined) this.context.dispatcher.abandon(this.#call, ABORTED);
+    if (this.#call !== undefined) this.context.calls.abandon(this.#call, ABORTED);
   }
 
   protected end(outcome: Answer | KvdError): void {
@@ -140,7 +140,7 @@ export class Get extends Exchange<Reply> {
   constructor(context: ExchangeContext, target: Target, options: AskOptions, key: Uint8Array) {
     super(context, target, options);
     this.#key = key;
-    this.#round = context.dispatcher.quorumReads.join();
+    this.#round = context.calls.quorumReads?.join();
   }
 
   request(id: number, timeoutMs: number): Request {
@@ -150,8 +150,8 @@ export class Get extends Exchange<Reply> {
 
   settle(reply: Reply): void {
     const round = this.#round;
-    if (round === undefined) return this.end(reply);
-    const { quorumReads } = this.context.dispatcher;
+    const { quorumReads } = this.context.calls;
+    if (round === undefined || quorumReads === undefined) return this.end(reply);
     if (!round.hasEnded) return quorumReads.waitFor(round, this.giveUpMs, () => this.settle(reply));
     const { id, body, applied, revision, leader, servedBy } = reply;
     if (round.confirms(applied))

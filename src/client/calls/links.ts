@@ -15,7 +15,6 @@ import type {
   TransportFactory,
   TransportService,
 } from "../../core/transport/service.ts";
-import { isStreamLink } from "../../core/transport/stream-transport.ts";
 import { decodeReply, encodeRequest } from "../../core/wire/client-codec.ts";
 import { decodeHelloReply, encodeHello } from "../../core/wire/members/hello-codec.ts";
 import type { AnswerOf, Reply } from "../../core/wire/reply-messages.ts";
@@ -224,8 +223,6 @@ export class Links implements LinkHandler {
     for (const node of this.#directory.nodes()) {
       if (node.phase.kind !== "up" || node.outstanding === 0) continue;
       const { link } = node.phase;
-      // A stream loses nothing, so a new link would only repeat what the node still holds.
-      if (isStreamLink(link)) continue;
       const limits = node.patience.limits(node.outstanding > node.longPolls, node.quietSinceMs);
       const { probeMs, silenceMs } = limits;
       const quietMs = nowMs - node.quietSinceMs;

@@ -26,6 +26,10 @@ export type Target = (
   readonly scope?: Scope;
 };
 
+export function groupOfTarget({ group = GROUP_ZERO }: Target, map: ShardMap): GroupId {
+  return typeof group === "number" ? group : group(map);
+}
+
 /** The same target, in the group that serves this key. */
 export function atKey({ kind }: { readonly kind: "leader" | "replica" }, key: Uint8Array): Target {
   return { kind, group: (map) => ownerOf(map, key) };

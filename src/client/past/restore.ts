@@ -176,7 +176,7 @@ export class Restore {
   }
 
   #groupOf(key: Uint8Array): number {
-    const { map } = this.#source.dispatcher.directory.shards;
+    const { map } = this.#source.calls.directory.shards;
     const [share] = sectionsOf(map.prefixes, keyAccess("write", key)).flatMap((one) => sharesOf(map, one));
     return present(share, "every key lies in a group").group;
   }
@@ -210,7 +210,7 @@ export class Restore {
   /** The end of a lease fails the whole request that names it. */
   #goTogether(first: Difference, other: Difference): boolean {
     if ((first.before?.leaseId ?? 0) !== (other.before?.leaseId ?? 0)) return false;
-    const { prefixes } = this.#source.dispatcher.directory.shards.map;
+    const { prefixes } = this.#source.calls.directory.shards.map;
     if (prefixes.length === 0) return true;
     return "kind" in locateTogether(prefixes, [keyAccess("write", first.key), keyAccess("write", other.key)]);
   }

@@ -6,7 +6,7 @@ import { LINEARIZABLE, type Request } from "../../core/wire/request-messages.ts"
 import { misuse, objectOf, wholeNumber } from "../arguments/misuse.ts";
 import { wallMsOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";
-import type { Dispatcher } from "../calls/dispatcher.ts";
+import type { Calls } from "../calls/calls.ts";
 import { expectBody } from "../calls/exchange.ts";
 import { type Share, sectionsOf, sharesOf } from "../calls/sections.ts";
 import type { PastPoint, RequestOptions, Revisions, RevisionsOptions } from "../options.ts";
@@ -20,7 +20,7 @@ const MOVED =
 
 export interface PastSource {
   readonly caller: Caller;
-  readonly dispatcher: Pick<Dispatcher, "directory">;
+  readonly calls: Pick<Calls, "directory">;
   readonly shards: Pick<Shards, "view">;
 }
 
@@ -33,7 +33,7 @@ export async function layoutOf(
   how: RequestOptions,
 ): Promise<Layout> {
   await source.shards.view(how);
-  const { map } = source.dispatcher.directory.shards;
+  const { map } = source.calls.directory.shards;
   return sectionsOf(map.prefixes, interval).map((section) => sharesOf(map, section));
 }
 

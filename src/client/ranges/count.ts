@@ -21,14 +21,14 @@ const PAGE = { limit: RANGE_PAGE_KEYS_MAX, bytesMax: RANGE_PAGE_BYTES_MAX, keysO
 
 /** Counts the keys of a range. Each group counts its share at one revision. */
 export async function countKeys(source: RangeSource, options: CountOptions): Promise<CountReply> {
-  const { caller, dispatcher, clock, timers } = source;
+  const { caller, calls, clock, timers } = source;
   consistencyOf(options, READ_NAMES.count);
   const { start: first, end } = intervalOf(options);
   const namesRevision = options.revision !== undefined || (options.minRevision ?? 0) > 0;
   const parts: CountReply[] = [];
   let movedSinceMs: number | undefined;
   for (let start: Uint8Array | undefined = first; start !== undefined; ) {
-    const { map } = dispatcher.directory.shards;
+    const { map } = calls.directory.shards;
     const rest: KeyInterval = { start, end };
     // Home refuses this with the reason: each group counts its own revisions.
     const isRefused: boolean = namesRevision && locate(map.prefixes, rest).kind === "spread";
@@ -50,7 +50,7 @@ export async function countKeys(source: RangeSource, options: CountOptions): Pro
 
 /** A large share takes several requests. The later ones name the revision of the first, if the keys share one order. */
 async function countShare(
-  { caller, dispatcher }: RangeSource,
+  { caller, calls }: RangeSource,
   { start: first, end, ...routing }: Share,
   options: CountOptions,
 ): Promise<CountReply> {
@@ -65,7 +65,7 @@ async function countShare(
       ...question,
       id,
       timeoutMs,
-      consistency: consistency(dispatcher.token),
+      consistency: consistency(calls.token),
     });
     const reply = await caller.ask({ ...readTarget(options), ...routing }, request, options);
     const { items, more, nextKey, counted } = expectBody(reply, "range");

@@ -38,7 +38,7 @@ export async function listPage(
   query: ListQuery,
   options: ReadOptions,
 ): Promise<ListPage> {
-  const { caller, dispatcher } = source;
+  const { caller, calls } = source;
   const consistency = consistencyOf(options, READ_NAMES.floor);
   const request = (id: number, timeoutMs: number): Request => {
     return {
@@ -46,7 +46,7 @@ export async function listPage(
       id,
       timeoutMs,
       bytesMax: RANGE_PAGE_BYTES_MAX,
-      consistency: consistency(dispatcher.token),
+      consistency: consistency(calls.token),
       ...query,
     };
   };

@@ -15,7 +15,7 @@ import { revisionOf } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import { atOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";
-import type { Dispatcher } from "../calls/dispatcher.ts";
+import type { Calls } from "../calls/calls.ts";
 import { expectBody } from "../calls/exchange.ts";
 import { pause } from "../calls/pause.ts";
 import type { Share } from "../calls/sections.ts";
@@ -34,7 +34,7 @@ const SHARE_KEYS_MIN = 8;
 
 export interface RangeSource {
   readonly caller: Caller;
-  readonly dispatcher: Pick<Dispatcher, "token" | "directory">;
+  readonly calls: Pick<Calls, "token" | "directory">;
   readonly clock: Clock;
   readonly timers: Timers;
 }
@@ -63,7 +63,7 @@ export class Ranges {
   }
 
   async page(options: RangeOptions): Promise<RangePage> {
-    const { caller, dispatcher, clock } = this.#source;
+    const { caller, calls, clock } = this.#source;
     const consistency = consistencyOf(options, READ_NAMES.range);
     const interval = intervalOf(options);
     const fixed = {
@@ -80,13 +80,13 @@ export class Ranges {
         end,
         ...size,
         ...fixed,
-        consistency: consistency(dispatcher.token),
+        consistency: consistency(calls.token),
       });
       return caller.ask({ ...readTarget(options), ...routing }, request, how);
     };
     const size = { limit: options.limit ?? PAGE_KEYS, bytesMax: options.bytesMax ?? PAGE_BYTES };
     const endMs = clock.nowMs() + (options.timeoutMs ?? caller.timeoutMs);
-    const { map } = dispatcher.directory.shards;
+    const { map } = calls.directory.shards;
     const location = locate(map.prefixes, interval);
     // A read with a revision goes to the home group, which refuses it for a sharded range, because each group counts its
     // own revisions.
@@ -138,7 +138,7 @@ export class Ranges {
     { limit, bytesMax }: PageSize,
     { read, deadline }: { readonly read: ReadShare; readonly deadline: Deadline },
   ): Promise<Stretch | undefined> {
-    const { map } = this.#source.dispatcher.directory.shards;
+    const { map } = this.#source.calls.directory.shards;
     const [section = interval, following] = sectionsOf(map.prefixes, interval);
     const shares = sharesOf(map, section);
     const part = SHARE_MARGIN / shares.length;

@@ -71,7 +71,7 @@ async function readLargest(reading: Reading, limit: number): Promise<UsageReply>
 
 /** Reads one group after another, so that a sum never keeps more than one node busy. */
 async function readAll(reading: Reading): Promise<Answered & FreshAnswer> {
-  const { map } = reading.source.dispatcher.directory.shards;
+  const { map } = reading.source.calls.directory.shards;
   const shares = sectionsOf(map.prefixes, intervalOf(reading.options)).flatMap((one) => sharesOf(map, one));
   const answers: (Answered & FreshAnswer)[] = [];
   for (const share of shares) answers.push(await readShare(reading, share));
@@ -90,7 +90,7 @@ async function readShare(
       ...question,
       id,
       timeoutMs,
-      consistency: consistency(source.dispatcher.token),
+      consistency: consistency(source.calls.token),
     });
     const reply = await source.caller.ask({ ...readTarget(options), ...routing }, request, options);
     const { usage } = expectBody(reply, "range");

@@ -14,7 +14,7 @@ const CALM_SWEEP_MS = 250;
 /** A refusal leaves this long before the deadline, so that the caller learns that nothing has happened. */
 const NOTICE_MS = 2 * SWEEP_MS;
 /** A wait of this length counts as overload. */
-const OVERLOAD_MS = 500;
+export const OVERLOAD_MS = 500;
 /**
  * A connection with fewer requests than this, of which none waits, is light. Its small requests start at once, but no more
  * than this many of one sender.

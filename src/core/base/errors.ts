@@ -101,6 +101,25 @@ export function failure(code: ErrorCode, outcome: Outcome, message: string): Fai
   return { code, outcome, retryable: isRetryable(code), message };
 }
 
+/** These refusals come from applying the log, so they hold for all attempts of a request. */
+export const ANSWERS_OF_THE_LOG: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+  "sequence_reused",
+  "expired",
+  "bad_value",
+  "condition_failed",
+  "fenced",
+  "lease_not_found",
+  "lease_exists",
+  "principal_not_found",
+  "principal_exists",
+  "result_too_large",
+]);
+
+/** The refusal of a change of which an earlier attempt may have been executed. */
+export function afterDoubt(refusal: Failure): Failure {
+  return ANSWERS_OF_THE_LOG.has(refusal.code) ? refusal : { ...refusal, outcome: "unknown" };
+}
+
 /**
  * For a condition that did not hold. The log itself gives this answer, so no attempt of the request has
  * changed anything.

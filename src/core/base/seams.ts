@@ -129,8 +129,8 @@ export interface Network {
 
 /** Carries messages to and from one other process of this machine, in order and without loss. */
 export interface MessageStream {
-  /** Queues the message that has these two parts. `rest` must not change afterwards. */
-  send(firstByte: number, rest: Uint8Array): void;
+  /** Queues the message that has these two parts. Neither must change afterwards. */
+  send(head: Uint8Array, body: Uint8Array): void;
   /** Nothing leaves before this, so the messages of an iteration share one system call. */
   flush(): void;
   readonly unsentBytes: number;

@@ -4,7 +4,8 @@ import type { Credentials, Remote } from "./handshake/keyring.ts";
 import type { LinkHandler, LinkId, LinkStats, TransportService, Urgency, Withdrawable } from "./service.ts";
 
 /** The first byte of each message on the stream. */
-const [HELLO, WELCOME, PAYLOAD, CLOSE] = [1, 2, 3, 4];
+export const [HELLO, WELCOME, PAYLOAD] = [1, 2, 3];
+const PAYLOAD_HEAD = Uint8Array.of(PAYLOAD);
 /** With this much unsent, the other end has stopped reading, and further payloads are refused. */
 export const UNSENT_BYTES_MAX = 32 * 1024 * 1024;
 /** The links of a stream count down from here, so that no other link has their ids. */
@@ -24,18 +25,16 @@ export function isStreamLink(link: LinkId): boolean {
 }
 
 /**
- * Adds one link over a stream to a transport. The stream is private and loses nothing, so this link needs no cipher,
- * fragments, acknowledgements or retransmission. A new hello replaces the link, as after a restart of the other process.
+ * Adds the link of the front to a node's transport. Its stream is private and loses nothing, so this link needs no cipher,
+ * fragments, acknowledgements or retransmission. It lasts from the hello of a front process until that process ends.
  */
 export class StreamTransport implements TransportService {
   readonly #datagrams: TransportService;
   readonly #peer: StreamPeer;
   readonly #handler: LinkHandler;
-  /** The latest link, and its state. */
+  /** The latest link. */
   #link = FIRST_LINK as LinkId;
-  #state: "down" | "opening" | "up" = "down";
-  /** Links that this side has closed. The handler hears of them at the next tick. */
-  readonly #closed: LinkId[] = [];
+  #isOpen = false;
 
   constructor(datagrams: TransportService, peer: StreamPeer, handler: LinkHandler) {
     this.#datagrams = datagrams;
@@ -44,19 +43,11 @@ export class StreamTransport implements TransportService {
   }
 
   connect(to: Address, hello: Uint8Array, nowMs: number, credentials?: Credentials): LinkId {
-    const { stream, address } = this.#peer;
-    if (to.host !== address.host || to.port !== address.port)
-      return this.#datagrams.connect(to, hello, nowMs, credentials);
-    stream.send(HELLO, hello);
-    this.#state = "opening";
-    return --this.#link as LinkId;
+    return this.#datagrams.connect(to, hello, nowMs, credentials);
   }
 
   close(link: LinkId): void {
-    if (link !== this.#link || this.#state === "down") return this.#datagrams.close(link);
-    this.#peer.stream.send(CLOSE, EMPTY_BYTES);
-    this.#state = "down";
-    this.#closed.push(link);
+    this.#datagrams.close(link);
   }
 
   sendDatagram(link: LinkId, payload: Uint8Array): void {
@@ -68,30 +59,19 @@ export class StreamTransport implements TransportService {
     if (!this.#isUp(link)) return this.#datagrams.sendMessage(link, payload, about, urgency);
     const { stream } = this.#peer;
     if (stream.unsentBytes + payload.length > UNSENT_BYTES_MAX) return false;
-    stream.send(PAYLOAD, payload);
+    stream.send(PAYLOAD_HEAD, payload);
     return true;
   }
 
   receive(message: Uint8Array, from: Address, nowMs: number): void {
     if (from !== this.#peer.address) return this.#datagrams.receive(message, from, nowMs);
     const body = message.subarray(1);
-    switch (message[0]) {
-      case PAYLOAD:
-        if (this.#state === "up") this.#handler.onPayload(this.#link, body);
-        return;
-      case HELLO:
-        return this.#onHello(body);
-      case WELCOME:
-        if (this.#state === "opening") this.#onUp(body, true);
-        return;
-      default:
-        // The other side has closed the link, or its process has ended.
-        return this.#onDown();
-    }
+    if (message[0] === HELLO) this.#onHello(body);
+    else if (message.length === 0) this.#onDown();
+    else if (this.#isOpen) this.#handler.onPayload(this.#link, body);
   }
 
   tick(nowMs: number): void {
-    for (const link of this.#closed.splice(0)) this.#handler.onDown(link, "closed", EMPTY_BYTES);
     this.#datagrams.tick(nowMs);
   }
 
@@ -153,7 +133,7 @@ export class StreamTransport implements TransportService {
   }
 
   #isUp(link: LinkId): boolean {
-    return link === this.#link && this.#state === "up";
+    return link === this.#link && this.#isOpen;
   }
 
   #onHello(hello: Uint8Array): void {
@@ -161,19 +141,15 @@ export class StreamTransport implements TransportService {
     this.#onDown();
     const admission = this.#handler.admit(hello, address, remote);
     if (admission.kind !== "accept") return;
-    stream.send(WELCOME, admission.reply);
+    stream.send(Uint8Array.of(WELCOME), admission.reply);
     this.#link--;
-    this.#onUp(hello, false);
-  }
-
-  #onUp(body: Uint8Array, isInitiator: boolean): void {
-    this.#state = "up";
-    this.#handler.onUp(this.#link, body, this.#peer.address, isInitiator);
+    this.#isOpen = true;
+    this.#handler.onUp(this.#link, hello, address, false);
   }
 
   #onDown(): void {
-    if (this.#state === "down") return;
-    this.#state = "down";
+    if (!this.#isOpen) return;
+    this.#isOpen = false;
     this.#handler.onDown(this.#link, "closed_by_peer", EMPTY_BYTES);
   }
 }

@@ -1,12 +1,19 @@
 import { Client } from "../../client/client.ts";
+import { streamClients } from "../../client/stream-client.ts";
+import { present } from "../../core/base/assert.ts";
+import { EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { type Failure, KvdError } from "../../core/base/errors.ts";
+import type { MessageStream } from "../../core/base/seams.ts";
 import { Endpoint } from "../../core/transport/endpoint.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
-import { payloadKind } from "../../core/wire/payload.ts";
+import { PAYLOAD } from "../../core/transport/stream-transport.ts";
+import { decodeCall } from "../../core/wire/clients/call-codec.ts";
+import { MESSAGE_TYPE, payloadKind } from "../../core/wire/payload.ts";
 import { Trace } from "../trace.ts";
 import { credentialsOf, keysOfNodes } from "../world/encrypted-transport.ts";
 import { clientHost, type Host } from "../world/host.ts";
 import { genesisOf, Member, type MemberOptions } from "../world/member.ts";
+import { MemoryStream } from "../world/memory-stream.ts";
 import { Scheduler, type SeededRun } from "../world/scheduler.ts";
 import { SeededRandom } from "../world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../world/simulated-network.ts";
@@ -18,6 +25,8 @@ import { type TransportWatcher, watchedTransport } from "../world/watched-transp
  */
 const MESSAGE_MS = 0.05;
 const BYTES_PER_MS = { request: 24_000, other: 8_000, reply: 1_000 };
+/** A message on the front's stream needs no packets and no cipher. Only the search for a range costs the same. */
+const STREAM_SHARE = 0.25;
 const KEY_EXCHANGE_MS = 2;
 const MEMBERS = 3;
 const CLIENT_PORT_FIRST = 20_000;
@@ -36,6 +45,8 @@ export class SlowCluster {
   readonly host: Host;
   readonly network: SimulatedNetwork;
   readonly #run: SeededRun;
+  /** For each member, the end of the stream that its front holds. */
+  readonly #fronts = new Map<Host, MemoryStream>();
   #clients = 0;
 
   constructor(run: SeededRun, { isSwallowed = () => false, ...options }: SlowClusterOptions) {
@@ -64,6 +75,7 @@ export class SlowCluster {
         ...shared,
         keys,
         openTransport,
+        openFront: (host) => this.#openFront(host),
         random: random.fork(),
       });
       member.start();
@@ -90,6 +102,35 @@ export class SlowCluster {
       { endpoints: members.map(({ address }) => address), onlyEndpoints: true },
       { network, openTransport, credentials, crypto, clock: host, timers: host, random: this.random.fork() },
     );
+  }
+
+  /** The client of a member's front. */
+  front({ host: memberHost, address }: Member): Client {
+    const { host } = this;
+    const stream = present(this.#fronts.get(memberHost), "the member has started");
+    stream.timers = host;
+    return streamClients(stream, address, { clock: host, timers: host, random: this.random.fork() }).client;
+  }
+
+  #openFront(host: Host): ReturnType<NonNullable<MemberOptions["openFront"]>> {
+    const stream = new MemoryStream(host);
+    this.#fronts.set(host, stream.other);
+    const charge = (payload: Uint8Array): void =>
+      host.processor.charge(costMsOf(payload) * (payload[0] === MESSAGE_TYPE.rangeReply ? 1 : STREAM_SHARE));
+    const doorStream: MessageStream = {
+      unsentBytes: 0,
+      flush: () => stream.flush(),
+      send: (head, body) => {
+        charge(body);
+        stream.send(head, body);
+      },
+      onMessage: (handler) =>
+        stream.onMessage((message) => {
+          if (message[0] === PAYLOAD) charge(decodeCall(message.subarray(1)).payload);
+          handler(message);
+        }),
+    };
+    return { doorStream, localPrincipal: { id: "(front)", verifier: EMPTY_BYTES } };
   }
 
   /** Runs one step after the other, beside the story. */

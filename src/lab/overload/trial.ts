@@ -1,5 +1,5 @@
 import type { Client } from "../../client/client.ts";
-import type { RequestOptions } from "../../client/options.ts";
+import type { Requester, RequestOptions } from "../../client/options.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
 import { decodeReply, encodeReply } from "../../core/wire/client-codec.ts";
 import { failureOfTrial } from "../founding-trial.ts";
@@ -39,9 +39,11 @@ export class OverloadTrial {
   readonly #oracle = new OverloadOracle();
   readonly #cluster: SlowCluster;
   readonly #burst: (typeof BURSTS)[number];
-  /** The gateway's connection that sends the burst. Its `isOver` ends every loop of the trial. */
-  readonly #requester = { sender: HOG, connection: "busy", isOver: false };
+  /** The gateway's connection that sends the burst. */
+  readonly #busy = {};
   readonly #aborts: AbortController[] = [];
+  /** Ends every loop of the trial. */
+  #isOver = false;
 
   constructor(run: SeededRun) {
     this.#run = run;
@@ -64,7 +66,7 @@ export class OverloadTrial {
     await this.#found();
     // A client repeats soonest at a node that has to forward.
     const member = random.pick(members.filter(({ isServing }) => from !== "old crowd" || !isServing));
-    const first = this.#hog(member);
+    const first = from === "gateway" ? this.#cluster.front(member) : this.#hog(member);
     await this.#startBystanders(first, member);
     this.#startCalls(first, CALM_CALLS);
     const calmRate = await this.#rateOver(PHASES.calm);
@@ -77,7 +79,7 @@ export class OverloadTrial {
     oracle.judgeBurst(calmRate, await this.#rateOver(PHASES.burst));
     oracle.judgeAlarms(alarms(), HOG);
 
-    this.#requester.isOver = true;
+    this.#isOver = true;
     for (const abort of this.#aborts) abort.abort();
     await host.sleep(PHASES.draining);
     // A client of 0.3.0 does not tell the node that its caller has gone.
@@ -114,17 +116,27 @@ export class OverloadTrial {
   async #startBystanders(hog: Client, member: Member): Promise<void> {
     const other = this.#cluster.client(BYSTANDER, [member]);
     const sibling = this.#burst.from === "gateway" ? hog : this.#cluster.client(HOG, [member]);
-    const requester = this.#requester;
+    const quiet = {};
+    const on = (connection: object) => ({ requester: { sender: HOG, connection, isOver: false } });
     const { leaseId } = await hog.grantLease({ ttlMs: LEASE_MS });
-    const onSameConnection = this.#burst.from === "gateway" ? { requester } : {};
-    this.#probe("renewals never wait behind data", () => hog.keepLeaseAlive(leaseId, onSameConnection));
-    this.#probe("checks of health never wait behind data", () => hog.floor(onSameConnection));
+    this.#probe("renewals never wait behind data", () => hog.keepLeaseAlive(leaseId, on(this.#busy)));
+    this.#probe("checks of health never wait behind data", () => hog.floor(on(this.#busy)));
     this.#probe("principals share a node fairly", () =>
       Promise.all([other.put("small", "v"), other.get("small")]),
     );
-    this.#probe("connections share a node fairly", () =>
-      sibling.get("small", { requester: { ...requester, connection: "quiet" } }),
-    );
+    this.#probe("connections share a node fairly", () => sibling.get("small", on(quiet)));
+  }
+
+  /** Each call through the front has a requester of its own. */
+  #newRequester(): Requester {
+    const trial = this;
+    return {
+      sender: HOG,
+      connection: this.#busy,
+      get isOver() {
+        return trial.#isOver;
+      },
+    };
   }
 
   #probe(rule: string, call: () => Promise<unknown>): void {
@@ -142,19 +154,20 @@ export class OverloadTrial {
     for (let index = 0; index < count; index++) {
       const abort = new AbortController();
       this.#aborts.push(abort);
-      const caller =
-        this.#burst.from === "gateway" ? { requester: this.#requester } : { signal: abort.signal };
-      const options: RequestOptions = { ...caller, timeoutMs: TIMEOUT_MS };
-      const call = () =>
-        this.#burst.of === "puts"
+      const call = () => {
+        const caller =
+          this.#burst.from === "gateway" ? { requester: this.#newRequester() } : { signal: abort.signal };
+        const options: RequestOptions = { ...caller, timeoutMs: TIMEOUT_MS };
+        return this.#burst.of === "puts"
           ? client.put("large", VALUE, options)
           : client.range({ ...options, prefix: "large" });
+      };
       this.#repeat(async () => this.#oracle.onEnded(await failureOf(call())));
     }
   }
 
   #repeat(step: () => Promise<void>): void {
-    this.#cluster.repeat(step, () => this.#requester.isOver);
+    this.#cluster.repeat(step, () => this.#isOver);
   }
 
   async #rateOver(ms: number): Promise<number> {

@@ -15,7 +15,7 @@ import type { TransportFactory } from "../../core/transport/service.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
 import { KvdNode } from "../../node/runtime/node.ts";
-import type { NodeOptions } from "../../node/runtime/node-deps.ts";
+import type { NodeDeps, NodeOptions } from "../../node/runtime/node-deps.ts";
 import type { NodeRecorder } from "../../node/runtime/node-recorder.ts";
 import { SNAPSHOT_PERIOD } from "../../node/runtime/state/snapshots/snapshot-maker.ts";
 import type { Step } from "../../node/runtime/step.ts";
@@ -51,6 +51,8 @@ export interface MemberOptions extends WorldContext {
   /** How much of the log a node keeps for others, and how often it makes a snapshot. */
   readonly keeping?: Pick<NodeOptions, "tail" | "snapshotPeriod" | "windowSlots">;
   readonly sizes?: Sizes;
+  /** Makes the node's end of the stream to its front, if it has one. */
+  readonly openFront?: (host: Host) => Pick<NodeDeps, "doorStream" | "localPrincipal">;
   /** Called when a process has opened its disk, and after each piece of a flush, which readers must not see yet. */
   readonly checkState?: () => void;
   /** Called when the process is gone, whatever ended it. */
@@ -289,6 +291,7 @@ export class Member {
           if (level === "error") throw new Violation("no error is logged", `${this.name}: ${event}`);
         },
         keys: this.#options.keys,
+        ...this.#options.openFront?.(host),
         isSameHost: isLoopback,
         disk: () => this.storage.space(),
         onStep: (step) => this.#onStep(step),

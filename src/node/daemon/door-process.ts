@@ -3,7 +3,7 @@
 import { closeSync, readdirSync, readlinkSync, writeFileSync } from "node:fs";
 import { Socket } from "node:net";
 import { formatEndpoint } from "../../client/endpoint-text.ts";
-import { streamClient } from "../../client/stream-client.ts";
+import { streamClients } from "../../client/stream-client.ts";
 import { unreachable } from "../../core/base/assert.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address } from "../../core/base/seams.ts";
@@ -11,7 +11,6 @@ import { DoorServer } from "../../front/etcd/server/door-server.ts";
 import type { NodeView } from "../../front/etcd/server/local-node.ts";
 import { SocketStream } from "../../system/io/socket-stream.ts";
 import { SystemClock } from "../../system/io/system-clock.ts";
-import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../system/io/system-random.ts";
 import { SystemTimers } from "../../system/io/system-timers.ts";
 import { snapshotMethod } from "../../tools/migration/snapshot/snapshot-service.ts";
@@ -32,12 +31,7 @@ async function open({ config, address, dataDirectory, hasKeys }: DoorSetup): Pro
   const stream = new SocketStream();
   stream.attach(new Socket({ fd: STREAM_DESCRIPTOR }));
   const [clock, timers] = [new SystemClock(), new SystemTimers()];
-  const client = streamClient(stream, address, {
-    clock,
-    timers,
-    random: new SystemRandom(),
-    crypto: new SystemCrypto(),
-  });
+  const { unsharded: client } = streamClients(stream, address, { clock, timers, random: new SystemRandom() });
   const onFault = (error: unknown): void => {
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
     log("error", "etcd_fault", { detail: detail.replaceAll("\n", " | ") });

@@ -1,6 +1,7 @@
 import { GROUP_ZERO, type NodeId, type Slot } from "../../core/base/ids.ts";
 import { UNLEARNED_ENTRIES_MAX, WINDOW_SLOTS } from "../../core/base/limits.ts";
 import type { LinkId } from "../../core/transport/service.ts";
+import { isStreamLink } from "../../core/transport/stream-transport.ts";
 import { decodePeer } from "../../core/wire/members/peer-codec.ts";
 import { decodeRest } from "../../core/wire/members/rest-codec.ts";
 import { decodeSnapshotMessage } from "../../core/wire/members/snapshot-codec.ts";
@@ -36,7 +37,7 @@ export class Inbox {
   }
 
   take(link: LinkId, payload: Uint8Array): UrgentMessage | undefined {
-    const kind = payloadKind(payload);
+    const kind = isStreamLink(link) ? "request" : payloadKind(payload);
     if (kind === "request" && this.#arrival?.link === link)
       return void this.#router.onRequest(this.#arrival, payload);
     const { peers } = this.#members;

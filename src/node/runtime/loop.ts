@@ -235,7 +235,8 @@ export class Loop {
       this.#ticker.wake();
     }
     const { leftMs } = this.#context.homeRest;
-    if (!home.isIdle || isAwake || this.#context.commits.isWriting) this.#ticker.wake();
+    if (!home.isIdle || isAwake || this.#context.commits.isWriting || this.#parts.router.isWaiting)
+      this.#ticker.wake();
     else if (hasSentHeartbeat || leftMs > 0 || this.#context.roster.members.length === 1)
       this.#ticker.rest(leftMs + (home.isLeading ? LEADER_REST_MS : FOLLOWER_REST_MS));
   }

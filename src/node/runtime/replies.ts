@@ -8,6 +8,7 @@ import { OWN_LINK } from "./access/link-rights.ts";
 import type { Meter } from "./health/load.ts";
 import type { NodeContext } from "./node-context.ts";
 import type { AnswerObserver } from "./node-recorder.ts";
+import type { FrontCall } from "./requests/front-calls.ts";
 
 /** Where an answer goes: a link, and the asker's own number for the request. */
 export interface Origin {
@@ -19,6 +20,8 @@ export interface Origin {
   readonly onAnswer?: AnswerObserver | undefined;
   /** Counts the bytes of the answer, if a client has sent the request to this node. */
   readonly meter?: Meter | undefined;
+  /** Set if the front has asked. It sees each refusal first. */
+  readonly call?: FrontCall | undefined;
   /** Set once a read has the state that it needs, and only waits for this node's time. */
   isAnswerable?: boolean;
   /** The entrance sets this while it holds the request. It gets the reply, and its encoded size. */
@@ -33,6 +36,12 @@ export interface ReplyHead {
   revision: number;
   leader: LeaderHint | undefined;
 }
+
+const UNDELIVERABLE = failure(
+  "overloaded",
+  "unknown",
+  "too many earlier replies are still waiting for delivery; try again later",
+);
 
 /** Answers the requests that are about one group. */
 export class Replies {
@@ -72,28 +81,39 @@ export class Replies {
   passOn(origin: Origin, { body, applied, revision, leader, freshness }: Reply): void {
     const { name: servedBy } = this.#context;
     this.#measure(origin, body);
-    if (origin.link === OWN_LINK) return;
-    this.#transmit(origin, { id: origin.id, body, applied, revision, leader, servedBy, freshness });
+    this.#deliver(origin, { id: origin.id, body, applied, revision, leader, servedBy, freshness });
+  }
+
+  #send(origin: Origin, body: ReplyBody, freshness?: Freshness): boolean {
+    const { applied, revision, leader } = this.head;
+    const { name: servedBy } = this.#context;
+    return this.#deliver(origin, { id: origin.id, body, applied, revision, leader, servedBy, freshness });
   }
 
   /** False when the link takes no answer at all. */
-  #send(origin: Origin, body: ReplyBody, freshness?: Freshness): boolean {
-    if (origin.link === OWN_LINK || this.#isSent(origin, body, freshness)) return true;
+  #deliver(origin: Origin, reply: Reply): boolean {
+    if (origin.link === OWN_LINK || this.#transmit(origin, reply)) return true;
     this.#context.counters.add("reply_undeliverable");
-    // Where there is no room for a long answer there may be for a short one.
-    const message = "too many earlier replies are still waiting for delivery; try again later";
-    return this.#isSent(origin, { kind: "failure", failure: failure("overloaded", "unknown", message) });
+    // A link that cannot take a long answer may still take a short one.
+    return this.#transmit(origin, {
+      ...reply,
+      body: { kind: "failure", failure: UNDELIVERABLE },
+      freshness: undefined,
+    });
   }
 
-  /** False when the link has no room for it, or is gone. */
-  #isSent(origin: Origin, body: ReplyBody, freshness?: Freshness): boolean {
-    const { applied, revision, leader } = this.head;
-    const { name: servedBy } = this.#context;
-    return this.#transmit(origin, { id: origin.id, body, applied, revision, leader, servedBy, freshness });
-  }
-
-  #transmit({ link, meter, onReplied }: Origin, reply: Reply): boolean {
-    const payload = encodeReply(reply);
+  /** False when the link is full, or gone. */
+  #transmit({ link, meter, onReplied, call }: Origin, reply: Reply): boolean {
+    let told = reply;
+    if (call !== undefined && reply.body.kind === "failure") {
+      const last = call.onRefusal(reply.body.failure);
+      if (last === undefined) {
+        onReplied?.(reply, 0);
+        return true;
+      }
+      told = { ...reply, body: { kind: "failure", failure: last } };
+    }
+    const payload = encodeReply(told);
     const urgency = reply.body.kind === "chunk" ? "background" : "prompt";
     const isSent = this.#context.transport.sendMessage(link, payload, undefined, urgency);
     meter?.addBytes(payload.length);

@@ -6,6 +6,8 @@ import type { MessageStream } from "../../core/base/seams.ts";
 
 /** Each message follows its length. */
 const LENGTH_BYTES = 4;
+/** To copy so little costs less than a write of its own. */
+const COPIED_BYTES_MAX = 1024;
 
 /** Messages over a connected socket. It outlives the socket, so that the process at the other end can be started again. */
 export class SocketStream implements MessageStream {
@@ -31,15 +33,17 @@ export class SocketStream implements MessageStream {
     this.#socket?.resume();
   }
 
-  send(firstByte: number, rest: Uint8Array): void {
+  send(head: Uint8Array, body: Uint8Array): void {
     const socket = this.#socket;
     if (!socket?.writable) return;
-    const head = Buffer.allocUnsafe(LENGTH_BYTES + 1);
-    head.writeUInt32LE(1 + rest.length);
-    head[LENGTH_BYTES] = firstByte;
+    const isSmall = body.length <= COPIED_BYTES_MAX;
+    const start = Buffer.allocUnsafe(LENGTH_BYTES + head.length + (isSmall ? body.length : 0));
+    start.writeUInt32LE(head.length + body.length);
+    start.set(head, LENGTH_BYTES);
+    if (isSmall) start.set(body, LENGTH_BYTES + head.length);
     if (socket.writableCorked === 0) socket.cork();
-    socket.write(head);
-    socket.write(rest);
+    socket.write(start);
+    if (!isSmall) socket.write(body);
   }
 
   flush(): void {

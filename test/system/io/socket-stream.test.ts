@@ -44,7 +44,7 @@ t.test("half a message from a process that has ended does not disturb the next p
 t.test("messages leave at the flush, and wait for a handler", async (t) => {
   const [stream, socket] = [new SocketStream(), new PassThrough()];
   stream.attach(socket);
-  for (const [first = 0, ...rest] of MESSAGES) stream.send(first, Uint8Array.from(rest));
+  for (const [first = 0, ...rest] of MESSAGES) stream.send(Uint8Array.of(first), Uint8Array.from(rest));
   t.equal(stream.unsentBytes, WIRE.length);
   stream.flush();
   await once(socket.end(), "finish");

@@ -119,7 +119,7 @@ export class OpenCall implements DoorCall, Requester {
     return this.rights?.id ?? this.source;
   }
 
-  get connection(): unknown {
+  get connection(): object {
     return this.exchange.peer;
   }
 

@@ -1,6 +1,7 @@
 import { equalBytes } from "../../../core/base/bytes.ts";
 import type { Keyring, Remote } from "../../../core/transport/handshake/keyring.ts";
 import type { LinkId, TransportService } from "../../../core/transport/service.ts";
+import { isStreamLink } from "../../../core/transport/stream-transport.ts";
 import type { PeerLinks } from "../members/peer-links.ts";
 
 /** The greatest age of an encrypted link. Its keys derive from one handshake, so whoever stole them can read until then. */
@@ -39,7 +40,9 @@ export class LinkLifetimes {
   }
 
   onUp(link: LinkId, nowMs: number): void {
-    this.#lifetimes.set(link, { agedMs: nowMs + this.#ageMsMax, droppedMs: undefined });
+    // The front's stream has no key.
+    if (!isStreamLink(link))
+      this.#lifetimes.set(link, { agedMs: nowMs + this.#ageMsMax, droppedMs: undefined });
   }
 
   tick(nowMs: number): void {

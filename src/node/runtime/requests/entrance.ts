@@ -10,10 +10,16 @@ import type { Request } from "../../../core/wire/request-messages.ts";
 import { Overload } from "../health/overload.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { Origin } from "../replies.ts";
+import { CALLER_GONE } from "./front-calls.ts";
 import type { Relay } from "./relay.ts";
 
 /** The repeats that may share the answer of one write. Further ones wait for their own turn. */
 const REPEATS_MAX = 4;
+
+/** The front has capacity for no more calls, so the queue must turn a heavy sender away before that. */
+const FRONT_CALLS_MAX = 16_384;
+/** While the front has this much to read, its answered calls still count as under way. So the node keeps to its pace. */
+const UNREAD_BYTES_MAX = 2 ** 20;
 
 const DROPPED = failure(
   "unavailable",
@@ -56,6 +62,8 @@ export class Entrance {
   readonly #byLink = new Map<LinkId, Map<number, Held>>();
   /** By `hashOf`. A collision only hides a repeat, which the state machine then detects. */
   readonly #writes = new Map<number, Held>();
+  /** Answered calls that the front may not have read yet, with the sizes of their answers. */
+  readonly #unread: (readonly [Place<Entrant>, number])[] = [];
 
   constructor(context: NodeContext, relay: Pick<Relay, "refuse" | "replies">, handler: EntranceHandler) {
     this.#context = context;
@@ -73,10 +81,15 @@ export class Entrance {
     return this.#queue.isReady;
   }
 
+  /** Whether `run` has to be called again, even if nothing arrives. */
+  get awaitsFront(): boolean {
+    return this.#unread.length > 0;
+  }
+
   /** True if the request may begin now. Otherwise it waits, or was refused. */
   enter(entrant: Entrant, nowMs: number): boolean {
     if (this.joinFirstAttempt(entrant)) return false;
-    const place = this.#queue.add(entrant, nowMs);
+    const place = this.#queue.add(entrant, nowMs, entrant.origin.call && FRONT_CALLS_MAX);
     if ("code" in place) {
       this.#refuse(entrant, place);
       return false;
@@ -88,7 +101,8 @@ export class Entrance {
     else ofLink.set(origin.id, held);
     if (command !== undefined) this.#writes.set(hashOf(command), held);
     origin.onReplied = (reply, bytes) => this.#onReplied(held, reply, bytes);
-    if (place.state === "waiting") this.#handler.onWait(origin.link, this.#queue.waitOf(place));
+    if (place.state === "waiting" && origin.call === undefined)
+      this.#handler.onWait(origin.link, this.#queue.waitOf(place));
     return place.state === "started";
   }
 
@@ -115,7 +129,14 @@ export class Entrance {
   /** Drops the request if it still waits, because its caller has gone. */
   cancel({ link, id }: Origin): void {
     const held = this.#byLink.get(link)?.get(id);
-    if (held?.place.state === "waiting") this.#drop(held);
+    if (held === undefined) return;
+    const { state, job } = held.place;
+    const { call } = job.origin;
+    // A cancelled watch gets no answer.
+    if (state === "waiting" || job.request.kind === "watch") this.#drop(held);
+    if (call === undefined) return;
+    call.isFinal = true;
+    if (state === "waiting") this.#refuse(job, CALLER_GONE);
   }
 
   /** Drops the link's requests. A write that has begun goes on, and its client may ask for it over a new link. */
@@ -132,6 +153,8 @@ export class Entrance {
 
   /** Starts the requests for which answers have made room. */
   run(): void {
+    if (this.awaitsFront && !this.#isFrontBehind())
+      for (const [place, bytes] of this.#unread.splice(0)) this.#queue.end(place, bytes);
     this.#queue.run();
   }
 
@@ -141,7 +164,13 @@ export class Entrance {
     this.overload.tick(nowMs);
   }
 
+  #isFrontBehind(): boolean {
+    return (this.#context.doorStream?.unsentBytes ?? 0) > UNREAD_BYTES_MAX;
+  }
+
+  /** A repeat would only wait here again, so the front passes this refusal on. */
   #refuse({ origin, request }: Entrant, reason: Failure): void {
+    if (origin.call !== undefined) origin.call.isFinal = true;
     this.#relay.refuse(origin, request, reason);
   }
 
@@ -163,7 +192,9 @@ export class Entrance {
   #forget(held: Held, answerBytes: number | undefined): void {
     const { origin, command } = held.place.job;
     origin.onReplied = undefined;
-    this.#queue.end(held.place, answerBytes);
+    if (origin.call !== undefined && answerBytes !== undefined && this.#isFrontBehind())
+      this.#unread.push([held.place, answerBytes]);
+    else this.#queue.end(held.place, answerBytes);
     this.#byLink.get(origin.link)?.delete(origin.id);
     if (command !== undefined) this.#writes.delete(hashOf(command));
   }

@@ -124,10 +124,11 @@ export class Relay {
       const { origin, request, group, to, link, dueMs, deadlineMs } = relayed;
       const isSilent = nowMs - Math.max(dueMs, this.#heardMs.get(to) ?? 0) >= SILENCE_MS;
       // This node knows home's leader first hand. Of another group it knows only what the last answer said.
+      // After a silence a client tries another node, but the front relies on this one to try again.
       const isReplaced =
         group === GROUP_ZERO
           ? request.kind !== "load" && this.#groups.home.consensus.view.leader !== to
-          : isSilent && (this.#leaders.get(group) ?? to) !== to;
+          : isSilent && (origin.call !== undefined || (this.#leaders.get(group) ?? to) !== to);
       if (isSilent) this.#doubt(relayed, nowMs);
       if (nowMs < deadlineMs && !isReplaced && this.#context.peers.linkTo(to) === link) continue;
       this.#forget(id, relayed);

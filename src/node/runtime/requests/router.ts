@@ -1,4 +1,5 @@
-import { costOf, isUrgent } from "../../../core/admission/cost.ts";
+import { costOf, isUrgent, proxiedCostOf } from "../../../core/admission/cost.ts";
+import { FIRST } from "../../../core/admission/share.ts";
 import { failure } from "../../../core/base/errors.ts";
 import { GROUP_ZERO, type GroupId, NOBODY } from "../../../core/base/ids.ts";
 import { encodeShape } from "../../../core/base/shape.ts";
@@ -8,7 +9,9 @@ import { groupOf, type ShardGroup } from "../../../core/kv/shards/map.ts";
 import { movedAway } from "../../../core/kv/shards/owned-shards.ts";
 import { COPY_PAGE } from "../../../core/kv/shards/page.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
+import { isStreamLink } from "../../../core/transport/stream-transport.ts";
 import { decodeReply, decodeRequest } from "../../../core/wire/client-codec.ts";
+import { BEGUN, type CallHead, decodeCall } from "../../../core/wire/clients/call-codec.ts";
 import { LOAD_REPORT } from "../../../core/wire/clients/report-codec.ts";
 import { decodeCommand } from "../../../core/wire/commands/command-codec.ts";
 import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
@@ -24,6 +27,7 @@ import type { NodeContext } from "../node-context.ts";
 import type { AnswerObserver } from "../node-recorder.ts";
 import type { Origin } from "../replies.ts";
 import { Entrance, type Entrant } from "./entrance.ts";
+import { CALLER_GONE, FrontCall, FrontCalls } from "./front-calls.ts";
 import { OperatorRequests } from "./operator/operator-requests.ts";
 import { ReadVotes } from "./reads/read-votes.ts";
 import { untimedReason } from "./reads/time-reads.ts";
@@ -61,6 +65,7 @@ export class Router {
   readonly #relay: Relay;
   readonly #status: Pick<Status, "measured">;
   readonly #readVotes: ReadVotes;
+  readonly #frontCalls: FrontCalls;
   readonly #lastAdmin = new LastAdmin();
   /** For each group that an operator has asked about. */
   readonly #operators = new Map<GroupId, OperatorRequests>();
@@ -80,7 +85,13 @@ export class Router {
       start: (entrant) => this.#resume(entrant),
       onWait: (link, waitMs) => this.waitNotices.onWait(link, waitMs),
     });
+    this.#frontCalls = new FrontCalls(context.clock);
     this.#readVotes = new ReadVotes(context.self, groups.home.consensus);
+  }
+
+  /** Whether requests wait for a tick. */
+  get isWaiting(): boolean {
+    return this.#frontCalls.isWaiting || this.entrance.awaitsFront;
   }
 
   arrivalAt(link: LinkId): Arrival {
@@ -88,19 +99,27 @@ export class Router {
     return { link, rights: rights.of(link), nowMs: clock.nowMs(), client: sources.of(link) };
   }
 
-  onRequest(arrival: Arrival, payload: Uint8Array): void {
-    const { counters } = this.#context;
+  onRequest(arrival: Arrival, message: Uint8Array): void {
+    const head = isStreamLink(arrival.link) ? decodeCall(message) : undefined;
+    const payload = head?.payload ?? message;
     const request = decodeRequest(payload);
-    if (typeof request === "string") return counters.add("request_malformed");
-    counters.addRequest(request.kind);
+    if (typeof request === "string") return this.#context.counters.add("request_malformed");
+    const bytes = payload.length;
+    const call = head && new FrontCall(this.#frontCalls, arrival.link, head, { request, bytes });
+    this.#attempt(arrival, request, bytes, call);
+  }
+
+  #attempt(arrival: Arrival, request: Request, bytes: number, call: FrontCall | undefined): void {
+    this.#context.counters.addRequest(request.kind);
     const principal = this.#principalOf(arrival, request);
-    const origin = this.#originOf(arrival, request, this.#count(arrival, request, principal, payload.length));
+    const origin = this.#originOf(arrival, request, this.#count(arrival, request, principal, bytes), call);
     const rights = arrival.rights ?? this.#context.rights.ofCaller(arrival.link, request);
     const forbidden = rights && forbiddenRequest(rights, request);
     if (forbidden !== undefined) return this.#relay.refuse(origin, request, forbidden);
     const decoded = request.kind === "mutate" ? decodeCommand(request.command) : undefined;
     const command = typeof decoded === "string" ? undefined : decoded;
-    const cost = costOf(request, command?.operation);
+    const caller = call?.head.sender ? call.head : undefined;
+    const cost = (caller ? proxiedCostOf : costOf)(request, command?.operation);
     // A link without rights is refused at once, and must not get the answer to its principal's write.
     const isStranger = rights !== undefined && rights.role === undefined;
     if (cost === undefined || isStranger || !("timeoutMs" in request) || !this.#isHere(request))
@@ -111,14 +130,12 @@ export class Router {
       request,
       command,
       author: write && this.#context.rights.senderOf(rights, write.principal),
-      sender: principal || (arrival.client ?? write?.source ?? "(members)"),
-      // A member's link carries the writes of many clients, and each of them gets a share.
-      connection:
-        write && arrival.client === undefined ? `${arrival.link} ${write.clientLink}` : arrival.link,
+      sender: caller?.sender || principal || (arrival.client ?? write?.source ?? "(members)"),
+      connection: connectionOf(arrival, write, caller),
       isUrgent: isUrgent(command?.operation),
       // A waiting request keeps its whole payload in memory, whatever that holds.
-      cost: Math.max(cost, payload.length),
-      bytes: payload.length,
+      cost: Math.max(cost, bytes),
+      bytes,
       deadlineMs: arrival.nowMs + WAITING_PART * request.timeoutMs,
     };
     if (this.entrance.enter(entrant, arrival.nowMs)) this.#route(origin, request, rights, command);
@@ -141,10 +158,34 @@ export class Router {
     const { clock } = this.#context;
     this.#relay.tick(clock.nowMs());
     this.entrance.tick(clock.nowMs());
+    if (this.#frontCalls.isWaiting) this.#repeatCalls(clock.nowMs());
     for (const [id, operator] of this.#operators) {
       operator.tick();
       if (id !== GROUP_ZERO && !operator.isWaiting) this.#operators.delete(id);
     }
+  }
+
+  #repeatCalls(nowMs: number): void {
+    for (const call of this.#frontCalls.takeDue(nowMs, this.#groups.home.consensus.view.leader)) {
+      const { link, request, bytes, deadlineMs } = call;
+      if (!this.#context.sources.isUp(link)) continue;
+      const timeoutMs = Math.max(1, Math.ceil(deadlineMs - nowMs));
+      this.#attempt(
+        this.arrivalAt(link),
+        "timeoutMs" in request ? { ...request, timeoutMs } : request,
+        bytes,
+        call,
+      );
+    }
+  }
+
+  /** Drops the request with the same id, if it still waits. */
+  #cancel(origin: Origin): void {
+    this.entrance.cancel(origin);
+    const call = origin.call && this.#frontCalls.take(origin.link, origin.id);
+    if (call === undefined) return;
+    call.isFinal = true;
+    this.#relay.refuse({ ...origin, call }, call.request, CALLER_GONE);
   }
 
   /** A request for a group that is elsewhere waits at the entrance of a member of that group. */
@@ -173,6 +214,7 @@ export class Router {
     const { roster } = this.#context;
     const groups = this.#groups;
     const { group: id = GROUP_ZERO } = request;
+    if (request.kind === "cancel") this.#cancel(origin);
     if (id !== GROUP_ZERO && !groups.isCurrent) {
       // Home stamps no time after its last group is gone, and a client may still have a map with that group.
       const isKnown = groupOf(groups.map, id) !== undefined;
@@ -209,7 +251,6 @@ export class Router {
       case "load":
         return this.#tellLoad(origin, request);
       case "cancel":
-        this.entrance.cancel(origin);
         return group.queries.cancelWatch(origin);
       case "ping":
         if (request.overloadedBy !== undefined) this.#noteOverload(origin, request.overloadedBy, rights);
@@ -405,10 +446,15 @@ export class Router {
   }
 
   /** The latency of a forwarded request is measured at the node that the client asked. */
-  #originOf({ link, nowMs }: Arrival, request: Request, meter: Meter | undefined): Origin {
+  #originOf(
+    { link, nowMs }: Arrival,
+    request: Request,
+    meter: Meter | undefined,
+    call: FrontCall | undefined,
+  ): Origin {
     const { id, kind } = request;
     const isForwarded = kind === "mutate" && request.forwarded;
-    if (isForwarded || !TIMED.has(kind)) return { link, id, meter, onReplied: undefined };
+    if (isForwarded || !TIMED.has(kind)) return { link, id, meter, call, onReplied: undefined };
     const onAnswer = this.#context.recorder?.onRequest(request.group ?? GROUP_ZERO, link, request);
     return {
       link,
@@ -416,8 +462,19 @@ export class Router {
       timed: { kind, sinceMs: nowMs },
       onAnswer,
       meter,
+      call,
       isAnswerable: false,
       onReplied: undefined,
     };
   }
+}
+
+/** The front's link and a member's link carry the requests of many connections, and each of those gets a share. */
+function connectionOf(
+  { link, client }: Arrival,
+  write: Write["request"] | undefined,
+  caller: CallHead | undefined,
+): unknown {
+  if (caller !== undefined) return caller.connection === BEGUN ? FIRST : `front ${caller.connection}`;
+  return write && client === undefined ? `${link} ${write.clientLink}` : link;
 }

@@ -58,7 +58,7 @@ async function openDoor(t: Test) {
         for await (const response of Watch(requests(), call))
           events.push(...sent("WatchResponse", response).events);
       })();
-      await cluster.runFor(100);
+      await cluster.runFor(200);
       return events;
     },
     /** The size of each message on the stream, and of all on the network together, in whole values. */

@@ -1,6 +1,6 @@
 import type { ClientSystem } from "../../../../src/client/calls/links.ts";
 import { Client } from "../../../../src/client/client.ts";
-import { streamClient } from "../../../../src/client/stream-client.ts";
+import { streamClients } from "../../../../src/client/stream-client.ts";
 import { present } from "../../../../src/core/base/assert.ts";
 import { KvdError } from "../../../../src/core/base/errors.ts";
 import type { Address } from "../../../../src/core/base/seams.ts";
@@ -12,6 +12,7 @@ import { Trace } from "../../../../src/lab/trace.ts";
 import { Host } from "../../../../src/lab/world/host.ts";
 import { genesisOf } from "../../../../src/lab/world/member.ts";
 import { MemberDisk } from "../../../../src/lab/world/member-disk.ts";
+import { MemoryStream } from "../../../../src/lab/world/memory-stream.ts";
 import { Scheduler } from "../../../../src/lab/world/scheduler.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../../../../src/lab/world/simulated-network.ts";
@@ -21,7 +22,6 @@ import type { FoundingIdentity } from "../../../../src/node/storage/format/ident
 import { keysOf, newToken, type Token, verifierOf } from "../../../../src/system/io/principal-token.ts";
 import { settledPromises } from "../../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
-import { MemoryStream } from "../../../core/transport/memory-stream.ts";
 
 const crypto = new SystemCrypto();
 const ROOMY = { freeBytes: 2 ** 40, totalBytes: 2 ** 41, logFileBytes: 0, stateFileBytes: 0 };
@@ -126,6 +126,10 @@ export class KeyedCluster {
     });
   }
 
+  kill(index: number): void {
+    present(this.#hosts[index], "the node exists").kill();
+  }
+
   /** A machine and a socket for a client. */
   seams(): ClientSystem {
     const host = this.#host("client");
@@ -137,11 +141,15 @@ export class KeyedCluster {
     return new Client({ endpoints: this.endpoints, timeoutMs: 20_000 }, { ...this.seams(), ...keys });
   }
 
-  /** The client of a node's door. It replaces any earlier one. */
   door(index: number): Client {
+    return this.front(index).unsharded;
+  }
+
+  /** The clients of a node's front. They replace any earlier ones. */
+  front(index: number) {
     const [stream, system] = [present(this.doorStreams[index], "the node exists"), this.seams()];
     stream.timers = system.timers;
-    return streamClient(stream, present(this.endpoints[index], "the node exists"), system);
+    return streamClients(stream, present(this.endpoints[index], "the node exists"), system);
   }
 
   /** Creates a principal that may read and write below `prefix`, and returns its client. */

@@ -1,5 +1,5 @@
-import { concatBytes } from "../../../src/core/base/bytes.ts";
-import type { MessageStream, Timers } from "../../../src/core/base/seams.ts";
+import { concatBytes } from "../../core/base/bytes.ts";
+import type { MessageStream, Timers } from "../../core/base/seams.ts";
 
 /** One end of a stream in virtual time. */
 export class MemoryStream implements MessageStream {
@@ -19,9 +19,9 @@ export class MemoryStream implements MessageStream {
     this.other = other ?? new MemoryStream(timers, this);
   }
 
-  send(firstByte: number, rest: Uint8Array): void {
-    this.#queued.push(concatBytes([Uint8Array.of(firstByte), rest]));
-    this.sent.push(1 + rest.length);
+  send(head: Uint8Array, body: Uint8Array): void {
+    this.#queued.push(concatBytes([head, body]));
+    this.sent.push(head.length + body.length);
   }
 
   flush(): void {

@@ -1,0 +1,28 @@
+import type { Slot } from "../../core/base/ids.ts";
+import type { Call, CallOptions } from "./call.ts";
+import type { ClusterTime } from "./cluster-time.ts";
+import type { Directory } from "./directory.ts";
+import type { QuorumReads } from "./quorum-reads.ts";
+
+/**
+ * Carries the calls of a client, and holds what their answers have taught it. `Dispatcher` does that over UDP, and
+ * `CallStream` over the stream between the front and its node. All operations of the library stand on this.
+ */
+export interface Calls {
+  readonly directory: Directory;
+  readonly time: ClusterTime;
+  /** The session's token: the highest applied slot in any answer. */
+  readonly token: Slot;
+  /** Empty before the first reply. */
+  readonly clusterId: Uint8Array;
+  /** Each is called when a restored cluster has replaced the one that this client has used. */
+  readonly restoreListeners: Set<() => void>;
+  readonly quorumReads?: QuorumReads;
+  /** Calls `settle` or `fail` of the options, exactly once. */
+  start(options: CallOptions): Call;
+  /** Ends a call whose caller has lost interest; `reason` goes into the message. */
+  abandon(call: Call, reason: string): void;
+  /** A request of `sender` has waited before it became a call, which may be a sign of overload. */
+  noteWait(sender: string, waitedMs: number): void;
+  close(): void;
+}

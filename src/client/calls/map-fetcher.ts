@@ -1,0 +1,38 @@
+import { LINEARIZABLE } from "../../core/wire/request-messages.ts";
+import { ATTEMPT_TIMEOUT_MS } from "./attempt-timeouts.ts";
+import type { Calls } from "./calls.ts";
+
+/** Keeps a client's map of shards current. One request for the map serves all calls that wait for a move. */
+export class MapFetcher {
+  readonly #calls: Pick<Calls, "start" | "directory">;
+  readonly #onChange: (() => void) | undefined;
+  #isFetching = false;
+
+  constructor(calls: Pick<Calls, "start" | "directory">, onChange?: () => void) {
+    this.#calls = calls;
+    this.#onChange = onChange;
+  }
+
+  fetch(nowMs: number): void {
+    if (this.#isFetching) return;
+    this.#isFetching = true;
+    const { directory } = this.#calls;
+    const known = directory.shards.map.epoch;
+    this.#calls.start({
+      target: { kind: "leader" },
+      changes: false,
+      timeoutMs: ATTEMPT_TIMEOUT_MS,
+      giveUpMs: nowMs + ATTEMPT_TIMEOUT_MS,
+      request: (id, timeoutMs) => ({ kind: "map", id, timeoutMs, known, consistency: LINEARIZABLE }),
+      settle: ({ body }) => {
+        this.#isFetching = false;
+        if (body.kind !== "shards" || body.content.length === 0) return;
+        directory.learnMap(body.content);
+        if (directory.shards.map.epoch !== known) this.#onChange?.();
+      },
+      fail: () => {
+        this.#isFetching = false;
+      },
+    });
+  }
+}
