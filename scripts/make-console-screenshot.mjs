@@ -11,7 +11,7 @@ import { formatToken, newToken, verifierOf } from "../build/src/system/io/princi
 import { DevCluster } from "../build/src/tools/dev/cluster.js";
 import { openBrowser } from "../build/test/e2e/browser.js";
 import { withDirectory } from "../build/test/e2e/with-cluster.js";
-import { replay } from "../build/test/kube/recorded.js";
+import { replay } from "../build/test/tools/kube/recorded.js";
 
 const [gallery, ...chosen] = process.argv.slice(2);
 const PICTURE = fileURLToPath(new URL("../docs/console.png", import.meta.url));

@@ -1,4 +1,4 @@
-// Follows the walk-through of docs/TROUBLESHOOTING.md with real nodes, and writes docs/debugger*.png. Needs a build and Chromium.
+// Follows the walk-through of docs/internals/DEBUGGING.md with real nodes, and writes docs/internals/debugger*.png. Needs a build and Chromium.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
