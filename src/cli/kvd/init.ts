@@ -17,11 +17,11 @@ import type { Command, Run } from "../shared/program/command.ts";
 import { printResult } from "../shared/program/output.ts";
 import type { Result } from "../shared/program/result.ts";
 import {
+  locationOf,
   type NewNode,
   NODE_OPTIONS,
   newNodeOf,
   nodeOf,
-  placeOf,
   plannedNodeOf,
 } from "../shared/settings/new-node.ts";
 
@@ -79,7 +79,7 @@ async function init(run: Run): Promise<Result> {
  */
 export async function initMissing(run: Run, file: string): Promise<void> {
   try {
-    const { directory } = await placeOf(run);
+    const { directory } = await locationOf(run);
     if (isMissing(directory)) printResult(run, await make(await plannedNew(run, file)));
   } catch (error) {
     throw dataDirectoryProblem(error);
@@ -115,13 +115,13 @@ async function plannedNew(run: Run, file: string): Promise<NewNode> {
   const plan = await plannedNodeOf(run, file);
   if (isForExisting(plan))
     throw usageError(`'${file}' holds keys for an existing node: name its --data-dir, and --add-keys`);
-  return nodeOf(plan, (await placeOf(run)).directory);
+  return nodeOf(plan, (await locationOf(run)).directory);
 }
 
 async function addKeys(run: Run, file: string | undefined): Promise<Result> {
   if (file === undefined)
     throw usageError("--add-keys: name the file that kvadm cluster secure wrote for this node");
-  const node = nodeOf(await plannedNodeOf(run, file), (await placeOf(run)).directory);
+  const node = nodeOf(await plannedNodeOf(run, file), (await locationOf(run)).directory);
   const { directory, name, keys, tls } = node;
   if (keys === undefined) throw usageError(`--add-keys: there are no keys in '${file}'`);
   await refuseOther(node);

@@ -10,7 +10,7 @@ import { beginMs } from "../shared/capture/coverage.ts";
 import { groupOf, withGroup } from "../shared/capture/group-option.ts";
 import type { Run } from "../shared/program/command.ts";
 import { formatOf } from "../shared/program/output.ts";
-import { type LineSource, mergedLines, type PlacedLine, TraceReader } from "./trace-reader.ts";
+import { type AlignedLine, type LineSource, mergedLines, TraceReader } from "./trace-reader.ts";
 import { stretchOf, WHOLE_RUN } from "./transcript-options.ts";
 
 export const TRACE_FILES = {
@@ -27,7 +27,7 @@ export const TRACE_FILES = {
 export async function readTraces(
   run: Run,
   files: readonly string[],
-  onLine: (line: PlacedLine) => void,
+  onLine: (line: AlignedLine) => void,
 ): Promise<ExitCode> {
   const { fromMs, toMs } = stretchOf(run) ?? WHOLE_RUN;
   const isJson = formatOf(run, "table") === "json";
@@ -90,7 +90,7 @@ function jointHeader(
 }
 
 /** A further header in a file was written by the node's next process. */
-function restartOf(line: PlacedLine): PlacedLine {
+function restartOf(line: AlignedLine): AlignedLine {
   if (line.type !== "trace" || line.node === undefined) return line;
   return { type: "event", at: line.at, who: line.node, kind: "started", detail: line.writer };
 }
@@ -110,12 +110,15 @@ function sourcesOf(whole: Capture): readonly LineSource[] {
   const capture = { ...whole, fromMs: at };
   const crypto = new SystemCrypto();
   const missing = capture.missing.map(
-    ({ node: who, reason: detail }): PlacedLine => ({ type: "event", at, who, kind: "uncaptured", detail }),
+    ({ node: who, reason: detail }): AlignedLine => ({ type: "event", at, who, kind: "uncaptured", detail }),
   );
   return capture.parts.flatMap((part, index) => {
     const { writer, members } = part.head;
     const header: HeaderLine = { type: "trace", version: TRACE_VERSION, writer, members, at, wallMs: at };
-    const tapes: Iterator<PlacedLine>[] = [protocolLines(capture, part, crypto), requestLines(capture, part)];
+    const tapes: Iterator<AlignedLine>[] = [
+      protocolLines(capture, part, crypto),
+      requestLines(capture, part),
+    ];
     if (index === 0) tapes.push(missing.values());
     return tapes.map((lines) => ({ open: async () => header, next: async () => lines.next().value }));
   });

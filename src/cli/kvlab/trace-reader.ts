@@ -9,7 +9,7 @@ import { type ByteLine, byteLines } from "../../system/files/byte-lines.ts";
 const LINE_BYTES_MAX = 64 * 1024 * 1024;
 
 /** A line whose `at` is in the time that all traces share, in ms. */
-export type PlacedLine = Exclude<TraceLine, { readonly type: "clock" }>;
+export type AlignedLine = Exclude<TraceLine, { readonly type: "clock" }>;
 
 export type LineSource = Pick<TraceReader, "open" | "next">;
 
@@ -53,7 +53,7 @@ export class TraceReader {
     const { wallMs = 0 } = line;
     if (typeof wallMs !== "number" || Number.isNaN(new Date(wallMs).getTime()))
       throw this.#refusal("is not a trace: its wallMs is not a date");
-    return this.#place(line) as HeaderLine;
+    return this.#align(line) as HeaderLine;
   }
 
   close(): void {
@@ -61,7 +61,7 @@ export class TraceReader {
   }
 
   /** The next line, never earlier than the last one; undefined at the end. */
-  async next(): Promise<PlacedLine | undefined> {
+  async next(): Promise<AlignedLine | undefined> {
     let unread: string | undefined;
     for (;;) {
       const text = await this.#nextText();
@@ -75,11 +75,11 @@ export class TraceReader {
         if (line.kind === "wrong") this.#complain(complaint);
         if (line.kind === "no-json") unread = complaint;
       } else if (line.type === "clock") this.#offsetMs = line.wallMs - line.at;
-      else return this.#place(line);
+      else return this.#align(line);
     }
   }
 
-  #place(line: PlacedLine): PlacedLine {
+  #align(line: AlignedLine): AlignedLine {
     if (line.type === "trace") {
       this.#offsetMs = line.wallMs === undefined ? 0 : line.wallMs - line.at;
       this.#isNodeClock = line.node !== undefined;
@@ -110,7 +110,7 @@ export class TraceReader {
 }
 
 /** Merges the lines of all readers by time. The earlier reader wins a tie. */
-export async function* mergedLines(readers: readonly LineSource[]): AsyncGenerator<PlacedLine> {
+export async function* mergedLines(readers: readonly LineSource[]): AsyncGenerator<AlignedLine> {
   const heads = await Promise.all(readers.map((reader) => reader.next()));
   for (;;) {
     let earliest: number | undefined;
@@ -120,7 +120,7 @@ export async function* mergedLines(readers: readonly LineSource[]): AsyncGenerat
       if (best === undefined || head.at < best.at) earliest = index;
     }
     if (earliest === undefined) return;
-    yield heads[earliest] as PlacedLine;
+    yield heads[earliest] as AlignedLine;
     heads[earliest] = await readers[earliest]?.next();
   }
 }

@@ -66,13 +66,13 @@ function datagramIn(packet: Uint8Array): Omit<CapturedDatagram, "wallMs"> | unde
   const isFragment = !isV6 && (view.getUint16(6) & 0x3fff) !== 0;
   if (packet[isV6 ? 6 : 9] !== UDP || isFragment) return undefined;
   const [source, destination, bytes] = isV6 ? [8, 24, 16] : [12, 16, 4];
-  const place = (address: number, port: number): string => {
+  const endpoint = (address: number, port: number): string => {
     const host = hostOf(packet.subarray(address, address + bytes));
     return `${host}:${view.getUint16(headerBytes + port)}`;
   };
   return {
-    from: place(source, 0),
-    to: place(destination, 2),
+    from: endpoint(source, 0),
+    to: endpoint(destination, 2),
     bytes: packet.subarray(headerBytes + UDP_HEADER_BYTES, headerBytes + view.getUint16(headerBytes + 4)),
   };
 }

@@ -26,8 +26,8 @@ const FIELDS = {
 /** An archive that every tar unpacks; `modifiedMs` is the time of all files. Source: POSIX.1-1988, ustar. */
 export function tarOf(files: readonly TarFile[], modifiedMs: number): Uint8Array {
   const blocks = files.flatMap(({ name, content }) => {
-    const rest = (BLOCK_BYTES - (content.length % BLOCK_BYTES)) % BLOCK_BYTES;
-    return [headerOf(name, content.length, modifiedMs), content, new Uint8Array(rest)];
+    const padding = (BLOCK_BYTES - (content.length % BLOCK_BYTES)) % BLOCK_BYTES;
+    return [headerOf(name, content.length, modifiedMs), content, new Uint8Array(padding)];
   });
   return new Uint8Array(Buffer.concat([...blocks, new Uint8Array(2 * BLOCK_BYTES)]));
 }
@@ -37,7 +37,7 @@ function headerOf(name: string, bytes: number, modifiedMs: number): Uint8Array {
   const header = new Uint8Array(BLOCK_BYTES);
   const put = (field: keyof typeof FIELDS, text: string): void => {
     const [offset, length] = FIELDS[field];
-    assert(text.length <= length, `the field ${field} has room for ${length}`);
+    assert(text.length <= length, `the field ${field} holds ${length} characters`);
     header.set(Buffer.from(text, "latin1"), offset);
   };
   put("name", name);

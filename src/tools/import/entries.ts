@@ -75,10 +75,10 @@ function tooLarge(limit: string): Error {
 
 async function* joined(
   head: readonly Uint8Array[],
-  rest: AsyncIterable<Uint8Array>,
+  remainder: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   yield* head;
-  yield* rest;
+  yield* remainder;
 }
 
 async function* lineEntries(

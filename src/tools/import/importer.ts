@@ -67,7 +67,7 @@ export class Importer {
   }
 
   /**
-   * Starts an entry once there is room. `where` is its position, such as `line 3`. Throws the error of an
+   * Starts an entry once few enough are under way. `where` is its position, such as `line 3`. Throws the error of an
    * earlier entry that failed.
    */
   async add(entry: Entry, where: string): Promise<void> {
@@ -88,7 +88,7 @@ export class Importer {
     const name = Buffer.from(key).toString("latin1");
     const work = this.#takeAfter(this.#last.get(name), entry)
       .catch((error: unknown) => {
-        this.#failed ??= { error: placed(error, key, where) };
+        this.#failed ??= { error: located(error, key, where) };
       })
       .finally(() => {
         this.#waiting.delete(work);
@@ -182,7 +182,7 @@ export class Importer {
 /** Throws what the cluster would answer to a key or a value beyond its limits. */
 export function refuseInvalid([key, value, { leaseId }]: Entry, where: string): void {
   const reason = invalidKeyReason(key) ?? invalidValueReason(value);
-  if (reason !== undefined && leaseId === undefined) throw placed(new KvdError(reason), key, where);
+  if (reason !== undefined && leaseId === undefined) throw located(new KvdError(reason), key, where);
 }
 
 function digestOf(bytes: Uint8Array): string {
@@ -190,9 +190,9 @@ function digestOf(bytes: Uint8Array): string {
 }
 
 /** Adds the position and key to an error. The import can be rerun whatever the outcome. */
-function placed(error: unknown, key: Uint8Array, place: string): unknown {
-  const where = `${place}: ${showKey(key)}`;
-  const [unit = "line", number] = place.split(" ");
+function located(error: unknown, key: Uint8Array, position: string): unknown {
+  const where = `${position}: ${showKey(key)}`;
+  const [unit = "line", number] = position.split(" ");
   const details = { [unit]: Number(number), ...jsonBytes("key", key) };
   if (error instanceof ProgramError) {
     const { exitCode, code, message } = error;

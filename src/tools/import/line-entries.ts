@@ -21,9 +21,9 @@ export function entriesOfEnv(text: string, warn: Warn): readonly Entry[] {
     const setting = matchAt(COMMENT, text, at) === undefined ? matchAt(SETTING, text, at) : [""];
     if (setting === undefined) throw usageError(`${where} is not NAME=VALUE`);
     const [whole = "", key, written = ""] = setting;
-    const [rest] = matchAt(COMMENT, text, at + whole.length) ?? [];
+    const [remainder] = matchAt(COMMENT, text, at + whole.length) ?? [];
     if (key !== undefined) {
-      refuseDoubtfulEnd(whole, written, { rest, where });
+      refuseDoubtfulEnd(whole, written, { remainder, where });
       if (entries.has(key)) warn(`${where}: ${key} is set again, and the last value counts`);
       // A shell ends an assignment at a blank beside its `=`.
       const isSpaced = /^\s*(?:export\s+)?[^\s=]+(?:\s+=|=\s+\S)/.test(whole);
@@ -36,7 +36,7 @@ export function entriesOfEnv(text: string, warn: Warn): readonly Entry[] {
         );
       entries.set(key, entryOfFields({ key, value: envValue(written.trimEnd()) }, where));
     }
-    at += whole.length + (rest?.length ?? 0);
+    at += whole.length + (remainder?.length ?? 0);
     line += written.split("\n").length - 1;
   }
   return [...entries.values()];
@@ -47,17 +47,17 @@ function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | u
   return pattern.exec(text) ?? undefined;
 }
 
-/** `rest` is the blanks and the comment after the value, or undefined if something else follows it. */
+/** `remainder` is the blanks and the comment after the value, or undefined if something else follows it. */
 function refuseDoubtfulEnd(
   setting: string,
   written: string,
-  { rest, where }: { readonly rest: string | undefined; readonly where: string },
+  { remainder, where }: { readonly remainder: string | undefined; readonly where: string },
 ): void {
   const isQuoted = /^['"`]/.test(written);
   if (isQuoted && (written.length === 1 || written.at(-1) !== written[0]))
     throw usageError(`${where}: a quote is not closed`);
-  const isGlued = rest?.startsWith("#") === true && !/\s/.test(setting.slice(-1));
-  if (isQuoted && (rest === undefined || isGlued))
+  const isGlued = remainder?.startsWith("#") === true && !/\s/.test(setting.slice(-1));
+  if (isQuoted && (remainder === undefined || isGlued))
     throw usageError(
       `${where}: text follows the closing quote: enclose the value in a kind of quote that it does not contain`,
     );

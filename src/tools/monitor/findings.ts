@@ -154,8 +154,8 @@ function alarms({ name, status }: Answered): readonly Finding[] {
   const others = status.alarms.filter((text) => !DISAGREEMENT.test(text));
   return others.map((text) => {
     if (text.startsWith("overloaded by ")) return overloaded(name, text);
-    const fence = /^(?:group (\d+): )?fenced: /.exec(text);
-    return fence === null ? alarm(name, text) : fenced(name, text, fence[1]);
+    const quarantine = /^(?:group (\d+): )?fenced: /.exec(text);
+    return quarantine === null ? alarm(name, text) : quarantined(name, text, quarantine[1]);
   });
 }
 
@@ -171,7 +171,7 @@ function overloaded(subject: string, evidence: string): Finding {
   };
 }
 
-function fenced(subject: string, evidence: string, group: string | undefined): Finding {
+function quarantined(subject: string, evidence: string, group: string | undefined): Finding {
   return {
     severity: "critical",
     subject,

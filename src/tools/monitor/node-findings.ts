@@ -49,7 +49,7 @@ export function nodeFindings(member: Answered): readonly Finding[] {
     ...slowDisk(member, measures),
     ...stalls(member, measures),
     ...smallBuffers(member, measures),
-    ...littleRoom(member, measures),
+    ...littleSpace(member, measures),
     ...filling(member, measures),
     ...oldSnapshot(member, measures),
     ...longLog(member, measures),
@@ -113,7 +113,7 @@ function smallBuffers({ name }: Answered, { figures }: NodeMeasures): readonly F
   return [...of("receive", "rmem_max"), ...of("send", "wmem_max")];
 }
 
-function littleRoom({ name }: Answered, { figures }: NodeMeasures): readonly Finding[] {
+function littleSpace({ name }: Answered, { figures }: NodeMeasures): readonly Finding[] {
   const free = figures.get("disk_free_bytes");
   const reserve = figures.get("disk_reserve_bytes") ?? 0;
   // Below the reserve the node raises an alarm by itself.

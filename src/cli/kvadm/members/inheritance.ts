@@ -52,7 +52,7 @@ export async function inheritanceOf(run: Run, client: Client, joiner: Joiner): P
   const settings = {
     ...Object.fromEntries(reported.filter(([name, value]) => COPIED.test(name) && value !== "none")),
     ...(obstacle === undefined && doorOf(model, joiner.address)),
-    // Named like this, the file's authorities admit no clients.
+    // Named like this, the file's authorities authenticate no clients.
     ...(ca === "" && tls !== undefined && { "tls.cert": CERTIFICATE_FILE, "tls.key": CERTIFICATE_FILE }),
     ...(ca && { "tls.ca": TRUST_FILE }),
     ...(crl !== undefined && { "tls.crl": TRUST_FILE }),

@@ -80,8 +80,8 @@ function changeLine(change: KeyChange, previous: KeyRecord | undefined, columns:
   const parts = changeWords(change);
   const values = change.kind === "put" ? [`value=${showKey(change.record.value)}`] : [];
   if (previous !== undefined) values.push(`previous=${showKey(previous.value)}`);
-  const room = Math.floor((columns - parts.join("  ").length) / values.length) - 2;
-  return [...parts, ...values.map((value) => shortened(value, Math.max(VALUE_CHARACTERS_MIN, room)))].join(
+  const width = Math.floor((columns - parts.join("  ").length) / values.length) - 2;
+  return [...parts, ...values.map((value) => shortened(value, Math.max(VALUE_CHARACTERS_MIN, width)))].join(
     "  ",
   );
 }

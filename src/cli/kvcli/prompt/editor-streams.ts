@@ -50,7 +50,7 @@ export class TypedKeys extends PassThrough {
   }
 }
 
-/** The line editor's output: stdout, muted while a command runs so that type-ahead appears only in its turn. */
+/** The line editor's output: stdout, muted while a command runs so that type-ahead appears only at the next prompt. */
 export class LineOutput extends Writable {
   readonly isTTY = true;
   isMuted = false;

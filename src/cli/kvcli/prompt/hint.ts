@@ -1,7 +1,7 @@
 import type { Interface } from "node:readline";
 import type { CommandTree } from "../../shared/program/command.ts";
 import { PROMPT_WORDS, SCRIPT_WORDS } from "../../shared/words/built-in-words.ts";
-import { argumentsOf, placeOf } from "../../shared/words/line-place.ts";
+import { argumentsOf, cursorOf } from "../../shared/words/line-cursor.ts";
 
 const GREY = "\x1b[90m";
 const DEFAULT_COLOUR = "\x1b[39m";
@@ -11,15 +11,15 @@ const RESTORE_CURSOR = "\x1b8";
 
 /** The hint to show after the cursor, or an empty string. */
 export function hintOf(program: CommandTree, line: string): string {
-  const place = placeOf(program, line);
-  if (place === undefined) return "";
-  const { command, current } = place;
+  const cursor = cursorOf(program, line);
+  if (cursor === undefined) return "";
+  const { command, current } = cursor;
   if (command === undefined || (command.commands !== undefined && current === undefined)) {
     if (command?.commands !== undefined) return namesOf(command.commands);
     return current === undefined ? "" : hintOfFirst(program, line);
   }
-  if (place.option !== undefined || current?.word.startsWith("-") === true) return "";
-  const typed = place.arguments + (current === undefined ? 0 : 1);
+  if (cursor.option !== undefined || current?.word.startsWith("-") === true) return "";
+  const typed = cursor.arguments + (current === undefined ? 0 : 1);
   const all = argumentsOf(command);
   const last = all.at(-1);
   // The last argument may be variadic.
@@ -29,7 +29,7 @@ export function hintOf(program: CommandTree, line: string): string {
 
 /** The hint for a line of one word: its arguments, once the word is a complete command. */
 function hintOfFirst(program: CommandTree, line: string): string {
-  const whole = placeOf(program, `${line} `);
+  const whole = cursorOf(program, `${line} `);
   if (whole?.command !== undefined) return ` ${hintOf(program, `${line} `)}`;
   const word = line.trim();
   const usage = [...SCRIPT_WORDS, ...PROMPT_WORDS].find(([text]) => text.split(" ")[0] === word)?.[0];
@@ -83,9 +83,9 @@ export class HintLine {
     if (!isAwaited() || lines.line === "" || lines.cursor !== lines.line.length) return;
     const hint = hintOf(lines.line);
     const { rows, cols } = lines.getCursorPos();
-    const room = (process.stdout.columns || 80) - cols - 1;
+    const freeColumns = (process.stdout.columns || 80) - cols - 1;
     // A hint that wraps could not be erased.
-    if (hint === "" || rows > 0 || hint.length > room) return;
+    if (hint === "" || rows > 0 || hint.length > freeColumns) return;
     this.#isShown = true;
     process.stdout.write(`${SAVE_CURSOR}${GREY}${hint}${DEFAULT_COLOUR}${RESTORE_CURSOR}`);
   }

@@ -81,8 +81,8 @@ function linesBelow(parent: UsageEntry, indent: string): readonly Line[] {
     historyValues: parent.historyValues - listed.historyValues,
     historyBytes: parent.historyBytes - listed.historyBytes,
   };
-  const hasRest = lines.length > 0 && usage.keys + usage.historyValues > 0;
-  return hasRest ? [...lines, { usage, name: `${indent}(the rest)` }] : lines;
+  const hasRemainder = lines.length > 0 && usage.keys + usage.historyValues > 0;
+  return hasRemainder ? [...lines, { usage, name: `${indent}(the rest)` }] : lines;
 }
 
 /** The names come last, so that a long one moves no figure. */

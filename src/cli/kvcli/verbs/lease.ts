@@ -100,11 +100,11 @@ async function revoke(run: Run): Promise<Result> {
   const options = changeOptionsOf(run.args);
   const reply = await withClient(run, (client) => client.revokeLease(id, options));
   const { revision, count, more, servedBy } = reply;
-  const rest = more ? ", the others follow" : "";
+  const remainder = more ? ", the others follow" : "";
   return {
     kind: "revoke",
     json: { id, deleted: count, more, revision, served_by: servedBy },
-    text: `lease ${id} revoked  rev=${revision}  deleted=${count}${rest}\n`,
+    text: `lease ${id} revoked  rev=${revision}  deleted=${count}${remainder}\n`,
     value: `${count}\n`,
   };
 }

@@ -138,7 +138,7 @@ export const electCommand: Command = {
     observe: { type: "boolean", describe: "print who leads, now and whenever it changes" },
   },
   examples: [
-    ["$0 elect service 10.0.0.7 -- ./serve.sh", "waits its turn; serves as long as it leads"],
+    ["$0 elect service 10.0.0.7 -- ./serve.sh", "waits until it is next; serves as long as it leads"],
     ["$0 elect service", "show the leader; status 1 if there is none"],
     ["$0 elect --observe service -o json", "a line for each leader, until Ctrl-C"],
     ["$0 elect --observe service --timeout 1m", "observe for a minute, then exit with status 0"],

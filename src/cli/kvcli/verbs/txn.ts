@@ -68,7 +68,7 @@ async function requestOf(run: Run, text: string): Promise<TxnRequest> {
   return parseTxn(text, (word) => contents.get(word));
 }
 
-/** Room for the largest transaction with every byte written as `\xHH`. */
+/** Fits the largest transaction with every byte written as `\xHH`. */
 const TXN_TEXT: InputKind = {
   name: "the text of a transaction",
   bytesMax: 5 * TXN_BYTES_MAX,
@@ -178,11 +178,11 @@ function linesOf({ step, answer }: Done): readonly string[] {
       return [`${name}  ${answer.record === undefined ? "not found" : `= ${showKey(answer.record.value)}`}`];
     case "range": {
       const { items, more, count } = answer;
-      const rest = count === undefined ? (more ? ", and there are more" : "") : ` of ${count}`;
+      const remainder = count === undefined ? (more ? ", and there are more" : "") : ` of ${count}`;
       const lines = items.map(({ key, record }) =>
         isKeysOnly(step) ? showKey(key) : `${showKey(key)}  = ${showKey(record.value)}`,
       );
-      return [`${name}  ${items.length} read${rest}`, ...lines.map(indented)];
+      return [`${name}  ${items.length} read${remainder}`, ...lines.map(indented)];
     }
     case "txn":
       return [branchOf(answer), ...nestedIn(step, answer).flatMap(linesOf).map(indented)];

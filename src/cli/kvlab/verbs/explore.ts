@@ -134,7 +134,7 @@ async function exploreOne(
   }
 }
 
-interface Place {
+interface SearchProgress {
   readonly scenario: Explorable;
   /** The number of scenarios searched so far, out of `count`. */
   readonly searched: number;
@@ -142,8 +142,8 @@ interface Place {
 }
 
 /** Reports progress: in permanent lines with --verbose, else in the terminal's progress line. */
-function reporterOf(run: Run, line: ProgressLine, place: Place): (progress: Progress) => void {
-  const { scenario, searched, count } = place;
+function reporterOf(run: Run, line: ProgressLine, search: SearchProgress): (progress: Progress) => void {
+  const { scenario, searched, count } = search;
   const isVerbose = run.args.flag("verbose");
   const statesMax = statesMaxOf(run);
   let slices = 0;

@@ -5,7 +5,7 @@ import type { Command, Run } from "../../shared/program/command.ts";
 import { printResult } from "../../shared/program/output.ts";
 import type { Text } from "../../shared/program/result.ts";
 import { readTraces, TRACE_FILES } from "../joint-trace.ts";
-import type { PlacedLine } from "../trace-reader.ts";
+import type { AlignedLine } from "../trace-reader.ts";
 import { TRANSCRIPT_OPTIONS, widthOf } from "../transcript-options.ts";
 
 /** `kvlab trace FILE...`: prints traces of real nodes as a transcript. */
@@ -25,7 +25,7 @@ export const labTraceCommand: Command = {
 function trace(run: Run): Promise<ExitCode> {
   const widthFor = widthOf(run);
   let transcript: Transcript | undefined;
-  const textOf = (line: PlacedLine): Text => {
+  const textOf = (line: AlignedLine): Text => {
     const rows: string[] = [];
     if (line.type === "trace" && transcript === undefined) {
       const { members, wallMs } = line;

@@ -14,7 +14,7 @@ export const SHELLS = ["bash", "zsh", "fish"] as const;
 export type Shell = (typeof SHELLS)[number];
 
 /** A position in the command tree: the program itself, a group or a verb. */
-interface Place {
+interface CommandNode {
   /** `dev up`; empty for the program itself. */
   readonly path: string;
   /** The words that may follow, other than options. */
@@ -44,8 +44,8 @@ function partFor(program: CommandTree, shell: Shell): readonly string[] {
 /** A shell function that prints the candidates. $1 is the word under the cursor; the preceding words follow from $2. */
 function candidates({ name, commands, options }: CommandTree): readonly string[] {
   const standard = { ...STANDARD_OPTIONS, ...options };
-  const root: Place = { path: "", words: wordsOf(commands), options: standard, isAsked: false };
-  const places = [root, ...commands.flatMap((command) => placesOf(command, root))];
+  const root: CommandNode = { path: "", words: wordsOf(commands), options: standard, isAsked: false };
+  const nodes = [root, ...commands.flatMap((command) => nodesOf(command, root))];
   return [
     `_${name}_candidates() {`,
     "  local cursor=$1 at='' last='' word",
@@ -59,12 +59,12 @@ function candidates({ name, commands, options }: CommandTree): readonly string[]
     "    esac",
     "  done",
     '  case "$at $last" in',
-    ...places.flatMap(optionValues),
+    ...nodes.flatMap(optionValues),
     "  esac",
     '  case "$at $cursor" in',
-    ...places.map(({ path, options }) => `    '${path} '-*) echo '${flagsOf(options).join(" ")}' ;;`),
+    ...nodes.map(({ path, options }) => `    '${path} '-*) echo '${flagsOf(options).join(" ")}' ;;`),
     // A pattern matches any further words, so a verb must come before its group.
-    ...places.toReversed().map((place) => `    '${place.path} '*) ${actOf(place)} ;;`),
+    ...nodes.toReversed().map((node) => `    '${node.path} '*) ${actOf(node)} ;;`),
     "  esac",
     "}",
   ];
@@ -73,7 +73,7 @@ function candidates({ name, commands, options }: CommandTree): readonly string[]
 /** The program fetches candidates from the cluster. It prints nothing if no cluster answers in time. */
 const ASK = '"$program" completion words -- "$@" "$cursor" 2>/dev/null';
 
-function actOf({ words, isAsked }: Place): string {
+function actOf({ words, isAsked }: CommandNode): string {
   return isAsked ? ASK : `echo '${words.join(" ")}'`;
 }
 
@@ -82,7 +82,7 @@ const STANDARD_OPTIONS: Readonly<Record<string, Options>> = {
   version: { type: "boolean" },
 };
 
-function placesOf(command: Command, above: Place): readonly Place[] {
+function nodesOf(command: Command, above: CommandNode): readonly CommandNode[] {
   const path = below(above.path, command);
   const nested = command.commands ?? [];
   const choices = Object.values(command.positionals ?? {}).flatMap((positional) => choicesOf(positional));
@@ -90,8 +90,8 @@ function placesOf(command: Command, above: Place): readonly Place[] {
   const isAsked =
     words.length === 0 &&
     Object.keys(command.positionals ?? {}).some((name) => knownArgument(name) !== undefined);
-  const place: Place = { path, words, options: { ...above.options, ...command.options }, isAsked };
-  return [place, ...nested.flatMap((inner) => placesOf(inner, place))];
+  const node: CommandNode = { path, words, options: { ...above.options, ...command.options }, isAsked };
+  return [node, ...nested.flatMap((inner) => nodesOf(inner, node))];
 }
 
 /** The `case` branches that descend the command tree by one word. */
@@ -106,7 +106,7 @@ function steps(command: Command, path: string): readonly string[] {
 }
 
 /** The `case` branches that complete the values of options. */
-function optionValues({ path, options }: Place): readonly string[] {
+function optionValues({ path, options }: CommandNode): readonly string[] {
   return Object.entries(options)
     .filter(([, option]) => option.type === "string")
     .map(([name, option]) => {

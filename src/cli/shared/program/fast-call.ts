@@ -29,18 +29,20 @@ export function fastCall(
   const options = { ...global, ...command.options };
   if (![...Object.values(options), ...Object.values(command.positionals ?? {})].every(isSimple))
     return undefined;
-  const places = command.usage.split(" ").slice(1);
-  if (places.some((place) => place.includes(".."))) return undefined;
+  const positionals = command.usage.split(" ").slice(1);
+  if (positionals.some((positional) => positional.includes(".."))) return undefined;
   const values: Values = {};
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     const isOption = word.startsWith("-");
-    const name = (isOption ? optionName(options, word) : places.shift()?.slice(1, -1)) ?? "";
+    const name = (isOption ? optionName(options, word) : positionals.shift()?.slice(1, -1)) ?? "";
     const declared = (isOption ? options : command.positionals)?.[name];
     if (declared === undefined || name in values) return undefined;
     values[name] = declared.type === "boolean" || literalText(declared, isOption ? rest.shift() : word);
     if (values[name] === undefined) return undefined;
   }
-  return places.some((place) => place.startsWith("<")) ? undefined : { run: command.run, values };
+  return positionals.some((positional) => positional.startsWith("<"))
+    ? undefined
+    : { run: command.run, values };
 }
 
 function isSimple(declared: Options | PositionalOptions): boolean {

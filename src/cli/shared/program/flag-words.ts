@@ -28,7 +28,7 @@ export function withNormalizedFlags(program: CommandTree, words: readonly string
  * The indexes of `true` and `false` after a boolean option. Each may be the option's value or a positional
  * argument.
  */
-export function placesBehindFlags(program: CommandTree, words: readonly string[]): ReadonlySet<number> {
+export function indexesBehindFlags(program: CommandTree, words: readonly string[]): ReadonlySet<number> {
   const flags = flagsOf(program, words);
   const isFlag = (word = ""): boolean =>
     /^-[^=]*$/.test(word) && flags.has(word.replace(/^(?:--|-[A-Za-z]*(?=[A-Za-z]$))/, ""));

@@ -17,7 +17,7 @@ import {
 } from "./command.ts";
 import { reportError } from "./error-report.ts";
 import { type Call, fastCall } from "./fast-call.ts";
-import { placesBehindFlags, withNormalizedFlags } from "./flag-words.ts";
+import { indexesBehindFlags, withNormalizedFlags } from "./flag-words.ts";
 import { printResult } from "./output.ts";
 import {
   explainMistake,
@@ -96,7 +96,7 @@ async function parseAndRun(
     if (error instanceof ProgramError) throw error;
     const mistake = message ?? error?.message ?? "cannot be understood";
     // In `put k --if-absent true`, the word after the option is the missing argument.
-    if (literal === undefined && isArgumentMissing(mistake)) ambiguous = placesBehindFlags(program, argv);
+    if (literal === undefined && isArgumentMissing(mistake)) ambiguous = indexesBehindFlags(program, argv);
     throw usageError(explainMistake(program, argv, mistake));
   });
   let output = "";

@@ -74,7 +74,7 @@ async function contextOf({ args, terminal }: Run): Promise<Context | undefined> 
 
 type MaybeSourced = readonly [origin: string, value: string | undefined];
 
-function firstSourced(places: readonly MaybeSourced[]): Sourced | undefined {
-  for (const [origin, value] of places) if (value !== undefined) return [origin, value];
+function firstSourced(sources: readonly MaybeSourced[]): Sourced | undefined {
+  for (const [origin, value] of sources) if (value !== undefined) return [origin, value];
   return undefined;
 }

@@ -69,13 +69,13 @@ export interface NewNode {
 export async function newNodeOf(run: Run): Promise<NewNode> {
   if (run.args.has("node-file")) {
     const planned = await plannedNodeOf(run, run.args.text("node-file"));
-    return nodeOf(planned, (await placeOf(run)).directory);
+    return nodeOf(planned, (await locationOf(run)).directory);
   }
   const { args } = run;
   if (args.has("node-key")) throw usageError("--node-key requires a node file");
   const crypto = new SystemCrypto();
   const random = new SystemRandom();
-  const { directory, listen } = await placeOf(run);
+  const { directory, listen } = await locationOf(run);
   const isSingle = args.flag("single");
   if (isSingle && (args.optionalText("cluster") ?? args.optionalText("node")) !== undefined) {
     throw usageError("--single cannot be used with --cluster or --node");
@@ -160,14 +160,14 @@ function withOwnPair(plan: NodePlan, path: string | undefined): NodePlan {
   return { ...plan, keys: { ...keys, pairs: [pair] } };
 }
 
-interface Place {
+interface NodeLocation {
   readonly directory: string;
   /** IP:PORT */
   readonly listen: string;
 }
 
 /** Flags override the environment, which overrides the configuration file. */
-export async function placeOf(run: Run): Promise<Place> {
+export async function locationOf(run: Run): Promise<NodeLocation> {
   const { args, terminal } = run;
   const config = args.optionalText("config") === undefined ? undefined : (await configOf(run)).config;
   const variable = terminal.environment["KVD_SERVER_DATA_DIR"];

@@ -6,7 +6,7 @@ import type { Address } from "../../../core/base/seams.ts";
 import { withoutLocalhost } from "../../../system/text/listen-address.ts";
 import type { Run } from "../program/command.ts";
 
-interface Placed {
+interface NamedAddress {
   readonly name: string;
   readonly address: Address;
 }
@@ -33,13 +33,13 @@ export async function memberAddress(address: Address, isEncrypted = false): Prom
 }
 
 /** Warns on stderr if the addresses show that one member cannot reach another. */
-export function warnOfUnreachable(run: Run, members: readonly Placed[]): void {
+export function warnOfUnreachable(run: Run, members: readonly NamedAddress[]): void {
   const reason = unreachableReason(members);
   if (reason !== undefined && !run.args.flag("quiet")) run.terminal.err(`kvadm: ${reason}\n`);
 }
 
-export function unreachableReason(members: readonly Placed[]): string | undefined {
-  const at = ({ name, address }: Placed): string => `${name} at ${formatEndpoint(address)}`;
+export function unreachableReason(members: readonly NamedAddress[]): string | undefined {
+  const at = ({ name, address }: NamedAddress): string => `${name} at ${formatEndpoint(address)}`;
   const wildcard = members.find(({ address }) => address.host === "0.0.0.0" || address.host === "::");
   if (wildcard !== undefined)
     return `other machines cannot reach ${at(wildcard)}: give its host name or one of its IP addresses`;

@@ -26,7 +26,7 @@ export class ProgressLine {
     this.#terminal.err(`\r\x1b[K${line.slice(0, Math.max(1, this.#terminal.outputColumns() - 1))}`);
   }
 
-  /** Erases the line to make room for normal output. */
+  /** Erases the line before normal output. */
   clear(): void {
     if (this.#isShown) this.#terminal.err("\r\x1b[K");
     this.#isShown = false;

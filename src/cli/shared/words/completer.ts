@@ -5,8 +5,8 @@ import { nameOf } from "../program/command.ts";
 import type { Known } from "../program/completion.ts";
 import { knownArgument, knownOption } from "../program/completion.ts";
 import { firstWords, PROMPT_WORDS } from "./built-in-words.ts";
-import type { LinePlace } from "./line-place.ts";
-import { argumentsOf, placeOf } from "./line-place.ts";
+import type { Cursor } from "./line-cursor.ts";
+import { argumentsOf, cursorOf } from "./line-cursor.ts";
 import { escapeBare } from "./words.ts";
 
 /** Candidates for the word under the cursor. All of them start with `typed`. */
@@ -25,28 +25,28 @@ export interface WordSource {
 
 /** Completes the last word of a line: a verb, an option, a choice, an existing key or a node. */
 export async function complete(program: CommandTree, line: string, source: WordSource): Promise<Completion> {
-  const place = placeOf(program, line);
-  const { current } = place ?? {};
-  if (place === undefined || current?.open !== undefined) return { candidates: [], typed: "" };
+  const cursor = cursorOf(program, line);
+  const { current } = cursor ?? {};
+  if (cursor === undefined || current?.open !== undefined) return { candidates: [], typed: "" };
   const typed = current === undefined ? "" : line.slice(current.start);
-  const found = wordsAt(program, place);
+  const found = wordsAt(program, cursor);
   const words = typeof found === "string" ? await knownWords(found, current?.word ?? "", source) : found;
   const candidates = words.filter((word) => word.startsWith(typed));
   // A unique match gets a trailing space.
   return { candidates: candidates.length === 1 ? candidates.map((word) => `${word} `) : candidates, typed };
 }
 
-function wordsAt(program: CommandTree, place: LinePlace): readonly string[] | Known {
-  const { command, option, current } = place;
+function wordsAt(program: CommandTree, cursor: Cursor): readonly string[] | Known {
+  const { command, option, current } = cursor;
   const options = { ...program.options, ...command?.options };
-  if (option !== undefined) return knownOption(option, place.isEncoded) ?? choicesOf(options[option] ?? {});
+  if (option !== undefined) return knownOption(option, cursor.isEncoded) ?? choicesOf(options[option] ?? {});
   if (current?.word.startsWith("-") === true)
     return Object.keys({ ...options, help: {} }).map((name) => `--${name}`);
-  if (command === undefined) return place.arguments > 0 ? [] : allFirstWords(program);
-  if (command.commands !== undefined) return place.siblings.map(nameOf);
-  const name = argumentName(command, place.arguments);
+  if (command === undefined) return cursor.arguments > 0 ? [] : allFirstWords(program);
+  if (command.commands !== undefined) return cursor.siblings.map(nameOf);
+  const name = argumentName(command, cursor.arguments);
   if (name === undefined) return [];
-  return knownArgument(name, place.isEncoded) ?? choicesOf(command.positionals?.[name] ?? {});
+  return knownArgument(name, cursor.isEncoded) ?? choicesOf(command.positionals?.[name] ?? {});
 }
 
 function allFirstWords(program: CommandTree): readonly string[] {

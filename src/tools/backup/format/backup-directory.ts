@@ -39,7 +39,7 @@ export class BackupDirectory {
   readonly #disk: BackupDisk;
   /** Oldest first. They include missing folders that the newest full copy lists, except those in `removed`. */
   readonly folders: readonly Folder[];
-  /** The oldest folders, if they are gone. That is how an operator makes room, and nothing later needs them. */
+  /** The oldest folders, if they are gone. That is how an operator frees space, and nothing later needs them. */
   readonly removed: readonly string[];
 
   constructor(path: string, disk = SYSTEM_BACKUP_DISK) {

@@ -41,8 +41,8 @@ const STORED_PUT = struct({
 const PUT: Shape<SavedPut> = {
   write: (writer, put) => STORED_PUT.write(writer, { ...put, lease: put }),
   read(reader) {
-    const { lease, ...rest } = STORED_PUT.read(reader);
-    return { ...rest, ...lease };
+    const { lease, ...remainder } = STORED_PUT.read(reader);
+    return { ...remainder, ...lease };
   },
 };
 const AUTHOR = variants<Author>({ anonymous: {}, expiry: {}, lease: {}, principal: { id: TEXT } });
@@ -75,16 +75,16 @@ export function encodeBlock({ changes, side }: Block): Uint8Array {
 
 /** Throws LayoutError. */
 export async function* blocksIn(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Block> {
-  let rest = Buffer.alloc(0);
+  let remainder = Buffer.alloc(0);
   for await (const piece of pieces) {
-    rest = Buffer.concat([rest, piece]);
-    while (rest.length >= LENGTH_BYTES && rest.length >= LENGTH_BYTES + rest.readUInt32BE()) {
-      const end = LENGTH_BYTES + rest.readUInt32BE();
-      const reader = new FieldReader(rest.subarray(LENGTH_BYTES, end));
+    remainder = Buffer.concat([remainder, piece]);
+    while (remainder.length >= LENGTH_BYTES && remainder.length >= LENGTH_BYTES + remainder.readUInt32BE()) {
+      const end = LENGTH_BYTES + remainder.readUInt32BE();
+      const reader = new FieldReader(remainder.subarray(LENGTH_BYTES, end));
       // A block of format 1 ends after its changes.
       yield { changes: CHANGES.read(reader), side: reader.isAtEnd ? [] : SIDE_ENTRIES.read(reader) };
-      rest = rest.subarray(end);
+      remainder = remainder.subarray(end);
     }
   }
-  if (rest.length > 0) throw new LayoutError("its last block is cut off");
+  if (remainder.length > 0) throw new LayoutError("its last block is cut off");
 }

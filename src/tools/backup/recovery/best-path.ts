@@ -67,7 +67,8 @@ function write(
     ...job,
     crypto: new SystemCrypto(),
     createFile: () => WholeFile.create(file, job.mayReplace),
-    fatal: (reason: string) => job.fatal(`${reason}; nothing was written: is there room beside '${file}'?`),
+    fatal: (reason: string) =>
+      job.fatal(`${reason}; nothing was written: is there free space beside '${file}'?`),
   };
   return withScratch(file, (scratch) => writeRecovered({ ...plan, path }, { ...deps, scratch }));
 }

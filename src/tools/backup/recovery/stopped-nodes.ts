@@ -116,7 +116,7 @@ async function basesOf(
       bases.push({ title: `${state.directory} of ${name}`, founding });
     }
   }
-  // A fenced node's snapshots come from its wrong state.
+  // A quarantined node's snapshots come from its wrong state.
   const snapshots = fenceOf(path) === undefined ? await readSnapshotsOffline(path, crypto) : [];
   for (const snapshot of snapshots) {
     const { clusterId, chunks, watermark } = snapshot.manifest;

@@ -34,7 +34,7 @@ import { momentMsOf, type RestorePlan } from "./restore-plan.ts";
 const crypto = new SystemCrypto();
 
 export interface Replaying extends Reading {
-  /** A temporary directory, which needs room for the keys. */
+  /** A temporary directory, which needs space for the keys. */
   readonly scratch: string;
   /** Only these keys are kept; by default all. */
   readonly interval?: KeyInterval;

@@ -7,6 +7,12 @@ import type { BackupRecord } from "../format/backup-record.ts";
 import { continues } from "../format/backup-record.ts";
 import { contentsOf, showSpan } from "./contents.ts";
 
+// A restore makes the state of one moment from the newest sound full copy before it, and the files of changes that
+// follow that copy. This file chooses them by their records, which must continue each other without a gap.
+// replayed-state.ts then applies the changes up to the moment in a temporary directory, and gives the result as a
+// snapshot. Each change has the whole record of its key, so it does no harm that the first ones overlap with the copy.
+// A restore never changes the backup.
+
 /** The files that make up the state of one moment. */
 export interface RestorePlan {
   readonly full: BackupRecord;

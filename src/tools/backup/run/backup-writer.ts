@@ -13,7 +13,7 @@ const UNFINISHED_FOLDER = /^\d{6,}-\d{8}T\d{6}Z\.part$/;
 const UNFINISHED_FILE = /^\d{8}\..*\.part$/;
 
 /** What is known of a file before it is written. */
-export type FilePlace = Pick<BackupRecord, "folder" | "index" | "recipients"> & {
+export type NewFile = Pick<BackupRecord, "folder" | "index" | "recipients"> & {
   /** The bytes of the folder's earlier files. */
   readonly bytesBefore: number;
 };
@@ -21,7 +21,7 @@ export type FilePlace = Pick<BackupRecord, "folder" | "index" | "recipients"> & 
 /** Writes the content of a file, and returns the rest of its record. */
 export type Fill = (
   write: ByteOutput["write"],
-) => Promise<Omit<BackupRecord, keyof FilePlace | "format" | "bytes" | "sha256" | "folder_bytes">>;
+) => Promise<Omit<BackupRecord, keyof NewFile | "format" | "bytes" | "sha256" | "folder_bytes">>;
 
 /** The one process that may change a backup's directory. What is unfinished has a name that ends in `.part`. */
 export class BackupWriter {
@@ -64,20 +64,20 @@ export class BackupWriter {
   }
 
   /** Adds a folder with a full copy. It gets its name when it is complete. */
-  async addFolder(place: FilePlace, fill: Fill): Promise<BackupRecord> {
-    const unfinished = `${place.folder}.part`;
+  async addFolder(file: NewFile, fill: Fill): Promise<BackupRecord> {
+    const unfinished = `${file.folder}.part`;
     await this.#change(unfinished, (path) => this.#disk.makeDirectory(path));
     try {
-      const record = await this.#addPair(unfinished, place, fill);
-      await this.#rename(unfinished, place.folder);
+      const record = await this.#addPair(unfinished, file, fill);
+      await this.#rename(unfinished, file.folder);
       return record;
     } finally {
       await this.#remove(unfinished);
     }
   }
 
-  addChanges(place: FilePlace, fill: Fill): Promise<BackupRecord> {
-    return this.#addPair(place.folder, place, fill);
+  addChanges(file: NewFile, fill: Fill): Promise<BackupRecord> {
+    return this.#addPair(file.folder, file, fill);
   }
 
   /** Removes the records and files of the folders that `kept` does not count. An interruption leaves each folder whole. */
@@ -103,11 +103,11 @@ export class BackupWriter {
   }
 
   /** The record is begun before its file gets its name. So a file with no record at all proves that the record was lost. */
-  async #addPair(folder: string, { bytesBefore, ...place }: FilePlace, fill: Fill): Promise<BackupRecord> {
-    const [data, json] = [join(folder, dataName(place)), join(folder, recordName(place.index))];
+  async #addPair(folder: string, { bytesBefore, ...file }: NewFile, fill: Fill): Promise<BackupRecord> {
+    const [data, json] = [join(folder, dataName(file)), join(folder, recordName(file.index))];
     try {
-      const filled = await this.#fill(`${data}.part`, place.recipients, fill);
-      const record = { format: BACKUP_FORMAT, ...place, ...filled, folder_bytes: bytesBefore + filled.bytes };
+      const filled = await this.#fill(`${data}.part`, file.recipients, fill);
+      const record = { format: BACKUP_FORMAT, ...file, ...filled, folder_bytes: bytesBefore + filled.bytes };
       await this.#change(`${json}.part`, (path) => this.#disk.overwrite(path, [encodeRecord(record)]));
       for (const name of [data, json]) await this.#sync(`${name}.part`);
       for (const name of [data, json]) await this.#rename(`${name}.part`, name);

@@ -3,7 +3,7 @@ import { CLUSTER_0_4, CLUSTER_0_5 } from "../../../core/base/cluster-version.ts"
 import { failure, KvdError } from "../../../core/base/errors.ts";
 import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import type { Job } from "../../../core/base/job.ts";
-import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import { EMPTY_MAP, type ShardMap } from "../../../core/kv/shards/map.ts";
 import {
@@ -13,7 +13,7 @@ import {
   surveyMembers,
   whyNoLeader,
 } from "../../monitor/survey.ts";
-import { asDamage, type BackupDirectory, type Folder, folderName } from "../format/backup-directory.ts";
+import { asDamage, type BackupDirectory, folderName } from "../format/backup-directory.ts";
 import { type BackupRecord, type Position, principalTag } from "../format/backup-record.ts";
 import type { Chain } from "../restore/contents.ts";
 import type { Source } from "../snapshot/snapshot-fetch.ts";
@@ -28,9 +28,17 @@ import {
   revisionBefore,
 } from "./change-feed.ts";
 import { believedMs, CLOCK_ERROR_MS, timeCorrection } from "./clocks.ts";
+import { type CopyReason, reasonText } from "./copy-reason.ts";
 import { areGroupsQuiet, copyGroupLogs, presentGroupLogs } from "./group-logs.ts";
 import { copySideLog, isQuiet, presentSidePosition, sidePageAt } from "./side-feed.ts";
 import { type KeepRule, keepRuleOf, keptRecords } from "./thinning.ts";
+
+// A backup is a row of folders. Each holds one full copy, and then files of the changes that followed it: a chain. A run
+// works in rounds. A round checks the newest chain, appends the changes that the cluster has acknowledged since its last
+// record, and begins a new folder if a full copy is due. The record of a file says at which positions of the cluster's
+// history the file begins and ends, and it is written last. So the directory is the only state, and a run may be killed
+// at any time. A chain never skips a change: if it is damaged, or the history no longer continues it, the round ends it
+// and makes a full copy after a gap.
 
 /** While nothing changes, a run that follows writes a record only this often. */
 const IDLE_MS = 60_000;
@@ -40,7 +48,6 @@ const FULL_COPY_PAUSE_MS = 5 * 60_000;
 const CHANGES_BYTES_MIN = 256 * 2 ** 20;
 /** A run that follows spends at most this share of its time on checking its files again. */
 const CHECK_SHARE = 0.02;
-const FIRST = "it is the first";
 
 export interface BackupSettings {
   readonly recipients: readonly string[];
@@ -65,6 +72,18 @@ export interface Round {
   /** The folders that it has removed, and those of which it has kept only the full copy. */
   readonly removed: readonly string[];
   readonly thinned: readonly string[];
+  /** It has removed nothing, because neither the directory nor the run says what to keep. */
+  readonly lacksKeepRule: boolean;
+}
+
+/** A run without recipients would add plain files to an encrypted backup. */
+export class RecipientsNeeded extends Error {
+  override readonly name = "RecipientsNeeded";
+}
+
+/** No chain can be continued, until the next full copy begins one. */
+interface Break {
+  readonly cause: CopyReason;
 }
 
 /** The fields of a record that describe the cluster at one moment. */
@@ -80,7 +99,7 @@ export class Rounds {
   readonly #found: BackupRecord | undefined;
   readonly #keep: KeepRule;
   /** What the next changes continue, or why they cannot. */
-  #chain: Chain | string = FIRST;
+  #chain: Chain | Break = { cause: "first" };
   #isFirstRound = true;
   /** When the files of the chain are checked next, by the monotonic clock. */
   #checkDueMs = Number.NEGATIVE_INFINITY;
@@ -96,7 +115,7 @@ export class Rounds {
   #clusterId: string | undefined;
   #reportedMs = 0;
 
-  /** Throws if the run would add plain files to an encrypted backup. */
+  /** Throws RecipientsNeeded. */
   constructor(context: BackupContext) {
     const { writer, settings } = context;
     this.#context = context;
@@ -104,20 +123,23 @@ export class Rounds {
     this.#clusterId = this.#found?.cluster_id;
     this.#keep = keepRuleOf(this.#found?.keep, settings.keep);
     if (settings.recipients.length === 0 && (this.#found?.recipients.length ?? 0) > 0)
-      throw usageError(
-        `the backup in '${writer.path}' is encrypted: pass --encrypt-to, or name another directory`,
-      );
+      throw new RecipientsNeeded(`the backup in '${writer.path}' is encrypted`);
   }
 
-  /** Saves every change that is acknowledged by now, and a full copy if one is due. */
+  /**
+   * Saves every change that is acknowledged by now, and a full copy if one is due. Rejects with HistoryGap if the
+   * changes after that copy are lost.
+   */
   async next(): Promise<Round> {
     const { job, writer } = this.#context;
     if (this.#isFirstRound) await writer.removeUnfinished();
     await this.#checkFiles();
     const saved = await this.#catchUp(this.#isFirstRound);
     const due = this.#reasonForCopy();
-    if (typeof this.#chain === "string" && due !== FIRST) job.onNote(`the backup has a gap, because ${due}`);
-    const full = due === undefined ? undefined : await this.#copy(due);
+    if ("cause" in this.#chain && due !== "first")
+      job.onNote(`the backup has a gap, because ${reasonText(this.#chain.cause)}`);
+    const lacksKeepRule = due !== undefined && this.#lacksKeepRule();
+    const full = due === undefined ? undefined : await this.#copy(due, lacksKeepRule);
     const changes = full === undefined ? saved : saved + (await this.#catchUp(true));
     const removals = full === undefined ? { removed: [], thinned: [] } : await this.#thin(full);
     if (this.#isFirstRound && !this.#hasSideLog)
@@ -125,13 +147,10 @@ export class Rounds {
         "until all members run 0.4.0, only full copies have the exact leases, principals and audit trail",
       );
     this.#isFirstRound = false;
-    if (typeof this.#chain === "string") {
-      const message = `a full copy is saved, but no later change, because ${this.#chain}: see the alert KvdBackupTooOld in TROUBLESHOOTING.md`;
-      throw new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "compacted" });
-    }
+    if ("cause" in this.#chain) throw new HistoryGap(reasonText(this.#chain.cause));
     const { last } = this.#chain;
     await this.#report(last.until_ms);
-    return { full, last, changes, ...removals };
+    return { full, last, changes, lacksKeepRule, ...removals };
   }
 
   /** Every later moment needs all files of the newest folder, so a run builds only on files that it has checked. */
@@ -160,31 +179,28 @@ export class Rounds {
     );
   }
 
-  #reasonForCopy(): string | undefined {
-    if (typeof this.#chain === "string") return this.#chain;
+  #reasonForCopy(): CopyReason | undefined {
+    if ("cause" in this.#chain) return this.#chain.cause;
     const { full, last } = this.#chain;
     // The times within a folder never fall, so they would stay in the future.
-    if (last.until_ms - this.#clockMs > CLOCK_ERROR_MS) return "the cluster's clocks were set back";
+    if (last.until_ms - this.#clockMs > CLOCK_ERROR_MS) return "clocks";
     const ageMs = last.until_ms - full.until_ms;
-    if (ageMs >= this.#context.settings.fullEveryMs) return "the last one is older than --full-every";
-    if (last.folder_bytes - full.bytes > Math.max(CHANGES_BYTES_MIN, 2 * full.bytes))
-      return "the changes have outgrown the last one";
-    if (this.#hasSideLog && last.side === undefined)
-      return "the last one is from before the upgrade to 0.4.0";
-    if (this.#map && !last.group_logs) return "the changes may lack TTLs under a sharded prefix";
+    if (ageMs >= this.#context.settings.fullEveryMs) return "age";
+    if (last.folder_bytes - full.bytes > Math.max(CHANGES_BYTES_MIN, 2 * full.bytes)) return "size";
+    if (this.#hasSideLog && last.side === undefined) return "upgrade";
+    if (this.#map && !last.group_logs) return "shards";
     if (this.#hasSideLog) return undefined;
     // Without a side log, only a full copy has the verifiers of the secrets.
     const hasNewKey = last.principals.some((tag) => !full.principals.includes(tag));
-    if (hasNewKey && (this.#isFirstRound || ageMs >= FULL_COPY_PAUSE_MS))
-      return "a principal is new, or has a new key";
+    if (hasNewKey && (this.#isFirstRound || ageMs >= FULL_COPY_PAUSE_MS)) return "principal";
     return undefined;
   }
 
   /** The positions are taken before the snapshot, so the changes that follow overlap with it and none is missed. */
-  async #copy(reason: string): Promise<BackupRecord> {
-    const { client, job, writer, settings } = this.#context;
+  async #copy(due: CopyReason, keepsAll: boolean): Promise<BackupRecord> {
+    const { client, clock, job, writer, settings } = this.#context;
     const { facts: before } = await this.#survey();
-    const last = typeof this.#chain === "string" ? undefined : this.#chain.last;
+    const last = "cause" in this.#chain ? undefined : this.#chain.last;
     const side = this.#hasSideLog && (last?.side?.to ?? (await presentSidePosition(this.#context)));
     const position = last?.to ?? (await presentPosition(client, job.signal));
     const logs = this.#map && (await presentGroupLogs(this.#map, this.#context));
@@ -196,13 +212,14 @@ export class Rounds {
       after_gap: last === undefined,
     };
     const { folders } = writer.read();
-    const earlier = this.#kept(
-      folders.filter(({ files }) => files.size > 0),
-      before.until_ms,
-    );
+    const filled = folders.filter(({ files }) => files.size > 0);
+    // One clock that is far ahead must not make everything look old.
+    const earlier = keepsAll
+      ? Object.fromEntries(filled.map(({ name, count }) => [name, count]))
+      : keptRecords(filled, this.#keep, Math.min(before.until_ms, clock.wallMs()));
     const folder = folderName((folders.at(-1)?.number ?? 0) + 1, before.until_ms);
-    const place = { folder, index: 0, recipients: [...settings.recipients], bytesBefore: 0 };
-    const full = await writer.addFolder(place, async (write) => {
+    const file = { folder, index: 0, recipients: [...settings.recipients], bytesBefore: 0 };
+    const full = await writer.addFolder(file, async (write) => {
       const sink = { write, finish: async () => undefined, abandon: async () => undefined };
       const { manifest } = await saveWhole(sink, undefined, {
         ...this.#context,
@@ -212,23 +229,16 @@ export class Rounds {
       const { revision, keyCount: keys } = manifest.machine;
       // A principal that was created meanwhile may be missing in the snapshot.
       const facts = { ...(await this.#survey()).facts, principals: before.principals };
-      return { ...facts, ...start, revision, keys, folder_changes: 0, reason, earlier };
+      return { ...facts, ...start, revision, keys, folder_changes: 0, reason: reasonText(due), earlier };
     });
     this.#chain = { full, last: full };
     return full;
   }
 
-  /** How many records each folder keeps. */
-  #kept(folders: readonly Folder[], clusterMs: number): Record<string, number> {
-    const { clock, job, settings } = this.#context;
-    const isRuleKnown = this.#found?.keep !== undefined || Object.keys(settings.keep).length > 0;
-    // One clock that is far ahead must not make everything look old.
-    if (isRuleKnown || !this.#isFirstRound || folders.length === 0)
-      return keptRecords(folders, this.#keep, Math.min(clusterMs, clock.wallMs()));
-    job.onNote(
-      "the directory does not say what it keeps, so nothing is removed now; the next full copy applies the defaults, unless a run sets --keep, --keep-daily or --keep-weekly",
-    );
-    return Object.fromEntries(folders.map(({ name, count }) => [name, count]));
+  #lacksKeepRule(): boolean {
+    const { writer, settings } = this.#context;
+    const isKnown = this.#found?.keep !== undefined || Object.keys(settings.keep).length > 0;
+    return !isKnown && this.#isFirstRound && writer.read().folders.some(({ files }) => files.size > 0);
   }
 
   async #thin({ folder, earlier = {} }: BackupRecord): Promise<Pick<Round, "removed" | "thinned">> {
@@ -243,7 +253,7 @@ export class Rounds {
 
   /** Returns the number of changes that it has saved. A gap ends the chain. */
   async #catchUp(needsRecord: boolean): Promise<number> {
-    if (typeof this.#chain === "string") return 0;
+    if ("cause" in this.#chain) return 0;
     const { full, last } = this.#chain;
     const { facts: surveyed, leader } = await this.#survey();
     const facts = { ...surveyed, until_ms: Math.max(last.until_ms, surveyed.until_ms) };
@@ -256,7 +266,7 @@ export class Rounds {
       return record.folder_changes - last.folder_changes;
     } catch (error) {
       if (!(error instanceof HistoryGap)) throw error;
-      this.#chain = error.message;
+      this.#chain = { cause: error };
       return 0;
     }
   }
@@ -283,8 +293,8 @@ export class Rounds {
     await passTime(client, facts.until_ms, job.signal);
     const { target, keys } = await this.#target(leader);
     const { folder, recipients } = last;
-    const place = { folder, index: last.index + 1, recipients, bytesBefore: last.folder_bytes };
-    return writer.addChanges(place, async (write) => {
+    const file = { folder, index: last.index + 1, recipients, bytesBefore: last.folder_bytes };
+    return writer.addChanges(file, async (write) => {
       const feed = { client, job, write, corrected };
       const { to, count } = await copyChanges(last.to, target, feed);
       const logs = last.group_logs && this.#map && (await copyGroupLogs(last.group_logs, this.#map, feed));
@@ -356,12 +366,12 @@ async function chainIn(
   directory: BackupDirectory,
   recipients: readonly string[],
   job: Job,
-): Promise<Chain | string> {
+): Promise<Chain | Break> {
   const folder = directory.folders.at(-1);
-  if (folder === undefined) return FIRST;
+  if (folder === undefined) return { cause: "first" };
   try {
     const full = directory.record(folder.name, 0);
-    if (recipients.join() !== full.recipients.join()) return "the keys of --encrypt-to have changed";
+    if (recipients.join() !== full.recipients.join()) return { cause: "recipients" };
     let last = full;
     for (last of directory.records(folder)) {
       job.onProgress(last.index / folder.count, `${last.index} of ${folder.count} files checked`);
@@ -369,7 +379,6 @@ async function chainIn(
     }
     return { full, last };
   } catch (error) {
-    const { file, flaw } = asDamage(error);
-    return `'${file}' ${flaw}`;
+    return { cause: asDamage(error) };
   }
 }

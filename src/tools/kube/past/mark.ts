@@ -13,6 +13,6 @@ export function markKeyOf({ root }: Registry, restore: number): string {
 
 /** The restore whose mark has this key. */
 export function restoreMarkedBy({ root }: Registry, key: Uint8Array): number | undefined {
-  const rest = key.length < root.length + 40 ? textOf(key)?.slice(root.length) : undefined;
-  return rest?.startsWith(MARK) ? Number.parseInt(rest.slice(MARK.length), 10) : undefined;
+  const remainder = key.length < root.length + 40 ? textOf(key)?.slice(root.length) : undefined;
+  return remainder?.startsWith(MARK) ? Number.parseInt(remainder.slice(MARK.length), 10) : undefined;
 }

@@ -26,11 +26,11 @@ export class Ownership<One extends Owned> {
     return this.#dependants.get(uid) ?? [];
   }
 
-  /** The objects, followed by their dependants at any depth. `admits` is asked again for each owner that joins. */
-  withDependants(owners: readonly One[], admits = (_: One) => true): ReadonlySet<One> {
+  /** The objects, followed by their dependants at any depth. `includes` is asked again for each owner that joins. */
+  withDependants(owners: readonly One[], includes = (_: One) => true): ReadonlySet<One> {
     const family = new Set(owners);
     for (const { uid } of family)
-      for (const dependant of this.dependantsOf(uid)) if (admits(dependant)) family.add(dependant);
+      for (const dependant of this.dependantsOf(uid)) if (includes(dependant)) family.add(dependant);
     return family;
   }
 }

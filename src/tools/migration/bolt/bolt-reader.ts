@@ -57,9 +57,9 @@ export class BoltReader {
     this.#root = numberAt(meta, META.root);
     const usedBytes = this.#pages * this.#pageBytes;
     if (file.bytes < usedBytes) throw damaged(`it is cut off after ${file.bytes} of ${usedBytes} bytes`);
-    const rest = file.bytes % this.#pageBytes;
-    this.hasHash = rest === HASH_BYTES;
-    if (!this.hasHash && rest > 0) throw damaged("its end is cut off, or has extra bytes");
+    const remainder = file.bytes % this.#pageBytes;
+    this.hasHash = remainder === HASH_BYTES;
+    if (!this.hasHash && remainder > 0) throw damaged("its end is cut off, or has extra bytes");
   }
 
   /** A bucket's rows in the order of their keys. Undefined if there is no such bucket. */

@@ -126,8 +126,8 @@ async function* leavesOf(rows: Buckets[string]): AsyncGenerator<readonly NewRow[
   const leaf: NewRow[] = [];
   let bytes = HEADER.bytes;
   for await (const row of rows) {
-    const room = Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
-    if (bytes + rowBytes(row) > room && bytes >= room * FILL_MIN) {
+    const capacity = Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
+    if (bytes + rowBytes(row) > capacity && bytes >= capacity * FILL_MIN) {
       yield leaf.splice(0);
       bytes = HEADER.bytes;
     }

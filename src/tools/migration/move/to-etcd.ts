@@ -30,8 +30,9 @@ import { endpointOf, type Plan, type PlannedMember, peerAddress } from "./plan-f
 import { execute } from "./services.ts";
 import { untilServing } from "./serving.ts";
 
-// Once all machines are there, each closes its door. The first member then saves the cluster as a file of etcd, and each
-// restores that with etcd's own tool. A machine stops its node only when etcd's directory is ready.
+// The way back runs on every machine, with the meeting and the journal of the move (to-kvd.ts). Once all machines are
+// there, each closes its door. The first member then saves the cluster as a file of etcd, and each restores that with
+// etcd's own tool. A machine stops its node only when etcd's directory is ready.
 
 const REQUEST_MS = 30_000;
 

@@ -38,8 +38,11 @@ import { endpointOf, type PlannedMember, readNodeFile } from "./plan-file.ts";
 import { digestOf, startBackup, verify } from "./serving.ts";
 import { type TlsSetup, tlsSetupOf } from "./tls-setup.ts";
 
-// Every machine offers the raft index of its member's file, and restores the newest file. No node starts before all have
-// restored a file with the same hash, and the cluster takes no write before all have started. etcd's files are only read.
+// The move replaces each member of etcd by a node of kvd on the same machine. One command runs on every machine, and
+// the commands meet at etcd's peer port. Each offers the raft index of its member's file, and all restore the newest
+// file. No node starts before all have restored a file with the same hash, and the cluster takes no write before all
+// have started. Each machine records its stage in a journal, so a repeated command goes on where it stopped. etcd's files
+// are only read, so a move that is given up loses none of etcd's data.
 
 /** Of etcd's file: a fetched copy, the index of its keys, and a data directory of twice its size. */
 const SPACE_FACTOR = 4;

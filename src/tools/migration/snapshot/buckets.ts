@@ -12,12 +12,12 @@ export const COMPACTION_ROWS = ["finishedCompactRev", "scheduledCompactRev"] as 
 
 const REVISION_KEY_BYTES = 17;
 
-/** The revision, `_`, and the place of a change within that revision. A `t` at the end marks a delete. */
-export function revisionKey(revision: number, place = 0, isDelete = false): Buffer {
+/** The revision, `_`, and the number of a change within that revision. A `t` at the end marks a delete. */
+export function revisionKey(revision: number, subRevision = 0, isDelete = false): Buffer {
   const key = Buffer.allocUnsafe(REVISION_KEY_BYTES + (isDelete ? 1 : 0));
   key.writeBigInt64BE(BigInt(revision));
   key.write("_", 8);
-  key.writeBigInt64BE(BigInt(place), 9);
+  key.writeBigInt64BE(BigInt(subRevision), 9);
   if (isDelete) key.write("t", REVISION_KEY_BYTES);
   return key;
 }

@@ -9,8 +9,8 @@ import { bigEndian, encodeRow, revisionKey } from "./buckets.ts";
 import type { ScratchFile } from "./scratch-file.ts";
 import { SortedIndex } from "./sorted-index.ts";
 
-/** Where a `KeyValue` lies in the scratch file. `place` orders the changes of one revision. */
-type Stored = readonly [offset: number, length: number, place?: number];
+/** Where a `KeyValue` lies in the scratch file. `subRevision` orders the changes of one revision. */
+type Stored = readonly [offset: number, length: number, subRevision?: number];
 
 /** What an entry says about a key at a revision. `replaced` means that a later change of the history replaced that record. */
 const FACT = { replaced: 0, put: 1, delete: 2, current: 3 } as const;
@@ -20,7 +20,7 @@ const FACT_AT = 8;
 
 interface Change {
   readonly stored: Stored;
-  readonly place: number;
+  readonly subRevision: number;
   readonly isDelete: boolean;
 }
 
@@ -93,10 +93,10 @@ export class KeyBucket implements AsyncIterable<NewRow> {
         revision = next;
       }
       const [fact, key] = [entry[FACT_AT], entry.toString("latin1", FACT_AT + 1)];
-      const place = stored[2] ?? changes.get(key)?.place ?? 0;
+      const subRevision = stored[2] ?? changes.get(key)?.subRevision ?? 0;
       if (fact === FACT.replaced) changes.set(key, undefined);
       else if (fact === FACT.current || revision >= this.#historyFrom || changes.has(key))
-        changes.set(key, { stored, place, isDelete: fact === FACT.delete });
+        changes.set(key, { stored, subRevision, isDelete: fact === FACT.delete });
     }
     yield* this.#rowsOf(revision, [...changes.values()]);
     // etcd goes on from its last row, and kvd's last revision may have no change. `etcdutl` bumps it with such a row too.
@@ -107,11 +107,11 @@ export class KeyBucket implements AsyncIterable<NewRow> {
   #rowsOf(revision: number, changes: readonly (Change | undefined)[]): NewRow[] {
     const known = changes
       .filter((change) => change !== undefined)
-      .sort((one, other) => one.place - other.place);
+      .sort((one, other) => one.subRevision - other.subRevision);
     // A node may lack a replaced record. etcd would then answer a read of the past wrongly.
     if (known.length < changes.length) this.compacted = Math.max(this.compacted, this.#revision);
-    return known.map(({ stored: [offset, length], isDelete }, place) => ({
-      key: revisionKey(revision, place, isDelete),
+    return known.map(({ stored: [offset, length], isDelete }, subRevision) => ({
+      key: revisionKey(revision, subRevision, isDelete),
       valueBytes: length,
       value: () => this.#scratch.read(offset, length),
     }));

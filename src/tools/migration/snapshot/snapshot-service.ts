@@ -13,7 +13,7 @@ import { ScratchFile } from "./scratch-file.ts";
 /** For each request. A chunk may come from a busy disk. */
 const TIMEOUT_MS = 30_000;
 /** With small values the indexes are as large as the rows. The rest stays free for the node. */
-const ROOM_FACTOR = 3;
+const SPACE_FACTOR = 3;
 const MIB = 2 ** 20;
 
 export interface SnapshotNode {
@@ -64,7 +64,7 @@ async function convert(
   });
   const pulled = await operator.snapshot(address, { least, signal, timeoutMs: TIMEOUT_MS });
   const manifest = decodeManifest(new SystemCrypto(), pulled.manifest);
-  const neededBytes = ROOM_FACTOR * manifest.bytes;
+  const neededBytes = SPACE_FACTOR * manifest.bytes;
   if (diskSpace(dataDirectory).freeBytes < neededBytes) {
     const advice = "free some, ask another node, or use kvadm snapshot save";
     throw new EtcdError(

@@ -21,7 +21,7 @@ interface Block {
 interface Head<Value> {
   readonly entry: Entry<Value>;
   readonly run: number;
-  readonly rest: Iterator<Entry<Value>>;
+  readonly remainder: Iterator<Entry<Value>>;
 }
 
 /** A map from byte strings to a few numbers, too large for memory. It is filled, and then read in order by an external merge sort. */
@@ -49,9 +49,9 @@ export class SortedIndex<Value extends readonly (number | undefined)[]> {
   async *entries(): AsyncGenerator<readonly [Buffer, Value]> {
     await this.#writeRun();
     const heads = new Heap<Head<Value | null>>(comesBefore);
-    const advance = (run: number, rest: Iterator<Entry<Value | null>>): void => {
-      const next = rest.next();
-      if (!next.done) heads.push({ entry: next.value, run, rest });
+    const advance = (run: number, remainder: Iterator<Entry<Value | null>>): void => {
+      const next = remainder.next();
+      if (!next.done) heads.push({ entry: next.value, run, remainder });
     };
     for (const [run, blocks] of this.#runs.entries()) advance(run, this.#readRun(blocks));
     let last: string | undefined;
@@ -59,7 +59,7 @@ export class SortedIndex<Value extends readonly (number | undefined)[]> {
       const [key, value] = head.entry;
       if (key !== last && value !== null) yield [Buffer.from(key, "latin1"), value];
       last = key;
-      advance(head.run, head.rest);
+      advance(head.run, head.remainder);
       if (count % TURN_ENTRIES === 0) await setImmediate(undefined, { signal: this.#signal });
     }
   }

@@ -11,9 +11,11 @@ import { SYSTEM_BACKUP_DISK } from "../../../../tools/backup/disk.ts";
 import { refuseInvalidRecipients } from "../../../../tools/backup/format/encryption.ts";
 import { rememberDirectory } from "../../../../tools/backup/known-directories.ts";
 import { BackupWriter } from "../../../../tools/backup/run/backup-writer.ts";
+import { HistoryGap } from "../../../../tools/backup/run/change-feed.ts";
 import {
   type BackupContext,
   type BackupSettings,
+  RecipientsNeeded,
   type Round,
   Rounds,
 } from "../../../../tools/backup/run/rounds.ts";
@@ -27,6 +29,8 @@ import { withSource } from "./snapshot-save.ts";
 
 const TEN_YEARS = { msMax: 3650 * 24 * 3_600_000 };
 const MEASURE_EVERY_MS = 5 * 60_000;
+const NO_KEEP_RULE =
+  "the directory does not say what it keeps, so nothing is removed now; the next full copy applies the defaults, unless a run sets --keep, --keep-daily or --keep-weekly";
 const PERIODS_MAX = 10_000;
 
 export const runBackup: Command = {
@@ -77,15 +81,27 @@ async function backUp(run: Run): Promise<Result> {
         const context = { ...source, job: shown, clock: new SystemClock(), writer, settings };
         const rounds = new Rounds(context);
         const next = limit === undefined ? () => rounds.next() : limited(rounds, context, limit);
-        const first = resultOf(path, await next());
+        const round = await next();
+        if (round.lacksKeepRule) job.onNote(NO_KEEP_RULE);
+        const first = resultOf(path, round);
         if (!args.flag("follow")) return first;
         printResult(run, first);
         return follow(run, next, everyMs, context);
       }),
     );
+  } catch (error) {
+    throw explained(error);
   } finally {
     writer.close();
   }
+}
+
+function explained(error: unknown): unknown {
+  if (error instanceof RecipientsNeeded)
+    return usageError(`${error.message}: pass --encrypt-to, or name another directory`);
+  if (!(error instanceof HistoryGap)) return error;
+  const message = `a full copy is saved, but no later change, because ${error.message}: see the alert KvdBackupTooOld in TROUBLESHOOTING.md`;
+  return new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "compacted" });
 }
 
 /** The files of a backup are for their owner only. So a run by root would break the chain of a timer's next run. */

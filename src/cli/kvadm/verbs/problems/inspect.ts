@@ -273,8 +273,8 @@ export function slotLine({ slot, ballot, value }: LogEntry): SlotLine {
 function whatOf(commands: readonly LoggedCommand[]): string {
   if (commands.length === 0) return "time alone";
   const named = commands.slice(0, NAMED_MAX).map(({ operation }) => operationText(operation));
-  const rest = commands.length - named.length;
-  return [...named, ...(rest > 0 ? [`and ${rest} more`] : [])].join("; ");
+  const unnamed = commands.length - named.length;
+  return [...named, ...(unnamed > 0 ? [`and ${unnamed} more`] : [])].join("; ");
 }
 
 /** `put "app/a"`: values are left out, they may be large or secret. */

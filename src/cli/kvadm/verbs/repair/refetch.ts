@@ -12,10 +12,10 @@ import { askNamedGroup, GROUP_OPTION } from "../../shards/group-option.ts";
 const TIMEOUT_MS = 10 * 60_000;
 const POLL_MS = 200;
 
-/** `kvadm refetch NODE`: repairs a member that was fenced because its state diverged. */
+/** `kvadm refetch NODE`: repairs a member that was quarantined because its state diverged. */
 export const refetchCommand: Command = {
   usage: "refetch <node>",
-  describe: "replace a fenced node's wrong state with that of the other members",
+  describe: "replace a quarantined node's wrong state with that of the other members",
   positionals: { node: { type: "string", describe: "the node's name" } },
   options: GROUP_OPTION,
   examples: [["$0 refetch n3", "first save a copy of its data directory for investigation"]],

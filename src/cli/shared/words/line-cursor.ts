@@ -4,7 +4,7 @@ import type { Token } from "./words.ts";
 import { tokensOf } from "./words.ts";
 
 /** The position of the cursor within the command being typed. */
-export interface LinePlace {
+export interface Cursor {
   /** The innermost command so far; undefined while it is incomplete or unknown. */
   readonly command: Command | undefined;
   /** The commands that are valid here: the program's, or a group's. */
@@ -20,7 +20,7 @@ export interface LinePlace {
 }
 
 /** Undefined for a line that cannot be read. */
-export function placeOf(program: CommandTree, line: string): LinePlace | undefined {
+export function cursorOf(program: CommandTree, line: string): Cursor | undefined {
   const tokens = tokensBefore(line);
   if (tokens === undefined) return undefined;
   const isBetween = tokens.at(-1)?.end !== line.length;

@@ -1,0 +1,22 @@
+import { BackupDamage } from "../format/backup-directory.ts";
+import type { HistoryGap } from "./change-feed.ts";
+
+const TEXTS = {
+  first: "it is the first",
+  recipients: "the keys of --encrypt-to have changed",
+  clocks: "the cluster's clocks were set back",
+  age: "the last one is older than --full-every",
+  size: "the changes have outgrown the last one",
+  upgrade: "the last one is from before the upgrade to 0.4.0",
+  shards: "the changes may lack TTLs under a sharded prefix",
+  principal: "a principal is new, or has a new key",
+} as const;
+
+/** Why a round makes a full copy. */
+export type CopyReason = keyof typeof TEXTS | BackupDamage | HistoryGap;
+
+/** The reason as the record of the copy stores it, to follow "because". */
+export function reasonText(reason: CopyReason): string {
+  if (typeof reason === "string") return TEXTS[reason];
+  return reason instanceof BackupDamage ? `'${reason.file}' ${reason.flaw}` : reason.message;
+}
