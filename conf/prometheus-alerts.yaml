@@ -5,7 +5,10 @@ groups:
     rules:
       - alert: KvdNobodyServes
         # Also true when no node answers: a sum over nothing would be nothing, and silent.
-        expr: absent(kvd_is_serving{job="kvd"} == 1)
+        # A leader that the others follow, and whose front process does not answer, is left to KvdNodeDown.
+        expr: >-
+          absent(kvd_is_serving{job="kvd"} == 1)
+          unless on () (kvd_has_leader{job="kvd"} == 1 unless on () kvd_is_leader{job="kvd"} == 1)
         # At least the time between two scrapes: the leader before and the one after a change are asked at different times.
         for: 30s
         labels: { severity: critical }
@@ -16,7 +19,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not answer; one member less can be lost"
+          summary: "{{ $labels.instance }} does not answer; kvadm status tells whether the member is lost or only its front process"
       - alert: KvdAlarm
         expr: kvd_alarms{job="kvd"} > 0
         labels: { severity: warning }
@@ -92,8 +95,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The etcd door of {{ $labels.instance }} keeps ending, or cannot start"
+      - alert: KvdFrontEnds
+        expr: increase(kvd_front_restarts_total{job="kvd"}[30m]) > 3 unless kvd_etcd_restarts_total{job="kvd"}
+        labels: { severity: warning }
+        annotations:
+          summary: "The HTTP interface of {{ $labels.instance }} keeps ending"
       - alert: KvdFewDescriptors
-        expr: process_open_fds{job="kvd"} / process_max_fds{job="kvd"} > 0.8
+        expr: >-
+          kvd_front_open_fds{job="kvd"} / kvd_front_max_fds{job="kvd"} > 0.8
+          or process_open_fds{job="kvd"} / process_max_fds{job="kvd"} > 0.8
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -1,5 +1,5 @@
-// Bundles each page into build/programs/NAME, as one script and one style sheet.
-import { readFileSync, writeFileSync } from "node:fs";
+// Bundles each page into build/programs/NAME, as one script and one style sheet, and copies Swagger UI there.
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { build } from "rolldown";
 
@@ -26,3 +26,16 @@ for (const [name, { source, packages, styles }] of Object.entries(PAGES)) {
   const sheets = ["src/front/console/page/theme.css", ...styles.map((style) => `${source}/${style}.css`)];
   writeFileSync(`${target}/page.css`, sheets.map(read).join("\n"));
 }
+
+const SWAGGER_FILES = [
+  "swagger-ui-bundle.js",
+  "swagger-ui-standalone-preset.js",
+  "swagger-ui.css",
+  "index.css",
+  "favicon-16x16.png",
+  "favicon-32x32.png",
+  "LICENSE",
+  "NOTICE",
+];
+for (const name of SWAGGER_FILES)
+  cpSync(`node_modules/swagger-ui-dist/${name}`, `build/programs/docs/${name}`);

@@ -11,7 +11,7 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join, parse, relative } from "node:path";
+import { join, parse, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { rolldown } from "rolldown";
 
@@ -25,25 +25,13 @@ const ENTRIES = [
   "cli/kvlab",
   "cli/kvlab/seed-worker",
   "node/daemon/state-worker",
-  "node/daemon/door-process",
-  "node/daemon/console/kube-process",
+  "front/process/front-process",
+  "front/process/console/kube-process",
   "system/io/password-worker",
   "system/processes/held-guard",
 ];
 /** A program started before this build may still load its old parts. `--package` keeps none of them. */
 const KEPT_MS = process.argv.includes("--package") ? 0 : 24 * 3600 * 1000;
-
-/** Lets a package find the files that lie beside its code, such as the pages of Swagger UI. */
-const originalDirname = {
-  name: "original-dirname",
-  transform: {
-    filter: { id: /node_modules\/.*\.js$/, code: "__dirname" },
-    handler(code, id) {
-      const path = JSON.stringify(`/${relative(TARGET, dirname(id))}`);
-      return code.replaceAll(/\b__dirname\b/g, `(__dirname + ${path})`);
-    },
-  },
-};
 
 /** Loads string-width at its first call. Only help texts need it, and its Unicode tables take 30 ms to set up. */
 const lazyStringWidth = {
@@ -96,7 +84,7 @@ const bundle = await rolldown({
   resolve: { symlinks: false },
   // yargs uses `import.meta.resolve` only for configuration files, which these programs do not give it.
   checks: { emptyImportMeta: false },
-  plugins: [originalDirname, lazyStringWidth],
+  plugins: [lazyStringWidth],
 });
 const { output } = await bundle.generate({
   format: "cjs",

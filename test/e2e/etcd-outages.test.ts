@@ -96,13 +96,12 @@ t.test("the door of one node", async (t) => {
   });
 
   await t.test("doctor shows a frozen door", async (t) => {
-    const { pid, endpoint, url } = cluster.list()[0]!;
+    const { pid, endpoint } = cluster.list()[0]!;
     const door = childrenOf(pid!)[0]!;
     process.kill(door, "SIGSTOP");
     t.teardown(() => process.kill(door, "SIGCONT"));
-    await until("the metric", async () =>
-      (await (await fetch(`${url}/metrics`)).text()).includes("\nkvd_etcd_up 0"),
-    );
+    const figures = async () => (await client.status(cluster.addresses()[0]!)).measures?.figures;
+    await until("the node notices", async () => (await figures())?.get("etcd_up") === 0);
     const { stdout } = await runProgram("kvadm", ["doctor", "--endpoints", endpoint, "--timeout", "60s"]);
     t.match(stdout, "n1: its etcd door is frozen");
   });

@@ -1,5 +1,5 @@
 import t from "tap";
-import { IMPORT_TABLE, importBreaches, importCycle } from "./import-table.ts";
+import { IMPORT_TABLE, importBreaches, importCycle, NODE_BORROWS, resolveImport } from "./import-table.ts";
 import { importsOf } from "./imports.ts";
 import { type SourceFile, sourceFiles } from "./source-files.ts";
 
@@ -13,6 +13,26 @@ t.test("every import in src/ is one that the table allows", async (t) => {
 
 t.test("no file imports itself in a circle", async (t) => {
   t.equal(importCycle(SOURCES), undefined);
+});
+
+t.test("the node's process loads no web framework, client library or tool", async (t) => {
+  const loaded = new Set(["src/cli/kvd.ts", "src/node/daemon/state-worker.ts"]);
+  for (const path of loaded) {
+    const text = SOURCES.find((one) => one.path === path)?.text ?? "";
+    // The command line loads code late only for verbs other than `start`.
+    const unloaded = path.startsWith("src/cli/")
+      ? /^import type [^;]*;|await import\(/gm
+      : /^import type [^;]*;/gm;
+    for (const { specifier } of importsOf(text.replaceAll(unloaded, "")))
+      loaded.add(specifier.startsWith(".") ? resolveImport(path, specifier) : specifier);
+  }
+  t.ok(loaded.has("lmdb"), "the walk has reached the storage");
+  const foreign =
+    /^(?:src\/(?:client|front|lab|tools(?!\/dev\/make-directories))\/|fastify|prom-client|node:https?2?$)/;
+  t.same(
+    [...loaded].filter((path) => foreign.test(path) && !NODE_BORROWS.includes(path)),
+    [],
+  );
 });
 
 t.test("a folder of src/ without a row in the table is a breach", async (t) => {

@@ -16,6 +16,14 @@ interface Row {
   readonly exceptions?: Readonly<Record<string, Pick<Row, "folders" | "outside">>>;
 }
 
+/** The few files of other processes' parts that the node's process loads too. */
+export const NODE_BORROWS = [
+  "src/client/endpoint-text.ts",
+  "src/front/etcd/server/login-token.ts",
+  "src/front/process/messages.ts",
+  "src/system/certificates/files.ts",
+];
+
 /** Every part needs a row, so a new part of kvd must declare its dependencies here. */
 export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   base: { folders: [] },
@@ -102,7 +110,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   certificates: { folders: ["base", "kv", "io"], outside: ["@peculiar/*", "node:*"] },
   gateway: {
     layers: ["http", "access", "monitoring", "simple", "v1"],
-    folders: ["base", "certificates", "kv", "client"],
+    folders: ["base", "certificates", "kv", "admission", "client"],
     // The format of a token, and the keys derived from it; the types of the console's answers.
     files: ["src/system/io/principal-token.ts", "src/front/console/reports.ts"],
     exceptions: { "src/front/gateway/monitoring/console-kube.ts": { folders: ["kube"] } },
@@ -110,14 +118,12 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "fastify",
       "node:crypto",
       "node:events",
-      "@fastify/swagger",
-      "@fastify/swagger-ui",
+      "yaml",
       "negotiator",
       "prom-client",
       "node:http",
       "node:https",
       "node:net",
-      "node:perf_hooks",
       "node:stream",
       "node:tls",
     ],
@@ -136,7 +142,10 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/front/etcd/services/": { folders: [], outside: ["node:crypto", "node:stream"] },
       "src/front/etcd/metrics/": { folders: ["gateway"], outside: [] },
       // The door authenticates callers as the gateway does.
-      "src/front/etcd/server/": { folders: ["io", "certificates", "gateway"], outside: ["node:*"] },
+      "src/front/etcd/server/": {
+        folders: ["io", "admission", "certificates", "gateway"],
+        outside: ["node:*"],
+      },
     },
   },
   lab: {
@@ -258,21 +267,34 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "io",
       "runtime",
       "recorder",
+      "text",
+      "files",
+      "settings",
+      "processes",
+    ],
+    files: NODE_BORROWS,
+    outside: ["pino", "zod", "node:*"],
+  },
+  process: {
+    folders: [
+      "base",
+      "kv",
+      "wire",
+      "admission",
+      "io",
       "client",
       "certificates",
       "gateway",
       "etcd",
       "text",
-      "files",
       "settings",
       "monitor",
       "migration",
-      "processes",
     ],
-    files: ["src/front/console/reports.ts"],
-    outside: ["pino", "yaml", "zod", "node:*"],
-    // These run in a process of their own, so the node knows nothing of Kubernetes.
-    exceptions: { "src/node/daemon/console/kube-": { folders: ["kube", "backup"] } },
+    files: ["src/front/console/reports.ts", "src/node/daemon/memory.ts", "src/node/runtime/log.ts"],
+    outside: ["node:*"],
+    // These run in a process of their own, so the front knows nothing of Kubernetes.
+    exceptions: { "src/front/process/console/kube-": { folders: ["kube", "backup"] } },
   },
   diagnosis: {
     folders: [

@@ -189,8 +189,11 @@ export class CallStream {
   }
 
   #onReply(call: StreamCall, reply: Reply): void {
-    const { options } = call;
-    const { body } = reply;
+    const { options, directory } = call;
+    const { body, leader } = reply;
+    // Only home's replies have `applied`. HTTP names the leader in each answer.
+    if (reply.applied > 0 && leader?.name !== directory.leader?.name)
+      directory.leader = leader && Object.assign(directory.add(leader), { name: leader.name });
     if (body.kind === "failure") return this.#onRefusal(call, body.failure);
     if (body.kind === "events" && body.isPart && options.takesPart?.(body)) return;
     if (options.requester !== undefined) options.requester.begunMs ??= this.#clock.nowMs();

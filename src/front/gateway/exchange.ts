@@ -173,7 +173,9 @@ export function send(
     case "json":
       return reply.type("application/json; charset=utf-8").send(jsonPayload(body.value, pause));
     case "bytes":
-      return reply.type(body.type).send(Buffer.from(body.bytes));
+      return reply
+        .type(body.type)
+        .send(Buffer.from(body.bytes.buffer, body.bytes.byteOffset, body.bytes.length));
     case "text":
       return reply.type("text/plain; charset=utf-8").send(body.text);
     case "stream":

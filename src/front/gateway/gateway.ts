@@ -1,8 +1,5 @@
 import { setMaxListeners } from "node:events";
 import { Server as TlsServer } from "node:https";
-import type { Histogram } from "node:perf_hooks";
-import swagger from "@fastify/swagger";
-import swaggerUi from "@fastify/swagger-ui";
 import {
   type FastifyError,
   type FastifyInstance,
@@ -12,6 +9,7 @@ import {
 } from "fastify";
 import type { Client } from "../../client/client.ts";
 import { formatEndpoint } from "../../client/endpoint-text.ts";
+import { type Intake, LISTEN_BACKLOG } from "../../core/admission/intake.ts";
 import { toHex } from "../../core/base/bytes.ts";
 import type { Address, Clock, Crypto, Random, Timers } from "../../core/base/seams.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
@@ -25,34 +23,20 @@ import {
   refuseIndirectBody,
 } from "./access/request-guards.ts";
 import { TlsIdentities } from "./access/tls-identities.ts";
-import { Entrance } from "./entrance.ts";
+import { docsRoutes } from "./docs-routes.ts";
 import { ConditionalError, clusterHeaders, exchange, send, senderOf } from "./exchange.ts";
+import type { ReadAsset } from "./http/file-route.ts";
 import { HttpError, notFound } from "./http/http-error.ts";
 import { protectedUrl } from "./http/item-path.ts";
 import { doubtful, PROBLEM_TYPE, type Problem, problemOf } from "./http/problem.ts";
 import type { Route } from "./http/route.ts";
-import { LISTEN_BACKLOG } from "./intake.ts";
 import { type ConsoleSource, consoleRoutes } from "./monitoring/console-routes.ts";
+import { exposition, type Metric } from "./monitoring/exposition.ts";
 import type { HealthOptions } from "./monitoring/health-routes.ts";
-import { ProcessMetrics } from "./monitoring/process-metrics.ts";
-import { documentRoute, openApiDocument } from "./openapi.ts";
+import { HttpMetrics } from "./monitoring/http-metrics.ts";
+import { RequestGate } from "./request-gate.ts";
 import { allowedMethods, allRoutes, methodsOf } from "./routes.ts";
 import { boundedServer, type ServerOptions } from "./server.ts";
-
-/**
- * The policy of `/docs`: the page loads nothing from other hosts, and does not insist on TLS, which may be off. Its
- * styles are set by scripts.
- */
-const DOCS_POLICY = [
-  "default-src 'none'",
-  "script-src 'self'",
-  "style-src 'self' 'unsafe-inline'",
-  "img-src 'self' data:",
-  "connect-src 'self'",
-  "base-uri 'none'",
-  "form-action 'none'",
-  "frame-ancestors 'none'",
-].join("; ");
 
 /** More than Node accepts in the head of a request, so that the router sets no limit of its own. */
 const PATH_CHARACTERS_MAX = 65_536;
@@ -62,8 +46,6 @@ const STOP_MS = 5_000;
 export interface GatewayOptions extends HealthOptions, ServerOptions {
   /** The host that it listens on when no token is needed: requests must name it, or loopback. */
   readonly openHost: string | undefined;
-  /** With these, `/metrics` also describes the process. Only one gateway in a process may have them. */
-  readonly loopDelays?: Histogram;
 }
 
 export interface GatewayServices {
@@ -73,7 +55,10 @@ export interface GatewayServices {
   readonly clock: Clock;
   readonly random: Random;
   readonly crypto: Pick<Crypto, "sha256">;
+  readonly intake: Intake;
   readonly authenticate: Authenticate;
+  readonly readAsset: ReadAsset;
+  readonly processMetrics: () => Promise<readonly Metric[]>;
   /** Without it there is no console. */
   readonly consoleSource?: ConsoleSource;
   /** Called with an error that is a fault in the gateway itself. */
@@ -85,22 +70,26 @@ export class Gateway {
   readonly #app: FastifyInstance;
   readonly #services: GatewayServices;
   readonly #identities: TlsIdentities | undefined;
-  readonly #entrance: Entrance;
+  readonly #gate: RequestGate;
   readonly #stopping = new AbortController();
   readonly #principals = new WeakMap<FastifyRequest, Principal>();
 
   constructor(options: GatewayOptions, services: GatewayServices) {
     this.#services = services;
-    this.#entrance = new Entrance(services);
+    this.#gate = new RequestGate(services);
     // Every open request listens to this signal. Node would warn of a leak from the eleventh on.
     setMaxListeners(0, this.#stopping.signal);
-    const metrics = new ProcessMetrics();
-    if (options.loopDelays !== undefined) metrics.watchProcess(options.loopDelays);
-    const processMetrics = () => metrics.text();
-    const routes = [...allRoutes({ ...options, processMetrics }), documentRoute(options)];
-    if (services.consoleSource !== undefined) routes.push(...consoleRoutes(options, services.consoleSource));
+    const { consoleSource, readAsset } = services;
+    const metrics = new HttpMetrics();
+    const processMetrics = async () =>
+      (await exposition(await services.processMetrics())) + (await metrics.text());
+    const routes = [
+      ...allRoutes({ ...options, processMetrics }),
+      ...docsRoutes(options, readAsset),
+      ...(consoleSource === undefined ? [] : consoleRoutes(options, consoleSource, readAsset)),
+    ];
     this.#app = fastify({
-      serverFactory: (onRequest) => boundedServer(onRequest, options, services.timers),
+      serverFactory: (onRequest) => boundedServer(onRequest, options, services),
       exposeHeadRoutes: false,
       rewriteUrl: ({ url }) => protectedUrl(url ?? "/"),
       routerOptions: { maxParamLength: PATH_CHARACTERS_MAX },
@@ -109,7 +98,7 @@ export class Gateway {
       frameworkErrors: (error, request, reply) => this.#refuse(error, request, reply),
     });
     const { server } = this.#app;
-    server.on("connection", () => this.#entrance.onAccepted());
+    server.on("connection", () => services.intake.onAccepted(services.clock.nowMs()));
     if (server instanceof TlsServer && options.tls !== undefined) {
       this.#identities = new TlsIdentities(server, options.tls, services.clock);
       answerPlainHttp(server, (error, connection) => refuseConnection(error, connection, services.timers));
@@ -137,7 +126,6 @@ export class Gateway {
       },
     );
     for (const route of routes) this.#add(route);
-    addDocsPage(this.#app, options);
   }
 
   /** Lets tests inject requests into fastify without a socket. */
@@ -181,7 +169,7 @@ export class Gateway {
       onRequest: async (request, reply) => {
         const principal = await this.#admit(route, request);
         this.#principals.set(request, principal);
-        await this.#entrance.enter(route, senderOf(principal, request), reply);
+        await this.#gate.enter(route, senderOf(principal, request), reply);
         // The caller has gone while it waited, so nothing is done for it.
         if (request.socket.destroyed) reply.hijack();
       },
@@ -189,11 +177,11 @@ export class Gateway {
         const { client, crypto, timers, clock } = this.#services;
         const principal = this.#principals.get(request) as Principal;
         const scope = { client, stopping: this.#stopping.signal, principal, reply, crypto, timers, clock };
-        const answer = await this.#entrance.serve(request, (pause) =>
+        const answer = await this.#gate.serve(request, (pause) =>
           exchange(route, request, { ...scope, pause }),
         );
         return send(reply.header("Kvd-Request-Id", request.id), answer, client, () =>
-          this.#entrance.pause(request),
+          this.#gate.pause(request),
         );
       },
     });
@@ -259,11 +247,4 @@ function unknownRoute(routes: readonly Route[], request: FastifyRequest): HttpEr
 /** Returns `http://127.0.0.1:7480` and the like. */
 export function urlOf(address: Address, { tls }: Pick<ServerOptions, "tls">): string {
   return `${tls === undefined ? "http" : "https"}://${formatEndpoint(address)}`;
-}
-
-/** Serves the OpenAPI document as a page at `/docs`; all that it loads comes from this node. */
-function addDocsPage(app: FastifyInstance, options: HealthOptions): void {
-  // The document is made from the routes here; the plugin hands it to the page.
-  app.register(swagger, { mode: "static", specification: { document: openApiDocument(options) as never } });
-  app.register(swaggerUi, { routePrefix: "/docs", staticCSP: DOCS_POLICY, uiConfig: { validatorUrl: null } });
 }

@@ -163,23 +163,3 @@ function problemReply(description: string): object {
 function contentOf(content: Content["content"]): object {
   return Object.fromEntries(Object.entries(content).map(([type, schema]) => [type, { schema }]));
 }
-
-/** `GET /openapi.json`, which needs no principal, since it shows no data. */
-export function documentRoute(options: HealthOptions): Route {
-  return {
-    method: "GET, HEAD",
-    path: "/openapi.json",
-    access: "none",
-    parameters: [],
-    bodyBytesMax: 0,
-    document: { tag: "health", summary: "This document.", replies: {} },
-    plan: () => ({
-      touches: [],
-      act: async () => ({
-        status: 200,
-        headers: {},
-        body: { kind: "json", value: openApiDocument(options) },
-      }),
-    }),
-  };
-}

@@ -2,9 +2,9 @@ import type { RequestListener, Server } from "node:http";
 import { createServer } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { Socket } from "node:net";
+import type { Intake } from "../../core/admission/intake.ts";
 import type { Timers } from "../../core/base/seams.ts";
 import { type TlsPair, Trust } from "../../system/certificates/trust.ts";
-import { Intake, PASS_HANDSHAKES } from "./intake.ts";
 
 /**
  * A request's head must have arrived this long after the connection began, or after its last answer. It also
@@ -18,17 +18,22 @@ const IDLE_MS = 75_000;
 const CHECK_MS = 1_000;
 
 export interface ServerOptions {
-  /** Connections beyond this are closed at once, since the node needs file descriptors, too. */
+  /** Connections beyond this are closed at once, since the rest of the front needs file descriptors, too. */
   readonly connectionsMax: number;
   /** Undefined for plain HTTP. */
   readonly tls: TlsPair | undefined;
+}
+
+interface Pacing {
+  readonly timers: Timers;
+  readonly intake: Intake;
 }
 
 /** A server that slow clients cannot occupy: each part of a request has a time limit. */
 export function boundedServer(
   onRequest: RequestListener,
   { connectionsMax, tls }: ServerOptions,
-  timers: Timers,
+  pacing: Pacing,
 ): Server {
   const limits = {
     headersTimeout: HEAD_MS,
@@ -43,20 +48,19 @@ export function boundedServer(
       ? createServer(limits, onRequest)
       : createTlsServer({ ...limits, ...new Trust(tls).serverOptions, handshakeTimeout: HEAD_MS }, onRequest);
   server.maxConnections = connectionsMax;
-  if (tls !== undefined) paceHandshakes(server, timers);
+  if (tls !== undefined) paceHandshakes(server, pacing);
   return server;
 }
 
-/** Gives a connection to TLS only when its first bytes have arrived and its turn has come. Hundreds can arrive at once. */
-function paceHandshakes(server: Server, timers: Timers): void {
-  const intake = new Intake(timers, PASS_HANDSHAKES);
+/** Gives a connection to TLS only when its first bytes have arrived and the intake allows it. Hundreds can arrive at once. */
+function paceHandshakes(server: Server, { timers, intake }: Pacing): void {
   const listeners = server.listeners("connection");
   server.removeAllListeners("connection").on("connection", (socket: Socket) => {
     const drop = (): void => void socket.destroy();
     const limit = timers.after(HEAD_MS, drop);
     socket.on("error", drop).once("close", () => limit.cancel());
     socket.once("readable", () =>
-      intake.add(socket.remoteAddress, () => {
+      intake.add("handshake", socket.remoteAddress, () => {
         if (socket.destroyed || socket.readableLength === 0) return drop();
         limit.cancel();
         for (const listener of listeners) listener.call(server, socket);

@@ -1,5 +1,6 @@
 import type { X509Certificate } from "node:crypto";
 import { shortCrc32 } from "../../core/base/crc32.ts";
+import { flawOf, marksOf, publicTextOf, revocationListsIn } from "../../system/certificates/files.ts";
 import {
   certificatesIn,
   expiryDayOf,
@@ -14,7 +15,6 @@ import { type ClientTrust, trustText } from "../settings/inherited.ts";
 import { type TlsPaths, tlsOf } from "../settings/tls-config.ts";
 import { replaceFile } from "../storage/directory/text-files.ts";
 import { CERTIFICATE_FILE } from "../storage/format/schema.ts";
-import { flawOf, marksOf, publicTextOf, revocationListsIn } from "./tls-files.ts";
 
 type Settings = Pick<Config, "data_dir" | "tls" | "http">;
 

@@ -8,6 +8,7 @@ import { VERSION } from "../../core/base/version.ts";
 import type { Member } from "../../core/paxos/membership/membership.ts";
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
 import { Endpoint } from "../../core/transport/endpoint.ts";
+import type { FrontSetup } from "../../front/process/messages.ts";
 import { watchDiskReads } from "../../system/io/disk-reads.ts";
 import { diskSpace } from "../../system/io/disk-space.ts";
 import { openSdNotify } from "../../system/io/kernel/sd-notify.ts";
@@ -34,8 +35,8 @@ import { KvdNode } from "../runtime/node.ts";
 import type { NodeDeps, Retire } from "../runtime/node-deps.ts";
 import type { Config } from "../settings/config.ts";
 import { keysOf, refuseLostKeys } from "../settings/directory-security.ts";
-import { doorUrlOf, type EtcdConfig, etcdOf } from "../settings/etcd-config.ts";
-import { type HttpConfig, httpOf } from "../settings/http-config.ts";
+import { doorUrlOf, etcdOf } from "../settings/etcd-config.ts";
+import { httpOf } from "../settings/http-config.ts";
 import { parseMoved } from "../settings/moved-text.ts";
 import { formatNodeKeys } from "../settings/node-keys-text.ts";
 import { tlsOf } from "../settings/tls-config.ts";
@@ -47,8 +48,7 @@ import { readMovedMembers, writeSecrets } from "../storage/directory/text-files.
 import { groupPath } from "../storage/group-directory.ts";
 import type { Storage } from "../storage/storage.ts";
 import { provideBackupKey } from "./backup-key.ts";
-import type { DoorSupervisor } from "./door-supervisor.ts";
-import type { HttpService, HttpServiceOptions } from "./http-service.ts";
+import { FrontSupervisor } from "./front-supervisor.ts";
 import { isJournalStream } from "./journal.ts";
 import { keyLogger } from "./key-log.ts";
 import { openLog } from "./log-lines.ts";
@@ -59,6 +59,7 @@ import { NodeCertificates } from "./node-certificates.ts";
 import { NodeRecords } from "./node-records.ts";
 import { ignoreRotation, stopSignal } from "./node-signals.ts";
 import { principalsFile } from "./principals-file.ts";
+import { processReporter } from "./process-report.ts";
 import { ServiceReport } from "./service-report.ts";
 import { doorPorts, sharedSettings } from "./shared-settings.ts";
 import { openStateThread } from "./state-thread.ts";
@@ -99,7 +100,7 @@ export async function runNode(config: Config, terminal: Surroundings): Promise<n
   const manager = openSdNotify(terminal.environment, process.pid);
   const report = manager === undefined ? undefined : new ServiceReport({ manager, clock, timers });
   const keys = keysOf(config);
-  const httpConfig = httpOf(config.http, keys !== undefined, tlsOf(config));
+  const http = httpOf(config.http, keys !== undefined, tlsOf(config));
   const etcd = etcdOf(config.etcd, keys !== undefined, tlsOf(config));
   const certificates = new NodeCertificates(config, log);
   const storage = await openDirectory(config.data_dir, { timers, crypto, fatal, onStateLost });
@@ -107,24 +108,23 @@ export async function runNode(config: Config, terminal: Surroundings): Promise<n
   const moved = parseMoved(readMovedMembers(config.data_dir));
   const member = memberNow(storage, moved);
   const network = await bind(config, { storage, member, keys, log });
-  // Only requests and timers call these, and none comes before the node is created in this turn.
-  const ofNode = askingLater(() => node);
   const localPrincipal = newLocalPrincipal(random);
-  const key = keys && localPrincipal.key;
-  const { http, door } = await openPorts(
-    httpConfig,
-    etcd,
-    { storage, network, log, ...ofNode, key, loop },
-    config.data_dir,
+  const ofNode = { node: member.name, address: reachable(network.local), dataDirectory: config.data_dir };
+  const front = await openFront(
+    { ...ofNode, http, etcd, key: keys && localPrincipal.key },
+    { storage, network, log },
   );
-  const settings = sharedSettings(config, { keys, http: httpConfig });
+  const machine = machineFigures(network, loop);
+  const figures = () => new Map([...machine(), ...doorPorts(etcd), ...(front?.figures ?? [])]);
+  const settings = sharedSettings(config, { keys, http });
   const node = new KvdNode(
     { ...config, version: VERSION, moved, settings, doorUrl: etcd && doorUrlOf(etcd, member.address) },
     {
       storage,
       marks: openMarks(config.data_dir),
       network,
-      doorStream: door?.stream,
+      doorStream: front?.stream,
+      onPrincipalsChanged: () => front?.onPrincipalsChanged(),
       lookup: systemLookup(network.families),
       openTransport: transportOf(config, log),
       clock,
@@ -133,7 +133,7 @@ export async function runNode(config: Config, terminal: Surroundings): Promise<n
       crypto,
       ...records.open(storage.identity, { clock, crypto, log }),
       ...PATHS,
-      ...gauges(config.data_dir, figuresOf(machineFigures(network, loop), { http, door }, etcd), log),
+      ...gauges(config.data_dir, figures, log),
       certificates,
       keys,
       localPrincipal,
@@ -147,13 +147,13 @@ export async function runNode(config: Config, terminal: Surroundings): Promise<n
   const stop = Promise.race([stopSignal(), hangups]);
   paceCollections();
   node.start();
-  door?.attach(node);
+  front?.attach({ node, reportProcess: processReporter(loop.histogram) });
   report?.listening(() => node.status());
   tellStart(log, ownMember(storage.identity), network.local);
   if (keys !== undefined) void provideBackupKey(config, storage.identity, { node, log });
   log("info", "stopping", { signal: await stop });
   report?.stopping();
-  await Promise.all([http?.close(), door?.close()]);
+  await front?.close();
   await node.stop();
   return finish(lastWords);
 }
@@ -172,15 +172,6 @@ async function finish({ log, output, records }: LastWords): Promise<never> {
   output.handOver();
   // All work is done, and a native storage thread must not delay the exit.
   process.exit(EXIT_CODES.done);
-}
-
-function figuresOf(
-  machine: () => ReadonlyMap<string, number>,
-  { http, door }: Awaited<ReturnType<typeof openPorts>>,
-  etcd: EtcdConfig | undefined,
-): () => ReadonlyMap<string, number> {
-  return () =>
-    new Map([...machine(), ...(http?.figures() ?? []), ...doorPorts(etcd), ...(door?.figures ?? [])]);
 }
 
 /** The disk and machine figures that the node polls from files. If a read fails, the node uses the previous value. */
@@ -236,7 +227,7 @@ function tellStart(log: Log, { name: node }: Member, local: Address): void {
   log("info", "started", { node, listen: formatEndpoint(local), version: VERSION });
 }
 
-/** The identity of the HTTP interface towards its node. The key never leaves this process. */
+/** The identity of the front towards its node. Only the front and its children get the key. */
 function newLocalPrincipal(random: Random): LocalPrincipal & { readonly key: string } {
   const token = newToken(`http-${toHex(random.bytes(8))}`);
   return { id: token.id, verifier: verifierOf(token), key: formatToken(token) };
@@ -257,12 +248,12 @@ function memberNow(storage: Storage, moved: readonly MovedMember[]): Member {
   return { ...member, address: placeOf(member, moved) };
 }
 
-interface NodePlace extends Pick<HttpParts, "storage" | "log">, Pick<NodeDeps, "keys"> {
+interface Binding extends Pick<NodeDeps, "storage" | "log" | "keys"> {
   readonly member: Member;
 }
 
 /** Opens the node's port. Any failure occurs before the node has sent a message. */
-async function bind(config: Config, { storage, member, keys, log }: NodePlace): Promise<UdpNetwork> {
+async function bind(config: Config, { storage, member, keys, log }: Binding): Promise<UdpNetwork> {
   try {
     refuseLostKeys(config.data_dir, member, keys);
     if (config.name !== undefined && config.name !== member.name) {
@@ -300,56 +291,22 @@ function warnOfOtherAddress(log: Log, local: Address, { name, address }: Member)
   if (listen !== known) log("warning", "listens_elsewhere", { node: name, listen, known_at: known });
 }
 
-/** The address at which this process reaches its own wildcard socket. */
+/** The address at which this machine reaches the node's wildcard socket. */
 function reachable({ host, port }: Address): Address {
   return { host: host === EVERYWHERE || host === "0.0.0.0" ? "127.0.0.1" : host, port };
 }
 
-interface HttpParts extends Pick<HttpServiceOptions, "log" | "principals" | "status" | "knownAt" | "key"> {
-  readonly storage: Storage;
-  readonly network: UdpNetwork;
-  readonly loop: LoopDelays;
-}
-
-function askingLater(node: () => KvdNode): Pick<HttpParts, "principals" | "status" | "knownAt"> {
-  return {
-    principals: () => node().principals(),
-    status: () => node().measuredStatus(),
-    knownAt: () => node().knownAt,
-  };
-}
-
-/**
- * Opens the etcd door and the HTTP port, unless they are off. Any failure occurs before the node has sent a message.
- * Their code is loaded late: HTTP is a third of kvd, and neither `init` nor a node without it needs it.
- */
-async function openPorts(
-  http: HttpConfig | undefined,
-  etcd: EtcdConfig | undefined,
-  { storage, network, loop, ...options }: HttpParts,
-  dataDirectory: string,
-): Promise<{ readonly http: HttpService | undefined; readonly door: DoorSupervisor | undefined }> {
-  const address = reachable(network.local);
-  let door: DoorSupervisor | undefined;
+/** Starts the front, unless all its ports are off. Any failure occurs before the node has sent a message. */
+async function openFront(
+  setup: FrontSetup,
+  { storage, network, log }: Pick<NodeDeps, "storage" | "network" | "log">,
+): Promise<FrontSupervisor | undefined> {
+  if (setup.http === undefined && setup.etcd === undefined) return undefined;
+  const front = new FrontSupervisor(setup, new SystemTimers(), log);
   try {
-    if (etcd !== undefined) {
-      const { DoorSupervisor } = await import("./door-supervisor.ts");
-      door = new DoorSupervisor(
-        { config: etcd, address, dataDirectory, hasKeys: options.key !== undefined },
-        new SystemTimers(),
-        options.log,
-      );
-      await door.open();
-    }
-    if (http === undefined) return { http, door };
-    const node = ownMember(storage.identity).name;
-    const { openHttpService } = await import("./http-service.ts");
-    return {
-      http: await openHttpService(http, { ...options, node, address, loopDelays: loop.histogram }),
-      door,
-    };
+    await front.open();
+    return front;
   } catch (error) {
-    await door?.close();
     network.close();
     await storage.close();
     throw error;

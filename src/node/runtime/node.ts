@@ -1,6 +1,5 @@
 import { GROUP_ZERO } from "../../core/base/ids.ts";
 import { MESSAGE_BYTES_MAX, TICK_MS } from "../../core/base/limits.ts";
-import type { Address } from "../../core/base/seams.ts";
 import type { PrincipalTable } from "../../core/kv/access/principal.ts";
 import type { Principals } from "../../core/kv/access/principals.ts";
 import { CLIENT_BYTES, type Operation } from "../../core/kv/command.ts";
@@ -197,11 +196,6 @@ export class KvdNode {
       clusterKeys: this.#context.keyring?.clusterKeys,
       isFull: space.refusal(GROUP_ZERO)?.code === "no_space",
     };
-  }
-
-  /** Where the other members reach this node; undefined while it is not a member. */
-  get knownAt(): Address | undefined {
-    return this.#context.roster.hintOf(this.#context.self);
   }
 
   #openTransport(

@@ -2,6 +2,7 @@ import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
 import { firstClientExpiry } from "../../core/kv/access/certified.ts";
 import type { NodeMeasures } from "../../core/wire/status-messages.ts";
 import type { Answered, Finding } from "./findings.ts";
+import { frontOf } from "./front-state.ts";
 import { formatBytes } from "./status-table.ts";
 
 /** A leader hands over at 75 ms. A third of that already deserves advice. */
@@ -54,8 +55,8 @@ export function nodeFindings(member: Answered): readonly Finding[] {
     ...oldSnapshot(member, measures),
     ...longLog(member, measures),
     ...clientExpiry(member, measures),
-    ...frozenDoor(member, measures),
-    ...endedDoor(member, measures),
+    ...frozenFront(member, measures),
+    ...endedFront(member, measures),
     ...expiries(member, measures),
   ];
 }
@@ -220,33 +221,31 @@ function expiryText(leftMs: number): string {
   return leftMs < 0 ? `expired ${roughly(-leftMs)} ago` : `expires in ${roughly(leftMs)}`;
 }
 
-function frozenDoor({ name }: Answered, { figures }: NodeMeasures): readonly Finding[] {
-  if (figures.get("etcd_frozen") !== 1) return [];
+function frozenFront({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
+  const { isFrozen, what, callers, title } = frontOf(measures);
+  if (!isFrozen) return [];
   return [
     {
       severity: "warning",
       subject: name,
-      evidence: "its etcd door is frozen: the process exists, but has not answered for several seconds",
-      consequence: "etcd's clients get no answer there; the node replaces the door after 30 s of silence",
-      remedy:
-        "on its host: see whether the process kvd-etcd-door is stopped, or lacks memory or processor time",
+      evidence: `its ${what} is frozen: the process exists, but has not answered for several seconds`,
+      consequence: `${callers} get no answer there; the node replaces the process after 30 s of silence`,
+      remedy: `on its host: see whether the process ${title} is stopped, or lacks memory or processor time`,
     },
   ];
 }
 
-function endedDoor({ name }: Answered, { figures }: NodeMeasures): readonly Finding[] {
-  const restarts = figures.get("etcd_restarts") ?? 0;
+function endedFront({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
+  const { isDown, restarts, what, callers, event } = frontOf(measures);
   if (restarts === 0) return [];
-  const isUp = figures.get("etcd_up") === 1;
   const times = restarts === 1 ? "once" : `${restarts} times`;
   return [
     {
-      severity: isUp ? "advice" : "warning",
+      severity: isDown ? "warning" : "advice",
       subject: name,
-      evidence: `its etcd door has ended ${times} since the node started, and is ${isUp ? "up again" : "down"}`,
-      consequence:
-        "etcd's clients lose their connections, and have to use another member until the door is back",
-      remedy: "on its host: journalctl -u kvd | grep etcd_ended gives the reason",
+      evidence: `its ${what} has ended ${times} since the node started, and is ${isDown ? "down" : "up again"}`,
+      consequence: `${callers} lose their connections, and have to use another member until it is back`,
+      remedy: `on its host: journalctl -u kvd | grep ${event} gives the reason`,
     },
   ];
 }

@@ -7,7 +7,7 @@ import { Api, type Watched, type Write } from "../../../src/front/console/api.ts
 import { escaped, unescaped } from "../../../src/front/console/bytes-text.ts";
 import type { Pages } from "../../../src/front/console/pages.ts";
 import { problemOf } from "../../../src/front/console/problem.ts";
-import { ConsoleService } from "../../../src/node/daemon/console/console-service.ts";
+import { ConsoleService } from "../../../src/front/process/console/console-service.ts";
 import { SystemTimers } from "../../../src/system/io/system-timers.ts";
 import { withSharedCluster } from "../../e2e/shared-cluster.ts";
 
@@ -153,9 +153,15 @@ t.test("the stream begins with the last changes that are retained", (t) =>
 t.test("a node shows the address of its member, not the one at which it reaches itself", (t) =>
   withSharedCluster(async (cluster, client) => {
     const address = cluster.addresses()[0]!;
-    const status = await client.status(address);
-    const knownAt = () => ({ host: "db1.example", port: 7400 });
-    const node = { node: "n1", address, knownAt, status: () => status, key: undefined };
+    const known = () => [{ name: "n1", endpoint: "db1.example:7400" }];
+    const node = {
+      node: "n1",
+      address,
+      client,
+      members: known,
+      sample: () => client.status(address),
+      key: undefined,
+    };
     const service = new ConsoleService(node, new SystemTimers());
     const { members } = await service.cluster(undefined).finally(() => service.close());
     t.strictSame(

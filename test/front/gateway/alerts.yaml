@@ -21,9 +21,9 @@ tests:
         eval_time: 7m
         exp_alerts:
           - exp_labels: { job: kvd, instance: n1, severity: warning }
-            exp_annotations: { summary: n1 does not answer; one member less can be lost }
+            exp_annotations: { summary: n1 does not answer; kvadm status tells whether the member is lost or only its front process }
           - exp_labels: { job: kvd, instance: n2, severity: warning }
-            exp_annotations: { summary: n2 does not answer; one member less can be lost }
+            exp_annotations: { summary: n2 does not answer; kvadm status tells whether the member is lost or only its front process }
 
   - name: no node has ever answered
     interval: 1m
@@ -115,6 +115,33 @@ tests:
             exp_annotations: { summary: "n1: the authority's certificate expires soon, or has expired" }
           - exp_labels: { severity: warning, job: kvd, instance: n2, of: node }
             exp_annotations: { summary: "n2: the node's certificate expires soon, or has expired" }
+
+  - name: only the leader's front does not answer
+    interval: 1m
+    input_series:
+      - { series: 'kvd_is_serving{job="kvd",instance="n1"}', values: 1x4 stale }
+      - { series: 'kvd_is_leader{job="kvd",instance="n1"}', values: 1x4 stale }
+      - { series: 'kvd_has_leader{job="kvd",instance="n2"}', values: 1x9 0x4 }
+    alert_rule_test:
+      - { alertname: KvdNobodyServes, eval_time: 9m }
+      - alertname: KvdNobodyServes
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations: { summary: No leader with a quorum behind it; writes and linearizable reads fail }
+
+  - name: a front that keeps ending raises one alert, with a door or without
+    interval: 1m
+    input_series:
+      - { series: 'kvd_front_restarts_total{job="kvd",instance="n1"}', values: 0+2x10 }
+      - { series: 'kvd_front_restarts_total{job="kvd",instance="n2"}', values: 0+2x10 }
+      - { series: 'kvd_etcd_restarts_total{job="kvd",instance="n2"}', values: 0+2x10 }
+    alert_rule_test:
+      - alertname: KvdFrontEnds
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kvd, instance: n1 }
+            exp_annotations: { summary: The HTTP interface of n1 keeps ending }
 
   - name: an etcd door may end once, but not again and again
     interval: 1m

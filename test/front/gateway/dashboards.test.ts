@@ -3,7 +3,9 @@ import { readFileSync } from "node:fs";
 import { createHistogram } from "node:perf_hooks";
 import t from "tap";
 import { parse } from "yaml";
-import { ProcessMetrics } from "../../../src/front/gateway/monitoring/process-metrics.ts";
+import { exposition } from "../../../src/front/gateway/monitoring/exposition.ts";
+import { processMetrics } from "../../../src/front/process/process-metrics.ts";
+import { processReporter } from "../../../src/node/daemon/process-report.ts";
 import { simulatedGateway } from "./simulated-gateway.ts";
 
 const ALERTS = "conf/prometheus-alerts.yaml";
@@ -32,10 +34,9 @@ const namesIn = (expression: string): readonly string[] =>
 
 t.test("alerts and panels use only metrics that exist", async (t) => {
   const { ask } = simulatedGateway(t);
-  const metrics = new ProcessMetrics();
-  metrics.watchProcess(createHistogram());
+  const report = processReporter(createHistogram());
   await ask("GET /livez");
-  const told = `${(await ask("GET /metrics")).text}${await metrics.text()}`;
+  const told = `${(await ask("GET /metrics")).text}${await exposition(await processMetrics(await report()))}`;
   const names = new Set(
     [...told.matchAll(/^# TYPE (\w+) (\w+)/gm)].flatMap(([, name = "", type]) => {
       return type === "histogram" ? [`${name}_bucket`, `${name}_sum`, `${name}_count`] : [name];

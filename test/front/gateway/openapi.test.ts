@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import t from "tap";
+import { parse } from "yaml";
 import { openApiDocument } from "../../../src/front/gateway/openapi.ts";
 import { allRoutes, methodsOf } from "../../../src/front/gateway/routes.ts";
 import { simulatedGateway } from "./simulated-gateway.ts";
@@ -99,4 +100,12 @@ t.test("the document and its page are served, and nothing comes from elsewhere",
   const script = await ask("GET /docs/static/swagger-initializer.js");
   t.equal(script.status, 200);
   t.notMatch(script.text, /validator\.swagger\.io/);
+  t.same((await ask("GET /docs/json")).json, json);
+  t.same(parse((await ask("GET /docs/yaml")).text), json);
+  for (const path of ["/docs", "/docs/", "/docs/static/index.html"]) {
+    const links = [...(await ask(`GET ${path}`)).text.matchAll(/(?:src|href)="([^"]+)"/g)];
+    t.equal(links.length, 5);
+    for (const [, link = ""] of links)
+      t.equal((await ask(`GET ${new URL(link, `http://n2${path}`).pathname}`)).status, 200, link);
+  }
 });

@@ -2,15 +2,21 @@ import { once } from "node:events";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import t from "tap";
-import { PASS_HANDSHAKES } from "../../../src/front/gateway/intake.ts";
+import { Intake, PASS_COST, WORK_COSTS } from "../../../src/core/admission/intake.ts";
 import { boundedServer } from "../../../src/front/gateway/server.ts";
 import { threeNodes } from "../../client/world.ts";
 import { TEST_CERT, TEST_KEY } from "./certificate.ts";
 
-t.test("a pass begins only a few TLS handshakes, and a silent connection takes no turn", async (t) => {
+const PASS_HANDSHAKES = PASS_COST / WORK_COSTS.handshake;
+
+t.test("a pass begins only a few TLS handshakes, and a silent connection costs nothing", async (t) => {
   const { world } = threeNodes();
   const tls = { cert: TEST_CERT, key: TEST_KEY };
-  const server = boundedServer(() => {}, { connectionsMax: 99, tls }, world);
+  const server = boundedServer(
+    () => {},
+    { connectionsMax: 99, tls },
+    { timers: world, intake: new Intake(world) },
+  );
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { address: host, port } = server.address() as AddressInfo;
   const accepted: Socket[] = [];

@@ -1,4 +1,5 @@
 import type { Test } from "tap";
+import { Intake } from "../../../src/core/admission/intake.ts";
 import type { Authenticate } from "../../../src/front/gateway/access/access.ts";
 import { admitAnonymous } from "../../../src/front/gateway/access/access.ts";
 import { Gateway } from "../../../src/front/gateway/gateway.ts";
@@ -55,6 +56,9 @@ export function simulatedGateway(t: Test, authenticate: Authenticate = admitAnon
       random: world,
       crypto: world.crypto,
       authenticate,
+      intake: new Intake(world),
+      readAsset: async (path) => Buffer.from(path),
+      processMetrics: async () => [],
       onFault: (error) => faults.push(error),
     },
   );

@@ -5,7 +5,6 @@ import { Arguments } from "../program/command.ts";
 import { completionScript, SHELLS } from "../program/completion.ts";
 import { CapturedTerminal } from "./captured-terminal.ts";
 import { complete } from "./completer.ts";
-import { Connection } from "./connection.ts";
 import { escapeBare, quoteBytes } from "./words.ts";
 
 /** Words that need no quoting. Others are not offered, because each shell quotes differently. */
@@ -49,6 +48,8 @@ async function printWords(program: CommandTree, run: Run): Promise<void> {
     isInputTaken: true,
     isQuiet: false,
   });
+  // Loaded late, so that the daemon runs without the client library.
+  const { Connection } = await import("./connection.ts");
   const source = new Connection({ args: new Arguments(accessIn(words)), terminal, argv: [] });
   const { candidates } = await complete(program, line, source);
   for (const word of candidates.map((candidate) => candidate.trimEnd()))

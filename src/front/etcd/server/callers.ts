@@ -8,15 +8,18 @@ import { isTrusted, type Rights, rightsOf, trustedRights } from "../../../core/k
 import { matchesPassword } from "../../../system/io/passwords.ts";
 import { formatToken, parseToken, verifierOf } from "../../../system/io/principal-token.ts";
 import { type Admission, ANONYMOUS, type Credentials, type Principal } from "../../gateway/access/access.ts";
-import { AGE_MS_MAX, Authenticator, bearerOf, isGood } from "../../gateway/access/authenticator.ts";
+import {
+  AGE_MS_MAX,
+  Authenticator,
+  bearerOf,
+  CONFIRM_MS,
+  isGood,
+} from "../../gateway/access/authenticator.ts";
 import { EtcdError, etcdError, invalid, isEtcdError } from "../protocol/errors.ts";
 import type { Door } from "../protocol/service.ts";
 import type { LocalNode, NodeView } from "./local-node.ts";
 import { loginOf, loginToken } from "./login-token.ts";
 import { type Attempt, PasswordChecks } from "./password-checks.ts";
-
-/** The time limit for confirming that the node's table of principals is current. */
-const CONFIRM_MS = 2_000;
 
 /** How often a call that waits for that confirmation checks whether it should still wait. */
 const RECHECK_MS = 100;

@@ -1,7 +1,6 @@
-import type { Clock, Timers } from "../../../core/base/seams.ts";
+import type { Intake } from "../../../core/admission/intake.ts";
+import type { Clock } from "../../../core/base/seams.ts";
 import { equalRights } from "../../../core/kv/access/rights.ts";
-import { Intake } from "../../gateway/intake.ts";
-import { Uploads } from "../../gateway/uploads.ts";
 import { CallCounts } from "../metrics/call-counts.ts";
 import type { Fields } from "../protocol/codec.ts";
 import { type EtcdError, etcdError, isEtcdError, toEtcdError } from "../protocol/errors.ts";
@@ -41,7 +40,7 @@ export interface CallsOptions {
   readonly node: LocalNode;
   readonly firstRevision: FirstRevision;
   readonly clock: Clock;
-  readonly timers: Timers;
+  readonly intake: Intake;
   /** Gets each error that is a bug. */
   readonly onFault: (error: unknown) => void;
 }
@@ -58,13 +57,12 @@ export class Calls {
 
   constructor(options: CallsOptions) {
     this.#options = options;
-    const { clock, node, timers } = options;
+    const { clock, node, intake } = options;
     this.#context = {
       clock,
       node,
       counts: this.counts,
-      uploads: new Uploads(timers),
-      responses: { small: new Intake(timers), large: new Intake(timers) },
+      intake,
       heldBytes: 0,
     };
   }

@@ -1,9 +1,10 @@
 import type { Server } from "node:http";
+import type { Intake } from "../../../core/admission/intake.ts";
 import type { Address, Timer } from "../../../core/base/seams.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import type { TlsPair } from "../../../system/certificates/trust.ts";
 import { pause } from "../../../system/io/system-timers.ts";
-import { exposition } from "../../gateway/monitoring/exposition.ts";
+import { exposition, type Metric } from "../../gateway/monitoring/exposition.ts";
 import { memberMetrics, RoundTrips } from "../metrics/member-metrics.ts";
 import type { Door, Service } from "../protocol/service.ts";
 import { kvService } from "../services/kv-service.ts";
@@ -14,13 +15,12 @@ import type { HealthCheck } from "./health.ts";
 import type { ReportOptions } from "./json-gateway.ts";
 import { SILENT_MS } from "./limits.ts";
 import { Listener } from "./listener.ts";
-import { hasLeader, isFenced, isLearner, LocalNode, type NodeView } from "./local-node.ts";
+import { hasLeader, isFenced, isLearner, type LocalNode } from "./local-node.ts";
 import { maintenanceService } from "./member-services.ts";
 import { openMetricsPort } from "./metrics-port.ts";
-import { doorProcessMetrics } from "./process-metrics.ts";
 import { openServices } from "./services.ts";
 
-/** How often the door looks at its node, and at the deadlines of its calls. */
+/** How often the door checks the view of its node, and the deadlines of its calls. */
 const TICK_MS = 500;
 /** How long a check of health may take: most probes give up after about a second. */
 const PROBE_MS = 900;
@@ -36,7 +36,9 @@ export interface DoorOptions extends Required<CallersOptions> {
   readonly tls: TlsPair | undefined;
   /** The door gets this method from outside, because it knows nothing of the storage. */
   readonly snapshot: Service<"Maintenance">["Snapshot"];
-  readonly askNode: () => Promise<NodeView>;
+  readonly node: LocalNode;
+  readonly intake: Intake;
+  readonly processMetrics: () => Promise<readonly Metric[]>;
   /** Gets each error that is a bug. */
   readonly onFault: (error: unknown) => void;
 }
@@ -58,7 +60,7 @@ export class DoorServer {
 
   constructor(door: Door, options: DoorOptions) {
     const { clock, client } = door;
-    const node = new LocalNode(options.askNode, clock);
+    const { node, intake } = options;
     const firstRevision = new FirstRevision(client, node);
     const callers = new Callers(door, node, options);
     const services = openServices(door, node, callers, {
@@ -74,16 +76,16 @@ export class DoorServer {
       node,
       firstRevision,
       clock,
-      timers: door.timers,
+      intake,
       onFault: options.onFault,
     });
     this.#reports = {
       version: options.version,
       healthProblem: (check) => this.#healthProblem(check),
-      metrics: () => this.#scrape(),
+      metrics: () => this.#scrape(options.processMetrics),
     };
     const needsCertificate = options.clientCert !== "optional";
-    this.#listener = new Listener(options.tls, door, { ...this.#reports, calls, needsCertificate });
+    this.#listener = new Listener(options.tls, door, { ...this.#reports, calls, intake, needsCertificate });
     this.#door = door;
     this.#address = options.address;
     this.#node = node;
@@ -94,7 +96,10 @@ export class DoorServer {
 
   /** Counts and sizes for the node's status. */
   get figures(): ReadonlyMap<string, number> {
-    return new Map([...this.#listener.figures, ...this.#calls.figures]);
+    const { user, system } = process.cpuUsage();
+    return new Map([...this.#listener.figures, ...this.#calls.figures])
+      .set("etcd_cpu_ms", (user + system) / 1_000)
+      .set("etcd_rss_bytes", process.memoryUsage.rss());
   }
 
   /** Rejects with the system's error. */
@@ -125,7 +130,6 @@ export class DoorServer {
   }
 
   #tick(): void {
-    this.#node.tick(TICK_MS);
     this.#roundTrips.sample(this.#node.view?.status.peers ?? []);
     // If this fails, the next tick tries again, and each call reports the reason.
     if (!this.#firstRevision.isSpent) this.#firstRevision.spend().catch(() => undefined);
@@ -138,14 +142,14 @@ export class DoorServer {
   }
 
   /** Scrapes need no login, so scrapes that overlap share their work and their memory. */
-  #scrape(): Promise<Buffer> {
-    this.#scraping ??= this.#metrics().finally(() => {
+  #scrape(ofProcess: DoorOptions["processMetrics"]): Promise<Buffer> {
+    this.#scraping ??= this.#metrics(ofProcess).finally(() => {
       this.#scraping = undefined;
     });
     return this.#scraping;
   }
 
-  async #metrics(): Promise<Buffer> {
+  async #metrics(ofProcess: DoorOptions["processMetrics"]): Promise<Buffer> {
     const status = await this.#measuredStatus();
     const ofMember = memberMetrics({
       status,
@@ -155,7 +159,7 @@ export class DoorServer {
       roundTrips: this.#roundTrips,
     });
     return Buffer.from(
-      await exposition([...ofMember, ...(await doorProcessMetrics()), ...this.#calls.counts.metrics]),
+      await exposition([...ofMember, ...(await ofProcess()), ...this.#calls.counts.metrics]),
     );
   }
 

@@ -11,11 +11,11 @@ import {
 } from "node:http2";
 import { createServer, type Socket } from "node:net";
 import { createServer as createTlsServer, TLSSocket, type Server as TlsServer } from "node:tls";
+import { type Intake, LISTEN_BACKLOG } from "../../../core/admission/intake.ts";
 import type { Address, Timers } from "../../../core/base/seams.ts";
 import { type TlsPair, Trust } from "../../../system/certificates/trust.ts";
 import { refuseConnection } from "../../gateway/access/connection-refusal.ts";
 import { TlsIdentities } from "../../gateway/access/tls-identities.ts";
-import { Intake, LISTEN_BACKLOG, PASS_HANDSHAKES } from "../../gateway/intake.ts";
 import { EtcdError } from "../protocol/errors.ts";
 import type { Door } from "../protocol/service.ts";
 import type { Peer } from "./callers.ts";
@@ -43,6 +43,7 @@ const HTTP2_OPTIONS: ServerOptions & { streamResetBurst: number; streamResetRate
 };
 
 interface ListenerOptions extends JsonOptions {
+  readonly intake: Intake;
   /** Whether a connection without a valid client certificate gets only errors. */
   readonly needsCertificate?: boolean;
 }
@@ -52,7 +53,6 @@ export class Listener {
   readonly #options: ListenerOptions;
   readonly #timers: Timers;
   readonly #intake: Intake;
-  readonly #handshakes: Intake;
   readonly #port = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS });
   readonly #tls: TlsServer | undefined;
   readonly #http: HttpServer;
@@ -65,8 +65,7 @@ export class Listener {
   constructor(tls: TlsPair | undefined, { clock, timers }: Omit<Door, "client">, options: ListenerOptions) {
     this.#options = options;
     this.#timers = timers;
-    this.#intake = new Intake(timers);
-    this.#handshakes = new Intake(timers, PASS_HANDSHAKES);
+    this.#intake = options.intake;
     this.#port.maxConnections = CONNECTIONS_MAX;
     this.#port.on("connection", (socket) => this.#accept(socket)).on("drop", () => this.#dropped++);
     this.#http = this.#openHttp();
@@ -143,7 +142,7 @@ export class Listener {
       else if (start.toString("latin1") === HTTP2_START) this.#serveHttp2(socket);
       else this.#http.emit("connection", socket);
     } else if (isTls)
-      this.#handshakes.add(socket.remoteAddress, () => {
+      this.#intake.add("handshake", socket.remoteAddress, () => {
         if (!socket.destroyed) this.#tls?.emit("connection", socket);
       });
     else refuseConnection(Object.assign(new Error(), { code: "ERR_SSL_HTTP_REQUEST" }), socket, this.#timers);
@@ -172,7 +171,7 @@ export class Listener {
       // A reset by the caller also closes the stream, and that ends the call.
       stream.on("error", () => {});
       if (this.#identities?.hasLapsed(socket)) socket.destroy();
-      else this.#intake.add(peer, () => this.#serveStream(stream, headers, peer));
+      else this.#intake.add("call", peer, () => this.#serveStream(stream, headers, peer));
     });
     server.once("session", (session) => {
       this.#sessions.add(session);
@@ -209,7 +208,7 @@ export class Listener {
       if (this.#identities?.hasLapsed(request.socket)) return void request.socket.destroy();
       const peer = peers.get(request.socket) ?? this.#peerOf(request.socket);
       peers.set(request.socket, peer);
-      this.#intake.add(peer, () => {
+      this.#intake.add("call", peer, () => {
         if (!request.socket.destroyed) serveJson(request, response, peer, this.#options);
       });
     });

@@ -20,7 +20,7 @@ export interface DoorMember {
   readonly url: string | undefined;
 }
 
-/** What a node tells its door. */
+/** What a node tells its front. */
 export interface NodeView {
   readonly status: NodeStatus;
   readonly members: readonly DoorMember[];
@@ -33,7 +33,7 @@ export interface NodeView {
   readonly principalsAgeMs: number | undefined;
 }
 
-/** The door's knowledge of the node that started it. */
+/** The front's knowledge of the node that started it. */
 export class LocalNode {
   readonly #ask: () => Promise<NodeView>;
   readonly #clock: Clock;
@@ -41,8 +41,9 @@ export class LocalNode {
   /** When the view was asked for, so it is never older than this says. */
   #askedMs = 0;
   #asking: Promise<NodeView> | undefined;
+  #caughtUp: Promise<unknown> = Promise.resolve();
   #table = new Principals([]);
-  /** Both are counted in ticks, so that a door that has itself stood still does not blame the node. */
+  /** Both are counted in ticks, so that a front that has itself stood still does not blame the node. */
   #leaderlessMs = 0;
   #silentMs = 0;
   #hasHadLeader = false;
@@ -81,6 +82,16 @@ export class LocalNode {
     return this.look();
   }
 
+  /** Call at the start, and when the node says that its principals have changed. */
+  catchUp(): void {
+    this.#caughtUp = this.lookAgain();
+  }
+
+  /** Resolves when the table has every change that the node has reported. */
+  get caughtUp(): Promise<unknown> {
+    return this.#caughtUp;
+  }
+
   /** Whether the node has not answered for a while: it is frozen, or still opens its storage. */
   get isSilent(): boolean {
     return this.#silentMs >= SILENT_MS;
@@ -90,7 +101,7 @@ export class LocalNode {
     return this.#view !== undefined && hasLeader(this.#view.status);
   }
 
-  /** Whether the node has had a leader at any time since the door started. */
+  /** Whether the node has had a leader at any time since the front started. */
   get hasHadLeader(): boolean {
     return this.#hasHadLeader;
   }

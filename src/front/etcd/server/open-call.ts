@@ -1,10 +1,10 @@
 import { once, setMaxListeners } from "node:events";
 import type { Client } from "../../../client/client.ts";
 import type { ReadLevel, Requester } from "../../../client/options.ts";
+import type { Intake, WorkKind } from "../../../core/admission/intake.ts";
+import type { Upload } from "../../../core/admission/uploads.ts";
 import { DEFAULT_TIMEOUT_MS } from "../../../core/base/limits.ts";
 import type { Clock } from "../../../core/base/seams.ts";
-import type { Intake } from "../../gateway/intake.ts";
-import type { Upload, Uploads } from "../../gateway/uploads.ts";
 import type { CallCounts, MethodCounts } from "../metrics/call-counts.ts";
 import type { Fields } from "../protocol/codec.ts";
 import { EtcdError, etcdError, type GrpcCode, invalid } from "../protocol/errors.ts";
@@ -28,9 +28,7 @@ export interface CallContext {
   readonly clock: Clock;
   readonly node: LocalNode;
   readonly counts: CallCounts;
-  readonly uploads: Uploads;
-  /** These pace the responses of streams, because one write can be due at thousands of watches. */
-  readonly responses: { readonly small: Intake; readonly large: Intake };
+  readonly intake: Intake;
   /** The sum over all calls. */
   heldBytes: number;
 }
@@ -60,7 +58,7 @@ export class OpenCall implements DoorCall, Requester {
   #receivingMs: number | undefined;
   #sendingMs: number | undefined;
   #hasResponded = false;
-  #lastSize: keyof CallContext["responses"] = "small";
+  #responseKind: WorkKind = "response";
   #upload: Upload | undefined;
 
   constructor(exchange: HttpExchange, caller: DoorCaller, context: CallContext) {
@@ -159,7 +157,8 @@ export class OpenCall implements DoorCall, Requester {
           this.#push(chunk, reader);
           const request = reader.next();
           if (request === undefined) return this.#awaitRoom(reader.neededBytes);
-          if (this.#upload !== undefined) this.#context.uploads.onRead(this.#upload, this.#requestBytes);
+          if (this.#upload !== undefined)
+            this.#context.intake.uploads.onRead(this.#upload, this.#requestBytes);
           this.#receive(reader.inflatedBytes ?? 0);
           this.#receivingMs = undefined;
           resolve(request);
@@ -200,7 +199,7 @@ export class OpenCall implements DoorCall, Requester {
 
   /** Sends a response of a stream, and returns when the caller is ready for the next. */
   async send(response: Fields): Promise<void> {
-    const bytes = await this.#encodeInTurn(response);
+    const bytes = await this.#encodeWhenDue(response);
     if (bytes === undefined || this.#isOver) return;
     this.#hasResponded = true;
     if (!this.exchange.write(bytes)) {
@@ -244,7 +243,7 @@ export class OpenCall implements DoorCall, Requester {
     this.#counts.onEnd(code, this.#context.clock.nowMs() - this.#startMs);
     this.#holdRequest(0);
     this.#isOver = true;
-    if (this.#upload !== undefined) this.#context.uploads.end(this.#upload);
+    if (this.#upload !== undefined) this.#context.intake.uploads.end(this.#upload);
     this.#controller?.abort();
   }
 
@@ -273,7 +272,7 @@ export class OpenCall implements DoorCall, Requester {
         if (!sendsAllFirst) input.pause();
       },
     };
-    this.#context.uploads.add(this.#upload);
+    this.#context.intake.uploads.add(this.#upload);
   }
 
   #push(chunk: Buffer, reader: RequestReader): void {
@@ -284,17 +283,17 @@ export class OpenCall implements DoorCall, Requester {
 
   /**
    * Undefined if the call has ended. Only encoding tells the size, so a stream waits with those whose last response was
-   * like its own. Renewals and small events then do not take turns with megabytes.
+   * like its own. Renewals and small events then do not wait behind megabytes.
    */
-  #encodeInTurn(response: Fields): Promise<Buffer | undefined> {
-    const responses = this.#context.responses[this.#lastSize];
+  #encodeWhenDue(response: Fields): Promise<Buffer | undefined> {
+    const { intake } = this.#context;
     return new Promise((resolve, reject) =>
-      responses.add(`${this.exchange.method.name} ${this.sender}`, () => {
+      intake.add(this.#responseKind, `${this.exchange.method.name} ${this.sender}`, () => {
         try {
           const bytes = this.#isOver ? undefined : this.#encode(response);
           const calls = Math.floor((bytes?.length ?? 0) / BYTES_PER_CALL);
-          this.#lastSize = calls === 0 ? "small" : "large";
-          responses.charge(calls);
+          this.#responseKind = calls === 0 ? "response" : "large response";
+          intake.charge(calls);
           resolve(bytes);
         } catch (error) {
           reject(error);

@@ -10,6 +10,8 @@ import type { Admission, Authenticate, Credentials, Login, Principal } from "./a
 
 /** A request is refused if it arrives more than this long after its principal was revoked. */
 export const AGE_MS_MAX = 1_000;
+/** The time limit for confirming that the node's table of principals is current. */
+export const CONFIRM_MS = 2_000;
 /** At this age the table is refreshed in the background, while requests still use it. */
 const AGE_MS_RENEW = 400;
 /** How often it is checked that the principals of requests under way are still admitted. */
@@ -27,7 +29,7 @@ const UNKNOWN_CERTIFICATE =
   "its principal is unknown or revoked, or its key was rotated; see kvadm key ls and kvadm key create";
 
 export interface PrincipalSource {
-  /** The table of the node in this process. */
+  /** The front's copy of its node's table. */
   readonly table: () => PrincipalTable;
   /** Resolves once the table has every change from before this call. Rejects when no leader confirms that. */
   readonly confirm: () => Promise<unknown>;

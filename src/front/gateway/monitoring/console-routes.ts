@@ -3,13 +3,13 @@ import { isUnrestricted } from "../../../core/kv/access/principal.ts";
 import { mayWrite } from "../../../core/kv/access/rights.ts";
 import type { ClusterReport, HistoryReport, SessionReport } from "../../console/reports.ts";
 import { bearerOf } from "../access/authenticator.ts";
-import type { AnswerBody, Context, Input, Route } from "../http/route.ts";
+import { fileRoute, type ReadAsset } from "../http/file-route.ts";
+import type { Context, Input, Route } from "../http/route.ts";
 import { consoleKubeRoutes, type KubeReporter } from "./console-kube.ts";
 import type { HealthOptions } from "./health-routes.ts";
 
-/** The parts of the console that come from the daemon. */
+/** The parts of the console that come from the front's process. */
 export interface ConsoleSource {
-  asset(name: "page.js" | "page.css"): Promise<string>;
   /** `token` is the viewer's, and has been checked. It is undefined where none is needed. */
   cluster(token: string | undefined): Promise<ClusterReport>;
   history(): HistoryReport;
@@ -50,12 +50,16 @@ const ICON = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32" fill="
 `;
 
 /** The page at `/` and what it loads. These routes change with the page, so the OpenAPI document leaves them out. */
-export function consoleRoutes({ node, version }: HealthOptions, source: ConsoleSource): readonly Route[] {
+export function consoleRoutes(
+  { node, version }: HealthOptions,
+  source: ConsoleSource,
+  readAsset: ReadAsset,
+): readonly Route[] {
   return [
-    file("/", "text/html", async () => PAGE),
-    file("/console/icon.svg", "image/svg+xml", async () => ICON),
-    file("/console/page.js", "text/javascript", () => source.asset("page.js")),
-    file("/console/page.css", "text/css", () => source.asset("page.css")),
+    fileRoute("/", HEADERS, () => PAGE, "html"),
+    fileRoute("/console/icon.svg", HEADERS, () => ICON),
+    fileRoute("/console/page.js", HEADERS, () => readAsset("console/page.js")),
+    fileRoute("/console/page.css", HEADERS, () => readAsset("console/page.css")),
     report("/console/session", async ({ rights }) => ({
       node,
       version,
@@ -72,32 +76,23 @@ export function consoleRoutes({ node, version }: HealthOptions, source: ConsoleS
   ];
 }
 
-type Answering<Value> = (context: Context, input: Input) => Promise<Value>;
+type Report = SessionReport | ClusterReport | HistoryReport;
 
-function file(path: string, type: string, text: () => Promise<string>): Route {
-  return route(path, "none", async () => {
-    return { kind: "bytes", type: `${type}; charset=utf-8`, bytes: Buffer.from(await text()) };
-  });
-}
-
-function report(path: string, make: Answering<SessionReport | ClusterReport | HistoryReport>): Route {
-  return route(path, "status", async (...request) => ({
-    kind: "json",
-    value: { ...(await make(...request)) },
-  }));
-}
-
-function route(path: string, access: Route["access"], body: Answering<AnswerBody>): Route {
+function report(path: string, make: (context: Context, input: Input) => Promise<Report>): Route {
   return {
     method: "GET, HEAD",
     path,
-    access,
+    access: "status",
     parameters: [],
     bodyBytesMax: 0,
     document: { tag: "console", summary: "A part of the console.", replies: {} },
     plan: (input) => ({
       touches: [],
-      act: async (context) => ({ status: 200, headers: HEADERS, body: await body(context, input) }),
+      act: async (context) => ({
+        status: 200,
+        headers: HEADERS,
+        body: { kind: "json", value: { ...(await make(context, input)) } },
+      }),
     }),
   };
 }

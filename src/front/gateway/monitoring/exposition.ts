@@ -63,6 +63,7 @@ export function timingOf({ measures }: NodeStatus, name: string): Counted {
   return { counts: measures?.timings.get(name) ?? [], sumMs: measures?.figures.get(`${name}_sum_ms`) ?? 0 };
 }
 
+/** Values with equal labels are added up. */
 export function exposition(metrics: readonly Metric[]): Promise<string> {
   return AggregatorRegistry.aggregate([
     metrics.map((metric) => ({ ...metric, aggregator: "sum" })),

@@ -9,7 +9,7 @@ const PROBE_MS = 900;
 
 export interface HealthOptions {
   readonly version: string;
-  /** The name of the node in this process. */
+  /** The name of this front's node. */
   readonly node: string;
   /** Its UDP address. */
   readonly address: Address;
@@ -57,10 +57,20 @@ export function healthRoutes(options: HealthOptions): readonly Route[] {
       parameters: [],
       document: {
         tag: "health",
-        summary: "Whether the process is alive.",
-        replies: { 200: { describe: "it does", content: { "text/plain": TEXT } } },
+        summary: "Whether the node's process answers.",
+        replies: {
+          200: { describe: "it does", content: { "text/plain": TEXT } },
+          503: { describe: "it is frozen", content: { "text/plain": TEXT } },
+        },
       },
-      plan: () => ({ touches: [], act: async () => textAnswer(200, "ok\n") }),
+      plan: () => ({
+        touches: [],
+        act: ({ client }) =>
+          client.ping(options.address, { timeoutMs: PROBE_MS }).then(
+            () => textAnswer(200, "ok\n"),
+            (error: Error) => textAnswer(503, `[-] node: ${error.message}\nnot alive\n`),
+          ),
+      }),
     },
     {
       ...common,

@@ -116,6 +116,11 @@ const FIGURES: readonly Figure[] = [
     value: ({ measures }) => measures?.figures.get("audit_dropped") ?? 0,
   },
   {
+    name: "kvd_front_restarts_total",
+    help: "times that the front process ended unexpectedly",
+    value: measured("front_restarts"),
+  },
+  {
     name: "kvd_alarms",
     help: "active alarms; kvadm status lists them",
     value: ({ alarms }) => alarms.length,

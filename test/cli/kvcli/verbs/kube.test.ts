@@ -4,7 +4,7 @@ import { generateIdentity, identityToRecipient } from "age-encryption";
 import t from "tap";
 import { parseAllDocuments } from "yaml";
 import type { TimelineReport } from "../../../../src/front/console/reports.ts";
-import { timelineReport } from "../../../../src/node/daemon/console/kube-reports.ts";
+import { timelineReport } from "../../../../src/front/process/console/kube-reports.ts";
 import { pause } from "../../../../src/system/io/system-timers.ts";
 import { applyObjects, planObjects } from "../../../../src/tools/kube/past/object-restore.ts";
 import { scopeOf } from "../../../../src/tools/kube/past/scope.ts";

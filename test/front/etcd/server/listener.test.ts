@@ -8,6 +8,8 @@ import { connect as connectTls } from "node:tls";
 import { gzipSync } from "node:zlib";
 import t, { type Test } from "tap";
 import type { Client } from "../../../../src/client/client.ts";
+import { Intake } from "../../../../src/core/admission/intake.ts";
+import { CAPACITY_BYTES } from "../../../../src/core/admission/uploads.ts";
 import { DEFAULT_TIMEOUT_MS } from "../../../../src/core/base/limits.ts";
 import type { Timers } from "../../../../src/core/base/seams.ts";
 import { encodeFrame, PREFIX_BYTES } from "../../../../src/front/etcd/protocol/codec.ts";
@@ -33,7 +35,6 @@ import {
 import { Listener } from "../../../../src/front/etcd/server/listener.ts";
 import { LocalNode, type NodeView } from "../../../../src/front/etcd/server/local-node.ts";
 import type { OpenCall } from "../../../../src/front/etcd/server/open-call.ts";
-import { ROOM_BYTES } from "../../../../src/front/gateway/uploads.ts";
 import { Authority } from "../../../../src/system/certificates/authority.ts";
 import type { TlsPair } from "../../../../src/system/certificates/trust.ts";
 import { SystemTimers } from "../../../../src/system/io/system-timers.ts";
@@ -107,13 +108,14 @@ async function openDoor(
     principals: () => Promise.reject(new Error("no leader")),
   } as unknown as Client;
   const callers = new Callers({ client, clock, timers }, node, { address, hasKeys });
+  const intake = new Intake(timers);
   const calls = new Calls({
     services,
     callers,
     node,
     firstRevision: new FirstRevision(client, node),
     clock,
-    timers,
+    intake,
     onFault: (error) => world.faults.push(error),
   });
   const listener = new Listener(
@@ -121,6 +123,7 @@ async function openDoor(
     { clock, timers },
     {
       calls,
+      intake,
       version: "3.5.30",
       healthProblem: async () => undefined,
       metrics: () => Promise.reject(new Error("frozen")),
@@ -429,7 +432,7 @@ t.test("large requests are read in turn, and refused if theirs comes too late", 
       () => "OK",
       (error: EtcdError) => error.code,
     );
-  const room = ROOM_BYTES / 2 / 2 ** 20;
+  const room = CAPACITY_BYTES / 2 / 2 ** 20;
   for (let count = 0; count < room; count++) void put("wait", 2 ** 20);
   await until("the room is taken", async () => world.calls.length === room);
   const waits = () => [...pending].filter(({ delayMs }) => delayMs === DEFAULT_TIMEOUT_MS / 2);
@@ -448,7 +451,7 @@ t.test("large requests are read in turn, and refused if theirs comes too late", 
 
 t.test("large requests in JSON wait in the same line, whether they tell their size or not", async (t) => {
   const { etcd, post, world, calls, pending, isIdle } = await openDoor(t);
-  const room = ROOM_BYTES / 2 / 2 ** 20;
+  const room = CAPACITY_BYTES / 2 / 2 ** 20;
   const value = Buffer.alloc(2 ** 20);
   for (let count = 0; count < room; count++) void etcd.call("KV.Put", { key: Buffer.from("wait"), value });
   await until("the room is taken", async () => world.calls.length === room);

@@ -3,6 +3,7 @@ import type { IncomingMessage } from "node:http";
 import { Agent, get } from "node:https";
 import { text } from "node:stream/consumers";
 import t, { type Test } from "tap";
+import { Intake } from "../../../../src/core/admission/intake.ts";
 import type { Principal } from "../../../../src/front/gateway/access/access.ts";
 import { Authenticator } from "../../../../src/front/gateway/access/authenticator.ts";
 import { Gateway } from "../../../../src/front/gateway/gateway.ts";
@@ -50,6 +51,9 @@ async function serve(t: Test, ca: string) {
       clock,
       timers: new SystemTimers(),
       random: world,
+      intake: new Intake(new SystemTimers()),
+      readAsset: async (path) => Buffer.from(path),
+      processMetrics: async () => [],
       crypto: world.crypto,
       onFault: (error) => t.error(error),
       async authenticate(credentials) {

@@ -2,9 +2,11 @@ import { createHistogram } from "node:perf_hooks";
 import t from "tap";
 import type { Notice } from "../../../../src/core/paxos/effects.ts";
 import type { NodeStatus } from "../../../../src/core/wire/status-messages.ts";
+import { exposition } from "../../../../src/front/gateway/monitoring/exposition.ts";
 import { metricsRoute } from "../../../../src/front/gateway/monitoring/metrics-route.ts";
 import { nodeMetrics } from "../../../../src/front/gateway/monitoring/node-metrics.ts";
-import { ProcessMetrics } from "../../../../src/front/gateway/monitoring/process-metrics.ts";
+import { processMetrics } from "../../../../src/front/process/process-metrics.ts";
+import { processReporter } from "../../../../src/node/daemon/process-report.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
 
 t.test("node and HTTP metrics are served without a token", async (t) => {
@@ -91,9 +93,8 @@ t.test("events are counted from zero on", async (t) => {
 });
 
 t.test("the process reports its memory, descriptors and event loop", async (t) => {
-  const metrics = new ProcessMetrics();
-  metrics.watchProcess(createHistogram());
-  const text = await metrics.text();
+  const report = processReporter(createHistogram());
+  const text = await exposition(await processMetrics(await report()));
   for (const name of ["process_resident_memory_bytes", "process_open_fds", "nodejs_eventloop_lag_seconds"])
     t.match(text, new RegExp(`^${name} `, "m"));
 });

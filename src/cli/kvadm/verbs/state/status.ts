@@ -6,10 +6,11 @@ import { ProgramError } from "../../../../core/base/program-error.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { columnsOf } from "../../../../system/text/table.ts";
 import { disagreements, lacksOldData } from "../../../../tools/monitor/findings.ts";
+import { frontOf } from "../../../../tools/monitor/front-state.ts";
 import { type GroupSurvey, groupsInUse, surveyGroups } from "../../../../tools/monitor/group-survey.ts";
 import { groupTable, jsonGroups } from "../../../../tools/monitor/group-table.ts";
 import { jsonMember } from "../../../../tools/monitor/member-json.ts";
-import { doorOf, statusTable } from "../../../../tools/monitor/status-table.ts";
+import { statusTable } from "../../../../tools/monitor/status-table.ts";
 import {
   bestInformed,
   leaderNameOf,
@@ -109,7 +110,8 @@ function verdictOn({ members, groups }: Seen): {
   const troubles = members.flatMap(({ name, status, reachedBy }) => {
     if (reachedBy !== undefined) return [`this host cannot reach ${name}`];
     if (status === undefined) return [`${name} does not answer`];
-    if (doorOf(status) === "down") return [`the etcd door of ${name} is down`];
+    const front = status.measures && frontOf(status.measures);
+    if (front?.isDown) return [`the ${front.what} of ${name} is down`];
     if (lacksOldData(status, statuses))
       return [`${name} is catching up, so old data has fewer copies than usual`];
     return status.alarms.length === 0 ? [] : [`${name} has an alarm`];

@@ -4,9 +4,10 @@ import { join } from "node:path";
 import t from "tap";
 import { ProgramError } from "../../../src/core/base/program-error.ts";
 import type { Timers } from "../../../src/core/base/seams.ts";
-import { flawOf, readTls, watchTls } from "../../../src/node/daemon/tls-files.ts";
-import { TEST_CERT, TEST_KEY } from "../../front/gateway/certificate.ts";
+import { readTls, watchTls } from "../../../src/front/process/tls-files.ts";
+import { flawOf } from "../../../src/system/certificates/files.ts";
 import { issue } from "../../system/certificates/site.ts";
+import { TEST_CERT, TEST_KEY } from "../gateway/certificate.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-tls-test-"));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));

@@ -1,7 +1,7 @@
 import type { Clock } from "../../../core/base/seams.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
-import type { HistoryReport, Series } from "../../../front/console/reports.ts";
 import { type Rates, ratesOf } from "../../../tools/monitor/activity.ts";
+import type { HistoryReport, Series } from "../../console/reports.ts";
 
 export const SAMPLE_MS = 5_000;
 const SAMPLES_MAX = 3_600_000 / SAMPLE_MS;
@@ -25,8 +25,7 @@ export class ActivityHistory {
   /** Call every SAMPLE_MS. The first status only sets the base for the next. */
   add(status: NodeStatus): void {
     const rates = this.#previous && ratesOf(this.#previous, status);
-    // Copy the status, because the node keeps updating its arrays in place.
-    this.#previous = structuredClone(status);
+    this.#previous = status;
     if (rates === undefined) return;
     this.#samples.push({ atMs: this.#clock.nowMs(), leader: status.leader?.name ?? null, rates });
     if (this.#samples.length > SAMPLES_MAX) this.#samples.shift();

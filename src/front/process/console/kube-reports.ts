@@ -1,13 +1,6 @@
 import { misuse } from "../../../client/arguments/misuse.ts";
 import { formatRevisions } from "../../../client/past/revisions.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
-import type {
-  ObjectPlanReport,
-  RestoreRequest,
-  TimelineReport,
-  TimelineRequest,
-  TimelineRow,
-} from "../../../front/console/reports.ts";
 import { identitiesIn } from "../../../tools/backup/format/encryption.ts";
 import { knownDirectories } from "../../../tools/backup/known-directories.ts";
 import { fullLabelOf, labelOf } from "../../../tools/kube/objects/names.ts";
@@ -29,6 +22,13 @@ import {
 import { type Cluster, keyOf, recordOf, selectorOf } from "../../../tools/kube/past/registry.ts";
 import { scopeOf } from "../../../tools/kube/past/scope.ts";
 import { type Entry, summaryOf, visitTimeline } from "../../../tools/kube/past/timeline.ts";
+import type {
+  ObjectPlanReport,
+  RestoreRequest,
+  TimelineReport,
+  TimelineRequest,
+  TimelineRow,
+} from "../../console/reports.ts";
 
 /** A plan is made on a node's machine, so larger ones are left to kvcli. */
 const OBJECTS_MAX = 20_000;

@@ -1,6 +1,6 @@
 import t from "tap";
 import { slot } from "../../../../src/core/base/ids.ts";
-import { clusterReport, loneReport } from "../../../../src/node/daemon/console/cluster-report.ts";
+import { clusterReport, loneReport } from "../../../../src/front/process/console/cluster-report.ts";
 import { surveyed } from "../../../tools/monitor/surveyed.ts";
 
 const FOLLOWER = {

@@ -1,13 +1,14 @@
 import { type ClientRequest, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import t, { type Test } from "tap";
+import { PASS_COST, WORK_COSTS } from "../../../src/core/admission/intake.ts";
+import { CAPACITY_BYTES } from "../../../src/core/admission/uploads.ts";
 import { admitAnonymous } from "../../../src/front/gateway/access/access.ts";
-import { PASS_REQUESTS } from "../../../src/front/gateway/entrance.ts";
-import { ROOM_BYTES } from "../../../src/front/gateway/uploads.ts";
 import { simulatedGateway } from "./simulated-gateway.ts";
 
+const PASS_REQUESTS = PASS_COST / WORK_COSTS.request;
 const LARGE_BYTES = 2 ** 20;
-const SHARE = ROOM_BYTES / 2 / LARGE_BYTES;
+const SHARE = CAPACITY_BYTES / 2 / LARGE_BYTES;
 
 async function until(isDone: () => boolean): Promise<void> {
   while (!isDone()) await new Promise(setImmediate);
@@ -57,7 +58,7 @@ t.test("a pass begins only a few requests, and a renewal overtakes the writes of
   t.equal(world.revision, 100);
 });
 
-t.test("a large body without room is refused unread, and a small one does not wait", async (t) => {
+t.test("a large body without capacity is refused unread, and a small one does not wait", async (t) => {
   const { ask, seen, world } = await withStalledUploads(t);
   t.match(await ask("PUT /v1/kv/large?timeout=100ms", { body: new Uint8Array(LARGE_BYTES) }), {
     status: 503,
@@ -69,7 +70,7 @@ t.test("a large body without room is refused unread, and a small one does not wa
   t.equal(world.revision, 1);
 });
 
-t.test("a caller that leaves frees its room for the next", async (t) => {
+t.test("a caller that leaves frees its capacity for the next", async (t) => {
   const { seen, stall, stalled } = await withStalledUploads(t);
   await stall("/v1/kv/next");
   t.equal(seen.begun.length, SHARE);
@@ -78,14 +79,14 @@ t.test("a caller that leaves frees its room for the next", async (t) => {
   t.same(seen.begun.slice(SHARE), ["/v1/kv/next"]);
 });
 
-t.test("a request that was served frees its room", async (t) => {
+t.test("a request that was served frees its capacity", async (t) => {
   const { ask, world } = setUp(t);
   const body = new Uint8Array(LARGE_BYTES);
   for (let index = 0; index <= SHARE; index++) await ask("PUT /v1/kv/a?timeout=1s", { body });
   t.equal(world.revision, SHARE + 1);
 });
 
-t.test("a request whose turn comes after its timeout is refused", async (t) => {
+t.test("a request that has waited beyond its timeout is refused", async (t) => {
   const { gateway, world, seen } = setUp(t);
   const put = () => gateway.app.inject({ method: "PUT", url: "/v1/kv/a?timeout=1s" });
   const answers = Promise.all(Array.from({ length: 3 * PASS_REQUESTS }, put));
@@ -95,7 +96,7 @@ t.test("a request whose turn comes after its timeout is refused", async (t) => {
   t.equal(seen.begun.length, PASS_REQUESTS);
 });
 
-t.test("a body in chunks waits for room, unless it has arrived whole", async (t) => {
+t.test("a body in chunks waits for capacity, unless it has arrived whole", async (t) => {
   const { gateway, seen, pass } = await withStalledUploads(t);
   const { address: host, port } = gateway.app.server.address() as AddressInfo;
   const put = (path: string) =>

@@ -1,7 +1,6 @@
 import type { Address } from "../../../core/base/seams.ts";
 import type { ShardMap } from "../../../core/kv/shards/map.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
-import type { ClusterReport, GroupReport, MemberReport } from "../../../front/console/reports.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import { activityOf, type NodeActivity } from "../../../tools/monitor/activity.ts";
 import { findingsOf } from "../../../tools/monitor/cluster-probe.ts";
@@ -12,6 +11,7 @@ import { groupName, isSharded } from "../../../tools/monitor/group-survey.ts";
 import { groupState, shardCount } from "../../../tools/monitor/group-table.ts";
 import { doorOf, formatBytes } from "../../../tools/monitor/status-table.ts";
 import { memberNamed, type Surveyed, votersOf } from "../../../tools/monitor/survey.ts";
+import type { ClusterReport, GroupReport, MemberReport } from "../../console/reports.ts";
 import type { SurveyPair } from "./shared-survey.ts";
 
 const NO_TOKEN: Finding = {

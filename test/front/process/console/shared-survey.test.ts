@@ -1,6 +1,6 @@
 import t from "tap";
 import type { Client } from "../../../../src/client/client.ts";
-import { SharedSurvey } from "../../../../src/node/daemon/console/shared-survey.ts";
+import { SharedSurvey } from "../../../../src/front/process/console/shared-survey.ts";
 import { threeNodes } from "../../../client/world.ts";
 
 t.test("viewers share one survey, and no client outlives its use", async (t) => {

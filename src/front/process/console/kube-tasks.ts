@@ -2,8 +2,8 @@ import { fork } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { type Failure, failure, KvdError } from "../../../core/base/errors.ts";
 import type { Address } from "../../../core/base/seams.ts";
-import type { KubeRequest } from "../../../front/console/reports.ts";
-import type { Viewer } from "../../../front/gateway/monitoring/console-kube.ts";
+import type { KubeRequest } from "../../console/reports.ts";
+import type { Viewer } from "../../gateway/monitoring/console-kube.ts";
 
 const PROGRAM = fileURLToPath(new URL("./kube-process.js", import.meta.url));
 /** Above this a task fails, instead of taking the memory of the node. */

@@ -1,5 +1,5 @@
 import t from "tap";
-import { ActivityHistory, SAMPLE_MS } from "../../../../src/node/daemon/console/activity-history.ts";
+import { ActivityHistory, SAMPLE_MS } from "../../../../src/front/process/console/activity-history.ts";
 import { Timings } from "../../../../src/node/runtime/health/measures.ts";
 import { surveyed } from "../../../tools/monitor/surveyed.ts";
 
@@ -10,7 +10,7 @@ t.test("the history keeps one hour, and each sample covers only its own period",
   const sample = (writesMs: readonly number[]): void => {
     nowMs += SAMPLE_MS;
     for (const ms of writesMs) timings.add("mutate", ms);
-    const measures = { timings: timings.all, figures: new Map([["uptime_ms", nowMs]]) };
+    const measures = { timings: structuredClone(timings.all), figures: new Map([["uptime_ms", nowMs]]) };
     history.add(surveyed([{ status: { counters: new Map() }, measures }])[0]!.status);
   };
   for (let count = 0; count < 800; count++) sample([64]);

@@ -1,17 +1,15 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Client } from "../../client/client.ts";
+import type { Intake } from "../../core/admission/intake.ts";
+import type { Upload } from "../../core/admission/uploads.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
 import { DEFAULT_TIMEOUT_MS, VALUE_BYTES_MAX } from "../../core/base/limits.ts";
 import type { Clock, Timers } from "../../core/base/seams.ts";
 import { timeoutOf } from "./exchange.ts";
 import type { Body } from "./http/body.ts";
 import type { Route } from "./http/route.ts";
-import { Intake } from "./intake.ts";
-import { type Upload, Uploads } from "./uploads.ts";
 
-/** The requests that begin in one pass of the event loop. The node needs several passes for each write. */
-export const PASS_REQUESTS = 4;
-/** One read of a socket brings this much anyway, so such a body needs no room. */
+/** One read of a socket brings this much anyway, so such a body need not wait. */
 const SMALL_BODY_BYTES = 64 * 1024;
 
 const TOO_MUCH = failure(
@@ -20,38 +18,26 @@ const TOO_MUCH = failure(
   "more requests wait than this node can take in time; try again later, or send fewer at once",
 );
 
-interface EntranceServices {
+interface GateServices {
   readonly client: Client;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly intake: Intake;
 }
 
-/** Holds requests back before their bodies are read, because the gateway shares its event loop with the node. */
-export class Entrance {
-  readonly #services: EntranceServices;
-  readonly #requests: Intake;
-  readonly #uploads: Uploads;
-  /** All large bodies and answers together get one step of work in a pass. */
-  readonly #steps: Intake;
+/** Holds requests back in the front's intake before their bodies are read. */
+export class RequestGate {
+  readonly #services: GateServices;
   readonly #uploadOf = new WeakMap<FastifyRequest, Upload>();
 
-  constructor(services: EntranceServices) {
-    const { timers } = services;
+  constructor(services: GateServices) {
     this.#services = services;
-    this.#requests = new Intake(timers, PASS_REQUESTS);
-    this.#uploads = new Uploads(timers);
-    this.#steps = new Intake(timers, 1);
-  }
-
-  /** Call for each new connection. */
-  onAccepted(): void {
-    this.#requests.onAccepted(this.#services.clock.nowMs());
   }
 
   /** Resolves when the body may be read, or the caller has gone. Rejects with `overloaded` if that would be too late. */
   async enter(route: Route, sender: string, reply: FastifyReply): Promise<void> {
     const { request } = reply;
-    await this.#turn(route, sender, request);
+    await this.#wait(route, sender, request);
     const bytes = await this.#expectedBytes(route, request);
     // A body above the route's limit is refused unread.
     if (bytes <= SMALL_BODY_BYTES || bytes > route.bodyBytesMax || request.socket.destroyed) return;
@@ -62,36 +48,39 @@ export class Entrance {
       const upload = { sender, bytes, waitMs, begin, refuse };
       this.#uploadOf.set(request, upload);
       reply.raw.once("close", () => {
-        // A change goes on without its caller, so `serve` frees the room of a complete body.
-        if (request.body === undefined) this.#uploads.end(upload);
+        // A change goes on without its caller, so `serve` frees the capacity of a complete body.
+        if (request.body === undefined) this.#services.intake.uploads.end(upload);
         begin();
       });
-      this.#uploads.add(upload);
+      this.#services.intake.uploads.add(upload);
     });
   }
 
-  /** Runs `work` for a request whose body has arrived, and then frees its room. It awaits `pause` between its steps. */
+  /** Runs `work` for a request whose body has arrived, and then frees its capacity. It awaits `pause` between its steps. */
   serve<Result>(request: FastifyRequest, work: (pause: Body["pause"]) => Promise<Result>): Promise<Result> {
     const upload = this.#uploadOf.get(request);
     if (upload === undefined) return work(() => Promise.resolve());
-    this.#uploads.onRead(upload, request.body instanceof Uint8Array ? request.body.length : 0);
+    this.#services.intake.uploads.onRead(
+      upload,
+      request.body instanceof Uint8Array ? request.body.length : 0,
+    );
     const pause = () => this.pause(request);
     return pause()
       .then(() => work(pause))
-      .finally(() => this.#uploads.end(upload));
+      .finally(() => this.#services.intake.uploads.end(upload));
   }
 
   /** Resolves when the next step of work on a large body or answer may begin. */
   pause(request: FastifyRequest): Promise<void> {
-    return new Promise((resume) => this.#steps.add(request, resume));
+    return new Promise((resume) => this.#services.intake.add("step", request, resume));
   }
 
-  #turn(route: Route, sender: string, request: FastifyRequest): Promise<void> {
+  #wait(route: Route, sender: string, request: FastifyRequest): Promise<void> {
     return new Promise((begin, reject) => {
-      const { clock, client } = this.#services;
+      const { clock, client, intake } = this.#services;
       const sinceMs = clock.nowMs();
       // Each route has its own line, so renewals and health checks do not wait behind data.
-      this.#requests.add(`${route.path} ${sender}`, () => {
+      intake.add("request", `${route.path} ${sender}`, () => {
         const waitedMs = clock.nowMs() - sinceMs;
         client.noteWait(sender, waitedMs);
         if (waitedMs > (timeoutOf(route, request) ?? DEFAULT_TIMEOUT_MS)) reject(new KvdError(TOO_MUCH));

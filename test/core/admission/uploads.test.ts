@@ -1,19 +1,14 @@
 import t from "tap";
-import {
-  READING_MS,
-  ROOM_BYTES,
-  SERVING_MS,
-  type Upload,
-  Uploads,
-} from "../../../src/front/gateway/uploads.ts";
+import { Intake } from "../../../src/core/admission/intake.ts";
+import { CAPACITY_BYTES, READING_MS, SERVING_MS, type Upload } from "../../../src/core/admission/uploads.ts";
 import { threeNodes } from "../../client/world.ts";
 
 /** Two of these fill the share of a sender. */
-const BYTES = ROOM_BYTES / 4;
+const BYTES = CAPACITY_BYTES / 4;
 
 function setUp() {
   const { world } = threeNodes();
-  const uploads = new Uploads(world);
+  const { uploads } = new Intake(world);
   const events: string[] = [];
   const byName = new Map<string, Upload>();
   /** The first letter of a name is its sender. */
@@ -35,15 +30,15 @@ function setUp() {
   };
 }
 
-t.test("one sender gets half of the room, and senders that wait take turns", async (t) => {
+t.test("one sender gets half of the capacity, and the sender that has had least is next", async (t) => {
   const { uploads, add, named, news } = setUp();
   add("a1 a2 a3 b1 b2 c1 c2 d1");
   t.same(news(), ["a1", "a2", "b1", "b2"]);
   for (const name of ["b1", "b2", "a1", "a2"]) uploads.end(named(name));
-  t.same(news(), ["c1", "d1", "a3", "c2"]);
+  t.same(news(), ["c1", "d1", "c2", "a3"]);
 });
 
-t.test("a stalled body gives its room up, and takes it again when it is complete", async (t) => {
+t.test("a stalled body gives its capacity up, and takes it again when it is complete", async (t) => {
   const { uploads, add, pass, named, news } = setUp();
   add("a1 a2 a3 a4 a5");
   await pass(READING_MS);
@@ -52,7 +47,7 @@ t.test("a stalled body gives its room up, and takes it again when it is complete
   await pass(SERVING_MS - 1);
   t.same(news(), []);
   await pass(1);
-  t.same(news(), ["a5"], "a request that waits for something else frees its room, too");
+  t.same(news(), ["a5"], "a request that waits for something else frees its capacity, too");
 });
 
 t.test("an upload that was refused, or whose caller has gone, never begins", async (t) => {

@@ -1,0 +1,131 @@
+import { assert } from "../base/assert.ts";
+import type { Timer, Timers } from "../base/seams.ts";
+import { Share } from "./share.ts";
+
+/** The bytes of large bodies that may be under way. One sender gets half, so that the others always fit. */
+export const CAPACITY_BYTES = 16 * 2 ** 20;
+/** A body that takes longer to arrive stops counting until it is complete, so that a slow sender blocks no other. */
+export const READING_MS = 500;
+/** A request that takes longer stops counting, too: it may be waiting for a lock. */
+export const SERVING_MS = 5_000;
+
+/** A request with a large body. */
+export interface Upload {
+  readonly sender: string;
+  /** The expected size of its body. */
+  readonly bytes: number;
+  /** How long it may wait. */
+  readonly waitMs: number;
+  /** At most one of these is called. */
+  readonly begin: () => void;
+  readonly refuse: () => void;
+}
+
+interface Sender {
+  heldBytes: number;
+  readonly waiting: Set<Upload>;
+  /** Has one bid while the sender waits and is below its half. */
+  readonly share: Share<Bid>;
+}
+
+interface Bid {
+  readonly cost: number;
+  readonly sender: Sender;
+}
+
+/**
+ * Decides when a large body is read. Until then its bytes stay with the sender, because TCP pushes back. A body counts
+ * against the capacity until its request is served, so bodies come in only as fast as the cluster takes them.
+ */
+export class Uploads {
+  readonly #timers: Pick<Timers, "after">;
+  readonly #onLate: (upload: Upload) => void;
+  readonly #bids = new Share<Bid>();
+  readonly #senders = new Map<string, Sender>();
+  /** Each timer ends a wait, or a hold on capacity. */
+  readonly #open = new Map<Upload, { readonly heldBytes: number; readonly timer: Timer }>();
+  #heldBytes = 0;
+
+  /** `onLate` has to refuse an upload that has waited too long. */
+  constructor(timers: Pick<Timers, "after">, onLate: (upload: Upload) => void) {
+    this.#timers = timers;
+    this.#onLate = onLate;
+  }
+
+  add(upload: Upload): void {
+    const timer = this.#timers.after(upload.waitMs, () => {
+      this.end(upload);
+      this.#onLate(upload);
+    });
+    this.#open.set(upload, { heldBytes: 0, timer });
+    this.#senderOf(upload).waiting.add(upload);
+    this.#run(upload);
+  }
+
+  /** Call when the whole body has arrived, with its real size. */
+  onRead(upload: Upload, bytes: number): void {
+    this.#hold(upload, bytes, SERVING_MS);
+    this.#run(upload);
+  }
+
+  /** Frees its capacity, or ends its wait. */
+  end(upload: Upload): void {
+    this.#release(upload);
+    this.#run(upload);
+  }
+
+  #run(changed: Upload): void {
+    this.#bid(changed);
+    while (this.#heldBytes < CAPACITY_BYTES) {
+      const sender = this.#bids.shift()?.sender;
+      if (sender === undefined) return;
+      const next = nextOf(sender);
+      if (next === undefined) continue;
+      this.#hold(next, next.bytes, READING_MS);
+      this.#bid(next);
+      next.begin();
+    }
+  }
+
+  /** Makes the bid of this upload's sender, or forgets a sender that has nothing left. */
+  #bid(upload: Upload): void {
+    const sender = this.#senderOf(upload);
+    const next = nextOf(sender);
+    if (next !== undefined && sender.share.items.length === 0)
+      sender.share.push({ cost: next.bytes, sender });
+    if (sender.waiting.size === 0 && sender.heldBytes === 0) this.#senders.delete(upload.sender);
+  }
+
+  #hold(upload: Upload, heldBytes: number, forMs: number): void {
+    this.#release(upload);
+    this.#open.set(upload, { heldBytes, timer: this.#timers.after(forMs, () => this.end(upload)) });
+    this.#senderOf(upload).heldBytes += heldBytes;
+    this.#heldBytes += heldBytes;
+  }
+
+  #release(upload: Upload): void {
+    const open = this.#open.get(upload);
+    if (open === undefined) return;
+    this.#open.delete(upload);
+    open.timer.cancel();
+    const sender = this.#senderOf(upload);
+    sender.waiting.delete(upload);
+    sender.heldBytes -= open.heldBytes;
+    this.#heldBytes -= open.heldBytes;
+    assert(sender.heldBytes >= 0 && sender.heldBytes <= this.#heldBytes, "only held bytes are freed");
+  }
+
+  #senderOf({ sender: name }: Upload): Sender {
+    const sender = this.#senders.get(name) ?? {
+      heldBytes: 0,
+      waiting: new Set(),
+      share: new Share(this.#bids),
+    };
+    this.#senders.set(name, sender);
+    return sender;
+  }
+}
+
+function nextOf({ heldBytes, waiting: [next] }: Sender): Upload | undefined {
+  return heldBytes < CAPACITY_BYTES / 2 ? next : undefined;
+}

@@ -1,0 +1,74 @@
+import { fileRoute, type ReadAsset } from "./http/file-route.ts";
+import type { Route } from "./http/route.ts";
+import type { HealthOptions } from "./monitoring/health-routes.ts";
+import { openApiDocument } from "./openapi.ts";
+
+/**
+ * The policy of `/docs`: the page loads nothing from other hosts, and does not insist on TLS, which may be off. Its
+ * styles are set by scripts.
+ */
+const DOCS_POLICY = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self' 'unsafe-inline'",
+  "img-src 'self' data:",
+  "connect-src 'self'",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+].join("; ");
+
+/** Of Swagger UI. scripts/bundle-page.mjs copies them. */
+const ASSETS = [
+  "swagger-ui-bundle.js",
+  "swagger-ui-standalone-preset.js",
+  "swagger-ui.css",
+  "index.css",
+  "favicon-16x16.png",
+  "favicon-32x32.png",
+];
+
+/** `folder` leads from the page to its files. It is relative, so that the page works below a proxy's prefix. */
+const page = (folder: string): string => `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<title>kvd: HTTP routes</title>
+<link rel="icon" href="${folder}favicon-32x32.png">
+<link rel="stylesheet" href="${folder}swagger-ui.css">
+<link rel="stylesheet" href="${folder}index.css">
+</head>
+<body>
+<div id="routes"></div>
+<script src="${folder}swagger-ui-bundle.js"></script>
+<script src="${folder}swagger-initializer.js"></script>
+</body>
+</html>
+`;
+
+const INITIALIZER = `SwaggerUIBundle({
+  dom_id: "#routes",
+  url: new URL("../json", document.currentScript.src).href,
+  deepLinking: true,
+  validatorUrl: null,
+});
+`;
+
+/** The OpenAPI document, and its page at `/docs`. */
+export function docsRoutes(options: HealthOptions, readAsset: ReadAsset): readonly Route[] {
+  const headers = { "Content-Security-Policy": DOCS_POLICY };
+  const json = () => `${JSON.stringify(openApiDocument(options))}\n`;
+  // Anybody may ask for it, and it takes a while to make.
+  let yaml: Promise<string> | undefined;
+  const makeYaml = async () => (await import("yaml")).stringify(JSON.parse(json()));
+  return [
+    fileRoute("/openapi.json", {}, json),
+    fileRoute("/docs/json", {}, json, "json"),
+    fileRoute("/docs/yaml", {}, () => (yaml ??= makeYaml()), "yaml"),
+    fileRoute("/docs", headers, () => page("docs/static/"), "html"),
+    fileRoute("/docs/", headers, () => page("static/"), "html"),
+    fileRoute("/docs/static/index.html", headers, () => page("")),
+    fileRoute("/docs/static/swagger-initializer.js", headers, () => INITIALIZER),
+    ...ASSETS.map((name) => fileRoute(`/docs/static/${name}`, headers, () => readAsset(`docs/${name}`))),
+  ];
+}

@@ -1,0 +1,43 @@
+import type { Answer, Route } from "./route.ts";
+
+/** Reads a file that the build has put beside the programs, such as `console/page.js`. */
+export type ReadAsset = (path: string) => Promise<Uint8Array>;
+
+const TYPES: Readonly<Record<string, string>> = {
+  html: "text/html; charset=utf-8",
+  js: "text/javascript; charset=utf-8",
+  css: "text/css; charset=utf-8",
+  svg: "image/svg+xml; charset=utf-8",
+  png: "image/png",
+  json: "application/json; charset=utf-8",
+  yaml: "application/x-yaml",
+};
+
+/** A file of a page. It holds no data, so it needs no principal. `extension` decides its type. */
+export function fileRoute(
+  path: string,
+  headers: Answer["headers"],
+  content: () => Promise<string | Uint8Array> | string,
+  extension = path.split(".").at(-1) ?? "",
+): Route {
+  return {
+    method: "GET, HEAD",
+    path,
+    access: "none",
+    parameters: [],
+    bodyBytesMax: 0,
+    document: { tag: "pages", summary: "A file of a page.", replies: {} },
+    plan: () => ({
+      touches: [],
+      act: async () => {
+        const made = await content();
+        const bytes = typeof made === "string" ? Buffer.from(made) : made;
+        return {
+          status: 200,
+          headers,
+          body: { kind: "bytes", type: TYPES[extension] ?? "text/plain", bytes },
+        };
+      },
+    }),
+  };
+}

@@ -1,0 +1,45 @@
+import { Counter, Histogram, Registry } from "prom-client";
+
+/** The bounds of the histogram, in seconds. */
+const SECONDS = [0.000_25, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];
+
+export interface AnsweredRequest {
+  readonly method: string;
+  /** The path as in the table of routes. With keys in it, each key would get a series of its own. */
+  readonly path: string;
+  readonly status: number;
+  readonly elapsedMs: number;
+}
+
+/** Counts the answers of the HTTP interface. */
+export class HttpMetrics {
+  readonly #registry = new Registry();
+  readonly #answered: Counter<"method" | "path" | "status">;
+  readonly #seconds: Histogram<"method" | "path">;
+
+  constructor() {
+    const registers = [this.#registry];
+    this.#answered = new Counter({
+      name: "kvd_http_requests_total",
+      help: "HTTP requests answered, by status",
+      labelNames: ["method", "path", "status"],
+      registers,
+    });
+    this.#seconds = new Histogram({
+      name: "kvd_http_request_duration_seconds",
+      help: "time from the head of a request to the end of its answer, without streams",
+      labelNames: ["method", "path"],
+      buckets: SECONDS,
+      registers,
+    });
+  }
+
+  answered({ method, path, status, elapsedMs }: AnsweredRequest): void {
+    this.#answered.inc({ method, path, status });
+    this.#seconds.observe({ method, path }, elapsedMs / 1000);
+  }
+
+  text(): Promise<string> {
+    return this.#registry.metrics();
+  }
+}

@@ -1,0 +1,31 @@
+import { formatEndpoint } from "../../client/endpoint-text.ts";
+import type { EtcdConfig } from "../../node/settings/etcd-config.ts";
+import type { TlsPair } from "../../system/certificates/trust.ts";
+import { snapshotMethod } from "../../tools/migration/snapshot/snapshot-service.ts";
+import { DoorServer } from "../etcd/server/door-server.ts";
+import { bindFailure, type Front, type Port } from "./port.ts";
+import { doorProcessMetrics } from "./process-metrics.ts";
+
+/** Opens the etcd door. Throws a ProgramError if a port is unavailable. */
+export async function openDoor(config: EtcdConfig, tls: TlsPair | undefined, front: Front): Promise<Port> {
+  const { setup, node, intake, onFault } = front;
+  const server = new DoorServer(front, {
+    ...config,
+    address: setup.address,
+    hasKeys: setup.key !== undefined,
+    tls,
+    node,
+    intake,
+    onFault,
+    snapshot: snapshotMethod(setup),
+    processMetrics: doorProcessMetrics,
+  });
+  const { listen, metricsListen } = config;
+  await server.listen(listen).catch(bindFailure(listen, "etcd's clients", "etcd.listen"));
+  if (metricsListen !== undefined)
+    await server
+      .listenForMetrics(metricsListen)
+      .catch(bindFailure(metricsListen, "etcd's clients", "etcd.metrics_listen"));
+  front.log("info", "etcd_started", { listen: formatEndpoint(listen), pid: process.pid });
+  return server;
+}

@@ -1,0 +1,159 @@
+// The front: the process that has all TCP ports of a node. The node starts it, and `front-supervisor.ts` is the other end
+// of its messages. Its ports share one stream to the node, one view of that node, and one intake.
+
+import { closeSync, readdirSync, readlinkSync, writeFileSync } from "node:fs";
+import { Socket } from "node:net";
+import { streamClients } from "../../client/stream-client.ts";
+import { Intake } from "../../core/admission/intake.ts";
+import { unreachable } from "../../core/base/assert.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
+import { paceCollections } from "../../node/daemon/memory.ts";
+import type { Log } from "../../node/runtime/log.ts";
+import type { TlsPaths } from "../../node/settings/tls-config.ts";
+import type { TlsPair } from "../../system/certificates/trust.ts";
+import { SocketStream } from "../../system/io/socket-stream.ts";
+import { SystemClock } from "../../system/io/system-clock.ts";
+import { SystemCrypto } from "../../system/io/system-crypto.ts";
+import { SystemRandom } from "../../system/io/system-random.ts";
+import { SystemTimers } from "../../system/io/system-timers.ts";
+import { LocalNode } from "../etcd/server/local-node.ts";
+import {
+  type Answers,
+  type FromFront,
+  type FrontSetup,
+  STREAM_DESCRIPTOR,
+  type ToFront,
+  type Topic,
+} from "./messages.ts";
+import type { Front, Port } from "./port.ts";
+import { readTls, watchTls } from "./tls-files.ts";
+
+/** How often the front looks at its node. The node takes these questions as signs of life. */
+const LOOK_MS = 500;
+
+const system = {
+  clock: new SystemClock(),
+  timers: new SystemTimers(),
+  random: new SystemRandom(),
+  crypto: new SystemCrypto(),
+};
+const ports: Port[] = [];
+/** Those who wait for the node's answer on each topic. They share one question. */
+const askers: { readonly [Asked in Topic]: ((answer: Answers[Asked]) => void)[] } = {
+  view: [],
+  status: [],
+  process: [],
+};
+const node = new LocalNode(() => ask("view"), system.clock);
+
+/** If the node is gone, the message is lost, and `disconnect` ends this process. */
+const send = (message: FromFront): unknown => process.send?.(message, undefined, undefined, () => {});
+const log: Log = (...line) => void send({ kind: "log", line });
+
+function ask<Asked extends Topic>(topic: Asked): Promise<Answers[Asked]> {
+  if (askers[topic].length === 0)
+    send({ kind: "ask", topic, figures: new Map(ports.flatMap(({ figures }) => [...figures])) });
+  return new Promise((resolve) => askers[topic].push(resolve));
+}
+
+function onAnswer<Asked extends Topic>(topic: Asked, answer: Answers[Asked]): void {
+  for (const resolve of askers[topic].splice(0)) resolve(answer);
+}
+
+/** A port's code is loaded only if that port is on. */
+async function open(setup: FrontSetup): Promise<void> {
+  const { etcd, http, address } = setup;
+  // Operators' scripts find the door by this title.
+  process.title = etcd === undefined ? "kvd-front" : "kvd-etcd-door";
+  const stream = new SocketStream();
+  stream.attach(new Socket({ fd: STREAM_DESCRIPTOR }));
+  const { client, unsharded } = streamClients(stream, address, system);
+  const shared = { ...system, setup, node, intake: new Intake(system.timers), log, ask };
+  system.timers.every(LOOK_MS, () => node.tick(LOOK_MS));
+  node.catchUp();
+  if (etcd !== undefined) {
+    const { openDoor } = await import("./door-port.ts");
+    await openPort("etcd", etcd, openDoor, { ...shared, client: unsharded });
+  }
+  if (http !== undefined) {
+    const { openHttp } = await import("./http-port.ts");
+    await openPort("http", http, openHttp, { ...shared, client });
+  }
+  paceCollections();
+}
+
+/** Opens a port with its certificate, and gives it each renewed one. `name` begins the names of its log events. */
+async function openPort<Config extends { readonly tls: TlsPaths | undefined }>(
+  name: "etcd" | "http",
+  config: Config,
+  listen: (config: Config, tls: TlsPair | undefined, front: Front) => Promise<Port>,
+  front: Omit<Front, "onFault">,
+): Promise<void> {
+  const paths = config.tls;
+  const onFault = (error: unknown): void => {
+    const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    log("error", `${name}_fault`, { detail: detail.replaceAll("\n", " | ") });
+  };
+  const port = await listen(config, paths && readTls(paths), { ...front, onFault });
+  ports.push(port);
+  if (paths === undefined) return;
+  watchTls(paths, front.timers, {
+    onPair: (pair) => {
+      port.renewTls(pair);
+      log("info", `${name}_certificate_renewed`, { cert: paths.cert });
+    },
+    onProblem: (reason) => log("error", `${name}_certificate_kept`, { reason }),
+  });
+}
+
+async function onMessage(message: ToFront): Promise<unknown> {
+  switch (message.kind) {
+    case "open":
+      return open(message.setup).then(
+        () => send({ kind: "listening" }),
+        // Any other error is a bug, and ends the process.
+        (error: unknown) =>
+          error instanceof ProgramError
+            ? send({ kind: "failed", code: error.code, reason: error.message })
+            : Promise.reject(error),
+      );
+    case "answer":
+      return onAnswer(message.topic, message.answer);
+    case "principals-changed":
+      return node.catchUp();
+    case "close":
+      return close();
+    default:
+      return unreachable(message);
+  }
+}
+
+async function close(): Promise<never> {
+  await Promise.all(ports.map((port) => port.close()));
+  process.exit(0);
+}
+
+/** Only Linux has these files, and the front also works without this. */
+function separateFromNode(): void {
+  const attempt = <Result>(act: () => Result): Result | undefined => {
+    try {
+      return act();
+    } catch {
+      return undefined;
+    }
+  };
+  // A machine that runs out of memory should lose the front, not the node.
+  attempt(() => writeFileSync("/proc/self/oom_score_adj", "500"));
+  // A child inherits LMDB's files. A state that the node has replaced would keep its space on the disk.
+  for (const descriptor of attempt(() => readdirSync("/proc/self/fd")) ?? []) {
+    const path = attempt(() => readlinkSync(`/proc/self/fd/${descriptor}`));
+    if (path?.includes("/data.mdb")) closeSync(Number(descriptor));
+  }
+}
+
+separateFromNode();
+// A terminal or a rotation of logs sends these to the node too, which decides what they mean.
+for (const signal of ["SIGINT", "SIGHUP", "SIGUSR1", "SIGUSR2"]) process.on(signal, () => {});
+process.on("SIGTERM", () => void close());
+process.on("disconnect", () => process.exit(0));
+process.on("message", (message: ToFront) => void onMessage(message));

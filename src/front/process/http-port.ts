@@ -1,0 +1,78 @@
+import { readFile } from "node:fs/promises";
+import { VERSION } from "../../core/base/version.ts";
+import type { HttpConfig } from "../../node/settings/http-config.ts";
+import type { TlsPair } from "../../system/certificates/trust.ts";
+import { type Authenticate, admitAnonymous } from "../gateway/access/access.ts";
+import { Authenticator, CONFIRM_MS, tokenOverPlain } from "../gateway/access/authenticator.ts";
+import { Gateway, urlOf } from "../gateway/gateway.ts";
+import { ConsoleService } from "./console/console-service.ts";
+import { bindFailure, type Front, type Port } from "./port.ts";
+import { kernelFigures, processMetrics } from "./process-metrics.ts";
+
+/** Applies however many descriptors are available: even an idle connection costs about 10 KB. */
+const CONNECTIONS_MAX = 16_384;
+/** Descriptors that the front needs for other things than connections. */
+const DESCRIPTORS_KEPT = 128;
+/** scripts/bundle-page.mjs writes the pages' files here. The path starts at this program's bundle, build/programs/cli. */
+const ASSETS = new URL("../", import.meta.url);
+
+/** Opens the HTTP interface with its console. Throws a ProgramError if its port is unavailable. */
+export async function openHttp(config: HttpConfig, tls: TlsPair | undefined, front: Front): Promise<Port> {
+  const { setup, client, ask, log } = front;
+  const { node, address } = setup;
+  const consoleSource = new ConsoleService(
+    { ...setup, client, members: () => front.node.view?.members ?? [], sample: () => ask("status") },
+    front.timers,
+  );
+  const gateway = new Gateway(
+    {
+      version: VERSION,
+      node,
+      address,
+      connectionsMax: await connectionsMax(setup.etcd === undefined ? 1 : 2),
+      tls,
+      openHost: config.auth === "off" ? config.listen.host : undefined,
+    },
+    {
+      ...front,
+      authenticate: config.auth === "off" ? withoutToken : byToken(front),
+      consoleSource,
+      readAsset,
+      processMetrics: async () => processMetrics(await ask("process")),
+    },
+  );
+  const listening = await gateway
+    .listen(config.listen)
+    .catch(bindFailure(config.listen, "HTTP", "http.listen"));
+  log("info", "http_started", { url: urlOf(listening, { tls }), auth: config.auth, pid: process.pid });
+  consoleSource.start();
+  return gateway;
+}
+
+const withoutToken: Authenticate = async (credentials) =>
+  tokenOverPlain(credentials) ?? admitAnonymous(credentials);
+
+function byToken({ client, node, setup, timers }: Front): Authenticate {
+  const { authenticate } = new Authenticator({
+    table: () => node.principals(),
+    confirm: () =>
+      client.principals({ endpoint: setup.address, timeoutMs: CONFIRM_MS }).then(() => node.lookAgain()),
+    timers,
+  });
+  return (credentials) => node.caughtUp.then(() => authenticate(credentials));
+}
+
+/** Anybody may fetch these files, and some have megabytes, so all answers share one copy. */
+const assets = new Map<string, Uint8Array>();
+
+async function readAsset(path: string): Promise<Uint8Array> {
+  const bytes = assets.get(path) ?? (await readFile(new URL(path, ASSETS)));
+  assets.set(path, bytes);
+  return bytes;
+}
+
+/** The connection limit that leaves enough descriptors for the rest of the process, which has this many ports. */
+async function connectionsMax(ports: number): Promise<number> {
+  const { filesMax = Number.POSITIVE_INFINITY } = await kernelFigures("self");
+  return Math.max(16, Math.min(CONNECTIONS_MAX, Math.floor((filesMax - DESCRIPTORS_KEPT) / ports)));
+}

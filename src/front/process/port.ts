@@ -1,0 +1,48 @@
+import type { Client } from "../../client/client.ts";
+import { formatEndpoint } from "../../client/endpoint-text.ts";
+import type { Intake } from "../../core/admission/intake.ts";
+import { EXIT_CODES } from "../../core/base/exit-codes.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
+import type { Address, Clock, Crypto, Random, Timers } from "../../core/base/seams.ts";
+import type { Log } from "../../node/runtime/log.ts";
+import type { TlsPair } from "../../system/certificates/trust.ts";
+import type { LocalNode } from "../etcd/server/local-node.ts";
+import type { Answers, FrontSetup, Topic } from "./messages.ts";
+
+/** What the ports of a front share. */
+export interface Front {
+  readonly setup: FrontSetup;
+  readonly client: Client;
+  readonly node: LocalNode;
+  readonly intake: Intake;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly crypto: Crypto;
+  readonly log: Log;
+  /** Waits for as long as the node is silent. */
+  readonly ask: <Asked extends Topic>(topic: Asked) => Promise<Answers[Asked]>;
+  /** Gets each error that is a bug in this port. */
+  readonly onFault: (error: unknown) => void;
+}
+
+/** The etcd door or the HTTP interface, once it listens. */
+export interface Port {
+  /** For the node's status. */
+  readonly figures: Iterable<readonly [string, number]>;
+  renewTls(pair: TlsPair): void;
+  close(): Promise<void>;
+}
+
+/** Returns a function that throws the system's error as advice. `callers` names those whom the port serves. */
+export function bindFailure(
+  address: Address,
+  callers: string,
+  setting: string,
+): (error: NodeJS.ErrnoException) => never {
+  return (error) => {
+    const why = error.code === "EADDRINUSE" ? "the port is in use" : (error.code ?? error.message);
+    const message = `cannot listen on ${formatEndpoint(address)} for ${callers}: ${why}; choose another with ${setting}, or set it to off`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "bind" });
+  };
+}

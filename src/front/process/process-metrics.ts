@@ -1,0 +1,119 @@
+import { readdir, readFile } from "node:fs/promises";
+import { histogram, type Metric, scalar } from "../gateway/monitoring/exposition.ts";
+import type { ProcessReport } from "./messages.ts";
+
+/** What Linux tells about a process. Other systems tell nothing. */
+export async function kernelFigures(pid: number | "self") {
+  const [files, limits, status] = await Promise.all([
+    readdir(`/proc/${pid}/fd`).catch(() => undefined),
+    readFile(`/proc/${pid}/limits`, "latin1").catch(() => ""),
+    readFile(`/proc/${pid}/status`, "latin1").catch(() => ""),
+  ]);
+  return {
+    files: files?.length,
+    filesMax: numberAfter("Max open files", limits),
+    virtualBytes: numberAfter("VmSize:", status, 1024),
+    virtualBytesMax: numberAfter("Max address space", limits),
+    dataBytes: numberAfter("VmData:", status, 1024),
+  };
+}
+
+function numberAfter(title: string, text: string, unit = 1): number | undefined {
+  const word = new RegExp(`^${title}\\s+(\\d+|unlimited)`, "m").exec(text)?.[1];
+  if (word === undefined) return undefined;
+  return word === "unlimited" ? 2 ** 64 : unit * Number(word);
+}
+
+/** Prometheus' usual series of a process, for the etcd door. They are the front's, since it holds the connections. */
+export async function doorProcessMetrics(): Promise<readonly Metric[]> {
+  return usualMetrics("the door", performance.timeOrigin, await kernelFigures("self"));
+}
+
+/** For the HTTP interface: the usual series of a Node program describe the node, and a few others the front. */
+export async function processMetrics(report: ProcessReport): Promise<readonly Metric[]> {
+  const [node, front] = await Promise.all([kernelFigures(report.pid), kernelFigures("self")]);
+  const { cpu, memory } = report;
+  const { user, system } = process.cpuUsage();
+  return [
+    ...usualMetrics("the node", report.startedMs, node),
+    scalar("process_cpu_seconds_total", "processor time of the node", (cpu.user + cpu.system) / 1e6),
+    scalar("process_cpu_user_seconds_total", "its part outside the kernel", cpu.user / 1e6),
+    scalar("process_cpu_system_seconds_total", "its part inside the kernel", cpu.system / 1e6),
+    scalar("process_resident_memory_bytes", "memory of the node", memory.rss),
+    scalar("process_heap_bytes", "data segment of the node", node.dataBytes),
+    ...runtimeMetrics(report),
+    scalar("kvd_front_cpu_seconds_total", "processor time of the front process", (user + system) / 1e6),
+    scalar("kvd_front_resident_memory_bytes", "memory of the front process", process.memoryUsage.rss()),
+    scalar("kvd_front_open_fds", "open files and connections of the front process", front.files),
+    scalar("kvd_front_max_fds", "limit of its open files and connections", front.filesMax),
+  ];
+}
+
+function usualMetrics(
+  whose: string,
+  startedMs: number,
+  kernel: Awaited<ReturnType<typeof kernelFigures>>,
+): readonly Metric[] {
+  return [
+    scalar("process_start_time_seconds", `when ${whose} started`, Math.round(startedMs / 1000)),
+    scalar("process_open_fds", `open files and sockets of ${whose}`, kernel.files),
+    scalar("process_max_fds", "limit of open files and sockets", kernel.filesMax),
+    scalar("process_virtual_memory_bytes", `address space of ${whose}`, kernel.virtualBytes),
+    scalar("process_virtual_memory_max_bytes", "limit of the address space", kernel.virtualBytesMax),
+  ];
+}
+
+const SPACE_FIGURES = {
+  total: "space_size",
+  used: "space_used_size",
+  available: "space_available_size",
+} as const;
+
+/** The names are prom-client's, which dashboards for Node programs expect. */
+function runtimeMetrics({
+  memory,
+  spaces,
+  active,
+  lagMs,
+  delaysMs,
+  collections,
+}: ProcessReport): readonly Metric[] {
+  const [major = "", minor = "", patch = ""] = process.versions.node.split(".");
+  return [
+    scalar("nodejs_version_info", "always 1; the labels are Node's version", [
+      [{ version: process.version, major, minor, patch }, 1],
+    ]),
+    scalar("nodejs_heap_size_total_bytes", "size of the node's heap", memory.heapTotal),
+    scalar("nodejs_heap_size_used_bytes", "bytes of that heap in use", memory.heapUsed),
+    scalar("nodejs_external_memory_bytes", "buffers of the node", memory.external),
+    ...Object.entries(SPACE_FIGURES).map(([name, field]) =>
+      scalar(
+        `nodejs_heap_space_size_${name}_bytes`,
+        `${name} bytes of each space of the heap`,
+        spaces.map((space) => [{ space: space.space_name.replace(/_space$/, "") }, space[field]]),
+      ),
+    ),
+    histogram(
+      "nodejs_gc_duration_seconds",
+      "garbage collections of the node",
+      [...collections].map(([kind, durations]) => [{ kind }, durations]),
+    ),
+    scalar("nodejs_eventloop_lag_seconds", "delay of the node's event loop at this scrape", lagMs / 1000),
+    ...Object.entries(delaysMs).map(([name, ms]) =>
+      scalar(
+        `nodejs_eventloop_lag_${name}_seconds`,
+        `delay of the node's event loop since the last scrape: ${name}`,
+        ms / 1000,
+      ),
+    ),
+    ...Object.entries(active).flatMap(([what, types]): Metric[] => [
+      scalar(
+        `nodejs_active_${what}`,
+        `${what} that keep the node's event loop alive, by type`,
+        types.map((type) => [{ type }, 1]),
+      ),
+      // The name is that of a counter, but the value can fall.
+      { ...scalar(`nodejs_active_${what}_total`, `all such ${what}`, types.length), type: "untyped" },
+    ]),
+  ];
+}

@@ -1,0 +1,245 @@
+import { type ChildProcess, fork } from "node:child_process";
+import { Socket } from "node:net";
+import { fileURLToPath } from "node:url";
+import { formatEndpoint } from "../../client/endpoint-text.ts";
+import { unreachable } from "../../core/base/assert.ts";
+import { EXIT_CODES } from "../../core/base/exit-codes.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
+import type { Timer, Timers } from "../../core/base/seams.ts";
+import { loginKeysOf } from "../../front/etcd/server/login-token.ts";
+import {
+  type Answers,
+  type FromFront,
+  type FrontSetup,
+  STREAM_DESCRIPTOR,
+  type ToFront,
+  type Topic,
+} from "../../front/process/messages.ts";
+import { SocketStream } from "../../system/io/socket-stream.ts";
+import type { Log } from "../runtime/log.ts";
+import type { KvdNode } from "../runtime/node.ts";
+
+const PROGRAM = fileURLToPath(new URL("./front-process.js", import.meta.url));
+/** Runs a program through the code cache. The path starts at the daemon's bundle, build/programs/cli. */
+const LOADER = fileURLToPath(new URL("../../../bin/load-bundle.js", import.meta.url));
+/** Above this the front crashes and starts again, instead of taking the memory of the node. */
+const HEAP_MIB_MAX = 1024;
+const [RESTART_MS_MIN, RESTART_MS_MAX] = [100, 5_000];
+/** A front asks for a view twice a second. Seconds are counted, not measured, because the node may have been frozen. */
+const SILENT_SECONDS_MAX = 30;
+/** A front that was silent for longer than this is reported as frozen. */
+const FROZEN_SECONDS = 3;
+/** HTTP gives the requests that are under way five seconds. */
+const STOP_MS = 6_000;
+const LAST_WORDS_MAX = 4_000;
+
+/** One process of the front. */
+interface Life {
+  readonly child: ChildProcess;
+  seconds: number;
+  heardSeconds: number;
+  figures: ReadonlyMap<string, number>;
+  isListening: boolean;
+  /** The questions that came before the node was there. */
+  readonly early: Topic[];
+  /** The principals that it was sent last, their count of changes at that time, and whether it knows of a later one. */
+  sent?: { readonly principals: object; readonly changes: number; isOutdated: boolean };
+  /** Why it could not open. */
+  problem?: ProgramError;
+}
+
+interface Attached {
+  readonly node: KvdNode;
+  readonly reportProcess: () => Promise<Answers["process"]>;
+}
+
+/** Keeps the front running, and answers its questions about the node. */
+export class FrontSupervisor {
+  /** Carries the requests of whichever process is running. */
+  readonly stream = new SocketStream();
+  readonly #setup: FrontSetup;
+  readonly #timers: Timers;
+  readonly #log: Log;
+  #node: Attached | undefined;
+  #life: Life | undefined;
+  /** Watches the running process, or waits to start the next one. */
+  #timer: Timer | undefined;
+  #restarts = 0;
+  #restartMs = RESTART_MS_MIN;
+  /** Set while `open` or `close` waits. The process is then not started again when it ends. */
+  #waiter: { readonly onListening?: () => void; readonly onEnd: (problem: ProgramError) => void } | undefined;
+
+  constructor(setup: FrontSetup, timers: Timers, log: Log) {
+    this.#setup = setup;
+    this.#timers = timers;
+    this.#log = log;
+  }
+
+  /** For the node's status. The front's own counts begin again with each process. */
+  get figures(): ReadonlyMap<string, number> {
+    const life = this.#life;
+    const isUp = life?.isListening === true && !isFrozen(life);
+    const states = {
+      up: Number(isUp),
+      frozen: Number(life !== undefined && isFrozen(life)),
+      restarts: this.#restarts,
+    };
+    const prefixes = this.#setup.etcd === undefined ? ["front"] : ["front", "etcd"];
+    const figures = new Map(life?.figures);
+    for (const prefix of prefixes)
+      for (const [name, value] of Object.entries(states)) figures.set(`${prefix}_${name}`, value);
+    return figures;
+  }
+
+  /** Returns when all ports listen. Throws a ProgramError if a port or a certificate is unavailable. */
+  async open(): Promise<void> {
+    await new Promise<void>((onListening, onEnd) => {
+      this.#waiter = { onListening, onEnd };
+      this.#start();
+    });
+    this.#waiter = undefined;
+  }
+
+  /** The front gets no answers until it has a node. */
+  attach(attached: Attached): void {
+    this.#node = attached;
+    const life = this.#life;
+    if (life !== undefined) for (const topic of life.early.splice(0)) void this.#answer(life, topic);
+  }
+
+  /** The front then fetches the principals at once, so that a new key works there as soon as it does here. */
+  onPrincipalsChanged(): void {
+    const life = this.#life;
+    if (life?.sent === undefined || life.sent.isOutdated) return;
+    life.sent.isOutdated = true;
+    send(life, { kind: "principals-changed" });
+  }
+
+  async close(): Promise<void> {
+    this.#timer?.cancel();
+    const life = this.#life;
+    if (life === undefined) return;
+    this.#timer = this.#timers.after(isFrozen(life) ? 0 : STOP_MS, () => life.child.kill("SIGKILL"));
+    send(life, { kind: "close" });
+    await new Promise((onEnd) => {
+      this.#waiter = { onEnd };
+    });
+  }
+
+  #start(): void {
+    let child: ChildProcess;
+    try {
+      child = fork(LOADER, [PROGRAM], {
+        execArgv: [`--max-old-space-size=${HEAP_MIB_MAX}`],
+        serialization: "advanced",
+        stdio: ["ignore", "ignore", "pipe", "ipc", "pipe"],
+      });
+    } catch (error) {
+      // Such as ENOMEM. Other errors of `fork` come as an event.
+      return this.#onEnd(String(error));
+    }
+    const life: Life = {
+      child,
+      seconds: 0,
+      heardSeconds: 0,
+      figures: new Map(),
+      isListening: false,
+      early: [],
+    };
+    this.#life = life;
+    // A process that could not be started has no streams.
+    const socket = child.stdio?.[STREAM_DESCRIPTOR];
+    if (socket instanceof Socket) this.stream.attach(socket);
+    let lastWords = "";
+    child.stderr?.on("data", (chunk) => {
+      lastWords = `${lastWords}${chunk}`.slice(-LAST_WORDS_MAX);
+    });
+    child.on("message", (message: FromFront) => this.#onMessage(life, message));
+    child.on("error", (error) => {
+      lastWords = error.message;
+    });
+    child.once("close", (status, signal) => this.#onEnd(signal ?? `exit status ${status}`, lastWords));
+    this.#timer = this.#timers.every(1_000, () => {
+      if (++life.seconds - life.heardSeconds <= SILENT_SECONDS_MAX) return;
+      lastWords = `it was silent for ${SILENT_SECONDS_MAX} s`;
+      child.kill("SIGKILL");
+    });
+    send(life, { kind: "open", setup: this.#setup });
+  }
+
+  #onMessage(life: Life, message: FromFront): void {
+    life.heardSeconds = life.seconds;
+    switch (message.kind) {
+      case "listening":
+        life.isListening = true;
+        return this.#waiter?.onListening?.();
+      case "failed":
+        life.problem = new ProgramError(message.reason, { exitCode: EXIT_CODES.local, code: message.code });
+        return void life.child.kill("SIGKILL");
+      case "ask":
+        life.figures = message.figures;
+        return void this.#answer(life, message.topic);
+      case "log":
+        return this.#log(...message.line);
+      default:
+        return unreachable(message);
+    }
+  }
+
+  #onEnd(how: string, lastWords = ""): void {
+    const { problem, seconds = 0 } = this.#life ?? {};
+    this.#life = undefined;
+    this.#timer?.cancel();
+    const detail = lastWords.trim().replaceAll(/\s*\n\s*/g, " | ");
+    const [code, what] = this.#setup.etcd === undefined ? ["http", "HTTP interface"] : ["etcd", "etcd door"];
+    if (this.#waiter !== undefined) {
+      const options = { exitCode: EXIT_CODES.local, code };
+      return this.#waiter.onEnd(
+        problem ?? new ProgramError(`the ${what} did not start (${how}): ${detail}`, options),
+      );
+    }
+    this.#log("error", `${code}_ended`, { reason: problem?.message ?? how, detail });
+    if (1_000 * seconds > RESTART_MS_MAX) this.#restartMs = RESTART_MS_MIN;
+    this.#timer = this.#timers.after(this.#restartMs, () => this.#start());
+    this.#restartMs = Math.min(2 * this.#restartMs, RESTART_MS_MAX);
+    this.#restarts++;
+  }
+
+  async #answer(life: Life, topic: Topic): Promise<void> {
+    if (this.#node === undefined) return void life.early.push(topic);
+    const { node, reportProcess } = this.#node;
+    const answers = {
+      view: () => viewOf(node, life),
+      status: () => node.measuredStatus(),
+      process: reportProcess,
+    };
+    send(life, { kind: "answer", topic, answer: await answers[topic]() });
+  }
+}
+
+function isFrozen({ isListening, seconds, heardSeconds }: Life): boolean {
+  return isListening && seconds - heardSeconds > FROZEN_SECONDS;
+}
+
+/** Leaves out the principals if this process has them already. */
+function viewOf(node: KvdNode, life: Life): Answers["view"] {
+  const { members, principals, clusterKeys, isFull } = node.forDoor();
+  const { changes } = principals;
+  const isKnown = life.sent?.principals === principals && life.sent.changes === changes;
+  life.sent = { principals, changes, isOutdated: false };
+  return {
+    status: node.status(),
+    members: members.map(({ id, name, address, role, doorUrl }) => {
+      return { id, name, endpoint: formatEndpoint(address), isLearner: role !== "voter", url: doorUrl };
+    }),
+    isFull,
+    principals: isKnown ? undefined : principals.rows(),
+    loginKeys: loginKeysOf(clusterKeys),
+    principalsAgeMs: node.principals().ageMs,
+  };
+}
+
+/** A message to a process that has ended is lost, and its `close` event follows. */
+function send({ child }: Life, message: ToFront): void {
+  if (child.connected) child.send(message, () => {});
+}

@@ -1,0 +1,108 @@
+import { createPrivateKey } from "node:crypto";
+import { readFileSync, type Stats, statSync } from "node:fs";
+import { createSecureContext } from "node:tls";
+import { EXIT_CODES } from "../../core/base/exit-codes.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
+import { TextError, Utf8Converter } from "../../core/base/saved-text.ts";
+import { certificatesIn, expiryDayOf, isExpired } from "../io/certificates.ts";
+import type { TlsPair } from "./trust.ts";
+
+/** Far more than any chain of certificates. */
+const FILE_BYTES_MAX = 1024 * 1024;
+const DER_SEQUENCE = 0x30;
+const PEM_CRL = /-----BEGIN X509 CRL-----([^-]*)/g;
+
+/** The paths of a port's files. */
+interface Files {
+  readonly cert: string;
+  readonly key: string;
+  readonly ca?: string | undefined;
+  readonly crl?: string | undefined;
+}
+
+/** Why a pair must not replace the one in use. */
+export function flawOf(pair: TlsPair): string | undefined {
+  const why = mismatchOf(pair);
+  if (why !== undefined) return why;
+  const [own] = certificatesIn(pair.cert);
+  return own !== undefined && isExpired(own) ? `it expired on ${expiryDayOf(own)}` : undefined;
+}
+
+/** The text of a file of certificates, for a running node. Throws a ProgramError. */
+export function publicTextOf(path: string): string {
+  refuseSpecialFile(path);
+  return textOf(path);
+}
+
+export function mismatchOf({ cert, key }: TlsPair): string | undefined {
+  try {
+    createSecureContext({ cert, key });
+    // TLS accepts an empty text, and a key of another type than the certificate's.
+    const isMatch = certificatesIn(cert)[0]?.checkPrivateKey(createPrivateKey(key));
+    return isMatch === true ? undefined : "the key does not belong to the first certificate";
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error);
+  }
+}
+
+/** As DER. Throws a ProgramError. */
+export function revocationListsIn(path: string): readonly Buffer[] {
+  refuseSpecialFile(path);
+  const bytes = bytesOf(path);
+  const isDer = bytes[0] === DER_SEQUENCE && !bytes.includes("-----BEGIN");
+  return isDer
+    ? [bytes]
+    : [...textOf(path).matchAll(PEM_CRL)].map(([, body = ""]) => Buffer.from(body, "base64"));
+}
+
+/** A text that changes whenever one of the files does. */
+export function marksOf(paths: Files): string {
+  return filesOf(paths)
+    .map(statsOf)
+    .map((stats) => (stats === undefined ? "-" : `${stats.ino} ${stats.size} ${stats.mtimeMs}`))
+    .join(" ");
+}
+
+export function filesOf({ cert, key, ca = cert, crl = cert }: Files): readonly string[] {
+  return [...new Set([cert, key, ca, crl])];
+}
+
+/** Undefined if the file cannot be reached. Reading it then gives the reason. */
+function statsOf(path: string): Stats | undefined {
+  try {
+    return statSync(path);
+  } catch {
+    return undefined;
+  }
+}
+
+/** A pipe would block the process, and a device would fill its memory. */
+export function refuseSpecialFile(path: string): void {
+  if (statsOf(path)?.isFile() === false) throw tlsProblem(`'${path}' is not a regular file`);
+}
+
+/** Decodes as Latin-1: PEM blocks are ASCII, and comments around them may use any code page. */
+export function textOf(path: string): string {
+  try {
+    const converter = new Utf8Converter();
+    return Buffer.concat([converter.push(bytesOf(path)), converter.end()]).toString("latin1");
+  } catch (error) {
+    throw error instanceof TextError ? tlsProblem(`${path}: ${error.message}`, error) : error;
+  }
+}
+
+function bytesOf(path: string): Buffer {
+  if ((statsOf(path)?.size ?? 0) > FILE_BYTES_MAX)
+    throw tlsProblem(
+      `'${path}' is larger than 1 MiB, which is too much for certificates, a key or a revocation list`,
+    );
+  try {
+    return readFileSync(path);
+  } catch (error) {
+    throw tlsProblem(`cannot read '${path}': ${(error as NodeJS.ErrnoException).code ?? error}`, error);
+  }
+}
+
+export function tlsProblem(message: string, cause?: unknown): ProgramError {
+  return new ProgramError(message, { exitCode: EXIT_CODES.local, code: "tls", cause });
+}
