@@ -1,4 +1,5 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 
 /** Linux counts the CPU time that it shows in /proc in units of 1/100 s, whatever the kernel's own clock. */
 const CPU_TICK_US = 10_000;
@@ -23,6 +24,17 @@ export function usageOf(pids: readonly number[]): ProcessUsage {
     bytesWritten += parseBytesWritten(readFileSync(`/proc/${pid}/io`, "latin1"));
   }
   return { cpuUs, bytesWritten };
+}
+
+/**
+ * The bytes that the device of this directory has written, after a sync. NaN if it is no block device. A process's own count
+ * can be twice as high, because the kernel charges it a whole folio for one dirty page.
+ */
+export function deviceBytesWritten(directory: string): number {
+  execFileSync("sync", ["--file-system", directory]);
+  const device = execFileSync("stat", ["--format=%Hd:%Ld", directory], { encoding: "latin1" }).trim();
+  const file = `/sys/dev/block/${device}/stat`;
+  return existsSync(file) ? 512 * Number(readFileSync(file, "latin1").trim().split(/\s+/)[6]) : Number.NaN;
 }
 
 /** The exact CPU time of one thread. A process's id names its main thread. */

@@ -1,13 +1,13 @@
 import { join } from "node:path";
 import { present } from "../../src/core/base/assert.ts";
 import { mtuOf, NETWORK_OPTIONS } from "../cluster/options.ts";
-import { usageOf } from "../cluster/process-usage.ts";
+import { deviceBytesWritten, memoryOf, usageOf } from "../cluster/process-usage.ts";
 import { choices, commandLine, positive, runCommand, whole } from "../command-line.ts";
 import { type BystanderResult, USERS_LOADS, type UsersLoad } from "../load/etcd-users.ts";
 import type { LoadResult, Timing } from "../load/load.ts";
 import { Report } from "../report/report.ts";
 import { textOf } from "../report/table.ts";
-import { REPOSITORY } from "../systems/checkout.ts";
+import { builtCheckout, REPOSITORY } from "../systems/checkout.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { startDoor } from "../systems/door.ts";
 import { ETCD, ETCD_GENERATOR, startEtcd } from "../systems/etcd.ts";
@@ -19,12 +19,14 @@ import { type CommandLine, outputOf } from "../systems/processes.ts";
 const SYSTEMS = ["kvd", "etcd"] as const;
 const NAMES = USERS_LOADS.map(({ name }) => name);
 const ROUNDS_MAX = 100;
+/** Only a load's first window has the whole warm-up. */
+const RESTART_MS = 1_000;
 const SETTLE_MS_MAX = 30_000;
 
 /** A running system, with the clients that it has besides its generator. */
 interface Contender {
   readonly cluster: Cluster;
-  readonly bystander: CommandLine;
+  readonly bystander?: CommandLine;
   /** One process serves the calm load and then the burst, so that neither window pays for compiling the library. */
   readonly library?: Generator;
 }
@@ -34,6 +36,9 @@ interface Result extends LoadResult {
   readonly of: UsersLoad;
   readonly rate: number;
   readonly cpuUsPerCall: number;
+  /** These two are for one server. */
+  readonly kbPerCall: number;
+  readonly anonymousMiB: number;
   readonly bystander: BystanderResult | undefined;
 }
 
@@ -52,10 +57,18 @@ await runCommand(async () => {
     .options(NETWORK_OPTIONS)
     .option("only", { type: "string", describe: `some of the loads: ${NAMES.join(", ")}` })
     .option("systems", { type: "string", default: SYSTEMS.join(), describe: "the systems to measure" })
+    .option("before", {
+      type: "string",
+      describe: "a commit or a built checkout of kvd to measure too, except in bursts",
+    })
     .option("seconds", { type: "number", default: 6, describe: "the length of a measured window" })
-    .option("warm-up", { type: "number", default: 6, describe: "the unrecorded seconds before each window" })
-    .option("rounds", { type: "number", default: 3, describe: "how often each burst comes" })
-    .example("$0 --mtu 1500", "the tables of the manual, in about 17 minutes")
+    .option("warm-up", {
+      type: "number",
+      default: 6,
+      describe: "the unrecorded seconds before a load's first window",
+    })
+    .option("rounds", { type: "number", default: 3, describe: "how often each window and each burst comes" })
+    .example("$0 --mtu 1500", "the tables of the manual, in about 25 minutes")
     .example("$0 --systems kvd --only update-burst", "one burst, in about three minutes")
     .parseSync();
   const names = choices("only", options.only ?? NAMES.join(), NAMES);
@@ -72,14 +85,20 @@ await runCommand(async () => {
   const contenders: Contender[] = [];
   for (const system of systems)
     contenders.push(await (system === "kvd" ? kvdContender(kvd) : etcdContender(kvd)));
+  const before =
+    options.before && (await prepareKvd({ name: "before", checkout: await builtCheckout(options.before) }));
+  const all = before ? [...contenders, { cluster: await startDoor(before) }] : contenders;
   const results: Result[] = [];
   const bursts: (readonly Round[])[] = [];
-  for (const load of USERS_LOADS.filter(({ name }) => names.includes(name)))
-    for (const contender of contenders.filter(({ library }) => library || !load.isLibrary)) {
-      if (load.calm === undefined) results.push(await measure(contender, load, timing));
-      else bursts.push(await measureBurst(contender, load, timing, rounds));
-    }
-  report.add(loadTable([...results, ...bursts.map(middleOf)]));
+  for (const load of USERS_LOADS.filter(({ name }) => names.includes(name))) {
+    const able = ({ library }: Contender): boolean => library !== undefined || !load.isLibrary;
+    if (load.calm === undefined) results.push(...(await measureCalm(all.filter(able), load, timing, rounds)));
+    else
+      for (const contender of contenders.filter(able))
+        bursts.push(await measureBurst(contender, load, timing, rounds));
+  }
+  report.add(loadTable([...results, ...bursts.map((rounds) => middleOf(rounds))]));
+  report.add(costTable(results));
   if (bursts.length > 0) report.add(burstTable(bursts));
 });
 
@@ -101,7 +120,31 @@ async function etcdContender({ certificates }: Kvd): Promise<Contender> {
   return { cluster, bystander: cluster.system.generator };
 }
 
-/** A machine's speed drifts, and nodes get faster as they warm up. So bursts and calm windows take turns. */
+/** The systems alternate, because a machine's speed drifts. Returns the median window of each. */
+async function measureCalm(
+  contenders: readonly Contender[],
+  load: UsersLoad,
+  timing: Timing,
+  rounds: number,
+): Promise<readonly Result[]> {
+  const windows = contenders.map((): Result[] => []);
+  for (let round = 0; round < rounds; round++)
+    for (const [index, contender] of contenders.entries())
+      windows[index]?.push(
+        await measure(contender, load, round === 0 ? timing : { ...timing, warmUpMs: RESTART_MS }),
+      );
+  return windows.map((results) => {
+    const middle = (figure: (result: Result) => number): number => figure(middleOf(results, figure));
+    return {
+      ...middleOf(results),
+      p50: middle(({ p50 }) => p50),
+      kbPerCall: middle(({ kbPerCall }) => kbPerCall),
+      anonymousMiB: middle(({ anonymousMiB }) => anonymousMiB),
+    };
+  });
+}
+
+/** A machine's speed drifts, and nodes get faster as they warm up. So bursts and calm windows alternate. */
 async function measureBurst(
   contender: Contender,
   burst: UsersLoad,
@@ -130,7 +173,12 @@ async function measureBurst(
 /** Measures a load while a bystander renews leases and makes single calls. */
 function measureBeside(contender: Contender, of: UsersLoad, timing: Timing): Promise<Result> {
   const { directory } = contender.cluster.system;
-  return measure(contender, of, timing, new Generator(onClientHost(contender.bystander), directory));
+  return measure(
+    contender,
+    of,
+    timing,
+    new Generator(onClientHost(present(contender.bystander, "a burst has a bystander")), directory),
+  );
 }
 
 async function measure(
@@ -139,9 +187,15 @@ async function measure(
   timing: Timing,
   bystander?: Generator,
 ): Promise<Result> {
-  const { name: system } = cluster.system;
+  const { name: system, directory, servers } = cluster.system;
   const endpoints = cluster.system.endpoints.join();
   if (of.load.op !== "put") await cluster.fill({ ...of.load, op: "put" });
+  // A window must not pay for writes that earlier work has put off.
+  const settle = async (): Promise<number> => {
+    await cluster.waitFor(async () => !(await cluster.system.hasDeferredWork?.()), SETTLE_MS_MAX);
+    return deviceBytesWritten(directory);
+  };
+  const writtenBefore = await settle();
   bystander?.send("bystand", { endpoints });
   await bystander?.read();
   const generator = (of.isLibrary && library) ?? cluster.generator;
@@ -150,21 +204,32 @@ async function measure(
   const before = usageOf(cluster.pids());
   await generator.read(timing.windowMs);
   const cpuUs = usageOf(cluster.pids()).cpuUs - before.cpuUs;
+  const anonymousMiB = sum(cluster.pids().map((pid) => memoryOf(pid).anonymousMiB)) / servers.length;
   const result: LoadResult = JSON.parse(await generator.read());
   bystander?.mark();
   const seen: BystanderResult | undefined = bystander && JSON.parse(await bystander.read());
   await bystander?.stop();
   const rate = result.ops / result.secs;
   console.error(`${of.name} at ${system}: ${textOf(rate)} a second, ${result.errors} errors`);
-  // The next window must not pay for writes that this one has put off.
-  await cluster.waitFor(async () => !(await cluster.system.hasDeferredWork?.()), SETTLE_MS_MAX);
-  return { ...result, system, of, rate, cpuUsPerCall: cpuUs / result.ops, bystander: seen };
+  // The warm-up has written too, at about the same rate.
+  const calls = (rate * (timing.warmUpMs + timing.windowMs)) / 1000;
+  const kbPerCall = ((await settle()) - writtenBefore) / 1000 / calls / servers.length;
+  return {
+    ...result,
+    system,
+    of,
+    rate,
+    cpuUsPerCall: cpuUs / result.ops,
+    kbPerCall,
+    anonymousMiB,
+    bystander: seen,
+  };
 }
 
 function loadTable(results: readonly Result[]) {
   const loads = USERS_LOADS.filter((load) => results.some(({ of }) => of === load));
   const rows = loads.map((load) => {
-    const [kvd, etcd] = SYSTEMS.map((name) =>
+    const [kvd, etcd, before] = [...SYSTEMS, "before"].map((name) =>
       results.find(({ system, of }) => system === name && of === load),
     );
     return {
@@ -172,12 +237,9 @@ function loadTable(results: readonly Result[]) {
       kvd: kvd?.rate,
       etcd: etcd?.rate,
       ratio: kvd && etcd && kvd.rate / etcd.rate,
-      kvdP50: kvd?.p50,
-      etcdP50: etcd?.p50,
+      before: before && etcd && before.rate / etcd.rate,
       kvdP99: kvd?.p99,
       etcdP99: etcd?.p99,
-      kvdCpuUs: kvd?.cpuUsPerCall,
-      etcdCpuUs: etcd?.cpuUsPerCall,
     };
   });
   return {
@@ -188,12 +250,28 @@ function loadTable(results: readonly Result[]) {
       kvd: "kvd",
       etcd: "etcd",
       ratio: "ratio",
+      ...(results.some(({ system }) => system === "before") && { before: "ratio before" }),
       kvdP99: "kvd p99 ms",
       etcdP99: "etcd p99 ms",
-      kvdCpuUs: "kvd CPU µs",
-      etcdCpuUs: "etcd CPU µs",
     },
     rows,
+  };
+}
+
+function costTable(results: readonly Result[]) {
+  return {
+    title: "Costs",
+    columns: {
+      load: "load",
+      system: "system",
+      p50: "median ms",
+      cpuUsPerCall: "CPU µs a call",
+      kbPerCall: "KB that a server writes for it",
+      anonymousMiB: "MiB of a server",
+    },
+    rows: results.map(({ of, system, p50, cpuUsPerCall, kbPerCall, anonymousMiB }) => {
+      return { load: of.title, system, p50, cpuUsPerCall, kbPerCall, anonymousMiB };
+    }),
   };
 }
 
@@ -249,10 +327,10 @@ function figuresOf(
   return windows.map(({ bystander }) => present(bystander, "a burst has a bystander")[figure]);
 }
 
-/** The round with the median rate, or the slower of two. */
-function middleOf(rounds: readonly Round[]): Round {
-  const sorted = rounds.toSorted((left, right) => left.rate - right.rate);
-  return present(sorted[Math.floor((sorted.length - 1) / 2)], "a burst has a round");
+/** The window with the median figure, or the lower of two. */
+function middleOf<One extends Result>(windows: readonly One[], figure = ({ rate }: Result) => rate): One {
+  const sorted = windows.toSorted((left, right) => figure(left) - figure(right));
+  return present(sorted[Math.floor((sorted.length - 1) / 2)], "a load has a window");
 }
 
 function sum(values: readonly number[]): number {

@@ -190,6 +190,14 @@ func (c command) operation(first pb.KVClient) func(stub pb.KVClient, index int) 
 		return func(stub pb.KVClient, index int) error {
 			return update(stub, keys[index], value, &known[index].ModRevision)
 		}
+	case "page":
+		return func(stub pb.KVClient, _ int) error {
+			page, err := stub.Range(background, &pb.RangeRequest{Key: start, RangeEnd: end, Limit: pageKeys})
+			if err == nil && (len(page.Kvs) != pageKeys || page.Count != int64(len(keys))) {
+				log.Fatalf("etcd's load generator: a first page has %d keys, and counts %d", len(page.Kvs), page.Count)
+			}
+			return err
+		}
 	case "list":
 		return func(stub pb.KVClient, _ int) error { return list(stub, start, end, len(keys)) }
 	}

@@ -4,7 +4,7 @@ import { DEFAULT_LOAD, type Load, type LoadResult } from "./load.ts";
 export interface UsersLoad {
   readonly name: string;
   readonly title: string;
-  readonly load: Omit<Load, "op"> & { readonly op: "get" | "put" | "update" | "list" };
+  readonly load: Omit<Load, "op"> & { readonly op: "get" | "put" | "update" | "list" | "page" };
   /** For a burst: the name of the same load with 64 calls in flight. */
   readonly calm?: string;
   /** Whether kvd's own client library sends it, so that etcd cannot run it. */
@@ -23,8 +23,12 @@ const PUT_4K = { ...PUT, valueBytes: 4096 };
 const PUT_64K = { ...PUT, valueBytes: 65_536 };
 const UPDATE = { ...PUT_4K, op: "update", watchers: 3 } as const;
 
-/** Reads come first, because a burst of writes slows the reads of etcd 3.4. Large values come last, as they fill the caches. */
+/**
+ * Kubernetes' usual pace comes first, while the nodes are new. Reads follow, because a burst of writes slows the reads of
+ * etcd 3.4. Large values come last, as they fill the caches.
+ */
 export const USERS_LOADS: readonly UsersLoad[] = [
+  { name: "update-paced", title: "update, watched, 100 a second", load: { ...UPDATE, rate: 100 } },
   { name: "get", title: "get, 256 B", load: GET },
   { name: "get-4k", title: "get, 4 KiB", load: { ...GET, valueBytes: 4096 } },
   { name: "get-one", title: "get, one at a time", load: { ...GET, outstanding: 1 } },
@@ -46,7 +50,6 @@ export const USERS_LOADS: readonly UsersLoad[] = [
     load: { ...PUT_4K, outstanding: 1000, connections: 300 },
   },
   { name: "update", title: "update, 4 KiB, watched", load: UPDATE },
-  { name: "update-paced", title: "update, watched, 100 a second", load: { ...UPDATE, rate: 100 } },
   {
     name: "update-burst",
     title: "2,000 watched updates in flight",
@@ -65,6 +68,11 @@ export const USERS_LOADS: readonly UsersLoad[] = [
     load: { ...PUT_4K, outstanding: 1000, connections: 1000 },
     calm: "library",
     isLibrary: true,
+  },
+  {
+    name: "first-page",
+    title: "first page of 50,000 × 1 KiB",
+    load: { ...PUT, op: "page", keys: 50_000, valueBytes: 1024, outstanding: 1, fillBatchKeys: 100 },
   },
   { name: "put-64k", title: "put, 64 KiB", load: PUT_64K },
   {
