@@ -136,6 +136,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/core/wire/reply-messages.ts",
       "src/core/wire/status-messages.ts",
       "src/core/wire/gathering-writer.ts",
+      "src/core/wire/clients/etcd-page.ts",
     ],
     exceptions: {
       "src/front/etcd/protocol/": { folders: ["io"], outside: ["protobufjs/*", "node:*"] },

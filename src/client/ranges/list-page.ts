@@ -1,7 +1,7 @@
 import { failure, KvdError } from "../../core/base/errors.ts";
 import { RANGE_PAGE_BYTES_MAX } from "../../core/base/limits.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
-import type { RangeItem } from "../../core/wire/reply-messages.ts";
+import type { EtcdPage, RangeItem } from "../../core/wire/reply-messages.ts";
 import type { Request } from "../../core/wire/request-messages.ts";
 import { consistencyOf, readTarget } from "../arguments/freshness.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
@@ -15,13 +15,16 @@ export interface ListQuery extends KeyInterval {
   readonly revision?: number;
   readonly limit: number;
   readonly keysOnly: boolean;
-  /** The keys to count if more follow the page. It may be empty. */
-  readonly alsoCounts: KeyInterval;
+  /** The keys to count if more follow the page. It may be empty. Without it, `revision` is needed and `oldest` is 0. */
+  readonly alsoCounts?: KeyInterval;
+  /** Asks for `etcdPage` instead of `items`. */
+  readonly forEtcd?: true;
 }
 
 export interface ListPage {
   /** Empty if `readAt` is below `oldest` or above `revision`. */
   readonly items: readonly RangeItem[];
+  readonly etcdPage?: EtcdPage;
   readonly more: boolean;
   /** The keys in `alsoCounts`; 0 unless `more` is true. */
   readonly count: number;
@@ -51,7 +54,9 @@ export async function listPage(
     };
   };
   const reply = await caller.ask(readTarget(options), request, options);
-  const { items, more, counted, nextKey: start } = expectBody(reply, "range");
+  const { items, etcdPage, more, counted, nextKey: start } = expectBody(reply, "range");
+  const page = { items, ...(etcdPage && { etcdPage }), more, revision: reply.revision };
+  if (query.alsoCounts === undefined) return { ...page, count: 0, readAt: query.revision ?? 0, oldest: 0 };
   if (counted === undefined)
     throw new KvdError(
       failure(
@@ -63,12 +68,5 @@ export async function listPage(
   const { keys, revision, oldest = 0 } = counted;
   const { end } = query.alsoCounts;
   const rest = start && (await countKeys(source, { ...options, start, ...(end && { end }), revision }));
-  return {
-    items,
-    more,
-    count: keys + (rest?.count ?? 0),
-    readAt: revision,
-    oldest,
-    revision: reply.revision,
-  };
+  return { ...page, count: keys + (rest?.count ?? 0), readAt: revision, oldest };
 }

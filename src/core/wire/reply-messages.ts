@@ -31,6 +31,15 @@ export interface ReadVote {
   readonly index: Slot | undefined;
 }
 
+/** A page in etcd's encoding. */
+export interface EtcdPage {
+  /** The field `kvs` of a `RangeResponse`, with its tags. */
+  readonly kvs: Uint8Array;
+  readonly count: number;
+  /** Empty if the page is. */
+  readonly lastKey: Uint8Array;
+}
+
 export interface RangeItem {
   readonly key: Uint8Array;
   readonly record: KeyRecord;
@@ -101,6 +110,8 @@ export type ReplyBody =
        * is the first revision that etcd's clients may read, and a revision that they may not read gets an empty page.
        */
       readonly counted?: { readonly keys: number; readonly revision: number; readonly oldest?: number };
+      /** Stands for the items of a request with `forEtcd`. */
+      readonly etcdPage?: EtcdPage;
       /** Stands for the items of a request that sums. */
       readonly usage?: UsageStep;
     }

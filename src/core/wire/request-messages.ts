@@ -89,6 +89,8 @@ type Question =
       readonly counts?: true;
       /** If more keys follow the page, the reply also counts those of this interval, at the page's revision. */
       readonly alsoCounts?: KeyInterval;
+      /** With `alsoCounts` or `revision`: asks for the items in etcd's encoding. A node before 0.5.0 ignores this. */
+      readonly forEtcd?: true;
       /**
        * With `revision`: asks for the keys whose values differ from those after this revision, where 0 is the empty store.
        * The answer is a `history`. A node before 0.3.0 ignores this, and sends the page.

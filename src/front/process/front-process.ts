@@ -2,7 +2,6 @@
 // of its messages. Its ports share one stream to the node, one view of that node, and one intake.
 
 import { closeSync, readdirSync, readlinkSync, writeFileSync } from "node:fs";
-import { Socket } from "node:net";
 import { streamClients } from "../../client/stream-client.ts";
 import { Intake } from "../../core/admission/intake.ts";
 import { unreachable } from "../../core/base/assert.ts";
@@ -65,8 +64,7 @@ async function open(setup: FrontSetup): Promise<void> {
   const { etcd, http, address } = setup;
   // Operators' scripts find the door by this title.
   process.title = etcd === undefined ? "kvd-front" : "kvd-etcd-door";
-  const stream = new SocketStream();
-  stream.attach(new Socket({ fd: STREAM_DESCRIPTOR }));
+  const stream = SocketStream.onDescriptor(STREAM_DESCRIPTOR);
   const { client, unsharded } = streamClients(stream, address, system);
   const shared = { ...system, setup, node, intake: new Intake(system.timers), log, ask };
   system.timers.every(LOOK_MS, () => node.tick(LOOK_MS));

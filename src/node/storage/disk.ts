@@ -4,8 +4,6 @@ import type { Sizes } from "./sizes.ts";
 // The seam below the storage. `lmdb/system-disk.ts` is the real version, and the lab has a simulated one.
 
 export const PAGE_BYTES = 4096;
-/** A row with pages of its own has this much less than whole pages. */
-export const PAGE_HEADER_BYTES = 24;
 
 /**
  * Files and directories. A power cut may undo any write until its file is synced, and any new, changed or removed name
@@ -26,7 +24,7 @@ export interface Files {
   sync(path: string): void;
   syncInBackground(path: string): Promise<void>;
   read(path: string): Uint8Array;
-  /** Writes the blocks from the start of the file on, and makes the file if it is missing. Old bytes need no new space. */
+  /** Writes the blocks from the start of the file on, and makes the file if it is missing. Old bytes need no new room. */
   overwrite(path: string, blocks: Iterable<Uint8Array>): void;
   /** Opens an existing file. */
   openSectors(path: string, options: Pick<EnvironmentOptions, "unsafeNoSync">): SectorFile;
@@ -96,10 +94,7 @@ export interface Environment {
   get(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined;
   /** Like `get`, but the next read of any environment overwrites the memory. */
   peek(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined;
-  /**
-   * Rows in [start, end), ascending, each in new memory. Consume them before the next callback. It passes over the
-   * first `offset`.
-   */
+  /** Rows in [start, end), ascending, each in new memory. Consume them within the turn. It passes over the first `offset`. */
   range(
     table: string,
     bounds: Partial<RangeBounds>,

@@ -1,3 +1,4 @@
+import { Socket, type SocketConstructorOpts } from "node:net";
 import type { Duplex } from "node:stream";
 import { assert } from "../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
@@ -6,6 +7,7 @@ import type { MessageStream } from "../../core/base/seams.ts";
 
 /** Each message follows its length. */
 const LENGTH_BYTES = 4;
+const READ_BYTES = 64 * 1024;
 /** To copy so little costs less than a write of its own. */
 const COPIED_BYTES_MAX = 1024;
 
@@ -18,14 +20,25 @@ export class SocketStream implements MessageStream {
     return this.#socket?.writableLength ?? 0;
   }
 
+  /** The stream on an inherited descriptor. The kernel reads a long message straight into the buffer that keeps it. */
+  static onDescriptor(fd: number): SocketStream {
+    const stream = new SocketStream();
+    const reader = stream.#newReader();
+    const shared = Buffer.allocUnsafeSlow(READ_BYTES);
+    const callback = (bytes: number, buffer: Uint8Array): boolean => {
+      if (buffer === shared) reader.push(Buffer.copyBytesFrom(shared, 0, bytes));
+      else reader.onFilled(bytes);
+      return true;
+    };
+    const onread = { buffer: () => reader.gap ?? shared, callback };
+    stream.#use(new Socket({ fd, onread } as SocketConstructorOpts));
+    return stream;
+  }
+
   /** Call only after the socket before it has closed. */
   attach(socket: Duplex): void {
-    this.#socket = socket;
-    const reader = new MessageReader((message) => this.#handler?.(message));
-    socket.on("data", (chunk: Buffer) => reader.push(chunk));
-    // An error also closes the socket.
-    socket.on("error", () => {}).once("close", () => this.#handler?.(EMPTY_BYTES));
-    if (this.#handler === undefined) socket.pause();
+    const reader = this.#newReader();
+    this.#use(socket.on("data", (chunk: Buffer) => reader.push(chunk)));
   }
 
   onMessage(handler: (message: Uint8Array) => void): void {
@@ -49,31 +62,52 @@ export class SocketStream implements MessageStream {
   flush(): void {
     this.#socket?.uncork();
   }
+
+  #newReader(): MessageReader {
+    return new MessageReader((message) => this.#handler?.(message));
+  }
+
+  #use(socket: Duplex): void {
+    this.#socket = socket;
+    // An error also closes the socket.
+    socket.on("error", () => {}).once("close", () => this.#handler?.(EMPTY_BYTES));
+    if (this.#handler === undefined) socket.pause();
+  }
 }
 
 /** Cuts chunks into messages. It copies only a message that spans several chunks. */
 class MessageReader {
   readonly #onMessage: (message: Uint8Array) => void;
-  /** The start of a message that is not complete yet. */
-  #held: Buffer[] = [];
-  /** The bytes that it lacks, or that its length lacks. */
-  #missingBytes = 0;
+  /** A message that is not complete yet, with its length; or only that length, while it is incomplete itself. */
+  #partial: Buffer | undefined;
+  #filledBytes = 0;
 
   constructor(onMessage: (message: Uint8Array) => void) {
     this.#onMessage = onMessage;
   }
 
+  /** Where the next bytes belong, if they continue a message. */
+  get gap(): Buffer | undefined {
+    return this.#partial?.subarray(this.#filledBytes);
+  }
+
+  /** So many bytes were written at the start of `gap`. */
+  onFilled(bytes: number): void {
+    const partial = this.#partial;
+    this.#filledBytes += bytes;
+    if (this.#filledBytes !== partial?.length) return;
+    this.#partial = undefined;
+    this.#cut(partial);
+  }
+
   push(chunk: Buffer): void {
-    let rest = chunk;
-    while (this.#missingBytes > 0) {
-      const part = rest.subarray(0, this.#missingBytes);
-      this.#held.push(part);
-      this.#missingBytes -= part.length;
-      if (this.#missingBytes > 0) return;
-      this.#cut(Buffer.concat(this.#held.splice(0)));
-      rest = rest.subarray(part.length);
+    let at = 0;
+    for (let { gap } = this; gap !== undefined && at < chunk.length; { gap } = this) {
+      const bytes = chunk.copy(gap, 0, at);
+      at += bytes;
+      this.onFilled(bytes);
     }
-    this.#cut(rest);
+    this.#cut(chunk.subarray(at));
   }
 
   /** `bytes` begin with a length. */
@@ -83,8 +117,8 @@ class MessageReader {
       const length = start <= bytes.length ? bytes.readUInt32LE(at) : 0;
       assert(length <= 2 * MESSAGE_BYTES_MAX, "both ends of a stream agree on where a message begins");
       if (start + length > bytes.length) {
-        this.#held = [bytes.subarray(at)];
-        this.#missingBytes = start + length - bytes.length;
+        this.#partial = Buffer.allocUnsafe(LENGTH_BYTES + length);
+        this.#filledBytes = bytes.copy(this.#partial, 0, at);
         return;
       }
       // Not a Buffer: its `slice` shares the memory, which callers do not expect.

@@ -2,17 +2,15 @@ import { join } from "node:path";
 import type { Test } from "tap";
 import { present } from "../../../src/core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../src/core/base/bytes.ts";
-import { CLUSTER_0_2, type ClusterVersion } from "../../../src/core/base/cluster-version.ts";
 import { GROUP_ZERO, slot } from "../../../src/core/base/ids.ts";
 import type { Timers } from "../../../src/core/base/seams.ts";
 import type { Operation } from "../../../src/core/kv/command.ts";
-import { encodeBindings, FINGERPRINT_BYTES } from "../../../src/core/kv/exactly-once/bindings.ts";
 import { Machine } from "../../../src/core/kv/machine.ts";
 import { Overlay } from "../../../src/core/kv/memtable/overlay.ts";
 import type { AppliedState } from "../../../src/core/kv/state.ts";
 import { openStateThread } from "../../../src/node/daemon/state-thread.ts";
 import { initDataDirectory, openDataDirectory } from "../../../src/node/storage/data-directory.ts";
-import { PAUSE_MS } from "../../../src/node/storage/state/disk-pace.ts";
+import { REST_MS } from "../../../src/node/storage/state/disk-pace.ts";
 import type { WrittenPiece } from "../../../src/node/storage/state/piece-writer.ts";
 import { learn } from "../../contract/snapshot-contract.ts";
 import {
@@ -35,7 +33,7 @@ export function put(key: number, bytes: number, seed = key): Operation {
 /** For a storage with a thread. Its rests between pieces end at once, and no other timer fires. */
 export function threadDeps(open = openStateThread) {
   const after: Timers["after"] = (delayMs, action) => {
-    if (delayMs === PAUSE_MS) setImmediate(action);
+    if (delayMs === REST_MS) setImmediate(action);
     return stillTimers.after(delayMs, action);
   };
   return { ...deps, timers: { ...stillTimers, after }, openStateThread: open };
@@ -65,8 +63,8 @@ export async function newStorage(t: Test, open = openStateThread) {
   return { path, storage: await openDataDirectory(path, threadDeps(open)) };
 }
 
-/** A machine on a real disk, and a second one on tables in memory. Each call of `write` is a slot and a flush. */
-export async function setUp(t: Test, open = openStateThread, clusterVersion: ClusterVersion = CLUSTER_0_2) {
+/** A machine on a real disk, and a second one on tables in memory. Each call of `write` is a slot and a slice. */
+export async function setUp(t: Test, open = openStateThread) {
   const { path, storage } = await newStorage(t, open);
   await learn(storage, 200);
   const state = storage.state(GROUP_ZERO);
@@ -76,11 +74,7 @@ export async function setUp(t: Test, open = openStateThread, clusterVersion: Clu
   const twin = new Machine(model, model.recovered(), crypto);
   let [next, sequence] = [1, 0];
   const write = async (...operations: Operation[]) => {
-    const commands = operations.map((operation) => command(operation, { sequence: ++sequence }));
-    const bindings = encodeBindings(
-      commands.map(() => ({ principal: "", hash: "0".repeat(FINGERPRINT_BYTES) })),
-    );
-    const content = { ...batch(0, ...commands), clusterVersion, bindings };
+    const content = batch(0, ...operations.map((operation) => command(operation, { sequence: ++sequence })));
     overlay.add(machine.apply(slot(next), content).effects);
     model.add(twin.apply(slot(next++), content).effects);
     overlay.seal();

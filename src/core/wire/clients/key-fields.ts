@@ -94,6 +94,7 @@ export function rangeBody(request: RequestOf<"range">): kvd.RangeRequest.$Proper
     revision,
     counts: request.counts ?? null,
     alsoCounts: request.alsoCounts === undefined ? null : intervalBody(request.alsoCounts),
+    forEtcd: request.forEtcd ?? null,
     compares: request.since === undefined ? null : true,
     since: request.since ?? null,
     usage: request.usage === undefined ? null : encodeShape(USAGE_QUESTION, request.usage),
@@ -113,6 +114,7 @@ export function readRangeRequest(reader: protobuf.Reader): Request {
     keysOnly: body.keysOnly,
     ...(body.counts && { counts: true }),
     ...(body.alsoCounts && { alsoCounts: intervalField(body.alsoCounts) }),
+    ...(body.forEtcd && { forEtcd: true }),
     ...(body.compares && { since: countField(body.since, "revision") }),
     ...(body.usage.length > 0 && { usage: shapeField(USAGE_QUESTION, body.usage) }),
     consistency: consistencyField(body),
@@ -126,7 +128,7 @@ function intervalField({ start, bounded, end }: kvd.CountedInterval.$Properties)
 
 export function rangeReplyBody(
   head: ReplyHead,
-  { items, more, nextKey, counted, usage }: AnswerOf<"range">,
+  { items, more, nextKey, counted, etcdPage, usage }: AnswerOf<"range">,
   freshness: FreshnessBody,
 ): kvd.RangeReply.$Properties {
   return {
@@ -136,17 +138,32 @@ export function rangeReplyBody(
     items: items.map(itemBody),
     nextKey: nextKey ?? null,
     counted: counted ?? null,
+    etcdPage: etcdPage ?? null,
     usage: usage === undefined ? null : encodeShape(USAGE_STEP, usage),
   };
 }
 
-export function rangeField({ items, more, nextKey, counted, usage }: kvd.RangeReply): AnswerOf<"range"> {
+export function rangeField({
+  items,
+  more,
+  nextKey,
+  counted,
+  etcdPage,
+  usage,
+}: kvd.RangeReply): AnswerOf<"range"> {
   return {
     kind: "range",
     items: items.map(itemField),
     more,
     ...(nextKey.length > 0 && { nextKey }),
     ...(usage.length > 0 && { usage: shapeField(USAGE_STEP, usage) }),
+    ...(etcdPage && {
+      etcdPage: {
+        kvs: bytesField(etcdPage.kvs),
+        count: etcdPage.count ?? 0,
+        lastKey: bytesField(etcdPage.lastKey),
+      },
+    }),
     ...(counted && {
       counted: {
         keys: countField(counted.keys ?? 0, "count"),

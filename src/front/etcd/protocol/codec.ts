@@ -1,6 +1,7 @@
 import protobuf from "protobufjs/minimal.js";
 import { unreachable } from "../../../core/base/assert.ts";
 import { escapedText, unescapedBytes } from "../../../core/base/escaped-text.ts";
+import { writeBigint } from "../../../core/wire/clients/etcd-page.ts";
 import { GatheringWriter } from "../../../core/wire/gathering-writer.ts";
 import { EtcdError, etcdError, invalid } from "./errors.ts";
 import { FIELDS, type Messages } from "./messages.generated.ts";
@@ -10,6 +11,13 @@ export type MessageName = keyof Messages;
 export type MessageField = Field<MessageName>;
 /** A message whose type is known only at run time. */
 export type Fields = Record<string, unknown>;
+/** The bytes of a response, in pieces that follow each other. */
+export type Parts = readonly Uint8Array[];
+
+/** Fields of a response that are encoded already, with their tags. They follow its other fields as they are. */
+export interface Encoded {
+  readonly encoded?: Parts;
+}
 
 const [VARINT, DELIMITED] = [0, 2];
 /** Transactions nest, and the decoders recurse. */
@@ -179,15 +187,14 @@ function writeValue(writer: protobuf.Writer, field: MessageField, value: unknown
       return writer.bytes(unescapedBytes(value as string));
     case "number":
       return writer.int64(value as number);
-    case "bigint": {
-      const low = Number(BigInt.asUintN(32, value as bigint));
-      const high = Number(BigInt.asUintN(32, (value as bigint) >> 32n));
-      return writer.uint64({ low, high, unsigned: true });
-    }
+    case "bigint":
+      return writeBigint(writer, value as bigint);
     case "enum":
       return writer.uint32(field.names.indexOf(value as string));
     case "message":
-      return writeMessage(writer.fork(), field.type, value as Fields).ldelim();
+      writeMessage(writer.fork(), field.type, value as Fields);
+      for (const part of (value as Encoded).encoded ?? []) writer.raw(part);
+      return writer.ldelim();
     default:
       return unreachable(field);
   }
@@ -203,10 +210,18 @@ function writeMessage(writer: protobuf.Writer, name: MessageName, message: Field
   return writer;
 }
 
-/** The message with gRPC's prefix. */
-export function encodeFrame<Name extends MessageName>(name: Name, message: Sparse<Messages[Name]>): Buffer {
+/** The message with gRPC's prefix. Its `encoded` fields are not copied. */
+export function encodeParts<Name extends MessageName>(name: Name, message: Sparse<Messages[Name]>): Parts {
   const bytes = writeMessage(new GatheringWriter().raw(EMPTY_PREFIX), name, message as Fields).finish();
-  const frame = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  frame.writeUInt32BE(frame.length - PREFIX_BYTES, 1);
-  return frame;
+  const parts = [bytes, ...((message as Encoded).encoded ?? [])];
+  Buffer.from(bytes.buffer, bytes.byteOffset, PREFIX_BYTES).writeUInt32BE(lengthOf(parts) - PREFIX_BYTES, 1);
+  return parts;
+}
+
+export function encodeFrame<Name extends MessageName>(name: Name, message: Sparse<Messages[Name]>): Buffer {
+  return Buffer.concat(encodeParts(name, message));
+}
+
+export function lengthOf(parts: Parts): number {
+  return parts.reduce((sum, { length }) => sum + length, 0);
 }

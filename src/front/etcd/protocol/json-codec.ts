@@ -2,11 +2,14 @@ import { unreachable } from "../../../core/base/assert.ts";
 import {
   choiceOf,
   DEPTH_MAX,
+  decode,
   emptyMessage,
+  encodeFrame,
   type Fields,
   isOmitted,
   type MessageField,
   type MessageName,
+  PREFIX_BYTES,
   setField,
 } from "./codec.ts";
 import { type EtcdError, etcdError, invalid } from "./errors.ts";
@@ -22,6 +25,8 @@ const NEEDED = {
 
 /** A message as etcd's JSON gateway writes it: integers as strings, bytes in base64, and no defaults. */
 export function toJson(name: MessageName, message: Fields): Fields {
+  if (message["encoded"] !== undefined)
+    return toJson(name, decode(name, encodeFrame(name, message).subarray(PREFIX_BYTES)) as unknown as Fields);
   const json: Fields = {};
   for (const field of FIELDS[name]) {
     const value = message[field.name];

@@ -1,5 +1,5 @@
 import type { Readable, Writable } from "node:stream";
-import type { Fields, MessageName } from "../protocol/codec.ts";
+import type { Fields, MessageName, Parts } from "../protocol/codec.ts";
 import type { EtcdError } from "../protocol/errors.ts";
 import type { Method } from "../protocol/schema.ts";
 import type { Peer } from "./callers.ts";
@@ -34,11 +34,11 @@ export interface HttpExchange {
   reader(messageBytesMax: number): RequestReader;
   /** The request of a call that has sent no bytes; undefined if that is an error. */
   readonly emptyRequest: unknown;
-  encode(response: Fields): Buffer;
+  encode(response: Fields): Parts;
   /** Sends a response of a stream. False: wait until `output` emits `drain`. */
-  write(bytes: Buffer): boolean;
+  write(parts: Parts): boolean;
   /** Ends the call with its only response, with an error, or as a stream that is complete. */
-  end(last: Buffer | EtcdError | undefined): void;
+  end(last: Parts | EtcdError | undefined): void;
   /** Ends the call at once, and drops what the caller has not read. */
   destroy(): void;
 }

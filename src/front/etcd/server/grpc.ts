@@ -4,7 +4,7 @@ import {
   type OutgoingHttpHeaders,
   type ServerHttp2Stream,
 } from "node:http2";
-import { decode, encodeFrame, type Fields, type MessageName } from "../protocol/codec.ts";
+import { decode, encodeParts, type Fields, type MessageName, type Parts } from "../protocol/codec.ts";
 import { EtcdError, GRPC_CODES } from "../protocol/errors.ts";
 import { FrameReader } from "../protocol/frames.ts";
 import { METHODS } from "../protocol/messages.generated.ts";
@@ -81,18 +81,18 @@ class GrpcExchange implements HttpExchange {
     return new GrpcReader(new FrameReader(messageBytesMax, this.#encoding), this.method.request);
   }
 
-  encode(response: Fields): Buffer {
-    return encodeFrame(this.method.response, response);
+  encode(response: Fields): Parts {
+    return encodeParts(this.method.response, response);
   }
 
-  write(bytes: Buffer): boolean {
+  write(parts: Parts): boolean {
     const stream = this.output;
     if (stream.closed || stream.destroyed) return false;
     if (!stream.headersSent) stream.respond(HEADERS, WITH_TRAILERS);
-    return stream.write(bytes);
+    return parts.map((part) => stream.write(part)).every(Boolean);
   }
 
-  end(last: Buffer | EtcdError | undefined): void {
+  end(last: Parts | EtcdError | undefined): void {
     const stream = this.output;
     // Node keeps a stream open for as long as it has unread bytes.
     if (stream.readableFlowing !== true) stream.removeAllListeners("readable").resume();
@@ -105,7 +105,9 @@ class GrpcExchange implements HttpExchange {
       stream.respond(HEADERS, WITH_TRAILERS);
     }
     stream.on("wantTrailers", () => stream.sendTrailers(status));
-    stream.end(isError ? undefined : last);
+    const parts = isError ? [] : (last ?? []);
+    for (const part of parts.slice(0, -1)) stream.write(part);
+    stream.end(parts.at(-1));
   }
 
   destroy(): void {

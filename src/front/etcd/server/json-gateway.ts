@@ -3,7 +3,7 @@ import type { Http2ServerRequest } from "node:http2";
 import type { Socket } from "node:net";
 import type { Writable } from "node:stream";
 import { EXPOSITION_TYPE } from "../../gateway/monitoring/exposition.ts";
-import { emptyMessage, type Fields, type MessageName } from "../protocol/codec.ts";
+import { emptyMessage, type Fields, type MessageName, type Parts } from "../protocol/codec.ts";
 import { EtcdError, etcdError, GRPC_CODES, type GrpcCode, invalid } from "../protocol/errors.ts";
 import { fromJson, toJson } from "../protocol/json-codec.ts";
 import { METHODS } from "../protocol/messages.generated.ts";
@@ -150,24 +150,24 @@ class JsonExchange implements HttpExchange {
     );
   }
 
-  encode(response: Fields): Buffer {
+  encode(response: Fields): Parts {
     const json = JSON.stringify(toJson(this.method.response, response));
-    return Buffer.from(this.method.streams === "none" ? json : `{"result":${json}}\n`);
+    return [Buffer.from(this.method.streams === "none" ? json : `{"result":${json}}\n`)];
   }
 
   /** Some clients take each chunk for one response. */
-  write(bytes: Buffer): boolean {
+  write([bytes]: Parts): boolean {
     if (!this.output.headersSent) this.output.writeHead(200, JSON_TYPE);
     return this.output.write(bytes);
   }
 
-  end(last: Buffer | EtcdError | undefined): void {
+  end(last: Parts | EtcdError | undefined): void {
     const response = this.output;
     // The rest of the request is dropped, so that a caller which is still sending gets to read the answer.
     this.input.removeAllListeners("readable").resume();
     if (!(last instanceof EtcdError)) {
       if (!response.headersSent) response.writeHead(200, JSON_TYPE);
-      response.end(last);
+      response.end(last?.[0]);
     } else if (this.method.streams === "none") refuse(response, last);
     else {
       const status = HTTP_STATUSES[last.code] ?? 500;

@@ -6,7 +6,7 @@ import type { Upload } from "../../../core/admission/uploads.ts";
 import { DEFAULT_TIMEOUT_MS } from "../../../core/base/limits.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import type { CallCounts, MethodCounts } from "../metrics/call-counts.ts";
-import type { Fields } from "../protocol/codec.ts";
+import { type Fields, lengthOf, type Parts } from "../protocol/codec.ts";
 import { EtcdError, etcdError, type GrpcCode, invalid } from "../protocol/errors.ts";
 import type { ResponseHeader } from "../protocol/messages.generated.ts";
 import type { DoorCall } from "../protocol/service.ts";
@@ -199,11 +199,11 @@ export class OpenCall implements DoorCall, Requester {
 
   /** Sends a response of a stream, and returns when the caller is ready for the next. */
   async send(response: Fields): Promise<void> {
-    const bytes = await this.#encodeWhenDue(response);
-    if (bytes === undefined || this.#isOver) return;
+    const parts = await this.#encodeWhenDue(response);
+    if (parts === undefined || this.#isOver) return;
     this.#hasResponded = true;
-    if (!this.exchange.write(bytes)) {
-      this.#holdResponse(bytes.length);
+    if (!this.exchange.write(parts)) {
+      this.#holdResponse(lengthOf(parts));
       this.#sendingMs = this.#context.clock.nowMs();
       await once(this.exchange.output, "drain", { signal: this.signal }).catch(() => undefined);
       if (this.#isOver) return;
@@ -217,7 +217,7 @@ export class OpenCall implements DoorCall, Requester {
     if (this.#isOver) return;
     const encoded = last === undefined || last instanceof EtcdError ? last : this.#encode(last);
     this.#stop(last instanceof EtcdError ? last.code : "OK");
-    if (encoded instanceof Uint8Array) this.#holdResponse(encoded.length);
+    if (Array.isArray(encoded)) this.#holdResponse(lengthOf(encoded));
     this.#hasResponded ||= !(last instanceof EtcdError);
     this.#sendingMs ??= this.#context.clock.nowMs();
     this.exchange.end(encoded);
@@ -285,16 +285,16 @@ export class OpenCall implements DoorCall, Requester {
    * Undefined if the call has ended. Only encoding tells the size, so a stream waits with those whose last response was
    * like its own. Renewals and small events then do not wait behind megabytes.
    */
-  #encodeWhenDue(response: Fields): Promise<Buffer | undefined> {
+  #encodeWhenDue(response: Fields): Promise<Parts | undefined> {
     const { intake } = this.#context;
     return new Promise((resolve, reject) =>
       intake.add(this.#responseKind, `${this.exchange.method.name} ${this.sender}`, () => {
         try {
-          const bytes = this.#isOver ? undefined : this.#encode(response);
-          const calls = Math.floor((bytes?.length ?? 0) / BYTES_PER_CALL);
+          const parts = this.#isOver ? undefined : this.#encode(response);
+          const calls = Math.floor(lengthOf(parts ?? []) / BYTES_PER_CALL);
           this.#responseKind = calls === 0 ? "response" : "large response";
           intake.charge(calls);
-          resolve(bytes);
+          resolve(parts);
         } catch (error) {
           reject(error);
         }
@@ -302,10 +302,10 @@ export class OpenCall implements DoorCall, Requester {
     );
   }
 
-  #encode(response: Fields): Buffer {
-    const bytes = this.exchange.encode(response);
-    this.#counts.sentBytes += bytes.length;
-    return bytes;
+  #encode(response: Fields): Parts {
+    const parts = this.exchange.encode(response);
+    this.#counts.sentBytes += lengthOf(parts);
+    return parts;
   }
 
   #receive(bytes: number): void {

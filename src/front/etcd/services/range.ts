@@ -2,17 +2,22 @@ import { keyAfter } from "../../../client/arguments/key-bytes.ts";
 import { present } from "../../../core/base/assert.ts";
 import { RANGE_PAGE_KEYS_MAX } from "../../../core/base/limits.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
+import type { Encoded } from "../protocol/codec.ts";
 import type { RangeRequest, RangeResponse } from "../protocol/messages.generated.ts";
 import type { DoorCall } from "../protocol/service.ts";
 import { readable, revisionError } from "./floor.ts";
 import { intervalOf, isOneKey } from "./intervals.ts";
 import { keyValueOf } from "./key-value.ts";
 import type { ListCounts, Rest } from "./list-counts.ts";
-import { firstKeys, isFiltered, isInKeyOrder, select } from "./selection.ts";
+import { holdPage, isFiltered, isInKeyOrder, select } from "./selection.ts";
 import { View } from "./view.ts";
 
 /** Answers a Range. The header has the store's revision, also when an earlier one is read. */
-export function range(request: RangeRequest, call: DoorCall, lists: ListCounts): Promise<RangeResponse> {
+export function range(
+  request: RangeRequest,
+  call: DoorCall,
+  lists: ListCounts,
+): Promise<RangeResponse & Encoded> {
   const { revision, keysOnly, countOnly } = request;
   const isGet = isOneKey(request) && revision <= 0 && !keysOnly && !countOnly && !isFiltered(request);
   if (isGet) return get(request, call);
@@ -38,35 +43,41 @@ async function list(
   interval: KeyInterval,
   call: DoorCall,
   lists: ListCounts,
-): Promise<RangeResponse> {
+): Promise<RangeResponse & Encoded> {
   const { revision, keysOnly } = request;
   const consistency = request.serializable ? call.serializable : "linearizable";
   const wanted = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY;
   const { counted, total } = lists.plan({ ...interval, revision }, call.client);
-  const query = { ...interval, limit: Math.min(wanted, RANGE_PAGE_KEYS_MAX), keysOnly, alsoCounts: counted };
-  const first = await call.client.listPage(revision > 0 ? { ...query, revision } : query, {
-    ...call.options,
-    consistency,
-  });
+  const options = { ...call.options, consistency };
+  const query = {
+    ...interval,
+    limit: Math.min(wanted, RANGE_PAGE_KEYS_MAX),
+    keysOnly,
+    forEtcd: true,
+  } as const;
+  const first = await call.client.listPage(
+    { ...query, ...(revision > 0 && { revision }), alsoCounts: counted },
+    options,
+  );
   const refusal = revisionError(revision, first);
   if (refusal !== undefined) throw refusal;
-  const restAfter = (items: readonly { readonly key: Uint8Array }[]): Rest => {
-    const { key } = present(items.at(-1), "a page that more keys follow is not empty");
-    return { start: keyAfter(key), end: interval.end, revision: first.readAt };
-  };
-  async function* pages() {
-    yield first.items;
-    if (first.more)
-      yield* new View(call, [restAfter(first.items)], consistency).pages(
-        wanted - first.items.length,
-        keysOnly,
-      );
+  const encoded: Uint8Array[] = [];
+  let [keys, bytes] = [0, 0];
+  let remainder: Rest;
+  for (let page = first; ; ) {
+    const { kvs, count, lastKey } = present(page.etcdPage, "a node encodes the pages of its own front");
+    bytes = holdPage(call, bytes, kvs.length);
+    keys += count;
+    if (count > 0) encoded.push(kvs);
+    remainder = { start: keyAfter(lastKey), end: interval.end, revision: first.readAt };
+    if (!page.more || keys >= wanted) break;
+    const limit = Math.min(wanted - keys, RANGE_PAGE_KEYS_MAX);
+    page = await call.client.listPage({ ...query, ...remainder, limit }, options);
   }
-  const { kvs } = await firstKeys({ pages }, { wanted, keysOnly }, call);
-  const count = first.more ? total(first.count) : kvs.length;
-  const more = count > kvs.length;
-  if (more) lists.remember(restAfter(kvs), call.client, count - kvs.length);
-  return { header: call.header(revision > 0 ? first.revision : first.readAt), kvs, more, count };
+  const count = first.more ? total(first.count) : keys;
+  const more = count > keys;
+  if (more) lists.remember(remainder, call.client, count - keys);
+  return { header: call.header(revision > 0 ? first.revision : first.readAt), kvs: [], encoded, more, count };
 }
 
 async function read(

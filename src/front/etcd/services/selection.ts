@@ -63,7 +63,7 @@ interface Found {
 
 /** The first `wanted` keys of the view. */
 export async function firstKeys(
-  view: Pick<Keys, "pages">,
+  view: Keys,
   { wanted, keysOnly }: { readonly wanted: number; readonly keysOnly: boolean },
   call: Pick<DoorCall, "hold">,
 ): Promise<Found> {
@@ -71,13 +71,17 @@ export async function firstKeys(
   let bytes = 0;
   for await (const items of view.pages(wanted, keysOnly)) {
     const page = items.map(({ key, record }) => keyValueOf(key, record));
-    const pageBytes = bytesOf(page);
-    bytes += pageBytes;
-    if (bytes > RANGE_BYTES_MAX) throw tooLarge("a range", RANGE_BYTES_MAX);
-    call.hold(pageBytes);
+    bytes = holdPage(call, bytes, bytesOf(page));
     kvs.push(...page);
   }
   return { kvs, seen: kvs.length < wanted ? kvs.length : undefined };
+}
+
+/** Accounts for another page of a reply that has `bytes` so far, and returns the sum. */
+export function holdPage(call: Pick<DoorCall, "hold">, bytes: number, pageBytes: number): number {
+  if (bytes + pageBytes > RANGE_BYTES_MAX) throw tooLarge("a range", RANGE_BYTES_MAX);
+  call.hold(pageBytes);
+  return bytes + pageBytes;
 }
 
 /** Keeps only the best `wanted` keys after each page, so a small limit needs little memory in a range of any size. */

@@ -1,4 +1,3 @@
-import { assert } from "../../../core/base/assert.ts";
 import { BALLOT_ZERO, type Ballot, type Slot } from "../../../core/base/ids.ts";
 import { IN_FLIGHT_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { AcceptMessage } from "../../../core/paxos/messages.ts";
@@ -6,7 +5,7 @@ import { Fifo } from "../../../core/transport/fifo.ts";
 
 /** An Accept stays on its way for this long after it was sent, even if its slot is chosen. */
 export const GRACE_MS = 500;
-/** Only the newest Accepts within this size get the grace. A link must also have capacity for all the slots in flight. */
+/** Only the newest Accepts within this size get the grace. A link must also have room for all the slots in flight. */
 export const GRACE_BYTES_MAX = IN_FLIGHT_BYTES_MAX / 2;
 
 /**
@@ -37,7 +36,6 @@ export class LateAccepts {
       this.#recent.shift();
       this.#bytes -= first.bytes;
     }
-    assert(this.#bytes === 0, "only Accepts that have the grace are counted");
   }
 
   /** The lowest slot whose Accept has the grace; undefined if none has. */

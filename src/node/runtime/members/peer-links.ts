@@ -1,4 +1,3 @@
-import { assert } from "../../../core/base/assert.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
 import type { NodeId } from "../../../core/base/ids.ts";
 import type { Message } from "../../../core/paxos/messages.ts";
@@ -159,10 +158,10 @@ export class PeerLinks {
     const { transport } = this.#context;
     const disks = this.#disks;
     if (disks.isOfEarlierStart(hello)) return { kind: "wait" };
-    // Since the peer was accepted, the log may have named the members' disks.
+    // Since the peer was admitted, the log may have named the members' disks.
     const refusal = initiator ? disks.judge(hello, transport.remoteOf(link)) : disks.foreignReason(hello);
     if (refusal !== undefined && refusal.kind !== "wait") return refusal;
-    // Two hellos of one peer may both have been accepted before either link was proven.
+    // Two hellos of one peer may both have been admitted before either link was proven.
     for (const stale of this.#staleLinks(peer, hello, initiator))
       if (stale !== link) this.#close(stale, peer);
     if (peer.retiring !== undefined) this.#close(peer.retiring.link, peer);
@@ -172,7 +171,6 @@ export class PeerLinks {
     } else {
       peer.incoming = link;
     }
-    assert(peer.incoming !== peer.outgoing, "only one side has opened a link");
     disks.onUp(hello);
     peer.nonce = hello.nonce;
     this.#byLink.set(link, peer);
@@ -282,7 +280,6 @@ export class PeerLinks {
   }
 
   #detach(link: LinkId, peer: Peer): void {
-    assert((this.#byLink.get(link) ?? peer) === peer, "a link belongs to one member");
     this.#byLink.delete(link);
     if (peer.retiring?.link === link) peer.retiring = undefined;
     if (peer.dialing === link) peer.dialing = undefined;

@@ -27,7 +27,7 @@ export class Roster {
   ) {
     this.#moved = moved;
     this.#membership = newer(joined, recovered);
-    this.#members = this.#located();
+    this.#members = this.#placed();
     this.#hints = this.#members.map(hintOf);
     this.#isSettled = false;
   }
@@ -67,7 +67,7 @@ export class Roster {
     // This node's log has not yet reached the membership that the node was given when it was made.
     if (membership.epoch < this.#membership.epoch) return false;
     this.#membership = membership;
-    this.#members = this.#located();
+    this.#members = this.#placed();
     this.#hints = this.#members.map(hintOf);
     this.#isSettled = isSettled;
     this.#changes++;
@@ -106,13 +106,13 @@ export class Roster {
     return this.#members.find(({ id }) => id === node);
   }
 
-  #located(): readonly Member[] {
+  #placed(): readonly Member[] {
     const { members } = this.#membership;
-    const located = members.map((member) => {
+    const placed = members.map((member) => {
       const address = placeOf(member, this.#moved);
       return address === member.address ? member : { ...member, address };
     });
-    return located.every((member, index) => member === members[index]) ? members : located;
+    return placed.every((member, index) => member === members[index]) ? members : placed;
   }
 }
 
@@ -144,10 +144,10 @@ export interface MovedMember {
  * address in the membership is newer.
  */
 export function placeOf({ name, address }: Member, moved: readonly MovedMember[]): Address {
-  const move = moved.find((one) => one.name === name && isSameAddress(one.from, address));
+  const move = moved.find((one) => one.name === name && isSamePlace(one.from, address));
   return move === undefined ? address : move.to;
 }
 
-export function isSameAddress(left: Address, right: Address): boolean {
+export function isSamePlace(left: Address, right: Address): boolean {
   return left.host === right.host && left.port === right.port;
 }

@@ -14,7 +14,6 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../../core/base/layo
  * It added `mustSkip` to the mark, and the table `side`.
  * Version 21 added unfinished range deletes to the mark, the stored result of `clear-range`,
  * and the row `#revision` among the principals, with a flag for it in the mark.
- * It also has long rows in the log, and snapshots whose changes hold their keys.
  * Older records are read as they are.
  */
 export const FORMAT_VERSION = 21;
@@ -27,10 +26,7 @@ export function isKnownFormat(version: number): boolean {
   return version >= FORMAT_VERSION_OLDEST && version <= FORMAT_VERSION;
 }
 
-/**
- * The names of the tables. Each is a named database; LMDB's root database stays unused. The journal numbers them in
- * this order.
- */
+/** The names of the tables. Each is a named database; LMDB's root database stays unused. The journal numbers them in this order. */
 export const LOG_TABLES = ["meta", "groups", "entries"] as const;
 /**
  * The tables with a state's rows. A snapshot names a table by its index here, so the order is part of its format:

@@ -14,7 +14,7 @@ import { RecentRows, type RowReader } from "./recent-rows.ts";
 /** A checkpoint begins when this part of the ring is new. It then takes the main thread about a millisecond. */
 const CHECKPOINT_PART = 1 / 8;
 const CHECKPOINT_ROWS = 1024;
-/** A checkpoint also begins after this long, so that an idle node has everything in LMDB. */
+/** A checkpoint also begins after this long, so that a node at rest has everything in LMDB. */
 const CHECKPOINT_MS = 250;
 
 export interface JournaledLogParts extends Omit<StorageDeps, "disk"> {
@@ -25,11 +25,9 @@ export interface JournaledLogParts extends Omit<StorageDeps, "disk"> {
 }
 
 /**
- * The log's environment behind a write-ahead journal. Every vote waits for a commit, and one of LMDB writes four pages or
- * more and syncs twice. So a commit is a single write to a ring file, and its rows stay in memory, in front of LMDB. A
- * checkpoint later moves many commits into LMDB at once, together with the position of the first one that it lacks. The
- * ring is overwritten only below that position, so LMDB and the ring together always hold every acknowledged commit. A
- * large commit goes to LMDB directly, as the end of a checkpoint. Any failed write ends the process.
+ * The log's environment behind a write-ahead journal. An LMDB commit writes four pages or more and syncs twice, and one in
+ * the journal is a single write. A checkpoint moves many commits into LMDB, together with the position of the next one.
+ * Any failed write ends the process.
  */
 export class JournaledLog {
   readonly #parts: JournaledLogParts;
@@ -57,7 +55,7 @@ export class JournaledLog {
     return this.#recent;
   }
 
-  /** Makes one atomic commit at a time, through the journal if it has space. `done` runs when it is durable. */
+  /** Makes one atomic commit at a time, through the journal if it has room. `done` runs when it is durable. */
   append(operations: readonly RowOperation[], done: () => void): void {
     const sectors = commitSectors(operations);
     const { sizes, onPath } = this.#parts;

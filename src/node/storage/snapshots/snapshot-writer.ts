@@ -2,20 +2,19 @@ import { assert } from "../../../core/base/assert.ts";
 import { compareBytes, copyBytes } from "../../../core/base/bytes.ts";
 import type { Slot } from "../../../core/base/ids.ts";
 import type { Crypto, Timers } from "../../../core/base/seams.ts";
+import type { RowOperation } from "../format/record.ts";
 import { ADDED_TABLES, ROW_TABLES, type RowTable } from "../format/schema.ts";
-import { mayShareValues } from "../format/shared-values.ts";
 import {
   type CutChunks,
   type SealedChunk,
   STREAM_START,
   type StoredRow,
   type StreamParts,
-  type StreamRow,
   streamOf,
 } from "../format/snapshot-chunks.ts";
 import { makeManifest } from "../format/snapshot-manifest.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
-import { takeStep } from "../step-rows.ts";
+import { takeForTurn } from "../turn-rows.ts";
 
 /**
  * Keys follow the changes, so that a receiver can turn them into references as they arrive. The added tables stay last,
@@ -39,13 +38,6 @@ const WALKED_PER_FLUSHED = 2;
 export interface WalkStart {
   readonly table: RowTable;
   readonly after: Uint8Array | undefined;
-  /** See `shared-values.ts`. It is the same for all steps of a walk. */
-  readonly sharesValues: boolean;
-}
-
-export interface WalkedRow extends StoredRow {
-  /** A row of changes holds this key. Of its value, only the length counts. */
-  readonly isOmitted?: true;
 }
 
 /** Consecutive rows of one table. */
@@ -53,18 +45,14 @@ export interface WalkStep {
   readonly stream: Uint8Array<ArrayBuffer>;
   /** The key of the last row; undefined at the end of the table. */
   readonly last: Uint8Array | undefined;
-  /** Of the values that were read, and that the stream has already. */
-  readonly omittedBytes: number;
 }
 
 /** Takes up to `rowsMax` rows, and closes the generator. */
-export function walkStep(rows: Generator<WalkedRow>, rowsMax: number): WalkStep {
-  const { taken, hasEnded } = takeStep(rows, rowsMax);
+export function walkStep(rows: Generator<StoredRow>, rowsMax: number): WalkStep {
+  const { taken, hasEnded } = takeForTurn(rows, rowsMax);
   rows.return(undefined);
   const last = hasEnded ? undefined : taken.at(-1)?.key;
-  const omittedBytes = taken.reduce((sum, row) => sum + (row.isOmitted ? (row.value?.length ?? 0) : 0), 0);
-  const stream = streamOf(taken.filter(({ isOmitted }) => !isOmitted));
-  return { stream, last: last && copyBytes(last), omittedBytes };
+  return { stream: streamOf(taken), last: last && copyBytes(last) };
 }
 
 /** The state that is walked. */
@@ -82,7 +70,7 @@ export interface SnapshotWriterParts {
   readonly clusterId: Uint8Array;
   readonly chunkBytes: number;
   readonly state: WalkedState;
-  /** Makes one durable commit at a time. `done` runs in a later callback. */
+  /** Makes one durable commit at a time. `done` runs in a turn of its own. */
   readonly write: (chunks: readonly SealedChunk[], done: () => void) => void;
   /** Called when all chunks are on disk. */
   readonly onEnd: (manifest: SnapshotManifest) => void;
@@ -91,14 +79,15 @@ export interface SnapshotWriterParts {
 /** The position of the walk. The stream holds the present version of all rows up to here. */
 type Position = Walking | { readonly kind: "ended"; readonly mark: StateMark };
 
-export interface Walking extends Omit<WalkStart, "table"> {
+export interface Walking {
   readonly kind: "walking";
   readonly table: number;
+  readonly after: Uint8Array | undefined;
 }
 
 /**
  * Writes a state's rows as a stream of chunks while the state keeps changing. It walks the tables in the
- * order of their keys, some rows a step. A row that is written behind the walk follows later in the stream
+ * order of their keys, some rows a turn. A row that is written behind the walk follows later in the stream
  * ("fuzzy walk and redo"). At every moment the stream, applied in order to an empty state, gives the present
  * state up to the position of the walk. So at the end of the walk it gives the whole state as of that moment,
  * and the manifest takes that state's mark.
@@ -112,7 +101,7 @@ export class SnapshotWriter {
   readonly #streams: Uint8Array[] = [];
   /** The bytes of the stream that are in no chunk yet. */
   #uncutBytes = 0;
-  #position: Position;
+  #position: Position = { kind: "walking", table: 0, after: undefined };
   /** Gives the next rows of the last flush that lie behind the walk. The walk stands still until they have ended. */
   #redo: (() => { readonly stream: Uint8Array; readonly hasEnded: boolean }) | undefined;
   #onRedone: (() => void) | undefined;
@@ -120,13 +109,11 @@ export class SnapshotWriter {
   #owedBytes = 0;
   #isStepping = false;
   #isWriting = false;
-  #isStepDue = false;
+  #isTurnDue = false;
   #isDropped = false;
 
   constructor(parts: SnapshotWriterParts) {
     this.#parts = parts;
-    const sharesValues = mayShareValues(parts.state.mark);
-    this.#position = { kind: "walking", table: 0, after: undefined, sharesValues };
     this.#continue();
   }
 
@@ -150,15 +137,17 @@ export class SnapshotWriter {
     else this.#onRedone = action;
   }
 
-  /** Call as readers begin to see a flush. `rowsOf` gives its rows, in their order. */
-  onFlushed(rowsOf: (passed: Walking) => readonly StreamRow[]): void {
+  /**
+   * Call in the turn in which readers begin to see these rows of a flush. Their order is that of the flush.
+   */
+  onFlushed(operations: Iterable<RowOperation>): void {
     assert(this.#redo === undefined, "I18: a flush waits until the one before is in the stream");
     // A step that is under way sees this flush itself.
     const { passed } = this;
     if (passed === undefined) return;
-    const rows = rowsOf(passed).values();
+    const rows = operations[Symbol.iterator]();
     this.#redo = () => {
-      const { taken, hasEnded } = takeStep(rows);
+      const { taken, hasEnded } = takeForTurn(rows);
       return { stream: redoStream(taken, passed), hasEnded };
     };
   }
@@ -179,22 +168,22 @@ export class SnapshotWriter {
   }
 
   #continue(): void {
-    if (this.#isStepDue) return;
-    this.#isStepDue = true;
+    if (this.#isTurnDue) return;
+    this.#isTurnDue = true;
     this.#parts.timers.soon(() => {
-      this.#isStepDue = false;
-      if (!this.#isDropped && !this.#isStepping) this.#step();
+      this.#isTurnDue = false;
+      if (!this.#isDropped && !this.#isStepping) this.#turn();
     });
   }
 
-  #step(): void {
+  #turn(): void {
     this.#addRedo();
     // The walk goes on before the next flush does. Otherwise one flush after the other could keep it in the same place.
     if (this.#redo === undefined) this.#walk();
-    else this.#endStep();
+    else this.#endTurn();
   }
 
-  #endStep(): void {
+  #endTurn(): void {
     if (this.#mayFlush()) this.#releaseFlush();
     this.#write();
     if (this.#position.kind === "walking" && this.#uncutBytes < CHUNKS_WAITING_MAX * this.#parts.chunkBytes)
@@ -225,22 +214,22 @@ export class SnapshotWriter {
 
   #walk(): void {
     const position = this.#position;
-    if (position.kind === "ended") return this.#endStep();
+    if (position.kind === "ended") return this.#endTurn();
     const table = WALKED_TABLES[position.table];
     const { mark } = this.#parts.state;
     // Until all members run 0.3.0, one that does not know the last tables may have to install this snapshot.
     if (table === undefined || (ADDED_TABLES.has(table) && mark.machine.clusterVersion === undefined)) {
       this.#position = { kind: "ended", mark };
-      return this.#endStep();
+      return this.#endTurn();
     }
     this.#isStepping = true;
-    this.#parts.state.walk({ ...position, table }, ({ stream, last, omittedBytes }) => {
+    this.#parts.state.walk({ table, after: position.after }, ({ stream, last }) => {
       this.#isStepping = false;
       if (this.#isDropped) return;
       this.#add(stream);
-      this.#owedBytes -= stream.length + omittedBytes;
-      this.#position = { ...position, table: position.table + (last === undefined ? 1 : 0), after: last };
-      this.#endStep();
+      this.#owedBytes -= stream.length;
+      this.#position = { kind: "walking", table: position.table + (last === undefined ? 1 : 0), after: last };
+      this.#endTurn();
     });
   }
 
@@ -277,13 +266,11 @@ export class SnapshotWriter {
 }
 
 /** The rows of a flush that lie behind the walk, as a part of the stream. */
-export function redoStream(rows: readonly StreamRow[], passed: Walking): Uint8Array {
+export function redoStream(rows: readonly RowOperation[], passed: Walking): Uint8Array {
   return streamOf(rows.filter((row) => isPassed(row, passed)));
 }
 
-function isPassed({ table, key, value }: StreamRow, position: Walking): boolean {
-  // A row of changes may have brought the key ahead of the walk, which will overwrite it but never remove it.
-  if (position.sharesValues && table === "keys" && value === undefined) return true;
+function isPassed({ table, key }: RowOperation, position: Walking): boolean {
   const index = WALKED_TABLES.indexOf(table as RowTable);
   if (index !== position.table) return index >= 0 && index < position.table;
   return position.after !== undefined && compareBytes(key, position.after) <= 0;

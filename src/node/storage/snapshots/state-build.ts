@@ -1,7 +1,6 @@
 import { concatBytes, EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
 import type { Crypto, Timers } from "../../../core/base/seams.ts";
-import { wholeRows } from "../format/shared-values.ts";
 import {
   ChunkChain,
   openChunk,
@@ -10,6 +9,7 @@ import {
   type StreamProgress,
   splitRows,
 } from "../format/snapshot-chunks.ts";
+import { isSoundRow } from "../format/stored-row.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
 
 /** The next chunks of a snapshot. */
@@ -31,8 +31,8 @@ export function joinChunks(
   const bytes = contents.reduce((sum, { length }) => sum + length, progress.bytes);
   try {
     const { rows, rest } = splitRows(concatBytes([progress.rest, ...contents]));
-    const next = { chunks: progress.chunks + chunks.length, bytes, chain: chain.hash, rest };
-    return { rows: wholeRows(crypto, rows), progress: next };
+    if (!rows.every((row) => isSoundRow(crypto, row))) return undefined;
+    return { rows, progress: { chunks: progress.chunks + chunks.length, bytes, chain: chain.hash, rest } };
   } catch (error) {
     if (error instanceof LayoutError) return undefined;
     throw error;
@@ -45,7 +45,7 @@ export interface NewState {
   remove(): Promise<void>;
   /** The number of chunks that the next step should have. */
   stepChunks(): number;
-  /** Writes the rows of `joinChunks`, and gives its progress to `done`, in a later callback. */
+  /** Writes the rows of `joinChunks`, and gives its progress to `done`, in a turn of its own. */
   write(step: BuildStep, done: (progress: StreamProgress | undefined) => void): void;
   /**
    * Writes the mark in the manifest and brings everything to disk. `isSound` is false when the number of rows

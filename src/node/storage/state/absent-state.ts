@@ -9,12 +9,12 @@ import { emptyState } from "./founding-state.ts";
  */
 export class AbsentState implements StateStorage {
   readonly isLost = true;
-  readonly quarantine: string | undefined;
+  readonly fence: string | undefined;
   readonly recovered: RecoveredState;
 
-  /** `quarantine` says why an existing state is not used. */
-  constructor(genesis: Membership, quarantine?: string) {
-    this.quarantine = quarantine;
+  /** `fence` says why an existing state is not used. */
+  constructor(genesis: Membership, fence?: string) {
+    this.fence = fence;
     const { mark } = emptyState(genesis);
     this.recovered = {
       ...mark,

@@ -316,7 +316,7 @@ t.test("a pass of the event loop encodes only one large response of a stream", a
   await until("all streams", async () => world.calls.length === streams);
   let encoded = 0;
   for (const call of world.calls as OpenCall[]) {
-    call.exchange.encode = () => Buffer.alloc(2 ** 20, encoded++);
+    call.exchange.encode = () => [Buffer.alloc(2 ** 20, encoded++)];
     void call.send({});
   }
   await Promise.resolve();
@@ -325,8 +325,9 @@ t.test("a pass of the event loop encodes only one large response of a stream", a
   const [quiet, ...busy] = world.calls.reverse() as OpenCall[];
   const sizes: number[] = [];
   for (const call of [...busy, quiet] as OpenCall[])
-    call.exchange.encode = () =>
-      Buffer.alloc(call === quiet ? 0 : 2 ** 20, sizes.push(call === quiet ? 0 : 1));
+    call.exchange.encode = () => [
+      Buffer.alloc(call === quiet ? 0 : 2 ** 20, sizes.push(call === quiet ? 0 : 1)),
+    ];
   await quiet?.send({});
   sizes.length = 0;
   for (const call of [...busy, quiet]) void call?.send({});

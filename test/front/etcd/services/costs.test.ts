@@ -37,8 +37,8 @@ async function openDoor(t: Test) {
     client,
     stream,
     revision,
-    list: (request: RequestOf<"KV.Range">) =>
-      range(sent("RangeRequest", { ...under("pods"), ...request }), call, lists),
+    list: async (request: RequestOf<"KV.Range">) =>
+      sent("RangeResponse", await range(sent("RangeRequest", { ...under("pods"), ...request }), call, lists)),
     update(name: string, modRevision = revision) {
       const key = bytes(name);
       const branches = {

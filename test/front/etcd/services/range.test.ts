@@ -127,7 +127,7 @@ t.test("the parts of a stream make up the reply to a range, and show one revisio
     );
     return door.wait(
       Readable.from(parts)
-        .map((part) => sent("RangeResponse", part))
+        .map((part) => sent("RangeStreamResponse", { rangeResponse: part }).rangeResponse)
         .toArray(),
     );
   };
@@ -140,6 +140,7 @@ t.test("the parts of a stream make up the reply to a range, and show one revisio
     { revision: 4, limit: 1 },
     { countOnly: true },
     { key: bytes("x") },
+    { key: bytes("a"), rangeEnd: bytes(""), keysOnly: true },
   ];
   for (const request of requests) {
     const parts = await partsOf(request);

@@ -22,6 +22,7 @@ import { withoutValues } from "../../../../core/kv/keys-only.ts";
 import type { Machine } from "../../../../core/kv/machine.ts";
 import { isInScope } from "../../../../core/kv/shards/shard.ts";
 import type { AppliedState } from "../../../../core/kv/state.ts";
+import { etcdPage } from "../../../../core/wire/clients/etcd-page.ts";
 import type { EventItem, ReplyBody } from "../../../../core/wire/reply-messages.ts";
 import type { Consistency, Routing } from "../../../../core/wire/request-messages.ts";
 import { eventBytes, eventItem } from "../watches/watch-page.ts";
@@ -104,7 +105,10 @@ function rangeAnswer(request: RangeRequest, source: PastAnswerSource): PastAnswe
       const found = search.run(budget);
       if (found === undefined) return undefined;
       if (found.kind === "forgotten") return failed(lacksRecord(revision, found.since));
-      return { kind: "range", items: found.items, more: found.more };
+      const { items, more } = found;
+      return request.forEtcd
+        ? { kind: "range", items: [], etcdPage: etcdPage(items), more }
+        : { kind: "range", items, more };
     },
   };
 }

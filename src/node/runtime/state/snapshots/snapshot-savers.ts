@@ -26,11 +26,11 @@ export interface SaverMoment {
  */
 export class SnapshotSavers {
   readonly #context: GroupContext;
-  readonly #maker: Pick<SnapshotMaker, "want" | "hasSpace">;
+  readonly #maker: Pick<SnapshotMaker, "want" | "hasRoom">;
   /** When an operator asked last over each link. */
   readonly #asked = new Map<LinkId, number>();
 
-  constructor(context: GroupContext, maker: Pick<SnapshotMaker, "want" | "hasSpace">) {
+  constructor(context: GroupContext, maker: Pick<SnapshotMaker, "want" | "hasRoom">) {
     this.#context = context;
     this.#maker = maker;
   }
@@ -65,7 +65,7 @@ export class SnapshotSavers {
       );
       return { kind: "failure", failure: reason };
     }
-    if (!this.#maker.hasSpace) {
+    if (!this.#maker.hasRoom) {
       const message =
         "the disk of this node has no room for a new snapshot: free space on it, ask another node, or accept an older snapshot";
       return { kind: "failure", failure: failure("no_space", "not_applied", message) };

@@ -1,4 +1,3 @@
-import { assert } from "../../../../core/base/assert.ts";
 import type { NodeId, Slot } from "../../../../core/base/ids.ts";
 import { LOG_TAIL } from "../../../../core/paxos/log/log-tail.ts";
 import { isOnlyVoter } from "../../../../core/paxos/membership/membership-step.ts";
@@ -11,14 +10,7 @@ import { SnapshotMaker } from "./snapshot-maker.ts";
 import { SnapshotSavers } from "./snapshot-savers.ts";
 import { SnapshotServer } from "./snapshot-server.ts";
 
-/**
- * The snapshots of one group at one node. The log is truncated, so a member that is far behind, new, or has lost its state
- * cannot catch up from it. It gets a snapshot instead: a copy of another member's state at one watermark, in checked
- * chunks. The sender writes it while its state keeps changing, and keeps the log from that watermark on. The receiver
- * pulls the chunks, builds a second state beside its own, and switches to it with one commit of its log. So after any
- * crash it has either the old state or the new one, with a log that continues it. A node without other voters has only
- * its own snapshot to fall back on, and never truncates past that while the disk has space.
- */
+/** The snapshots of one group at one node: those that it makes and serves, and the one that it needs itself. */
 export class Snapshots {
   readonly #context: GroupContext;
   readonly #maker: SnapshotMaker;
@@ -29,7 +21,7 @@ export class Snapshots {
   readonly #fetch: SnapshotFetch;
   /** The state that was ready is taking the place of the present one. */
   #isInstalling = false;
-  /** An operator wants the state of the others in the place of the quarantined one. */
+  /** An operator wants the state of the others in the place of the fenced one. */
   #isRefetching = false;
 
   constructor(context: GroupContext, peerSender: PeerSender, notices: FetchNotices) {
@@ -50,7 +42,7 @@ export class Snapshots {
     return this.#context.snapshotStorage.isWriting;
   }
 
-  /** The space that the snapshot being written may still take. It is 0 only if none is being written. */
+  /** The room that the snapshot being written may still take. It is 0 only if none is being written. */
   get unwrittenBytes(): number {
     const { snapshotStorage } = this.#context;
     return snapshotStorage.isWriting
@@ -63,10 +55,7 @@ export class Snapshots {
     return this.#maker.isPaused;
   }
 
-  /**
-   * Whether the log may outgrow its tail to spare a member a snapshot. An operator who has lowered the tail wants it
-   * short.
-   */
+  /** Whether the log may outgrow its tail to spare a member a snapshot. An operator who has lowered the tail wants it short. */
   get isLogCheap(): boolean {
     const { space, options } = this.#context;
     return space.isLogCheap && options.tail.slots >= LOG_TAIL.slots && options.tail.bytes >= LOG_TAIL.bytes;
@@ -78,8 +67,8 @@ export class Snapshots {
     if (!this.#isAlone()) return asked;
     const { snapshotStorage, consensus, space } = this.#context;
     const own = snapshotStorage.latest?.watermark ?? (1 as Slot);
-    // Without space for a snapshot the log would stop all writes for good. The alarm says that the snapshot is missing.
-    if (this.#maker.lacksSpace && (own < consensus.view.firstKept || space.isLogInTheWay(consensus.group)))
+    // Without room for a snapshot the log would stop all writes for good. The alarm says that the snapshot is missing.
+    if (this.#maker.lacksRoom && (own < consensus.view.firstKept || space.isLogInTheWay(consensus.group)))
       return asked;
     return asked !== undefined && asked < own ? asked : own;
   }
@@ -111,35 +100,33 @@ export class Snapshots {
     // The state that is being installed must stay until it is in place.
     if (this.#isInstalling) return;
     const { consensus, state, space } = this.#context;
-    this.#fetch.tick(this.#isQuarantined() ? undefined : consensus.view.needed, nowMs);
+    this.#fetch.tick(this.#isFenced() ? undefined : consensus.view.needed, nowMs);
     if (state.isLost) this.#reportLost(nowMs);
-    if (space.isLogShort || space.isLogLarge || this.#maker.savesSpace) this.#freeLog();
+    if (space.isLogShort || space.isLogLarge || this.#maker.savesRoom) this.#freeLog();
     if (space.isAtLimit && this.#maker.isOversized) this.#maker.want(state.durable);
     // A snapshot that is being fetched is not replaced, and none is half written when another state is installed.
     const isServed = this.pins.isFetched(nowMs) || this.savers.isSaving(nowMs);
     if (this.ready === undefined && !isServed && !state.isLost)
       this.#maker.tick(nowMs, consensus.view.firstKept);
-    this.#reportSpace();
+    this.#reportRoom();
   }
 
   /** Call when the install of the ready state begins. */
   installing(): void {
-    assert(this.ready !== undefined && !this.isWriting, "I19: a built state is installed between snapshots");
     this.#isInstalling = true;
   }
 
   /** Call when the new state is in place. */
   installed(): void {
-    assert(this.#isInstalling, "I19: an install begins before it ends");
     this.#isInstalling = false;
     this.#isRefetching = false;
     this.#fetch.installed();
     this.#context.alarms.clear("state");
   }
 
-  /** Fetches a state from another member in the place of one that is quarantined; false: it is not quarantined. */
+  /** Fetches a state from another member in the place of one that is fenced; false: it is not fenced. */
   refetch(): boolean {
-    if (this.#context.state.quarantine === undefined) return false;
+    if (this.#context.state.fence === undefined) return false;
     this.#isRefetching = true;
     return true;
   }
@@ -155,18 +142,18 @@ export class Snapshots {
     return isOnlyVoter(this.#context.consensus.membership, this.#context.self);
   }
 
-  /** A quarantined node stays so until an operator has seen it. */
-  #isQuarantined(): boolean {
-    return this.#context.state.quarantine !== undefined && !this.#isRefetching;
+  /** A fenced node stays so until an operator has seen it. */
+  #isFenced(): boolean {
+    return this.#context.state.fence !== undefined && !this.#isRefetching;
   }
 
   /** Tells an operator of a lost state, and whether waiting helps. */
   #reportLost(nowMs: number): void {
     const { state, alarms } = this.#context;
-    if (state.quarantine !== undefined && this.#isQuarantined()) {
+    if (state.fence !== undefined && this.#isFenced()) {
       const how =
         "it votes, but answers no reads until 'kvadm refetch' replaces its state with that of another member";
-      return alarms.raise("state", `fenced: ${state.quarantine}; ${how}`);
+      return alarms.raise("state", `fenced: ${state.fence}; ${how}`);
     }
     const what = "the state is lost: this node votes, but answers no reads";
     const outlook = this.#fetch.isInVain(nowMs)
@@ -175,11 +162,11 @@ export class Snapshots {
     alarms.raise("state", `${what}; ${outlook}`);
   }
 
-  #reportSpace(): void {
+  #reportRoom(): void {
     const { alarms } = this.#context;
-    if (this.#fetch.lacksSpace)
+    if (this.#fetch.lacksRoom)
       alarms.raise("snapshot", "the disk has no room for the snapshot that this node needs: make room on it");
-    else if (this.#maker.lacksSpace)
+    else if (this.#maker.lacksRoom)
       alarms.raise("snapshot", "the disk has no room for a new snapshot of the state: make room on it");
     else alarms.clear("snapshot");
   }

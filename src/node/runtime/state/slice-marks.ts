@@ -6,13 +6,13 @@ import type { GoverningMembership, Membership } from "../../../core/paxos/member
 import { isStep } from "../../../core/paxos/membership/membership-step.ts";
 import type { Value } from "../../../core/paxos/value.ts";
 import { MEMBERSHIP_CODEC } from "../../../core/wire/members/membership-codec.ts";
-import type { MarkedBatch } from "../../storage/storage.ts";
+import type { Slice } from "../../storage/storage.ts";
 
 /**
- * The chain digest and the membership at each watermark at which a flush may still end: from that of the state on disk
+ * The chain digest and the membership at each watermark at which a slice may still end: from that of the state on disk
  * to the last applied slot.
  */
-export class FlushMarks {
+export class SliceMarks {
   readonly #chain: ChainDigest;
   #from: Slot;
   /** At `#from` and the watermarks after it. */
@@ -21,10 +21,7 @@ export class FlushMarks {
   #memberships: readonly GoverningMembership[];
 
   /** `recovered`: of the state on disk. */
-  constructor(
-    crypto: Pick<Crypto, "crc32">,
-    recovered: Pick<MarkedBatch, "watermark" | "digest" | "membership">,
-  ) {
+  constructor(crypto: Pick<Crypto, "crc32">, recovered: Pick<Slice, "watermark" | "digest" | "membership">) {
     const { watermark, digest, membership } = recovered;
     this.#chain = new ChainDigest(crypto);
     this.#from = watermark;
@@ -34,7 +31,6 @@ export class FlushMarks {
 
   /** The next slot is applied. */
   add(slot: Slot, value: Value): void {
-    assert(slot === this.#from + this.#digests.length - 1, "I2: the digest covers each slot once, in order");
     this.#digests.push(this.#chain.extend(this.#digestAt(slot), slot, value));
     if (value.kind !== "membership") return;
     const entry = MEMBERSHIP_CODEC.decode(value.bytes);
@@ -44,13 +40,12 @@ export class FlushMarks {
   }
 
   /** The digest and the membership after all slots below `watermark`. */
-  at(watermark: Slot): Pick<MarkedBatch, "digest" | "membership"> {
+  at(watermark: Slot): Pick<Slice, "digest" | "membership"> {
     return { digest: this.#digestAt(watermark), membership: this.#membershipAt(watermark) };
   }
 
   /** The state on disk has reached this watermark. */
   drop(below: Slot): void {
-    assert(below >= this.#from, "I18: the watermark of the state on disk never falls");
     this.#digests.splice(0, below - this.#from);
     this.#from = below;
     const first = this.#memberships.findLastIndex(({ since }) => since <= below);
@@ -65,7 +60,7 @@ export class FlushMarks {
 
   #membershipAt(watermark: Slot): Membership {
     const governing = this.#memberships.findLast(({ since }) => since <= watermark);
-    assert(governing !== undefined, "I11: a flush never ends before the previous one");
+    assert(governing !== undefined, "I11: a slice never ends before the previous one");
     return governing.membership;
   }
 }

@@ -3,15 +3,15 @@ import { SIZES } from "./sizes.ts";
 
 const BYTES_PER_ROW = 1024;
 
-/** Takes the rows for one step of long work, and fewer if they are large. The iterator stays open for the next step. */
-export function takeStep<Row extends RowOperation>(
-  rows: Iterator<Row>,
-  rowsMax = SIZES.stepRows,
+/** Takes the rows for a turn of the loop, and fewer if they are large. The iterator stays open for the next turn. */
+export function takeForTurn(
+  rows: Iterator<RowOperation>,
+  rowsMax = SIZES.turnRows,
 ): {
-  readonly taken: readonly Row[];
+  readonly taken: readonly RowOperation[];
   readonly hasEnded: boolean;
 } {
-  const taken: Row[] = [];
+  const taken: RowOperation[] = [];
   let bytes = 0;
   while (taken.length < rowsMax && bytes <= rowsMax * BYTES_PER_ROW) {
     const { done, value: row } = rows.next();
@@ -22,17 +22,17 @@ export function takeStep<Row extends RowOperation>(
   return { taken, hasEnded: false };
 }
 
-/** Long work that yields wherever other work should get to run. */
+/** Long work that yields wherever the loop should get a turn. */
 export type Turns<Result> = Generator<undefined, Result>;
 
-/** Gives `use` the rows of one step at a time, and returns its results. */
-export function* mapIncrementally<Result>(
+/** Gives `use` the rows of one turn at a time, and returns its results. */
+export function* mapInTurns<Result>(
   rows: Iterator<RowOperation>,
   use: (taken: readonly RowOperation[]) => Result,
 ): Turns<Result[]> {
   const results: Result[] = [];
   for (;;) {
-    const { taken, hasEnded } = takeStep(rows);
+    const { taken, hasEnded } = takeForTurn(rows);
     results.push(use(taken));
     if (hasEnded) return results;
     yield;
