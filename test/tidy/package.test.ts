@@ -21,6 +21,17 @@ t.test("the package brings what it depends on, as it was tested", async (t) => {
   t.match(sodium, /^[0-9.]+$/, "the optional cipher is pinned");
 });
 
+t.test("a package ships in the programs or in node_modules, never in both", async (t) => {
+  const licences = readFileSync("build/programs/LICENSES.txt", "utf8");
+  const bundled = [...licences.matchAll(/^==== (\S+)/gm)].map(([, name]) => name);
+  t.ok(bundled.includes("yargs"), "the programs list their packages");
+  const { packages } = JSON.parse(readFileSync("package-lock.json", "utf8"));
+  t.strictSame(
+    bundled.filter((name) => packages[`node_modules/${name}`]?.inBundle),
+    [],
+  );
+});
+
 t.test("no script of the package runs where it is installed", async (t) => {
   for (const name of ["preinstall", "install", "postinstall", "prepare"])
     t.notOk(name in manifest.scripts, name);
