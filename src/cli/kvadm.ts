@@ -1,4 +1,3 @@
-import { CLIENT_EXIT_TABLE } from "../core/base/exit-codes.ts";
 import { obeySignalsAsFirstProcess } from "../system/processes/signals.ts";
 import { certCommand } from "./kvadm/verbs/access/cert.ts";
 import { contextCommand } from "./kvadm/verbs/access/context.ts";
@@ -32,6 +31,7 @@ import { netCommand } from "./kvadm/verbs/state/net.ts";
 import { isLeaderCommand, leaderCommand, statusCommand } from "./kvadm/verbs/state/status.ts";
 import { topCommand } from "./kvadm/verbs/state/top.ts";
 import { devCommand } from "./kvadm/verbs/trial/dev.ts";
+import { CLIENT_EXIT_TABLE } from "./shared/program/exit-codes.ts";
 import type { Program } from "./shared/program/program.ts";
 import { runProgram } from "./shared/program/program.ts";
 import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";

@@ -1,4 +1,3 @@
-import { CLIENT_EXIT_TABLE } from "../core/base/exit-codes.ts";
 import { obeySignalsAsFirstProcess } from "../system/processes/signals.ts";
 import { delCommand } from "./kvcli/verbs/del.ts";
 import { diffCommand } from "./kvcli/verbs/diff.ts";
@@ -21,6 +20,7 @@ import { touchCommand, ttlCommand } from "./kvcli/verbs/ttl.ts";
 import { txnCommand } from "./kvcli/verbs/txn.ts";
 import { assertCommand, waitCommand } from "./kvcli/verbs/wait.ts";
 import { watchCommand } from "./kvcli/verbs/watch.ts";
+import { CLIENT_EXIT_TABLE } from "./shared/program/exit-codes.ts";
 import type { Program } from "./shared/program/program.ts";
 import { runProgram } from "./shared/program/program.ts";
 import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";

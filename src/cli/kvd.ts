@@ -1,4 +1,3 @@
-import { DAEMON_EXIT_TABLE, EXIT_CODES } from "../core/base/exit-codes.ts";
 import { usageError } from "../core/base/program-error.ts";
 import { obeySignalsAsFirstProcess } from "../system/processes/signals.ts";
 import { initCommand } from "./kvd/init.ts";
@@ -6,6 +5,7 @@ import { moveCommand } from "./kvd/move.ts";
 import { nodeKeyCommand } from "./kvd/node-key.ts";
 import { startCommand } from "./kvd/start.ts";
 import type { Run } from "./shared/program/command.ts";
+import { DAEMON_EXIT_TABLE, EXIT_CODES } from "./shared/program/exit-codes.ts";
 import { tableText } from "./shared/program/output.ts";
 import type { Program } from "./shared/program/program.ts";
 import { runProgram } from "./shared/program/program.ts";

@@ -1,5 +1,4 @@
 import { setFlagsFromString } from "node:v8";
-import { LAB_EXIT_TABLE } from "../core/base/exit-codes.ts";
 import { obeySignalsAsFirstProcess } from "../system/processes/signals.ts";
 import { labBlameCommand } from "./kvlab/verbs/blame.ts";
 import { labChiCommand } from "./kvlab/verbs/chi.ts";
@@ -8,6 +7,7 @@ import { labReplayCommand } from "./kvlab/verbs/replay.ts";
 import { labRunCommand } from "./kvlab/verbs/run.ts";
 import { labTraceCommand } from "./kvlab/verbs/trace.ts";
 import { labViewCommand } from "./kvlab/verbs/view.ts";
+import { LAB_EXIT_TABLE } from "./shared/program/exit-codes.ts";
 import type { Program } from "./shared/program/program.ts";
 import { runProgram } from "./shared/program/program.ts";
 import { processTerminal } from "./shared/terminal/terminal.ts";

@@ -1,6 +1,5 @@
 import { resolve } from "node:path";
 import { equalBytes, toHex } from "../../core/base/bytes.ts";
-import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../core/base/program-error.ts";
 import { writeInherited } from "../../node/settings/inherited.ts";
 import { isForExisting } from "../../node/settings/node-file.ts";
@@ -127,7 +126,7 @@ async function addKeys(run: Run, file: string | undefined): Promise<Result> {
   await refuseOther(node);
   if (secretsPath(directory) !== undefined) {
     const message = `${directory} has keys already: they were left as they are`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "has_keys" });
+    throw new ProgramError(message, { reason: "unsafe", code: "has_keys" });
   }
   try {
     await writeSecretsOffline(resolve(directory), formatNodeKeys(keys));
@@ -146,5 +145,5 @@ async function refuseOther({ directory, name, identity }: NewNode): Promise<void
   const isSame = found.node === identity.node && equalBytes(found.clusterId, identity.clusterId);
   if (isSame) return;
   const message = `${directory} holds a node other than ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}: name the right directory, or a new one`;
-  throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "foreign" });
+  throw new ProgramError(message, { reason: "unsafe", code: "foreign" });
 }

@@ -1,6 +1,6 @@
-import type { ExitCode } from "../../core/base/exit-codes.ts";
 import { runNode } from "../../node/daemon/run-node.ts";
 import type { Command, Run } from "../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../shared/program/exit-codes.ts";
 import { configOf, SETTING_OPTIONS } from "../shared/settings/config-options.ts";
 import { initMissing } from "./init.ts";
 
@@ -31,5 +31,5 @@ async function makeAndStart(run: Run): Promise<ExitCode> {
     await initMissing({ ...run, args: run.args.with("listen", undefined) }, run.args.text("init"));
   }
   const { config } = await configOf(run);
-  return runNode(config, run.terminal);
+  return runNode(config, run.terminal, (reason) => process.exit(EXIT_CODES[reason]));
 }

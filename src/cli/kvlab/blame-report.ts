@@ -1,6 +1,6 @@
-import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import type { Sample } from "../../lab/blame.ts";
 import { formatTable } from "../../system/text/table.ts";
+import { EXIT_CODES } from "../shared/program/exit-codes.ts";
 import type { Result } from "../shared/program/result.ts";
 import { failureOf, type LabFailure } from "./failure.ts";
 import type { SeedOutcome } from "./seed.ts";

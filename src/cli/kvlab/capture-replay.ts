@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { AssertionError } from "../../core/base/assert.ts";
-import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../core/base/program-error.ts";
 import { VERSION } from "../../core/base/version.ts";
 import { type Replay, replay, replayableRecords } from "../../lab/capture/replay.ts";
@@ -9,6 +8,7 @@ import { readCapture } from "../../system/files/capture-file.ts";
 import { beginMs } from "../shared/capture/coverage.ts";
 import { groupOf, withGroup } from "../shared/capture/group-option.ts";
 import type { Run } from "../shared/program/command.ts";
+import { EXIT_CODES } from "../shared/program/exit-codes.ts";
 import type { Result } from "../shared/program/result.ts";
 
 const SEED_OPTIONS = ["from", "to", "width", "without", "shards", "scenario", "html", "trace"];
@@ -73,7 +73,7 @@ function replayed(part: Part, group: number): Replay {
     if (!(cause instanceof AssertionError)) throw cause;
     const { node, writer } = part.head;
     const message = `the checkpoint of ${node} does not fit this program (${cause.message}); replay it with the kvlab of ${writer}`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "capture", cause });
+    throw new ProgramError(message, { reason: "local", code: "capture", cause });
   }
 }
 

@@ -1,4 +1,3 @@
-import { EXIT_CODES, type ExitCode } from "../../core/base/exit-codes.ts";
 import { usageError } from "../../core/base/program-error.ts";
 import { protocolLines, requestLines } from "../../lab/capture/part-lines.ts";
 import type { Capture } from "../../node/recorder/capture.ts";
@@ -9,6 +8,7 @@ import { printable } from "../../system/text/key-text.ts";
 import { beginMs } from "../shared/capture/coverage.ts";
 import { groupOf, withGroup } from "../shared/capture/group-option.ts";
 import type { Run } from "../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../shared/program/exit-codes.ts";
 import { formatOf } from "../shared/program/output.ts";
 import { type AlignedLine, type LineSource, mergedLines, TraceReader } from "./trace-reader.ts";
 import { stretchOf, WHOLE_RUN } from "./transcript-options.ts";

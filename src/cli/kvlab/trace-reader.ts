@@ -1,6 +1,5 @@
 import type { ReadStream } from "node:fs";
 import { open } from "node:fs/promises";
-import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import { withLeaseLeft } from "../../lab/report/lease-left.ts";
 import { type HeaderLine, parseTraceLine, type TraceLine } from "../../node/recorder/trace-line.ts";
@@ -105,7 +104,7 @@ export class TraceReader {
   }
 
   #refusal(what: string): ProgramError {
-    return new ProgramError(`'${this.#path}' ${what}`, { exitCode: EXIT_CODES.local, code: "trace" });
+    return new ProgramError(`'${this.#path}' ${what}`, { reason: "local", code: "trace" });
   }
 }
 

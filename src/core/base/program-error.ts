@@ -1,8 +1,27 @@
-import type { ExitCode } from "./exit-codes.ts";
-import { EXIT_CODES } from "./exit-codes.ts";
+import type { ErrorCode, Failure } from "./errors.ts";
+
+/** What kind of failure it is. A program chooses its exit status by this. */
+export type Reason =
+  /** The answer is no: something is absent, or a condition does not hold. */
+  | "negative"
+  /** The input is wrong. */
+  | "usage"
+  /** The cluster did not answer. The work is certainly not done, or its outcome is unknown. */
+  | "notApplied"
+  | "unknown"
+  /** The cluster declines the work, or the work may cost data or the majority. */
+  | "refused"
+  | "unsafe"
+  /** A member, a directory or a file is damaged. */
+  | "unhealthy"
+  /** A file, socket or command of this machine has failed. */
+  | "local"
+  /** A lock or a leadership has ended. */
+  | "lost"
+  | "interrupted";
 
 export interface ProgramErrorOptions {
-  readonly exitCode: ExitCode;
+  readonly reason: Reason;
   /** For scripts, in snake case. */
   readonly code: string;
   /** Further fields of the JSON form. */
@@ -13,13 +32,13 @@ export interface ProgramErrorOptions {
 /** Ends a program with one line on stderr for each problem: what happened, why, and what to do. */
 export class ProgramError extends Error {
   override readonly name = "ProgramError";
-  readonly exitCode: ExitCode;
+  readonly reason: Reason;
   readonly code: string;
   readonly details: Readonly<Record<string, unknown>>;
 
   constructor(message: string, options: ProgramErrorOptions) {
     super(message, { cause: options.cause });
-    this.exitCode = options.exitCode;
+    this.reason = options.reason;
     this.code = options.code;
     this.details = options.details ?? {};
   }
@@ -35,12 +54,31 @@ export function notFound(
   code: "not_found" | "lease_not_found" = "not_found",
 ): ProgramError {
   return new ProgramError(what, {
-    exitCode: EXIT_CODES.negative,
+    reason: "negative",
     code,
     details: { outcome: "not_applied", retryable: false, ...details },
   });
 }
 
 export function usageError(message: string): ProgramError {
-  return new ProgramError(message, { exitCode: EXIT_CODES.usage, code: "usage" });
+  return new ProgramError(message, { reason: "usage", code: "usage" });
+}
+
+/** These codes are negative answers rather than errors. */
+const NEGATIVE_CODES: readonly ErrorCode[] = [
+  "condition_failed",
+  "fenced",
+  "lease_not_found",
+  "lease_exists",
+  "principal_not_found",
+  "principal_exists",
+];
+
+export function reasonOf(failure: Failure): Reason {
+  if (failure.outcome === "unknown") return "unknown";
+  if (failure.code === "bad_request") return "usage";
+  if (NEGATIVE_CODES.includes(failure.code)) return "negative";
+  if (failure.code === "unsafe") return "unsafe";
+  if (failure.code === "no_space") return "refused";
+  return failure.retryable ? "notApplied" : "refused";
 }

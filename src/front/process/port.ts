@@ -1,7 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import { formatEndpoint } from "../../client/endpoint-text.ts";
 import type { Intake } from "../../core/admission/intake.ts";
-import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address, Clock, Crypto, Random, Timers } from "../../core/base/seams.ts";
 import type { Log } from "../../node/runtime/log.ts";
@@ -43,6 +42,6 @@ export function bindFailure(
   return (error) => {
     const why = error.code === "EADDRINUSE" ? "the port is in use" : (error.code ?? error.message);
     const message = `cannot listen on ${formatEndpoint(address)} for ${callers}: ${why}; choose another with ${setting}, or set it to off`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "bind" });
+    throw new ProgramError(message, { reason: "local", code: "bind" });
   };
 }

@@ -3,7 +3,6 @@ import { Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { formatEndpoint } from "../../client/endpoint-text.ts";
 import { unreachable } from "../../core/base/assert.ts";
-import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Timer, Timers } from "../../core/base/seams.ts";
 import { loginKeysOf } from "../../front/etcd/server/login-token.ts";
@@ -174,7 +173,7 @@ export class FrontSupervisor {
         life.isListening = true;
         return this.#waiter?.onListening?.();
       case "failed":
-        life.problem = new ProgramError(message.reason, { exitCode: EXIT_CODES.local, code: message.code });
+        life.problem = new ProgramError(message.reason, { reason: "local", code: message.code });
         return void life.child.kill("SIGKILL");
       case "ask":
         life.figures = message.figures;
@@ -193,7 +192,7 @@ export class FrontSupervisor {
     const detail = lastWords.trim().replaceAll(/\s*\n\s*/g, " | ");
     const [code, what] = this.#setup.etcd === undefined ? ["http", "HTTP interface"] : ["etcd", "etcd door"];
     if (this.#waiter !== undefined) {
-      const options = { exitCode: EXIT_CODES.local, code };
+      const options = { reason: "local", code } as const;
       return this.#waiter.onEnd(
         problem ?? new ProgramError(`the ${what} did not start (${how}): ${detail}`, options),
       );

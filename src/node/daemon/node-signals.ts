@@ -1,5 +1,4 @@
 import { closeSync, openSync } from "node:fs";
-import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import { onSignals } from "../../system/processes/signals.ts";
 import type { Log } from "../runtime/log.ts";
 
@@ -8,7 +7,7 @@ export function stopSignal(): Promise<NodeJS.Signals> {
   let isStopping = false;
   return new Promise((resolve) => {
     onSignals(["SIGTERM", "SIGINT"], (signal) => {
-      if (isStopping) process.exit(EXIT_CODES.done);
+      if (isStopping) process.exit(0);
       isStopping = true;
       resolve(signal);
     });

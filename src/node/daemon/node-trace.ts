@@ -1,4 +1,3 @@
-import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import { TICK_MS } from "../../core/base/limits.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Clock, Crypto } from "../../core/base/seams.ts";
@@ -93,7 +92,7 @@ function open(path: string, options: ConstructorParameters<typeof TraceFile>[1])
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
     throw new ProgramError(`cannot write the trace '${path}': ${code}`, {
-      exitCode: EXIT_CODES.local,
+      reason: "local",
       code: "trace",
       cause: error,
     });

@@ -1,6 +1,5 @@
 import { formatEndpoint, isLoopback } from "../../client/endpoint-text.ts";
 import { toHex } from "../../core/base/bytes.ts";
-import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import { GROUP_ZERO } from "../../core/base/ids.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address, Fatal, Random } from "../../core/base/seams.ts";
@@ -82,8 +81,11 @@ interface Surroundings {
   err(text: string): void;
 }
 
+/** Ends the process of a node that must not start again. */
+type Exit = (reason: "removed" | "unhealthy") => never;
+
 /** Assembles a node and runs it until a signal ends the process. Rejects with a ProgramError if it cannot start. */
-export async function runNode(config: Config, terminal: Surroundings): Promise<never> {
+export async function runNode(config: Config, terminal: Surroundings, exit: Exit): Promise<never> {
   const clock = new SystemClock();
   const timers = new SystemTimers();
   const loop = new LoopDelays(timers, clock);
@@ -139,7 +141,7 @@ export async function runNode(config: Config, terminal: Surroundings): Promise<n
       localPrincipal,
       saveKeys: (changed) => writeSecrets(config.data_dir, formatNodeKeys(changed)),
       principalsFile: keys && principalsFile(config.data_dir, log),
-      retire: retirement(lastWords, config.data_dir),
+      retire: retirement(lastWords, config.data_dir, exit),
       fence: fencing(lastWords, config.data_dir),
     },
   );
@@ -171,7 +173,7 @@ async function finish({ log, output, records }: LastWords): Promise<never> {
   log("info", "stopped", {});
   output.handOver();
   // All work is done, and a native storage thread must not delay the exit.
-  process.exit(EXIT_CODES.done);
+  process.exit(0);
 }
 
 /** The disk and machine figures that the node polls from files. If a read fails, the node uses the previous value. */
@@ -258,13 +260,13 @@ async function bind(config: Config, { storage, member, keys, log }: Binding): Pr
     refuseLostKeys(config.data_dir, member, keys);
     if (config.name !== undefined && config.name !== member.name) {
       const message = `${config.data_dir} belongs to node ${member.name}, not to ${config.name}: name the right directory`;
-      throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "foreign" });
+      throw new ProgramError(message, { reason: "unsafe", code: "foreign" });
     }
     const address = config.listen ?? (keys === undefined ? member.address : everywhere(member));
     if (keys === undefined && !isLoopback(address)) {
       const message = `${address.host} is not a loopback address: with security: plain nothing is encrypted`;
       throw new ProgramError(`${message}; use 127.0.0.1 or ::1 in the cluster file`, {
-        exitCode: EXIT_CODES.usage,
+        reason: "usage",
         code: "config",
       });
     }
@@ -274,7 +276,7 @@ async function bind(config: Config, { storage, member, keys, log }: Binding): Pr
   } catch (error) {
     await storage.close();
     if (error instanceof BindError)
-      throw new ProgramError(error.message, { exitCode: EXIT_CODES.local, code: "bind", cause: error });
+      throw new ProgramError(error.message, { reason: "local", code: "bind", cause: error });
     throw error;
   }
 }
@@ -359,12 +361,12 @@ function failStop(lastWords: LastWords): Fatal {
  * Marks the directory as retired and exits with a status that prevents a restart. The mark is needed because each
  * start increments a counter: a stale copy that was refused once would look current the next time.
  */
-function retirement(lastWords: LastWords, directory: string): Retire {
+function retirement(lastWords: LastWords, directory: string, exit: Exit): Retire {
   return (why, reason) => {
     if (why === "removed") lastWords.log("warning", "removed", { reason });
     else logFatal(lastWords, reason, undefined);
     markRetired(directory, reason);
-    process.exit(why === "removed" ? EXIT_CODES.removed : EXIT_CODES.unhealthy);
+    return exit(why === "removed" ? why : "unhealthy");
   };
 }
 

@@ -4,7 +4,6 @@ import { z } from "zod";
 import { formatEndpoint, isLoopback, parseEndpoint } from "../../client/endpoint-text.ts";
 import { choiceOf } from "../../core/base/choice.ts";
 import { durationMs } from "../../core/base/duration.ts";
-import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import {
   ELECTION_TIMEOUT_MS,
   ELECTION_TIMEOUT_MS_MIN,
@@ -471,7 +470,7 @@ function configError(problems: readonly Problem[]): ProgramError {
   );
   const texts = ordered.map(({ text }) => text);
   return new ProgramError(texts.join("\n"), {
-    exitCode: EXIT_CODES.usage,
+    reason: "usage",
     code: "config",
     details: { problems: texts },
   });

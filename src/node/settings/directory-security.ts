@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../core/base/program-error.ts";
 import type { Member } from "../../core/paxos/membership/membership.ts";
 import { readPrivateFile } from "../../system/io/private-file.ts";
@@ -42,7 +41,7 @@ export function readNodeKeys(path: string): NodeKeys {
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
     throw new ProgramError(`the keys of this node are not usable: ${why}`, {
-      exitCode: EXIT_CODES.local,
+      reason: "local",
       code: "keys",
       cause: error,
     });
@@ -55,5 +54,5 @@ export function refuseLostKeys(directory: string, { name, key }: Member, keys: N
   const message =
     `${name} belongs to an encrypted cluster, and the file 'keys' in ${directory} is gone: put it back, or ` +
     "replace the node (kvadm member replace)";
-  throw new ProgramError(message, { exitCode: EXIT_CODES.unhealthy, code: "keys" });
+  throw new ProgramError(message, { reason: "unhealthy", code: "keys" });
 }

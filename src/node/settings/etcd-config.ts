@@ -1,5 +1,4 @@
 import { formatEndpoint, isLoopback, parseEndpoint } from "../../client/endpoint-text.ts";
-import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { NO_CERTIFICATE_ADVICE, type TlsPaths } from "./tls-config.ts";
@@ -90,7 +89,7 @@ export function etcdOf(
 }
 
 function problem(message: string): ProgramError {
-  return new ProgramError(message, { exitCode: EXIT_CODES.usage, code: "config" });
+  return new ProgramError(message, { reason: "usage", code: "config" });
 }
 
 /** The URL that etcd's clients are given. A door that listens everywhere is on the host of its `member`. */

@@ -1,5 +1,4 @@
 import { isLoopback, parseEndpoint } from "../../client/endpoint-text.ts";
-import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { NO_CERTIFICATE_ADVICE, type TlsPaths } from "./tls-config.ts";
@@ -92,5 +91,5 @@ export function httpOf(
 }
 
 function listenProblem(rule: string): ProgramError {
-  return new ProgramError(`http.listen: ${rule}`, { exitCode: EXIT_CODES.usage, code: "config" });
+  return new ProgramError(`http.listen: ${rule}`, { reason: "usage", code: "config" });
 }

@@ -6,7 +6,6 @@ import {
   type X509Certificate,
 } from "node:crypto";
 import { join } from "node:path";
-import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import { subjectOf } from "../../core/kv/access/certified.ts";
 import { certificatesIn, expiryDayOf, expiryMsOf, isExpired, isSignedBy } from "../io/certificates.ts";
@@ -139,5 +138,5 @@ function parsed<Value>(parse: () => Value, flaw: string): Value {
 }
 
 function problem(message: string, cause?: unknown): ProgramError {
-  return new ProgramError(message, { exitCode: EXIT_CODES.local, code: "tls", cause });
+  return new ProgramError(message, { reason: "local", code: "tls", cause });
 }

@@ -1,7 +1,6 @@
 import { createPrivateKey } from "node:crypto";
 import { readFileSync, type Stats, statSync } from "node:fs";
 import { createSecureContext } from "node:tls";
-import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import { TextError, Utf8Converter } from "../../core/base/saved-text.ts";
 import { certificatesIn, expiryDayOf, isExpired } from "../io/certificates.ts";
@@ -104,5 +103,5 @@ function bytesOf(path: string): Buffer {
 }
 
 export function tlsProblem(message: string, cause?: unknown): ProgramError {
-  return new ProgramError(message, { exitCode: EXIT_CODES.local, code: "tls", cause });
+  return new ProgramError(message, { reason: "local", code: "tls", cause });
 }

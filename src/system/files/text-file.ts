@@ -1,6 +1,5 @@
 import { createReadStream } from "node:fs";
-import { EXIT_CODES, type ExitCode } from "../../core/base/exit-codes.ts";
-import { ProgramError, usageError } from "../../core/base/program-error.ts";
+import { ProgramError, type Reason, usageError } from "../../core/base/program-error.ts";
 import { savedText, TextError } from "../../core/base/saved-text.ts";
 
 /** How much of one kind of input may be held in memory. */
@@ -8,8 +7,8 @@ export interface InputKind {
   /** For messages: `a value`. */
   readonly name: string;
   readonly bytesMax: number;
-  /** The status for more than that; by default a usage error. */
-  readonly exitCode?: ExitCode;
+  /** The reason for more than that; by default a usage error. */
+  readonly reason?: Reason;
   /** What to do if the file cannot be read. */
   readonly advice?: string;
 }
@@ -26,7 +25,7 @@ export async function* filePieces(
     yield* createReadStream(path);
   } catch (cause) {
     const message = `cannot read '${path}': ${(cause as NodeJS.ErrnoException).code ?? "unreadable"}; ${advice}`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause });
+    throw new ProgramError(message, { reason: "local", code: "file", cause });
   }
 }
 
@@ -69,9 +68,9 @@ export function textIn(bytes: Uint8Array, name: string): string {
 }
 
 function readWhole(pieces: AsyncIterable<Uint8Array>, source: string, kind: InputKind): Promise<Uint8Array> {
-  const { name, bytesMax, exitCode = EXIT_CODES.usage } = kind;
+  const { name, bytesMax, reason = "usage" } = kind;
   const message = `${source} is too large: the limit for ${name} is ${bytesMax} bytes`;
-  return joinedUpTo(pieces, bytesMax, () => new ProgramError(message, { exitCode, code: "too_large" }));
+  return joinedUpTo(pieces, bytesMax, () => new ProgramError(message, { reason, code: "too_large" }));
 }
 
 /** Joins the pieces. Rejects with `tooLarge` as soon as they have more than `bytesMax`. */

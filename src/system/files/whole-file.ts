@@ -1,7 +1,6 @@
 import { existsSync } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
-import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 
 /** Only the owner may read the file, which may hold all the data. */
@@ -74,7 +73,7 @@ function partPathOf(path: string): string {
 export function refuseExisting(path: string): void {
   if (!existsSync(path)) return;
   const message = `'${path}' already exists: name another file, or replace it with --force`;
-  throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file_exists" });
+  throw new ProgramError(message, { reason: "local", code: "file_exists" });
 }
 
 /** Runs `act`, and converts its failure to a program error about writing `path`. */
@@ -86,7 +85,7 @@ export async function local<T>(path: string, act: () => Promise<T>): Promise<T> 
     throw new ProgramError(
       `cannot write '${path}': ${reason}; choose a writable location with enough space`,
       {
-        exitCode: EXIT_CODES.local,
+        reason: "local",
         code: "file",
         cause: error,
       },

@@ -1,14 +1,11 @@
 import { type ChildProcess, fork, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { constants } from "node:os";
-import type { ExitCode } from "../../core/base/exit-codes.ts";
-import { EXIT_CODES, passedOn } from "../../core/base/exit-codes.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import { bootMs } from "../io/system-clock.ts";
 import { SystemTimers } from "../io/system-timers.ts";
 import type { GuardOrder, GuardReady, GuardReport } from "./held-guard.ts";
 import { MARKS_VARIABLE } from "./held-processes.ts";
-import type { EndSignals } from "./signals.ts";
+import { type EndSignals, type ShellStatus, statusOf } from "./signals.ts";
 
 /** The longest interval between checks of the lease's remaining time. */
 const LOOK_MS_MAX = 1_000;
@@ -31,8 +28,7 @@ export interface HeldCommand {
 }
 
 export interface HeldEnd {
-  /** The command's exit status, as a shell would give it. */
-  readonly status: ExitCode;
+  readonly status: ShellStatus;
   /** Whether it was ended because its lease was not confirmed in time. */
   readonly isOverdue: boolean;
   /** The processes that it left running and that were terminated. */
@@ -93,7 +89,7 @@ async function runGuarded(command: HeldCommand, { guard, mark, tell }: Guard): P
 }
 
 function notStarted({ interruption }: HeldCommand): HeldEnd {
-  return { status: interruption.status ?? EXIT_CODES.done, isOverdue: false, leftovers: [] };
+  return { status: interruption.status ?? statusOf(0), isOverdue: false, leftovers: [] };
 }
 
 function started({ words, environment }: HeldCommand, mark: string): ChildProcess {
@@ -131,7 +127,7 @@ function answerOf<Answer extends GuardReady | GuardReport>(
     const fail = (why: string): void =>
       reject(
         new ProgramError(`the command's guard process ended early: ${why}`, {
-          exitCode: EXIT_CODES.local,
+          reason: "local",
           code: "command",
         }),
       );
@@ -140,14 +136,14 @@ function answerOf<Answer extends GuardReady | GuardReport>(
   });
 }
 
-function ended(child: ChildProcess, program: string): Promise<ExitCode> {
+function ended(child: ChildProcess, program: string): Promise<ShellStatus> {
   return new Promise((resolve, reject) => {
     child.once("error", (error: NodeJS.ErrnoException) => {
       const message = `cannot run '${program}': ${error.code ?? error.message}`;
-      reject(new ProgramError(message, { exitCode: EXIT_CODES.local, code: "command", cause: error }));
+      reject(new ProgramError(message, { reason: "local", code: "command", cause: error }));
     });
     child.once("exit", (status, signal) => {
-      resolve(passedOn(signal === null ? (status ?? 0) : 128 + constants.signals[signal]));
+      resolve(statusOf(signal ?? status ?? 0));
     });
   });
 }

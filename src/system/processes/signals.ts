@@ -1,5 +1,8 @@
 import { constants } from "node:os";
-import { type ExitCode, passedOn } from "../../core/base/exit-codes.ts";
+
+declare const brand: unique symbol;
+/** How a process has ended, as a shell reports it. */
+export type ShellStatus = number & { readonly [brand]: "ShellStatus" };
 
 /** The signals that ask a process to exit. A terminal sends SIGHUP when it is closed. */
 export const END_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
@@ -17,9 +20,9 @@ export function onSignals<Name extends NodeJS.Signals>(
   };
 }
 
-/** The exit status that a shell reports for a process killed by this signal. */
-function statusOf(name: NodeJS.Signals): ExitCode {
-  return passedOn(128 + constants.signals[name]);
+/** `end` is the status with which the process exited, or the signal that killed it. */
+export function statusOf(end: number | NodeJS.Signals): ShellStatus {
+  return (typeof end === "number" ? end : 128 + constants.signals[end]) as ShellStatus;
 }
 
 /**
@@ -44,7 +47,7 @@ export class EndSignals {
   }
 
   /** The exit status for the first signal, if one has come. */
-  get status(): ExitCode | undefined {
+  get status(): ShellStatus | undefined {
     return this.#first === undefined ? undefined : statusOf(this.#first);
   }
 

@@ -4,15 +4,15 @@ import { groupOf, type ShardMap } from "../../core/kv/shards/map.ts";
 import { type Scope, SHARD_COUNT, type ShardSet, shardBit, shardsIn } from "../../core/kv/shards/shard.ts";
 import { showKey } from "./key-text.ts";
 
-/** Reads `0-99,512`. Throws a usage error. */
-export function parseShards(text: string): ShardSet {
+/** Reads `0-99,512`. Throws a usage error that begins with `name`. */
+export function parseShards(text: string, name: string): ShardSet {
   let shards = 0n;
   for (const part of text.split(",")) {
     const [, from, to = from] = /^(\d+)(?:-(\d+))?$/.exec(part) ?? [];
     const [first, last] = [Number(from), Number(to)];
     if (!(first <= last && last < SHARD_COUNT))
       throw usageError(
-        `--shards: '${part}' is not a shard or range from 0 to ${SHARD_COUNT - 1}; write 0-99,512`,
+        `${name}: '${part}' is not a shard or range from 0 to ${SHARD_COUNT - 1}; write 0-99,512`,
       );
     shards |= shardBit(last + 1) - shardBit(first);
   }

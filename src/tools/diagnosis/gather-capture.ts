@@ -1,6 +1,5 @@
 import type { Client } from "../../client/client.ts";
 import { KvdError } from "../../core/base/errors.ts";
-import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import {
   type BlockEntry,
@@ -57,7 +56,7 @@ export async function gatherCapture(
   if (parts.length === 0 || clusterId === undefined) {
     const reasons = missing.map(({ node, reason }) => `${node}: ${reason}`).join("; ");
     throw new ProgramError(`no member has sent its recording (${reasons}); see the setting recorder.memory`, {
-      exitCode: EXIT_CODES.unhealthy,
+      reason: "unhealthy",
       code: "no_recording",
     });
   }

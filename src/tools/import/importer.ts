@@ -2,8 +2,7 @@ import { createHash } from "node:crypto";
 import type { Client } from "../../client/client.ts";
 import type { FencedOptions, PutOptions } from "../../client/options.ts";
 import { hasCode, KvdError } from "../../core/base/errors.ts";
-import { EXIT_CODES, exitCodeOf } from "../../core/base/exit-codes.ts";
-import { ProgramError } from "../../core/base/program-error.ts";
+import { ProgramError, reasonOf } from "../../core/base/program-error.ts";
 import { invalidKeyReason, invalidValueReason } from "../../core/kv/arguments/invalid-reasons.ts";
 import { jsonBytes, showKey } from "../../system/text/key-text.ts";
 import type { Entry } from "./entry.ts";
@@ -165,8 +164,10 @@ export class Importer {
     const held = this.#pretended.get(digestOf(key)) ?? (await this.#heldAt(key));
     if (held?.digest !== digestOf(value)) {
       const advice = "--overwrite replaces it, --if-absent leaves it";
-      const exitCode = EXIT_CODES.negative;
-      throw new ProgramError(`already exists with another value; ${advice}`, { exitCode, code: "conflict" });
+      throw new ProgramError(`already exists with another value; ${advice}`, {
+        reason: "negative",
+        code: "conflict",
+      });
     }
     if (held.expires === (ttlMs !== undefined)) return;
     const stays = held.expires ? "will still expire" : "stays permanent";
@@ -195,15 +196,15 @@ function located(error: unknown, key: Uint8Array, position: string): unknown {
   const [unit = "line", number] = position.split(" ");
   const details = { [unit]: Number(number), ...jsonBytes("key", key) };
   if (error instanceof ProgramError) {
-    const { exitCode, code, message } = error;
-    return new ProgramError(`${where} ${message}`, { exitCode, code, details, cause: error });
+    const { reason, code, message } = error;
+    return new ProgramError(`${where} ${message}`, { reason, code, details, cause: error });
   }
   if (!(error instanceof KvdError)) return error;
   const { failure } = error;
   const { code, outcome, retryable } = failure;
   const advice = retryable ? "; run the import again to continue" : "";
   return new ProgramError(`${where}: ${failure.message}${advice}`, {
-    exitCode: exitCodeOf(failure),
+    reason: reasonOf(failure),
     code,
     details: { ...details, outcome, retryable },
     cause: error,

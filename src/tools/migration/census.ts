@@ -1,4 +1,3 @@
-import { EXIT_CODES } from "../../core/base/exit-codes.ts";
 import { EXPIRIES_MAX, LEASE_KEYS_MAX } from "../../core/base/limits.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import { invalidKeyReason, invalidValueReason } from "../../core/kv/arguments/invalid-reasons.ts";
@@ -59,5 +58,5 @@ export function sizeProblem({ key, value }: Pick<KeyValue, "key" | "value">): st
 
 function misfit(lines: readonly string[]): ProgramError {
   const advice = "nothing was copied; delete or change these in etcd, and begin again";
-  return new ProgramError([...lines, advice].join("\n"), { exitCode: EXIT_CODES.refused, code: "too_large" });
+  return new ProgramError([...lines, advice].join("\n"), { reason: "refused", code: "too_large" });
 }

@@ -17,7 +17,7 @@ function errorOf(text: string | undefined, more: Partial<ConfigSources> = {}): s
   try {
     load(text, more);
   } catch (error) {
-    if (error instanceof ProgramError && error.exitCode === 2) return error.message;
+    if (error instanceof ProgramError && error.reason === "usage") return error.message;
     throw error;
   }
   return "no error";
@@ -298,7 +298,7 @@ t.test("HTTP settings are checked with the default of http.auth", async (t) => {
   t.match(errorOf(`${everywhere}${tls}security: plain\n`), /with http\.auth: off/);
   const { http } = load(`${everywhere}${tls}security: auto\n`).config;
   t.match(httpOf(http, true), { auth: "token" });
-  t.throws(() => httpOf(http, false), { exitCode: 2, message: /has no keys.* only on loopback/ });
+  t.throws(() => httpOf(http, false), { reason: "usage", message: /has no keys.* only on loopback/ });
 });
 
 t.test("the variables of a Kubernetes Service are no mistakes", async (t) => {

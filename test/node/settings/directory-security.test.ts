@@ -20,7 +20,7 @@ const configured = (security?: string) => {
 };
 
 t.test("without keys a node is plain only when that was said", async (t) => {
-  t.throws(() => keysOf(configured()), { exitCode: 2, message: /security is not set.* has no keys/ });
+  t.throws(() => keysOf(configured()), { reason: "usage", message: /security is not set.* has no keys/ });
   t.throws(() => keysOf(configured()), /if this node ran before, check that its disk is mounted/);
   mkdirSync(join(dir, "log"));
   t.throws(() => keysOf(configured()), /kvadm cluster secure/);
@@ -34,14 +34,14 @@ t.test("a directory with keys is encrypted, and never plain", async (t) => {
   t.same(keysOf(configured()), KEYS);
   t.same(keysOf(configured("auto")), KEYS);
   t.throws(() => keysOf(configured("plain")), {
-    exitCode: 2,
+    reason: "usage",
     message: /has keys.*take 'security: plain' out/,
   });
   chmodSync(file, 0o604);
-  t.throws(() => keysOf(configured()), { exitCode: 9, message: /chmod o=/ });
+  t.throws(() => keysOf(configured()), { reason: "local", message: /chmod o=/ });
   chmodSync(file, 0o600);
   writeFileSync(file, "");
-  t.throws(() => keysOf(configured()), { exitCode: 9, message: /not usable/ });
+  t.throws(() => keysOf(configured()), { reason: "local", message: /not usable/ });
 });
 
 const [MEMBER] = membershipOf(1).members;
@@ -50,7 +50,10 @@ t.test("a member that others know by its key does not start without it", async (
   t.ok(MEMBER);
   if (MEMBER === undefined) return;
   const keyed = { ...MEMBER, key: KEYS.pairs[0]?.publicKey ?? random.bytes(32) };
-  t.throws(() => refuseLostKeys(dir, keyed, undefined), { exitCode: 7, message: /'keys' in .* is gone/ });
+  t.throws(() => refuseLostKeys(dir, keyed, undefined), {
+    reason: "unhealthy",
+    message: /'keys' in .* is gone/,
+  });
   t.doesNotThrow(() => refuseLostKeys(dir, keyed, KEYS));
   t.doesNotThrow(() => refuseLostKeys(dir, MEMBER, undefined));
 });

@@ -50,5 +50,5 @@ t.test("the node's certificate serves beyond loopback only, and http.tls goes be
   t.equal(httpOf(httpConfig(loopback), true, shared)?.tls, undefined);
   const own = httpOf(httpConfig({ ...everywhere, ...files }), true, shared);
   t.same(own?.tls, { cert: "c.pem", key: "k.pem", ca: "tls.pem" });
-  t.throws(() => httpOf(httpConfig(everywhere), true), { exitCode: 2, message: /kvadm cert renew/ });
+  t.throws(() => httpOf(httpConfig(everywhere), true), { reason: "usage", message: /kvadm cert renew/ });
 });

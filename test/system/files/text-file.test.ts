@@ -14,11 +14,11 @@ t.test("an unreadable file is refused with name, line, cause and advice", async 
   t.equal(await readText(file, KIND), "a: 1\n");
   writeFileSync(file, Buffer.from("a: 1\npath: donn\xe9es\n", "latin1"));
   await t.rejects(readText(file, KIND), {
-    exitCode: 2,
+    reason: "usage",
     message: /saved:2: not UTF-8: the byte 0xe9 .* save the text as UTF-8/,
   });
   await t.rejects(readText(join(dir, "none"), { ...KIND, advice: "make it" }), {
-    exitCode: 9,
+    reason: "local",
     message: /none': ENOENT; make it/,
   });
   t.throws(() => textIn(Buffer.of(0xff), "standard input"), { message: /^standard input:1: / });

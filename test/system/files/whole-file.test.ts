@@ -30,7 +30,7 @@ t.test("an abandoned write leaves no file, and keeps the old one", async (t) => 
 });
 
 t.test("a file is replaced only on request, even if it appears during the write", async (t) => {
-  await t.rejects(WholeFile.create(path, false), { exitCode: 9, code: "file_exists" });
+  await t.rejects(WholeFile.create(path, false), { reason: "local", code: "file_exists" });
   const replacing = await WholeFile.create(path, true);
   await replacing.write(BYTES);
   await replacing.finish();
@@ -46,7 +46,7 @@ t.test("a file is replaced only on request, even if it appears during the write"
 
 t.test("a place that cannot be written to is named", async (t) => {
   await t.rejects(WholeFile.create(join(dir, "none", "file"), false), {
-    exitCode: 9,
+    reason: "local",
     message: /cannot write '.*none\/file': ENOENT/,
   });
 });

@@ -14,5 +14,5 @@ t.test("paths with shell syntax or invisible characters are refused", async (t) 
     ["“/srv/kvd”", /remove the quotes/],
     ["C:\\kvd", /write it as \/srv\/kvd/],
   ] as const)
-    t.throws(() => checkedPath(path, "--dir"), { exitCode: 2, message: says }, path);
+    t.throws(() => checkedPath(path, "--dir"), { reason: "usage", message: says }, path);
 });

@@ -115,7 +115,7 @@ t.test("ambiguous input is refused with its position and advice", async (t) => {
     [`[${"1,".repeat(4_000_001)}1]`, /more than 4000000 fields/],
     ["A=1\nB\n", /line 2 is not NAME=VALUE/],
   ] as const)
-    await t.rejects(read(text), { exitCode: 2, message: says }, text.slice(0, 80));
+    await t.rejects(read(text), { reason: "usage", message: says }, text.slice(0, 80));
 });
 
 t.test("a format can be insisted on", async (t) => {

@@ -71,7 +71,7 @@ t.test("a key with another value is kept, replaced, or stops it with line and ke
   const entries = [entry("a", "1"), entry("b", "2")];
   await t.rejects(imported(store, entries, "same"), {
     message: /^line 2: b already exists with another/,
-    exitCode: 1,
+    reason: "negative",
   });
   t.same(await imported(store, entries, "if-absent"), { put: 0, kept: 2, leased: 0 });
   t.equal(String(store.values.get("b")), "other");
@@ -107,6 +107,6 @@ t.test("many puts wait at a time, and never more than a bound; a failure names i
   store.failing = "k77";
   await t.rejects(imported(store, many, "overwrite"), {
     message: "line 78: k77: time is up; run the import again to continue",
-    exitCode: 4,
+    reason: "unknown",
   });
 });

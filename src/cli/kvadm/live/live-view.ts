@@ -1,9 +1,9 @@
 import { KvdError } from "../../../core/base/errors.ts";
-import type { ExitCode } from "../../../core/base/exit-codes.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
 import type { Suspension } from "../../../system/processes/signals.ts";
 import { EndSignals, onSignals, onSuspend } from "../../../system/processes/signals.ts";
+import type { ExitCode } from "../../shared/program/exit-codes.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import type { Terminal } from "../../shared/terminal/terminal.ts";
 import { ENTER_SCREEN, LEAVE_SCREEN, repainted } from "./screen.ts";
 

@@ -1,5 +1,4 @@
 import type { Client } from "../../../client/client.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Member } from "../../../core/paxos/membership/membership.ts";
 import type { MembersView } from "../../../core/wire/member-messages.ts";
@@ -18,7 +17,7 @@ export function memberOfView({ membership }: MembersView, name: string): Member 
   const member = membership.members.find((one) => one.name === name);
   if (member !== undefined) return member;
   throw new ProgramError(`${name} is no longer a member`, {
-    exitCode: EXIT_CODES.negative,
+    reason: "negative",
     code: "no_member",
   });
 }
@@ -51,5 +50,5 @@ async function stateOf(client: Client, name: string): Promise<string> {
 
 function lateError(name: string): ProgramError {
   const message = `${name} has no vote yet; it gets one when it has caught up: kvadm member ls`;
-  return new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "timeout" });
+  return new ProgramError(message, { reason: "notApplied", code: "timeout" });
 }

@@ -1,4 +1,3 @@
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { yesOrNo } from "../../../core/base/yes-no.ts";
 import type { MembersView } from "../../../core/wire/member-messages.ts";
@@ -52,5 +51,5 @@ export async function confirmHalfDone(run: Run, view: MembersView, replacement: 
   }
   const line = await terminal.ask(`${doubt}: remove ${old}? [y/N] `);
   if (yesOrNo(line) === true) return;
-  throw new ProgramError("nothing was changed", { exitCode: EXIT_CODES.usage, code: "not_confirmed" });
+  throw new ProgramError("nothing was changed", { reason: "usage", code: "not_confirmed" });
 }

@@ -1,6 +1,5 @@
 import { mkdir, open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { makeDirectories } from "../../../tools/dev/make-directories.ts";
 
@@ -40,7 +39,7 @@ async function refuseFull(directory: string): Promise<void> {
   if (names.length === 0) return;
   const example = names.find((name) => !name.startsWith(".")) ?? names[0];
   const message = `'${directory}' is not empty (${example}): name another directory; existing files are never overwritten`;
-  throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "exists" });
+  throw new ProgramError(message, { reason: "local", code: "exists" });
 }
 
 async function syncDirectory(path: string): Promise<void> {
@@ -53,5 +52,5 @@ function cannotWrite(path: string, cause: unknown): ProgramError {
   const reason =
     (cause as NodeJS.ErrnoException).code ?? (cause instanceof Error ? cause.message : "unknown error");
   const message = `cannot write to '${path}': ${reason}; choose a writable location with enough space`;
-  return new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause });
+  return new ProgramError(message, { reason: "local", code: "file", cause });
 }

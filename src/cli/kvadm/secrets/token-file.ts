@@ -1,5 +1,4 @@
 import { rename, rm, writeFile } from "node:fs/promises";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 
 /** Only its owner may read it. */
@@ -41,12 +40,11 @@ async function write(path: string, token: string): Promise<void> {
 
 function cannotWrite(path: string, cause: unknown): ProgramError {
   const errno = (cause as NodeJS.ErrnoException).code ?? "unknown error";
-  const exitCode = EXIT_CODES.local;
   return errno === "EEXIST"
     ? new ProgramError(`'${path}' exists already; remove it or name another`, {
-        exitCode,
+        reason: "local",
         code: "exists",
         cause,
       })
-    : new ProgramError(`cannot write '${path}': ${errno}`, { exitCode, code: "file", cause });
+    : new ProgramError(`cannot write '${path}': ${errno}`, { reason: "local", code: "file", cause });
 }

@@ -1,4 +1,3 @@
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import type { NodeId } from "../../../core/base/ids.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { yesOrNo } from "../../../core/base/yes-no.ts";
@@ -119,7 +118,7 @@ async function confirm({ terminal }: Run, edit: Edit): Promise<void> {
   if (!terminal.isInteractive)
     throw usageError("nothing was changed: without a terminal, this plan needs --yes");
   if (yesOrNo(await terminal.ask("go on? [y/N] ")) !== true)
-    throw new ProgramError("nothing was changed", { exitCode: EXIT_CODES.usage, code: "not_confirmed" });
+    throw new ProgramError("nothing was changed", { reason: "usage", code: "not_confirmed" });
 }
 
 /** Runs a plan with the size from `--size`, and refuses it if too few nodes answer for its new groups. */

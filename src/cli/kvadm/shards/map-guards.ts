@@ -1,4 +1,3 @@
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { GROUP_ZERO } from "../../../core/base/ids.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { ShardMap } from "../../../core/kv/shards/map.ts";
@@ -54,5 +53,5 @@ function namesOf(nodes: readonly { readonly name: string }[]): string {
 }
 
 export function unsafe(message: string): ProgramError {
-  return new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "unsafe" });
+  return new ProgramError(message, { reason: "unsafe", code: "unsafe" });
 }

@@ -1,6 +1,5 @@
 import type { Client } from "../../../client/client.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import {
   hasSwitched,
@@ -102,7 +101,7 @@ export async function awaitMoves(run: Run, client: Client, start: ShardMap): Pro
   }
   const reason = obstacle?.text ?? "the shards are still moving; kvadm shard ls shows how far they are";
   const message = `the map is changed, but ${reason}`;
-  throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "timeout" });
+  throw new ProgramError(message, { reason: "notApplied", code: "timeout" });
 }
 
 /** Undefined while home does not answer. */

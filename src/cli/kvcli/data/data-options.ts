@@ -14,7 +14,6 @@ import type { FreshAnswer } from "../../../client/replies.ts";
 import { EMPTY_BYTES, prefixEnd } from "../../../core/base/bytes.ts";
 import { choiceOf } from "../../../core/base/choice.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { invalidKeyReason } from "../../../core/kv/arguments/invalid-reasons.ts";
@@ -242,7 +241,7 @@ export function pageOf(
   };
 }
 
-const VALUE: InputKind = { name: "a value", bytesMax: VALUE_BYTES_MAX, exitCode: EXIT_CODES.refused };
+const VALUE: InputKind = { name: "a value", bytesMax: VALUE_BYTES_MAX, reason: "refused" };
 
 /** The bytes of a value as it was typed: the text itself, stdin for `-`, or a file's content for `@FILE`. */
 export async function readValue(run: Run, text: string): Promise<Uint8Array> {

@@ -1,9 +1,9 @@
-import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { type Past, reachText } from "../../../tools/kube/past/history.ts";
 import { selectorOf } from "../../../tools/kube/past/registry.ts";
 import { type Entry, summaryOf, type TimedChange, visitTimeline } from "../../../tools/kube/past/timeline.ts";
 import type { Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printForPeople, printResult } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { momentOption } from "../../shared/syntax/moment-option.ts";

@@ -1,8 +1,8 @@
 import { hasCode } from "../../../core/base/errors.ts";
-import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
 import { differencesOf } from "../../../tools/kube/files/file-objects.ts";
 import { selectorOf } from "../../../tools/kube/past/registry.ts";
 import type { Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printForPeople, printResult } from "../../shared/program/output.ts";
 import { changeJson, changeText, tellingOf } from "./change-lines.ts";
 import { inRegistry, typedOf } from "./registry-job.ts";

@@ -1,4 +1,3 @@
-import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
 import { notFound, usageError } from "../../../core/base/program-error.ts";
 import { fullLabelOf, isTransient } from "../../../tools/kube/objects/names.ts";
 import { shownObject, storedText, visible } from "../../../tools/kube/objects/object-text.ts";
@@ -6,6 +5,7 @@ import { objectIn, readStored } from "../../../tools/kube/objects/stored-object.
 import { type KeyReader, objectsOf, selectorOf } from "../../../tools/kube/past/registry.ts";
 import { labelTestOf } from "../../../tools/kube/past/scope.ts";
 import type { Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
 import { showingOf } from "./decoded.ts";
 import {

@@ -1,4 +1,3 @@
-import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { manifestsIn } from "../../../tools/kube/files/file-objects.ts";
 import { fullLabelOf } from "../../../tools/kube/objects/names.ts";
@@ -28,6 +27,7 @@ import {
 import type { Cluster, KeyReader, Registry } from "../../../tools/kube/past/registry.ts";
 import { type Scope, scopeOf } from "../../../tools/kube/past/scope.ts";
 import type { Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { momentOption } from "../../shared/syntax/moment-option.ts";

@@ -2,7 +2,6 @@ import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import type { KeysOptions, PastPoint } from "../../../client/options.ts";
 import type { Restore } from "../../../client/past/restore.ts";
 import { formatRevisions } from "../../../client/past/revisions.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { yesOrNo } from "../../../core/base/yes-no.ts";
 import { showKey } from "../../../system/text/key-text.ts";
@@ -49,7 +48,7 @@ export async function confirmRestore({ args, terminal }: Run, things: string): P
     return;
   const advice = terminal.isInteractive ? "" : ": without a terminal, a restore needs --yes";
   throw new ProgramError(`nothing was changed${advice}`, {
-    exitCode: EXIT_CODES.usage,
+    reason: "usage",
     code: "not_confirmed",
   });
 }

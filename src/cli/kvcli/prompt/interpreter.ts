@@ -1,12 +1,12 @@
 import { durationMs } from "../../../core/base/duration.ts";
-import type { ExitCode } from "../../../core/base/exit-codes.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import { showKey } from "../../../system/text/key-text.ts";
 import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import { reportError } from "../../shared/program/error-report.ts";
+import type { ExitCode } from "../../shared/program/exit-codes.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import type { Program } from "../../shared/program/program.ts";
 import { runProgram } from "../../shared/program/program.ts";
 import { interrupted } from "../../shared/session/session.ts";
@@ -137,7 +137,7 @@ export class Interpreter {
     if (printed !== undefined && forms.some((form) => form.equals(printed))) return;
     const got = printed === undefined ? "too much to compare" : `'${showKey(printed)}'`;
     throw new ProgramError(`expected '${showKey(value)}', but the previous command printed ${got}`, {
-      exitCode: EXIT_CODES.negative,
+      reason: "negative",
       code: "not_as_expected",
     });
   }

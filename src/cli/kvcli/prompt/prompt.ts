@@ -1,10 +1,10 @@
 import { createInterface, type Interface, type Key } from "node:readline";
 import { choiceOf } from "../../../core/base/choice.ts";
-import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { yesOrNo } from "../../../core/base/yes-no.ts";
 import { Arguments } from "../../shared/program/command.ts";
 import { reportError } from "../../shared/program/error-report.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import type { Program } from "../../shared/program/program.ts";
 import { OUTPUT_FORMATS } from "../../shared/program/result.ts";
 import type { SharedClients } from "../../shared/session/shared-clients.ts";

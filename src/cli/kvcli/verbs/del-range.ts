@@ -1,12 +1,12 @@
 import type { Options } from "yargs";
 import type { Client } from "../../../client/client.ts";
 import type { DeleteRangeOptions, IntervalOptions, Revisions } from "../../../client/options.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { yesOrNo } from "../../../core/base/yes-no.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { print } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
@@ -135,7 +135,7 @@ async function confirm(run: Run, client: Client, options: DeleteRangeOptions): P
   const found = await held(client, options);
   const line = await run.terminal.ask(`delete ${describe(found)}? [y/N] `);
   if (yesOrNo(line) !== true) {
-    throw new ProgramError("nothing was deleted", { exitCode: EXIT_CODES.usage, code: "not_confirmed" });
+    throw new ProgramError("nothing was deleted", { reason: "usage", code: "not_confirmed" });
   }
   if (options.limit !== undefined || found.count > SLOT_KEYS_MAX) return options;
   return { ...options, expectedCount: found.count };

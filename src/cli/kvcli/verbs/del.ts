@@ -2,10 +2,10 @@ import type { Client } from "../../../client/client.ts";
 import type { WriteOptions } from "../../../client/options.ts";
 import type { DeleteReply } from "../../../client/replies.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { EXIT_CODES, exitCodeOf } from "../../../core/base/exit-codes.ts";
-import { ProgramError, READ_AGAIN, usageError } from "../../../core/base/program-error.ts";
+import { ProgramError, READ_AGAIN, reasonOf, usageError } from "../../../core/base/program-error.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
@@ -78,7 +78,7 @@ async function deleteOne({ client, key, options, isAlone }: DeleteOne): Promise<
     const { failure, requestId } = error;
     const outcome = failure.outcome === "unknown" ? "outcome unknown: " : "";
     throw new ProgramError(`${showKey(key)}: ${outcome}${failure.message}${adviceFor(error)}`, {
-      exitCode: exitCodeOf(failure),
+      reason: reasonOf(failure),
       code: failure.code,
       details: {
         ...jsonBytes("key", key),

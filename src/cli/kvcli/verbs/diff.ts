@@ -1,12 +1,12 @@
 import type { Diff } from "../../../client/past/diff.ts";
 import { formatRevisions } from "../../../client/past/revisions.ts";
 import type { Difference } from "../../../client/replies.ts";
-import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
 import { MOMENT_FORMS } from "../../../core/base/moment.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { textOf } from "../../../system/text/word-bytes.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printForPeople, printResult, tableText } from "../../shared/program/output.ts";
 import type { Result, Text } from "../../shared/program/result.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";

@@ -1,8 +1,8 @@
-import type { ExitCode } from "../../../core/base/exit-codes.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import type { RangeItem } from "../../../core/wire/reply-messages.ts";
 import { lineOfEntry } from "../../../tools/import/entry.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
+import type { ExitCode } from "../../shared/program/exit-codes.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";

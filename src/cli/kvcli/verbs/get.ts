@@ -1,9 +1,9 @@
 import type { GetReply } from "../../../client/replies.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
-import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
 import { notFound, usageError } from "../../../core/base/program-error.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { jsonLine } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";

@@ -1,12 +1,12 @@
 import type { Client } from "../../../client/client.ts";
 import type { Lock } from "../../../client/locks/lock.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import type { ExitCode } from "../../../core/base/exit-codes.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { runHeld } from "../../../system/processes/held-command.ts";
 import { EndSignals } from "../../../system/processes/signals.ts";
 import type { Run } from "../../shared/program/command.ts";
+import type { ExitCode } from "../../shared/program/exit-codes.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { withClient } from "../../shared/session/session.ts";
 
 /** A held lock, or the leadership of an election. */
@@ -72,7 +72,7 @@ async function hold(
   if (!lost.aborted && !isOverdue) return words.length === 0 ? (interruption.status ?? status) : status;
   const why =
     lost.reason instanceof Error ? `: ${lost.reason.message}` : ": its lease was not confirmed in time";
-  throw new ProgramError(`${held.title} was lost${why}`, { exitCode: EXIT_CODES.lost, code: "lost" });
+  throw new ProgramError(`${held.title} was lost${why}`, { reason: "lost", code: "lost" });
 }
 
 function tellLeftovers(run: Run, { title }: Held, leftovers: readonly string[]): void {

@@ -3,13 +3,13 @@ import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import type { Client } from "../../../client/client.ts";
 import type { Holder } from "../../../client/replies.ts";
 import { durationMs } from "../../../core/base/duration.ts";
-import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
 import { notFound, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { EndSignals } from "../../../system/processes/signals.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import { jsonBytes, refuseReplaced, showKey } from "../../../system/text/key-text.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { interrupted, namedTimeoutOf, withClient } from "../../shared/session/session.ts";
@@ -81,7 +81,7 @@ async function lock(run: Run): Promise<Result | ExitCode> {
     if (got === undefined) {
       const message = `the lock ${showKey(Buffer.from(name))} is held by another client; see --show`;
       const details = { outcome: "not_applied", retryable: true };
-      throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "lock_held", details });
+      throw new ProgramError(message, { reason: "negative", code: "lock_held", details });
     }
     if (words.length === 0) printResult(run, acquiredResult(name, got));
     return { title: `the lock ${name}`, lock: got, release: () => got.release() };

@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
-import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { RangeItem } from "../../../core/wire/reply-messages.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { namedFormat } from "../../shared/program/output.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";

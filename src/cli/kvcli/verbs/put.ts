@@ -1,4 +1,3 @@
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { SLOT_KEYS_MAX, TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../../core/base/limits.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { filePieces } from "../../../system/files/text-file.ts";
@@ -151,7 +150,7 @@ async function entriesOfFile(run: Run, file: string): Promise<readonly Entry[]> 
     bytes += key.length + value.length;
     if (found.length > SLOT_KEYS_MAX || bytes > TXN_BYTES_MAX) {
       const message = `${where}: the file is too large for one request, whose limit is ${TXN_OPERATIONS_MAX} keys and ${TXN_BYTES_MAX} bytes; kvcli import has none`;
-      throw new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "too_large" });
+      throw new ProgramError(message, { reason: "refused", code: "too_large" });
     }
   }
   return found;

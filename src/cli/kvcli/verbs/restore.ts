@@ -3,10 +3,10 @@ import type { KeysOptions, PastPoint, RestoreOptions } from "../../../client/opt
 import type { Restore } from "../../../client/past/restore.ts";
 import { formatRevisions, parseRevisions } from "../../../client/past/revisions.ts";
 import type { LeaveReason, RestoreStep } from "../../../client/replies.ts";
-import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { showKey } from "../../../system/text/key-text.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";

@@ -1,10 +1,10 @@
 import type { Options } from "yargs";
-import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { type ByteLine, byteLines, lineText } from "../../../system/files/byte-lines.ts";
 import { filePieces } from "../../../system/files/text-file.ts";
 import { printable } from "../../../system/text/key-text.ts";
 import type { Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import type { Program } from "../../shared/program/program.ts";
 import { SharedClients } from "../../shared/session/shared-clients.ts";
 import { CapturedTerminal } from "../../shared/words/captured-terminal.ts";

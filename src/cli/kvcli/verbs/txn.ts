@@ -3,12 +3,12 @@ import type { TxnDo, TxnRequest } from "../../../client/arguments/txn.ts";
 import type { Bytes } from "../../../client/options.ts";
 import type { TxnAnswer, TxnReply } from "../../../client/replies.ts";
 import { present, unreachable } from "../../../core/base/assert.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { TXN_BYTES_MAX } from "../../../core/base/limits.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { type InputKind, readTextOrInput } from "../../../system/files/text-file.ts";
 import { jsonBytes, refuseReplaced, showKey } from "../../../system/text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import type { Json, Result, Text } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { CHANGE_OPTIONS, fencedOptionsOf, readValue } from "../data/data-options.ts";
@@ -72,7 +72,7 @@ async function requestOf(run: Run, text: string): Promise<TxnRequest> {
 const TXN_TEXT: InputKind = {
   name: "the text of a transaction",
   bytesMax: 5 * TXN_BYTES_MAX,
-  exitCode: EXIT_CODES.refused,
+  reason: "refused",
 };
 
 async function sourceOf(run: Run): Promise<string> {

@@ -2,13 +2,13 @@ import type { Client } from "../../../client/client.ts";
 import type { ReadOptions } from "../../../client/options.ts";
 import type { GetReply } from "../../../client/replies.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Relation } from "../../../core/kv/arguments/operation-parts.ts";
 import { related } from "../../../core/kv/operations/compare.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { namedTimeoutOf, ownPrefix, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
@@ -64,7 +64,7 @@ async function awaited(run: Run, client: Client, { key, condition, endMs }: Awai
     if (reply !== undefined && holds(condition, reply)) return reply;
     if (performance.now() >= endMs) {
       const message = `${showKey(key)}: timed out before the condition held`;
-      throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "not_so" });
+      throw new ProgramError(message, { reason: "negative", code: "not_so" });
     }
     await pause(Math.max(1, Math.min(pauseMs, endMs - performance.now())), signal);
   }
@@ -139,7 +139,7 @@ async function assertCondition(run: Run): Promise<ExitCode> {
 
 async function assertRevision(run: Run, text: string): Promise<ExitCode> {
   const condition = await parseCondition(text, (word) => readValue(run, word));
-  if (condition.kind !== "rev") throw notSo(`'${text}' needs a key, and none is named`, EXIT_CODES.usage);
+  if (condition.kind !== "rev") throw usageError(`'${text}' needs a key, and none is named`);
   const one = { limit: 1, keysOnly: true, ...readOptionsOf(run) };
   const { revision } = await withClient(run, async (client) =>
     client.range({ ...one, prefix: await ownPrefix(run, client) }),
@@ -149,6 +149,6 @@ async function assertRevision(run: Run, text: string): Promise<ExitCode> {
   throw notSo(`not ${text}: the store is at rev=${revision}`);
 }
 
-function notSo(message: string, exitCode: ExitCode = EXIT_CODES.negative): ProgramError {
-  return new ProgramError(message, { exitCode, code: exitCode === EXIT_CODES.usage ? "usage" : "not_so" });
+function notSo(message: string): ProgramError {
+  return new ProgramError(message, { reason: "negative", code: "not_so" });
 }

@@ -7,7 +7,6 @@ import type { WatchOptions } from "../../../client/options.ts";
 import type { PutChange, RangePage, WatchEvent } from "../../../client/replies.ts";
 import type { Watch } from "../../../client/watches/watch.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
 import { MOMENT_FORMS } from "../../../core/base/moment.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Timer } from "../../../core/base/seams.ts";
@@ -16,6 +15,7 @@ import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { untilInterrupted } from "../../../system/processes/signals.ts";
 import { textOf } from "../../../system/text/word-bytes.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
 import { interrupted, namedTimeoutOf, timeoutOf, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
@@ -210,7 +210,7 @@ async function follow(run: Run, watch: Watch, signal: AbortSignal): Promise<void
   }
   if (signal.aborted || !run.args.flag("once")) return;
   throw new ProgramError("timed out, and nothing has changed", {
-    exitCode: EXIT_CODES.negative,
+    reason: "negative",
     code: "unchanged",
   });
 }
@@ -247,7 +247,7 @@ async function execute(run: Run, command: string, { change, signal, before }: Re
   const resume = before === undefined ? `--from ${change.revision}` : `--cursor ${before}`;
   const message = `the command ${endText(end)} at revision ${change.revision}; resume with ${resume}`;
   const details = { revision: change.revision };
-  throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "command_failed", details });
+  throw new ProgramError(message, { reason: "local", code: "command_failed", details });
 }
 
 function endText(end: CommandEnd): string {

@@ -1,4 +1,3 @@
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { LabWorld } from "../../../lab/chi/lab-world.ts";
 import { LineError } from "../../../lab/chi/line-error.ts";
@@ -12,6 +11,7 @@ import { readTextOrInput } from "../../../system/files/text-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { END_SIGNALS, onSignals } from "../../../system/processes/signals.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import type { Terminal } from "../../shared/terminal/terminal.ts";
@@ -138,7 +138,7 @@ function parse(file: string, text: string): Script {
     const { problems } = error;
     const message = error.message.replace(UNPRINTABLE, "\ufffd");
     throw new ProgramError(message, {
-      exitCode: EXIT_CODES.usage,
+      reason: "usage",
       code: "script",
       details: { file, problems },
       cause: error,

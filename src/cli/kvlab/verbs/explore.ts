@@ -1,9 +1,9 @@
-import type { ExitCode } from "../../../core/base/exit-codes.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { Replica } from "../../../core/paxos/replica.ts";
 import type { Progress, Slices } from "../../../lab/explore/breadth-first.ts";
 import { untilInterrupted } from "../../../system/processes/signals.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
+import type { ExitCode } from "../../shared/program/exit-codes.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { printForPeople, printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";

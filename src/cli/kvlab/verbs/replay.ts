@@ -1,5 +1,4 @@
 import { closeSync, openSync, writeSync } from "node:fs";
-import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { Lesson } from "../../../lab/lessons/lesson.ts";
 import { storyOf } from "../../../lab/lessons/lesson-story.ts";
@@ -10,6 +9,7 @@ import { encodeTraceLine, type TraceLine } from "../../../node/recorder/trace-li
 import { onSignals } from "../../../system/processes/signals.ts";
 import { GROUP_OPTION, groupOf } from "../../shared/capture/group-option.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { formatOf, printResult } from "../../shared/program/output.ts";
 import type { Result, Text } from "../../shared/program/result.ts";
 import { namesFile, replayCapture } from "../capture-replay.ts";

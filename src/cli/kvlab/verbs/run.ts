@@ -1,8 +1,8 @@
-import type { ExitCode } from "../../../core/base/exit-codes.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { type CoverageGroup, coverageOf, eventsOf } from "../../../lab/report/coverage.ts";
 import { untilInterrupted } from "../../../system/processes/signals.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
+import type { ExitCode } from "../../shared/program/exit-codes.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { namedFormat, printForPeople, printResult } from "../../shared/program/output.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { failureText, type LabFailure } from "../failure.ts";

@@ -1,7 +1,7 @@
-import type { ExitCode } from "../../../core/base/exit-codes.ts";
 import { Transcript } from "../../../lab/report/transcript.ts";
 import { GROUP_OPTION } from "../../shared/capture/group-option.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
+import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
 import type { Text } from "../../shared/program/result.ts";
 import { readTraces, TRACE_FILES } from "../joint-trace.ts";

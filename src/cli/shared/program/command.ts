@@ -1,9 +1,9 @@
 import type { Options, PositionalOptions } from "yargs";
-import type { ExitCode } from "../../../core/base/exit-codes.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { checkedPath } from "../../../system/text/path-text.ts";
 import type { SharedClients } from "../session/shared-clients.ts";
 import type { Terminal } from "../terminal/terminal.ts";
+import type { ExitCode } from "./exit-codes.ts";
 import type { Result } from "./result.ts";
 
 /** The arguments of one run, checked by yargs against the command's own description. */

@@ -1,11 +1,11 @@
 import { KvdError } from "../../../core/base/errors.ts";
-import { EXIT_CODES, type ExitCode, exitCodeOf } from "../../../core/base/exit-codes.ts";
-import { ProgramError, READ_AGAIN } from "../../../core/base/program-error.ts";
+import { ProgramError, READ_AGAIN, reasonOf } from "../../../core/base/program-error.ts";
 import { printable } from "../../../system/text/key-text.ts";
 import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { quoteBytes } from "../words/words.ts";
 import type { CommandTree } from "./command.ts";
+import { EXIT_CODES, type ExitCode } from "./exit-codes.ts";
 import { forErrorScreen } from "./output.ts";
 
 interface Reported {
@@ -17,6 +17,16 @@ interface Explained {
   readonly exitCode: ExitCode;
   readonly message: string;
   readonly json: Readonly<Record<string, unknown>>;
+}
+
+/** A signal has ended the work, and gives the exit status. */
+export class Interrupted extends ProgramError {
+  readonly status: ExitCode;
+
+  constructor(message: string, status: ExitCode, cause: unknown) {
+    super(message, { reason: "interrupted", code: "interrupted", cause });
+    this.status = status;
+  }
 }
 
 /** Reports the error on stderr and returns its exit status. */
@@ -34,7 +44,8 @@ export function reportError(program: CommandTree, error: unknown, { argv, termin
 
 function explainError(program: CommandTree, error: unknown, argv: readonly string[]): Explained {
   if (error instanceof ProgramError) {
-    const { exitCode, code, message, details } = error;
+    const { reason, code, message, details } = error;
+    const exitCode = error instanceof Interrupted ? error.status : EXIT_CODES[reason];
     return { exitCode, message, json: { code, message, ...details } };
   }
   if (error instanceof KvdError) return explainFailure(program, error, argv);
@@ -54,7 +65,7 @@ function explainFailure(program: CommandTree, error: KvdError, argv: readonly st
     ...(conflict === undefined ? {} : { conflict }),
     ...(oldest === undefined ? {} : { oldest }),
   };
-  const exitCode = exitCodeOf(error.failure);
+  const exitCode = EXIT_CODES[reasonOf(error.failure)];
   if (outcome === "not_applied" || requestId === undefined) return { exitCode, message, json };
   const doubt = `outcome unknown: ${message}`;
   if (!retryable) return { exitCode, message: `${doubt}; ${READ_AGAIN}`, json };

@@ -1,8 +1,8 @@
 import type { Job } from "../../../core/base/job.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
 import { EndSignals } from "../../../system/processes/signals.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { Run } from "./command.ts";
+import { Interrupted } from "./error-report.ts";
 import { print } from "./output.ts";
 
 /** Runs a job. After a signal it rejects with `interrupted` and the `consequence`. */
@@ -23,13 +23,8 @@ export async function runJob<T>(
   try {
     return await work({ signal: interruption.signal, onProgress, onNote }, () => progress.clear());
   } catch (error) {
-    const exitCode = interruption.status;
-    if (exitCode === undefined) throw error;
-    throw new ProgramError(`interrupted; ${consequence}`, {
-      exitCode,
-      code: "interrupted",
-      cause: error,
-    });
+    const { status } = interruption;
+    throw status === undefined ? error : new Interrupted(`interrupted; ${consequence}`, status, error);
   } finally {
     progress.clear();
     interruption.release();

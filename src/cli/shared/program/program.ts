@@ -1,6 +1,5 @@
 import type { Argv, Options } from "yargs";
 import { choiceOf } from "../../../core/base/choice.ts";
-import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { VERSION } from "../../../core/base/version.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -16,6 +15,7 @@ import {
   type Session,
 } from "./command.ts";
 import { reportError } from "./error-report.ts";
+import { EXIT_CODES, type ExitCode } from "./exit-codes.ts";
 import { type Call, fastCall } from "./fast-call.ts";
 import { indexesBehindFlags, withNormalizedFlags } from "./flag-words.ts";
 import { printResult } from "./output.ts";

@@ -1,4 +1,4 @@
-import type { ExitCode } from "../../../core/base/exit-codes.ts";
+import type { ExitCode } from "./exit-codes.ts";
 
 export type Json = Readonly<Record<string, unknown>>;
 

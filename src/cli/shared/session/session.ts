@@ -6,7 +6,6 @@ import { openClient } from "../../../client/open.ts";
 import type { ClientOptions, RequestOptions } from "../../../client/options.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
@@ -63,7 +62,7 @@ export async function ownPrefix(run: Run, client: Client, options: RequestOption
 
 /** The error of a command that Ctrl-C cancelled. */
 export function interrupted(cause?: unknown): ProgramError {
-  return new ProgramError("interrupted", { exitCode: EXIT_CODES.interrupted, code: "interrupted", cause });
+  return new ProgramError("interrupted", { reason: "interrupted", code: "interrupted", cause });
 }
 
 /** The configured endpoints, or the default port on this host. */
@@ -92,9 +91,8 @@ async function refuseUnknownHosts(addresses: readonly Address[], isRepeat: boole
   const named = hosts.map((host) => `'${host}'`).join(", ");
   const message =
     hosts.length === 1 ? `the host ${named} is not known` : `none of the hosts ${named} is known`;
-  const exitCode = isRepeat ? EXIT_CODES.unknown : EXIT_CODES.notApplied;
   throw new ProgramError(isRepeat ? `outcome unknown: ${message}` : message, {
-    exitCode,
+    reason: isRepeat ? "unknown" : "notApplied",
     code: "unknown_host",
   });
 }

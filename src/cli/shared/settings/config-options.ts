@@ -1,5 +1,4 @@
 import type { Options } from "yargs";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { LoadedConfig } from "../../../node/settings/config.ts";
 import { flagOf, loadConfig, SETTING_KEYS, variableOf } from "../../../node/settings/config.ts";
@@ -41,6 +40,6 @@ async function textOf(path: string): Promise<string> {
     return await readText(path, { name: "a file of settings", bytesMax: HAND_WRITTEN_BYTES_MAX, advice });
   } catch (error) {
     if (!(error instanceof ProgramError)) throw error;
-    throw new ProgramError(error.message, { exitCode: EXIT_CODES.usage, code: "config", cause: error });
+    throw new ProgramError(error.message, { reason: "usage", code: "config", cause: error });
   }
 }

@@ -1,5 +1,4 @@
 import { dirname, join } from "node:path";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { HAND_WRITTEN_BYTES_MAX, readBytes, textIn } from "../../../system/files/text-file.ts";
 import { WholeFile } from "../../../system/files/whole-file.ts";
@@ -65,5 +64,5 @@ async function bytesOf(path: string): Promise<Uint8Array | undefined> {
 }
 
 function local(message: string, cause?: unknown): ProgramError {
-  return new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause });
+  return new ProgramError(message, { reason: "local", code: "file", cause });
 }

@@ -1,7 +1,5 @@
 import { statSync } from "node:fs";
-import type { ExitCode } from "../../../core/base/exit-codes.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
+import { ProgramError, type Reason } from "../../../core/base/program-error.ts";
 import type { SnapshotFileCode } from "../../../node/storage/snapshots/snapshot-file.ts";
 import { SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
 import { openSnapshotSource, type SnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
@@ -21,18 +19,18 @@ const START_BYTES = 512;
 /** An archive can be made to contain itself. */
 const PACKINGS_MAX = 3;
 
-const EXIT_BY_CODE: Readonly<Record<SnapshotFileCode, ExitCode>> = {
+const REASONS: Readonly<Record<SnapshotFileCode, Reason>> = {
   // A flipped bit in the first bytes of a snapshot also causes this.
-  not_a_snapshot: EXIT_CODES.unhealthy,
-  other_format: EXIT_CODES.unsafe,
-  damaged: EXIT_CODES.unhealthy,
+  not_a_snapshot: "unhealthy",
+  other_format: "unsafe",
+  damaged: "unhealthy",
 };
 
 /** Converts a snapshot file error to a program error. Returns any other error unchanged. */
 export function snapshotProblem(error: unknown, file: string): unknown {
   if (!(error instanceof SnapshotFileError)) return error;
   const message = `${nameOf(file)}: ${error.message}`;
-  return new ProgramError(message, { exitCode: EXIT_BY_CODE[error.code], code: error.code });
+  return new ProgramError(message, { reason: REASONS[error.code], code: error.code });
 }
 
 /** What a verb does with a file of either format. */

@@ -1,5 +1,4 @@
 import { fstatSync, statSync, writeSync } from "node:fs";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 
 const STDIN = 0;
@@ -43,5 +42,5 @@ function isClosed(): boolean {
 
 function unreadable(reason: string, cause?: unknown): ProgramError {
   const message = `cannot read standard input: ${reason}; pipe or redirect into it, or use < /dev/null for empty input`;
-  return new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause });
+  return new ProgramError(message, { reason: "local", code: "file", cause });
 }

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { isatty } from "node:tty";
-import { EXIT_CODES, type ExitCode } from "../../../core/base/exit-codes.ts";
+import { EXIT_CODES, type ExitCode } from "../program/exit-codes.ts";
 import { inputPieces } from "./standard-input.ts";
 
 /** Names of control keys and escape sequences. */

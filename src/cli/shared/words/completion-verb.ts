@@ -1,8 +1,8 @@
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import type { Command, CommandTree, Run } from "../program/command.ts";
 import { Arguments } from "../program/command.ts";
 import { completionScript, SHELLS } from "../program/completion.ts";
+import { EXIT_CODES } from "../program/exit-codes.ts";
 import { CapturedTerminal } from "./captured-terminal.ts";
 import { complete } from "./completer.ts";
 import { escapeBare, quoteBytes } from "./words.ts";

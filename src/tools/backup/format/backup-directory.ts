@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { type BackupDisk, SYSTEM_BACKUP_DISK } from "../disk.ts";
 import { type BackupRecord, continues, decodeRecord } from "./backup-record.ts";
@@ -27,7 +26,7 @@ export class BackupDamage extends ProgramError {
 
   constructor(file: string, flaw: string) {
     const message = `'${file}' ${flaw}: take the file from another copy of the backup, or name an earlier moment, which kvadm backup verify tells`;
-    super(message, { exitCode: EXIT_CODES.unhealthy, code: "damaged", details: { file } });
+    super(message, { reason: "unhealthy", code: "damaged", details: { file } });
     this.file = file;
     this.flaw = flaw;
   }
@@ -70,7 +69,7 @@ export class BackupDirectory {
     const directory = new BackupDirectory(path);
     if (directory.folders.length > 0) return directory;
     const message = `'${path}' has no backup: name the directory of kvadm backup run --to`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.unhealthy, code: "not_a_backup" });
+    throw new ProgramError(message, { reason: "unhealthy", code: "not_a_backup" });
   }
 
   /** Throws BackupDamage. */
@@ -211,7 +210,7 @@ function listed(disk: BackupDisk, path: string): readonly string[] {
       code === "ENOTDIR"
         ? `'${path}' is no directory; name the one that 'kvadm backup run' writes`
         : `cannot read '${path}': ${code}; name a readable directory`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause });
+    throw new ProgramError(message, { reason: "local", code: "file", cause });
   }
 }
 

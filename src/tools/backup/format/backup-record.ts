@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 
 /** Format 2 added the side log. */
@@ -54,7 +53,7 @@ export function decodeRecord(text: string, path: string): BackupRecord | undefin
   const record = RECORD.safeParse(sealed.record).data;
   if (sealed.format <= BACKUP_FORMAT) return record && { ...record, format: sealed.format };
   const message = `'${path}' has format ${sealed.format}, and this kvd knows up to ${BACKUP_FORMAT}: use the version that wrote it`;
-  throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "other_format" });
+  throw new ProgramError(message, { reason: "unsafe", code: "other_format" });
 }
 
 /** Whether no change is missing between two records. */

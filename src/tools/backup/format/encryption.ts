@@ -1,4 +1,3 @@
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 
 /** Loaded on demand, because its curves take a while to set up. */
@@ -27,7 +26,7 @@ export async function refuseInvalidRecipients(recipients: readonly string[]): Pr
     for (const recipient of recipients) encrypter.addRecipient(recipient);
   } catch (cause) {
     const message = "--encrypt-to takes public keys of age, which begin with age1; age-keygen makes one";
-    throw new ProgramError(message, { exitCode: EXIT_CODES.usage, code: "usage", cause });
+    throw new ProgramError(message, { reason: "usage", code: "usage", cause });
   }
 }
 
@@ -71,7 +70,7 @@ export async function* decrypted(
   try {
     yield* await decrypter.decrypt(file).catch((cause: unknown) => {
       const message = `no key of --identity opens '${path}': name the private key to which it was encrypted`;
-      throw new ProgramError(message, { exitCode: EXIT_CODES.usage, code: "wrong_identity", cause });
+      throw new ProgramError(message, { reason: "usage", code: "wrong_identity", cause });
     });
   } finally {
     await pieces.return?.();

@@ -1,4 +1,3 @@
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
@@ -26,7 +25,7 @@ export async function withContent<Result>(
   } catch (error) {
     if (error instanceof SnapshotFileError && error.code === "other_format")
       throw new ProgramError(`'${path}': ${error.message}`, {
-        exitCode: EXIT_CODES.unsafe,
+        reason: "unsafe",
         code: error.code,
         cause: error,
       });

@@ -1,4 +1,3 @@
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Fatal } from "../../../core/base/seams.ts";
@@ -86,7 +85,7 @@ function shortened(reasons: readonly string[], { base, end }: RecoveryPath, plan
 }
 
 function damaged(message: string): ProgramError {
-  return new ProgramError(message, { exitCode: EXIT_CODES.unhealthy, code: "damaged" });
+  return new ProgramError(message, { reason: "unhealthy", code: "damaged" });
 }
 
 /** Names the nodes whose logs contradict each other. Returns any other error unchanged. */
@@ -96,5 +95,5 @@ export function contradictionOf(error: unknown, survivors: readonly StoppedNode[
   const message =
     `${one} and ${other} hold different values for slot ${error.slot}, which must never happen: one of the two is ` +
     "corrupt; recover from only one of them";
-  return new ProgramError(message, { exitCode: EXIT_CODES.unhealthy, code: "contradiction", cause: error });
+  return new ProgramError(message, { reason: "unhealthy", code: "contradiction", cause: error });
 }

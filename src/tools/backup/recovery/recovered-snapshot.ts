@@ -1,5 +1,4 @@
 import { assert } from "../../../core/base/assert.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { GROUP_ZERO, offsetSlot } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
@@ -131,7 +130,7 @@ function* chunksOf(storage: Storage, { chunks }: SnapshotManifest): Generator<Ui
     if (chunk === undefined) {
       const message =
         "the snapshot in the scratch directory was damaged right after writing: check this disk (dmesg)";
-      throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file" });
+      throw new ProgramError(message, { reason: "local", code: "file" });
     }
     yield chunk;
   }

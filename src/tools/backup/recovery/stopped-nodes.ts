@@ -1,6 +1,5 @@
 import { join, resolve } from "node:path";
 import { equalBytes } from "../../../core/base/bytes.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { GROUP_ZERO, slot } from "../../../core/base/ids.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
@@ -150,7 +149,7 @@ function problemOf(error: unknown): unknown {
     return new ProgramError(
       `${error.message}; nothing can be recovered from this directory: name those of other members, or ` +
         "restore the last backup with 'kvadm snapshot restore'",
-      { exitCode: EXIT_CODES.unhealthy, code: error.code, cause: error },
+      { reason: "unhealthy", code: error.code, cause: error },
     );
   }
   return dataDirectoryProblem(error);

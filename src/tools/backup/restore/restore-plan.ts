@@ -1,5 +1,4 @@
 import { present } from "../../../core/base/assert.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { asDamage, BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
@@ -132,5 +131,5 @@ function uncovered(directory: BackupDirectory, atMs: number): ProgramError {
   const nearest = [spans.findLast(({ fromMs }) => fromMs <= atMs), spans.find(({ fromMs }) => fromMs > atMs)];
   const offer = nearest.flatMap((span) => (span === undefined ? [] : [showSpan(span)])).join(", and ");
   const message = `the backup lacks ${new Date(atMs).toISOString()}; the nearest that it has is ${offer}: name such a moment, or leave out --at for the last one`;
-  return new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "not_covered" });
+  return new ProgramError(message, { reason: "refused", code: "not_covered" });
 }

@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
 import { local } from "../../../system/files/whole-file.ts";
@@ -161,5 +160,5 @@ function locked(path: string, disk: BackupDisk): { release(): void } {
     throw dataDirectoryProblem(error);
   }
   const message = `another backup is running in '${path}': wait for it, or name another directory`;
-  throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "in_use" });
+  throw new ProgramError(message, { reason: "unsafe", code: "in_use" });
 }

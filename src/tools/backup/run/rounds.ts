@@ -1,7 +1,6 @@
 import { toHex } from "../../../core/base/bytes.ts";
 import { CLUSTER_0_4, CLUSTER_0_5 } from "../../../core/base/cluster-version.ts";
 import { failure, KvdError } from "../../../core/base/errors.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Clock } from "../../../core/base/seams.ts";
@@ -334,7 +333,7 @@ export class Rounds {
     this.#clusterId ??= clusterId;
     if (clusterId !== this.#clusterId) {
       const message = `'${writer.path}' has the backup of another cluster, and a restored cluster counts as another: name a new directory`;
-      throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "foreign_cluster" });
+      throw new ProgramError(message, { reason: "unsafe", code: "foreign_cluster" });
     }
     const { principals } = await client.principals({ signal: job.signal });
     const clocksMs = members.flatMap((member) => member.status?.measures?.wallMs ?? []);

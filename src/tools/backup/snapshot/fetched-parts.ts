@@ -1,7 +1,6 @@
 import { join } from "node:path";
 import type { Client } from "../../../client/client.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { GROUP_ZERO, type GroupId } from "../../../core/base/ids.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { ShardMap } from "../../../core/kv/shards/map.ts";
@@ -79,11 +78,11 @@ async function viewOf(client: Client): Promise<ShardView> {
     if (!(error instanceof KvdError && error.failure.retryable)) throw error;
     const message =
       "nothing was saved, because the groups serve nothing while home has no leader: start a majority, or see kvadm recover";
-    throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "no_leader", cause: error });
+    throw new ProgramError(message, { reason: "notApplied", code: "no_leader", cause: error });
   }
 }
 
 function uncovered(gaps: readonly Scope[]): ProgramError {
   const message = `nothing was saved, because no snapshot had ${gaps.map(showScope).join(" and ")}: try again when kvadm shard ls shows no move`;
-  return new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "moved" });
+  return new ProgramError(message, { reason: "notApplied", code: "moved" });
 }

@@ -1,7 +1,6 @@
 import type { Client } from "../../../client/client.ts";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { GROUP_ZERO, type Slot, slot } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
@@ -79,7 +78,7 @@ function bestOf({ id, members }: AskedGroup): Surveyed {
       id === GROUP_ZERO
         ? "no member answers"
         : `no member of group ${id} answers, and a snapshot needs its keys: see kvadm status`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "no_answer" });
+    throw new ProgramError(message, { reason: "notApplied", code: "no_answer" });
   }
   const leader = leaderOf(members);
   const least = appliedOf(first) - LAG_SLOTS_MAX;
@@ -93,6 +92,6 @@ function manifestOf(encoded: Uint8Array): SnapshotManifest {
   } catch (error) {
     if (!(error instanceof LayoutError)) throw error;
     const message = `this kvadm cannot read the node's snapshot (${error.message}): use the node's version`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "other_format", cause: error });
+    throw new ProgramError(message, { reason: "unsafe", code: "other_format", cause: error });
   }
 }

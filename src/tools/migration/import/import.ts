@@ -1,9 +1,8 @@
 import type { Client } from "../../../client/client.ts";
 import { compareBytes, equalBytes } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { EXIT_CODES, exitCodeOf } from "../../../core/base/exit-codes.ts";
 import type { Job } from "../../../core/base/job.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
+import { ProgramError, reasonOf } from "../../../core/base/program-error.ts";
 import type { RangeItem } from "../../../core/wire/reply-messages.ts";
 import type { KeyValue } from "../../../front/etcd/protocol/messages.generated.ts";
 import { showKey } from "../../../system/text/key-text.ts";
@@ -155,7 +154,7 @@ async function verify(importing: Importing, content: Content, target: ImportTarg
 
 function differs(key: Uint8Array): ProgramError {
   const message = `the copy differs from etcd at the key '${showKey(key)}'; stop whatever else writes to kvd, and repeat the command, which deletes kvd's keys and copies again`;
-  return new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "differs" });
+  return new ProgramError(message, { reason: "negative", code: "differs" });
 }
 
 /**
@@ -183,7 +182,7 @@ async function endedLeases(
 function incomplete(error: KvdError): ProgramError {
   const { code, message } = error.failure;
   return new ProgramError(`the copy is not complete: ${message}; repeat the command once that is mended`, {
-    exitCode: exitCodeOf(error.failure),
+    reason: reasonOf(error.failure),
     code,
     cause: error,
   });

@@ -2,7 +2,6 @@ import { isIP } from "node:net";
 import { connect } from "node:tls";
 import { keyAfter } from "../../../client/arguments/key-bytes.ts";
 import { present } from "../../../core/base/assert.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { EtcdError, isEtcdError } from "../../../front/etcd/protocol/errors.ts";
@@ -178,11 +177,11 @@ function isUnanswered(error: unknown): boolean {
 
 function explain(error: unknown): never {
   if (!(error instanceof EtcdError)) throw error;
-  const [code, exitCode] = isUnanswered(error)
-    ? ["etcd_unavailable", EXIT_CODES.notApplied]
-    : ["etcd_refused", EXIT_CODES.refused];
+  const [code, reason] = isUnanswered(error)
+    ? (["etcd_unavailable", "notApplied"] as const)
+    : (["etcd_refused", "refused"] as const);
   const message = `cannot read etcd: ${error.message.trim()}; ${adviceFor(error)}`;
-  throw new ProgramError(message, { exitCode, code, cause: error });
+  throw new ProgramError(message, { reason, code, cause: error });
 }
 
 function adviceFor(error: EtcdError): string {

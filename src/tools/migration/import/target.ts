@@ -2,7 +2,6 @@ import type { TxnDo } from "../../../client/arguments/txn.ts";
 import type { Client } from "../../../client/client.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
 import { hasCode } from "../../../core/base/errors.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { TTL_MS_MAX, TXN_BYTES_MAX, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { KeyValue } from "../../../front/etcd/protocol/messages.generated.ts";
@@ -145,12 +144,12 @@ export class ImportTarget {
     const { succeeded, revision } = await this.#client.txn({ if: [guard], do: steps });
     if (succeeded) return revision;
     const message = "another kvadm import-etcd has taken over this cluster; wait for its result";
-    throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "conflict" });
+    throw new ProgramError(message, { reason: "negative", code: "conflict" });
   }
 }
 
 function refusal(code: string, reason: string): ProgramError {
-  return new ProgramError(`${reason}; import into a new cluster`, { exitCode: EXIT_CODES.refused, code });
+  return new ProgramError(`${reason}; import into a new cluster`, { reason: "refused", code });
 }
 
 function unlessExpired(error: unknown): void {

@@ -7,7 +7,6 @@ import { z } from "zod";
 import type { Client } from "../../../client/client.ts";
 import { isLoopback } from "../../../client/endpoint-text.ts";
 import { openClient } from "../../../client/open.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { ADMIN_KEY_FILE } from "../../../node/settings/cluster-secrets.ts";
@@ -92,7 +91,7 @@ export class Machine {
       return JOURNAL.parse(JSON.parse(readFileSync(this.#journalPath, "utf8")));
     } catch (cause) {
       const message = `cannot read '${this.#journalPath}': run this as root, and with the kvadm that began the move`;
-      throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause });
+      throw new ProgramError(message, { reason: "local", code: "file", cause });
     }
   }
 
@@ -231,10 +230,10 @@ export async function asAdmin<Value>(
 /** Adds to an error's message how the operator goes on. */
 export function withAdvice(error: unknown, advice: string): unknown {
   if (!(error instanceof ProgramError)) return error;
-  const { message, exitCode, code, details } = error;
-  return new ProgramError(`${message}\n${advice}`, { exitCode, code, details, cause: error });
+  const { message, reason, code, details } = error;
+  return new ProgramError(`${message}\n${advice}`, { reason, code, details, cause: error });
 }
 
 export function unsafe(code: string, message: string): ProgramError {
-  return new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code });
+  return new ProgramError(message, { reason: "unsafe", code });
 }

@@ -6,7 +6,6 @@ import { isIP } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { z } from "zod";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
@@ -168,7 +167,7 @@ export class Meeting {
       }
     } catch (cause) {
       const message = `${name} stopped sending its file after ${bytes} bytes: repeat the command on all machines`;
-      throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "unreached", cause });
+      throw new ProgramError(message, { reason: "notApplied", code: "unreached", cause });
     }
   }
 
@@ -182,7 +181,7 @@ export class Meeting {
       );
     } catch (cause) {
       const message = `cannot listen at TCP port ${port}: ${(cause as NodeJS.ErrnoException).code}; stop etcd, or the other kvadm move on this machine`;
-      throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "port", cause });
+      throw new ProgramError(message, { reason: "local", code: "port", cause });
     }
   }
 
@@ -231,7 +230,7 @@ export class Meeting {
       const reason = direction === this.#own.direction ? failure : `it is moving ${direction}`;
       if (reason !== undefined)
         throw new ProgramError(`${name} cannot go on: ${reason}`, {
-          exitCode: EXIT_CODES.notApplied,
+          reason: "notApplied",
           code: "other_machine",
         });
     }
@@ -243,6 +242,6 @@ export class Meeting {
       .filter(([name]) => names.includes(name))
       .map(([name, address]) => `${name} at ${formatEndpoint(address)} (${this.#silences.get(name)})`);
     const message = `for ${showDuration(patienceMs)} there was no answer from ${told.join(", ")}: the command must run on every machine at once`;
-    return new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "unreached" });
+    return new ProgramError(message, { reason: "notApplied", code: "unreached" });
   }
 }

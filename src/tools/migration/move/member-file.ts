@@ -2,7 +2,6 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync } from "node
 import { join } from "node:path";
 import protobuf from "protobufjs/minimal.js";
 import { z } from "zod";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { tryLock } from "../../../system/io/kernel/file-lock.ts";
 import { BoltReader } from "../bolt/bolt-reader.ts";
@@ -45,7 +44,7 @@ export function lockDatabase(member: Directories): (() => void) | undefined {
     const advice =
       code === "ENOENT" ? "name this machine's configuration of etcd with --etcd-config" : "run this as root";
     throw new ProgramError(`cannot read etcd's file '${path}': ${code}; ${advice}`, {
-      exitCode: EXIT_CODES.local,
+      reason: "local",
       code: "file",
       cause,
     });
@@ -64,7 +63,7 @@ export async function offerOf(member: Directories, memberIds: readonly string[])
     const found = [...(bolt.bucket("members") ?? [])].map(({ key }) => key.toString());
     if (found.toSorted().join() !== memberIds.toSorted().join()) {
       const message = `'${path}' has other members than the plan, so it is another cluster's file, or the members have changed: start etcd, and make a new plan`;
-      throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "foreign" });
+      throw new ProgramError(message, { reason: "unsafe", code: "foreign" });
     }
     const index = [...(bolt.bucket("meta") ?? [])].find(({ key }) => key.toString() === "consistent_index");
     return {
@@ -87,7 +86,7 @@ export function newestOf(offers: ReadonlyMap<string, Offer>): string {
   const message =
     `etcd was killed on ${killed.join(", ")}, and its logs reach index ${common}, but the newest file only ${newest.raftIndex}, ` +
     "so writes may be missing: start etcd on all machines, stop it with SIGTERM, and repeat the command";
-  throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "incomplete" });
+  throw new ProgramError(message, { reason: "unsafe", code: "incomplete" });
 }
 
 function logFacts(directory: string): Omit<Offer, "raftIndex"> {
@@ -95,7 +94,7 @@ function logFacts(directory: string): Omit<Offer, "raftIndex"> {
   const last = names.findLast((name) => SEGMENT.test(name));
   if (last === undefined) {
     const message = `'${directory}' has no log of etcd, so nothing shows that its data are complete: name this machine's configuration with --etcd-config`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "incomplete" });
+    throw new ProgramError(message, { reason: "unsafe", code: "incomplete" });
   }
   const firstIndex = Number.parseInt(last.replace(SEGMENT, "$1"), 16);
   return {

@@ -4,7 +4,6 @@ import { z } from "zod";
 import { parseEndpoint } from "../../../client/endpoint-text.ts";
 import { present } from "../../../core/base/assert.ts";
 import { toHex } from "../../../core/base/bytes.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { nodeFileName } from "../../../node/settings/cluster-secrets.ts";
@@ -84,7 +83,7 @@ export function readNodeFile({ directory, cluster_id }: Plan, { name }: PlannedM
   const node = named(path, () => parseNodeFile(text, new SystemCrypto()));
   if (toHex(node.clusterId) === cluster_id && plannedMember(node).name === name) return node;
   const message = `'${path}' is of another node or another plan: copy the plan's whole directory again`;
-  throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "foreign" });
+  throw new ProgramError(message, { reason: "unsafe", code: "foreign" });
 }
 
 function named<Value>(path: string, parse: () => Value): Value {

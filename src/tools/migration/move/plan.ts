@@ -4,7 +4,6 @@ import { dirname, join, resolve } from "node:path";
 import { formatEndpoint, isLoopback } from "../../../client/endpoint-text.ts";
 import { present } from "../../../core/base/assert.ts";
 import { toHex } from "../../../core/base/bytes.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Member } from "../../../front/etcd/protocol/messages.generated.ts";
@@ -210,7 +209,7 @@ function plannedMembers(
       members.find(({ name, ID }) => (index === 0 ? ID === askedId : name === flags.get("name")));
     if (owner !== undefined) return owner;
     const message = `'${source}' is of no member of the etcd in '${configurations[0]?.source}': name only one cluster's configurations`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.usage, code: "foreign" });
+    throw new ProgramError(message, { reason: "usage", code: "foreign" });
   });
   const [first, known] = [
     present(configurations[0], "there is a source"),

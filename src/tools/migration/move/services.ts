@@ -1,7 +1,6 @@
 import { execFile } from "node:child_process";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { type ProcessIdentity, signalProcess, stateOf } from "../../dev/process-identity.ts";
@@ -45,7 +44,7 @@ export function execute(program: string, words: readonly string[], advice: strin
       if (cause === null) return done(stdout);
       const why = stderr.trim().split("\n").at(-1) || `status ${cause.code}`;
       const message = `${[program, ...words].join(" ")} failed: ${why}; ${advice}`;
-      fail(new ProgramError(message, { exitCode: EXIT_CODES.local, code: "command", cause }));
+      fail(new ProgramError(message, { reason: "local", code: "command", cause }));
     });
   });
 }
@@ -66,7 +65,7 @@ export function packagedServices(): Services {
         "install kvd's package and run this as root, or name a directory for the node with --dir";
       if (process.getuid?.() !== 0 || !existsSync("/etc/kvd"))
         throw new ProgramError(`cannot set up the service kvd: ${advice}`, {
-          exitCode: EXIT_CODES.local,
+          reason: "local",
           code: "no_package",
         });
       await execute("systemctl", ["cat", "kvd.service"], advice);

@@ -5,7 +5,6 @@ import { connect } from "node:net";
 import type { Client } from "../../../client/client.ts";
 import { toHex } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { showDuration } from "../../../system/text/duration.ts";
@@ -40,7 +39,7 @@ async function until({ job, patienceMs, machine }: Move, look: () => Promise<tru
     job.onProgress(undefined, "waiting until kvd serves");
     if (performance.now() - startMs < patienceMs) continue;
     const message = `after ${showDuration(patienceMs)}, ${missing}; ${machine.services.logAdvice}, and let the members reach each other's UDP port`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "not_serving" });
+    throw new ProgramError(message, { reason: "notApplied", code: "not_serving" });
   }
 }
 
@@ -88,7 +87,7 @@ export async function verify(
     );
   }
   const message = `the keys of ${member.name} at revision ${origin.revision} differ from those of etcd's file: check its disk`;
-  throw new ProgramError(message, { exitCode: EXIT_CODES.unhealthy, code: "differs" });
+  throw new ProgramError(message, { reason: "unhealthy", code: "differs" });
 }
 
 async function* itemsAt(client: Client, revision: number, signal: AbortSignal) {

@@ -5,7 +5,6 @@ import type { Client } from "../../../client/client.ts";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { present } from "../../../core/base/assert.ts";
 import { toHex } from "../../../core/base/bytes.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { local, nearestDirectory, WholeFile } from "../../../system/files/whole-file.ts";
 import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
@@ -115,7 +114,7 @@ async function restorerOf(named: string | undefined): Promise<string> {
     if (help.includes("--initial-cluster")) return tool;
   }
   const message = `${named ?? "etcdutl"} cannot be run, and it makes etcd's data directory: install that of your etcd's release, or name it with --etcdutl`;
-  throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "no_etcdutl" });
+  throw new ProgramError(message, { reason: "local", code: "no_etcdutl" });
 }
 
 /** Asks the running cluster for its members, which may have changed since the plan. */

@@ -2,7 +2,6 @@ import { existsSync, statSync } from "node:fs";
 import { mkdir, rename, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { toHex } from "../../../core/base/bytes.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { NodePlan } from "../../../node/settings/node-file.ts";
 import { formatNodeKeys } from "../../../node/settings/node-keys-text.ts";
@@ -105,7 +104,7 @@ async function memberOf(move: Move): Promise<PlannedMember> {
   if (blocking.length > 0) {
     const advice = "nothing was changed; mend that, or name a copy without it with --etcd-config";
     throw new ProgramError([...blocking, advice].join("\n"), {
-      exitCode: EXIT_CODES.refused,
+      reason: "refused",
       code: "blocked",
     });
   }
@@ -146,7 +145,7 @@ async function prepare(
   const neededBytes = SPACE_FACTOR * statSync(databasePath(member)).size;
   if (diskSpace(nearestDirectory(directory)).freeBytes < neededBytes) {
     const message = `the move needs ${formatBytes(neededBytes)} of free space for '${directory}': free some, or defragment etcd`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "no_space" });
+    throw new ProgramError(message, { reason: "local", code: "no_space" });
   }
   const tls = await tlsSetupOf(member.settings, owner && settingsDirectory);
   const isAlone = plan.members.every((one) => one.name === member.name || !sharesLoopback(one, member));
@@ -288,7 +287,7 @@ async function naming<Value>(file: string, read: () => Promise<Value>): Promise<
   } catch (error) {
     if (!(error instanceof SnapshotFileError)) throw error;
     throw new ProgramError(`${file}: ${error.message}`, {
-      exitCode: EXIT_CODES.unhealthy,
+      reason: "unhealthy",
       code: error.code,
       cause: error,
     });

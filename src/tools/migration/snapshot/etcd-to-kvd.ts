@@ -1,6 +1,5 @@
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { CLUSTER_0_4 } from "../../../core/base/cluster-version.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { GROUP_ZERO, slot } from "../../../core/base/ids.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
@@ -61,7 +60,7 @@ function withFounder({ auth, principals }: EtcdStore, id: string): readonly Prin
   const conflict = founderConflict(auth, id);
   if (conflict !== undefined)
     throw new ProgramError(`nothing was copied: ${conflict}`, {
-      exitCode: EXIT_CODES.refused,
+      reason: "refused",
       code: "conflict",
     });
   if (principals.some((row) => row.id === id)) return principals;

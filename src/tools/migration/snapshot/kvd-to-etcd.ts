@@ -1,5 +1,4 @@
 import { equalBytes } from "../../../core/base/bytes.ts";
-import { EXIT_CODES } from "../../../core/base/exit-codes.ts";
 import { GROUP_ZERO } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
@@ -56,11 +55,11 @@ export async function etcdBuckets(
   if (!new OwnedShards(GROUP_ZERO, machine.sharding).isWhole) {
     const message =
       "etcd's file has one series of revisions, and this cluster has shards in groups with their own; save kvd's own format with kvadm snapshot save";
-    throw new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "sharded" });
+    throw new ProgramError(message, { reason: "refused", code: "sharded" });
   }
   if (machine.clearings !== undefined) {
     const message = "this snapshot was made in the middle of a large range delete; save it again in a minute";
-    throw new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "deleting" });
+    throw new ProgramError(message, { reason: "refused", code: "deleting" });
   }
   const keys = new KeyBucket(machine, scratch, job.signal);
   const leases = new LeaseBucket(machine.timeMs);

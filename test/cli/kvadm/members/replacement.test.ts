@@ -58,12 +58,12 @@ t.test("an impossible replacement is refused with its effect and a suggestion", 
   const refusal =
     /n2 is not a new node.* n1 would be removed.*member remove n1; .*member replace n1 NAME HOST:PORT/;
   for (const flags of [{}, { yes: true }, { "dry-run": true }])
-    await t.rejects(confirm(FOUNDERS, "n2", flags), { message: refusal, exitCode: 2 });
+    await t.rejects(confirm(FOUNDERS, "n2", flags), { message: refusal, reason: "usage" });
 });
 
 t.test("a doubtful replacement needs confirmation", async (t) => {
   const asked = /n5 votes already, and may not have been added to replace n1: --yes removes n1/;
-  await t.rejects(confirm(FIVE, "n5"), { message: asked, exitCode: 2 });
+  await t.rejects(confirm(FIVE, "n5"), { message: asked, reason: "usage" });
   await t.rejects(confirm(FIVE, "n5", { typed: "n" }), { code: "not_confirmed" });
   await t.resolves(confirm(FIVE, "n5", { typed: "y" }));
   await t.resolves(confirm(FIVE, "n5", { yes: true }));

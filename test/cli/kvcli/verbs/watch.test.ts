@@ -187,7 +187,7 @@ t.test("within a session a watch ends with its own line", async (t) => {
   const ended = running?.catch((error: unknown) => error);
   while (!terminal.stdout.includes("progress")) await new Promise(setImmediate);
   line.abort();
-  t.match(await ended, { code: "interrupted", exitCode: 130 });
+  t.match(await ended, { code: "interrupted", reason: "interrupted" });
   clients.close();
 });
 

@@ -3,7 +3,6 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Client } from "../../../../client/client.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
-import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { Member } from "../../../../core/paxos/membership/membership.ts";
 import { AUTHORITY_CERT_FILE, Authority } from "../../../../system/certificates/authority.ts";
@@ -16,6 +15,7 @@ import {
   isSignedBy,
 } from "../../../../system/io/certificates.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
@@ -203,7 +203,7 @@ async function createAuthority(run: Run): Promise<Result> {
   const taken = [...authority.files.keys()].map((name) => join(directory, name)).find(existsSync);
   if (taken !== undefined) {
     const message = `'${taken}' exists already, and is never overwritten: extend that authority with kvadm cert renew-authority, or name another directory with --ca`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "exists" });
+    throw new ProgramError(message, { reason: "local", code: "exists" });
   }
   if (!existsSync(directory)) await writeSecretDirectory(directory, authority.files);
   else

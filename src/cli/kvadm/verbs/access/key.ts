@@ -1,7 +1,6 @@
 import { join } from "node:path";
 import { Client } from "../../../../client/client.ts";
 import { hasCode, KvdError } from "../../../../core/base/errors.ts";
-import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
 import { ROTATION_GRACE_MS_MAX } from "../../../../core/base/limits.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { KeyFormat } from "../../../../core/base/verifier.ts";
@@ -238,7 +237,7 @@ async function withAdmin<T>(run: Run, use: (client: Client) => Promise<T>): Prom
     }
   }
   const message = `the node does not accept the keys in ${directory}: -E must name the directory's own node, and it must run 0.3.0 or later`;
-  throw new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "forbidden", cause: refusal });
+  throw new ProgramError(message, { reason: "refused", code: "forbidden", cause: refusal });
 }
 
 function namedFormat(run: Run): KeyFormat | undefined {
@@ -274,7 +273,7 @@ async function refuseLastAdmin(client: Client, id: string): Promise<void> {
   throw new ProgramError(
     `${id} is the last admin, and the cluster cannot be managed without one: ` +
       `run 'kvadm key create --role admin' first, or replace its secret with 'kvadm key rotate ${id}'`,
-    { exitCode: EXIT_CODES.unsafe, code: "unsafe" },
+    { reason: "unsafe", code: "unsafe" },
   );
 }
 
@@ -344,7 +343,7 @@ function doubtful(error: KvdError, { id, verb, file, certFile }: Doubt): Program
       ? ""
       : `; '${certFile.path}' holds the valid certificate if it was ${verb}, and otherwise must be removed`;
   return new ProgramError(`outcome unknown: ${message}; ${advice}${kept}`, {
-    exitCode: EXIT_CODES.unknown,
+    reason: "unknown",
     code,
     details: { outcome, id },
     cause: error,

@@ -1,6 +1,5 @@
 import { statSync } from "node:fs";
 import { KvdError } from "../../../../core/base/errors.ts";
-import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { sizeBytes } from "../../../../core/base/size.ts";
 import { diskSpace } from "../../../../system/io/disk-space.ts";
@@ -101,7 +100,7 @@ function explained(error: unknown): unknown {
     return usageError(`${error.message}: pass --encrypt-to, or name another directory`);
   if (!(error instanceof HistoryGap)) return error;
   const message = `a full copy is saved, but no later change, because ${error.message}: see the alert KvdBackupTooOld in TROUBLESHOOTING.md`;
-  return new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "compacted" });
+  return new ProgramError(message, { reason: "refused", code: "compacted" });
 }
 
 /** The files of a backup are for their owner only. So a run by root would break the chain of a timer's next run. */
@@ -183,7 +182,7 @@ async function follow(
 
 function isOutage(error: unknown): error is Error {
   if (error instanceof KvdError) return error.failure.retryable;
-  return error instanceof ProgramError && error.exitCode === EXIT_CODES.notApplied;
+  return error instanceof ProgramError && error.reason === "notApplied";
 }
 
 function resultOf(directory: string, { full, last, changes, removed, thinned }: Round): Result {

@@ -1,4 +1,3 @@
-import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import { withScratch } from "../../../../system/files/scratch.ts";
 import { refuseExisting, WholeFile } from "../../../../system/files/whole-file.ts";
@@ -10,6 +9,7 @@ import { Verification } from "../../../../tools/backup/restore/verification.ts";
 import { writeSnapshot } from "../../../../tools/backup/snapshot/snapshot-job.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";

@@ -1,7 +1,5 @@
 import type { Client } from "../../../../client/client.ts";
 import type { Operator } from "../../../../client/operator.ts";
-import type { ExitCode } from "../../../../core/base/exit-codes.ts";
-import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
 import { GROUP_ZERO } from "../../../../core/base/ids.ts";
 import { MOMENT_FORMS, momentOf } from "../../../../core/base/moment.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
@@ -21,6 +19,8 @@ import {
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import { leaderOf, type Surveyed } from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import type { ExitCode } from "../../../shared/program/exit-codes.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { print, printResult, tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
@@ -103,7 +103,7 @@ async function resetTime(run: Run, groups: readonly AskedGroup[]): Promise<ExitC
   if (aheadMs === undefined) {
     const message =
       "nothing was changed: the time of changes is not far ahead of most members' clocks; if these are wrong, correct them first";
-    throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "not_ahead" });
+    throw new ProgramError(message, { reason: "negative", code: "not_ahead" });
   }
   const isDry = run.args.flag("dry-run");
   if (!isDry) for (const { operator } of groups) await operator.resetTime();
@@ -189,7 +189,7 @@ function leaderIn({ id, members }: AskedGroup): Surveyed {
   const leader = leaderOf(members);
   if (leader !== undefined) return leader;
   const message = id === GROUP_ZERO ? "no leader" : `group ${id} has no leader`;
-  throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "no_leader" });
+  throw new ProgramError(message, { reason: "notApplied", code: "no_leader" });
 }
 
 async function shortenAll(run: Run, groups: readonly AskedGroup[], keep: number): Promise<ExitCode> {

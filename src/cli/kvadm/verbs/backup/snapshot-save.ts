@@ -1,7 +1,6 @@
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import { toHex } from "../../../../core/base/bytes.ts";
-import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { WholeFile } from "../../../../system/files/whole-file.ts";
 import { parseDuration } from "../../../../system/text/duration.ts";
@@ -12,6 +11,7 @@ import { type Saved, saveWhole } from "../../../../tools/backup/snapshot/whole-s
 import { saveForEtcd } from "../../../../tools/migration/snapshot/etcd-save.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { endpointsOf, namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
@@ -88,7 +88,7 @@ function standardOutput({ terminal }: Run): Sink {
     await terminal.flushed().catch(() => undefined);
     if (!isLost) return;
     const message = "standard output was closed before the snapshot was complete";
-    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "output" });
+    throw new ProgramError(message, { reason: "local", code: "output" });
   };
   return { write, finish: () => write(new Uint8Array(0)), abandon: async () => undefined };
 }

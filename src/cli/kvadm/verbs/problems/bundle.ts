@@ -1,11 +1,11 @@
 import { gzipSync } from "node:zlib";
-import type { ExitCode } from "../../../../core/base/exit-codes.ts";
-import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import { WholeFile } from "../../../../system/files/whole-file.ts";
 import { type Bundle, gatherBundle } from "../../../../tools/diagnosis/bundle.ts";
 import { type TarFile, tarOf } from "../../../../tools/diagnosis/tar.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import type { ExitCode } from "../../../shared/program/exit-codes.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 

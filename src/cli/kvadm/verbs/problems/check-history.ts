@@ -1,4 +1,3 @@
-import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import { answerText, requestText } from "../../../../node/recorder/call-text.ts";
 import type { Capture } from "../../../../node/recorder/capture.ts";
@@ -13,6 +12,7 @@ import {
 import type { Contradiction } from "../../../../tools/diagnosis/key-history.ts";
 import { coveredMs, missingNotes } from "../../../shared/capture/coverage.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { captureFor, captureOptions } from "./capture-options.ts";
 

@@ -1,6 +1,5 @@
 import type { Operator } from "../../../../client/operator.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
-import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
 import { GROUP_ZERO, type GroupId, type Slot, slot } from "../../../../core/base/ids.ts";
 import { formatStateHash } from "../../../../core/kv/state-hash.ts";
 import type { HashAnswer } from "../../../../core/wire/reply-messages.ts";
@@ -18,6 +17,7 @@ import {
 } from "../../../../tools/monitor/group-survey.ts";
 import { type Surveyed, surveyMembers } from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { print } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";

@@ -2,7 +2,6 @@ import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { formatEndpoint } from "../../../../client/endpoint-text.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
-import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
 import { formatBallot } from "../../../../core/base/ids.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import type { Command as LoggedCommand, Operation } from "../../../../core/kv/command.ts";
@@ -37,6 +36,7 @@ import {
 import { groupName } from "../../../../tools/monitor/group-survey.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { quoteBytes } from "../../../shared/words/words.ts";

@@ -1,5 +1,4 @@
 import type { Operator } from "../../../../client/operator.ts";
-import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
 import { formatBallot, type Slot, slot } from "../../../../core/base/ids.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { LogPage, SlotItem } from "../../../../core/wire/reply-messages.ts";
@@ -62,7 +61,7 @@ function leading(members: readonly Surveyed[]): Surveyed {
   const leader = leaderOf(members);
   if (leader !== undefined) return leader;
   const message = "no leader: name the node whose log to list";
-  throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "no_leader" });
+  throw new ProgramError(message, { reason: "notApplied", code: "no_leader" });
 }
 
 interface Wanted {

@@ -1,6 +1,4 @@
 import { toHex } from "../../../../core/base/bytes.ts";
-import type { ExitCode } from "../../../../core/base/exit-codes.ts";
-import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
 import type { Job } from "../../../../core/base/job.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { SnapshotManifest } from "../../../../node/storage/snapshot.ts";
@@ -27,6 +25,8 @@ import { openStoppedNodes, type StoppedNode } from "../../../../tools/backup/rec
 import { writeJoined } from "../../../../tools/backup/snapshot/joined-snapshot.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import type { ExitCode } from "../../../shared/program/exit-codes.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import { printResult } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
@@ -149,7 +149,7 @@ function refuseMajority({ majority }: RecoveryPlan): void {
   const message =
     `${majority.join(" and ")} are a majority of the voters, and their directories are sound: start these nodes, ` +
     "and nothing is lost";
-  throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "majority" });
+  throw new ProgramError(message, { reason: "unsafe", code: "majority" });
 }
 
 function refuseUnasked({ args }: Run, file: string): void {
@@ -160,5 +160,5 @@ function refuseUnasked({ args }: Run, file: string): void {
 function unacknowledged(): ProgramError {
   const message =
     "acknowledged writes may be lost: see which with --dry-run, and add --unsafe when no majority can be brought back";
-  return new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "unsafe" });
+  return new ProgramError(message, { reason: "unsafe", code: "unsafe" });
 }

@@ -1,9 +1,9 @@
-import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
 import { ProgramError } from "../../../../core/base/program-error.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { disagreements } from "../../../../tools/monitor/findings.ts";
 import { memberNamed } from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { askNamedGroup, GROUP_OPTION } from "../../shards/group-option.ts";
@@ -32,7 +32,7 @@ async function refetch(run: Run): Promise<Result> {
     const [found] = disagreements(members);
     if (found !== undefined) {
       const message = `${found.evidence}; a refetch could erase the only copy of a write, so ${found.remedy}`;
-      throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "diverged" });
+      throw new ProgramError(message, { reason: "unsafe", code: "diverged" });
     }
     await operator.refetch(address, { timeoutMs });
     for (;;) {

@@ -4,7 +4,6 @@ import { basename, join } from "node:path";
 import type { Client } from "../../../../client/client.ts";
 import { DEFAULT_PORT, formatEndpoint } from "../../../../client/endpoint-text.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
-import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { Address } from "../../../../core/base/seams.ts";
 import { keyTagOf } from "../../../../core/kv/access/certified.ts";
@@ -240,7 +239,7 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
   const { members } = joined;
   if (members.some(({ key }) => key !== undefined)) {
     const message = "the members of this cluster have keys already: it is encrypted";
-    throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "has_keys" });
+    throw new ProgramError(message, { reason: "unsafe", code: "has_keys" });
   }
   const deps = { crypto: new SystemCrypto(), random: new SystemRandom() };
   const taken = (await client.principals()).principals.map(({ id }) => id);
@@ -289,7 +288,7 @@ function interruptedRotation(failed: readonly string[]): ProgramError {
   const message =
     `not every member was reached, so the old cluster key is still accepted: ${failed.join("; ")}. ` +
     "Repeat the command once all of them answer; or remove those that are gone, and then repeat it";
-  return new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "unreached" });
+  return new ProgramError(message, { reason: "negative", code: "unreached" });
 }
 
 function messageOf(reason: unknown): string {
@@ -324,12 +323,12 @@ function parseMember(text: string): NamedEndpoint {
 function cannotWrite(path: string, code: string | undefined): ProgramError {
   if (code === "EEXIST") {
     return new ProgramError(`'${path}' exists already; remove it or name another with -f`, {
-      exitCode: EXIT_CODES.local,
+      reason: "local",
       code: "exists",
     });
   }
   return new ProgramError(`cannot write '${path}': ${code ?? "unknown error"}`, {
-    exitCode: EXIT_CODES.local,
+    reason: "local",
     code: "file",
   });
 }

@@ -1,5 +1,4 @@
 import { durationMs } from "../../../../core/base/duration.ts";
-import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
 import {
   AUDIT_ENTRIES_MAX,
   AUDIT_ENTRIES_MIN,
@@ -46,7 +45,7 @@ async function show(run: Run): Promise<Result> {
   const status = leaderOf(members)?.status;
   if (status === undefined) {
     const message = whyNoLeader(members);
-    throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "no_leader" });
+    throw new ProgramError(message, { reason: "negative", code: "no_leader" });
   }
   return settingsResult(run, {
     leaseMs: status.leaderLeaseMs,

@@ -1,6 +1,5 @@
 import { X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
-import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { HAND_WRITTEN_BYTES_MAX, readText } from "../../../../system/files/text-file.ts";
 import type { EtcdAccess } from "../../../../tools/migration/import/source.ts";
@@ -57,7 +56,7 @@ function demand(parse: () => unknown, problem: string): void {
   try {
     parse();
   } catch (cause) {
-    throw new ProgramError(problem, { exitCode: EXIT_CODES.usage, code: "usage", cause });
+    throw new ProgramError(problem, { reason: "usage", code: "usage", cause });
   }
 }
 

@@ -2,7 +2,6 @@ import type { Client } from "../../../../client/client.ts";
 import type { Operator } from "../../../../client/operator.ts";
 import { unreachable } from "../../../../core/base/assert.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
-import { EXIT_CODES, type ExitCode } from "../../../../core/base/exit-codes.ts";
 import { GROUP_ZERO } from "../../../../core/base/ids.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { NodeStatus } from "../../../../core/wire/status-messages.ts";
@@ -15,6 +14,7 @@ import {
   votersOf,
 } from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { askNamedGroup, GROUP_OPTION, groupOption } from "../../shards/group-option.ts";
@@ -52,7 +52,7 @@ async function failover(run: Run): Promise<ExitCode> {
     if (run.args.flag("dry-run")) return describeHandOver(run, client, to);
     if (to === "" && names.length === 1) {
       const message = `${names[0]} is the only member and remains the leader; add another with kvadm member add`;
-      throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "only_member" });
+      throw new ProgramError(message, { reason: "negative", code: "only_member" });
     }
     if (to !== "") await warnOfDoubt(run, client, to);
     return (group ?? client).operator.handOver(to).catch((error: unknown) => withOutage(run, client, error));
@@ -65,7 +65,7 @@ async function failover(run: Run): Promise<ExitCode> {
     });
   if (to === "" || leads === to) return EXIT_CODES.done;
   const message = `${to} does not lead: it was behind or did not answer in time; try again`;
-  throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "not_leader" });
+  throw new ProgramError(message, { reason: "negative", code: "not_leader" });
 }
 
 /** A node can report only that it does not lead, so this asks the other members why there is no leader. */
@@ -104,7 +104,7 @@ async function doubtOf(
       return reach.why;
     case "away": {
       const message = `${reach.why}: it cannot take over; start it, or have kvadm doctor look at its paths`;
-      throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "no_answer" });
+      throw new ProgramError(message, { reason: "notApplied", code: "no_answer" });
     }
     default:
       return unreachable(reach);
@@ -119,12 +119,12 @@ async function force(run: Run, client: Client, to: string): Promise<string | und
     const message =
       `${leaderOf(members)?.name ?? "a node"} leads and answers, there is nothing to force: ` +
       "kvadm failover without --force hands over and fails no request";
-    throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "leader_answers" });
+    throw new ProgramError(message, { reason: "negative", code: "leader_answers" });
   }
   const candidate = to === "" ? mostAdvanced(votersOf(members)) : members.find(({ name }) => name === to);
   if (candidate?.status === undefined) {
     const message = `${to} does not answer, and cannot be asked to stand`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "no_answer" });
+    throw new ProgramError(message, { reason: "notApplied", code: "no_answer" });
   }
   if (!run.args.flag("dry-run")) return operator.stand(candidate.address);
   printResult(run, {
@@ -141,7 +141,7 @@ async function describeHandOver(run: Run, client: Client, to: string): Promise<u
   const outage = outageOf(members);
   if (leader === undefined || outage !== undefined) {
     const message = `${outage ?? "no leader"}; kvadm failover --force asks a node to stand`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "no_leader" });
+    throw new ProgramError(message, { reason: "negative", code: "no_leader" });
   }
   const others = members.filter(({ name }) => name !== leader.name).map(({ name }) => name);
   const target = to === "" ? `the most advanced of ${others.join(", ")}` : to;

@@ -3,8 +3,6 @@ import type { Client } from "../../../../client/client.ts";
 import { formatEndpoint } from "../../../../client/endpoint-text.ts";
 import { EMPTY_BYTES, equalBytes, toHex } from "../../../../core/base/bytes.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
-import type { ExitCode } from "../../../../core/base/exit-codes.ts";
-import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { Address } from "../../../../core/base/seams.ts";
 import type { Member } from "../../../../core/paxos/membership/membership.ts";
@@ -16,6 +14,8 @@ import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../../system/io/system-random.ts";
 import { hasMajority, outageOf, type Surveyed, surveyMembers } from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import type { ExitCode } from "../../../shared/program/exit-codes.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { accessOf, tokenOf } from "../../../shared/session/cluster-access.ts";
@@ -220,7 +220,7 @@ function listKnown(run: Run, surveyed: readonly Surveyed[]): never {
     });
   }
   const message = outageOf(surveyed) ?? "no leader answered in time";
-  throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "no_leader" });
+  throw new ProgramError(message, { reason: "negative", code: "no_leader" });
 }
 
 async function add(run: Run): Promise<ExitCode> {
@@ -255,7 +255,7 @@ async function addAndWriteFile(
   const member = memberOfView(view, step.name);
   if (member.role === "voter") {
     const message = `${step.name} is already a voter, so its directory cannot be created again; replace it if its disk is lost`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "votes" });
+    throw new ProgramError(message, { reason: "unsafe", code: "votes" });
   }
   if (dryRun) return printResult(run, resultOf(view, { step, dryRun }));
   if (pair === undefined || equalBytes(member.key ?? EMPTY_BYTES, pair.publicKey))
@@ -279,7 +279,7 @@ async function writeNodeFile(run: Run, plan: NodePlan, note: string | undefined)
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
     const message = `${member.name} is a member, but '${path}' cannot be written: ${code}; repeat the command with another -f`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause: error });
+    throw new ProgramError(message, { reason: "local", code: "file", cause: error });
   }
   const init = isSecret ? `kvd init ${path}` : `kvd init --join ${path}`;
   printResult(run, {

@@ -1,6 +1,5 @@
 import { join } from "node:path";
 import { DEFAULT_PORT } from "../../../../client/endpoint-text.ts";
-import { EXIT_CODES } from "../../../../core/base/exit-codes.ts";
 import { shortened } from "../../../../system/text/shortened.ts";
 import { formatTable } from "../../../../system/text/table.ts";
 import type { Aborted } from "../../../../tools/migration/move/abort.ts";
@@ -9,6 +8,7 @@ import type { SiteReport } from "../../../../tools/migration/move/plan.ts";
 import type { Plan } from "../../../../tools/migration/move/plan-file.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import type { Result, Text } from "../../../shared/program/result.ts";
 import { namedTimeoutOf } from "../../../shared/session/session.ts";

@@ -159,7 +159,7 @@ function move(run: Run): Promise<Result> {
 }
 
 function namedShards({ args }: Run, map: ShardMap, { prefix, targets }: ShardedPrefix): ShardSet {
-  if (args.has("shards")) return parseShards(args.text("shards"));
+  if (args.has("shards")) return parseShards(args.text("shards"), "--shards");
   if (args.has("from"))
     return shardsByGroup(targets).get(knownGroup(map, parseGroup(args.text("from")))) ?? 0n;
   const key = keyBoundOf(args, args.text("key"));

@@ -1,7 +1,6 @@
 import { closeSync, constants, fdatasyncSync, openSync, unlinkSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { KvdError } from "../../../../core/base/errors.ts";
-import { EXIT_CODES, type ExitCode } from "../../../../core/base/exit-codes.ts";
 import { ProgramError } from "../../../../core/base/program-error.ts";
 import { columnsOf, formatTable } from "../../../../system/text/table.ts";
 import { type ClusterProbe, checkCluster, probeCluster } from "../../../../tools/monitor/cluster-probe.ts";
@@ -9,6 +8,7 @@ import { doctorText, type Finding, worstFirst } from "../../../../tools/monitor/
 import { isSharded } from "../../../../tools/monitor/group-survey.ts";
 import { memberNamed, outageOf, type Surveyed, surveyMembers } from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { printResult } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
@@ -39,7 +39,7 @@ async function health(run: Run): Promise<ExitCode> {
   });
   if (findings.length === 0) return EXIT_CODES.done;
   const message = `${findings.length === 1 ? "1 finding" : `${findings.length} findings`}: kvadm doctor says what to do`;
-  throw new ProgramError(message, { exitCode: EXIT_CODES.unhealthy, code: "unhealthy" });
+  throw new ProgramError(message, { reason: "unhealthy", code: "unhealthy" });
 }
 
 function healthTable(members: readonly Surveyed[], findings: readonly Finding[]): string {
@@ -206,7 +206,7 @@ export function measureDisk(directory: string, nowMs: () => number): readonly nu
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
     throw new ProgramError(`cannot measure the disk of ${directory}: ${code}`, {
-      exitCode: EXIT_CODES.local,
+      reason: "local",
       code: "disk",
       cause: error,
     });

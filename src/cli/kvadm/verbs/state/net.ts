@@ -1,5 +1,4 @@
 import type { Client } from "../../../../client/client.ts";
-import { EXIT_CODES, type ExitCode } from "../../../../core/base/exit-codes.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import { packetsIn } from "../../../../core/transport/packets/joined-packets.ts";
 import type { NodeStatus, PeerStatus } from "../../../../core/wire/status-messages.ts";
@@ -14,6 +13,7 @@ import { jsonPath } from "../../../../tools/monitor/member-json.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import { absenceOf, type Surveyed, surveyMembers } from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { formatOf, jsonLine, printResult } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";

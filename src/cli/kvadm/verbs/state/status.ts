@@ -1,6 +1,5 @@
 import type { Client } from "../../../../client/client.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
-import { EXIT_CODES, type ExitCode } from "../../../../core/base/exit-codes.ts";
 import { GROUP_ZERO } from "../../../../core/base/ids.ts";
 import { ProgramError } from "../../../../core/base/program-error.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
@@ -22,6 +21,7 @@ import {
   whyNoLeader,
 } from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { formatOf, printResult } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
@@ -138,7 +138,7 @@ function exitCodeOf(run: Run, seen: Seen): ExitCode {
   if (verdict === "healthy" || verdict === "degraded") return EXIT_CODES.done;
   if (run.args.flag("quiet")) return EXIT_CODES.negative;
   const code = verdict === "diverged" ? "diverged" : "no_leader";
-  throw new ProgramError(reason, { exitCode: EXIT_CODES.negative, code });
+  throw new ProgramError(reason, { reason: "negative", code });
 }
 
 function resultOf(run: Run, seen: Seen): Result {
@@ -175,7 +175,7 @@ async function leader(run: Run): Promise<Result> {
   const status = found?.status;
   if (found === undefined || status === undefined) {
     const message = whyNoLeader(members);
-    throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "no_leader" });
+    throw new ProgramError(message, { reason: "negative", code: "no_leader" });
   }
   return {
     kind: "leader",

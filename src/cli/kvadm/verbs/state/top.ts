@@ -1,6 +1,5 @@
 import type { LoadOptions } from "../../../../client/reports.ts";
 import { present } from "../../../../core/base/assert.ts";
-import { EXIT_CODES, type ExitCode } from "../../../../core/base/exit-codes.ts";
 import { LOAD_DEPTH_MAX, LOAD_ROWS_MAX } from "../../../../core/base/limits.ts";
 import { LOAD_GROUPINGS, LOAD_ORDERS } from "../../../../core/base/load-report.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
@@ -13,6 +12,7 @@ import { surveyGroups } from "../../../../tools/monitor/group-survey.ts";
 import { jsonGroups } from "../../../../tools/monitor/group-table.ts";
 import { surveyMembers } from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { formatOf, printResult } from "../../../shared/program/output.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { ActivityView } from "../../live/activity-view.ts";

@@ -4,7 +4,6 @@ import { tmpdir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
 import type { Client } from "../../../../client/client.ts";
 import { openClient } from "../../../../client/open.ts";
-import { EXIT_CODES, type ExitCode } from "../../../../core/base/exit-codes.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { END_SIGNALS, onSignals } from "../../../../system/processes/signals.ts";
 import { columnsOf } from "../../../../system/text/table.ts";
@@ -12,6 +11,7 @@ import { DevCluster } from "../../../../tools/dev/cluster.ts";
 import { statusTable } from "../../../../tools/monitor/status-table.ts";
 import { surveyMembers } from "../../../../tools/monitor/survey.ts";
 import type { Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { physicalLines } from "../../../shared/terminal/physical-lines.ts";
 
 const REFRESH_MS = 1_000;

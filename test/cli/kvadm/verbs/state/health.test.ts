@@ -20,7 +20,7 @@ t.test("a disk is measured by syncs of a file that is gone afterwards", async (t
   t.same(times, new Array(50).fill(2));
   t.same(readdirSync(directory), []);
   t.throws(() => measureDisk(join(directory, "missing"), () => 0), {
-    exitCode: 9,
+    reason: "local",
     message: /disk of .*missing: ENOENT/,
   });
 });

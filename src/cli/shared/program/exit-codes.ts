@@ -1,6 +1,7 @@
-import type { ErrorCode, Failure } from "./errors.ts";
+import type { Reason } from "../../../core/base/program-error.ts";
+import type { ShellStatus } from "../../../system/processes/signals.ts";
 
-/** The exit statuses, as `help exit-codes` explains them. */
+/** The exit status for each reason, as `help exit-codes` explains them. */
 export const EXIT_CODES = {
   done: 0,
   negative: 1,
@@ -14,18 +15,9 @@ export const EXIT_CODES = {
   lost: 10,
   removed: 11,
   interrupted: 130,
-} as const;
+} as const satisfies Record<Reason | "done" | "removed", number>;
 
-declare const brand: unique symbol;
-/** The status of another program. */
-type PassedOn = number & { readonly [brand]: "PassedOn" };
-
-export type ExitCode = (typeof EXIT_CODES)[keyof typeof EXIT_CODES] | PassedOn;
-
-/** Marks a child's exit status as this program's own. */
-export function passedOn(status: number): ExitCode {
-  return status as PassedOn;
-}
+export type ExitCode = (typeof EXIT_CODES)[keyof typeof EXIT_CODES] | ShellStatus;
 
 /** For `kvcli` and `kvadm`. */
 export const CLIENT_EXIT_TABLE = `CODE  MEANING                                                          RETRY
@@ -72,23 +64,3 @@ export const DAEMON_EXIT_TABLE = `CODE  MEANING                                 
 137   stopped itself, by SIGKILL: a failed or full disk, or a broken
       invariant; the last lines of the log say which                    yes
 `;
-
-/** These codes are negative answers rather than errors. */
-const NEGATIVE_CODES: readonly ErrorCode[] = [
-  "condition_failed",
-  "fenced",
-  "lease_not_found",
-  "lease_exists",
-  "principal_not_found",
-  "principal_exists",
-];
-
-/** The exit status for a request that failed. */
-export function exitCodeOf(failure: Failure): ExitCode {
-  if (failure.outcome === "unknown") return EXIT_CODES.unknown;
-  if (failure.code === "bad_request") return EXIT_CODES.usage;
-  if (NEGATIVE_CODES.includes(failure.code)) return EXIT_CODES.negative;
-  if (failure.code === "unsafe") return EXIT_CODES.unsafe;
-  if (failure.code === "no_space") return EXIT_CODES.refused;
-  return failure.retryable ? EXIT_CODES.notApplied : EXIT_CODES.refused;
-}
