@@ -45,7 +45,7 @@ const LIST_PAGE_ROWS = 100;
 const REQUEST_MS = 15_000;
 /** A node sends an event every five seconds, and ends the stream after ten without a leader. */
 const SILENCE_MS = 20_000;
-const SURVEY_MS = 3_000;
+const POLL_MS = 3_000;
 /** A node refuses reads while the cluster changes its leader. These tries outlast that. */
 const READ_TRIES = 5;
 const RETRY_MS = 500;
@@ -136,7 +136,7 @@ export class Api {
   }
 
   cluster(): Promise<ClusterReport> {
-    return this.#json("/console/cluster", { signal: AbortSignal.timeout(SURVEY_MS) }, 1);
+    return this.#json("/console/cluster", { signal: AbortSignal.timeout(POLL_MS) }, 1);
   }
 
   activity(): Promise<HistoryReport> {

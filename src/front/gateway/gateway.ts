@@ -119,7 +119,7 @@ export class Gateway {
     this.#app.addHook(
       "onResponse",
       async ({ method, routeOptions: { url } }, { statusCode, elapsedTime }) => {
-        // A watch waits for changes, and the console's survey waits for dead members to time out. Their durations would
+        // A watch waits for changes, and the console's poll waits for dead members to time out. Their durations would
         // distort the latencies.
         if (url === undefined || url === "/v1/watch" || url === "/console/cluster") return;
         metrics.answered({ method, path: url, status: statusCode, elapsedMs: elapsedTime });

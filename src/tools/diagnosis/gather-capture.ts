@@ -13,7 +13,7 @@ import {
 } from "../../node/recorder/capture.ts";
 import { hashedKey, printableKey } from "../../node/recorder/command-fields.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
-import { bestInformed, type Surveyed } from "../monitor/survey.ts";
+import { bestInformed, type PolledMember } from "../monitor/poll.ts";
 
 /** The reading with the shortest round trip counts. */
 const CLOCK_READINGS = 5;
@@ -37,7 +37,7 @@ const hereMs = (): number => performance.timeOrigin + performance.now();
 /** Fetches the recordings of all members that answer. Rejects without admin rights, or if no member has a recording. */
 export async function gatherCapture(
   client: Client,
-  members: readonly Surveyed[],
+  members: readonly PolledMember[],
   { lastMs, group, keys = [], timeoutMs }: GatherOptions,
 ): Promise<Capture> {
   const toMs = hereMs();

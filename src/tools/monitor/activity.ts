@@ -1,7 +1,7 @@
 import { countOf, countsSince, countsTogether, quantileMs } from "../../core/base/time-buckets.ts";
 import type { NodeMeasures, NodeStatus } from "../../core/wire/status-messages.ts";
+import { absenceOf, leaderOf, outageOf, type PolledMember } from "./poll.ts";
 import { roleOf } from "./status-table.ts";
-import { absenceOf, leaderOf, outageOf, type Surveyed } from "./survey.ts";
 
 /** Per-second rates between two samples of a node's counters, by the node's own clock. */
 export interface Rates {
@@ -58,12 +58,12 @@ export interface Activity {
   readonly keys: number | undefined;
   /** The reason the cluster is unavailable, if it is. */
   readonly outage: string | undefined;
-  /** In the order of the survey. */
+  /** In the order of the poll. */
   readonly nodes: readonly NodeActivity[];
 }
 
-/** The cluster's activity between two surveys. Without an earlier survey there are no rates. */
-export function activityOf(earlier: readonly Surveyed[], later: readonly Surveyed[]): Activity {
+/** The cluster's activity between two polls. Without an earlier poll there are no rates. */
+export function activityOf(earlier: readonly PolledMember[], later: readonly PolledMember[]): Activity {
   const leader = leaderOf(later)?.status;
   const newest = Math.max(0, ...later.map(({ status }) => status?.chosen ?? 0));
   const nodes = later.map((member) => {
@@ -89,7 +89,7 @@ interface Beside {
   readonly newest: number;
 }
 
-function nodeActivity(member: Surveyed, { before, leader, newest }: Beside): NodeActivity {
+function nodeActivity(member: PolledMember, { before, leader, newest }: Beside): NodeActivity {
   const { name, status } = member;
   const path = leader?.peers.find((peer) => peer.name === name);
   return {

@@ -5,25 +5,25 @@ import { pause } from "../../system/io/system-timers.ts";
 import { clusterFindings } from "./cluster-findings.ts";
 import { answeredOf, diagnose, type Finding, worstFirst } from "./findings.ts";
 import { groupFindings } from "./group-findings.ts";
-import { type GroupSurvey, surveyGroups } from "./group-survey.ts";
+import { type GroupPoll, pollGroups } from "./group-poll.ts";
 import { nodeFindings } from "./node-findings.ts";
 import { hasDoubtfulPath, leaderPathFindings, pathFindings } from "./path-findings.ts";
-import { MEASURING_MS, NODE_TIMEOUT_MS, type Surveyed, surveyAgain, surveyMembers } from "./survey.ts";
+import { MEASURING_MS, NODE_TIMEOUT_MS, type PolledMember, pollAgain, pollMembers } from "./poll.ts";
 
 /** This key exists from the first write of `kvadm import-etcd` until its copy is final. */
 export const IMPORT_MARKER = "kvadm-import-etcd";
 
 export interface ClusterProbe {
-  readonly members: readonly Surveyed[];
-  readonly groups: GroupSurvey | undefined;
+  readonly members: readonly PolledMember[];
+  readonly groups: GroupPoll | undefined;
   /** The worst first. */
   readonly findings: readonly Finding[];
 }
 
-/** The check of `kvadm health`. It surveys a second time only if a path of the leader is in doubt. */
+/** The check of `kvadm health`. It polls a second time only if a path of the leader is in doubt. */
 export async function checkCluster(client: Client, timeoutMs: number): Promise<ClusterProbe> {
-  const members = await surveyMembers(client, timeoutMs);
-  const groups = await surveyGroups(client, members);
+  const members = await pollMembers(client, timeoutMs);
+  const groups = await pollGroups(client, members);
   const findings = [
     ...diagnose(members),
     ...(await doubtfulPathFindings(client, members)),
@@ -35,11 +35,11 @@ export async function checkCluster(client: Client, timeoutMs: number): Promise<C
 
 async function doubtfulPathFindings(
   client: Client,
-  members: readonly Surveyed[],
+  members: readonly PolledMember[],
 ): Promise<readonly Finding[]> {
   if (!hasDoubtfulPath(members)) return [];
   await measurePaths(client, members, MEASURING_MS);
-  return leaderPathFindings(members, await surveyAgain(client, members));
+  return leaderPathFindings(members, await pollAgain(client, members));
 }
 
 /**
@@ -48,7 +48,7 @@ async function doubtfulPathFindings(
  */
 async function measurePaths(
   client: Client,
-  members: readonly Surveyed[],
+  members: readonly PolledMember[],
   timeoutMs: number,
 ): Promise<PromiseSettledResult<void>[]> {
   const limits = { timeoutMs: Math.min(timeoutMs, MEASURING_MS) };
@@ -58,12 +58,12 @@ async function measurePaths(
   return measured;
 }
 
-/** Surveys the members twice, and has them probe their paths in between. */
+/** Polls the members twice, and has them probe their paths in between. */
 export async function probeCluster(client: Client, timeoutMs: number): Promise<ClusterProbe> {
-  const before = await surveyMembers(client, timeoutMs);
+  const before = await pollMembers(client, timeoutMs);
   const measured = await measurePaths(client, before, timeoutMs);
-  const members = await surveyAgain(client, before);
-  const groups = await surveyGroups(client, members);
+  const members = await pollAgain(client, before);
+  const groups = await pollGroups(client, members);
   const findings = [
     ...findingsOf(before, members),
     ...groupFindings(groups),
@@ -74,8 +74,11 @@ export async function probeCluster(client: Client, timeoutMs: number): Promise<C
   return { members, groups, findings: worstFirst(findings) };
 }
 
-/** Everything that two successive surveys show, worst first. */
-export function findingsOf(before: readonly Surveyed[], members: readonly Surveyed[]): readonly Finding[] {
+/** Everything that two successive polls show, worst first. */
+export function findingsOf(
+  before: readonly PolledMember[],
+  members: readonly PolledMember[],
+): readonly Finding[] {
   const answered = answeredOf(members);
   return worstFirst([
     ...diagnose(members),

@@ -1,7 +1,7 @@
 import { equalBytes } from "../../core/base/bytes.ts";
 import { IN_FLIGHT_SLOTS_MAX } from "../../core/base/limits.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
-import { hasMajority, linkOf, outageOf, type Surveyed } from "./survey.ts";
+import { hasMajority, linkOf, outageOf, type PolledMember } from "./poll.ts";
 
 /**
  * `critical`: data or service is at risk now. `warning`: the next fault may do more harm than it should. `advice`:
@@ -21,7 +21,7 @@ export interface Finding {
   readonly remedy: string;
 }
 
-export interface Answered extends Surveyed {
+export interface Answered extends PolledMember {
   readonly status: NodeStatus;
 }
 
@@ -32,7 +32,7 @@ export const LAG_SLOTS_MAX = 10_000;
 const DISAGREEMENT = /^(group \d+: )?disagreement: ([^;]*)/;
 
 /** Finds the problems that the members' statuses show, worst first. */
-export function diagnose(members: readonly Surveyed[]): readonly Finding[] {
+export function diagnose(members: readonly PolledMember[]): readonly Finding[] {
   const answered = answeredOf(members);
   const isEnough = hasMajority(members);
   const found = [
@@ -46,7 +46,7 @@ export function diagnose(members: readonly Surveyed[]): readonly Finding[] {
   return worstFirst(found);
 }
 
-export function answeredOf(members: readonly Surveyed[]): readonly Answered[] {
+export function answeredOf(members: readonly PolledMember[]): readonly Answered[] {
   return members.filter((member): member is Answered => member.status !== undefined);
 }
 
@@ -65,7 +65,7 @@ export function doctorText(findings: readonly Finding[]): string {
   return paragraphs.join("\n");
 }
 
-function serviceFindings(members: readonly Surveyed[], isEnough: boolean): readonly Finding[] {
+function serviceFindings(members: readonly PolledMember[], isEnough: boolean): readonly Finding[] {
   const outage = outageOf(members);
   if (outage === undefined) return [];
   if (answeredOf(members).length === 0) {
@@ -88,7 +88,7 @@ function serviceFindings(members: readonly Surveyed[], isEnough: boolean): reado
   ];
 }
 
-function silent(member: Surveyed, isEnough: boolean): Finding {
+function silent(member: PolledMember, isEnough: boolean): Finding {
   const { name, endpoint, cause, reachedBy } = member;
   const evidence = `no answer from ${endpoint}${cause === undefined ? "" : `, which ${cause}`}`;
   if (reachedBy !== undefined)
@@ -125,7 +125,7 @@ function strangers(answered: readonly Answered[]): readonly Finding[] {
 }
 
 /** The members that hold different values in a chosen slot, by their own alarms or by their digests. */
-export function disagreements(members: readonly Surveyed[]): readonly Finding[] {
+export function disagreements(members: readonly PolledMember[]): readonly Finding[] {
   const answered = answeredOf(members);
   return answered.flatMap(({ name, status }, index) => {
     const told = status.alarms.flatMap((text) => DISAGREEMENT.exec(text)?.slice(1).join("") ?? []);

@@ -3,25 +3,25 @@ import { isLost, type ShardMap } from "../../core/kv/shards/map.ts";
 import { type Finding, fewerCopies, LAG_SLOTS_MAX } from "./findings.ts";
 import {
   awayNames,
-  type GroupSurvey,
+  type GroupPoll,
   groupName,
   groupsInUse,
   lostMajorityAdvice,
-  type SurveyedGroup,
-} from "./group-survey.ts";
+  type PolledGroup,
+} from "./group-poll.ts";
 import { shardCount } from "./group-table.ts";
 
 /** The problems of the groups that serve shards. A silent node has its own finding. */
-export function groupFindings(survey: GroupSurvey | undefined): readonly Finding[] {
-  if (survey === undefined) return [];
-  return groupsInUse(survey).flatMap((group) => [
-    ...outage(survey.map, group),
+export function groupFindings(poll: GroupPoll | undefined): readonly Finding[] {
+  if (poll === undefined) return [];
+  return groupsInUse(poll).flatMap((group) => [
+    ...outage(poll.map, group),
     ...lostCopy(group),
     ...lag(group),
   ]);
 }
 
-function outage(map: ShardMap, group: SurveyedGroup): readonly Finding[] {
+function outage(map: ShardMap, group: PolledGroup): readonly Finding[] {
   const { id, hasMajority, leader } = group;
   // If no member reported on the group, they are running but this host cannot reach them.
   const isUnseen = hasMajority && group.best === undefined;
@@ -38,7 +38,7 @@ function outage(map: ShardMap, group: SurveyedGroup): readonly Finding[] {
   return [{ severity: "critical", subject: groupName(id), evidence, consequence, remedy }];
 }
 
-function lostCopy({ id, replicas }: SurveyedGroup): readonly Finding[] {
+function lostCopy({ id, replicas }: PolledGroup): readonly Finding[] {
   if (!replicas.some(({ isRemoved }) => isRemoved)) return [];
   return [
     {
@@ -51,7 +51,7 @@ function lostCopy({ id, replicas }: SurveyedGroup): readonly Finding[] {
   ];
 }
 
-function lag({ id, replicas, best }: SurveyedGroup): readonly Finding[] {
+function lag({ id, replicas, best }: PolledGroup): readonly Finding[] {
   return replicas.flatMap(({ name, status }): readonly Finding[] => {
     if (status === undefined || best === undefined) return [];
     const lacked = best.chosen - status.chosen;

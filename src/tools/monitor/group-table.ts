@@ -1,14 +1,14 @@
 import type { GroupId } from "../../core/base/ids.ts";
 import { groupOf, isLost, type ShardMap } from "../../core/kv/shards/map.ts";
 import { formatTable } from "../../system/text/table.ts";
-import { type GroupSurvey, groupCell, type SurveyedGroup } from "./group-survey.ts";
+import { type GroupPoll, groupCell, type PolledGroup } from "./group-poll.ts";
 import { formatBytes } from "./status-table.ts";
 
 /** Requests a second, for each group. */
 export type GroupRates = ReadonlyMap<GroupId, number>;
 
-/** The rates between two surveys. A member that was restarted or silent in between counts nothing. */
-export function groupRates(before: GroupSurvey, after: GroupSurvey, elapsedMs: number): GroupRates {
+/** The rates between two polls. A member that was restarted or silent in between counts nothing. */
+export function groupRates(before: GroupPoll, after: GroupPoll, elapsedMs: number): GroupRates {
   const rates = new Map<GroupId, number>();
   for (const { id, replicas } of after.groups) {
     const earlier = before.groups.find((group) => group.id === id)?.replicas;
@@ -24,7 +24,7 @@ export function groupRates(before: GroupSurvey, after: GroupSurvey, elapsedMs: n
 }
 
 /** One row for each group. A member that does not report on the group has a `?`. */
-export function groupTable({ map, groups }: GroupSurvey, columns: number, rates?: GroupRates): string {
+export function groupTable({ map, groups }: GroupPoll, columns: number, rates?: GroupRates): string {
   const rows = groups.map((group) => {
     const { id, replicas, leader, best } = group;
     return [
@@ -48,7 +48,7 @@ export function groupTable({ map, groups }: GroupSurvey, columns: number, rates?
 
 /** The same as JSON. */
 export function jsonGroups(
-  { map, groups }: GroupSurvey,
+  { map, groups }: GroupPoll,
   rates?: GroupRates,
 ): readonly Readonly<Record<string, unknown>>[] {
   return groups.map((group) => {
@@ -73,7 +73,7 @@ export function shardCount({ prefixes }: ShardMap, id: GroupId): number {
 }
 
 /** One word for what a group does, or lacks. */
-export function groupState(map: ShardMap, { id, hasMajority, leader, best }: SurveyedGroup): string {
+export function groupState(map: ShardMap, { id, hasMajority, leader, best }: PolledGroup): string {
   if (isLost(map, id)) return "lost";
   if (!hasMajority) return "no_majority";
   if (leader === undefined) return "no_leader";

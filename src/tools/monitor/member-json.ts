@@ -1,7 +1,7 @@
 import { toHex } from "../../core/base/bytes.ts";
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
 import type { NodeMeasures, PathStatus } from "../../core/wire/status-messages.ts";
-import type { Surveyed } from "./survey.ts";
+import type { PolledMember } from "./poll.ts";
 
 /** A member's full status as JSON. Names of times and sizes include their unit. */
 export function jsonMember({
@@ -10,7 +10,7 @@ export function jsonMember({
   status: node,
   cause,
   reachedBy,
-}: Surveyed): Readonly<Record<string, unknown>> {
+}: PolledMember): Readonly<Record<string, unknown>> {
   if (node === undefined)
     return {
       node: name,

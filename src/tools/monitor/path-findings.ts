@@ -1,6 +1,6 @@
 import type { PathStatus, PeerStatus } from "../../core/wire/status-messages.ts";
 import { type Answered, answeredOf, type Finding } from "./findings.ts";
-import { leaderOf, linkOf, type Surveyed } from "./survey.ts";
+import { leaderOf, linkOf, type PolledMember } from "./poll.ts";
 
 /** A loss rate from fewer packets is not meaningful. */
 const PACKETS_MIN = 20;
@@ -11,13 +11,16 @@ const LARGE_LOST_MIN = 10;
 const LEADER_LOSS_MAX = 0.01;
 /** A third of the shortest election timeout. Above it, heartbeats risk being late. */
 const RTT_MS_MAX = 100;
-/** Between two surveys, an idle link sends at most this many keep-alives. */
+/** Between two polls, an idle link sends at most this many keep-alives. */
 const IDLE_PACKETS_MAX = 1;
 /** One fast sample takes an eighth off a smoothed round trip. The jitter of a slow path takes off less than this. */
 const RTT_FALL_MAX = 0.1;
 
-/** Finds problems on the paths between members, from the packets sent between two surveys. */
-export function pathFindings(before: readonly Surveyed[], after: readonly Surveyed[]): readonly Finding[] {
+/** Finds problems on the paths between members, from the packets sent between two polls. */
+export function pathFindings(
+  before: readonly PolledMember[],
+  after: readonly PolledMember[],
+): readonly Finding[] {
   return answeredOf(after).flatMap((member) => {
     const earlier = before.find(({ name }) => name === member.name);
     return member.status.peers.flatMap((peer): readonly Finding[] => {
@@ -33,16 +36,16 @@ export function pathFindings(before: readonly Surveyed[], after: readonly Survey
   });
 }
 
-/** Whether a path of the leader looks slow or lossy. Only a second survey tells whether it still is. */
-export function hasDoubtfulPath(members: readonly Surveyed[]): boolean {
+/** Whether a path of the leader looks slow or lossy. Only a second poll tells whether it still is. */
+export function hasDoubtfulPath(members: readonly PolledMember[]): boolean {
   const peers = leaderOf(members)?.status?.peers ?? [];
   return peers.some(({ rttMs, loss }) => rttMs > RTT_MS_MAX || loss > LEADER_LOSS_MAX);
 }
 
-/** The leader's paths that were slow or lossy between two surveys. */
+/** The leader's paths that were slow or lossy between two polls. */
 export function leaderPathFindings(
-  before: readonly Surveyed[],
-  after: readonly Surveyed[],
+  before: readonly PolledMember[],
+  after: readonly PolledMember[],
 ): readonly Finding[] {
   const leader = leaderOf(after);
   if (leader === undefined) return [];

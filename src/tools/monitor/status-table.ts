@@ -1,7 +1,7 @@
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import { formatTable } from "../../system/text/table.ts";
-import { absenceOf, leaderOf, type Surveyed } from "./survey.ts";
+import { absenceOf, leaderOf, type PolledMember } from "./poll.ts";
 
 const HEADER = [
   "NODE",
@@ -23,7 +23,7 @@ const HEADER = [
 ];
 
 /** One row for each member. Each reports its own leader, lease and ballot; RTT and loss are measured by the leader. */
-export function statusTable(members: readonly Surveyed[], columns?: number): string {
+export function statusTable(members: readonly PolledMember[], columns?: number): string {
   const leader = leaderOf(members)?.status;
   const newest = Math.max(0, ...members.map(({ status }) => status?.chosen ?? 0));
   const rows = members.map((member) => row(member, leader, newest));
@@ -38,7 +38,7 @@ export function doorOf({ doorUrl, measures }: NodeStatus): string | undefined {
   return measures?.figures.get("etcd_up") === 0 ? "down" : doorUrl;
 }
 
-function row(member: Surveyed, leader: NodeStatus | undefined, newest: number): readonly string[] {
+function row(member: PolledMember, leader: NodeStatus | undefined, newest: number): readonly string[] {
   const { name, endpoint, status } = member;
   const path = leader?.peers.find((peer) => peer.name === name);
   const rtt = path?.up === true && path.rttMs > 0 ? `${path.rttMs.toFixed(1)}ms` : "-";

@@ -2,7 +2,7 @@ import t from "tap";
 import { bucketEndMs, bucketOf, TIME_BUCKETS } from "../../../src/core/base/time-buckets.ts";
 import type { NodeStatus } from "../../../src/core/wire/status-messages.ts";
 import { activityOf } from "../../../src/tools/monitor/activity.ts";
-import { surveyed } from "./surveyed.ts";
+import { polled } from "./polled.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];
 
@@ -20,7 +20,7 @@ function counted(
   uptimeMs: number,
   timings: Timings = {},
   figures: Readonly<Record<string, number>> = {},
-): NonNullable<Parameters<typeof surveyed>[0][number]["measures"]> {
+): NonNullable<Parameters<typeof polled>[0][number]["measures"]> {
   return {
     figures: new Map(Object.entries({ uptime_ms: uptimeMs, ...figures })),
     timings: new Map(Object.entries(timings)),
@@ -49,7 +49,7 @@ t.test("rates cover the time between two samples, by the node's own clock", asyn
       ["request_failed_overloaded", failed],
       ["request_kind_mutate", failed * 1_000],
     ]);
-  const before = surveyed([
+  const before = polled([
     {
       status: { ...LEADER, chosen: slot(100), applied: slot(90), revision: 1_000, counters: counters(1) },
       measures: counted(
@@ -59,7 +59,7 @@ t.test("rates cover the time between two samples, by the node's own clock", asyn
       ),
     },
   ]);
-  const after = surveyed([
+  const after = polled([
     {
       status: { ...LEADER, chosen: slot(140), applied: slot(138), revision: 1_400, counters: counters(3) },
       measures: counted(
@@ -99,15 +99,15 @@ t.test("rates cover the time between two samples, by the node's own clock", asyn
 });
 
 t.test("there are no rates without an earlier sample", async (t) => {
-  const now = surveyed([{ status: LEADER, measures: counted(7_000) }]);
-  const rates = (before: ReturnType<typeof surveyed>) => activityOf(before, now).nodes[0]?.rates;
+  const now = polled([{ status: LEADER, measures: counted(7_000) }]);
+  const rates = (before: ReturnType<typeof polled>) => activityOf(before, now).nodes[0]?.rates;
   t.equal(rates([]), undefined, "a first look");
-  t.equal(rates(surveyed([{ status: { ...LEADER, startCount: 2 }, measures: counted(6_000) }])), undefined);
+  t.equal(rates(polled([{ status: { ...LEADER, startCount: 2 }, measures: counted(6_000) }])), undefined);
   t.equal(rates(now), undefined, "no time has gone by");
   const older = now.map(({ status: { measures: _, ...status }, ...rest }) => ({ ...rest, status }));
   t.equal(rates(older), undefined, "an older version");
   t.match(activityOf([], now), { leader: "n1", chosen: undefined, revisions: undefined, ledMs: undefined });
-  t.match(rates(surveyed([{ status: LEADER, measures: counted(6_000) }])), {
+  t.match(rates(polled([{ status: LEADER, measures: counted(6_000) }])), {
     writes: 0,
     writeTimes: { p50Ms: undefined, p99Ms: undefined },
   });
@@ -115,7 +115,7 @@ t.test("there are no rates without an earlier sample", async (t) => {
 
 t.test("a silent member is listed with only its path from the leader", async (t) => {
   const peers = [{ name: "n2", up: true, rttMs: 0.5, loss: 0.25 }];
-  const [one, two] = surveyed([
+  const [one, two] = polled([
     { status: { ...LEADER, peers, alarms: ["disk"] }, measures: counted(1) },
     { status: SAME },
   ]);

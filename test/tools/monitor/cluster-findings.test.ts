@@ -1,27 +1,27 @@
 import t from "tap";
 import { clusterFindings } from "../../../src/tools/monitor/cluster-findings.ts";
-import { surveyed } from "./surveyed.ts";
+import { polled } from "./polled.ts";
 
 const clock = (offsetMs: number, boundMs = 2) => ({ clock: { offsetMs, boundMs } });
 const setting = (name: string, value: string) => ({ measures: { settings: new Map([[name, value]]) } });
 const leaders = (count: number) => ({ measures: { figures: new Map([["leaders_lately", count]]) } });
 
 t.test("clocks are apart only when they surely are", async (t) => {
-  t.same(clusterFindings(surveyed([clock(0), clock(300), clock(-200)])), []);
-  t.same(clusterFindings(surveyed([clock(0), clock(700, 300), clock(0)])), [], "it may be 400 ms");
+  t.same(clusterFindings(polled([clock(0), clock(300), clock(-200)])), []);
+  t.same(clusterFindings(polled([clock(0), clock(700, 300), clock(0)])), [], "it may be 400 ms");
   t.same(
-    clusterFindings(surveyed([clock(90_000), clock(90_001), clock(90_002)])),
+    clusterFindings(polled([clock(90_000), clock(90_001), clock(90_002)])),
     [],
     "it is who asks that is wrong",
   );
-  t.match(clusterFindings(surveyed([clock(0), clock(2_300), clock(1)])), [
+  t.match(clusterFindings(polled([clock(0), clock(2_300), clock(1)])), [
     {
       severity: "warning",
       subject: "n2",
       evidence: /^its wall clock is 2.3 s \(within 4 ms\) ahead of that of n3$/,
     },
   ]);
-  t.match(clusterFindings(surveyed([clock(0), clock(-800), clock(1)])), [
+  t.match(clusterFindings(polled([clock(0), clock(-800), clock(1)])), [
     { subject: "n2", evidence: /is 800 ms .* behind that of n1$/ },
   ]);
 });
@@ -30,21 +30,21 @@ t.test("the last backup that any member knows of may be half an hour old", async
   const backup = (minutes: number) => ({
     measures: { wallMs: 1e12, figures: new Map([["backup_until_ms", 1e12 - minutes * 60_000]]) },
   });
-  t.same(clusterFindings(surveyed([backup(90), backup(30), {}])), []);
-  t.match(clusterFindings(surveyed([backup(90), backup(31), {}])), [{ evidence: "backup is 31m old" }]);
+  t.same(clusterFindings(polled([backup(90), backup(30), {}])), []);
+  t.match(clusterFindings(polled([backup(90), backup(31), {}])), [{ evidence: "backup is 31m old" }]);
 });
 
 t.test("the time of changes may be a minute ahead of most clocks", async (t) => {
   const ahead = (seconds: number) => ({
     measures: { wallMs: 1e12, figures: new Map([["change_time_ms", 1e12 + seconds * 1000]]) },
   });
-  t.same(clusterFindings(surveyed([ahead(900), ahead(60), ahead(0)])), []);
-  t.match(clusterFindings(surveyed([ahead(900), ahead(120), ahead(0)])), [{ evidence: "is 2m ahead" }]);
+  t.same(clusterFindings(polled([ahead(900), ahead(60), ahead(0)])), []);
+  t.match(clusterFindings(polled([ahead(900), ahead(120), ahead(0)])), [{ evidence: "is 2m ahead" }]);
 });
 
 t.test("a setting that differs is reported with each node's value", async (t) => {
-  t.same(clusterFindings(surveyed([setting("tail.slots", "1"), setting("tail.slots", "1"), {}])), []);
-  const members = surveyed([
+  t.same(clusterFindings(polled([setting("tail.slots", "1"), setting("tail.slots", "1"), {}])), []);
+  const members = polled([
     setting("history.age", "1h"),
     setting("history.age", "2h"),
     setting("history.age", "1h"),
@@ -60,22 +60,22 @@ t.test("a setting that differs is reported with each node's value", async (t) =>
 
 t.test("members that serve clients differently are named", async (t) => {
   t.match(
-    clusterFindings(surveyed([setting("etcd.listen", "on for loopback"), setting("etcd.listen", "off")])),
+    clusterFindings(polled([setting("etcd.listen", "on for loopback"), setting("etcd.listen", "off")])),
     [{ evidence: "etcd.listen is on for loopback at n1; off at n2", consequence: "no door" }],
   );
   const revoking = (checksum: number, doorUrl?: string) => ({
     status: doorUrl === undefined ? {} : { doorUrl },
     measures: { figures: new Map([["revocations_checksum", checksum]]) },
   });
-  t.same(clusterFindings(surveyed([revoking(0xab, "a"), revoking(0xab, "b"), revoking(0)])), []);
-  t.match(clusterFindings(surveyed([revoking(0xab, "a"), revoking(0, "b")])), [
+  t.same(clusterFindings(polled([revoking(0xab, "a"), revoking(0xab, "b"), revoking(0)])), []);
+  t.match(clusterFindings(polled([revoking(0xab, "a"), revoking(0, "b")])), [
     { evidence: "the file tls.crl differs between the members; its checksum is ab at n1; none at n2" },
   ]);
 });
 
 t.test("a leader that changes again and again is a finding", async (t) => {
-  t.same(clusterFindings(surveyed([leaders(4), leaders(2)])), []);
-  t.match(clusterFindings(surveyed([leaders(2), leaders(9)])), [
+  t.same(clusterFindings(polled([leaders(4), leaders(2)])), []);
+  t.match(clusterFindings(polled([leaders(2), leaders(9)])), [
     { severity: "warning", subject: "cluster", evidence: "the leader changed 9 times within ten minutes" },
   ]);
 });

@@ -2,7 +2,7 @@ import t from "tap";
 import type { Client } from "../../../src/client/client.ts";
 import { slot } from "../../../src/core/base/ids.ts";
 import { checkCluster } from "../../../src/tools/monitor/cluster-probe.ts";
-import { pathTo, surveyed } from "./surveyed.ts";
+import { pathTo, polled } from "./polled.ts";
 
 /** Checks a leader whose path to its follower has these round trips, before and after its test packets. */
 async function check(beforeMs: number, afterMs: number) {
@@ -17,7 +17,7 @@ async function check(beforeMs: number, afterMs: number) {
   };
   const members = () => {
     const path = isMeasured ? pathTo("n2", { acked: 42 }, afterMs) : pathTo("n2", { acked: 10 }, beforeMs);
-    return surveyed([
+    return polled([
       { status: { ...common, role: "leader", serving: true, peers: [path] } },
       { status: { ...common, role: "follower" } },
     ]);

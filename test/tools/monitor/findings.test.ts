@@ -1,7 +1,7 @@
 import t from "tap";
 import type { NodeStatus } from "../../../src/core/wire/status-messages.ts";
 import { diagnose } from "../../../src/tools/monitor/findings.ts";
-import type { Surveyed } from "../../../src/tools/monitor/survey.ts";
+import type { PolledMember } from "../../../src/tools/monitor/poll.ts";
 
 const WELL: Partial<NodeStatus> = {
   clusterId: new Uint8Array(32),
@@ -19,7 +19,7 @@ const WELL: Partial<NodeStatus> = {
 };
 
 /** Three members that are well, n1 leading, but for what is said of each. */
-function members(...different: readonly (Partial<NodeStatus> | undefined)[]): readonly Surveyed[] {
+function members(...different: readonly (Partial<NodeStatus> | undefined)[]): readonly PolledMember[] {
   const leading: Partial<NodeStatus> = { role: "leader", serving: true };
   return [0, 1, 2].map((index) => {
     const own = index in different ? different[index] : {};
@@ -43,7 +43,7 @@ t.test("a cluster that is well has no finding", async (t) => {
 
 t.test("each thing that is wrong is found where it is, the worst first", async (t) => {
   const slot = (value: number) => value as NodeStatus["chosen"];
-  const cases: readonly [string, readonly Surveyed[], object][] = [
+  const cases: readonly [string, readonly PolledMember[], object][] = [
     [
       "a silent member",
       members({}, undefined),

@@ -1,12 +1,12 @@
 import t from "tap";
 import { groupFindings } from "../../../src/tools/monitor/group-findings.ts";
-import { groupSurvey } from "../../../src/tools/monitor/group-survey.ts";
+import { groupPoll } from "../../../src/tools/monitor/group-poll.ts";
 import { groupRates } from "../../../src/tools/monitor/group-table.ts";
-import { reporting, VIEW } from "./surveyed-groups.ts";
+import { reporting, VIEW } from "./polled-groups.ts";
 
-const surveyOf = (reports: Parameters<typeof reporting>[0]) => groupSurvey(VIEW, reporting(reports));
+const pollOf = (reports: Parameters<typeof reporting>[0]) => groupPoll(VIEW, reporting(reports));
 const found = (reports: Parameters<typeof reporting>[0]) =>
-  groupFindings(surveyOf(reports)).map(({ subject, evidence }) => `${subject}: ${evidence}`);
+  groupFindings(pollOf(reports)).map(({ subject, evidence }) => `${subject}: ${evidence}`);
 
 t.test("a group is well while a majority follows a leader that answers", async (t) => {
   t.same(found({ n3: "silent", n4: "silent" }), []);
@@ -19,15 +19,15 @@ t.test("a group is well while a majority follows a leader that answers", async (
 });
 
 t.test("a group's rate leaves out members that were silent or restarted", async (t) => {
-  const before = surveyOf({ n1: { requests: 10 }, n2: "silent", n3: { requests: 900 } });
-  const after = surveyOf({ n1: { requests: 60 }, n2: { requests: 700 } });
+  const before = pollOf({ n1: { requests: 10 }, n2: "silent", n3: { requests: 900 } });
+  const after = pollOf({ n1: { requests: 60 }, n2: { requests: 700 } });
   t.same([...groupRates(before, after, 500).values()], [0, 100]);
 });
 
 t.test("a group whose member has left the cluster gets a warning", async (t) => {
-  const survey = groupSurvey(
+  const poll = groupPoll(
     VIEW,
     reporting({}).filter(({ name }) => name !== "n3"),
   );
-  t.match(groupFindings(survey), [{ severity: "warning", subject: "group 1", evidence: /has left/ }]);
+  t.match(groupFindings(poll), [{ severity: "warning", subject: "group 1", evidence: /has left/ }]);
 });

@@ -2,7 +2,7 @@ import t from "tap";
 import { bucketOf, TIME_BUCKETS } from "../../../src/core/base/time-buckets.ts";
 import type { NodeMeasures, NodeStatus } from "../../../src/core/wire/status-messages.ts";
 import { nodeFindings } from "../../../src/tools/monitor/node-findings.ts";
-import { surveyed } from "./surveyed.ts";
+import { polled } from "./polled.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];
 const SETTINGS = new Map([
@@ -11,7 +11,7 @@ const SETTINGS = new Map([
 ]);
 
 function found(measures: Partial<NodeMeasures>, status: Partial<NodeStatus> = {}) {
-  return surveyed([{ measures: { settings: SETTINGS, ...measures }, status }]).flatMap(nodeFindings);
+  return polled([{ measures: { settings: SETTINGS, ...measures }, status }]).flatMap(nodeFindings);
 }
 
 function commits(quick: number, slow: number, slowMs: number): Partial<NodeMeasures> {
@@ -36,7 +36,7 @@ t.test("a healthy node has no finding, nor has one without measurements", async 
   t.same(found({ ...figures({ ...roomy, ...even }), ...commits(1_000, 9, 200) }, status), []);
   t.same(found(commits(0, 19, 200)), [], "nineteen commits tell little");
   t.same(
-    surveyed([{}]).map(({ status, ...rest }) => {
+    polled([{}]).map(({ status, ...rest }) => {
       const { measures: _, ...older } = status;
       return nodeFindings({ ...rest, status: older });
     }),

@@ -4,10 +4,10 @@ import {
   leaderPathFindings,
   pathFindings,
 } from "../../../src/tools/monitor/path-findings.ts";
-import { pathTo, surveyed } from "./surveyed.ts";
+import { pathTo, polled } from "./polled.ts";
 
 const from = (...peers: ReturnType<typeof pathTo>[]) =>
-  surveyed([{ status: { role: "leader", serving: true, peers } }, {}]);
+  polled([{ status: { role: "leader", serving: true, peers } }, {}]);
 const slow = (acked: number, rttMs: number) => from(pathTo("n2", { acked }, rttMs));
 const lossy = (lost: number) => from({ ...pathTo("n2", { lost }), loss: 0.05 });
 

@@ -1,6 +1,6 @@
 import t from "tap";
 import type { Client } from "../../../src/client/client.ts";
-import { askMembers } from "../../../src/tools/monitor/survey.ts";
+import { askMembers } from "../../../src/tools/monitor/poll.ts";
 
 const addressOf = (id: number) => ({ host: "127.0.0.1", port: id });
 

@@ -1,7 +1,7 @@
 import t from "tap";
 import type { NodeStatus } from "../../../src/core/wire/status-messages.ts";
 import { statusTable } from "../../../src/tools/monitor/status-table.ts";
-import { surveyed } from "./surveyed.ts";
+import { polled } from "./polled.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];
 const SAME: Partial<NodeStatus> = {
@@ -24,7 +24,7 @@ const LEADER: Partial<NodeStatus> = { ...SAME, role: "leader", serving: true, le
 
 /** The cells of each row by the title of their column. */
 function cells(...all: readonly Partial<NodeStatus>[]): readonly Readonly<Record<string, string>>[] {
-  const [header = "", ...rows] = statusTable(surveyed(all.map((status) => ({ status }))))
+  const [header = "", ...rows] = statusTable(polled(all.map((status) => ({ status }))))
     .trimEnd()
     .split("\n");
   const titles = [...header.matchAll(/\S+ */g)].map(({ 0: title, index }) => ({

@@ -1,8 +1,8 @@
 import { showDuration } from "../../../system/text/duration.ts";
 import { type Activity, activityOf } from "../../../tools/monitor/activity.ts";
-import type { GroupSurvey } from "../../../tools/monitor/group-survey.ts";
+import type { GroupPoll } from "../../../tools/monitor/group-poll.ts";
 import { type GroupRates, groupRates, groupTable } from "../../../tools/monitor/group-table.ts";
-import type { Surveyed } from "../../../tools/monitor/survey.ts";
+import type { PolledMember } from "../../../tools/monitor/poll.ts";
 import { activityText, COLUMN_HELP, SORT_TITLES } from "./activity-table.ts";
 import type { LiveSubject } from "./live-view.ts";
 
@@ -19,28 +19,28 @@ A request counts at the node that its client asked.
 
 ${COLUMN_HELP}`;
 
-type SurveyGroups = (members: readonly Surveyed[]) => Promise<GroupSurvey | undefined>;
+type PollGroups = (members: readonly PolledMember[]) => Promise<GroupPoll | undefined>;
 
 interface GroupActivity {
-  readonly survey: GroupSurvey;
+  readonly poll: GroupPoll;
   readonly rates: GroupRates;
   readonly atMs: number;
 }
 
 /** The live view of `kvadm top`: the members' activity between consecutive samples. */
 export class ActivityView implements LiveSubject {
-  readonly #survey: () => Promise<readonly Surveyed[]>;
-  readonly #surveyGroups: SurveyGroups | undefined;
+  readonly #poll: () => Promise<readonly PolledMember[]>;
+  readonly #pollGroups: PollGroups | undefined;
   #groups: GroupActivity | undefined;
   #periodMs: number;
-  #seen: readonly Surveyed[] = [];
+  #seen: readonly PolledMember[] = [];
   #activity: Activity | undefined;
   #sortedBy = 0;
   #page: "activity" | "help" = "activity";
 
-  constructor(survey: () => Promise<readonly Surveyed[]>, periodMs: number, surveyGroups?: SurveyGroups) {
-    this.#surveyGroups = surveyGroups;
-    this.#survey = survey;
+  constructor(poll: () => Promise<readonly PolledMember[]>, periodMs: number, pollGroups?: PollGroups) {
+    this.#pollGroups = pollGroups;
+    this.#poll = poll;
     this.#periodMs = periodMs;
   }
 
@@ -63,13 +63,13 @@ export class ActivityView implements LiveSubject {
   }
 
   async look(): Promise<void> {
-    const members = await this.#survey();
+    const members = await this.#poll();
     this.#activity = activityOf(this.#seen, members);
     this.#seen = members;
     const [before, atMs] = [this.#groups, performance.now()];
-    const survey = await this.#surveyGroups?.(members);
-    const rates = before && survey && groupRates(before.survey, survey, atMs - before.atMs);
-    this.#groups = survey && { survey, rates: rates ?? new Map(), atMs };
+    const poll = await this.#pollGroups?.(members);
+    const rates = before && poll && groupRates(before.poll, poll, atMs - before.atMs);
+    this.#groups = poll && { poll, rates: rates ?? new Map(), atMs };
   }
 
   text(columns: number): string {
@@ -77,7 +77,7 @@ export class ActivityView implements LiveSubject {
     if (this.#activity === undefined) return "";
     const nodes = activityText(this.#activity, { columns, sortedBy: SORT_TITLES[this.#sortedBy] ?? "" });
     const groups = this.#groups;
-    return groups === undefined ? nodes : `${nodes}\n${groupTable(groups.survey, columns, groups.rates)}`;
+    return groups === undefined ? nodes : `${nodes}\n${groupTable(groups.poll, columns, groups.rates)}`;
   }
 
   onKey(key: string): void {

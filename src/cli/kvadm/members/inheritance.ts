@@ -10,7 +10,7 @@ import type { NodePlan } from "../../../node/settings/node-file.ts";
 import { CERTIFICATE_FILE } from "../../../node/storage/format/schema.ts";
 import { certificatesIn, isSignedBy } from "../../../system/io/certificates.ts";
 import { readPrivateFile, readSavedText } from "../../../system/io/private-file.ts";
-import { type Surveyed, surveyMembers } from "../../../tools/monitor/survey.ts";
+import { type PolledMember, pollMembers } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
 import { certifiedHost, furtherHostsOf, optionalAuthorityOf } from "../secrets/certificate-options.ts";
@@ -33,7 +33,7 @@ type Joiner = Pick<Member, "name" | "address">;
 
 /** Asks a member with an etcd door, if there is one. Rejects with a ProgramError for an unusable authority or certificate. */
 export async function inheritanceOf(run: Run, client: Client, joiner: Joiner): Promise<Inheritance> {
-  const others = (await surveyMembers(client, timeoutOf(run))).filter(({ name }) => name !== joiner.name);
+  const others = (await pollMembers(client, timeoutOf(run))).filter(({ name }) => name !== joiner.name);
   const model = others.find(({ status }) => status?.measures?.figures.has("door_port"));
   const text = model === undefined ? "" : await client.operator.certificates(model.address);
   const [theirs] = certificatesIn(text);
@@ -46,7 +46,7 @@ export async function inheritanceOf(run: Run, client: Client, joiner: Joiner): P
   }
   const { ca, crl } = trustIn(text);
   const reported = [...(model.status?.measures?.settings ?? [])];
-  // The survey has the addresses at which this machine reaches the members, which may be loopback.
+  // The poll has the addresses at which this machine reaches the members, which may be loopback.
   const { members } = (await client.operator.members()).membership;
   const obstacle = doorObstacle(joiner, members, theirs !== undefined && tls === undefined);
   const settings = {
@@ -77,7 +77,7 @@ function doorObstacle(
     : undefined;
 }
 
-function doorOf({ status }: Surveyed, { host: own }: Address): Readonly<Record<string, string>> {
+function doorOf({ status }: PolledMember, { host: own }: Address): Readonly<Record<string, string>> {
   const ports = { "etcd.listen": "door_port", "etcd.metrics_listen": "door_metrics_port" };
   return Object.fromEntries(
     Object.entries(ports).flatMap(([setting, figure]) => {

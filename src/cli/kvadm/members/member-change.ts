@@ -3,8 +3,8 @@ import type { Operator } from "../../../client/operator.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import type { MemberStep, MembersView } from "../../../core/wire/member-messages.ts";
-import { groupsInUse, surveyGroups } from "../../../tools/monitor/group-survey.ts";
-import { surveyMembers } from "../../../tools/monitor/survey.ts";
+import { groupsInUse, pollGroups } from "../../../tools/monitor/group-poll.ts";
+import { pollMembers } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
@@ -52,8 +52,8 @@ export async function withGroupsOf(
   name: string,
   remove: () => Promise<MemberResult>,
 ): Promise<Result> {
-  const survey = await surveyGroups(client, await surveyMembers(client, timeoutOf(run)));
-  const groups = (survey === undefined ? [] : groupsInUse(survey))
+  const poll = await pollGroups(client, await pollMembers(client, timeoutOf(run)));
+  const groups = (poll === undefined ? [] : groupsInUse(poll))
     .filter(({ replicas }) => replicas.some((replica) => replica.name === name))
     .map(({ id }) => id);
   const result = await remove();

@@ -7,8 +7,8 @@ import {
   bestInformed,
   compareNames,
   leaderNameOf,
-  type Surveyed,
-} from "../../../tools/monitor/survey.ts";
+  type PolledMember,
+} from "../../../tools/monitor/poll.ts";
 
 /** One member as a list shows it. */
 export interface MemberRow {
@@ -25,20 +25,21 @@ export interface MemberRow {
   readonly lag: number | undefined;
 }
 
-/** Sorted by id. `surveyed` has each member's own status. */
-export function memberRows({ membership }: MembersView, surveyed: readonly Surveyed[]): readonly MemberRow[] {
-  const newest = Math.max(0, ...surveyed.map(({ status }) => status?.chosen ?? 0));
+/** Sorted by id. `polled` has each member's own status. */
+export function memberRows(
+  { membership }: MembersView,
+  polled: readonly PolledMember[],
+): readonly MemberRow[] {
+  const newest = Math.max(0, ...polled.map(({ status }) => status?.chosen ?? 0));
   return membership.members.map(({ id, name, address, role }) => {
-    const { status, reachedBy } = surveyed.find((one) => one.name === name) ?? {};
+    const { status, reachedBy } = polled.find((one) => one.name === name) ?? {};
     return {
       node: name,
       id,
       endpoint: formatEndpoint(address),
       role,
       leads:
-        reachedBy === undefined
-          ? status?.role === "leader" && status.serving
-          : name === leaderNameOf(surveyed),
+        reachedBy === undefined ? status?.role === "leader" && status.serving : name === leaderNameOf(polled),
       answers: status !== undefined,
       ...(reachedBy !== undefined && { reached_by: reachedBy }),
       lag: status === undefined ? undefined : Math.max(0, newest - status.applied),
@@ -54,12 +55,12 @@ export interface KnownMembers {
 }
 
 /** The view of the most advanced member that answered, if any did. */
-export function knownMembers(surveyed: readonly Surveyed[]): KnownMembers | undefined {
-  const best = bestInformed(surveyed);
+export function knownMembers(polled: readonly PolledMember[]): KnownMembers | undefined {
+  const best = bestInformed(polled);
   if (best === undefined) return undefined;
   const names = [best.name, ...best.peers.map(({ name }) => name)];
   const rows = names.toSorted(compareNames).map((node): MemberRow => {
-    const one = surveyed.find(({ name }) => name === node);
+    const one = polled.find(({ name }) => name === node);
     const status = one?.status;
     return {
       node,

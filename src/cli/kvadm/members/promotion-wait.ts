@@ -3,7 +3,7 @@ import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Member } from "../../../core/paxos/membership/membership.ts";
 import type { MembersView } from "../../../core/wire/member-messages.ts";
 import { pause } from "../../../system/io/system-timers.ts";
-import { surveyMembers } from "../../../tools/monitor/survey.ts";
+import { pollMembers } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { namedTimeoutOf } from "../../shared/session/session.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
@@ -41,10 +41,10 @@ export async function awaitVote(run: Run, client: Client, name: string): Promise
 }
 
 async function stateOf(client: Client, name: string): Promise<string> {
-  const surveyed = await surveyMembers(client, ASK_MS);
-  const own = surveyed.find((one) => one.name === name)?.status;
+  const polled = await pollMembers(client, ASK_MS);
+  const own = polled.find((one) => one.name === name)?.status;
   if (own === undefined) return `waiting for ${name}, which does not answer yet`;
-  const newest = Math.max(...surveyed.map(({ status }) => status?.chosen ?? 0));
+  const newest = Math.max(...polled.map(({ status }) => status?.chosen ?? 0));
   return `${name} has applied ${own.applied} of ${newest} slots`;
 }
 

@@ -10,7 +10,7 @@ import type { LastWrite } from "../../../tools/backup/recovery/recovery-plan.ts"
 import { isAmong } from "../../../tools/backup/recovery/recovery-plan.ts";
 import type { StoppedNode } from "../../../tools/backup/recovery/stopped-nodes.ts";
 import type { TitledLine } from "../../../tools/diagnosis/state-lines.ts";
-import { groupName } from "../../../tools/monitor/group-survey.ts";
+import { groupName } from "../../../tools/monitor/group-poll.ts";
 import type { Json } from "../../shared/program/result.ts";
 
 /** Describes a recovery as JSON. */

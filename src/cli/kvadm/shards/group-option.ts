@@ -2,8 +2,8 @@ import type { Client } from "../../../client/client.ts";
 import { present } from "../../../core/base/assert.ts";
 import { GROUP_ZERO, type GroupId } from "../../../core/base/ids.ts";
 import { knownGroup, parseGroup } from "../../../system/text/shard-text.ts";
-import { type AskedGroup, askGroup, groupSurvey } from "../../../tools/monitor/group-survey.ts";
-import { surveyMembers } from "../../../tools/monitor/survey.ts";
+import { type AskedGroup, askGroup, groupPoll } from "../../../tools/monitor/group-poll.ts";
+import { pollMembers } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
 
@@ -15,18 +15,18 @@ export function groupOption({ args }: Run): GroupId {
   return parseGroup(args.optionalText("group") ?? "home");
 }
 
-/** Surveys the members of the group that `--group` names. */
+/** Polls the members of the group that `--group` names. */
 export async function askNamedGroup(run: Run, client: Client): Promise<AskedGroup> {
   const id = groupOption(run);
-  const members = await surveyMembers(client, timeoutOf(run));
+  const members = await pollMembers(client, timeoutOf(run));
   if (id === GROUP_ZERO) return { id, operator: client.operator, members };
-  const { map, groups } = groupSurvey(await client.shards.view(), members);
+  const { map, groups } = groupPoll(await client.shards.view(), members);
   knownGroup(map, id);
   return askGroup(
     client,
     present(
       groups.find((group) => group.id === id),
-      "a survey has every group",
+      "a poll has every group",
     ),
     members,
   );

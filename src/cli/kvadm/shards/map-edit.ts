@@ -5,8 +5,8 @@ import { groupOf, type ShardMap } from "../../../core/kv/shards/map.ts";
 import { changedMap, type MapChange } from "../../../core/kv/shards/map-change.ts";
 import { GROUP_SIZE } from "../../../core/kv/shards/plans.ts";
 import type { ShardView } from "../../../core/wire/clients/shard-codec.ts";
-import { groupSurvey, nodeName, type SurveyedGroup } from "../../../tools/monitor/group-survey.ts";
-import { type Surveyed, surveyMembers } from "../../../tools/monitor/survey.ts";
+import { groupPoll, nodeName, type PolledGroup } from "../../../tools/monitor/group-poll.ts";
+import { type PolledMember, pollMembers } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { printForPeople } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
@@ -32,7 +32,7 @@ export const SIZE_OPTION = {
 export interface Layout extends ShardView {
   /** The nodes that answer. */
   readonly available: readonly NodeId[];
-  readonly groups: readonly SurveyedGroup[];
+  readonly groups: readonly PolledGroup[];
 }
 
 /** A plan that needs the operator's confirmation, and may involve groups that do not answer. */
@@ -48,7 +48,7 @@ export interface Repair {
 export function editMap(run: Run, plan: (layout: Layout) => readonly MapChange[] | Repair): Promise<Result> {
   const isDryRun = run.args.flag("dry-run");
   return withClient(run, async (client) => {
-    let members = await surveyMembers(client, timeoutOf(run));
+    let members = await pollMembers(client, timeoutOf(run));
     refuseOlderNodes(members);
     const planned = (before: ShardView): Edit => editOf(before, members, plan);
     let edit = planned(await client.shards.view());
@@ -56,7 +56,7 @@ export function editMap(run: Run, plan: (layout: Layout) => readonly MapChange[]
     if (repair !== undefined && !isDryRun && !run.args.flag("yes")) {
       await confirm(run, edit);
       // A group may have come back while the operator was reading.
-      members = await surveyMembers(client, timeoutOf(run));
+      members = await pollMembers(client, timeoutOf(run));
     }
     if (!isDryRun)
       await client.shards.change((view) => {
@@ -89,11 +89,11 @@ interface Edit {
 
 function editOf(
   before: ShardView,
-  members: readonly Surveyed[],
+  members: readonly PolledMember[],
   plan: (layout: Layout) => readonly MapChange[] | Repair,
 ): Edit {
   const available = members.flatMap(({ status }) => status?.id ?? []);
-  const wanted = plan({ ...before, available, groups: groupSurvey(before, members).groups });
+  const wanted = plan({ ...before, available, groups: groupPoll(before, members).groups });
   const [changes, repair] = "changes" in wanted ? [wanted.changes, wanted] : [wanted, undefined];
   const map = changedMap(before.map, changes);
   if (typeof map === "string") throw usageError(map);

@@ -2,12 +2,12 @@ import { GROUP_ZERO } from "../../../core/base/ids.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { ShardMap } from "../../../core/kv/shards/map.ts";
 import type { ShardView } from "../../../core/wire/clients/shard-codec.ts";
-import { groupName, groupSurvey, lostMajorityAdvice } from "../../../tools/monitor/group-survey.ts";
-import type { Surveyed } from "../../../tools/monitor/survey.ts";
+import { groupName, groupPoll, lostMajorityAdvice } from "../../../tools/monitor/group-poll.ts";
+import type { PolledMember } from "../../../tools/monitor/poll.ts";
 import { dueMoves, showMove } from "./moves.ts";
 
 /** An older node would exit when it finds a change of the map in its log. */
-export function refuseOlderNodes(members: readonly Surveyed[]): void {
+export function refuseOlderNodes(members: readonly PolledMember[]): void {
   const older = members.filter(
     ({ status }) => status !== undefined && !status.measures?.figures.has("groups_max"),
   );
@@ -18,14 +18,14 @@ export function refuseOlderNodes(members: readonly Surveyed[]): void {
 }
 
 /** A node older than 0.3.0 exits at a repair of the map. One that does not answer now will exit until it is upgraded. */
-export function refuseNodesWithoutRepairs(members: readonly Surveyed[]): void {
+export function refuseNodesWithoutRepairs(members: readonly PolledMember[]): void {
   const older = members.filter(({ status }) => /^0\.[12]\./.test(status?.version ?? ""));
   if (older.length > 0)
     throw unsafe(`the kvd version on ${namesOf(older)} is older than 0.3.0 and would stop: upgrade it first`);
 }
 
 /** Refuses a new map that needs nodes which do not answer. */
-export function refuseUnreachable(before: ShardView, map: ShardMap, members: readonly Surveyed[]): void {
+export function refuseUnreachable(before: ShardView, map: ShardMap, members: readonly PolledMember[]): void {
   const isSilent = ({ name }: { readonly name: string }): boolean =>
     members.find((member) => member.name === name)?.status === undefined;
   const silent = before.nodes.filter(isSilent);
@@ -36,7 +36,7 @@ export function refuseUnreachable(before: ShardView, map: ShardMap, members: rea
   // Check only the moves that this change adds. Otherwise the operator could not undo a plan that is stuck.
   const known = new Set(dueMoves(before.map).map(showMove));
   const moving = dueMoves(map).flatMap((move) => (known.has(showMove(move)) ? [] : [move.from, move.to]));
-  for (const group of groupSurvey({ ...before, map }, members).groups) {
+  for (const group of groupPoll({ ...before, map }, members).groups) {
     const { id, replicas, hasMajority } = group;
     const away = namesOf(replicas.filter(isSilent));
     if (id >= before.map.nextGroup && away !== "")

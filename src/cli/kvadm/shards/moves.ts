@@ -14,12 +14,12 @@ import { pause } from "../../../system/io/system-timers.ts";
 import { jsonBytes } from "../../../system/text/key-text.ts";
 import { showScope, showShards } from "../../../system/text/shard-text.ts";
 import {
-  type GroupSurvey,
+  type GroupPoll,
   groupName,
-  groupSurvey,
+  groupPoll,
   lostMajorityAdvice,
-} from "../../../tools/monitor/group-survey.ts";
-import { surveyMembers } from "../../../tools/monitor/survey.ts";
+} from "../../../tools/monitor/group-poll.ts";
+import { pollMembers } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
 import type { Json } from "../../shared/program/result.ts";
@@ -65,7 +65,7 @@ export function jsonMove({ prefix, shards, from, to }: DueMove): Json {
 }
 
 /** Says where the move under way stands; undefined without one. */
-export function moveProgress({ map, groups }: GroupSurvey): string | undefined {
+export function moveProgress({ map, groups }: GroupPoll): string | undefined {
   const { move } = map;
   if (move === undefined) return undefined;
   if (isLost(map, move.to) && !hasSwitched(map)) return `cancelling the move of ${showMove(move)}`;
@@ -81,20 +81,20 @@ export async function awaitMoves(run: Run, client: Client, start: ShardMap): Pro
   let obstacle: { readonly text: string; readonly sinceMs: number; isTold: boolean } | undefined;
   try {
     for (; performance.now() < endMs; await pause(POLL_MS)) {
-      const survey = await look(client);
-      if (survey !== undefined && survey.map.move === undefined && misplaced(survey.map) === 0) return;
-      const text = obstacleOf(survey, start);
+      const poll = await look(client);
+      if (poll !== undefined && poll.map.move === undefined && misplaced(poll.map) === 0) return;
+      const text = obstacleOf(poll, start);
       if (text !== obstacle?.text)
         obstacle = text === undefined ? undefined : { text, sinceMs: performance.now(), isTold: false };
       const stuckMs = obstacle === undefined ? 0 : performance.now() - obstacle.sinceMs;
-      if (survey !== undefined && timeoutMs === undefined && stuckMs >= STUCK_MS) break;
+      if (poll !== undefined && timeoutMs === undefined && stuckMs >= STUCK_MS) break;
       if (obstacle?.isTold === false && stuckMs >= NOTE_MS) {
         obstacle.isTold = true;
         progress.clear();
         print(run, { note: `kvadm: ${text}\n` });
       }
-      if (survey === undefined || run.args.flag("quiet")) continue;
-      progress.show(1 - misplaced(survey.map) / Math.max(1, misplaced(start)), moveProgress(survey) ?? "");
+      if (poll === undefined || run.args.flag("quiet")) continue;
+      progress.show(1 - misplaced(poll.map) / Math.max(1, misplaced(start)), moveProgress(poll) ?? "");
     }
   } finally {
     progress.clear();
@@ -105,20 +105,20 @@ export async function awaitMoves(run: Run, client: Client, start: ShardMap): Pro
 }
 
 /** Undefined while home does not answer. */
-async function look(client: Client): Promise<GroupSurvey | undefined> {
+async function look(client: Client): Promise<GroupPoll | undefined> {
   try {
-    const members = await surveyMembers(client, ASK_MS);
-    return groupSurvey(await client.shards.view({ timeoutMs: ASK_MS }), members);
+    const members = await pollMembers(client, ASK_MS);
+    return groupPoll(await client.shards.view({ timeoutMs: ASK_MS }), members);
   } catch (error) {
     if (error instanceof KvdError && error.failure.retryable) return undefined;
     throw error;
   }
 }
 
-function obstacleOf(survey: GroupSurvey | undefined, start: ShardMap): string | undefined {
-  if (survey === undefined) return "the move waits for home, which does not answer";
-  const { move } = survey.map;
-  const down = survey.groups.find(
+function obstacleOf(poll: GroupPoll | undefined, start: ShardMap): string | undefined {
+  if (poll === undefined) return "the move waits for home, which does not answer";
+  const { move } = poll.map;
+  const down = poll.groups.find(
     ({ id, hasMajority }) => !hasMajority && (id === move?.from || id === move?.to),
   );
   if (down === undefined) return undefined;
@@ -126,7 +126,7 @@ function obstacleOf(survey: GroupSurvey | undefined, start: ShardMap): string | 
   const late = isTooLate
     ? "it is too late to cancel once the source group has released the shards, and "
     : "";
-  return `${late}the move waits for ${groupName(down.id)}, which has no majority: ${lostMajorityAdvice(survey.map, down)}`;
+  return `${late}the move waits for ${groupName(down.id)}, which has no majority: ${lostMajorityAdvice(poll.map, down)}`;
 }
 
 function misplaced({ prefixes }: ShardMap): number {

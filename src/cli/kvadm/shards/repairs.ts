@@ -5,7 +5,7 @@ import { groupOf, hasSwitched, isLost, type ShardMap, shardsByGroup } from "../.
 import { changedMap, type MapChange } from "../../../core/kv/shards/map-change.ts";
 import { lossPlan } from "../../../core/kv/shards/plans.ts";
 import { knownGroup, showScope, showShards } from "../../../system/text/shard-text.ts";
-import { groupName, lostMajorityAdvice, type SurveyedGroup } from "../../../tools/monitor/group-survey.ts";
+import { groupName, lostMajorityAdvice, type PolledGroup } from "../../../tools/monitor/group-poll.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { EDIT_OPTIONS, editMap, type Layout, type Repair } from "./map-edit.ts";
@@ -57,16 +57,16 @@ export function loseGroups(run: Run, ids: readonly GroupId[], verb: "recover" | 
 
 function lossOf({ map, groups, nodes, available }: Layout, id: GroupId, verb: "recover" | "abandon"): Repair {
   const group = present(groupOf(map, id), "the group is known");
-  const surveyed = present(
+  const polled = present(
     groups.find((one) => one.id === id),
-    "a survey has every group",
+    "a poll has every group",
   );
-  if (surveyed.hasMajority && !group.isLost)
+  if (polled.hasMajority && !group.isLost)
     throw unsafe(
       `a majority of group ${id} answers, so it is not lost: kvadm group remove ${id} loses nothing`,
     );
   const owned = ownedBy(map, id);
-  const best = surveyed.replicas.find(({ status }) => status !== undefined && status === surveyed.best);
+  const best = polled.replicas.find(({ status }) => status !== undefined && status === polled.best);
   if (verb === "recover" && best === undefined && owned.length > 0)
     throw unsafe(
       `no member of group ${id} answers, so nothing can be recovered: start one, or give up its keys with kvadm group abandon ${id}`,
@@ -81,7 +81,7 @@ function lossOf({ map, groups, nodes, available }: Layout, id: GroupId, verb: "r
       ...(isCancelled ? [`cancel the move of ${showMove(move)}; the source group keeps its keys`] : []),
     ],
     losses: [
-      ...owned.map((shards) => lossText(shards, surveyed, best?.name, verb)),
+      ...owned.map((shards) => lossText(shards, polled, best?.name, verb)),
       // If the target group owned these shards before, a client with an old map may already have written to it.
       ...(isCancelled && map.past.some(({ from, shards }) => from === id && (shards & move.shards) !== 0n)
         ? [`writes to ${showScope(move)} that group ${id} took at the very end of the move`]
@@ -92,7 +92,7 @@ function lossOf({ map, groups, nodes, available }: Layout, id: GroupId, verb: "r
 
 function lossText(
   shards: string,
-  { id, best }: SurveyedGroup,
+  { id, best }: PolledGroup,
   survivor: string | undefined,
   verb: "recover" | "abandon",
 ): string {

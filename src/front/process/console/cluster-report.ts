@@ -6,13 +6,13 @@ import { activityOf, type NodeActivity } from "../../../tools/monitor/activity.t
 import { findingsOf } from "../../../tools/monitor/cluster-probe.ts";
 import { answeredOf, type Finding, worstFirst } from "../../../tools/monitor/findings.ts";
 import { groupFindings } from "../../../tools/monitor/group-findings.ts";
-import type { GroupSurvey, SurveyedGroup } from "../../../tools/monitor/group-survey.ts";
-import { groupName, isSharded } from "../../../tools/monitor/group-survey.ts";
+import type { GroupPoll, PolledGroup } from "../../../tools/monitor/group-poll.ts";
+import { groupName, isSharded } from "../../../tools/monitor/group-poll.ts";
 import { groupState, shardCount } from "../../../tools/monitor/group-table.ts";
+import { memberNamed, type PolledMember, votersOf } from "../../../tools/monitor/poll.ts";
 import { doorOf, formatBytes } from "../../../tools/monitor/status-table.ts";
-import { memberNamed, type Surveyed, votersOf } from "../../../tools/monitor/survey.ts";
 import type { ClusterReport, GroupReport, MemberReport } from "../../console/reports.ts";
-import type { SurveyPair } from "./shared-survey.ts";
+import type { PollPair } from "./shared-poll.ts";
 
 const NO_TOKEN: Finding = {
   severity: "warning",
@@ -24,7 +24,7 @@ const NO_TOKEN: Finding = {
 };
 
 /** Combines the figures of `kvadm top` and the findings of `kvadm doctor`. */
-export function clusterReport({ earlier, later, groups }: SurveyPair): ClusterReport {
+export function clusterReport({ earlier, later, groups }: PollPair): ClusterReport {
   const { leader, ledMs, outage, keys, revisions, nodes } = activityOf(earlier, later);
   const voters = votersOf(later);
   const spareVoters = answeredOf(voters).length - (Math.floor(voters.length / 2) + 1);
@@ -58,17 +58,13 @@ export function loneReport(status: NodeStatus, address: Address): ClusterReport 
 }
 
 /** Undefined while a group is silent, and during a move, when two groups count the same keys. */
-function keysOfAll(survey: GroupSurvey | undefined): number | undefined {
-  if (
-    survey === undefined ||
-    survey.map.move !== undefined ||
-    survey.groups.some(({ best }) => best === undefined)
-  )
+function keysOfAll(poll: GroupPoll | undefined): number | undefined {
+  if (poll === undefined || poll.map.move !== undefined || poll.groups.some(({ best }) => best === undefined))
     return undefined;
-  return survey.groups.reduce((sum, { best }) => sum + (best?.keys ?? 0), 0);
+  return poll.groups.reduce((sum, { best }) => sum + (best?.keys ?? 0), 0);
 }
 
-function groupReport(map: ShardMap, group: SurveyedGroup): GroupReport {
+function groupReport(map: ShardMap, group: PolledGroup): GroupReport {
   const { id, replicas, leader, best } = group;
   return {
     name: groupName(id),
@@ -81,7 +77,7 @@ function groupReport(map: ShardMap, group: SurveyedGroup): GroupReport {
 }
 
 function memberReport(
-  { name, endpoint, status }: Surveyed,
+  { name, endpoint, status }: PolledMember,
   { role, lag, rates }: NodeActivity,
 ): MemberReport {
   return {

@@ -8,7 +8,7 @@ import type { ConsoleSource } from "../../gateway/monitoring/console-routes.ts";
 import { ActivityHistory, SAMPLE_MS } from "./activity-history.ts";
 import { clusterReport, loneReport } from "./cluster-report.ts";
 import { KubeTasks } from "./kube-tasks.ts";
-import { SharedSurvey } from "./shared-survey.ts";
+import { SharedPoll } from "./shared-poll.ts";
 
 /** The front's own node. */
 export interface ConsoleNode {
@@ -30,7 +30,7 @@ export class ConsoleService implements ConsoleSource {
   readonly #node: ConsoleNode;
   readonly #timers: Timers;
   readonly #history: ActivityHistory;
-  readonly #survey: SharedSurvey;
+  readonly #poll: SharedPoll;
   readonly #tasks = new KubeTasks();
 
   constructor(node: ConsoleNode, timers: Timers) {
@@ -40,7 +40,7 @@ export class ConsoleService implements ConsoleSource {
     this.#history = new ActivityHistory(clock);
     const open = (key: string | undefined) =>
       openClient({ endpoints: [node.address], ...(key !== undefined && { key }) });
-    this.#survey = new SharedSurvey({ open, clock, timers });
+    this.#poll = new SharedPoll({ open, clock, timers });
   }
 
   /** Samples the node for as long as the process lives. */
@@ -49,7 +49,7 @@ export class ConsoleService implements ConsoleSource {
   }
 
   close(): void {
-    this.#survey.close();
+    this.#poll.close();
   }
 
   async cluster(token: string | undefined): Promise<ClusterReport> {
@@ -73,6 +73,6 @@ export class ConsoleService implements ConsoleSource {
     const { key, address, client } = this.#node;
     const isEncrypted = key !== undefined;
     if (isEncrypted && token === undefined) return loneReport(await client.status(address), address);
-    return clusterReport(await this.#survey.latest(isEncrypted ? token : undefined));
+    return clusterReport(await this.#poll.latest(isEncrypted ? token : undefined));
   }
 }

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { GROUP_ZERO, type GroupId } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { isInUse } from "../../../core/kv/shards/map.ts";
-import { groupName } from "../../monitor/group-survey.ts";
+import { groupName } from "../../monitor/group-poll.ts";
 import { type Part, type Parts, partOf, partsOf } from "../snapshot/joined-snapshot.ts";
 import { contradictionOf, type Recovering, type Recovery, writeBestPath } from "./best-path.ts";
 import { planRecovery, type RecoveryPlan } from "./recovery-plan.ts";

@@ -8,10 +8,10 @@ import { EMPTY_MAP, type ShardMap } from "../../../core/kv/shards/map.ts";
 import {
   leaderOf,
   NODE_TIMEOUT_MS,
-  type Surveyed,
-  surveyMembers,
+  type PolledMember,
+  pollMembers,
   whyNoLeader,
-} from "../../monitor/survey.ts";
+} from "../../monitor/poll.ts";
 import { asDamage, type BackupDirectory, folderName } from "../format/backup-directory.ts";
 import { type BackupRecord, type Position, principalTag } from "../format/backup-record.ts";
 import type { Chain } from "../restore/contents.ts";
@@ -102,13 +102,13 @@ export class Rounds {
   #isFirstRound = true;
   /** When the files of the chain are checked next, by the monotonic clock. */
   #checkDueMs = Number.NEGATIVE_INFINITY;
-  /** The members that answered the last survey. */
-  #answering: readonly Surveyed[] = [];
-  /** The cluster's wall clock at the last survey. */
+  /** The members that answered the last poll. */
+  #answering: readonly PolledMember[] = [];
+  /** The cluster's wall clock at the last poll. */
   #clockMs = 0;
-  /** Whether all members ran 0.4.0 or later at the last survey. */
+  /** Whether all members ran 0.4.0 or later at the last poll. */
   #hasSideLog = false;
-  /** The shard map at the last survey, if the cluster has ever had groups and all members ran 0.5.0 or later. */
+  /** The shard map at the last poll, if the cluster has ever had groups and all members ran 0.5.0 or later. */
   #map: ShardMap | undefined;
   /** The cluster that the directory belongs to, in hex. The client itself would go on with a restored one. */
   #clusterId: string | undefined;
@@ -198,7 +198,7 @@ export class Rounds {
   /** The positions are taken before the snapshot, so the changes that follow overlap with it and none is missed. */
   async #copy(due: CopyReason, keepsAll: boolean): Promise<BackupRecord> {
     const { client, clock, job, writer, settings } = this.#context;
-    const { facts: before } = await this.#survey();
+    const { facts: before } = await this.#poll();
     const last = "cause" in this.#chain ? undefined : this.#chain.last;
     const side = this.#hasSideLog && (last?.side?.to ?? (await presentSidePosition(this.#context)));
     const position = last?.to ?? (await presentPosition(client, job.signal));
@@ -227,7 +227,7 @@ export class Rounds {
       });
       const { revision, keyCount: keys } = manifest.machine;
       // A principal that was created meanwhile may be missing in the snapshot.
-      const facts = { ...(await this.#survey()).facts, principals: before.principals };
+      const facts = { ...(await this.#poll()).facts, principals: before.principals };
       return { ...facts, ...start, revision, keys, folder_changes: 0, reason: reasonText(due), earlier };
     });
     this.#chain = { full, last: full };
@@ -254,8 +254,8 @@ export class Rounds {
   async #catchUp(needsRecord: boolean): Promise<number> {
     if ("cause" in this.#chain) return 0;
     const { full, last } = this.#chain;
-    const { facts: surveyed, leader } = await this.#survey();
-    const facts = { ...surveyed, until_ms: Math.max(last.until_ms, surveyed.until_ms) };
+    const { facts: polled, leader } = await this.#poll();
+    const facts = { ...polled, until_ms: Math.max(last.until_ms, polled.until_ms) };
     try {
       const hasChanged =
         (await this.#hasChangedSince(last)) || facts.principals.join() !== last.principals.join();
@@ -286,7 +286,7 @@ export class Rounds {
     throw new HistoryGap("the cluster's history does not reach back to the last backup");
   }
 
-  async #addChanges(last: BackupRecord, facts: Facts, leader: Surveyed): Promise<BackupRecord> {
+  async #addChanges(last: BackupRecord, facts: Facts, leader: PolledMember): Promise<BackupRecord> {
     const { client, clock, job, writer } = this.#context;
     const corrected = timeCorrection(facts.until_ms, clock);
     await passTime(client, facts.until_ms, job.signal);
@@ -311,7 +311,7 @@ export class Rounds {
   }
 
   /** Where a round ends. Without shards the leader also tells how many keys there are at that position. */
-  async #target(leader: Surveyed): Promise<{ readonly target: Position; readonly keys?: number }> {
+  async #target(leader: PolledMember): Promise<{ readonly target: Position; readonly keys?: number }> {
     const { client, job } = this.#context;
     const target = await presentPosition(client, job.signal);
     if (typeof target === "string") return { target };
@@ -319,11 +319,11 @@ export class Rounds {
     return groups === undefined && revision + 1 >= target ? { target: revision + 1, keys } : { target };
   }
 
-  async #survey(): Promise<{ readonly facts: Facts; readonly leader: Surveyed }> {
+  async #poll(): Promise<{ readonly facts: Facts; readonly leader: PolledMember }> {
     const { client, timeoutMs, job, writer } = this.#context;
     // This request waits for an election to end.
     await client.operator.watermark({ signal: job.signal });
-    const members = await surveyMembers(client, timeoutMs);
+    const members = await pollMembers(client, timeoutMs);
     this.#answering = members.filter((member) => member.status !== undefined);
     const leader = leaderOf(members);
     const status = leader?.status;

@@ -8,8 +8,8 @@ import { entryFor, type Scope, shardsIn } from "../../../core/kv/shards/shard.ts
 import type { ShardView } from "../../../core/wire/clients/shard-codec.ts";
 import { WholeFile } from "../../../system/files/whole-file.ts";
 import { showScope } from "../../../system/text/shard-text.ts";
-import { askGroup, groupSurvey } from "../../monitor/group-survey.ts";
-import { surveyMembers } from "../../monitor/survey.ts";
+import { askGroup, groupPoll } from "../../monitor/group-poll.ts";
+import { pollMembers } from "../../monitor/poll.ts";
 import { type Part, type Parts, partOf, partsOf } from "./joined-snapshot.ts";
 import { type Fetching, fetchSnapshot } from "./snapshot-fetch.ts";
 import { type SnapshotStream, writeSnapshot } from "./snapshot-job.ts";
@@ -33,8 +33,8 @@ export async function fetchParts(first: SnapshotStream, scratch: string, fetchin
   let parts = partsOf(await keep(GROUP_ZERO, first), [], "backup");
   for (let round = 0; parts.cover.gaps.length > 0; round++) {
     if (round === ROUNDS_MAX) throw uncovered(parts.cover.gaps);
-    const members = await surveyMembers(client, timeoutMs);
-    const { map, groups } = groupSurvey(await viewOf(client), members);
+    const members = await pollMembers(client, timeoutMs);
+    const { map, groups } = groupPoll(await viewOf(client), members);
     const wanted = ownersOf(map, parts.cover.gaps);
     // Only the target group knows whether released shards have changed since.
     if (round > 0 && map.move !== undefined && wanted.has(map.move.from)) wanted.add(map.move.to);

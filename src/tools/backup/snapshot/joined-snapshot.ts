@@ -18,7 +18,7 @@ import { filePieces } from "../../../system/files/text-file.ts";
 import { local } from "../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { showKey } from "../../../system/text/key-text.ts";
-import { groupName } from "../../monitor/group-survey.ts";
+import { groupName } from "../../monitor/group-poll.ts";
 import { ShardCover } from "./shard-cover.ts";
 import { type Sink, writeSnapshot } from "./snapshot-job.ts";
 

@@ -9,8 +9,8 @@ import type { Address } from "../../../core/base/seams.ts";
 import { decodeManifest } from "../../../node/storage/format/snapshot-manifest.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
-import type { AskedGroup } from "../../monitor/group-survey.ts";
-import { leaderOf, type Surveyed } from "../../monitor/survey.ts";
+import type { AskedGroup } from "../../monitor/group-poll.ts";
+import { leaderOf, type PolledMember } from "../../monitor/poll.ts";
 import type { SnapshotStream } from "./snapshot-job.ts";
 
 /** The default timeout of each request. A chunk may come from a busy disk. */
@@ -69,8 +69,8 @@ async function watermarkOf(
 }
 
 /** An up-to-date follower, or else the most advanced member. */
-function bestOf({ id, members }: AskedGroup): Surveyed {
-  const appliedOf = ({ status }: Surveyed): number => status?.applied ?? 0;
+function bestOf({ id, members }: AskedGroup): PolledMember {
+  const appliedOf = ({ status }: PolledMember): number => status?.applied ?? 0;
   const answering = members.filter(({ status }) => status !== undefined);
   const [first] = answering.toSorted((left, right) => appliedOf(right) - appliedOf(left));
   if (first === undefined) {

@@ -2,7 +2,7 @@ import { GROUP_ZERO, type GroupId } from "../../../core/base/ids.ts";
 import { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
 import { withScratch } from "../../../system/files/scratch.ts";
-import { surveyMembers } from "../../monitor/survey.ts";
+import { pollMembers } from "../../monitor/poll.ts";
 import { fetchParts } from "./fetched-parts.ts";
 import { writeJoined } from "./joined-snapshot.ts";
 import { type Fetching, fetchSnapshot } from "./snapshot-fetch.ts";
@@ -19,7 +19,7 @@ export interface Saved {
 /** Writes one snapshot with the keys of all groups. It joins them beside that file, or else among the temporary files. */
 export async function saveWhole(sink: Sink, beside: string | undefined, fetching: Fetching): Promise<Saved> {
   const { client, timeoutMs, job } = fetching;
-  const members = await surveyMembers(client, timeoutMs);
+  const members = await pollMembers(client, timeoutMs);
   const home = await fetchSnapshot({ id: GROUP_ZERO, operator: client.operator, members }, fetching);
   if (new OwnedShards(GROUP_ZERO, home.manifest.machine.sharding).isWhole) {
     await writeSnapshot(home, sink, job);

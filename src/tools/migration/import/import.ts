@@ -48,7 +48,7 @@ export interface Imported extends Content {
 export async function importAll(importing: Importing, isDryRun: boolean): Promise<Imported> {
   const { source, client } = importing;
   const target = await ImportTarget.open(client, (lease) => source.timeLeftMs(lease));
-  const { content, keysOfLease } = await survey(importing);
+  const { content, keysOfLease } = await poll(importing);
   if (isDryRun) return content;
   try {
     await target.begin(content.etcdRevision);
@@ -82,7 +82,7 @@ async function* read(
 }
 
 /** Counts etcd's content, and throws if any of it is beyond kvd's limits. */
-async function survey(importing: Importing): Promise<{ content: Content; keysOfLease: KeysOfLease }> {
+async function poll(importing: Importing): Promise<{ content: Content; keysOfLease: KeysOfLease }> {
   const { revision: etcdRevision, count: keys } = await importing.source.state();
   const census = new Census();
   for await (const item of read(importing, { etcdRevision, keys }, "checked")) {

@@ -2,7 +2,7 @@ import { GROUP_ZERO } from "../../../core/base/ids.ts";
 import { type Fetching, fetchSnapshot } from "../../backup/snapshot/snapshot-fetch.ts";
 import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
 import type { Saved } from "../../backup/snapshot/whole-snapshot.ts";
-import { surveyMembers } from "../../monitor/survey.ts";
+import { pollMembers } from "../../monitor/poll.ts";
 import { boltSnapshot } from "../bolt/bolt-writer.ts";
 import { etcdBuckets } from "./kvd-to-etcd.ts";
 import { ScratchFile } from "./scratch-file.ts";
@@ -11,7 +11,7 @@ import { Stage } from "./stage.ts";
 /** Saves a cluster as a snapshot of etcd. `directory` is for a temporary file. The result has the size and hash of etcd's file. */
 export async function saveForEtcd(sink: Sink, directory: string, fetching: Fetching): Promise<Saved> {
   const { client, timeoutMs, job } = fetching;
-  const members = await surveyMembers(client, timeoutMs);
+  const members = await pollMembers(client, timeoutMs);
   const home = await fetchSnapshot({ id: GROUP_ZERO, operator: client.operator, members }, fetching);
   const manifest = { ...home.manifest, bytes: 0 };
   await ScratchFile.during(directory, async (scratch) => {

@@ -2,7 +2,7 @@ import t from "tap";
 import { ActivityView } from "../../../../src/cli/kvadm/live/activity-view.ts";
 import { jsonActivity } from "../../../../src/cli/kvadm/verbs/state/top.ts";
 import type { NodeStatus } from "../../../../src/core/wire/status-messages.ts";
-import { surveyed } from "../../../tools/monitor/surveyed.ts";
+import { polled } from "../../../tools/monitor/polled.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];
 
@@ -24,7 +24,7 @@ function viewed(periodMs = 1_000): ActivityView {
       applied: slot(looks * 10),
     };
     const measures = { figures: new Map([["uptime_ms", looks * 1_000]]) };
-    return surveyed([
+    return polled([
       { status: { ...same, role: "leader", serving: true }, measures },
       { status: { ...same, role: "follower", serving: false, applied: slot(looks * 10 - 5) }, measures },
     ]);

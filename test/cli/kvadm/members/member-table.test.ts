@@ -2,7 +2,7 @@ import t from "tap";
 import { knownMembers, memberLines, memberRows } from "../../../../src/cli/kvadm/members/member-table.ts";
 import { withLearner } from "../../../../src/core/paxos/membership/membership-step.ts";
 import type { NodeStatus } from "../../../../src/core/wire/status-messages.ts";
-import type { Surveyed } from "../../../../src/tools/monitor/survey.ts";
+import type { PolledMember } from "../../../../src/tools/monitor/poll.ts";
 import { joining, membershipOf } from "../../../core/paxos/fixtures.ts";
 
 const VIEW = {
@@ -12,15 +12,15 @@ const VIEW = {
   settled: true,
 };
 
-function surveyed(name: string, status: Partial<NodeStatus> | undefined): Surveyed {
+function polled(name: string, status: Partial<NodeStatus> | undefined): PolledMember {
   const address = { host: "127.0.0.1", port: 1 };
   return { name, address, endpoint: "127.0.0.1:1", status: status as NodeStatus | undefined };
 }
 
 t.test("each member is listed with its role, and its progress if it answers", async (t) => {
   const rows = memberRows(VIEW, [
-    surveyed("n1", { role: "leader", serving: true, chosen: 90, applied: 90 } as never),
-    surveyed("n3", { role: "follower", serving: false, chosen: 50, applied: 40 } as never),
+    polled("n1", { role: "leader", serving: true, chosen: 90, applied: 90 } as never),
+    polled("n3", { role: "follower", serving: false, chosen: 50, applied: 40 } as never),
   ]);
   t.match(rows, [
     { node: "n1", id: 1, role: "voter", leads: true, lag: 0 },
@@ -34,7 +34,7 @@ t.test("each member is listed with its role, and its progress if it answers", as
 t.test("without a leader, the list comes from the node that has learned most", async (t) => {
   const peers = ["n10", "n2", "n4"].map((name) => ({ name, up: false, rttMs: 0, loss: 0 }));
   const known = knownMembers([
-    surveyed("n1", {
+    polled("n1", {
       name: "n1",
       id: 1,
       chosen: 90,
@@ -42,9 +42,9 @@ t.test("without a leader, the list comes from the node that has learned most", a
       voters: ["n1", "n2", "n10"],
       peers,
     } as never),
-    surveyed("n2", { name: "n2", id: 2, chosen: 60, applied: 60, voters: ["n2", "n3"], peers: [] } as never),
-    surveyed("n3", undefined),
-    surveyed("n10", undefined),
+    polled("n2", { name: "n2", id: 2, chosen: 60, applied: 60, voters: ["n2", "n3"], peers: [] } as never),
+    polled("n3", undefined),
+    polled("n10", undefined),
   ]);
   t.match(known, {
     knownBy: "n1",
@@ -59,5 +59,5 @@ t.test("without a leader, the list comes from the node that has learned most", a
     memberLines(known?.rows ?? []),
     /\nn2 +2 +\S+ +voter +answers +30\nn4 +- +- +learner +no answer +-\n/,
   );
-  t.equal(knownMembers([surveyed("n1", undefined)]), undefined);
+  t.equal(knownMembers([polled("n1", undefined)]), undefined);
 });

@@ -1,11 +1,11 @@
 import t from "tap";
 import { refuseOlderNodes, refuseUnreachable } from "../../../../src/cli/kvadm/shards/map-guards.ts";
 import { ALL_HOME, EMPTY_MAP } from "../../../../src/core/kv/shards/map.ts";
-import { surveyed } from "../../../tools/monitor/surveyed.ts";
-import { reporting, VIEW } from "../../../tools/monitor/surveyed-groups.ts";
+import { polled } from "../../../tools/monitor/polled.ts";
+import { reporting, VIEW } from "../../../tools/monitor/polled-groups.ts";
 
 t.test("a node that is too old for shards, or may be, prevents the first change", async (t) => {
-  t.throws(() => refuseOlderNodes(surveyed([{}])), /n1 is too old/);
+  t.throws(() => refuseOlderNodes(polled([{}])), /n1 is too old/);
   const members = reporting({ n5: "silent" });
   t.doesNotThrow(() => refuseOlderNodes(members));
   t.throws(

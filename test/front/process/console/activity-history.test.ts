@@ -1,7 +1,7 @@
 import t from "tap";
 import { ActivityHistory, SAMPLE_MS } from "../../../../src/front/process/console/activity-history.ts";
 import { Timings } from "../../../../src/node/runtime/health/measures.ts";
-import { surveyed } from "../../../tools/monitor/surveyed.ts";
+import { polled } from "../../../tools/monitor/polled.ts";
 
 t.test("the history keeps one hour, and each sample covers only its own period", async (t) => {
   let nowMs = 0;
@@ -11,7 +11,7 @@ t.test("the history keeps one hour, and each sample covers only its own period",
     nowMs += SAMPLE_MS;
     for (const ms of writesMs) timings.add("mutate", ms);
     const measures = { timings: structuredClone(timings.all), figures: new Map([["uptime_ms", nowMs]]) };
-    history.add(surveyed([{ status: { counters: new Map() }, measures }])[0]!.status);
+    history.add(polled([{ status: { counters: new Map() }, measures }])[0]!.status);
   };
   for (let count = 0; count < 800; count++) sample([64]);
   sample([]);

@@ -1,7 +1,7 @@
 import t from "tap";
 import { slot } from "../../../../src/core/base/ids.ts";
 import { clusterReport, loneReport } from "../../../../src/front/process/console/cluster-report.ts";
-import { surveyed } from "../../../tools/monitor/surveyed.ts";
+import { polled } from "../../../tools/monitor/polled.ts";
 
 const FOLLOWER = {
   role: "follower",
@@ -13,7 +13,7 @@ const FOLLOWER = {
   alarms: [],
   damaged: 0,
 } as const;
-const MEMBERS = surveyed([
+const MEMBERS = polled([
   { status: { ...FOLLOWER, role: "leader", serving: true } },
   { status: { ...FOLLOWER, alarms: ["fenced: its state differs"] } },
   { status: { ...FOLLOWER, applied: slot(5) } },

@@ -14,10 +14,10 @@ import {
   askGroup,
   groupName,
   groupsInUse,
-  surveyGroups,
-} from "../../../../tools/monitor/group-survey.ts";
+  pollGroups,
+} from "../../../../tools/monitor/group-poll.ts";
+import { leaderOf, type PolledMember } from "../../../../tools/monitor/poll.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
-import { leaderOf, type Surveyed } from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { ExitCode } from "../../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
@@ -65,7 +65,7 @@ export const compactCommand: Command = {
 
 /** A member before and after truncation. `after` is undefined if it does not answer. */
 interface Shortened {
-  readonly member: Surveyed;
+  readonly member: PolledMember;
   readonly after: NodeStatus | undefined;
   /** Slots below this one should be discarded. */
   readonly below: number;
@@ -91,8 +91,8 @@ async function compact(run: Run): Promise<ExitCode> {
 /** The group that is named, or else home and all groups with shards. */
 async function groupsOf(run: Run, client: Client): Promise<readonly AskedGroup[]> {
   const first = await askNamedGroup(run, client);
-  const survey = run.args.has("group") ? undefined : await surveyGroups(client, first.members);
-  const others = survey === undefined ? [] : groupsInUse(survey);
+  const poll = run.args.has("group") ? undefined : await pollGroups(client, first.members);
+  const others = poll === undefined ? [] : groupsInUse(poll);
   return [first, ...(await Promise.all(others.map((group) => askGroup(client, group, first.members))))];
 }
 
@@ -185,7 +185,7 @@ function existing(group: AskedGroup, revision: number): number {
   );
 }
 
-function leaderIn({ id, members }: AskedGroup): Surveyed {
+function leaderIn({ id, members }: AskedGroup): PolledMember {
   const leader = leaderOf(members);
   if (leader !== undefined) return leader;
   const message = id === GROUP_ZERO ? "no leader" : `group ${id} has no leader`;
@@ -210,7 +210,7 @@ async function shortenAll(run: Run, groups: readonly AskedGroup[], keep: number)
   return all.some(({ after }) => after === undefined) ? EXIT_CODES.unhealthy : EXIT_CODES.done;
 }
 
-function wouldShorten(member: Surveyed, keep: number): Shortened {
+function wouldShorten(member: PolledMember, keep: number): Shortened {
   const { status } = member;
   if (status === undefined) return { member, after: undefined, below: 0 };
   const below = Math.max(status.firstKept, status.chosen - keep);
@@ -220,7 +220,7 @@ function wouldShorten(member: Surveyed, keep: number): Shortened {
 async function shorten(
   run: Run,
   operator: Operator,
-  { member, keep }: { readonly member: Surveyed; readonly keep: number },
+  { member, keep }: { readonly member: PolledMember; readonly keep: number },
 ): Promise<Shortened> {
   if (member.status === undefined) return { member, after: undefined, below: 0 };
   const { address } = member;

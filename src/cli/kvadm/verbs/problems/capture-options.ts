@@ -2,7 +2,7 @@ import type { Options } from "yargs";
 import type { Capture } from "../../../../node/recorder/capture.ts";
 import { parseDuration } from "../../../../system/text/duration.ts";
 import { gatherCapture } from "../../../../tools/diagnosis/gather-capture.ts";
-import { surveyMembers } from "../../../../tools/monitor/survey.ts";
+import { pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Run } from "../../../shared/program/command.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 
@@ -24,6 +24,6 @@ export function captureFor(run: Run, last: string, group?: number): Promise<Capt
   const lastMs = parseDuration(run.args.optionalText("last") ?? last, "--last");
   const options = { lastMs, group, keys: run.args.texts("reveal"), timeoutMs: timeoutOf(run) };
   return withClient(run, async (client) =>
-    gatherCapture(client, await surveyMembers(client, options.timeoutMs), options),
+    gatherCapture(client, await pollMembers(client, options.timeoutMs), options),
   );
 }

@@ -13,9 +13,9 @@ import {
   groupName,
   groupsInUse,
   isSharded,
-  surveyGroups,
-} from "../../../../tools/monitor/group-survey.ts";
-import { type Surveyed, surveyMembers } from "../../../../tools/monitor/survey.ts";
+  pollGroups,
+} from "../../../../tools/monitor/group-poll.ts";
+import { type PolledMember, pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { print } from "../../../shared/program/output.ts";
@@ -45,7 +45,7 @@ export const checkCommand: Command = {
 
 /** A member and its answer, if it gave one. */
 interface Asked {
-  readonly member: Surveyed;
+  readonly member: PolledMember;
   readonly answer: HashAnswer | undefined;
 }
 
@@ -57,14 +57,14 @@ interface Checked extends Comparison {
 
 function check(run: Run): Promise<Result> {
   return withClient(run, async (client) => {
-    const members = await surveyMembers(client, timeoutOf(run));
+    const members = await pollMembers(client, timeoutOf(run));
     const endMs = performance.now() + (namedTimeoutOf(run) ?? TIMEOUT_MS);
     const home = await compare(run, { id: GROUP_ZERO, operator: client.operator, members }, endMs);
-    const survey = await surveyGroups(client, members);
+    const poll = await pollGroups(client, members);
     const others: Checked[] = [];
-    for (const group of survey === undefined ? [] : groupsInUse(survey))
+    for (const group of poll === undefined ? [] : groupsInUse(poll))
       others.push(await compare(run, await askGroup(client, group, members), endMs));
-    if (survey !== undefined || !isSharded(members)) return resultOf(home, others);
+    if (poll !== undefined || !isSharded(members)) return resultOf(home, others);
     print(run, {
       note: "kvadm: only home was checked, because the other groups do not answer while it has no leader\n",
     });
@@ -80,10 +80,14 @@ async function compare(run: Run, group: AskedGroup, endMs: number): Promise<Chec
 }
 
 /** Has the members verify their rows, and waits for that. Returns them, without the status of those that fell silent. */
-async function scrub(run: Run, { id, operator, members }: AskedGroup, endMs: number): Promise<Surveyed[]> {
+async function scrub(
+  run: Run,
+  { id, operator, members }: AskedGroup,
+  endMs: number,
+): Promise<PolledMember[]> {
   const untilMs = performance.now() + (endMs - performance.now()) * SCRUB_PART;
   const limits = { timeoutMs: timeoutOf(run) };
-  const scrubOne = async (member: Surveyed): Promise<Surveyed> => {
+  const scrubOne = async (member: PolledMember): Promise<PolledMember> => {
     if (member.status === undefined) return member;
     let answer = await operator.scrub(member.address, limits).catch(noAnswer);
     while (answer?.isScrubbing && performance.now() < untilMs) {
@@ -140,7 +144,7 @@ function newest(asked: readonly Asked[]): Slot {
 async function askOne(
   run: Run,
   operator: Operator,
-  { member, at }: { readonly member: Surveyed; readonly at: Slot },
+  { member, at }: { readonly member: PolledMember; readonly at: Slot },
 ): Promise<Asked> {
   if (member.status === undefined) return { member, answer: undefined };
   const limits = { timeoutMs: timeoutOf(run) };

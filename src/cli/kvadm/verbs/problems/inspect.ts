@@ -33,7 +33,7 @@ import {
   stateLines,
   type TitledLine,
 } from "../../../../tools/diagnosis/state-lines.ts";
-import { groupName } from "../../../../tools/monitor/group-survey.ts";
+import { groupName } from "../../../../tools/monitor/group-poll.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";

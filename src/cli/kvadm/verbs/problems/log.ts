@@ -3,7 +3,7 @@ import { formatBallot, type Slot, slot } from "../../../../core/base/ids.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { LogPage, SlotItem } from "../../../../core/wire/reply-messages.ts";
 import { formatTable } from "../../../../system/text/table.ts";
-import { leaderOf, memberNamed, type Surveyed } from "../../../../tools/monitor/survey.ts";
+import { leaderOf, memberNamed, type PolledMember } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
@@ -57,7 +57,7 @@ async function list(run: Run): Promise<Result> {
   return { kind: "log_slots", json: jsonSlots(name, listed), text: table(listed) };
 }
 
-function leading(members: readonly Surveyed[]): Surveyed {
+function leading(members: readonly PolledMember[]): PolledMember {
   const leader = leaderOf(members);
   if (leader !== undefined) return leader;
   const message = "no leader: name the node whose log to list";
@@ -65,7 +65,7 @@ function leading(members: readonly Surveyed[]): Surveyed {
 }
 
 interface Wanted {
-  readonly member: Surveyed;
+  readonly member: PolledMember;
   readonly from: number | undefined;
   readonly to: number | undefined;
   readonly limit: number;

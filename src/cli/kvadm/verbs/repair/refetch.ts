@@ -1,7 +1,7 @@
 import { ProgramError } from "../../../../core/base/program-error.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { disagreements } from "../../../../tools/monitor/findings.ts";
-import { memberNamed } from "../../../../tools/monitor/survey.ts";
+import { memberNamed } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import type { Result } from "../../../shared/program/result.ts";

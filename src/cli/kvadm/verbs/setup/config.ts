@@ -8,7 +8,7 @@ import {
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { yesOrNo } from "../../../../core/base/yes-no.ts";
 import { showDuration } from "../../../../system/text/duration.ts";
-import { leaderOf, surveyMembers, whyNoLeader } from "../../../../tools/monitor/survey.ts";
+import { leaderOf, pollMembers, whyNoLeader } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
@@ -41,7 +41,7 @@ export const configCommand: Command = {
 };
 
 async function show(run: Run): Promise<Result> {
-  const members = await withClient(run, (client) => surveyMembers(client, timeoutOf(run)));
+  const members = await withClient(run, (client) => pollMembers(client, timeoutOf(run)));
   const status = leaderOf(members)?.status;
   if (status === undefined) {
     const message = whyNoLeader(members);

@@ -9,10 +9,10 @@ import {
   leaderOf,
   NODE_TIMEOUT_MS,
   outageOf,
-  type Surveyed,
-  surveyAgain,
+  type PolledMember,
+  pollAgain,
   votersOf,
-} from "../../../../tools/monitor/survey.ts";
+} from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
@@ -93,7 +93,7 @@ async function warnOfDoubt(run: Run, client: Client, to: string): Promise<void> 
 async function doubtOf(
   run: Run,
   operator: Operator,
-  { members, leader, to }: { members: readonly Surveyed[]; leader: Surveyed; to: string },
+  { members, leader, to }: { members: readonly PolledMember[]; leader: PolledMember; to: string },
 ): Promise<string | undefined> {
   if (to === "" || to === leader.name) return undefined;
   const reach = await lookAtReach(operator, members, { leader, to, timeoutMs: timeoutOf(run) });
@@ -159,8 +159,8 @@ async function describeHandOver(run: Run, client: Client, to: string): Promise<u
 }
 
 /** The answering member that has learned the most slots. */
-function mostAdvanced(members: readonly Surveyed[]): Surveyed | undefined {
-  const chosenOf = ({ status }: Surveyed): number => status?.chosen ?? -1;
+function mostAdvanced(members: readonly PolledMember[]): PolledMember | undefined {
+  const chosenOf = ({ status }: PolledMember): number => status?.chosen ?? -1;
   return members.toSorted((left, right) => chosenOf(right) - chosenOf(left))[0];
 }
 
@@ -172,9 +172,9 @@ type Reach =
   /** Neither reaches it, so it cannot take over. */
   | { readonly kind: "away"; readonly why: string };
 
-/** The two sides of a hand-over, and the timeout of the survey that found them. */
+/** The two sides of a hand-over, and the timeout of the poll that found them. */
 interface HandOverSides {
-  readonly leader: Surveyed;
+  readonly leader: PolledMember;
   /** The name of a member, which is not the leader. */
   readonly to: string;
   readonly timeoutMs: number;
@@ -183,13 +183,13 @@ interface HandOverSides {
 /** Checks whether the leader and this client reach the member. If it is silent, asks the leader again. */
 async function lookAtReach(
   client: Pick<Client, "status">,
-  members: readonly Surveyed[],
+  members: readonly PolledMember[],
   { leader, to, timeoutMs }: HandOverSides,
 ): Promise<Reach> {
   const isSilent = members.some(({ name, status }) => name === to && status === undefined);
-  // A shorter survey does not prove that the member is silent.
+  // A shorter poll does not prove that the member is silent.
   if (!isSilent || timeoutMs < NODE_TIMEOUT_MS) return reachOf(members, leader, to);
-  const [later] = await surveyAgain(client, [leader]);
+  const [later] = await pollAgain(client, [leader]);
   return reachOf(members, leader, to, later?.status);
 }
 
@@ -198,8 +198,8 @@ async function lookAtReach(
  * outlives its peer, so it counts only if some of those were acknowledged.
  */
 export function reachOf(
-  members: readonly Surveyed[],
-  leader: Surveyed,
+  members: readonly PolledMember[],
+  leader: PolledMember,
   to: string,
   later?: NodeStatus,
 ): Reach {

@@ -12,7 +12,7 @@ import { joinPlan, newKeyPair, nodeFileName } from "../../../../node/settings/cl
 import { formatNodeFile, type NodePlan, plannedMember } from "../../../../node/settings/node-file.ts";
 import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../../system/io/system-random.ts";
-import { hasMajority, outageOf, type Surveyed, surveyMembers } from "../../../../tools/monitor/survey.ts";
+import { hasMajority, outageOf, type PolledMember, pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { ExitCode } from "../../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
@@ -181,10 +181,10 @@ function rotateKey(run: Run): Promise<Result> {
 
 function list(run: Run): Promise<Result> {
   return withClient(run, async (client) => {
-    const surveyed = await surveyMembers(client, timeoutOf(run));
-    const view = hasMajority(surveyed) ? await leadersView(client) : undefined;
-    if (view === undefined) return listKnown(run, surveyed);
-    const rows = memberRows(view, surveyed);
+    const polled = await pollMembers(client, timeoutOf(run));
+    const view = hasMajority(polled) ? await leadersView(client) : undefined;
+    if (view === undefined) return listKnown(run, polled);
+    const rows = memberRows(view, polled);
     const { epoch, nextNodeId } = view.membership;
     return {
       kind: "members",
@@ -205,8 +205,8 @@ async function leadersView(client: Client): Promise<MembersView | undefined> {
 }
 
 /** Prints one member's view, then throws the reason there is no leader. */
-function listKnown(run: Run, surveyed: readonly Surveyed[]): never {
-  const known = knownMembers(surveyed);
+function listKnown(run: Run, polled: readonly PolledMember[]): never {
+  const known = knownMembers(polled);
   if (known !== undefined) {
     const members = known.rows.map((row) => ({ ...row, id: row.id ?? null, endpoint: row.endpoint ?? null }));
     const untold = { epoch: null, settled: false, next_id: null };
@@ -219,7 +219,7 @@ function listKnown(run: Run, surveyed: readonly Surveyed[]): never {
       ],
     });
   }
-  const message = outageOf(surveyed) ?? "no leader answered in time";
+  const message = outageOf(polled) ?? "no leader answered in time";
   throw new ProgramError(message, { reason: "negative", code: "no_leader" });
 }
 

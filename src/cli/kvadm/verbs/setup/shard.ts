@@ -15,9 +15,9 @@ import { pause } from "../../../../system/io/system-timers.ts";
 import { jsonBytes, showKey } from "../../../../system/text/key-text.ts";
 import { knownGroup, parseGroup, parseShards, showShards } from "../../../../system/text/shard-text.ts";
 import { columnsOf } from "../../../../system/text/table.ts";
-import { groupCell, groupSurvey, isSharded } from "../../../../tools/monitor/group-survey.ts";
+import { groupCell, groupPoll, isSharded } from "../../../../tools/monitor/group-poll.ts";
 import { groupRates, groupTable, jsonGroups } from "../../../../tools/monitor/group-table.ts";
-import { surveyAgain, surveyMembers } from "../../../../tools/monitor/survey.ts";
+import { pollAgain, pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
@@ -181,17 +181,17 @@ function shardedOf(run: Run, { prefixes }: ShardMap): ShardedPrefix {
 function list(run: Run): Promise<Result> {
   return withClient(run, async (client) => {
     const startMs = performance.now();
-    const before = await surveyMembers(client, timeoutOf(run));
+    const before = await pollMembers(client, timeoutOf(run));
     if (!isSharded(before)) {
       const text = "no prefix is sharded; see kvadm shard create --help\n";
       return { kind: "shards", json: { prefixes: [], groups: [], move: null }, text, value: "" };
     }
     await pause(SAMPLE_MS);
     const view = await client.shards.view();
-    const survey = groupSurvey(view, await surveyAgain(client, before));
-    const rates = groupRates(groupSurvey(view, before), survey, performance.now() - startMs);
+    const poll = groupPoll(view, await pollAgain(client, before));
+    const rates = groupRates(groupPoll(view, before), poll, performance.now() - startMs);
     const { epoch, prefixes, move: current } = view.map;
-    const groups = jsonGroups(survey, rates);
+    const groups = jsonGroups(poll, rates);
     return {
       kind: "shards",
       json: { epoch, prefixes: prefixes.map(jsonPrefix), groups, move: current ? jsonMove(current) : null },
@@ -199,8 +199,8 @@ function list(run: Run): Promise<Result> {
         prefixes.length === 0
           ? ""
           : `${tableText(run, ["PREFIX", "GROUPS", "TO MOVE"], prefixes.map(prefixRow))}\n`,
-        groupTable(survey, columnsOf(run.terminal), rates),
-        current === undefined ? "" : `\n${moveProgress(survey)}\n`,
+        groupTable(poll, columnsOf(run.terminal), rates),
+        current === undefined ? "" : `\n${moveProgress(poll)}\n`,
       ],
       value: prefixes.map(({ prefix }) => `${showKey(prefix)}\n`),
     };

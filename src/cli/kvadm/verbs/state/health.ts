@@ -5,8 +5,8 @@ import { ProgramError } from "../../../../core/base/program-error.ts";
 import { columnsOf, formatTable } from "../../../../system/text/table.ts";
 import { type ClusterProbe, checkCluster, probeCluster } from "../../../../tools/monitor/cluster-probe.ts";
 import { doctorText, type Finding, worstFirst } from "../../../../tools/monitor/findings.ts";
-import { isSharded } from "../../../../tools/monitor/group-survey.ts";
-import { memberNamed, outageOf, type Surveyed, surveyMembers } from "../../../../tools/monitor/survey.ts";
+import { isSharded } from "../../../../tools/monitor/group-poll.ts";
+import { memberNamed, outageOf, type PolledMember, pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { printResult } from "../../../shared/program/output.ts";
@@ -26,7 +26,7 @@ export const healthCommand: Command = {
 };
 
 async function health(run: Run): Promise<ExitCode> {
-  const { members, findings } = await survey(run);
+  const { members, findings } = await poll(run);
   printResult(run, {
     kind: "health",
     json: {
@@ -42,7 +42,7 @@ async function health(run: Run): Promise<ExitCode> {
   throw new ProgramError(message, { reason: "unhealthy", code: "unhealthy" });
 }
 
-function healthTable(members: readonly Surveyed[], findings: readonly Finding[]): string {
+function healthTable(members: readonly PolledMember[], findings: readonly Finding[]): string {
   const subjects = new Set([
     "cluster",
     ...members.map(({ name }) => name),
@@ -114,7 +114,7 @@ export const isHealthyCommand: Command = {
 };
 
 async function isHealthy(run: Run): Promise<Result> {
-  const { members, findings: all } = await survey(run);
+  const { members, findings: all } = await poll(run);
   const node = run.args.optionalText("node");
   if (node !== undefined) memberNamed(members, node);
   const findings = all.filter(({ subject }) => node === undefined || subject === node);
@@ -139,7 +139,7 @@ async function isReady(run: Run): Promise<Result> {
   const node = run.args.optionalText("node");
   const timeoutMs = timeoutOf(run);
   const holds = await withClient(run, async (client) => {
-    const members = await surveyMembers(client, timeoutMs);
+    const members = await pollMembers(client, timeoutMs);
     if (node === undefined) return outageOf(members) === undefined;
     const { address, status } = memberNamed(members, node);
     if (status === undefined) return false;
@@ -173,7 +173,7 @@ function answer({ kind, node, holds, otherwise }: YesOrNo): Result {
   };
 }
 
-function survey(run: Run): Promise<ClusterProbe> {
+function poll(run: Run): Promise<ClusterProbe> {
   return withClient(run, (client) => checkCluster(client, timeoutOf(run)));
 }
 

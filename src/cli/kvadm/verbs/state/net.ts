@@ -10,8 +10,8 @@ import { formatTable } from "../../../../system/text/table.ts";
 import { PacketReader } from "../../../../tools/diagnosis/packet-lines.ts";
 import { datagramsOf } from "../../../../tools/diagnosis/pcap.ts";
 import { jsonPath } from "../../../../tools/monitor/member-json.ts";
+import { absenceOf, type PolledMember, pollMembers } from "../../../../tools/monitor/poll.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
-import { absenceOf, type Surveyed, surveyMembers } from "../../../../tools/monitor/survey.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { formatOf, jsonLine, printResult } from "../../../shared/program/output.ts";
@@ -55,17 +55,17 @@ function net(run: Run): Promise<Result | ExitCode> {
     const isTable = formatOf(run, "table") === "table";
     if (run.args.flag("watch") && isTable && canShowLive(run.terminal))
       return showLive(run.terminal, livePaths(client, timeoutMs));
-    const members = await surveyMembers(client, timeoutMs);
+    const members = await pollMembers(client, timeoutMs);
     const json = { nodes: members.map(jsonNode) };
     return { kind: "net", json, text: netText(members), value: jsonLine("net", json) };
   });
 }
 
 function livePaths(client: Client, timeoutMs: number): LiveSubject {
-  let members: readonly Surveyed[] = [];
+  let members: readonly PolledMember[] = [];
   return {
     look: async () => {
-      members = await surveyMembers(client, timeoutMs);
+      members = await pollMembers(client, timeoutMs);
     },
     text: () => netText(members),
     periodMs: WATCH_MS,
@@ -75,7 +75,7 @@ function livePaths(client: Client, timeoutMs: number): LiveSubject {
 }
 
 /** A row for each direction, then a line for each node that dropped something. */
-export function netText(members: readonly Surveyed[]): string {
+export function netText(members: readonly PolledMember[]): string {
   const rows = members.flatMap((member) => {
     const { name, status } = member;
     if (status === undefined) return [[name, "-", absenceOf(member)]];
@@ -109,7 +109,7 @@ function dropsOf({ counters, measures }: NodeStatus): ReadonlyMap<string, number
   return full > 0 ? drops.set("full_buffer", full) : drops;
 }
 
-function jsonNode({ name, endpoint, status }: Surveyed): Json {
+function jsonNode({ name, endpoint, status }: PolledMember): Json {
   if (status === undefined) return { node: name, endpoint, answered: false };
   const paths = status.peers.map(({ name: to, up, rttMs, loss, path }) => {
     return { to, up, rtt_ms: rttMs, loss, ...(path && jsonPath(path)) };

@@ -6,20 +6,20 @@ import { pause } from "../../../../system/io/system-timers.ts";
 import { columnsOf } from "../../../../system/text/table.ts";
 import { disagreements, lacksOldData } from "../../../../tools/monitor/findings.ts";
 import { frontOf } from "../../../../tools/monitor/front-state.ts";
-import { type GroupSurvey, groupsInUse, surveyGroups } from "../../../../tools/monitor/group-survey.ts";
+import { type GroupPoll, groupsInUse, pollGroups } from "../../../../tools/monitor/group-poll.ts";
 import { groupTable, jsonGroups } from "../../../../tools/monitor/group-table.ts";
 import { jsonMember } from "../../../../tools/monitor/member-json.ts";
-import { statusTable } from "../../../../tools/monitor/status-table.ts";
 import {
   bestInformed,
   leaderNameOf,
   leaderOf,
   memberNamed,
   outageOf,
-  type Surveyed,
-  surveyMembers,
+  type PolledMember,
+  pollMembers,
   whyNoLeader,
-} from "../../../../tools/monitor/survey.ts";
+} from "../../../../tools/monitor/poll.ts";
+import { statusTable } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { formatOf, printResult } from "../../../shared/program/output.ts";
@@ -71,13 +71,13 @@ function status(run: Run): Promise<ExitCode> {
 
 /** The members of the group that was asked for. For home, also the other groups if there are any. */
 interface Seen {
-  readonly members: readonly Surveyed[];
-  readonly groups: GroupSurvey | undefined;
+  readonly members: readonly PolledMember[];
+  readonly groups: GroupPoll | undefined;
 }
 
 async function look(run: Run, client: Client): Promise<Seen> {
   const { id, members } = await askNamedGroup(run, client);
-  return { members, groups: id === GROUP_ZERO ? await surveyGroups(client, members) : undefined };
+  return { members, groups: id === GROUP_ZERO ? await pollGroups(client, members) : undefined };
 }
 
 function textOf(seen: Seen, columns: number): string {
@@ -170,7 +170,7 @@ export const leaderCommand: Command = {
 };
 
 async function leader(run: Run): Promise<Result> {
-  const members = await withClient(run, (client) => surveyMembers(client, timeoutOf(run)));
+  const members = await withClient(run, (client) => pollMembers(client, timeoutOf(run)));
   const found = leaderOf(members);
   const status = found?.status;
   if (found === undefined || status === undefined) {
@@ -205,7 +205,7 @@ async function isLeader(run: Run): Promise<Result> {
   const wanted = run.args.optionalText("node");
   const { members, name } = await withClient(run, async (client) => {
     const pong = await client.ping();
-    return { members: await surveyMembers(client, timeoutOf(run)), name: wanted ?? pong.servedBy };
+    return { members: await pollMembers(client, timeoutOf(run)), name: wanted ?? pong.servedBy };
   });
   memberNamed(members, name);
   const leads = leaderNameOf(members) === name;

@@ -8,9 +8,9 @@ import { pause } from "../../../../system/io/system-timers.ts";
 import { parseDuration } from "../../../../system/text/duration.ts";
 import { columnsOf } from "../../../../system/text/table.ts";
 import type { Activity, NodeActivity, Rates } from "../../../../tools/monitor/activity.ts";
-import { surveyGroups } from "../../../../tools/monitor/group-survey.ts";
+import { pollGroups } from "../../../../tools/monitor/group-poll.ts";
 import { jsonGroups } from "../../../../tools/monitor/group-table.ts";
-import { surveyMembers } from "../../../../tools/monitor/survey.ts";
+import { pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { formatOf, printResult } from "../../../shared/program/output.ts";
@@ -64,9 +64,9 @@ function top(run: Run): Promise<ExitCode> {
   if (wanted !== undefined) return topBy(run, wanted, periodMs, count);
   return withClient(run, async (client) => {
     const view = new ActivityView(
-      () => surveyMembers(client, timeoutOf(run)),
+      () => pollMembers(client, timeoutOf(run)),
       periodMs,
-      (members) => surveyGroups(client, members),
+      (members) => pollGroups(client, members),
     );
     if (isLive(run, count)) return showLive(run.terminal, view);
     await view.look();
@@ -77,7 +77,7 @@ function top(run: Run): Promise<ExitCode> {
         kind: "top",
         json: {
           ...jsonActivity(present(view.activity, "a sample was taken")),
-          ...(view.groups && { groups: jsonGroups(view.groups.survey, view.groups.rates) }),
+          ...(view.groups && { groups: jsonGroups(view.groups.poll, view.groups.rates) }),
         },
         text: `${shown === 0 ? "" : "\n"}${view.text(Number.POSITIVE_INFINITY)}`,
       });

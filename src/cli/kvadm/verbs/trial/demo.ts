@@ -8,14 +8,14 @@ import { pause } from "../../../../system/io/system-timers.ts";
 import { END_SIGNALS, onSignals } from "../../../../system/processes/signals.ts";
 import { columnsOf } from "../../../../system/text/table.ts";
 import { DevCluster } from "../../../../tools/dev/cluster.ts";
+import { pollMembers } from "../../../../tools/monitor/poll.ts";
 import { statusTable } from "../../../../tools/monitor/status-table.ts";
-import { surveyMembers } from "../../../../tools/monitor/survey.ts";
 import type { Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { physicalLines } from "../../../shared/terminal/physical-lines.ts";
 
 const REFRESH_MS = 1_000;
-const SURVEY_MS = 2_000;
+const POLL_MS = 2_000;
 
 /** Runs a temporary cluster and shows its status live. Ctrl-C or closing the terminal removes it completely. */
 export async function runDemo(run: Run, nodes: number, hasDoors: boolean): Promise<ExitCode> {
@@ -101,7 +101,7 @@ async function show(run: Run, cluster: DevCluster, interrupt: Promise<unknown>):
 
 async function tableOf(client: Client, columns: number): Promise<string> {
   try {
-    return statusTable(await surveyMembers(client, SURVEY_MS), columns);
+    return statusTable(await pollMembers(client, POLL_MS), columns);
   } catch (error) {
     return `no node answers: ${error instanceof Error ? error.message : String(error)}\n`;
   }

@@ -9,8 +9,8 @@ import { present } from "../../../../../src/core/base/assert.ts";
 import type { Address } from "../../../../../src/core/base/seams.ts";
 import type { NodeStatus } from "../../../../../src/core/wire/status-messages.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
-import type { Surveyed } from "../../../../../src/tools/monitor/survey.ts";
-import { pathTo, surveyed } from "../../../../tools/monitor/surveyed.ts";
+import type { PolledMember } from "../../../../../src/tools/monitor/poll.ts";
+import { pathTo, polled } from "../../../../tools/monitor/polled.ts";
 import { until } from "../../../../until.ts";
 import { runAt } from "../../../run-at.ts";
 
@@ -112,9 +112,9 @@ t.test("without a majority a forced node leads as soon as one is there, and not 
 /** n1 leads, and has a link to n2 or not; n2 answers or not. */
 function reach({ answers, up, acked }: Seen) {
   const linkAt = (count: number) => [{ ...pathTo("n2", { acked: count }), up }];
-  const [leader, other] = surveyed([{ status: { peers: linkAt(acked?.[0] ?? 0) } }, {}]);
+  const [leader, other] = polled([{ status: { peers: linkAt(acked?.[0] ?? 0) } }, {}]);
   const { status: _, ...silent } = present(other, "there are two");
-  const second: Surveyed = answers ? present(other, "there are two") : { ...silent, status: undefined };
+  const second: PolledMember = answers ? present(other, "there are two") : { ...silent, status: undefined };
   const { status, ...said } = present(leader, "there are two");
   const later: NodeStatus | undefined = acked && { ...status, peers: linkAt(acked[1]) };
   return reachOf([{ ...said, status }, second], { ...said, status }, "n2", later);

@@ -15,7 +15,7 @@ import { encodeRest } from "../../../../../src/core/wire/members/rest-codec.ts";
 import { dropsAt } from "../../../../../src/node/daemon/machine-figures.ts";
 import { SystemCrypto } from "../../../../../src/system/io/system-crypto.ts";
 import { SystemRandom } from "../../../../../src/system/io/system-random.ts";
-import { pathTo, surveyed } from "../../../../tools/monitor/surveyed.ts";
+import { pathTo, polled } from "../../../../tools/monitor/polled.ts";
 import { FakeTerminal } from "../../../fake-terminal.ts";
 
 const PRINCIPAL = { id: "web", secret: new Uint8Array(32).fill(7) };
@@ -32,7 +32,7 @@ t.test("a row for each direction, and why datagrams were dropped", async (t) => 
     { ...pathTo("n3"), up: false },
     pathTo("n4"),
   ];
-  const [first, second] = surveyed([
+  const [first, second] = polled([
     { status: { peers, counters }, measures: { figures: new Map([["receive_drops", 7]]) } },
     { status: { counters: new Map() } },
   ]);

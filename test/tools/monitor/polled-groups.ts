@@ -3,8 +3,8 @@ import { textBytes } from "../../../src/core/kv/key-text.ts";
 import { ALL_HOME, EMPTY_MAP } from "../../../src/core/kv/shards/map.ts";
 import type { ShardView } from "../../../src/core/wire/clients/shard-codec.ts";
 import type { GroupStatus } from "../../../src/core/wire/status-messages.ts";
-import type { Surveyed } from "../../../src/tools/monitor/survey.ts";
-import { surveyed } from "./surveyed.ts";
+import type { PolledMember } from "../../../src/tools/monitor/poll.ts";
+import { polled } from "./polled.ts";
 
 const ONE = 1 as GroupId;
 const owners = ALL_HOME.map(() => ONE);
@@ -24,10 +24,10 @@ export const VIEW: ShardView = {
 /** The five nodes, with what each says about group 1. By default it follows n1. */
 export function reporting(
   reports: Readonly<Record<string, Partial<GroupStatus> | "silent">>,
-): readonly Surveyed[] {
+): readonly PolledMember[] {
   const voters = VIEW.nodes.map(({ name }) => name);
   const figures = new Map([["groups_max", 256]]);
-  return surveyed(voters.map(() => ({ status: { voters }, measures: { figures } }))).map((member) => {
+  return polled(voters.map(() => ({ status: { voters }, measures: { figures } }))).map((member) => {
     const report = reports[member.name];
     if (report === "silent") return { ...member, status: undefined };
     const group = {

@@ -6,7 +6,7 @@ import { GROUP_ZERO, type GroupId, type NodeId } from "../../core/base/ids.ts";
 import { groupOf, isInUse, type ShardMap } from "../../core/kv/shards/map.ts";
 import type { ShardView } from "../../core/wire/clients/shard-codec.ts";
 import type { GroupStatus } from "../../core/wire/status-messages.ts";
-import { isRunning, outageOf, type Surveyed, surveyAgain, votersOf } from "./survey.ts";
+import { isRunning, outageOf, type PolledMember, pollAgain, votersOf } from "./poll.ts";
 
 /** A member of a group, and its report on that group. */
 export interface Replica {
@@ -18,7 +18,7 @@ export interface Replica {
 }
 
 /** One group, as the statuses of the nodes show it. */
-export interface SurveyedGroup {
+export interface PolledGroup {
   readonly id: GroupId;
   /** For home, its voters. */
   readonly replicas: readonly Replica[];
@@ -31,16 +31,16 @@ export interface SurveyedGroup {
 }
 
 /** The map, and its groups with home first. */
-export interface GroupSurvey {
+export interface GroupPoll {
   readonly map: ShardMap;
-  readonly groups: readonly SurveyedGroup[];
+  readonly groups: readonly PolledGroup[];
 }
 
 /** A group whose members were asked about it, so that their statuses have its roles and slots. */
 export interface AskedGroup {
   readonly id: GroupId;
   readonly operator: Operator;
-  readonly members: readonly Surveyed[];
+  readonly members: readonly PolledMember[];
 }
 
 /** `home` or `group 3`. */
@@ -54,12 +54,12 @@ export function groupCell(id: GroupId): string {
 }
 
 /** The members of a group that do not answer and could be started. */
-export function awayNames({ replicas }: SurveyedGroup): string {
+export function awayNames({ replicas }: PolledGroup): string {
   return replicas.flatMap(({ name, status, isRemoved }) => (status || isRemoved ? [] : [name])).join(", ");
 }
 
 /** What an operator can do about a group besides home that has no majority. */
-export function lostMajorityAdvice(map: ShardMap, group: SurveyedGroup): string {
+export function lostMajorityAdvice(map: ShardMap, group: PolledGroup): string {
   const { id, best } = group;
   const away = awayNames(group);
   const isCancellable = dueTo(map, id) && groupOf(map, id)?.isLost !== true;
@@ -79,7 +79,7 @@ function dueTo({ prefixes }: ShardMap, id: GroupId): boolean {
 }
 
 /** The groups besides home that have shards or are to get some. */
-export function groupsInUse({ map, groups }: GroupSurvey): readonly SurveyedGroup[] {
+export function groupsInUse({ map, groups }: GroupPoll): readonly PolledGroup[] {
   return groups.filter(({ id }) => id !== GROUP_ZERO && isInUse(map, id));
 }
 
@@ -89,19 +89,19 @@ export function nodeName({ nodes }: Pick<ShardView, "nodes">, id: NodeId): strin
 }
 
 /** Whether any node knows of a group besides home. */
-export function isSharded(members: readonly Surveyed[]): boolean {
+export function isSharded(members: readonly PolledMember[]): boolean {
   return members.some(({ status }) => status?.groups !== undefined);
 }
 
-/** Surveys the groups without waking idle ones. Undefined when there is only home, or when home cannot serve the map. */
-export async function surveyGroups(
+/** Polls the groups without waking idle ones. Undefined when there is only home, or when home cannot serve the map. */
+export async function pollGroups(
   client: Client,
-  members: readonly Surveyed[],
+  members: readonly PolledMember[],
   options: RequestOptions = {},
-): Promise<GroupSurvey | undefined> {
+): Promise<GroupPoll | undefined> {
   if (!isSharded(members) || outageOf(members) !== undefined) return undefined;
   try {
-    return groupSurvey(await client.shards.view(options), members);
+    return groupPoll(await client.shards.view(options), members);
   } catch (error) {
     if (error instanceof KvdError && error.failure.retryable) return undefined;
     throw error;
@@ -109,17 +109,17 @@ export async function surveyGroups(
 }
 
 /** Joins the map with the statuses of the nodes. */
-export function groupSurvey(view: ShardView, members: readonly Surveyed[]): GroupSurvey {
+export function groupPoll(view: ShardView, members: readonly PolledMember[]): GroupPoll {
   const { map } = view;
   const home = { id: GROUP_ZERO, names: votersOf(members).map(({ name }) => name) };
   const others = map.groups.map(({ id, members: ids }) => ({
     id,
     names: ids.map((node) => nodeName(view, node)),
   }));
-  return { map, groups: [home, ...others].map(({ id, names }) => surveyedGroup(id, names, members)) };
+  return { map, groups: [home, ...others].map(({ id, names }) => polledGroup(id, names, members)) };
 }
 
-function surveyedGroup(id: GroupId, names: readonly string[], members: readonly Surveyed[]): SurveyedGroup {
+function polledGroup(id: GroupId, names: readonly string[], members: readonly PolledMember[]): PolledGroup {
   const nodeOf = (name: string) => members.find((member) => member.name === name)?.status;
   const running = members.filter((member) => names.includes(member.name) && isRunning(member));
   const hidden = running.filter(({ status }) => status === undefined);
@@ -146,17 +146,17 @@ function surveyedGroup(id: GroupId, names: readonly string[], members: readonly 
   };
 }
 
-/** Asks the members of a group about it, which wakes it. `all` is a survey of the whole cluster. */
+/** Asks the members of a group about it, which wakes it. `all` is a poll of the whole cluster. */
 export async function askGroup(
   client: Client,
-  { id, replicas }: Pick<SurveyedGroup, "id" | "replicas">,
-  all: readonly Surveyed[],
+  { id, replicas }: Pick<PolledGroup, "id" | "replicas">,
+  all: readonly PolledMember[],
 ): Promise<AskedGroup> {
   if (id === GROUP_ZERO) return { id, operator: client.operator, members: all };
   const operator = client.shards.operator(id);
   const own = all.filter(({ name }) => replicas.some((replica) => replica.name === name));
   // A node that has not opened the group yet passes the request on to another member.
-  const members = (await surveyAgain(operator, own)).map((member) =>
+  const members = (await pollAgain(operator, own)).map((member) =>
     member.status?.name === member.name ? member : { ...member, status: undefined },
   );
   return { id, operator, members };

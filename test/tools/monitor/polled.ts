@@ -1,16 +1,16 @@
 import type { NodeMeasures, NodeStatus, PathStatus } from "../../../src/core/wire/status-messages.ts";
-import type { Surveyed } from "../../../src/tools/monitor/survey.ts";
+import type { PolledMember } from "../../../src/tools/monitor/poll.ts";
 
 const MEASURES: NodeMeasures = { wallMs: 0, figures: new Map(), settings: new Map(), timings: new Map() };
 
 /** Members n1, n2, ... with only the given parts of their status. */
-export function surveyed(
+export function polled(
   all: readonly {
     readonly status?: Partial<NodeStatus>;
     readonly measures?: Partial<NodeMeasures>;
-    readonly clock?: NonNullable<Surveyed["clock"]>;
+    readonly clock?: NonNullable<PolledMember["clock"]>;
   }[],
-): readonly (Surveyed & { readonly status: NodeStatus })[] {
+): readonly (PolledMember & { readonly status: NodeStatus })[] {
   return all.map(({ status, measures, clock }, index) => {
     const name = `n${index + 1}`;
     const said = {

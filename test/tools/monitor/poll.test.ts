@@ -1,8 +1,8 @@
 import t from "tap";
 import type { Client } from "../../../src/client/client.ts";
 import type { NodeStatus } from "../../../src/core/wire/status-messages.ts";
-import type { Surveyed } from "../../../src/tools/monitor/survey.ts";
-import { leaderOf, outageOf, surveyMembers, votersOf } from "../../../src/tools/monitor/survey.ts";
+import type { PolledMember } from "../../../src/tools/monitor/poll.ts";
+import { leaderOf, outageOf, pollMembers, votersOf } from "../../../src/tools/monitor/poll.ts";
 
 type Answer = Partial<NodeStatus> | undefined;
 
@@ -11,7 +11,7 @@ const FOLLOWER: Answer = { role: "follower", serving: false, ballot: "3.1" };
 const PREPARING: Answer = { role: "leader", serving: false, ballot: "4.2" };
 
 /** Members n1, n2 and so on that answered so. */
-function members(...answers: readonly Answer[]): readonly Surveyed[] {
+function members(...answers: readonly Answer[]): readonly PolledMember[] {
   const defaults: Answer = { chosen: 9 as NodeStatus["chosen"], alarms: [] };
   const voters = answers.map((_, at) => `n${at + 1}`);
   return answers.map((answer, index) => ({
@@ -74,7 +74,7 @@ t.test("a leader that does not serve is asked once more before that counts as an
       ping: async () => undefined,
       status: async () => ({ ...members(answers.shift())[0]?.status, name: "n1" }),
     };
-    return outageOf(await surveyMembers(client as unknown as Client, 1_000));
+    return outageOf(await pollMembers(client as unknown as Client, 1_000));
   };
   t.equal(await outageAfter(PREPARING, LEADER), undefined);
   t.match(await outageAfter(PREPARING, PREPARING, LEADER), /^no leader/);

@@ -1,55 +1,55 @@
 import type { Client } from "../../../client/client.ts";
 import type { Clock, Timer, Timers } from "../../../core/base/seams.ts";
-import type { GroupSurvey } from "../../../tools/monitor/group-survey.ts";
-import { surveyGroups } from "../../../tools/monitor/group-survey.ts";
-import { askMembers, NODE_TIMEOUT_MS, type Surveyed, surveyAgain } from "../../../tools/monitor/survey.ts";
+import type { GroupPoll } from "../../../tools/monitor/group-poll.ts";
+import { pollGroups } from "../../../tools/monitor/group-poll.ts";
+import { askMembers, NODE_TIMEOUT_MS, type PolledMember, pollAgain } from "../../../tools/monitor/poll.ts";
 
-/** A survey that began less than this long ago also serves the next viewer. */
+/** A poll that began less than this long ago also serves the next viewer. */
 const FRESH_MS = 400;
-/** Every survey waits this long for a dead member. The page must show its death within two seconds. */
+/** Every poll waits this long for a dead member. The page must show its death within two seconds. */
 const ANSWER_MS = 600;
 /** A client learns the members only when it connects, so it is replaced at this age. */
 const CLIENT_AGE_MS_MAX = 10_000;
-/** This long after the last survey, the client is closed and its token forgotten. */
+/** This long after the last poll, the client is closed and its token forgotten. */
 const IDLE_MS = 3_000;
-/** Rates are averaged over this many surveys. */
-const SURVEYS_KEPT = 6;
+/** Rates are averaged over this many polls. */
+const POLLS_KEPT = 6;
 
-export interface SurveyPair {
+export interface PollPair {
   /** A few seconds old, or the same as `later` if no viewer has looked lately. */
-  readonly earlier: readonly Surveyed[];
-  readonly later: readonly Surveyed[];
+  readonly earlier: readonly PolledMember[];
+  readonly later: readonly PolledMember[];
   /** As of `later`; absent when there is only home, or when the map is unavailable. */
-  readonly groups?: GroupSurvey | undefined;
+  readonly groups?: GroupPoll | undefined;
 }
 
-export interface SharedSurveyOptions {
+export interface SharedPollOptions {
   readonly open: (token: string | undefined) => Promise<Client>;
   readonly clock: Pick<Clock, "nowMs">;
   readonly timers: Timers;
 }
 
-/** Surveys the members on demand. Any number of viewers share one client and one survey at a time. */
-export class SharedSurvey {
-  readonly #options: SharedSurveyOptions;
+/** Polls the members on demand. Any number of viewers share one client and one poll at a time. */
+export class SharedPoll {
+  readonly #options: SharedPollOptions;
   #opened: { readonly client: Client; readonly token: string | undefined; readonly atMs: number } | undefined;
-  #surveys: readonly (readonly Surveyed[])[] = [];
-  #latest: Promise<SurveyPair> | undefined;
+  #polls: readonly (readonly PolledMember[])[] = [];
+  #latest: Promise<PollPair> | undefined;
   #freshUntilMs = 0;
   #idle: Timer | undefined;
 
-  constructor(options: SharedSurveyOptions) {
+  constructor(options: SharedPollOptions) {
     this.#options = options;
   }
 
   /** Rejects with a KvdError if the local node does not answer. */
-  latest(token: string | undefined): Promise<SurveyPair> {
+  latest(token: string | undefined): Promise<PollPair> {
     const { clock, timers } = this.#options;
     const nowMs = clock.nowMs();
     if (this.#latest !== undefined && nowMs < this.#freshUntilMs) return this.#latest;
     this.#idle?.cancel();
     this.#freshUntilMs = Number.POSITIVE_INFINITY;
-    this.#latest = this.#survey(token).finally(() => {
+    this.#latest = this.#poll(token).finally(() => {
       this.#freshUntilMs = nowMs + FRESH_MS;
       this.#idle = timers.after(IDLE_MS, () => this.close());
     });
@@ -59,22 +59,22 @@ export class SharedSurvey {
   close(): void {
     this.#idle?.cancel();
     this.#disconnect();
-    this.#surveys = [];
+    this.#polls = [];
     this.#latest = undefined;
   }
 
-  async #survey(token: string | undefined): Promise<SurveyPair> {
+  async #poll(token: string | undefined): Promise<PollPair> {
     const client = await this.#clientFor(token);
     if (client.members.length === 0) await client.ping(undefined, { timeoutMs: NODE_TIMEOUT_MS });
     const asked = await askMembers(client, ANSWER_MS);
-    // While the survey waited for a dead leader, the others have probably elected a new one.
+    // While the poll waited for a dead leader, the others have probably elected a new one.
     const isComplete = asked.every(({ status }) => status !== undefined);
-    const later = isComplete ? asked : await surveyAgain(client, asked);
-    this.#surveys = [...this.#surveys, later].slice(-SURVEYS_KEPT);
+    const later = isComplete ? asked : await pollAgain(client, asked);
+    this.#polls = [...this.#polls, later].slice(-POLLS_KEPT);
     return {
-      earlier: this.#surveys[0] ?? later,
+      earlier: this.#polls[0] ?? later,
       later,
-      groups: await surveyGroups(client, later, { timeoutMs: ANSWER_MS }),
+      groups: await pollGroups(client, later, { timeoutMs: ANSWER_MS }),
     };
   }
 

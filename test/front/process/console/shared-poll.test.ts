@@ -1,9 +1,9 @@
 import t from "tap";
 import type { Client } from "../../../../src/client/client.ts";
-import { SharedSurvey } from "../../../../src/front/process/console/shared-survey.ts";
+import { SharedPoll } from "../../../../src/front/process/console/shared-poll.ts";
 import { threeNodes } from "../../../client/world.ts";
 
-t.test("viewers share one survey, and no client outlives its use", async (t) => {
+t.test("viewers share one poll, and no client outlives its use", async (t) => {
   const { world } = threeNodes();
   const clients: Client[] = [];
   const tokens: (string | undefined)[] = [];
@@ -12,12 +12,12 @@ t.test("viewers share one survey, and no client outlives its use", async (t) => 
     clients.push(world.client());
     return clients.at(-1)!;
   };
-  const survey = new SharedSurvey({ open, clock: world, timers: world });
+  const poll = new SharedPoll({ open, clock: world, timers: world });
   const lookLater = async (token: string) => {
     await world.run(500);
-    return world.resolve(survey.latest(token));
+    return world.resolve(poll.latest(token));
   };
-  const [first, second] = await world.resolve(Promise.all([survey.latest("ada"), survey.latest("bob")]));
+  const [first, second] = await world.resolve(Promise.all([poll.latest("ada"), poll.latest("bob")]));
   t.equal(first, second);
   t.equal(first.later.length, 3);
   const next = await lookLater("ada");

@@ -8,7 +8,7 @@ import type { NodeStatus, PeerStatus } from "../../core/wire/status-messages.ts"
 import { pause } from "../../system/io/system-timers.ts";
 
 /** A member and its status, which is undefined if it did not answer in time. */
-export interface Surveyed {
+export interface PolledMember {
   readonly name: string;
   /** Where this host reaches it, which may be a forwarded port. */
   readonly address: Address;
@@ -38,28 +38,28 @@ const SETTLING_MS = 500;
 const CLOCK_STEP_MS = 1;
 
 /** Asks every member for its status. Ascending by name; rejects when no node answers at all. */
-export async function surveyMembers(client: Client, timeoutMs: number): Promise<readonly Surveyed[]> {
+export async function pollMembers(client: Client, timeoutMs: number): Promise<readonly PolledMember[]> {
   await client.ping(undefined, { timeoutMs });
   const members = await askMembers(client, Math.min(timeoutMs, NODE_TIMEOUT_MS));
   const isSettling =
     leaderOf(members) === undefined && members.some(({ status }) => status?.role === "leader");
   if (!isSettling) return askWitnesses(client, members);
   await pause(SETTLING_MS);
-  return askWitnesses(client, await surveyAgain(client, members));
+  return askWitnesses(client, await pollAgain(client, members));
 }
 
 /**
- * Like `surveyMembers`, for a client that already knows the members. Never rejects. A member that is silent at its own
+ * Like `pollMembers`, for a client that already knows the members. Never rejects. A member that is silent at its own
  * address may answer at one of the client's endpoints, such as a published port.
  */
-export async function askMembers(client: Client, nodeTimeoutMs: number): Promise<readonly Surveyed[]> {
+export async function askMembers(client: Client, nodeTimeoutMs: number): Promise<readonly PolledMember[]> {
   const { members, contacts } = client;
   const own = members.map(formatEndpoint);
   const elsewhere = contacts
     .filter(({ endpoint, isGiven }) => isGiven && !own.includes(endpoint))
     .map(({ address }) => ask(client, "", address, nodeTimeoutMs));
   const all = await Promise.all(
-    members.map(async ({ name, host, port }): Promise<Surveyed> => {
+    members.map(async ({ name, host, port }): Promise<PolledMember> => {
       const direct = await ask(client, name, { host, port }, nodeTimeoutMs);
       if (direct.status?.name === name) return direct;
       const forwarded = (await Promise.all(elsewhere)).find(({ status }) => status?.name === name);
@@ -78,7 +78,10 @@ export async function askMembers(client: Client, nodeTimeoutMs: number): Promise
  * The client may have its list of members from a node that is far behind, and has missed changes. So the node that has
  * learned most says who is a member, even if the list lacks it.
  */
-function currentMembers(listed: readonly Surveyed[], others: readonly Surveyed[]): readonly Surveyed[] {
+function currentMembers(
+  listed: readonly PolledMember[],
+  others: readonly PolledMember[],
+): readonly PolledMember[] {
   const clusterId = bestInformed(listed)?.clusterId ?? EMPTY_BYTES;
   const unlisted = others.flatMap(({ status, ...one }) => {
     const isNew = status !== undefined && !listed.some(({ name }) => name === status.name);
@@ -94,7 +97,10 @@ function currentMembers(listed: readonly Surveyed[], others: readonly Surveyed[]
  * Finds out which silent members only this host cannot reach. A link outlives its peer by seconds, so another member's link
  * counts only if packets on it are acknowledged now.
  */
-async function askWitnesses(client: Client, members: readonly Surveyed[]): Promise<readonly Surveyed[]> {
+async function askWitnesses(
+  client: Client,
+  members: readonly PolledMember[],
+): Promise<readonly PolledMember[]> {
   const silent = members.filter(({ status }) => status === undefined);
   const witnesses = members.filter((one) => silent.some(({ name }) => linkOf(one, name) !== undefined));
   if (witnesses.length === 0) return members;
@@ -108,7 +114,7 @@ async function askWitnesses(client: Client, members: readonly Surveyed[]): Promi
       one.status === "rejected" && one.reason instanceof KvdError && one.reason.failure.code === "forbidden",
   );
   await pause(MEASURING_MS);
-  const later = await surveyAgain(client, witnesses);
+  const later = await pollAgain(client, witnesses);
   return members.map((member) => {
     if (member.status !== undefined) return member;
     const witness = later.find((one, index) => {
@@ -120,17 +126,17 @@ async function askWitnesses(client: Client, members: readonly Surveyed[]): Promi
 }
 
 /** The member's link to another, if it is up. */
-export function linkOf(member: Surveyed | undefined, to: string): PeerStatus | undefined {
+export function linkOf(member: PolledMember | undefined, to: string): PeerStatus | undefined {
   return member?.status?.peers.find(({ name, up }) => up && name === to);
 }
 
 /** Whether the member answers this host or another member. */
-export function isRunning({ status, reachedBy }: Surveyed): boolean {
+export function isRunning({ status, reachedBy }: PolledMember): boolean {
   return status !== undefined || reachedBy !== undefined;
 }
 
 /** What a table shows for a member without a status. */
-export function absenceOf({ reachedBy }: Pick<Surveyed, "reachedBy">): string {
+export function absenceOf({ reachedBy }: Pick<PolledMember, "reachedBy">): string {
   return reachedBy === undefined ? "no answer" : "no path";
 }
 
@@ -139,11 +145,11 @@ export function compareNames(left: string, right: string): number {
   return left.localeCompare(right, "en", { numeric: true });
 }
 
-/** Repeats a survey, asking only the members that answered before. */
-export function surveyAgain(
+/** Repeats a poll, asking only the members that answered before. */
+export function pollAgain(
   client: Pick<Client, "status">,
-  before: readonly Surveyed[],
-): Promise<readonly Surveyed[]> {
+  before: readonly PolledMember[],
+): Promise<readonly PolledMember[]> {
   return Promise.all(
     before.map((member) =>
       member.status === undefined ? member : ask(client, member.name, member.address, NODE_TIMEOUT_MS),
@@ -156,7 +162,7 @@ async function ask(
   name: string,
   address: Address,
   timeoutMs: number,
-): Promise<Surveyed> {
+): Promise<PolledMember> {
   const sentMs = performance.now();
   const status = await client.status(address, { timeoutMs }).catch(() => undefined);
   const clock = clockReading(status, performance.now() - sentMs, Date.now());
@@ -176,7 +182,7 @@ function clockReading(
 }
 
 /** Throws a usage error if there is no such member. */
-export function memberNamed<Member extends Pick<Surveyed, "name">>(
+export function memberNamed<Member extends Pick<PolledMember, "name">>(
   members: readonly Member[],
   name: string,
 ): Member {
@@ -188,13 +194,13 @@ export function memberNamed<Member extends Pick<Surveyed, "name">>(
 }
 
 /** The serving leader. If two members claim to lead, the higher ballot wins. */
-export function leaderOf(members: readonly Surveyed[]): Surveyed | undefined {
+export function leaderOf(members: readonly PolledMember[]): PolledMember | undefined {
   const leaders = members.filter(({ status }) => status?.role === "leader" && status.serving);
   return leaders.toSorted((left, right) => roundOf(right) - roundOf(left))[0];
 }
 
 /** The leader's name. If this host cannot reach the leader, its followers supply the name. */
-export function leaderNameOf(members: readonly Surveyed[]): string | undefined {
+export function leaderNameOf(members: readonly PolledMember[]): string | undefined {
   const isFollowed = (name: string): boolean => members.some(({ status }) => status?.leader?.name === name);
   return (
     leaderOf(members) ?? members.find(({ name, reachedBy }) => reachedBy !== undefined && isFollowed(name))
@@ -202,7 +208,7 @@ export function leaderNameOf(members: readonly Surveyed[]): string | undefined {
 }
 
 /** Why no leader has answered. */
-export function whyNoLeader(members: readonly Surveyed[]): string {
+export function whyNoLeader(members: readonly PolledMember[]): string {
   const name = leaderNameOf(members);
   return (
     outageOf(members) ??
@@ -211,25 +217,25 @@ export function whyNoLeader(members: readonly Surveyed[]): string {
 }
 
 /** The voters according to the most advanced member, or all members if none answered. */
-export function votersOf(members: readonly Surveyed[]): readonly Surveyed[] {
+export function votersOf(members: readonly PolledMember[]): readonly PolledMember[] {
   const best = bestInformed(members);
   return best === undefined ? members : members.filter(({ name }) => best.voters.includes(name));
 }
 
 /** The status of the member that has learned the most slots, if any answered. */
-export function bestInformed(members: readonly Surveyed[]): NodeStatus | undefined {
+export function bestInformed(members: readonly PolledMember[]): NodeStatus | undefined {
   const answers = members.flatMap(({ status }) => (status === undefined ? [] : [status]));
   return answers.toSorted((left, right) => right.chosen - left.chosen)[0];
 }
 
 /** Whether a majority of the voters is running. */
-export function hasMajority(members: readonly Surveyed[]): boolean {
+export function hasMajority(members: readonly PolledMember[]): boolean {
   const voters = votersOf(members);
   return 2 * voters.filter(isRunning).length > voters.length;
 }
 
 /** The reason the cluster is unavailable, or undefined if it is serving. */
-export function outageOf(members: readonly Surveyed[]): string | undefined {
+export function outageOf(members: readonly PolledMember[]): string | undefined {
   const voters = votersOf(members);
   const answered = voters.filter(isRunning).length;
   if (members.every(({ status }) => status === undefined))
@@ -248,6 +254,6 @@ export function outageOf(members: readonly Surveyed[]): string | undefined {
   return `no leader: ${answering}; a majority elects a leader once the election_timeout of each has passed`;
 }
 
-function roundOf(member: Surveyed): number {
+function roundOf(member: PolledMember): number {
   return Number.parseFloat(member.status?.ballot ?? "0");
 }
