@@ -4,6 +4,8 @@ import type { Sizes } from "./sizes.ts";
 // The seam below the storage. `lmdb/system-disk.ts` is the real version, and the lab has a simulated one.
 
 export const PAGE_BYTES = 4096;
+/** A row with pages of its own has this much less than whole pages. */
+export const PAGE_HEADER_BYTES = 24;
 
 /**
  * Files and directories. A power cut may undo any write until its file is synced, and any new, changed or removed name

@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { DataDirectoryError, fileSystemError, hasCode } from "../directory/data-directory-error.ts";
-import { PAGE_BYTES, type RowCheck } from "../disk.ts";
+import { PAGE_BYTES, PAGE_HEADER_BYTES, type RowCheck } from "../disk.ts";
 import { DATA_FILE } from "../format/schema.ts";
 import { findTreeDamage, hasKey, readTreeRecord, type TreeFile, type TreeRecord } from "./lmdb-trees.ts";
 
@@ -10,7 +10,6 @@ import { findTreeDamage, hasKey, readTreeRecord, type TreeFile, type TreeRecord 
  * signal. So the file is checked first: the two meta pages here, all other pages by findTreeDamage. Offsets
  * are those of MDB_page and MDB_meta on 64-bit machines.
  */
-const PAGE_HEADER_BYTES = 24;
 const PAGE_FLAGS_OFFSET = 18;
 const META_FLAG = 0x08;
 const MAGIC_OFFSET = PAGE_HEADER_BYTES;

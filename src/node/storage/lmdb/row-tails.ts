@@ -1,4 +1,4 @@
-import { PAGE_BYTES } from "../disk.ts";
+import { PAGE_BYTES, PAGE_HEADER_BYTES } from "../disk.ts";
 
 /*
  * LMDB gives a large row whole pages, so a change of a 4 KiB value would take 8 KiB. Such a row is stored in two parts
@@ -8,7 +8,6 @@ import { PAGE_BYTES } from "../disk.ts";
 /** The only table whose rows are cut. Nearly all values lie there, and its keys are short. */
 export const CUT_TABLE = "events";
 
-const PAGE_HEADER_BYTES = 24;
 /** A page that is split keeps only two tails of this size. */
 const TAIL_BYTES_MAX = 1300;
 /** Of a longer row, the tail would save less than a fifth. */
