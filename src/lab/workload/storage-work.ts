@@ -1,8 +1,10 @@
 import { present } from "../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
+import { CLUSTER_LATEST } from "../../core/base/cluster-version.ts";
 import { BALLOT_ZERO, ballot, GROUP_ZERO, roundOf, type Slot, slot } from "../../core/base/ids.ts";
 import type { Crypto, Timers } from "../../core/base/seams.ts";
 import { CLIENT_BYTES, type Operation } from "../../core/kv/command.ts";
+import { encodeBindings, FINGERPRINT_BYTES } from "../../core/kv/exactly-once/bindings.ts";
 import { textBytes } from "../../core/kv/key-text.ts";
 import { Overlay } from "../../core/kv/memtable/overlay.ts";
 import type { SlotEffects } from "../../core/kv/slot-effects.ts";
@@ -15,8 +17,11 @@ import type { SeededRandom } from "../world/seeded-random.ts";
 
 /** Each letter is doubled, because the guarantees exclude a flipped bit that turns one key into another. */
 export const KEYS: readonly Uint8Array[] = [..."abcdefghijkl"].map((letter) => textBytes(letter + letter));
-/** Too short for a reference; long enough for one; two rows of the log, and pages of its own; several blocks. */
-const VALUE_BYTES = [8, 8, 100, 100, 100, 2500, 9000];
+/** Too short for a reference; long enough for one; two rows of the log, and pages of its own; a long row. */
+const VALUE_BYTES = [8, 8, 100, 100, 100, 2500, 19_000];
+/** The cluster is upgraded at this slot, so that snapshots of both kinds are made. */
+const UPGRADE_SLOT = 6;
+const BINDINGS = encodeBindings([{ principal: "", hash: "0".repeat(FINGERPRINT_BYTES) }]);
 /** Entries go to this many slots above the learned ones, so they often replace each other. */
 const OPEN_SLOTS = 3;
 const PAUSES_MS = [0, 2, 40];
@@ -102,7 +107,9 @@ export class StorageWork {
     const [client, sequence] = [new Uint8Array(CLIENT_BYTES), rows.watermark];
     const identity = { client, sequence, acknowledged: sequence - 1, deadlineMs: 1000 };
     const commands = [{ identity, operation: this.#drawOperation(), payload: EMPTY_BYTES }];
-    const { effects } = this.#replica.apply({ stampMs: 0, wallMs: 0, stampBallot: BALLOT_ZERO, commands });
+    const stamp = { stampMs: 0, wallMs: 0, stampBallot: BALLOT_ZERO, bindings: BINDINGS };
+    const upgrade = rows.watermark === UPGRADE_SLOT && ({ clusterVersion: CLUSTER_LATEST } as const);
+    const { effects } = this.#replica.apply({ ...stamp, ...upgrade, commands });
     this.#slots.push({ effects, before });
   }
 

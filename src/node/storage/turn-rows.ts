@@ -4,14 +4,14 @@ import { SIZES } from "./sizes.ts";
 const BYTES_PER_ROW = 1024;
 
 /** Takes the rows for a turn of the loop, and fewer if they are large. The iterator stays open for the next turn. */
-export function takeForTurn(
-  rows: Iterator<RowOperation>,
+export function takeForTurn<Row extends RowOperation>(
+  rows: Iterator<Row>,
   rowsMax = SIZES.turnRows,
 ): {
-  readonly taken: readonly RowOperation[];
+  readonly taken: readonly Row[];
   readonly hasEnded: boolean;
 } {
-  const taken: RowOperation[] = [];
+  const taken: Row[] = [];
   let bytes = 0;
   while (taken.length < rowsMax && bytes <= rowsMax * BYTES_PER_ROW) {
     const { done, value: row } = rows.next();

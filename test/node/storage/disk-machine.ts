@@ -2,9 +2,11 @@ import { join } from "node:path";
 import type { Test } from "tap";
 import { present } from "../../../src/core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../src/core/base/bytes.ts";
+import { CLUSTER_0_2, type ClusterVersion } from "../../../src/core/base/cluster-version.ts";
 import { GROUP_ZERO, slot } from "../../../src/core/base/ids.ts";
 import type { Timers } from "../../../src/core/base/seams.ts";
 import type { Operation } from "../../../src/core/kv/command.ts";
+import { encodeBindings, FINGERPRINT_BYTES } from "../../../src/core/kv/exactly-once/bindings.ts";
 import { Machine } from "../../../src/core/kv/machine.ts";
 import { Overlay } from "../../../src/core/kv/memtable/overlay.ts";
 import type { AppliedState } from "../../../src/core/kv/state.ts";
@@ -64,7 +66,7 @@ export async function newStorage(t: Test, open = openStateThread) {
 }
 
 /** A machine on a real disk, and a second one on tables in memory. Each call of `write` is a slot and a slice. */
-export async function setUp(t: Test, open = openStateThread) {
+export async function setUp(t: Test, open = openStateThread, clusterVersion: ClusterVersion = CLUSTER_0_2) {
   const { path, storage } = await newStorage(t, open);
   await learn(storage, 200);
   const state = storage.state(GROUP_ZERO);
@@ -74,7 +76,11 @@ export async function setUp(t: Test, open = openStateThread) {
   const twin = new Machine(model, model.recovered(), crypto);
   let [next, sequence] = [1, 0];
   const write = async (...operations: Operation[]) => {
-    const content = batch(0, ...operations.map((operation) => command(operation, { sequence: ++sequence })));
+    const commands = operations.map((operation) => command(operation, { sequence: ++sequence }));
+    const bindings = encodeBindings(
+      commands.map(() => ({ principal: "", hash: "0".repeat(FINGERPRINT_BYTES) })),
+    );
+    const content = { ...batch(0, ...commands), clusterVersion, bindings };
     overlay.add(machine.apply(slot(next), content).effects);
     model.add(twin.apply(slot(next++), content).effects);
     overlay.seal();

@@ -14,6 +14,7 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../../core/base/layo
  * It added `mustSkip` to the mark, and the table `side`.
  * Version 21 added unfinished range deletes to the mark, the stored result of `clear-range`,
  * and the row `#revision` among the principals, with a flag for it in the mark.
+ * It also has long rows in the log, and snapshots whose changes hold their keys.
  * Older records are read as they are.
  */
 export const FORMAT_VERSION = 21;

@@ -17,7 +17,7 @@ export const CHUNK_BYTES = 256 * 1024;
  * A row in the stream:
  *
  *   0  table, index in ROW_TABLES
- *   1  1: its record follows the key; 0: the row is gone
+ *   1  0: the row is gone; 1: its record follows the key; 2: the same with `holdsKey`
  *   2  bytes of the key, u16
  *   4  bytes of the record, u32
  *   8  key and record as they stand in the state's table
@@ -25,6 +25,7 @@ export const CHUNK_BYTES = 256 * 1024;
  * When two rows have the same key, the later one counts.
  */
 const HEADER_BYTES = 8;
+const [GONE, PRESENT, HOLDS_KEY] = [0, 1, 2];
 /** More than the rows of any one slot can have. */
 const RECORD_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -33,7 +34,11 @@ export interface StoredRow {
   readonly table: RowTable;
   readonly key: Uint8Array;
   readonly value: Uint8Array | undefined;
+  /** In a snapshot: this row of changes also stands for the row of its first change's key (`shared-values.ts`). */
+  readonly holdsKey?: boolean;
 }
+
+export type StreamRow = RowOperation & Pick<StoredRow, "holdsKey">;
 
 /** The key of a chunk in its snapshot. Byte order is the order of the chunks. */
 export function chunkKey(index: number): Uint8Array {
@@ -67,15 +72,16 @@ export class ChunkChain {
 }
 
 /** Rows as a part of the stream, in a buffer of its own. */
-export function streamOf(rows: readonly RowOperation[]): Uint8Array<ArrayBuffer> {
+export function streamOf(rows: readonly StreamRow[]): Uint8Array<ArrayBuffer> {
   const stream = new Uint8Array(
     rows.reduce((sum, { key, value }) => sum + HEADER_BYTES + key.length + (value?.length ?? 0), 0),
   );
   let at = 0;
-  for (const { table, key, value } of rows) {
+  for (const { table, key, value, holdsKey } of rows) {
     const index = ROW_TABLES.indexOf(table as RowTable);
     assert(index >= 0, "I18: a snapshot has rows of the state's tables");
-    putU32(stream, at, (index << 24) | (value === undefined ? 0 : 1 << 16) | key.length);
+    const kind = value === undefined ? GONE : holdsKey === true ? HOLDS_KEY : PRESENT;
+    putU32(stream, at, (index << 24) | (kind << 16) | key.length);
     putU32(stream, at + 4, value?.length ?? 0);
     stream.set(key, at + HEADER_BYTES);
     at += HEADER_BYTES + key.length;
@@ -156,8 +162,9 @@ export function splitRows(stream: Uint8Array): { readonly rows: StoredRow[]; rea
     if (end > stream.length) break;
     const table = ROW_TABLES[stream[at] as number];
     if (table === undefined) throw new LayoutError("a row of a snapshot belongs to an unknown table");
-    const value = stream[at + 1] === 0 ? undefined : stream.subarray(recordAt, end);
-    rows.push({ table, key: stream.subarray(at + HEADER_BYTES, recordAt), value });
+    const key = stream.subarray(at + HEADER_BYTES, recordAt);
+    const value = stream[at + 1] === GONE ? undefined : stream.subarray(recordAt, end);
+    rows.push(stream[at + 1] === HOLDS_KEY ? { table, key, value, holdsKey: true } : { table, key, value });
     at = end;
   }
   return { rows, rest: stream.slice(at) };

@@ -1,10 +1,11 @@
 import { join, resolve } from "node:path";
 import { equalBytes } from "../../../core/base/bytes.ts";
+import { LayoutError } from "../../../core/base/layout.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { ROW_TABLES, type RowTable, SNAPSHOT_TABLES, STATE_TABLES } from "../format/schema.ts";
+import { wholeRows } from "../format/shared-values.ts";
 import { ChunkChain, chunkKey, openChunk, RowJoiner, type StoredRow } from "../format/snapshot-chunks.ts";
 import { rowCounts } from "../format/state-mark.ts";
-import { isSoundRow } from "../format/stored-row.ts";
 import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
 import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import type { RowReader } from "../log/recent-rows.ts";
@@ -149,8 +150,9 @@ function pageOf(
 }
 
 function sound(rows: readonly StoredRow[], crypto: Crypto): readonly StoredRow[] {
-  for (const row of rows) {
-    if (!isSoundRow(crypto, row)) throw new UnsoundBaseError(`a record of its ${row.table} fails its checks`);
+  try {
+    return wholeRows(crypto, rows);
+  } catch (error) {
+    throw error instanceof LayoutError ? new UnsoundBaseError(error.message) : error;
   }
-  return rows;
 }

@@ -1,7 +1,7 @@
 import { LayoutError } from "../../../core/base/layout.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
+import { wholeRows } from "../format/shared-values.ts";
 import { RowJoiner, type StoredRow } from "../format/snapshot-chunks.ts";
-import { isSoundRow } from "../format/stored-row.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
 import { damaged, SnapshotFileError, type SnapshotFileItem, SnapshotFileReader } from "./snapshot-file.ts";
 
@@ -47,11 +47,7 @@ async function* rowsOf(
 ): AsyncGenerator<readonly StoredRow[], void, undefined> {
   const joiner = new RowJoiner();
   for await (const item of items) {
-    if (item.kind !== "chunk") continue;
-    const rows = attempt(() => joiner.add(item.content));
-    const isSound = rows.every((row) => isSoundRow(crypto, row));
-    if (!isSound) throw damaged("a row fails its check");
-    yield rows;
+    if (item.kind === "chunk") yield attempt(() => wholeRows(crypto, joiner.add(item.content)));
   }
   attempt(() => joiner.end());
 }

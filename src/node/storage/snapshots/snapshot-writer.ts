@@ -2,14 +2,15 @@ import { assert } from "../../../core/base/assert.ts";
 import { compareBytes, copyBytes } from "../../../core/base/bytes.ts";
 import type { Slot } from "../../../core/base/ids.ts";
 import type { Crypto, Timers } from "../../../core/base/seams.ts";
-import type { RowOperation } from "../format/record.ts";
 import { ADDED_TABLES, ROW_TABLES, type RowTable } from "../format/schema.ts";
+import { mayShareValues } from "../format/shared-values.ts";
 import {
   type CutChunks,
   type SealedChunk,
   STREAM_START,
   type StoredRow,
   type StreamParts,
+  type StreamRow,
   streamOf,
 } from "../format/snapshot-chunks.ts";
 import { makeManifest } from "../format/snapshot-manifest.ts";
@@ -38,6 +39,13 @@ const WALKED_PER_FLUSHED = 2;
 export interface WalkStart {
   readonly table: RowTable;
   readonly after: Uint8Array | undefined;
+  /** See `shared-values.ts`. It is the same for all steps of a walk. */
+  readonly sharesValues: boolean;
+}
+
+export interface WalkedRow extends StoredRow {
+  /** A row of changes holds this key. Of its value, only the length counts. */
+  readonly isOmitted?: true;
 }
 
 /** Consecutive rows of one table. */
@@ -45,14 +53,18 @@ export interface WalkStep {
   readonly stream: Uint8Array<ArrayBuffer>;
   /** The key of the last row; undefined at the end of the table. */
   readonly last: Uint8Array | undefined;
+  /** Of the values that were read, and that the stream has already. */
+  readonly omittedBytes: number;
 }
 
 /** Takes up to `rowsMax` rows, and closes the generator. */
-export function walkStep(rows: Generator<StoredRow>, rowsMax: number): WalkStep {
+export function walkStep(rows: Generator<WalkedRow>, rowsMax: number): WalkStep {
   const { taken, hasEnded } = takeForTurn(rows, rowsMax);
   rows.return(undefined);
   const last = hasEnded ? undefined : taken.at(-1)?.key;
-  return { stream: streamOf(taken), last: last && copyBytes(last) };
+  const omittedBytes = taken.reduce((sum, row) => sum + (row.isOmitted ? (row.value?.length ?? 0) : 0), 0);
+  const stream = streamOf(taken.filter(({ isOmitted }) => !isOmitted));
+  return { stream, last: last && copyBytes(last), omittedBytes };
 }
 
 /** The state that is walked. */
@@ -79,10 +91,9 @@ export interface SnapshotWriterParts {
 /** The position of the walk. The stream holds the present version of all rows up to here. */
 type Position = Walking | { readonly kind: "ended"; readonly mark: StateMark };
 
-export interface Walking {
+export interface Walking extends Omit<WalkStart, "table"> {
   readonly kind: "walking";
   readonly table: number;
-  readonly after: Uint8Array | undefined;
 }
 
 /**
@@ -101,7 +112,7 @@ export class SnapshotWriter {
   readonly #streams: Uint8Array[] = [];
   /** The bytes of the stream that are in no chunk yet. */
   #uncutBytes = 0;
-  #position: Position = { kind: "walking", table: 0, after: undefined };
+  #position: Position;
   /** Gives the next rows of the last flush that lie behind the walk. The walk stands still until they have ended. */
   #redo: (() => { readonly stream: Uint8Array; readonly hasEnded: boolean }) | undefined;
   #onRedone: (() => void) | undefined;
@@ -114,6 +125,8 @@ export class SnapshotWriter {
 
   constructor(parts: SnapshotWriterParts) {
     this.#parts = parts;
+    const sharesValues = mayShareValues(parts.state.mark);
+    this.#position = { kind: "walking", table: 0, after: undefined, sharesValues };
     this.#continue();
   }
 
@@ -137,15 +150,13 @@ export class SnapshotWriter {
     else this.#onRedone = action;
   }
 
-  /**
-   * Call in the turn in which readers begin to see these rows of a flush. Their order is that of the flush.
-   */
-  onFlushed(operations: Iterable<RowOperation>): void {
+  /** Call as readers begin to see a flush. `rowsOf` gives its rows, in their order. */
+  onFlushed(rowsOf: (passed: Walking) => readonly StreamRow[]): void {
     assert(this.#redo === undefined, "I18: a flush waits until the one before is in the stream");
     // A step that is under way sees this flush itself.
     const { passed } = this;
     if (passed === undefined) return;
-    const rows = operations[Symbol.iterator]();
+    const rows = rowsOf(passed).values();
     this.#redo = () => {
       const { taken, hasEnded } = takeForTurn(rows);
       return { stream: redoStream(taken, passed), hasEnded };
@@ -223,12 +234,12 @@ export class SnapshotWriter {
       return this.#endTurn();
     }
     this.#isStepping = true;
-    this.#parts.state.walk({ table, after: position.after }, ({ stream, last }) => {
+    this.#parts.state.walk({ ...position, table }, ({ stream, last, omittedBytes }) => {
       this.#isStepping = false;
       if (this.#isDropped) return;
       this.#add(stream);
-      this.#owedBytes -= stream.length;
-      this.#position = { kind: "walking", table: position.table + (last === undefined ? 1 : 0), after: last };
+      this.#owedBytes -= stream.length + omittedBytes;
+      this.#position = { ...position, table: position.table + (last === undefined ? 1 : 0), after: last };
       this.#endTurn();
     });
   }
@@ -266,11 +277,13 @@ export class SnapshotWriter {
 }
 
 /** The rows of a flush that lie behind the walk, as a part of the stream. */
-export function redoStream(rows: readonly RowOperation[], passed: Walking): Uint8Array {
+export function redoStream(rows: readonly StreamRow[], passed: Walking): Uint8Array {
   return streamOf(rows.filter((row) => isPassed(row, passed)));
 }
 
-function isPassed({ table, key }: RowOperation, position: Walking): boolean {
+function isPassed({ table, key, value }: StreamRow, position: Walking): boolean {
+  // A row of changes may have brought the key ahead of the walk, which will overwrite it but never remove it.
+  if (position.sharesValues && table === "keys" && value === undefined) return true;
   const index = WALKED_TABLES.indexOf(table as RowTable);
   if (index !== position.table) return index >= 0 && index < position.table;
   return position.after !== undefined && compareBytes(key, position.after) <= 0;

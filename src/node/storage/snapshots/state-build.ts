@@ -1,6 +1,7 @@
 import { concatBytes, EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
 import type { Crypto, Timers } from "../../../core/base/seams.ts";
+import { wholeRows } from "../format/shared-values.ts";
 import {
   ChunkChain,
   openChunk,
@@ -9,7 +10,6 @@ import {
   type StreamProgress,
   splitRows,
 } from "../format/snapshot-chunks.ts";
-import { isSoundRow } from "../format/stored-row.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
 
 /** The next chunks of a snapshot. */
@@ -31,8 +31,8 @@ export function joinChunks(
   const bytes = contents.reduce((sum, { length }) => sum + length, progress.bytes);
   try {
     const { rows, rest } = splitRows(concatBytes([progress.rest, ...contents]));
-    if (!rows.every((row) => isSoundRow(crypto, row))) return undefined;
-    return { rows, progress: { chunks: progress.chunks + chunks.length, bytes, chain: chain.hash, rest } };
+    const next = { chunks: progress.chunks + chunks.length, bytes, chain: chain.hash, rest };
+    return { rows: wholeRows(crypto, rows), progress: next };
   } catch (error) {
     if (error instanceof LayoutError) return undefined;
     throw error;

@@ -189,7 +189,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
         this.#timer?.onCommit(this.#timer.nowMs() - startMs);
         commit.verify(this.#parts, this.#parts.damaged);
         // Some operations read their value from the state before the commit, which is about to go.
-        this.writer?.onFlushed(Array.from(commit.wholeOperations(), (operation) => ({ ...operation })));
+        this.writer?.onFlushed((passed) => Array.from(commit.snapshotRows(passed), (row) => ({ ...row })));
         this.#onCommitted(commit, done);
       });
     });

@@ -24,11 +24,11 @@ import {
   readUserKey,
   userKey,
 } from "../format/schema.ts";
-import type { StoredRow } from "../format/snapshot-chunks.ts";
+import { mayShareValues } from "../format/shared-values.ts";
 import { rowCounts } from "../format/state-mark.ts";
 import { isSoundRow, RECORD_TYPES } from "../format/stored-row.ts";
 import type { StateMark } from "../snapshot.ts";
-import type { WalkStart } from "../snapshots/snapshot-writer.ts";
+import type { WalkedRow, WalkStart } from "../snapshots/snapshot-writer.ts";
 import { ValueReferences } from "./value-references.ts";
 
 /** The key of a state's mark. */
@@ -105,17 +105,25 @@ export class PinnedState implements AppliedState {
   }
 
   snapshotBytesMax(): number {
-    // A snapshot stores each referenced value twice, in its change and in its key's row. A key refers to one change,
-    // which is large or takes at most half a leaf.
+    // A snapshot repeats each referenced value that it does not share. A key refers to one change, which is large or
+    // takes at most half a leaf.
     const { leaves, large } = this.#reading(() => this.#environment.tableBytes("events"));
-    return this.bytes() + large + Math.min(leaves, (this.#mark.machine.keyCount * PAGE_BYTES) / 2);
+    const small = Math.min(leaves, (this.#mark.machine.keyCount * PAGE_BYTES) / 2);
+    return this.bytes() + small + (mayShareValues(this.#mark) ? 0 : large);
   }
 
   /** The rows as a snapshot has them. */
-  *snapshotRows({ table, after }: WalkStart): Generator<StoredRow> {
+  *snapshotRows({ table, after, sharesValues }: WalkStart): Generator<WalkedRow> {
+    const { references } = this;
     for (const { key, value } of this.#rows(table, rowsAfter(after))) {
-      const row = this.references.whole({ table, key, value });
-      yield isSoundRow(this.#crypto, row) ? row : this.#damaged("a record fails its checks");
+      const shared = sharesValues && table === "keys" ? references.sharedValue(key, value) : undefined;
+      if (shared !== undefined) {
+        yield { table, key, value: shared, isOmitted: true };
+        continue;
+      }
+      const row = references.whole({ table, key, value });
+      if (!isSoundRow(this.#crypto, row)) this.#damaged("a record fails its checks");
+      yield sharesValues && table === "events" ? { ...row, holdsKey: references.holdsKey(key, value) } : row;
     }
   }
 

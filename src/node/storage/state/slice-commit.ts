@@ -3,16 +3,23 @@ import { GROUP_ZERO } from "../../../core/base/ids.ts";
 import { firstAtLeast } from "../../../core/base/lists.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
-import { eventRowsInPlace, packedKeyRows } from "../../../core/kv/memtable/packed-rows.ts";
+import {
+  eventRowsInPlace,
+  type PackedKeyRow,
+  packedKeyRows,
+  placeOf,
+} from "../../../core/kv/memtable/packed-rows.ts";
 import { type FirstRows, PAGE_BYTES } from "../disk.ts";
 import { makeRecord, RECORD_TYPE, type RowOperation } from "../format/record.ts";
 import { isReference } from "../format/reference-rows.ts";
 import { userKey } from "../format/schema.ts";
-import { splitRows } from "../format/snapshot-chunks.ts";
+import { isShared } from "../format/shared-values.ts";
+import { type StreamRow, splitRows } from "../format/snapshot-chunks.ts";
 import { encodeStateMark } from "../format/state-mark.ts";
 import { stateOperation, unsealedOperation, withChecksum } from "../format/state-operation.ts";
 import type { Sizes, StoragePath } from "../sizes.ts";
 import type { StateMark } from "../snapshot.ts";
+import type { WalkStart } from "../snapshots/snapshot-writer.ts";
 import { HistoryTrim } from "./history-trim.ts";
 import type { PackedSlice } from "./packed-slice.ts";
 import { MARK_KEY, type OnDamage, PinnedState, type StateFiles } from "./pinned-state.ts";
@@ -95,16 +102,25 @@ export class SliceCommit {
     yield { table: "meta", key: MARK_KEY, value };
   }
 
-  /** The committed rows with whole records, for a snapshot that is being written. Call after `operations`. */
-  *wholeOperations(): Generator<RowOperation> {
+  /** The committed rows as a snapshot has them. Call after `operations`. */
+  *snapshotRows({ sharesValues }: Pick<WalkStart, "sharesValues">): Generator<StreamRow> {
     yield* this.#trim.operations;
     yield* this.#replacedRows;
     yield* this.#rows;
     const { changes, mark } = this.#slice;
+    const { compacted } = mark.machine;
+    const holders = new Set<string>();
+    const repeated: PackedKeyRow[] = [];
+    for (const row of packedKeyRows(changes)) {
+      const place = sharesValues ? placeOf(changes.rows, row.position) : undefined;
+      if (place !== undefined && place.revision > compacted && isShared(row.inPlace(), place.offset))
+        holders.add(`${place.revision} ${place.part}`);
+      else repeated.push(row);
+    }
     // `operations` has written the checksums of these rows into the blocks.
-    for (const row of eventRowsInPlace(changes, mark.machine.compacted + 1))
-      yield unsealedOperation(GROUP_ZERO, row);
-    for (const row of packedKeyRows(changes)) yield stateOperation(this.#crypto, GROUP_ZERO, row);
+    for (const row of eventRowsInPlace(changes, compacted + 1))
+      yield { ...unsealedOperation(GROUP_ZERO, row), holdsKey: holders.has(`${row.revision} ${row.part}`) };
+    for (const row of repeated) yield stateOperation(this.#crypto, GROUP_ZERO, row);
   }
 
   /** Call after the commit, and before readers see it. */

@@ -115,7 +115,7 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
     if (!piece.isLast) return { output: { ...piece, end: undefined }, moved: [] };
     files.flushing = undefined;
     commit.verify(files, throwDamage);
-    const redo = passed === undefined ? EMPTY_BYTES : redoStream([...commit.wholeOperations()], passed);
+    const redo = passed === undefined ? EMPTY_BYTES : redoStream([...commit.snapshotRows(passed)], passed);
     state.release();
     if (writer.hasDeferred) commit.paths.add("large-row-deferred");
     const { blocks } = slice.changes;

@@ -15,14 +15,15 @@ import { decodeKeyRecord, encodeKeyRecord } from "../../../core/kv/row-bodies.ts
 import type { RowOperation } from "../format/record.ts";
 import { isSoundRecord, makeRecord, RECORD_TYPE, type RecordType, typeOf } from "../format/record.ts";
 import { decodeReference, encodeReference, isReference, type Reference } from "../format/reference-rows.ts";
-import { eventKey, type RowTable, userKey } from "../format/schema.ts";
+import { eventKey, type RowTable, readChunk, readRevision, readUserKey, userKey } from "../format/schema.ts";
+import { firstChange, isShared } from "../format/shared-values.ts";
 import type { StoredRow } from "../format/snapshot-chunks.ts";
 import { unsealedOperation } from "../format/state-operation.ts";
 
 /**
  * A value is stored once, in the change that wrote it. Its key's row is then a reference to that change. The slice or trim that
- * removes the change moves the value into the key's row. References never leave a state: snapshots have whole records,
- * which older members can install.
+ * removes the change moves the value into the key's row. References never leave a state: the readers of a snapshot get
+ * whole records.
  */
 
 /** A shorter value is about as long as the rest of its row, so a second lookup would cost more than the copy. */
@@ -75,6 +76,20 @@ export class ValueReferences {
     if (sealed === undefined || !isReference(sealed)) return false;
     const { revision, part, offset } = this.#reference(key, sealed);
     return revision === place.revision && part === place.part && offset === place.offset;
+  }
+
+  /** Whether a snapshot flags this sound row of changes with `holdsKey`. */
+  holdsKey(key: Uint8Array, sealed: Uint8Array): boolean {
+    const change = firstChange(sealed);
+    const place = { revision: readRevision(key), part: readChunk(key), offset: EMPTY_ROW_BYTES };
+    return isShared(change, place.offset) && this.refers(userKey(GROUP_ZERO, change.key), place);
+  }
+
+  /** The value of a key that such a row holds; else undefined. The next read may overwrite it. */
+  sharedValue(key: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
+    if (!isReference(sealed) || this.#reference(key, sealed).offset !== EMPTY_ROW_BYTES) return undefined;
+    const record = this.#record(key, sealed);
+    return isShared({ key: readUserKey(key), record }, EMPTY_ROW_BYTES) ? record.value : undefined;
   }
 
   /** The next read may overwrite its value. */

@@ -77,7 +77,7 @@ t.test("damage that the thread finds ends the process, and condemns the state", 
   const state = storage.state(GROUP_ZERO) as GroupState;
   // A start would have found the damage, so the running state moves on to that commit.
   state.advance(state.mark);
-  state.walk({ table: "keys", after: userKey(GROUP_ZERO, text("k5550")) }, () =>
+  state.walk({ table: "keys", after: userKey(GROUP_ZERO, text("k5550")), sharesValues: false }, () =>
     t.fail("no step is returned"),
   );
   await t.rejects(state.walked, /fails its checks: it will be rebuilt/);

@@ -1,0 +1,56 @@
+import { CLUSTER_0_5 } from "../../../core/base/cluster-version.ts";
+import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { FieldReader, LayoutError } from "../../../core/base/layout.ts";
+import { EVENT_ROW_BYTES_MAX } from "../../../core/base/limits.ts";
+import type { Crypto } from "../../../core/base/seams.ts";
+import type { ChangeRecord } from "../../../core/kv/history/change-record.ts";
+import { EMPTY_ROW_BYTES, readEvent } from "../../../core/kv/history/event-layout.ts";
+import type { StateMark } from "../snapshot.ts";
+import { userKey } from "./schema.ts";
+import type { StoredRow } from "./snapshot-chunks.ts";
+import { stateOperation } from "./state-operation.ts";
+import { isSoundRow } from "./stored-row.ts";
+
+// A key's latest change has the key's whole record. So a snapshot need not repeat a large value in the key's row: it flags
+// the row of changes with `holdsKey`, and the reader makes the key's row from it on the spot. A reader therefore keeps
+// nothing in memory, and its users see whole records. Small values are repeated, because their keys would arrive in the
+// order of their changes, and each would dirty a page of the new state.
+
+/** Versions before 0.5.0 do not know the flag. They refuse a manifest with this cluster version. */
+export function mayShareValues({ machine }: StateMark): boolean {
+  return (machine.clusterVersion ?? 0) >= CLUSTER_0_5;
+}
+
+/** Whether a snapshot shares the value of the change at this offset of its row, if the key refers to that change. */
+export function isShared({ key, record }: Pick<ChangeRecord, "key" | "record">, offset: number): boolean {
+  return (
+    offset === EMPTY_ROW_BYTES &&
+    record !== undefined &&
+    key.length + record.value.length > EVENT_ROW_BYTES_MAX
+  );
+}
+
+/** Of a whole row of changes, as views. Throws LayoutError. */
+export function firstChange(row: Uint8Array): ChangeRecord {
+  return readEvent(new FieldReader(row).seek(EMPTY_ROW_BYTES));
+}
+
+/** Verifies the rows of a snapshot, and adds the keys that they hold. Throws LayoutError. */
+export function wholeRows(crypto: Crypto, rows: readonly StoredRow[]): StoredRow[] {
+  const whole: StoredRow[] = [];
+  for (const row of rows) {
+    if (!isSoundRow(crypto, row)) throw new LayoutError(`a record of its ${row.table} fails its checks`);
+    const { table, key, value, holdsKey } = row;
+    whole.push({ table, key, value });
+    if (holdsKey === true) whole.push(keyRowOf(crypto, row));
+  }
+  return whole;
+}
+
+function keyRowOf(crypto: Crypto, { table, value }: StoredRow): StoredRow {
+  const change = table === "events" && value !== undefined ? firstChange(value) : undefined;
+  if (change?.record === undefined) throw new LayoutError("a row lacks the key that it should hold");
+  const { key, record } = change;
+  const sealed = stateOperation(crypto, GROUP_ZERO, { table: "keys", key, record }).value;
+  return { table: "keys", key: userKey(GROUP_ZERO, key), value: sealed };
+}
